@@ -131,7 +131,7 @@ Deno.test("a snapshot whose frames are dropped, doubled or swapped is refused", 
 });
 
 Deno.test("a frame with a huge length is refused before memory is allocated", () => {
-  for (const size of [0, 2_000_000, 0xffff_ffff]) {
+  for (const size of [0, 200_000_000, 0xffff_ffff]) {
     const length = Uint8Array.of(size, size >>> 8, size >>> 16, size >>> 24);
     assertThrows(() => new KvStateMachine().restorer().push(length), DecodeError);
   }
@@ -196,4 +196,18 @@ Deno.test("a store with a raised revision has its keys but no history, and so ha
   }
   assertEquals(log.commit(machine, put("a", "4")).revision, 1_000_000_006);
   assertEquals(machine.get(keyOf("a"), 1_000_000_005)?.version, 3);
+});
+
+Deno.test("a snapshot loads whose cached replies are larger than any record", () => {
+  const machine = new KvStateMachine();
+  const log = new Log();
+  log.commit(machine, put("a", "x".repeat(600_000)));
+  const get = { kind: "get", key: keyOf("a") } as const;
+  const session = log.open(machine);
+  for (
+    const once of [{ idempotencyKey: "k" }, { session, sequence: 1 }, { session, sequence: 2 }]
+  ) {
+    log.apply(machine, { kind: "commit", once, operations: [get, get, get] });
+  }
+  assertEquals(restored(snapshotBytes(machine)).stateHash, machine.stateHash);
 });
