@@ -4,7 +4,6 @@
  * @module
  */
 
-import { setImmediate } from "node:timers/promises";
 import { ApiError, CompactedFailure } from "@raftkv/core/api";
 import type {
   Key,
@@ -16,8 +15,8 @@ import type {
   WatchSource,
 } from "@raftkv/core/kv";
 import { isIn } from "../operations/watch_message.ts";
+import { scheduler } from "../scheduler.ts";
 
-const SLICE_MS = 4;
 const PAGE_BYTES = 131_072;
 
 /** One long read. Its methods fail with `timeout` once its time is over. */
@@ -26,7 +25,6 @@ export class Scan {
   readonly view: KvReader;
   readonly #history: WatchSource;
   readonly #deadlineMs: number;
-  #sliceEndMs = performance.now() + SLICE_MS;
 
   constructor(
     reader: KvReader,
@@ -69,13 +67,10 @@ export class Scan {
   }
 
   async #maybePause(): Promise<void> {
-    const nowMs = performance.now();
-    if (nowMs > this.#deadlineMs) {
+    if (performance.now() > this.#deadlineMs) {
       const message = "The scan did not end in time: use a longer prefix or timeout.";
       throw new ApiError("timeout", message, "not_applied");
     }
-    if (nowMs < this.#sliceEndMs) return;
-    await setImmediate();
-    this.#sliceEndMs = performance.now() + SLICE_MS;
+    if (scheduler.isSpent) await scheduler.pause();
   }
 }

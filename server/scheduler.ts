@@ -1,0 +1,99 @@
+/**
+ * The scheduler of all long work: scans, large bodies, lists, watches, snapshots and the backlog of
+ * committed entries. The work runs in slices that share one budget. When the budget is spent, the
+ * scheduler rests until the runtime has polled the sockets.
+ *
+ * Only a timer gives that rest. Deno polls once in about 60 turns of `setImmediate`, while its timers
+ * go on: a leader that yields that way misses the answers to its heartbeats.
+ *
+ * @module
+ */
+
+import { setImmediate } from "node:timers";
+
+/**
+ * A queue of the scheduler. `prompt` is for work that many clients wait for, such as applying entries.
+ * `bulk` is for the work of one request. The queues take turns, so that neither starves.
+ */
+export type Lane = "prompt" | "bulk";
+
+/** The event loop as the scheduler uses it. */
+export interface EventLoop {
+  /** Returns monotonic time. */
+  readonly nowMs: () => number;
+  /** Calls back once all microtasks have run. */
+  readonly afterMicrotasks: (callback: () => void) => void;
+  /** Calls back once the sockets have been polled. */
+  readonly afterPoll: (callback: () => void) => void;
+}
+
+/** The work between two polls. It is small because a write needs several polls on several nodes. */
+export const BUDGET_MS = 3;
+
+/** Runs slices one at a time, those of a lane in the order of their arrival. */
+export class Scheduler {
+  readonly #loop: EventLoop;
+  readonly #lanes: Record<Lane, (() => void)[]> = { prompt: [], bulk: [] };
+  #lastLane: Lane = "bulk";
+  #isRunning = false;
+  #leftMs = BUDGET_MS;
+  /** The time at which the running slice spends the budget. */
+  #endMs = -Infinity;
+
+  constructor(loop: EventLoop) {
+    this.#loop = loop;
+  }
+
+  /** Whether long work must pause before it goes on. Outside a slice it must. */
+  get isSpent(): boolean {
+    return this.#loop.nowMs() >= this.#endMs;
+  }
+
+  /** Queues a slice. The slice includes the microtasks that the callback causes. */
+  defer(slice: () => void, lane: Lane = "bulk"): void {
+    this.#lanes[lane].push(slice);
+    if (this.#isRunning) return;
+    this.#isRunning = true;
+    this.#loop.afterMicrotasks(this.#beginSlice);
+  }
+
+  /** Resolves at the start of the caller's next slice. */
+  pause(lane: Lane = "bulk"): Promise<void> {
+    return new Promise((resolve) => this.defer(resolve, lane));
+  }
+
+  /** Runs the steps of a generator and returns its result. The first step runs at once. */
+  async run<T>(steps: Iterator<unknown, T>): Promise<T> {
+    for (;;) {
+      const step = steps.next();
+      if (step.done === true) return step.value;
+      if (this.isSpent) await this.pause();
+    }
+  }
+
+  readonly #beginSlice = (): void => {
+    const other = this.#lastLane === "bulk" ? "prompt" : "bulk";
+    if (this.#lanes[other].length > 0) this.#lastLane = other;
+    const slice = this.#lanes[this.#lastLane].shift();
+    this.#isRunning = slice !== undefined;
+    if (slice === undefined) return;
+    this.#endMs = this.#loop.nowMs() + this.#leftMs;
+    this.#loop.afterMicrotasks(this.#endSlice);
+    slice();
+  };
+
+  readonly #endSlice = (): void => {
+    this.#leftMs = this.#endMs - this.#loop.nowMs();
+    this.#endMs = -Infinity;
+    if (this.#leftMs > 0) return this.#beginSlice();
+    this.#leftMs = BUDGET_MS;
+    this.#loop.afterPoll(this.#beginSlice);
+  };
+}
+
+/** The scheduler of this event loop. The nodes of one process share it, as they share the thread. */
+export const scheduler: Scheduler = new Scheduler({
+  nowMs: () => performance.now(),
+  afterMicrotasks: (callback) => void setImmediate(callback),
+  afterPoll: (callback) => void setTimeout(callback, 0),
+});
