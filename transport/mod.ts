@@ -23,4 +23,4 @@ export {
   type WebSocketLike,
 } from "./peer_socket.ts";
 export { systemTimers, type Timers } from "./timers.ts";
-export { VERSION_EXTENDED } from "./handshake.ts";
+export { VERSION_EXTENDED, VERSION_REPORTS } from "./handshake.ts";

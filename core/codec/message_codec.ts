@@ -134,4 +134,6 @@ const REPLICA_TYPES = new EnumCodec<ReplicaMessage["type"]>({
   entries_request: 41,
   entries_response: 42,
   snapshot_supply: 43,
+  report_request: 44,
+  report_response: 45,
 });

@@ -97,7 +97,12 @@ function writeServiceMessage(
     case "read_index_request":
       return writer.flag(message.lease);
     case "status_request":
+    case "report_request":
       return;
+    case "report_response":
+      writer.varint(message.stateVersion);
+      writer.varint(message.timeMs);
+      return writer.varint(message.quotaBytes);
     case "read_index_response":
       if (message.granted === null) return writer.u8(NOT_GRANTED);
       writer.u8(READ_PROOFS.tagOf(message.granted.proof));
@@ -168,7 +173,16 @@ function readServiceMessage(
     case "read_index_request":
       return { type, requestId, lease: reader.flag() };
     case "status_request":
+    case "report_request":
       return { type, requestId };
+    case "report_response":
+      return {
+        type,
+        requestId,
+        stateVersion: reader.varint(),
+        timeMs: reader.varint(),
+        quotaBytes: reader.varint(),
+      };
     case "read_index_response":
       return { type, requestId, granted: readGranted(reader) };
     case "status_response":

@@ -36,3 +36,4 @@ export {
 } from "./commands/atomic_write.ts";
 export * from "./records/deno_value.ts";
 export { STORED_KEY_BYTES_MAX } from "./records/record.ts";
+export { STATE_VERSIONS } from "./state_version.ts";

@@ -16,6 +16,7 @@ import { type Key, KEY_FIRST } from "./records/key.ts";
 import { LeaseTable } from "./leases/lease.ts";
 import { RecordTable } from "./mvcc/record_table.ts";
 import { SessionTable } from "./sessions/session.ts";
+import { STATE_VERSIONS } from "./state_version.ts";
 
 /** The state after applying a prefix of the log. */
 export interface KvState {
@@ -33,8 +34,8 @@ export interface KvState {
   readonly idempotency: IdempotencyTable;
   readonly leases: LeaseTable;
   readonly auth: AuthTable;
-  /** Whether the store has used tokens, the audit or Deno KV, which the first release cannot read. */
-  isExtended: boolean;
+  /** One of {@linkcode STATE_VERSIONS}. */
+  version: number;
   /** The last lease id that the store chose. */
   leaseLast: number;
   /**
@@ -79,7 +80,7 @@ export function emptyState(): KvState {
     idempotency: new IdempotencyTable(),
     leases: new LeaseTable(),
     auth: new AuthTable(),
-    isExtended: false,
+    version: STATE_VERSIONS.first,
     leaseLast: 0,
     revision: 1,
     compactRevision: 0,

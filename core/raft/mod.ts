@@ -30,3 +30,4 @@ export type { ChangeResult } from "./membership_change.ts";
 export type { ReadState } from "./pending_reads.ts";
 export * from "./snapshot.ts";
 export * from "./deprecated.ts";
+export type * from "./report_message.ts";

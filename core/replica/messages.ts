@@ -18,6 +18,7 @@ import type {
 } from "../raft/message.ts";
 import type { SnapshotTask } from "../raft/outbox.ts";
 import type { PersistBatch } from "../raft/persist.ts";
+import type { MemberReport } from "../raft/report_message.ts";
 import type { SnapshotChunk, SnapshotMeta, SnapshotPoint } from "../raft/snapshot.ts";
 import type { StateRestorer } from "./state_machine.ts";
 
@@ -222,6 +223,16 @@ export interface MemberStatus {
   readonly member: Member;
   /** Its status, or null if it did not respond in time. */
   readonly status: NodeStatus | null;
+}
+
+/** The report of a member, as a node has received it. */
+export interface ReceivedReport extends MemberReport {
+  /** The node's revision when it asked. */
+  readonly revision: number;
+  /** The time of the response, by the node's monotonic clock. */
+  readonly receivedMs: number;
+  /** The least by which the member's clock is ahead of the node's; negative if it is behind. */
+  readonly skewMs: number;
 }
 
 /** The output of a replica, for the host to carry out. */

@@ -5,7 +5,8 @@
  */
 
 export * from "./messages.ts";
-export type { ReplicaOptions } from "./options.ts";
+export type { ReplicaOptions, Reporting } from "./options.ts";
+export type { RaftView } from "./raft_view.ts";
 export { Replica } from "./replica.ts";
 export { StateDivergedError } from "../raft/errors.ts";
 export * from "./state_machine.ts";

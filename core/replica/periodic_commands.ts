@@ -7,7 +7,7 @@
 import type { Term } from "../raft/ids.ts";
 import type { Instant } from "../raft/instant.ts";
 import type { Proposals } from "./proposals.ts";
-import type { StateMachine } from "./state_machine.ts";
+import type { LeaderTime, StateMachine } from "./state_machine.ts";
 
 /** The schedule of the periodic commands. */
 export class PeriodicCommands {
@@ -28,13 +28,19 @@ export class PeriodicCommands {
     return this.#machine.maintenance === undefined ? Infinity : this.#dueMs;
   }
 
+  /** Makes the next call due at once, since a member has reported. */
+  wake(): void {
+    this.#dueMs = -Infinity;
+  }
+
   /** Proposes the command that is due, if the last one has ended. */
   flush(
     proposals: Pick<Proposals<unknown>, "isOwnPending" | "addOwn">,
-    { term, now: { monotonicMs, wallMs }, isShortOfRoom = false }: {
+    { term, now: { monotonicMs, wallMs }, isShortOfRoom = false, members }: {
       readonly term: Term;
       readonly now: Instant;
       readonly isShortOfRoom?: boolean;
+      readonly members?: () => Pick<LeaderTime, "stateVersion" | "quorumTime">;
     },
   ): void {
     if (monotonicMs < this.#dueMs && !this.#hadWork) return;
@@ -42,8 +48,8 @@ export class PeriodicCommands {
     // replica in a busy loop.
     this.#dueMs = monotonicMs + this.#heartbeatMs;
     if (proposals.isOwnPending) return;
-    const payload = this.#machine.maintenance?.({ term, timeMs: wallMs, isShortOfRoom }) ??
-      null;
+    const time = { term, timeMs: wallMs, isShortOfRoom, ...members?.() };
+    const payload = this.#machine.maintenance?.(time) ?? null;
     this.#hadWork = payload !== null;
     if (payload !== null) proposals.addOwn(payload);
   }

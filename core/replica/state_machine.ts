@@ -24,6 +24,9 @@ export interface StateMachine<Result> {
    */
   frees?(payload: Uint8Array): boolean;
 
+  /** The earliest time of a quorum's clocks at which a command becomes due. Default: never. */
+  readonly nextDeadlineMs?: number;
+
   /** The approximate size of a snapshot. Default: the size of the last one. */
   readonly sizeBytes?: number;
 
@@ -59,7 +62,7 @@ export interface StateMachine<Result> {
   restorer(): StateRestorer;
 }
 
-/** The leader's time. */
+/** The leader's time, and what it knows of the members then. */
 export interface LeaderTime {
   /** The leader's term. */
   readonly term: number;
@@ -67,6 +70,18 @@ export interface LeaderTime {
   readonly timeMs: number;
   /** Whether the leader's disk is nearly full, so that the state should shrink. */
   readonly isShortOfRoom?: boolean;
+  /** The newest version of the state that all members agree to; 0 if one has not said so. */
+  readonly stateVersion?: number;
+  /** The time of a quorum's clocks; null if too few members have reported theirs. */
+  readonly quorumTime?: QuorumTime | null;
+}
+
+/** A time that the system clocks of a quorum have reached. */
+export interface QuorumTime {
+  /** The time in milliseconds since 1970. */
+  readonly timeMs: number;
+  /** A revision that was committed before the clocks were read. They may have been corrected since. */
+  readonly revision: number;
 }
 
 /** Restores a snapshot in steps. */

@@ -4,7 +4,12 @@
  * @module
  */
 
-import { type KvStateMachine, type RequestKey, requestKeyOf } from "@raftkv/core/kv";
+import {
+  isLeaderCommand,
+  type KvStateMachine,
+  type RequestKey,
+  requestKeyOf,
+} from "@raftkv/core/kv";
 import type { NodeEvent } from "../node/node_events.ts";
 import type { KvService } from "../service/kv_service.ts";
 
@@ -23,7 +28,7 @@ export function logRequests(
       leader: service.status().leaderId,
     });
   machine.onApplied = ({ index, command, author, result }) => {
-    if (command.kind === "maintain" || service.status().role !== "leader") return;
+    if (isLeaderCommand(command) || service.status().role !== "leader") return;
     const requestId = author.requestId || textOf(requestKeyOf(command));
     onEvent({ kind: "applied", requestId, index, revision: result.revision ?? 0 });
   };

@@ -12,6 +12,7 @@ import {
   encodeCommand,
   type KvReader,
   type KvStateMachine,
+  STATE_VERSIONS,
   withCaller,
 } from "@raftkv/core/kv";
 import type { SnapshotMeta } from "@raftkv/core/raft";
@@ -31,7 +32,7 @@ import { NodeService, type NodeServiceOptions } from "../service/node_service.ts
 import { writeSpans } from "../service/response_info.ts";
 import { MachineFeed } from "../service/revision_feed.ts";
 import { WebSocketConnections } from "../websocket/websocket_connections.ts";
-import { VERSION_EXTENDED } from "@raftkv/transport";
+import { VERSION_EXTENDED, VERSION_REPORTS } from "@raftkv/transport";
 import { AuditLog } from "../auth/audit_log.ts";
 import { AuthTasks } from "../auth/auth_tasks.ts";
 import { Credentials } from "../auth/credentials.ts";
@@ -116,7 +117,9 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
   }
 
   override get peerVersionMin(): number {
-    return this.#options.machine.isExtended ? VERSION_EXTENDED : 0;
+    const { version, isExtended } = this.#options.machine;
+    if (version >= STATE_VERSIONS.deadlines) return VERSION_REPORTS;
+    return isExtended ? VERSION_EXTENDED : 0;
   }
 
   override async flush(): Promise<void> {

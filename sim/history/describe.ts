@@ -105,6 +105,10 @@ function describeCommand(command: Command): string {
       return "open session";
     case "compact":
       return `compact to ${command.revision}`;
+    case "set_version":
+      return `set version ${command.version}`;
+    case "set_time":
+      return `set time to ${command.timeMs} as of revision ${command.revision}`;
     case "maintain":
       return `maintain, compact to ${command.compactRevision}`;
     case "lease_grant":

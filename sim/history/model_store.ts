@@ -134,6 +134,8 @@ export class ModelStore {
         if (target > this.compactRevision && target <= revision) this.compactRevision = target;
         return { kind: "maintained", revision };
       }
+      case "set_version":
+      case "set_time":
       case "auth":
       case "atomic_write":
         throw new TypeError(

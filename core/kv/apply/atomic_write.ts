@@ -11,14 +11,15 @@ import type {
   RevisionCheck,
   SetMutation,
 } from "../commands/atomic_write.ts";
-import type { DeleteOperation, PutOperation } from "../commands/operation.ts";
+import type { DeleteOperation } from "../commands/operation.ts";
 import type { RefusalReason, TxnResponse } from "../commands/result.ts";
 import { encodeNumeric } from "../records/deno_value.ts";
 import { type Key, keyAfter } from "../records/key.ts";
 import type { KvState } from "../state.ts";
+import { STATE_VERSIONS } from "../state_version.ts";
 import { combine, type MutationFault } from "./arithmetic.ts";
 import { evaluateCompare } from "./compare.ts";
-import { executeTxn } from "./txn.ts";
+import { executeTxn, type ExpiringPut } from "./txn.ts";
 
 /**
  * Executes an atomic write at the next revision. If a check fails, it takes no revision, and its results
@@ -62,7 +63,7 @@ function holds({ records }: KvState, { key, relation, revision }: RevisionCheck)
 /** The effect of some mutations. It leaves the state as it is. */
 class Plan {
   readonly #state: KvState;
-  readonly #writes = new Map<Key, PutOperation | DeleteOperation>();
+  readonly #writes = new Map<Key, ExpiringPut | DeleteOperation>();
   #prefixKeys = 0;
   #prefixKeyBytes = 0;
 
@@ -70,7 +71,7 @@ class Plan {
     this.#state = state;
   }
 
-  get operations(): readonly (PutOperation | DeleteOperation)[] {
+  get operations(): readonly (ExpiringPut | DeleteOperation)[] {
     return [...this.#writes.values()];
   }
 
@@ -99,13 +100,16 @@ class Plan {
   }
 
   #set({ kind, key: given, value: { encoding, value }, expireAtMs }: SetMutation): void {
-    const { revision, clock } = this.#state;
+    const { revision, clock, version } = this.#state;
     const key = kind === "set"
       ? given
       : `${given}'${(revision + 1).toString(16).padStart(16, "0")}0000'` as Key;
     const put = { kind: "put", key, encoding, value } as const;
-    const ttlMs = Math.min(Math.max(1, expireAtMs - clock.leaderMs), LIMITS.leaseTtlMsMax);
-    this.#writes.set(key, expireAtMs === 0 ? put : { ...put, ttlMs });
+    if (expireAtMs === 0) return void this.#writes.set(key, put);
+    const ttlMs = Math.min(Math.max(1, expireAtMs - clock.dateMs), LIMITS.leaseTtlMsMax);
+    const isDeadline = version >= STATE_VERSIONS.deadlines;
+    const deadlineMs = isDeadline ? Math.min(expireAtMs, DATE_MS_MAX) : undefined;
+    this.#writes.set(key, { ...put, ttlMs, deadlineMs });
   }
 
   #deletePrefix(prefix: Key): MutationFault | null {
@@ -125,6 +129,9 @@ class Plan {
     return fits() ? null : TOO_MANY;
   }
 }
+
+/** The last time that a `Date` holds. */
+const DATE_MS_MAX = 8.64e15;
 
 const TOO_MANY: MutationFault = {
   reason: "range_too_large",

@@ -9,8 +9,9 @@ import { type Command, requestKeyOf } from "../commands/command.ts";
 import { type CommandResult, isCacheable, type RefusalReason } from "../commands/result.ts";
 import { requestDigestOf } from "../sessions/cached_reply.ts";
 import type { KvState } from "../state.ts";
+import { STATE_VERSIONS } from "../state_version.ts";
 import { compact } from "./compaction.ts";
-import { applyLeaseCommand } from "./lease_commands.ts";
+import { applyLeaseCommand, expireDeadlines } from "./lease_commands.ts";
 import { executeTxn } from "./txn.ts";
 import type { Caller } from "../auth/caller.ts";
 import { executeAtomicWrite } from "./atomic_write.ts";
@@ -64,7 +65,7 @@ function execute(state: KvState, command: Command): CommandResult {
       return typeof committed === "string" ? refused(committed) : committed;
     }
     case "atomic_write": {
-      state.isExtended = true;
+      raiseVersion(state, STATE_VERSIONS.extended);
       const committed = executeAtomicWrite(state, command);
       return typeof committed === "string" ? refused(committed) : committed;
     }
@@ -88,15 +89,27 @@ function execute(state: KvState, command: Command): CommandResult {
       if (isDue) compact(state, compactRevision);
       return { kind: "maintained", revision };
     }
+    case "set_version":
+      raiseVersion(state, command.version);
+      return { kind: "maintained", revision };
+    case "set_time":
+      if (state.version < STATE_VERSIONS.deadlines) return refused("malformed");
+      state.clock.set(command.timeMs);
+      expireDeadlines(state, command);
+      return { kind: "maintained", revision: state.revision };
     case "auth": {
       const refusal = state.auth.apply(command.change);
       if (refusal !== null) return refused(refusal);
-      state.isExtended = true;
+      raiseVersion(state, STATE_VERSIONS.extended);
       return { kind: "committed", revision: ++state.revision, succeeded: true, results: [] };
     }
     default:
       return unreachable(command);
   }
+}
+
+function raiseVersion(state: KvState, version: number): void {
+  state.version = Math.max(state.version, version);
 }
 
 function compactTo(state: KvState, compactRevision: number): CommandResult {

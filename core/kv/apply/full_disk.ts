@@ -18,6 +18,8 @@ export function isAllowedWhenFull(command: Command): boolean {
     case "auth":
     case "compact":
     case "maintain":
+    case "set_version":
+    case "set_time":
     case "lease_keep_alive":
     case "lease_revoke":
       return true;

@@ -4,6 +4,7 @@
  * @module
  */
 
+import type { QuorumTime } from "../../replica/state_machine.ts";
 import type { LeaseCommand } from "../commands/command.ts";
 import { archiveVersion } from "./compaction.ts";
 import type { Lease } from "../leases/lease.ts";
@@ -29,11 +30,13 @@ export function applyLeaseCommand(
   const lease = leases.get(command.lease);
   if (lease === undefined) return "lease_not_found";
   if (command.kind === "lease_revoke") {
-    const deleted = end(state, lease);
+    const deleted = end(state, [lease]);
     return { kind: "lease_revoked", lease: lease.id, deleted, revision: state.revision };
   }
-  leases.set({ ...lease, expiresMs: clock.nowMs + lease.ttlMs });
-  return { kind: "lease_renewed", lease: lease.id, ttlMs: lease.ttlMs, revision: state.revision };
+  // A renewal turns a deadline into a time to live.
+  const { id, ttlMs, isImplicit } = lease;
+  leases.set({ id, ttlMs, expiresMs: clock.nowMs + ttlMs, isImplicit });
+  return { kind: "lease_renewed", lease: id, ttlMs, revision: state.revision };
 }
 
 /**
@@ -45,7 +48,19 @@ export function expireLeases(state: KvState): void {
   for (let steps = 0; steps < EXPIRY_STEPS;) {
     const lease = leases.first();
     if (lease === undefined || lease.expiresMs > clock.nowMs) return;
-    steps += 1 + end(state, lease);
+    steps += 1 + end(state, [lease]);
+  }
+}
+
+/**
+ * Deletes the keys whose deadline has passed, the earliest first. Keys with one write and one deadline
+ * go at one revision. If very many are due, the leader proposes the command again.
+ */
+export function expireDeadlines(state: KvState, time: QuorumTime): void {
+  for (let steps = 0; steps < EXPIRY_STEPS;) {
+    const passed = state.leases.firstPassed(time);
+    if (passed.length === 0) return;
+    steps += passed.length + end(state, passed);
   }
 }
 
@@ -55,10 +70,10 @@ export function nextLeaseId(state: KvState): number {
   return state.leaseLast;
 }
 
-/** Deletes a lease and its keys. Returns the number of keys. Without keys, it takes no revision. */
-function end(state: KvState, lease: Lease): number {
+/** Deletes leases and their keys. Returns the number of keys. Without keys, it takes no revision. */
+function end(state: KvState, ended: readonly Lease[]): number {
   const { records, leases } = state;
-  const keys = leases.end(lease);
+  const keys = ended.flatMap((lease) => leases.end(lease));
   if (keys.length > 0) state.revision++;
   for (const key of keys) {
     const record = records.get(key);

@@ -50,12 +50,16 @@ export function executeTxn(state: KvState, request: TxnRequest): TxnResponse | R
   return { kind: "committed", revision: state.revision, succeeded, results };
 }
 
+/** A put of an atomic write. */
+export interface ExpiringPut extends PutOperation {
+  /** The date at which the key expires, in place of its time to live. */
+  readonly deadlineMs?: number | undefined;
+}
+
 /** The keys that a transaction attaches to a lease. */
 interface Attached {
   keys: number;
   bytes: number;
-  /** The size of the keys that were attached before, or null if not needed yet. */
-  bytesBefore: number | null;
 }
 
 /** A key that the transaction has written. */
@@ -188,14 +192,18 @@ class TxnExecution {
   }
 
   #leaseFor(
-    { key, lease, ttlMs }: PutOperation,
+    { key, lease, ttlMs, deadlineMs }: ExpiringPut,
     before: StoredRecord | undefined,
   ): number | RefusalReason {
-    const { leases, clock } = this.#state;
+    const { leases, clock, revision } = this.#state;
     if (ttlMs !== undefined) {
       const id = nextLeaseId(this.#state);
       this.#granted ??= [];
-      this.#granted.push({ id, ttlMs, expiresMs: clock.nowMs + ttlMs, isImplicit: true });
+      this.#granted.push(
+        deadlineMs === undefined
+          ? { id, ttlMs, expiresMs: clock.nowMs + ttlMs, isImplicit: true }
+          : { id, ttlMs, expiresMs: deadlineMs, isImplicit: true, deadlineRevision: revision },
+      );
       return id;
     }
     if (lease === undefined) return NO_LEASE;
@@ -211,7 +219,7 @@ class TxnExecution {
   #attach(lease: number, key: Key): boolean {
     const { leases } = this.#state;
     this.#attached ??= new Map();
-    const attached = this.#attached.get(lease) ?? { keys: 0, bytes: 0, bytesBefore: null };
+    const attached = this.#attached.get(lease) ?? { keys: 0, bytes: 0 };
     this.#attached.set(lease, attached);
     attached.keys++;
     attached.bytes += key.length;
@@ -219,8 +227,7 @@ class TxnExecution {
     if (keys > LIMITS.leaseKeysMax) return false;
     // So few that they cannot be too long need no looking at.
     if (keys * LIMITS.keyBytesMax <= LIMITS.leaseKeyBytesMax) return true;
-    attached.bytesBefore ??= leases.keyBytesOf(lease);
-    return attached.bytesBefore + attached.bytes <= LIMITS.leaseKeyBytesMax;
+    return leases.keyBytesOf(lease) + attached.bytes <= LIMITS.leaseKeyBytesMax;
   }
 
   #increment(operation: IncrementOperation): OperationResult | RefusalReason {

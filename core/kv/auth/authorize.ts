@@ -67,6 +67,8 @@ export function permissionsOf(command: Command): readonly Permission[] {
       return [];
     case "compact":
     case "maintain":
+    case "set_version":
+    case "set_time":
       return [{ kind: "right", right: "compaction" }];
     case "lease_grant":
     case "lease_keep_alive":

@@ -61,7 +61,7 @@ export interface SetMutation {
   readonly key: Key;
   /** The value. */
   readonly value: EncodedValue;
-  /** The time of the leader's wall clock at which the key expires; 0 for never. */
+  /** The time at which the key expires, in milliseconds since 1970; 0 for never. */
   readonly expireAtMs: number;
 }
 

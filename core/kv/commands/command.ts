@@ -12,6 +12,8 @@
  *   7 lease_revoke     lease varint
  *   8 auth             change (auth_change.ts)
  *   9 atomic_write     checks and mutations (atomic_write.ts)
+ *  10 set_version      version u8
+ *  11 set_time         timeMs varint, revision varint
  * ```
  *
  * @module
@@ -23,6 +25,8 @@ import { ByteSlab } from "../../codec/byte_slab.ts";
 import { ByteWriter } from "../../codec/byte_writer.ts";
 import { EnumCodec } from "../../codec/enum_codec.ts";
 import { LIMITS } from "../../limits.ts";
+import type { QuorumTime } from "../../replica/state_machine.ts";
+import { STATE_VERSIONS } from "../state_version.ts";
 import { readRequestKey, type RequestKey, writeRequestKey } from "./request_key.ts";
 import { type TxnFault, validateTxn } from "./validate_txn.ts";
 import type { TxnRequest } from "./operation.ts";
@@ -41,7 +45,7 @@ export type Command =
   | TxnCommand
   | OpenSessionCommand
   | CompactCommand
-  | MaintainCommand
+  | LeaderCommand
   | LeaseCommand
   | AuthCommand
   | AtomicWriteCommand;
@@ -87,6 +91,29 @@ export interface CompactCommand extends Idempotent {
   readonly kind: "compact";
   /** The first revision that remains readable: after the last compaction, at most the current one. */
   readonly revision: number;
+}
+
+/** A command that no client can send. */
+export type LeaderCommand = MaintainCommand | SetVersionCommand | SetTimeCommand;
+
+/** Whether nodes propose a command by themselves. */
+export function isLeaderCommand(command: Command): command is LeaderCommand {
+  const { kind } = command;
+  return kind === "maintain" || kind === "set_version" || kind === "set_time";
+}
+
+/** Raises the version of the state. Every member has agreed to it. */
+export interface SetVersionCommand {
+  /** The kind of command. */
+  readonly kind: "set_version";
+  /** The version. */
+  readonly version: number;
+}
+
+/** Sets the date by the clocks of a quorum, and deletes the keys whose deadline has passed by it. */
+export interface SetTimeCommand extends QuorumTime {
+  /** The kind of command. */
+  readonly kind: "set_time";
 }
 
 /** The leader's periodic command: expires leases and compacts history. */
@@ -144,6 +171,13 @@ export function encodeCommand(command: Command): Uint8Array {
     case "maintain":
       writer.varint(command.compactRevision);
       break;
+    case "set_version":
+      writer.u8(command.version);
+      break;
+    case "set_time":
+      writer.varint(command.timeMs);
+      writer.varint(command.revision);
+      break;
     case "lease_grant":
       writer.varint(command.lease);
       writer.varint(command.ttlMs);
@@ -183,8 +217,7 @@ export function decodeCommand(bytes: Uint8Array): Command {
 function readCommand(reader: ByteReader): Command {
   const kind = KINDS.nameOf(reader.u8()) ?? reader.fail("Command is of an unknown kind");
   const name = readRequestKey(reader);
-  const isNameable = kind !== "open_session" && kind !== "maintain" && kind !== "auth";
-  if (!isNameable && name.once !== undefined) reader.fail("Command cannot have a name");
+  if (name.once !== undefined && UNNAMED.has(kind)) reader.fail("Command cannot have a name");
   switch (kind) {
     case "commit": {
       const txn = readCommit(reader);
@@ -196,6 +229,10 @@ function readCommand(reader: ByteReader): Command {
       return { kind, ...name, revision: reader.varint() };
     case "maintain":
       return { kind, compactRevision: reader.varint() };
+    case "set_version":
+      return { kind, version: readVersion(reader) };
+    case "set_time":
+      return { kind, timeMs: reader.varint(), revision: reader.varint() };
     case "lease_grant":
       return { kind, ...name, lease: reader.varint(), ttlMs: readTtlMs(reader) };
     case "lease_keep_alive":
@@ -228,6 +265,11 @@ export function requestKeyOf(command: Command): RequestKey | undefined {
   return "once" in command ? command.once : undefined;
 }
 
+function readVersion(reader: ByteReader): number {
+  const version = reader.u8();
+  return version <= STATE_VERSIONS.latest ? version : reader.fail("State version is unknown");
+}
+
 function readTtlMs(reader: ByteReader): number {
   const ttlMs = reader.varint();
   if (ttlMs < 1 || ttlMs > LIMITS.leaseTtlMsMax) reader.fail("Time to live is out of bounds");
@@ -256,7 +298,17 @@ const KINDS: EnumCodec<Command["kind"]> = new EnumCodec({
   lease_revoke: 7,
   auth: 8,
   atomic_write: 9,
+  set_version: 10,
+  set_time: 11,
 });
+/** The kinds without a request key. */
+const UNNAMED = new Set<Command["kind"]>([
+  "open_session",
+  "maintain",
+  "auth",
+  "set_version",
+  "set_time",
+]);
 const FAULTS: Readonly<Record<TxnFault, string>> = {
   too_many_operations: "Commit has too many operations",
   nested_too_deep: "Commit is nested too deep",

@@ -6,26 +6,62 @@
  * between the last entry of a term and the first one of the next does not. A lease may live that much
  * longer, but a leader whose clock is wrong can neither expire it early nor keep it alive.
  *
+ * Tokens and the audit need the date. The command `set_time` sets it by the clocks of a quorum, and
+ * replicated time advances it.
+ *
  * @module
  */
 
 import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";
 import type { LeaderTime } from "../../replica/state_machine.ts";
+import { STATE_VERSIONS } from "../state_version.ts";
+
+/** The difference from the clocks of a quorum at which the leader sets the date again. */
+const DRIFT_MS_MAX = 2_000;
+
+/** The difference from the date up to which a leader's timestamps count as right. */
+const TRUST_MS = 3_000;
 
 /** A clock that never goes back and is equal on all replicas. */
 export class ReplicatedClock {
   #nowMs = 0;
   #last: LeaderTime = { term: 0, timeMs: 0 };
+  /** The last time of a quorum, and the replicated time of its entry. */
+  #set: { readonly dateMs: number; readonly atMs: number } | null = null;
 
   /** The time in milliseconds, roughly since 1970 by the clock of the first leader. */
   get nowMs(): number {
     return this.#nowMs;
   }
 
-  /** The leader's wall clock at the last entry. */
-  get leaderMs(): number {
-    return this.#last.timeMs;
+  /** Whether the clocks of a quorum have ever set the date. */
+  get isSet(): boolean {
+    return this.#set !== null;
+  }
+
+  /**
+   * The date of the last entry, in milliseconds since 1970. It is the leader's timestamp, which is the
+   * more exact, unless the clocks of a quorum contradict that.
+   */
+  get dateMs(): number {
+    const { timeMs } = this.#last;
+    const dateMs = this.#dateAt(this.#nowMs) ?? timeMs;
+    return Math.abs(timeMs - dateMs) <= TRUST_MS ? timeMs : dateMs;
+  }
+
+  /** Sets the date of the last entry. */
+  set(dateMs: number): void {
+    this.#set = { dateMs, atMs: this.#nowMs };
+  }
+
+  /** Whether the date is set, and near the time of a quorum. */
+  agreesWith(timeMs: number, now: LeaderTime): boolean {
+    return Math.abs((this.#dateAt(this.at(now)) ?? Infinity) - timeMs) <= DRIFT_MS_MAX;
+  }
+
+  #dateAt(nowMs: number): number | null {
+    return this.#set === null ? null : this.#set.dateMs + nowMs - this.#set.atMs;
   }
 
   /** Advances to the timestamp of an entry. */
@@ -49,17 +85,25 @@ export class ReplicatedClock {
   }
 
   /** Writes the clock, as snapshots contain it. */
-  writeTo(writer: ByteWriter): void {
+  writeTo(writer: ByteWriter, version: number): void {
     writer.varint(this.#nowMs);
     writer.varint(this.#last.term);
     writer.varint(this.#last.timeMs);
+    if (version < STATE_VERSIONS.deadlines) return;
+    writer.flag(this.#set !== null);
+    if (this.#set === null) return;
+    writer.varint(this.#set.dateMs);
+    writer.varint(this.#set.atMs);
   }
 
   /** Reads the clock that {@linkcode ReplicatedClock.writeTo} wrote. */
-  static readFrom(reader: ByteReader): ReplicatedClock {
+  static readFrom(reader: ByteReader, version: number): ReplicatedClock {
     const clock = new ReplicatedClock();
     clock.#nowMs = reader.varint();
     clock.#last = { term: reader.varint(), timeMs: reader.varint() };
+    if (version >= STATE_VERSIONS.deadlines && reader.flag()) {
+      clock.#set = { dateMs: reader.varint(), atMs: reader.varint() };
+    }
     return clock;
   }
 }

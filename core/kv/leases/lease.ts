@@ -1,6 +1,6 @@
 /**
  * Leases: keys with a time to live that clients renew. Leases use replicated time, so their expiry
- * depends on the log alone.
+ * depends on the log alone. A key of Deno KV has a lease with a deadline instead: it expires at a date.
  *
  * @module
  */
@@ -8,7 +8,8 @@
 import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";
 import { LIMITS } from "../../limits.ts";
-import { type Key, prefixEnd } from "../records/key.ts";
+import type { QuorumTime } from "../../replica/state_machine.ts";
+import { type Key, KEY_FIRST, prefixEnd } from "../records/key.ts";
 import { numberKey } from "../records/number_key.ts";
 import { Tree, type TreeReader } from "../records/tree.ts";
 
@@ -18,10 +19,12 @@ export interface Lease {
   readonly id: number;
   /** The time to live after the grant or a renewal, in milliseconds. */
   readonly ttlMs: number;
-  /** The replicated time at which it expires. */
+  /** The replicated time at which it expires, or the date of its deadline. */
   readonly expiresMs: number;
   /** Whether it exists for one key, with which it is deleted. */
   readonly isImplicit: boolean;
+  /** The revision that set its deadline, if it has one. */
+  readonly deadlineRevision?: number;
 }
 
 /** Read access to the leases or a view of them. */
@@ -40,7 +43,10 @@ export interface LeaseReader {
 export class LeaseTable implements LeaseReader {
   readonly #byId = new Tree<Lease>();
   readonly #byExpiry = new Tree<Lease>();
+  readonly #byDeadline = new Tree<Lease>();
   readonly #keys = new Tree<Key>();
+  /** The size of the keys of each lease that clients have granted. */
+  readonly #keyBytes = new Map<number, number>();
 
   /** The number of items. */
   get size(): number {
@@ -58,9 +64,9 @@ export class LeaseTable implements LeaseReader {
     return this.#keys.count(place, prefixEnd(place));
   }
 
-  /** Returns the size of the attached keys, in linear time. */
+  /** Returns the size of the attached keys of a lease that a client has granted. */
   keyBytesOf(id: number): number {
-    return this.keysOf(id).reduce((bytes, key) => bytes + key.length, 0);
+    return this.#keyBytes.get(id) ?? 0;
   }
 
   /** The attached keys, in order. */
@@ -73,27 +79,62 @@ export class LeaseTable implements LeaseReader {
     return idsIn(this.#byId, { after, limit });
   }
 
-  /** Returns the lease that expires first, or undefined. */
+  /** Returns the lease without a deadline that expires first, or undefined. */
   first(): Lease | undefined {
-    return this.#byExpiry.ceiling("" as Key)?.[1];
+    return this.#byExpiry.ceiling(KEY_FIRST)?.[1];
+  }
+
+  /** The earliest deadline, or infinity. */
+  get nextDeadlineMs(): number {
+    return this.#byDeadline.ceiling(KEY_FIRST)?.[1].expiresMs ?? Infinity;
+  }
+
+  /**
+   * Returns the leases of one write that share the earliest deadline which has passed. A time says
+   * nothing about deadlines that were set after the clocks were read.
+   */
+  firstPassed({ timeMs, revision }: QuorumTime): readonly Lease[] {
+    const passed: Lease[] = [];
+    // The ids of one write follow each other, so its leases are neighbours.
+    this.#byDeadline.scan(KEY_FIRST, (_, lease) => {
+      const { expiresMs, deadlineRevision } = passed[0] ?? lease;
+      const isSame = lease.expiresMs === expiresMs && lease.deadlineRevision === deadlineRevision;
+      if (!isSame || expiresMs > timeMs) return false;
+      if (deadlineRevision! <= revision) passed.push(lease);
+      return true;
+    });
+    return passed;
   }
 
   /** Adds a lease, or replaces the one with its id. */
   set(lease: Lease): void {
     const before = this.get(lease.id);
-    if (before !== undefined) this.#byExpiry.delete(expiryPlaceOf(before));
+    if (before !== undefined) this.#queueOf(before).delete(expiryPlaceOf(before));
     this.#byId.set(placeOf(lease.id), lease);
-    this.#byExpiry.set(expiryPlaceOf(lease), lease);
+    this.#queueOf(lease).set(expiryPlaceOf(lease), lease);
+    if (before === undefined && !lease.isImplicit) this.#keyBytes.set(lease.id, 0);
+  }
+
+  #queueOf({ deadlineRevision }: Lease): Tree<Lease> {
+    return deadlineRevision === undefined ? this.#byExpiry : this.#byDeadline;
+  }
+
+  #addKeyBytes(id: number, bytes: number): void {
+    const before = this.#keyBytes.get(id);
+    if (before !== undefined) this.#keyBytes.set(id, before + bytes);
   }
 
   /** Attaches a key to a lease. */
   attach(id: number, key: Key): void {
+    const { size } = this.#keys;
     this.#keys.set(keyPlaceOf(id, key), key);
+    if (this.#keys.size > size) this.#addKeyBytes(id, key.length);
   }
 
   /** Detaches a key from its lease. Deletes a lease that exists for this key. */
   detach(id: number, key: Key): void {
     this.#keys.delete(keyPlaceOf(id, key));
+    this.#addKeyBytes(id, -key.length);
     const lease = this.get(id);
     if (lease?.isImplicit === true) this.#delete(lease);
   }
@@ -101,7 +142,8 @@ export class LeaseTable implements LeaseReader {
   /** Deletes a lease without keys. */
   #delete(lease: Lease): void {
     this.#byId.delete(placeOf(lease.id));
-    this.#byExpiry.delete(expiryPlaceOf(lease));
+    this.#queueOf(lease).delete(expiryPlaceOf(lease));
+    this.#keyBytes.delete(lease.id);
   }
 
   /** Deletes a lease and detaches its keys. Returns them, in order. */
@@ -138,8 +180,13 @@ export function writeLease(writer: ByteWriter, lease: Lease): void {
   writer.varint(lease.id);
   writer.varint(lease.ttlMs);
   writer.varint(lease.expiresMs);
-  writer.flag(lease.isImplicit);
+  if (lease.deadlineRevision === undefined) return writer.flag(lease.isImplicit);
+  writer.u8(DEADLINE);
+  writer.varint(lease.deadlineRevision);
 }
+
+/** Stands in place of the flag of a lease, before the revision of its deadline. */
+const DEADLINE = 2;
 
 /**
  * Reads a lease.
@@ -150,7 +197,9 @@ export function readLeaseEntry(reader: ByteReader): Lease {
   const [id, ttlMs, expiresMs] = [reader.varint(), reader.varint(), reader.varint()];
   if (id === 0) reader.fail("Lease has no id");
   if (ttlMs === 0 || ttlMs > LIMITS.leaseTtlMsMax) reader.fail("Time to live is out of bounds");
-  return { id, ttlMs, expiresMs, isImplicit: reader.flag() };
+  return reader.skip(DEADLINE)
+    ? { id, ttlMs, expiresMs, isImplicit: true, deadlineRevision: reader.varint() }
+    : { id, ttlMs, expiresMs, isImplicit: reader.flag() };
 }
 
 function keysIn(keys: TreeReader<Key>, id: number): Key[] {

@@ -99,7 +99,7 @@ export interface ReadSource {
   readonly records: TreeReader<StoredRecord>;
   readonly history: HistoryReader;
   readonly leases: LeaseReader;
-  readonly clock: { readonly nowMs: number };
+  readonly clock: { readonly nowMs: number; readonly dateMs: number };
 }
 
 /** Creates a reader of an immutable state. */
@@ -135,7 +135,8 @@ export function readKeyAt(
 export function readLeaseTime({ leases, clock }: ReadSource, id: number): LeaseTime | null {
   const lease = leases.get(id);
   if (lease === undefined) return null;
-  const leftMs = Math.max(0, lease.expiresMs - clock.nowMs);
+  const nowMs = lease.deadlineRevision === undefined ? clock.nowMs : clock.dateMs;
+  const leftMs = Math.max(0, lease.expiresMs - nowMs);
   return { id, ttlMs: lease.ttlMs, leftMs, keys: leases.keysOf(id) };
 }
 

@@ -297,6 +297,14 @@ export const MAKERS: {
     requestId: draw.integer(),
     granted: draw.flag() ? { index: draw.index(), proof: draw.oneOf(PROOFS) } : null,
   }),
+  report_request: (draw) => ({ type: "report_request", requestId: draw.integer() }),
+  report_response: (draw) => ({
+    type: "report_response",
+    requestId: draw.integer(),
+    stateVersion: draw.integer(),
+    timeMs: draw.integer(),
+    quotaBytes: draw.integer(),
+  }),
   status_request: (draw) => ({ type: "status_request", requestId: draw.integer() }),
   status_response: (draw) => ({
     type: "status_response",

@@ -1,0 +1,55 @@
+/**
+ * Chooses the commands that the leader proposes by itself.
+ *
+ * @module
+ */
+
+import type { LeaderTime, QuorumTime } from "../../replica/state_machine.ts";
+import type { LeaderCommand } from "../commands/command.ts";
+import type { KvState } from "../state.ts";
+import { STATE_VERSIONS } from "../state_version.ts";
+import { compactionDue, type RetentionPolicy } from "./compaction.ts";
+
+/** Returns the most urgent command that is due, or null. */
+export function maintenanceDue(
+  state: KvState,
+  { policy, time }: { readonly policy: RetentionPolicy; readonly time: LeaderTime },
+): LeaderCommand | null {
+  const { stateVersion: version = 0, quorumTime = null } = time;
+  // Releases before that version do not know the command.
+  if (version > state.version && version >= STATE_VERSIONS.deadlines) {
+    return { kind: "set_version", version };
+  }
+  const compactRevision = compactionDue(state, { policy, time });
+  if (compactRevision !== null) return { kind: "maintain", compactRevision };
+  if (quorumTime !== null && isTimeDue(state, quorumTime, time)) {
+    return { kind: "set_time", ...quorumTime };
+  }
+  const isSwept = state.sweptRevision === state.compactRevision;
+  return isSwept && !isLeaseDue(state, time) ? null : { kind: "maintain", compactRevision: 0 };
+}
+
+/** Whether a deadline has passed, or the store needs the date and has a wrong one. */
+function isTimeDue(
+  { version, leases, clock, auth }: KvState,
+  quorumTime: QuorumTime,
+  now: LeaderTime,
+): boolean {
+  if (version < STATE_VERSIONS.deadlines) return false;
+  if (leases.firstPassed(quorumTime).length > 0) return true;
+  const needsDate = clock.isSet || auth.isUsed || leases.nextDeadlineMs < Infinity;
+  return needsDate && !clock.agreesWith(quorumTime.timeMs, now);
+}
+
+/**
+ * Whether a lease has expired, or the leases need an entry to keep their time. Replicated time continues
+ * only with the first entry of a term, and the time after the last entry of a term is lost.
+ */
+function isLeaseDue({ leases, clock }: KvState, now: LeaderTime): boolean {
+  const first = leases.first();
+  return first !== undefined &&
+    (!clock.knows(now.term) ||
+      Math.min(first.expiresMs, clock.nowMs + CHECKPOINT_MS) <= clock.at(now));
+}
+
+const CHECKPOINT_MS = 10_000;

@@ -1,0 +1,31 @@
+/**
+ * The messages in which members tell each other what differs between their machines.
+ *
+ * @module
+ */
+
+/** The properties of a member that the log cannot know. */
+export interface MemberReport {
+  /** The newest version of the state that the member agrees to. */
+  readonly stateVersion: number;
+  /** The system clock of the member, in milliseconds since 1970. */
+  readonly timeMs: number;
+  /** The largest state that the member has memory for; 0 for no limit. */
+  readonly quotaBytes: number;
+}
+
+/** Asks a member for its report. */
+export interface ReportRequest {
+  /** The type of the message. */
+  readonly type: "report_request";
+  /** The id that the response repeats. */
+  readonly requestId: number;
+}
+
+/** Answers a {@linkcode ReportRequest}. */
+export interface ReportResponse extends MemberReport {
+  /** The type of the message. */
+  readonly type: "report_response";
+  /** The id of the request. */
+  readonly requestId: number;
+}

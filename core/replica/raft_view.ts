@@ -1,0 +1,77 @@
+/**
+ * The properties of a Raft node that the host of a replica may read.
+ *
+ * @module
+ */
+
+import type { Configuration, Member } from "../raft/configuration.ts";
+import type { LogIndex, NodeId, Term } from "../raft/ids.ts";
+import type { Inspection } from "../raft/inspection.ts";
+import type { Role } from "../raft/message.ts";
+import type { RaftNode } from "../raft/node.ts";
+import type { Corruption } from "./messages.ts";
+
+/** Read access to a Raft node. */
+export class RaftView {
+  readonly #node: RaftNode<unknown>;
+
+  /** Creates a view that follows the node. */
+  constructor(node: RaftNode<unknown>) {
+    this.#node = node;
+  }
+
+  /** The id of this node. */
+  get id(): NodeId {
+    return this.#node.id;
+  }
+
+  /** The role of the node in its term. */
+  get role(): Role {
+    return this.#node.role;
+  }
+
+  /** The node's current term. */
+  get term(): Term {
+    return this.#node.term;
+  }
+
+  /** The leader of the term, or null if the node knows none. */
+  get leaderId(): NodeId | null {
+    return this.#node.leaderId;
+  }
+
+  /** All members of the cluster, ordered by id. */
+  get members(): readonly Member[] {
+    return this.#node.configuration.members;
+  }
+
+  /** The cluster's current configuration. */
+  get configuration(): Configuration {
+    return this.#node.configuration;
+  }
+
+  /** The index of the entry with {@linkcode RaftView.configuration}. */
+  get configurationIndex(): LogIndex {
+    return this.#node.configurationIndex;
+  }
+
+  /** Whether the node knows that {@linkcode RaftView.configuration} is committed. */
+  get isConfigurationCommitted(): boolean {
+    return this.#node.isConfigurationCommitted;
+  }
+
+  /** The nodes to keep connections to: the other members, and removed ones that do not know it yet. */
+  get peers(): readonly Member[] {
+    return this.#node.peers;
+  }
+
+  /** The corrupt entries and missing state that this node still has to repair. */
+  get damage(): Corruption {
+    return this.#node.repair;
+  }
+
+  /** Copies votes, timer, progress and the last `entriesMax` entries. */
+  inspect(entriesMax: number): Inspection {
+    return this.#node.inspect(entriesMax);
+  }
+}
