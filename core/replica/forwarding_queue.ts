@@ -85,6 +85,9 @@ const REQUESTS_MAX = 10_000;
 /** Maximum size of their bodies. A leader accepts as many uncommitted bytes. */
 const BYTES_MAX = 64 * 1024 * 1024;
 
+/** Maximum size of the bodies that one leader has not answered. A larger body travels alone. */
+const WINDOW_BYTES = 4 * 1024 * 1024;
+
 /** The requests of one kind. */
 export class ForwardingQueue<Body> {
   readonly #options: QueueOptions<Body>;
@@ -94,6 +97,10 @@ export class ForwardingQueue<Body> {
   readonly #forwarded = new PendingMap<number, ForwardedRequest<Body>>();
   #lastRequestId = 0;
   #bytes = 0;
+  /** The size of the forwarded bodies by receiver. Those at a deposed leader hold up no others. */
+  readonly #inFlightBytes = new Map<NodeId, number>();
+  /** Whether the waiting requests have a leader, and lack only room in the window. */
+  #isWindowFull = false;
   /** Whether a request may wait that is not from a client of this node. */
   #hasForeign = false;
 
@@ -141,6 +148,7 @@ export class ForwardingQueue<Body> {
       readonly start: (request: WaitingRequest<Body>) => void;
     },
   ): void {
+    this.#isWindowFull = false;
     if (this.#waiting.length === 0 || node.isHandingOver) return;
     if (node.role === "leader") {
       for (const request of this.#takeWaiting()) {
@@ -161,14 +169,27 @@ export class ForwardingQueue<Body> {
     this.#hasForeign = false;
     const { leaderId, term } = node;
     if (leaderId === null || !isUp(leaderId) || this.#backoff.covers(leaderId, nowMs)) return;
-    for (const { origin, body } of this.#takeWaiting()) {
+    this.#forward(leaderId, { term, nowMs });
+  }
+
+  /** Forwards as many waiting requests as the window has room for. */
+  #forward(to: NodeId, { term, nowMs }: { readonly term: Term; readonly nowMs: number }): void {
+    const { output, sender, sizeOf, toMessage } = this.#options;
+    let inFlightBytes = this.#inFlightBytes.get(to) ?? 0;
+    let count = 0;
+    for (const { origin, body } of this.#waiting) {
+      this.#isWindowFull = inFlightBytes > 0 && inFlightBytes + sizeOf(body) > WINDOW_BYTES;
+      if (this.#isWindowFull) break;
+      count++;
       if (origin.kind !== "client") continue;
+      inFlightBytes += sizeOf(body);
       const requestId = ++this.#lastRequestId;
-      const request = { origin, body, to: leaderId, atMs: nowMs };
+      const request = { origin, body, to, atMs: nowMs };
       this.#forwarded.set(requestId, request);
-      const { output, sender, toMessage } = this.#options;
-      output.send(leaderId, toMessage({ sender, requestId, term }, request));
+      output.send(to, toMessage({ sender, requestId, term }, request));
     }
+    this.#waiting.splice(0, count);
+    this.#inFlightBytes.set(to, inFlightBytes);
   }
 
   /**
@@ -183,7 +204,7 @@ export class ForwardingQueue<Body> {
   ): ForwardedRequest<Body> | null {
     const request = this.#forwarded.get(requestId);
     if (sender !== this.#options.sender || request === undefined) return null;
-    this.#forwarded.take(requestId);
+    this.#takeForwarded(requestId);
     if (end.kind === "failed" && end.reason === "not_leader") {
       this.#backoff.note(request.to, nowMs + backoffMs);
       this.#waiting.push(request);
@@ -202,7 +223,8 @@ export class ForwardingQueue<Body> {
 
   /** Fails the requests whose deadline has passed. */
   expire(nowMs: number): void {
-    this.#failWaiting("no_leader", ({ deadlineMs }) => deadlineMs <= nowMs);
+    const reason = this.#isWindowFull ? "overloaded" : "no_leader";
+    this.#failWaiting(reason, ({ deadlineMs }) => deadlineMs <= nowMs);
     this.#failForwarded("timeout", ({ origin }) => origin.deadlineMs <= nowMs);
   }
 
@@ -235,6 +257,11 @@ export class ForwardingQueue<Body> {
     return waiting;
   }
 
+  #takeForwarded(requestId: number): void {
+    const { to, body } = this.#forwarded.take(requestId)!;
+    this.#inFlightBytes.set(to, this.#inFlightBytes.get(to)! - this.#options.sizeOf(body));
+  }
+
   #failWaiting(reason: ProposalFailure, isMeant: (origin: Origin) => boolean): void {
     for (const request of this.#takeWaiting()) {
       if (!isMeant(request.origin)) {
@@ -252,7 +279,7 @@ export class ForwardingQueue<Body> {
   ): void {
     for (const [requestId, request] of this.#forwarded.entries()) {
       if (!isMeant(request)) continue;
-      this.#forwarded.take(requestId);
+      this.#takeForwarded(requestId);
       this.#release(request);
       this.fail(request.origin, reason);
     }

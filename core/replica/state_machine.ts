@@ -27,6 +27,9 @@ export interface StateMachine<Result> {
   /** The earliest time of a quorum's clocks at which a command becomes due. Default: never. */
   readonly nextDeadlineMs?: number;
 
+  /** Recognizes the commands that clients send again. Without it, the leader appends every copy. */
+  readonly copies?: CommandCopies<Result>;
+
   /** The approximate size of a snapshot. Default: the size of the last one. */
   readonly sizeBytes?: number;
 
@@ -82,6 +85,18 @@ export interface QuorumTime {
   readonly timeMs: number;
   /** A revision that was committed before the clocks were read. They may have been corrected since. */
   readonly revision: number;
+}
+
+/** Lets a copy of a command wait for the entry of the first one. No method throws. */
+export interface CommandCopies<Result> {
+  /** Returns a natural number that all copies share, or null if a copy would take effect again. */
+  hashOf(payload: Uint8Array): number | null;
+
+  /** Whether a command repeats an earlier one with the same hash, and may have its result. */
+  isCopy(payload: Uint8Array, first: Uint8Array): boolean;
+
+  /** Returns the result of a copy, given that of the first command. */
+  replayOf(result: Result): Result;
 }
 
 /** Restores a snapshot in steps. */

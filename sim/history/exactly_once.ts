@@ -50,7 +50,9 @@ function checkAcknowledged(
   if (applied === null) return [];
   const entry = byIndex.get(applied.index);
   const other = entry?.operation ?? null;
-  const isThere = other === operation.id && isSame(entry?.result, applied.result) &&
+  // A copy that joined a pending entry gets the result of that entry as a replay.
+  const result = isRepeated(applied.result) ? { ...entry?.result, replayed: true } : entry?.result;
+  const isThere = other === operation.id && isSame(result, applied.result) &&
     isSame(entry?.command, operation.request);
   if (isThere) return [];
   return [{

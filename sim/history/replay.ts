@@ -97,6 +97,8 @@ function differenceOf(entry: JournalEntry, expectation: Expectation): Finding {
 
 function ruleOf({ command, result }: JournalEntry, { expected, expired }: Expectation): string {
   if (isRepeated(result) !== isRepeated(expected)) return HISTORY_RULES.exactlyOnce;
+  const isForgotten = expected.kind === "refused" && expected.reason === "session_expired";
+  if (isForgotten) return HISTORY_RULES.exactlyOnce;
   const isOfLease = expired || command.kind.startsWith("lease_") ||
     [result, expected].some((each) => each.kind === "refused" && each.reason.startsWith("lease_"));
   if (isOfLease) return HISTORY_RULES.lease;

@@ -62,10 +62,10 @@ Deno.test("a forwarded request counts until it ends, also while it waits for ano
   fill(held);
   held.flush(FOLLOWER);
   assertEquals([fill(held), held.queue.count], [0, 64]);
-  held.respond(7, "not_leader");
+  held.respond(3, "not_leader");
   assertEquals([fill(held), held.queue.count], [0, 64]);
-  held.respond(8, "lost");
-  held.respond(8, "lost");
+  held.respond(4, "lost");
+  held.respond(4, "lost");
   assertEquals(fill(held), 1);
 });
 
@@ -76,8 +76,10 @@ Deno.test("a request that leaves the queue makes room for another", () => {
     ({ queue }) => queue.expire(1_000),
     ({ queue }) => queue.stop(),
     ({ queue, flush }) => {
-      flush(FOLLOWER);
-      queue.onPeerDown(n2);
+      for (let window = 0; window < 16; window++) {
+        flush(FOLLOWER);
+        queue.onPeerDown(n2);
+      }
     },
     ({ queue, flush }) => {
       flush(FOLLOWER);
@@ -133,4 +135,20 @@ Deno.test("a request fails at its deadline: without effect if it waited, else as
     { kind: "failed", requestId: 1, reason: "timeout" },
   ]);
   assertEquals(queue.count, 2);
+});
+
+// [P-9]
+Deno.test("a window bounds the bytes on their way to each leader", () => {
+  const { queue, output, flush, respond } = empty();
+  const forwardedTo = (leaderId: string) => {
+    flush({ ...FOLLOWER, leaderId: leaderId as NodeId });
+    return output.take().messages.length;
+  };
+  for (let requestId = 1; requestId <= 9; requestId++) queue.add(client(requestId), MIB);
+  queue.add(client(10, 500), MIB);
+  assertEquals([forwardedTo("n2"), forwardedTo("n2")], [4, 0]);
+  respond(1, "lost");
+  assertEquals([forwardedTo("n2"), forwardedTo("n3")], [1, 4]);
+  queue.expire(500);
+  assertEquals(output.take().replies, [{ kind: "failed", requestId: 10, reason: "overloaded" }]);
 });

@@ -110,9 +110,9 @@ export const READS: readonly Mutant[] = [
   {
     row: "own 6",
     bug: "a command at which an installed snapshot ends counts as under way for ever",
-    file: "core/replica/proposals.ts",
-    anchor: "      if (at > index) continue;",
-    replacement: "      if (at >= index) continue;",
+    file: "core/replica/pending_entries.ts",
+    anchor: "at > index ? []",
+    replacement: "at >= index ? []",
     killer: {
       harness: "test",
       file: "core/replica/proposals_test.ts",

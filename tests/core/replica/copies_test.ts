@@ -1,0 +1,102 @@
+// What a leader does with a command that its client sends again.
+
+import { assert, assertEquals } from "@std/assert";
+import {
+  ANONYMOUS,
+  type Caller,
+  encodeCommand,
+  KvStateMachine,
+  type RequestKey,
+  withCaller,
+} from "@raftkv/core/kv";
+import { line } from "../../support/journal_machine.ts";
+import { append } from "../../support/raft_messages.ts";
+import { ReplicaBench } from "../../support/replica_bench.ts";
+
+/** A leader of three. The first letter of a command is its request key, and a replay is negative. */
+function leader(): ReplicaBench {
+  const bench = new ReplicaBench();
+  const copies = {
+    hashOf: (payload: Uint8Array) => payload[0],
+    isCopy: (payload: Uint8Array, first: Uint8Array) => `${payload}` === `${first}`,
+    replayOf: (result: number) => -result,
+  };
+  Object.assign(bench.machine, { copies });
+  return bench.lead();
+}
+
+// [P-8]
+Deno.test("copies share one entry, also when the first request has timed out", () => {
+  const bench = leader();
+  const before = bench.lastIndex;
+  bench.propose("a", 100);
+  bench.propose("a", 100);
+  bench.wait(200);
+  assertEquals(bench.replica.pendingCount, 0);
+  for (const text of ["another", "a", "b", "b"]) bench.propose(text);
+  bench.acknowledge();
+  assertEquals(
+    bench.replies.map((reply) => [reply.requestId, reply.kind === "applied" && reply.result]),
+    [[1, false], [2, false], [4, -1], [3, 2], [5, 3], [6, -3]],
+  );
+  assertEquals([bench.lastIndex - before, bench.replica.pendingCount], [3, 0]);
+});
+
+// [P-8]
+Deno.test("a forwarded command and its copy share one entry", () => {
+  const bench = leader();
+  const { term } = bench.replica;
+  const payload = line("a");
+  bench.receive("n2", {
+    type: "forward_request",
+    sender: 1,
+    requestId: 1,
+    term,
+    isTraced: false,
+    payload,
+  });
+  const index = bench.lastIndex;
+  const copy = bench.propose("a");
+  bench.acknowledge();
+  assertEquals(
+    [bench.lastIndex, bench.end(copy), bench.take("forward_response")[0]?.end.kind],
+    [index, "applied", "applied"],
+  );
+});
+
+// [P-8]
+Deno.test("a copy does not wait for an entry of an earlier term", () => {
+  const bench = leader();
+  for (const text of ["a", "b", "c"]) bench.propose(text, 60_000);
+  const term = bench.replica.term + 1;
+  bench.receive("n2", append(term, { previous: [1, term - 1], entries: [term] })).lead();
+  const before = bench.lastIndex;
+  const copy = bench.propose("c");
+  assertEquals([bench.lastIndex - before, bench.acknowledge().end(copy)], [1, "applied"]);
+});
+
+// [P-8]
+Deno.test("a copy has the request key, the content and the credential of the first command", () => {
+  const { copies } = new KvStateMachine();
+  const payloadOf = (once: RequestKey, lease: number, caller: Partial<Caller> = {}) =>
+    withCaller(encodeCommand({ kind: "lease_revoke", once, lease }), { ...ANONYMOUS, ...caller });
+  for (const once of [{ session: 2 ** 40, sequence: 2 ** 53 - 1 }, { idempotencyKey: "order-7" }]) {
+    const first = payloadOf(once, 1);
+    const copy = payloadOf(once, 1, { address: "::1", requestId: "again" });
+    assert(copies.hashOf(first) !== null);
+    assertEquals(copies.hashOf(copy), copies.hashOf(first));
+    const others = [
+      payloadOf(once, 2),
+      payloadOf(once, 1, { credential: "other" }),
+      payloadOf({ idempotencyKey: "order-8" }, 1),
+    ];
+    assertEquals([copy, ...others].map((each) => copies.isCopy(each, first)), [
+      true,
+      false,
+      false,
+      false,
+    ]);
+  }
+  const unnamed = [encodeCommand({ kind: "lease_revoke", lease: 1 }), Uint8Array.of(2, 255)];
+  assertEquals(unnamed.map(copies.hashOf), [null, null]);
+});
