@@ -7,18 +7,17 @@
  */
 
 import { quorumValue } from "./quorum.ts";
-import type { Instant } from "./instant.ts";
 import type { HeartbeatResponse } from "./message.ts";
 import type { Progress } from "./progress.ts";
 import type { LeaderState, LeaseState, NodeState } from "./state.ts";
 
 /** Creates the lease of a new leader, which no voter has granted yet. */
-export function newLease(now: Instant): LeaseState {
-  const { monotonicMs, wallMs } = now;
+export function newLease(now: { readonly nowMs: number; readonly systemMs: number }): LeaseState {
+  const { nowMs: monotonicMs, systemMs } = now;
   return {
     beganMs: monotonicMs,
     fromMs: monotonicMs,
-    minClockOffsetMs: wallMs - monotonicMs,
+    minClockOffsetMs: systemMs - monotonicMs,
     isRevoked: false,
   };
 }
@@ -70,7 +69,7 @@ export function renewLease(
 }
 
 /**
- * Drops the lease if the wall clock advanced further than the monotonic one. The machine was
+ * Drops the lease if the system clock advanced further than the monotonic one. The machine was
  * probably suspended, and its monotonic clock stopped.
  */
 export function checkClockDrift<Token>(
@@ -78,7 +77,7 @@ export function checkClockDrift<Token>(
   leader: LeaderState<Token>,
 ): void {
   const { lease, progress } = leader;
-  const clockOffsetMs = state.wallMs - state.nowMs;
+  const clockOffsetMs = state.systemMs - state.nowMs;
   if (clockOffsetMs - lease.minClockOffsetMs <= (state.timing.leaseDriftMs ?? Infinity)) {
     lease.minClockOffsetMs = Math.min(lease.minClockOffsetMs, clockOffsetMs);
     return;

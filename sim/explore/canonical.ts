@@ -20,7 +20,7 @@ export interface Writing {
  */
 const LEFT_OUT: ReadonlySet<string> = new Set([
   ...["timing", "windows", "random", "configuration"],
-  ...["nowMs", "wallMs"],
+  ...["nowMs", "wallMs", "systemMs"],
   // How soon a campaign is repeated is left to chance: any time may come first.
   "campaigns",
   // Lease reads are off: what clocks do to them is the simulator's business.

@@ -148,11 +148,11 @@ Deno.test("a leader that was paused for longer than its lease does not use it", 
 });
 
 //
-Deno.test("the lease ends if the wall clock ran ahead, since the machine was suspended", () => {
+Deno.test("the lease ends if the system clock ran ahead, since the machine was suspended", () => {
   const bench = promise(leader(), "n2", 200);
   const { nowMs } = bench;
   for (const aheadMs of [60, 100, 101]) {
-    bench.node.tick({ monotonicMs: nowMs + 1, wallMs: nowMs + 1 + aheadMs });
+    bench.node.tick({ monotonicMs: nowMs + 1, wallMs: nowMs + 1, systemMs: nowMs + 1 + aheadMs });
     assertEquals(grants(bench), aheadMs <= 100);
   }
   promise(bench, "n2", 200);
