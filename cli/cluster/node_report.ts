@@ -40,6 +40,7 @@ export type NodeReport =
       { kind: "refusing" | "unprotected" | "reloaded" | "not_reloaded" | "request" | "applied" }
     >
   >
+  | AsReport<Extract<NodeEvent, { kind: "clock_skew" | "clocks_agree" | "cluster_version" }>>
   | { readonly event: "internal_error"; readonly message: string }
   | { readonly event: "failed"; readonly message: string }
   | { readonly event: "stopped" };
@@ -95,6 +96,9 @@ export const LEVELS: Readonly<Record<NodeReport["event"], LogLevel>> = {
   peer_up: "info",
   reloaded: "info",
   stopped: "info",
+  cluster_version: "info",
+  clocks_agree: "info",
+  clock_skew: "warn",
   joining: "warn",
   leader_lost: "warn",
   peer_down: "warn",
@@ -142,6 +146,12 @@ export function describeReport(report: NodeReport): string {
       return `connected to ${report.peer}`;
     case "peer_down":
       return `no connection to ${report.peer}: ${report.reason}`;
+    case "clock_skew":
+      return describeSkew(report);
+    case "clocks_agree":
+      return `the clock of ${report.peer} agrees again`;
+    case "cluster_version":
+      return `the cluster version is ${report.version}`;
     case "unprotected":
       return report.lacks === "tokens"
         ? "whoever reaches this port may do everything; to require tokens, run: raftkv auth enable"
@@ -153,10 +163,7 @@ export function describeReport(report: NodeReport): string {
     case "request":
     case "applied": {
       const { event, ...fields } = report;
-      return [
-        event,
-        ...Object.entries(fields).filter(([, value]) => value).map((pair) => pair.join("=")),
-      ].join(" ");
+      return [event, ...describeFields(fields)].join(" ");
     }
     case "refusing":
       return `cannot accept all connections: ${report.reason}`;
@@ -167,6 +174,20 @@ export function describeReport(report: NodeReport): string {
     case "stopped":
       return "stopped";
   }
+}
+
+/** Returns a warning about the clock of a peer. */
+export function describeSkew(
+  { peer, skewMs }: { readonly peer: string; readonly skewMs: number },
+): string {
+  const seconds = (Math.abs(skewMs) / 1_000).toLocaleString("en-US", { maximumFractionDigits: 1 });
+  return `the clock of ${peer} is ${seconds} s ${
+    skewMs > 0 ? "ahead" : "behind"
+  }: check NTP on both hosts`;
+}
+
+function describeFields(fields: object): readonly string[] {
+  return Object.entries(fields).filter(([, value]) => value).map((pair) => pair.join("="));
 }
 
 function describeReading(

@@ -4,7 +4,8 @@
  * @module
  */
 
-import type { ClusterStatusAnswer, NodeStatusJson } from "@raftkv/core/api";
+import { CLOCK_SKEW_MS_MAX, type ClusterStatusAnswer, type NodeStatusJson } from "@raftkv/core/api";
+import { describeSkew } from "../cluster/node_report.ts";
 import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
@@ -60,7 +61,23 @@ export function describeStatus(answer: ClusterStatusAnswer, style: Style): strin
     `cluster ${clusterId}, term ${term}, ${leader} (as ${nodeId} sees it)`,
     style.dim(titles),
     ...rows.map((row, index) => paint(row, { node: nodes[index], style })),
+    ...skewLines(nodes).map(style.red),
+    ...versionLines(answer),
   ].join("\n");
+}
+
+function skewLines(nodes: readonly NodeStatusJson[]): readonly string[] {
+  return nodes.flatMap(({ id: peer, clockSkewMs: skewMs = 0 }) =>
+    Math.abs(skewMs) > CLOCK_SKEW_MS_MAX ? [describeSkew({ peer, skewMs })] : []
+  );
+}
+
+/** Names the members that an upgrade of the cluster version waits for. */
+function versionLines({ clusterVersion = 0, nodes }: ClusterStatusAnswer): readonly string[] {
+  const newest = Math.max(...nodes.map((node) => node.clusterVersionMax ?? 0));
+  const awaited = nodes.filter((node) => node.clusterVersionMax !== newest).map(({ id }) => id);
+  if (newest <= clusterVersion || awaited.length === 0) return [];
+  return [`cluster version ${clusterVersion}; version ${newest} waits for ${awaited.join(", ")}`];
 }
 
 function cells(node: NodeStatusJson): readonly string[] {

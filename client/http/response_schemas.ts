@@ -325,7 +325,10 @@ export const isClusterStatus: Shape<ClusterStatusAnswer> = shape<ClusterStatusAn
     appliedIndex: optional(count),
     snapshotIndex: optional(count),
     revision: optional(count),
+    clusterVersionMax: optional(count),
+    clockSkewMs: optional(count),
   })),
+  clusterVersion: optional(count),
   shortOfRoom: optional(flag),
 });
 

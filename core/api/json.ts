@@ -190,7 +190,14 @@ export interface NodeStatusJson {
   readonly snapshotIndex?: number;
   /** The revision of its store. */
   readonly revision?: number;
+  /** The newest cluster version that it agrees to; left out if its release does not say. */
+  readonly clusterVersionMax?: number;
+  /** The least by which its clock is ahead of the responding node's; negative if it is behind. */
+  readonly clockSkewMs?: number;
 }
+
+/** The difference between the clocks of two members above which nodes and tools warn. */
+export const CLOCK_SKEW_MS_MAX: number = 1_000;
 
 /** Response to `GET /cluster/status`. */
 export interface ClusterStatusAnswer {
@@ -204,6 +211,8 @@ export interface ClusterStatusAnswer {
   readonly term: number;
   /** All members, including the responding node. */
   readonly nodes: readonly NodeStatusJson[];
+  /** The version of the data, which decides the releases that can be members. */
+  readonly clusterVersion?: number;
   /** Whether the responding node's disk is full; left out if it is not. */
   readonly shortOfRoom?: boolean;
 }

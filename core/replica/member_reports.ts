@@ -22,6 +22,8 @@ const INTERVAL_MS = 1_000;
 /** The age at which the reading of a clock stops to count. */
 const AGE_MS_MAX = 3 * INTERVAL_MS;
 
+type Machine = Pick<StateMachine<unknown>, "revision" | "nextDeadlineMs">;
+
 interface SentRequest {
   readonly requestId: number;
   readonly sentMs: number;
@@ -31,7 +33,7 @@ interface SentRequest {
 /** The reports that one replica sends and has received. */
 export class MemberReports {
   readonly #id: NodeId;
-  readonly #machine: StateMachine<unknown>;
+  readonly #machine: Machine;
   readonly #reporting: Reporting;
   readonly #heartbeatMs: number;
   readonly #output: ReplicaOutput<unknown>;
@@ -44,7 +46,10 @@ export class MemberReports {
 
   /** Starts without reports. */
   constructor(
-    options: ReplicaOptions<unknown> & { readonly reporting: Reporting },
+    options: Pick<ReplicaOptions<unknown>, "id" | "timing" | "random"> & {
+      readonly machine: Machine;
+      readonly reporting: Reporting;
+    },
     output: ReplicaOutput<unknown>,
   ) {
     this.#id = options.id;

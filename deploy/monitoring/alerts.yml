@@ -78,3 +78,9 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} serves everybody: run raftkv auth enable"
+      - alert: RaftKVClockSkew
+        expr: abs(raftkv_network_peer_clock_skew_seconds) > 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The clocks of {{ $labels.instance }} and {{ $labels.peer }} differ: check NTP"

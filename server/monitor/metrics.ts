@@ -31,6 +31,7 @@ function consensusMetrics(service: KvService): readonly string[] {
     metric("raftkv_server_has_leader", "Whether the node knows a leader.", leaderId !== null),
     metric("raftkv_server_is_leader", "Whether the node leads.", role === "leader"),
     metric("raftkv_server_is_learner", "Whether the node is a learner.", role === "learner"),
+    metric("raftkv_cluster_version", "The version of the data.", service.clusterVersion),
     metric("raftkv_server_term", "The node's term.", term),
     metric("raftkv_server_leader_changes_seen_total", "Leaders seen.", monitor.leaderChanges),
     metric("raftkv_server_proposals_committed_total", "The commit index.", commitIndex),
@@ -62,7 +63,10 @@ async function peerMetrics(service: KvService): Promise<readonly string[]> {
   const lags = peers.flatMap(({ member, status }): Series[] =>
     status === null ? [] : [[{ peer: member.id }, Math.max(0, commitIndex - status.appliedIndex)]]
   );
+  const skews = [...service.reports].filter(([peer]) => peer !== service.nodeId)
+    .map(([peer, { skewMs }]): Series => [{ peer }, skewMs / 1_000]);
   return [
+    metric("raftkv_network_peer_clock_skew_seconds", "How far the peer's clock is ahead.", skews),
     metric("raftkv_network_active_peers", "Whether the peer answers.", up),
     metric(
       "raftkv_network_peer_lag_entries",

@@ -62,6 +62,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
   readonly #app: HttpHandler;
   readonly #kvConnect: KvConnect;
   readonly #sockets: WebSocketConnections;
+  #reportedVersion = STATE_VERSIONS.first;
 
   constructor(options: KvNodeServiceOptions) {
     super(options);
@@ -120,6 +121,10 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     const { version, isExtended } = this.#options.machine;
     if (version >= STATE_VERSIONS.deadlines) return VERSION_REPORTS;
     return isExtended ? VERSION_EXTENDED : 0;
+  }
+
+  get clusterVersion(): number {
+    return this.#options.machine.version;
   }
 
   override async flush(): Promise<void> {
@@ -232,6 +237,10 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
   }
 
   override onTurn(): void {
+    if (this.clusterVersion > this.#reportedVersion) {
+      const version = this.#reportedVersion = this.clusterVersion;
+      this.#options.host?.onEvent({ kind: "cluster_version", version });
+    }
     this.#authTasks?.onTurn(this.#outdatedMembers);
     this.#kvConnect.watches.onTurn();
     this.events.onTurn();

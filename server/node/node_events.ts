@@ -49,6 +49,12 @@ export type NodeEvent =
   | { readonly kind: "peer_up"; readonly peer: NodeId }
   /** The connection to a peer broke, or one of the two refused it. */
   | { readonly kind: "peer_down"; readonly peer: NodeId; readonly reason: string }
+  /** The clock of a peer is ahead of this node's by `skewMs`, or behind if that is negative. */
+  | { readonly kind: "clock_skew"; readonly peer: NodeId; readonly skewMs: number }
+  /** The clock of a peer agrees with this node's again. */
+  | { readonly kind: "clocks_agree"; readonly peer: NodeId }
+  /** The node's state has this version. Releases that do not know it cannot be members. */
+  | { readonly kind: "cluster_version"; readonly version: number }
   /** The node cannot accept all connections, and goes on. Reported at most every ten seconds. */
   | { readonly kind: "refusing"; readonly reason: string }
   /** Other machines can reach the node, and it does not require tokens, or TLS. */

@@ -85,6 +85,12 @@ const nodeStatus = z.strictObject({
   appliedIndex: count.optional(),
   snapshotIndex: count.optional(),
   revision: count.optional(),
+  clusterVersionMax: count.optional().meta({
+    description: "The newest version that it agrees to.",
+  }),
+  clockSkewMs: z.int().optional().meta({
+    description: "How far its clock is ahead of this node's.",
+  }),
 }).meta({ id: "NodeStatus", description: "A member and its status." });
 
 const member = z.looseObject({ id, url: z.string() }).meta({
@@ -194,6 +200,7 @@ export const ANSWERS: Readonly<Record<string, z.ZodType>> = {
     leaderId: id.nullable(),
     term: count,
     nodes: z.array(nodeStatus),
+    clusterVersion: count,
     shortOfRoom,
   }),
   leader,

@@ -11,7 +11,7 @@ import {
   type NodeStatusJson,
   type TakenSnapshotAnswer,
 } from "@raftkv/core/api";
-import type { MemberStatus } from "@raftkv/core/replica";
+import type { MemberStatus, ReceivedReport } from "@raftkv/core/replica";
 import { timeout, TIMEOUT_MS_DEFAULT } from "./fields.ts";
 import { operation, requestSchema } from "./operation.ts";
 
@@ -34,7 +34,8 @@ export const status = operation({
         nodeId: service.nodeId,
         leaderId,
         term,
-        nodes: members.map(nodeStatus),
+        nodes: members.map((each) => nodeStatus(each, service.reports.get(each.member.id))),
+        clusterVersion: service.clusterVersion,
         ...(service.isShortOfRoom ? { shortOfRoom: true } : {}),
       };
       return { json: JSON.stringify(answer) };
@@ -112,7 +113,10 @@ export const takeSnapshot = operation({
   }),
 });
 
-function nodeStatus({ member: { id, url }, status }: MemberStatus): NodeStatusJson {
+function nodeStatus(
+  { member: { id, url }, status }: MemberStatus,
+  report: ReceivedReport | undefined,
+): NodeStatusJson {
   if (status === null) return { id, url, reachable: false };
   return {
     id,
@@ -126,5 +130,8 @@ function nodeStatus({ member: { id, url }, status }: MemberStatus): NodeStatusJs
     appliedIndex: status.appliedIndex,
     snapshotIndex: status.snapshotIndex,
     revision: status.revision,
+    ...(report === undefined
+      ? {}
+      : { clusterVersionMax: report.stateVersion, clockSkewMs: report.skewMs }),
   };
 }

@@ -13,7 +13,7 @@ import type {
   SnapshotMeta,
   Term,
 } from "@raftkv/core/raft";
-import type { MemberStatus, StateSnapshot } from "@raftkv/core/replica";
+import type { MemberStatus, ReceivedReport, StateSnapshot } from "@raftkv/core/replica";
 import type { Caller, Command, CommandResult, KvReader, WatchSource } from "@raftkv/core/kv";
 import type { Consistency, ResponseInfo } from "./response_info.ts";
 import type { AuditLog } from "../auth/audit_log.ts";
@@ -106,6 +106,10 @@ export interface KvService {
   readonly isStateLost: boolean;
   /** Whether its disk is nearly full. */
   readonly isShortOfRoom: boolean;
+  /** The version of its state. */
+  readonly clusterVersion: number;
+  /** The latest reports of this node and its connected peers. */
+  readonly reports: ReadonlyMap<NodeId, ReceivedReport>;
   /** Checks the permissions of callers. */
   readonly guard: Guard;
   /** The audit log; null without a data directory. */

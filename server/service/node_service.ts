@@ -10,6 +10,7 @@ import type { Member, NodeId, NodeStatus, SnapshotMeta, StoredEntry } from "@raf
 import type {
   Input,
   MemberStatus,
+  ReceivedReport,
   Replica,
   Reply,
   RequestFailure,
@@ -71,7 +72,14 @@ export interface ReplicaRequest<Result> extends Callbacks<Success<Result>> {
 export abstract class NodeService<Result> implements
   Omit<
     KvService,
-    "proposeThen" | "readThen" | "events" | "capture" | "guard" | "auditLog" | "monitor"
+    | "proposeThen"
+    | "readThen"
+    | "events"
+    | "capture"
+    | "guard"
+    | "auditLog"
+    | "clusterVersion"
+    | "monitor"
   > {
   readonly #options: NodeServiceOptions<Result>;
   readonly #pending = new PendingMap<RequestId, Callbacks<Success<Result>>>();
@@ -122,6 +130,10 @@ export abstract class NodeService<Result> implements
 
   get isShortOfRoom(): boolean {
     return this.#options.replica.isShortOfRoom;
+  }
+
+  get reports(): ReadonlyMap<NodeId, ReceivedReport> {
+    return this.#options.replica.reports;
   }
 
   status(): NodeStatus {

@@ -114,6 +114,11 @@ export class ServedNode implements AsyncDisposable {
     this.#program?.signal("SIGSTOP");
   }
 
+  /** Sends a signal that does not end its process. */
+  signal(signal: Deno.Signal): void {
+    this.#program?.signal(signal);
+  }
+
   /** Resumes a paused process. */
   resume(): void {
     this.#isPaused = false;

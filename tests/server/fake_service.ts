@@ -42,6 +42,8 @@ export class FakeService implements KvService {
   isRemoved = false;
   isStateLost = false;
   isShortOfRoom = false;
+  readonly clusterVersion = 1;
+  readonly reports = new Map();
   /** The members in force. */
   configuration: Configuration = configurationOf(
     ["n1", "n2", "n3"].map((id) => ({ id: id as NodeId, url: `http://${id}.test:8001` })),
