@@ -6,6 +6,7 @@
  */
 
 export * from "./errors.ts";
+export { readFence, writeFence } from "./directory/fence_marker.ts";
 export { openIncarnation } from "./directory/incarnation.ts";
 export { readJoining, writeJoining } from "./directory/join_marker.ts";
 export type { NodeIdentity } from "./identity.ts";

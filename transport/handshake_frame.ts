@@ -1,11 +1,15 @@
 /**
  * The frames of the handshake. All have the same size and layout in every protocol version, so that
- * the parser reads only fixed offsets. Unused fields are zero. PROTOCOL.md describes the layout.
+ * the parser reads only fixed offsets. Unused fields are zero. From version 4 a roster may follow a
+ * confirm and its refusal. PROTOCOL.md describes the layout.
  *
  * @module
  */
 
-/** Size of every handshake frame in bytes. */
+/** The first protocol version whose handshake has rosters. */
+export const VERSION_ROSTERS = 4;
+
+/** Size of every handshake frame in bytes, without a roster. */
 export const HANDSHAKE_BYTES = 283;
 
 /** Longest cluster or node id in bytes of UTF-8. */
@@ -64,6 +68,8 @@ export interface HandshakeFrame {
   readonly proof: Uint8Array<ArrayBuffer>;
   /** The id of the sender's data directory, in a hello and a welcome; null for zeros. */
   readonly incarnation: string | null;
+  /** The members that the sender knows, encoded, in a confirm and in its refusal. */
+  readonly roster?: Uint8Array;
 }
 
 /** A handshake frame, or the reason why the bytes are none. */
@@ -125,7 +131,7 @@ export function runIn({ proof }: HandshakeFrame): string | null {
 
 /** Encodes a frame. Its ids must be encodable. */
 export function encodeHandshake(frame: HandshakeFrame): Uint8Array<ArrayBuffer> {
-  const bytes = new Uint8Array(HANDSHAKE_BYTES);
+  const bytes = new Uint8Array(HANDSHAKE_BYTES + (frame.roster?.length ?? 0));
   bytes.set(MAGIC);
   bytes[KIND_AT] = HANDSHAKE_KINDS.indexOf(frame.kind) + 1;
   bytes[VERSION_MIN_AT] = frame.versionMin;
@@ -137,12 +143,14 @@ export function encodeHandshake(frame: HandshakeFrame): Uint8Array<ArrayBuffer> 
   bytes.set(frame.nonce, NONCE_AT);
   bytes.set(frame.proof, PROOF_AT);
   bytes.set(encodeIncarnation(frame.incarnation), INCARNATION_AT);
+  bytes.set(frame.roster ?? [], HANDSHAKE_BYTES);
   return bytes;
 }
 
 /** Decodes a handshake frame. */
 export function parseHandshake(bytes: Uint8Array): ParsedHandshake {
-  if (bytes.length !== HANDSHAKE_BYTES) {
+  const hasRoster = bytes.length > HANDSHAKE_BYTES && mayHaveRoster(bytes);
+  if (bytes.length !== HANDSHAKE_BYTES && !hasRoster) {
     return invalid(`Frame has ${bytes.length} bytes, not ${HANDSHAKE_BYTES}`);
   }
   if (MAGIC.some((byte, at) => bytes[at] !== byte)) return invalid("Magic bytes are missing");
@@ -156,7 +164,7 @@ export function parseHandshake(bytes: Uint8Array): ParsedHandshake {
   const refusal = REFUSALS[refusalCode - 1] ?? null;
   const nonce = bytes.slice(NONCE_AT, PROOF_AT);
   const proof = bytes.slice(PROOF_AT, INCARNATION_AT);
-  const hex = bytes.subarray(INCARNATION_AT).toHex();
+  const hex = bytes.subarray(INCARNATION_AT, HANDSHAKE_BYTES).toHex();
   const incarnation = isIncarnation(hex) ? hex : null;
   return {
     ok: true,
@@ -171,8 +179,15 @@ export function parseHandshake(bytes: Uint8Array): ParsedHandshake {
       nonce,
       proof,
       incarnation,
+      ...hasRoster ? { roster: bytes.subarray(HANDSHAKE_BYTES) } : {},
     },
   };
+}
+
+function mayHaveRoster(bytes: Uint8Array): boolean {
+  const [code = 0, , versionMax = 0] = bytes.subarray(KIND_AT);
+  const kind = HANDSHAKE_KINDS[code - 1];
+  return versionMax >= VERSION_ROSTERS && (kind === "confirm" || kind === "refuse");
 }
 
 function parseIdField(bytes: Uint8Array, at: number): string | null {

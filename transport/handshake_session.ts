@@ -50,6 +50,7 @@ export interface Handshake {
 type Turn = {
   readonly kind: HandshakeKind;
   readonly onFrame: (frame: HandshakeFrame) => void | Promise<void>;
+  readonly onRefused: (frame: HandshakeFrame) => void;
 };
 
 /** The fields that not every frame uses. */
@@ -73,9 +74,13 @@ export class HandshakeSession implements Handshake {
     this.#io = io;
   }
 
-  /** Sets the kind of the next frame and its handler. */
-  expect(kind: HandshakeKind, onFrame: Turn["onFrame"]): void {
-    this.#turn = { kind, onFrame };
+  /** Sets the kind of the next frame and its handler. `onRefused` sees a refusal in its place. */
+  expect(
+    kind: HandshakeKind,
+    onFrame: Turn["onFrame"],
+    { onRefused = () => {} }: Partial<Pick<Turn, "onRefused">> = {},
+  ): void {
+    this.#turn = { kind, onFrame, onRefused };
   }
 
   /** Sends a frame. Fields that are not given are zero. */
@@ -100,6 +105,7 @@ export class HandshakeSession implements Handshake {
     if (!parsed.ok) return this.end({ kind: "violated", reason: parsed.reason });
     const { frame } = parsed;
     if (frame.kind === "refuse") {
+      this.#turn?.onRefused(frame);
       const isProven = this.#turn?.kind === "ready";
       return this.end({ kind: "refused_by_peer", refusal: frame.refusal, isProven });
     }

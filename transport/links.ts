@@ -6,6 +6,7 @@
 
 export { type Mesh, type MeshOptions, openMeshOver } from "./mesh.ts";
 export type { LinkReport } from "./peer_link.ts";
+export type { RosterExchange } from "./roster_exchange.ts";
 export type { LinkPhase } from "./link_state.ts";
 export type { MeshLimits } from "./mesh_limits.ts";
 export type { BackoffLimits } from "./backoff.ts";

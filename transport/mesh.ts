@@ -19,6 +19,7 @@ import { type LinkContext, type LinkReport, PeerLink } from "./peer_link.ts";
 import type { DialPeer, PeerSocket } from "./peer_socket.ts";
 import { peerAuthenticatorOf, rotatingAuthenticator } from "./proof.ts";
 import { type DialerClaim, HandshakeServer } from "./handshake_server.ts";
+import type { RosterExchange } from "./roster_exchange.ts";
 import { Runs } from "./duplicate_runs.ts";
 import { systemTimers, type Timers } from "./timers.ts";
 
@@ -39,6 +40,8 @@ export interface MeshOptions {
   readonly secrets?: () => readonly string[];
   /** Returns the oldest protocol version to accept for a new link. */
   readonly versionMin?: () => number;
+  /** Compares the rosters of peers with that of the node; none are exchanged if not given. */
+  readonly rosters?: RosterExchange;
   /** Receiver of messages and connection changes. */
   readonly events: TransportEvents;
   /** Source of the random delays between attempts: numbers in [0, 1). */
@@ -106,6 +109,7 @@ class SocketMesh implements Mesh {
           const { min, max } = PROTOCOL_VERSIONS;
           return { min: Math.max(min, options.versionMin?.() ?? min), max };
         },
+        rosters: options.rosters,
         prover: options.secrets === undefined
           ? peerAuthenticatorOf(options.secret)
           : rotatingAuthenticator(options.secrets),

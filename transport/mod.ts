@@ -10,6 +10,7 @@
 export type { Mesh } from "./mesh.ts";
 export { type DialCertificates, dialWs, type MeshOptions, openMesh } from "./open_mesh.ts";
 export type { LinkReport } from "./peer_link.ts";
+export type { RosterExchange } from "./roster_exchange.ts";
 export type { LinkPhase } from "./link_state.ts";
 export { MESH_LIMITS, type MeshLimits } from "./mesh_limits.ts";
 export type { BackoffLimits } from "./backoff.ts";

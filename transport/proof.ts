@@ -14,8 +14,10 @@ export interface Transcript {
   readonly versionMax: number;
   /** The version the acceptor chose. */
   readonly version: number;
-  /** The cluster both claim. */
+  /** The cluster of the dialer. */
   readonly clusterId: string;
+  /** The cluster of the acceptor; the same if not given. */
+  readonly acceptorClusterId?: string;
   /** The id of the node that dialed. */
   readonly dialer: string;
   /** The id of the node that accepted. */
@@ -102,17 +104,19 @@ const WITHOUT_SECRET: PeerAuthenticator = {
 
 /** Encodes a transcript. With parts of fixed size no two transcripts have the same bytes. */
 function encodeTranscript(transcript: Transcript, role: ProofRole): Uint8Array<ArrayBuffer> {
+  const { clusterId, acceptorClusterId = clusterId } = transcript;
   const parts = [
     PREFIX,
     Uint8Array.of(transcript.versionMin, transcript.versionMax, transcript.version),
     Uint8Array.of(role === "dialer" ? 1 : 2),
-    encodeIdField(transcript.clusterId),
+    encodeIdField(clusterId),
     encodeIdField(transcript.dialer),
     encodeIdField(transcript.acceptor),
     transcript.dialerNonce,
     transcript.acceptorNonce,
     encodeIncarnation(transcript.dialerIncarnation),
     encodeIncarnation(transcript.acceptorIncarnation),
+    ...acceptorClusterId === clusterId ? [] : [encodeIdField(acceptorClusterId)],
   ];
   const bytes = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
   let at = 0;

@@ -4,7 +4,13 @@
  * @module
  */
 
-import { configurationOf, type LogIndex, type Member, type SnapshotPoint } from "@raftkv/core/raft";
+import {
+  configurationOf,
+  type LogIndex,
+  type Member,
+  RESTORED_INDEX_MIN,
+  type SnapshotPoint,
+} from "@raftkv/core/raft";
 
 /**
  * The distance between the last index of the state and the first index of the new log. The old
@@ -12,7 +18,7 @@ import { configurationOf, type LogIndex, type Member, type SnapshotPoint } from 
  * distance, the new cluster would give the same ids to other clients, and answer the late retry of
  * an old client with the result of a new one.
  */
-const INDEX_LEAP = 1_000_000_000;
+const INDEX_LEAP = RESTORED_INDEX_MIN;
 
 /**
  * The same distance for revisions. Without it, a watch that had reached a later revision of the old

@@ -28,6 +28,7 @@ export type { LogRepair } from "./repair.ts";
 export * from "./repair_message.ts";
 export type { ChangeResult } from "./membership_change.ts";
 export type { ReadState } from "./pending_reads.ts";
+export { namesOtherDirectories, provesLoss, RESTORED_INDEX_MIN, type Roster } from "./roster.ts";
 export * from "./snapshot.ts";
 export * from "./deprecated.ts";
 export type * from "./report_message.ts";

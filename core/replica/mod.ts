@@ -9,5 +9,6 @@ export type { ReplicaOptions, Reporting } from "./options.ts";
 export type { RaftView } from "./raft_view.ts";
 export { Replica } from "./replica.ts";
 export { StateDivergedError } from "../raft/errors.ts";
+export * from "./second_store_guard.ts";
 export * from "./state_machine.ts";
 export * from "./deprecated.ts";

@@ -6,11 +6,11 @@
  * @module
  */
 
-import type { Member } from "@raftkv/core/raft";
+import { type Member, type NodeId, provesLoss, RESTORED_INDEX_MIN } from "@raftkv/core/raft";
 import { clearUnusedLog, type NodeIdentity } from "@raftkv/storage";
 import { setTimeout as delay } from "node:timers/promises";
 import { ConfigError } from "../config/config_sources.ts";
-import { type Asker, askMembers } from "./members_client.ts";
+import { type Asker, askMembers, membersIn } from "./members_client.ts";
 
 /**
  * Returns the id of a cluster that begins with these members: a digest, so that its nodes agree on the id
@@ -44,26 +44,34 @@ export interface KnownCluster {
   /** The members in the log. */
   readonly known: readonly Member[];
   /** The node itself. */
-  readonly nodeId: string;
+  readonly nodeId: NodeId;
+  /** The index of the node's snapshot; 0 if it has none. */
+  readonly snapshotIndex: number;
 }
 
 /**
  * Asks the members for the id of their cluster if the list is not the one that the cluster began with.
- * Half a second without an answer is enough.
+ * Half a second without an answer is enough. A restored or recovered cluster differs on purpose.
  *
  * @returns Whether the check is complete: a member answered, or the list is the first one
  * @throws {ConfigError} if members name another cluster, and none names this one
  */
 export async function checkCluster(
-  { clusterId, listed, known, nodeId }: KnownCluster,
+  { clusterId, listed, known, nodeId, snapshotIndex }: KnownCluster,
   asker: Asker,
 ): Promise<boolean> {
   if (listed.length === 0 || clusterId === await clusterIdOf(listed)) return true;
+  if (snapshotIndex >= RESTORED_INDEX_MIN) return true;
   const others = new Map([...listed, ...known].map((member) => [member.url, member]));
   for (const { id, url } of [...listed, ...known]) if (id === nodeId) others.delete(url);
   const results = await Promise.all([...others.values()].map(async (member) => {
     const result = await askMembers(member.url, { ...asker, timeoutMs: REQUEST_MS, isStale: true });
-    return result.kind === "answered" ? [{ member, clusterId: result.answer.clusterId }] : [];
+    if (result.kind !== "answered") return [];
+    const { answer } = result;
+    const roster = { clusterId: answer.clusterId, nodeId: member.id, members: membersIn(answer) };
+    // Such a member lost its directory. It ends at its first handshake with this node.
+    if (provesLoss({ clusterId, nodeId, members: known }, roster)) return [];
+    return [{ member, clusterId: answer.clusterId }];
   }));
   const answers = results.flat();
   const [other] = answers;

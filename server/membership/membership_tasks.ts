@@ -86,8 +86,9 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
       },
     }),
   ];
+  const { snapshotIndex } = replica.status();
   watchListedCluster(
-    () => ({ clusterId, listed, known: replica.members, nodeId: replica.id }),
+    () => ({ clusterId, listed, known: replica.members, nodeId: replica.id, snapshotIndex }),
     options,
   ).catch((error) => {
     if (!signal.aborted) options.onOtherCluster(error);

@@ -4,6 +4,10 @@
  * @module
  */
 
+import { unreachable } from "@raftkv/core";
+import type { Member } from "@raftkv/core/raft";
+import type { Fence } from "@raftkv/core/replica";
+
 /** The node is not a member of its cluster. It must not be started on the same data again. */
 export class NotAMemberError extends Error {
   /** The name of the class. */
@@ -24,8 +28,7 @@ export class NotAMemberError extends Error {
 
 /** Returns the error of a node that the cluster has removed. */
 export function removedError(nodeId: string): NotAMemberError {
-  const reason = "It was removed. To add it again, start it with --join and an empty directory";
-  return new NotAMemberError(nodeId, reason);
+  return new NotAMemberError(nodeId, REMOVED);
 }
 
 /** Returns the error of a node that was started under its old id after it had lost its directory. */
@@ -36,3 +39,36 @@ export function otherDirectoryError(nodeId: string, url: string): NotAMemberErro
       `one with an empty directory: raftkv serve --join URL --replaces ${nodeId} --advertise ${url}`,
   );
 }
+
+/** Returns the error of a node whose members have formed another store, in which it has no place. */
+export function otherStoreError(nodeId: string): NotAMemberError {
+  return new NotAMemberError(
+    nodeId,
+    "The other members serve another store from other data directories. Keep this directory: it " +
+      `may hold the only copy of its data. To go on with these data, run ${RECOVER} on it (${MANUAL})`,
+  );
+}
+
+/** Returns why a node must not serve, and the ways out. */
+export function explainFence({ kind, witness }: Fence, { id, url }: Member): string {
+  switch (kind) {
+    case "other_directory":
+      return `${witness} has the cluster's data and knows ${id} by another data directory. Start ` +
+        `${id} on that one if it exists. If a majority still has its data, replace the node, with ` +
+        `an empty directory: raftkv serve --join URL --replaces ${id} --advertise ${url}. If not, ` +
+        `stop all nodes, run ${RECOVER} on the directory of ${witness} (or on this one, to give up ` +
+        `the data of ${witness}), and add the others with --join (${MANUAL})`;
+    case "restored":
+      return `Its directory is empty, and ${witness} belongs to a cluster that was restored or ` +
+        "recovered. Delete the directory, then restore the same backup here, or start the node " +
+        "with --join in place of --cluster";
+    case "removed":
+      return REMOVED;
+    default:
+      return unreachable(kind);
+  }
+}
+
+const REMOVED = "It was removed. To add it again, start it with --join and an empty directory";
+const RECOVER = "raftkv recover --force-new-cluster";
+const MANUAL = 'see "Lost volumes" in operations.md';

@@ -6,11 +6,16 @@
  */
 
 import type { MembersAnswer } from "@raftkv/core/api";
-import type { Member } from "@raftkv/core/raft";
+import { type Member, namesOtherDirectories } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
 import { setTimeout as delay } from "node:timers/promises";
 import { type Asker, askMembers, membersIn } from "./members_client.ts";
-import { type NotAMemberError, otherDirectoryError, removedError } from "./not_a_member_error.ts";
+import {
+  type NotAMemberError,
+  otherDirectoryError,
+  otherStoreError,
+  removedError,
+} from "./not_a_member_error.ts";
 
 /** Dependencies of the check. */
 export interface RemovalCheckOptions extends Asker {
@@ -102,10 +107,17 @@ export class RemovalCheck {
     const { replica: { id }, incarnation, url, onMembers, onRemoved } = this.#options;
     const own = answer.members.find((member) => member.id === id);
     const isOther = own?.incarnation !== undefined && own.incarnation !== incarnation;
-    if (own === undefined) onRemoved(removedError(id));
+    const isMember = own !== undefined && !isOther;
+    if (!isMember && this.#isOtherStore(answer)) onRemoved(otherStoreError(id));
+    else if (own === undefined) onRemoved(removedError(id));
     else if (isOther) onRemoved(otherDirectoryError(id, url));
     else onMembers(membersIn(answer));
-    return own !== undefined && !isOther;
+    return isMember;
+  }
+
+  /** Whether the answer names other directories of the node's peers than its log. */
+  #isOtherStore(answer: MembersAnswer): boolean {
+    return namesOtherDirectories(this.#options.replica.peers, membersIn(answer));
   }
 
   /**

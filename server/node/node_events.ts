@@ -109,7 +109,8 @@ const REFUSAL_HELP: ReadonlyMap<string, string> = new Map([
   [
     "other_incarnation",
     "its data directory is not the one that the cluster knows: start it on that one, or replace it " +
-    "with --join and --replaces",
+    "with --join and --replaces; if a majority lost theirs, keep the remaining directories and run " +
+    "raftkv recover --force-new-cluster on one",
   ],
   ["protocol_unsupported", "the releases are too far apart: upgrade the older one"],
   ["wrong_cluster", "the two belong to different clusters: compare --cluster and --data of both"],

@@ -1,0 +1,125 @@
+/**
+ * Keeps a node that lost its directory from founding or serving a second store.
+ *
+ * @module
+ */
+
+import type { Member } from "../raft/configuration.ts";
+import type { NodeId } from "../raft/ids.ts";
+import { areTwoStores, provesLoss, RESTORED_INDEX_MIN, type Roster } from "../raft/roster.ts";
+import type { Input } from "./messages.ts";
+import type { Replica } from "./replica.ts";
+
+/** The reason why a node must not serve from its directory. */
+export interface Fence {
+  /**
+   * - `other_directory`: the witness knows the node by another directory.
+   * - `removed`: the node is empty, and the witness has removed it.
+   * - `restored`: the node is empty, and the witness belongs to a restored or recovered cluster.
+   */
+  readonly kind: "other_directory" | "removed" | "restored";
+  /** The member that has the data. */
+  readonly witness: NodeId;
+}
+
+/** The answer of a member to an empty node. */
+export interface RosterAnswer extends Roster {
+  /** The log index of the member's configuration; 0 if it is empty, too. */
+  readonly index: number;
+}
+
+/** Dependencies of a guard. */
+export interface SecondStoreGuardOptions {
+  /** The cluster of the node. */
+  readonly clusterId: string;
+  /** Identifies the node's data directory; undefined without one. */
+  readonly incarnation: string | undefined;
+  /** The replica of the node. */
+  readonly replica: Pick<Replica<unknown>, "id" | "members" | "configurationIndex">;
+  /** Hands an input to the replica. */
+  readonly push: (input: Input) => void;
+  /** Called at most once. The host must record the fence durably and end the node. */
+  readonly onFenced: (fence: Fence) => void;
+}
+
+/**
+ * Stands between the peers and a replica. An empty node asks the other members for their rosters, and
+ * the guard holds back all messages meanwhile, so that the node neither votes nor wins. A member that
+ * appears later shows its roster in the handshake.
+ */
+export class SecondStoreGuard {
+  readonly #options: SecondStoreGuardOptions;
+  readonly #awaited: Set<NodeId>;
+  readonly #held: Input[] = [];
+  #isFenced = false;
+
+  /** Begins to hold back messages if the node is empty. */
+  constructor(options: SecondStoreGuardOptions) {
+    this.#options = options;
+    this.#awaited = new Set(this.membersToAsk.map(({ id }) => id));
+  }
+
+  /** The roster of the node, with its present directory. */
+  get roster(): Roster {
+    const { clusterId, incarnation, replica: { id, members } } = this.#options;
+    const own = incarnation === undefined ? {} : { incarnation };
+    return {
+      clusterId,
+      nodeId: id,
+      members: members.map((member) => member.id === id ? { ...member, ...own } : member),
+    };
+  }
+
+  /** The members that the host must ask for their rosters; none once the log names members. */
+  get membersToAsk(): readonly Member[] {
+    const { id, members, configurationIndex } = this.#options.replica;
+    if (configurationIndex > 0 || this.#isFenced) return [];
+    return members.filter((member) => member.id !== id);
+  }
+
+  /** Passes the message of a peer on to the replica: at once, later or never. */
+  onMessage(input: Input): void {
+    if (this.#isFenced) return;
+    if (this.#awaited.size > 0) this.#held.push(input);
+    else this.#options.push(input);
+  }
+
+  /** Takes the answer from the URL of a member that was asked; null if there was none. */
+  onAnswer(member: NodeId, answer: RosterAnswer | null): void {
+    const kind = answer?.nodeId === member ? objectionIn(answer, this.roster) : null;
+    if (kind !== null) return this.#fence({ kind, witness: member });
+    this.#awaited.delete(member);
+    if (this.#awaited.size === 0) this.onWaitOver();
+  }
+
+  /** Stops waiting for answers. The host calls it after the shortest election timeout. */
+  onWaitOver(): void {
+    this.#awaited.clear();
+    for (const input of this.#held.splice(0)) this.onMessage(input);
+  }
+
+  /** Takes the roster of a peer that has proven its identity. Returns whether the two may link. */
+  onRoster(peer: Roster): boolean {
+    const { roster } = this;
+    const isOnPurpose = this.#options.replica.configurationIndex >= RESTORED_INDEX_MIN;
+    if (!isOnPurpose && provesLoss(peer, roster)) {
+      this.#fence({ kind: "other_directory", witness: peer.nodeId });
+    }
+    return !areTwoStores(roster, peer);
+  }
+
+  #fence(fence: Fence): void {
+    if (this.#isFenced) return;
+    this.#isFenced = true;
+    this.#options.onFenced(fence);
+  }
+}
+
+function objectionIn(answer: RosterAnswer, own: Roster): Fence["kind"] | null {
+  if (provesLoss(answer, own)) return "other_directory";
+  if (answer.clusterId !== own.clusterId) {
+    // Any other cluster may stem from a mistake in that member's list, which it can still correct.
+    return answer.index >= RESTORED_INDEX_MIN ? "restored" : null;
+  }
+  return answer.members.some(({ id }) => id === own.nodeId) ? null : "removed";
+}

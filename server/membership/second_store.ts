@@ -1,0 +1,78 @@
+/**
+ * The requests, timers and files of a {@linkcode SecondStoreGuard}.
+ *
+ * @module
+ */
+
+import type { Member, RaftTiming } from "@raftkv/core/raft";
+import {
+  type Fence,
+  type RosterAnswer,
+  SecondStoreGuard,
+  type SecondStoreGuardOptions,
+} from "@raftkv/core/replica";
+import { type NodeIdentity, readFence, writeFence } from "@raftkv/storage";
+import { MESH_LIMITS } from "@raftkv/transport";
+import { setTimeout as delay } from "node:timers/promises";
+import { type Asker, askMembers, membersIn } from "./members_client.ts";
+import { explainFence, NotAMemberError } from "./not_a_member_error.ts";
+
+/** Dependencies of the guard of a node. */
+export interface SecondStoreOptions extends Asker, Omit<SecondStoreGuardOptions, "onFenced"> {
+  readonly config: { readonly dataDirectory: string | null; readonly timing: RaftTiming };
+  /** The URL under which others reach the node. */
+  readonly url: string;
+  /** Must refuse requests at once, and end the node when `record` has settled. */
+  readonly onFenced: (error: NotAMemberError, record: () => Promise<void>) => void;
+}
+
+/** Returns the guard of a node, and asks the members on its behalf while the node is empty. */
+export function startSecondStoreGuard(options: SecondStoreOptions): SecondStoreGuard {
+  const { config: { timing }, signal } = options;
+  const guard = new SecondStoreGuard({ ...options, onFenced: (fence) => onFenced(fence, options) });
+  const ask = async (member: Member) => {
+    while (guard.membersToAsk.length > 0) {
+      guard.onAnswer(member.id, await rosterAt(member.url, options));
+      await delay(timing.electionTimeoutMsMin / 2, undefined, { signal });
+    }
+  };
+  if (guard.membersToAsk.length === 0) return guard;
+  // They reject when the node stops.
+  void Promise.allSettled([
+    ...guard.membersToAsk.map(ask),
+    delay(timing.electionTimeoutMsMin, undefined, { signal }).then(() => guard.onWaitOver()),
+  ]);
+  return guard;
+}
+
+/**
+ * Refuses a directory that was fenced in an earlier run, whether or not the witness still answers.
+ *
+ * @throws {NotAMemberError} if it was
+ */
+export async function checkNotFenced(directory: string, owner: NodeIdentity): Promise<void> {
+  const reason = await readFence(directory, owner.clusterId);
+  if (reason !== null) throw new NotAMemberError(owner.nodeId, reason);
+}
+
+/** Asks in a way that every release answers, also without a leader. */
+async function rosterAt(url: string, asker: Asker): Promise<RosterAnswer | null> {
+  const result = await askMembers(url, { ...asker, timeoutMs: REQUEST_MS, isStale: true });
+  if (result.kind !== "answered" || result.from === null) return null;
+  const { clusterId, index } = result.answer;
+  return { clusterId, nodeId: result.from, index, members: membersIn(result.answer) };
+}
+
+function onFenced(fence: Fence, options: SecondStoreOptions): void {
+  const { clusterId, config: { dataDirectory }, replica, url } = options;
+  const reason = explainFence(fence, { id: replica.id, url });
+  options.onFenced(new NotAMemberError(replica.id, reason), async () => {
+    if (dataDirectory !== null) await writeFence(dataDirectory, { clusterId, reason });
+    await delay(LINGER_MS);
+  });
+}
+
+const REQUEST_MS = 4_000;
+
+/** Long enough for another handshake, after which the witness's log names the way out, too. */
+const LINGER_MS = 2 * MESH_LIMITS.delayMsMax;

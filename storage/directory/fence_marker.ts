@@ -1,0 +1,40 @@
+/**
+ * Marks a data directory from which no node may serve, since another member has the cluster's data.
+ *
+ * The file `fenced` holds the id of the cluster in its first line, and then the reason for the
+ * operator. It has no effect once the directory belongs to another cluster.
+ *
+ * @module
+ */
+
+import { denoVfs } from "../vfs/deno_vfs.ts";
+import { openExisting, readStart, writeFileAtomic } from "../vfs/vfs.ts";
+
+/**
+ * Marks a directory durably.
+ *
+ * @throws {DirectoryUnusableError} if the directory is not there
+ */
+export async function writeFence(
+  path: string,
+  { clusterId, reason }: { readonly clusterId: string; readonly reason: string },
+): Promise<void> {
+  const directory = await openExisting(denoVfs, path);
+  await writeFileAtomic(directory, { name: FENCE_NAME, text: `${clusterId}\n${reason}\n` });
+}
+
+/** Returns the reason why a directory must not serve in this cluster; null if it may. */
+export async function readFence(path: string, clusterId: string): Promise<string | null> {
+  const directory = await denoVfs.openDirectory(path);
+  if (directory === null || !(await directory.list()).includes(FENCE_NAME)) return null;
+  const file = await directory.open(FENCE_NAME, "read");
+  try {
+    const text = new TextDecoder().decode(await readStart(file, BYTES_MAX));
+    return text.startsWith(`${clusterId}\n`) ? text.slice(clusterId.length).trim() : null;
+  } finally {
+    file.close();
+  }
+}
+
+const FENCE_NAME = "fenced";
+const BYTES_MAX = 65_536;
