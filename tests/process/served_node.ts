@@ -5,7 +5,7 @@
  */
 
 import { assertEquals } from "@std/assert";
-import { connect, type Kv, type NodeStatusJson } from "@raftkv/client";
+import { connect, type ConnectOptions, type Kv, type NodeStatusJson } from "@raftkv/client";
 import { type NodeReport, parseReport } from "../../cli/cluster/node_report.ts";
 import { EXIT } from "../../cli/exit_code.ts";
 import { nodeInvocation } from "../../cli/program.ts";
@@ -35,6 +35,10 @@ export interface ServedNodeOptions {
   readonly runtimeFlags?: readonly string[];
   /** The program to start first; that of this checkout by default. */
   readonly main?: string;
+  /** What its client needs if the node requires TLS or a token. */
+  readonly credentials?: Pick<ConnectOptions, "tls" | "token">;
+  /** Called with each line of its log. */
+  readonly onLine?: (line: string) => void;
 }
 
 /** One node of a real cluster, running or not. */
@@ -49,6 +53,7 @@ export class ServedNode implements AsyncDisposable {
   readonly stray: string[] = [];
   readonly #args: readonly string[];
   readonly #runtimeFlags: readonly string[];
+  readonly #passLine: ServedNodeOptions["onLine"];
   #id: string;
   #program: Program | null = null;
   #heard: Heard[] = [];
@@ -59,9 +64,10 @@ export class ServedNode implements AsyncDisposable {
     this.#id = id;
     this.main = main;
     this.#runtimeFlags = runtimeFlags;
+    this.#passLine = options.onLine;
     this.url = url;
     this.dataDir = dataDir;
-    this.client = connect({ endpoints: [url], discover: false });
+    this.client = connect({ endpoints: [url], discover: false, ...options.credentials });
     const own = ["--listen", new URL(url).host, "--data", dataDir];
     // A supervised node stops when the pipe to this test breaks, also after a crash of the test.
     this.#args = ["serve", "--supervised", "--json", ...own, ...origin, ...flags];
@@ -74,6 +80,11 @@ export class ServedNode implements AsyncDisposable {
   /** Whether it is running and not paused. */
   get isRunning(): boolean {
     return this.#program !== null && !this.#isPaused;
+  }
+
+  /** Whether its process has ended by itself. */
+  get hasEnded(): boolean {
+    return this.#program?.hasEnded ?? false;
   }
 
   /** Its process, or null if there is none. */
@@ -183,5 +194,6 @@ export class ServedNode implements AsyncDisposable {
       this.stray.push(line);
     }
     if (report !== null) this.#heard.push({ report, atMs: performance.now() });
+    this.#passLine?.(line);
   }
 }
