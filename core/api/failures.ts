@@ -97,6 +97,7 @@ export type FailureCode =
   | "too_stale"
   | "revision_not_reached"
   | "storage_full"
+  | "quota_exceeded"
   | "internal";
 
 /** Every failure: code, HTTP status, whether a retry may help, and the fate of the write. */
@@ -179,6 +180,10 @@ export const FAILURES: Readonly<Record<FailureCode, FailureRow>> = {
   ),
   revision_not_reached: retryable(503, "The node did not reach minRevision within the timeout."),
   storage_full: retryable(507, "The leader's disk is full; it accepts writes that free space."),
+  quota_exceeded: row(
+    507,
+    "The store has reached its memory quota; delete keys or raise `--quota-bytes`.",
+  ),
   internal: {
     status: 500,
     retryable: false,

@@ -11,3 +11,4 @@ export * from "./auth.ts";
 export * from "./browse.ts";
 export * from "./node.ts";
 export * from "./database_name.ts";
+export * from "./memory.ts";

@@ -167,6 +167,7 @@ export const PROPOSAL_FAILURES: EnumCodec<ProposalFailure> = new EnumCodec<Propo
   lost: 5,
   unknown: 6,
   storage_full: 7,
+  quota_exceeded: 8,
 });
 
 const TRANSFER_REFUSALS = new EnumCodec<TransferRefusal>({

@@ -37,3 +37,6 @@ export {
 export * from "./records/deno_value.ts";
 export { STORED_KEY_BYTES_MAX } from "./records/record.ts";
 export { STATE_VERSIONS } from "./state_version.ts";
+export type { MemberQuota } from "./memory/member_quotas.ts";
+export { memoryJsonOf } from "./memory/quota.ts";
+export type { MemoryUsage } from "./memory/usage.ts";

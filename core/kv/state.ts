@@ -17,6 +17,7 @@ import { LeaseTable } from "./leases/lease.ts";
 import { RecordTable } from "./mvcc/record_table.ts";
 import { SessionTable } from "./sessions/session.ts";
 import { STATE_VERSIONS } from "./state_version.ts";
+import type { MemberQuota } from "./memory/member_quotas.ts";
 
 /** The state after applying a prefix of the log. */
 export interface KvState {
@@ -36,6 +37,8 @@ export interface KvState {
   readonly auth: AuthTable;
   /** One of {@linkcode STATE_VERSIONS}. */
   version: number;
+  /** The quotas of the members; empty before version 3. */
+  quotas: readonly MemberQuota[];
   /** The last lease id that the store chose. */
   leaseLast: number;
   /**
@@ -49,8 +52,6 @@ export interface KvState {
   sweptRevision: number;
   /** The last key for which this is done at the next revision, or empty. */
   sweptKey: Key;
-  /** The size of the keys and values in `history`. */
-  historyBytes: number;
   /** Times of revisions, about one a minute, oldest first. */
   marks: readonly TimeMark[];
   /** The last applied entry, or 0. */
@@ -81,12 +82,12 @@ export function emptyState(): KvState {
     leases: new LeaseTable(),
     auth: new AuthTable(),
     version: STATE_VERSIONS.first,
+    quotas: [],
     leaseLast: 0,
     revision: 1,
     compactRevision: 0,
     sweptRevision: 0,
     sweptKey: KEY_FIRST,
-    historyBytes: 0,
     marks: [],
     appliedIndex: 0,
     clock: new ReplicatedClock(),

@@ -103,6 +103,7 @@ export class ForwardingQueue<Body> {
   #isWindowFull = false;
   /** Whether a request may wait that is not from a client of this node. */
   #hasForeign = false;
+  #isHolding = false;
 
   /** Creates an empty queue. */
   constructor(options: QueueOptions<Body>) {
@@ -114,12 +115,17 @@ export class ForwardingQueue<Body> {
     return this.#waiting.length + this.#forwarded.size;
   }
 
+  /** Whether this node leads and has held a request back, with all that came after it. */
+  get isHolding(): boolean {
+    return this.#isHolding;
+  }
+
   /** Adds a request, or fails it if the queue is full. */
   add(origin: Origin, body: Body): void {
     const sizeBytes = this.#options.sizeOf(body);
-    if (this.count >= REQUESTS_MAX || this.#bytes + sizeBytes > BYTES_MAX) {
-      return this.fail(origin, "overloaded");
-    }
+    const isFull = this.count >= REQUESTS_MAX || this.#bytes + sizeBytes > BYTES_MAX;
+    // The others may wait for the memory that a command of this node frees.
+    if (isFull && origin.kind !== "own") return this.fail(origin, "overloaded");
     this.#bytes += sizeBytes;
     this.#hasForeign ||= origin.kind !== "client";
     this.#waiting.push({ origin, body });
@@ -138,29 +144,29 @@ export class ForwardingQueue<Body> {
 
   /**
    * Starts the waiting requests if this node leads, else forwards them to the leader. They go on
-   * waiting during a leadership transfer.
+   * waiting during a leadership transfer, and from the first one for which `start` returns "hold".
    */
   flush(
     node: Pick<RaftNode<unknown>, "role" | "term" | "leaderId" | "isHandingOver">,
     { nowMs, isUp, start }: {
       readonly nowMs: number;
       readonly isUp: (peer: NodeId) => boolean;
-      readonly start: (request: WaitingRequest<Body>) => void;
+      readonly start: (request: WaitingRequest<Body>) => "hold" | void;
     },
   ): void {
-    this.#isWindowFull = false;
+    this.#isWindowFull = this.#isHolding = false;
     if (this.#waiting.length === 0 || node.isHandingOver) return;
     if (node.role === "leader") {
       for (const request of this.#takeWaiting()) {
         const { origin } = request;
         // The previous request may have started a transfer.
-        if (node.isHandingOver) {
+        if (node.isHandingOver || (this.#isHolding && origin.kind !== "own")) {
           this.#waiting.push(request);
           continue;
         }
         this.#release(request);
         if (origin.kind === "peer" && origin.term !== node.term) this.fail(origin, "not_leader");
-        else start(request);
+        else if (start(request) === "hold") this.#hold(request);
       }
       return;
     }
@@ -223,7 +229,7 @@ export class ForwardingQueue<Body> {
 
   /** Fails the requests whose deadline has passed. */
   expire(nowMs: number): void {
-    const reason = this.#isWindowFull ? "overloaded" : "no_leader";
+    const reason = this.#isWindowFull || this.#isHolding ? "overloaded" : "no_leader";
     this.#failWaiting(reason, ({ deadlineMs }) => deadlineMs <= nowMs);
     this.#failForwarded("timeout", ({ origin }) => origin.deadlineMs <= nowMs);
   }
@@ -249,6 +255,12 @@ export class ForwardingQueue<Body> {
       default:
         return unreachable(origin);
     }
+  }
+
+  #hold(request: WaitingRequest<Body>): void {
+    this.#isHolding = true;
+    this.#bytes += this.#options.sizeOf(request.body);
+    this.#waiting.push(request);
   }
 
   #takeWaiting(): WaitingRequest<Body>[] {

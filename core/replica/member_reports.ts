@@ -14,7 +14,7 @@ import { drawId } from "../random.ts";
 import type { ReceivedReport } from "./messages.ts";
 import type { ReplicaOptions, Reporting } from "./options.ts";
 import type { ReplicaOutput } from "./output.ts";
-import type { QuorumTime, StateMachine } from "./state_machine.ts";
+import type { QuorumTime, ReportedQuota, StateMachine } from "./state_machine.ts";
 
 /** The time between two requests to a member, unless a deadline is near. */
 const INTERVAL_MS = 1_000;
@@ -118,6 +118,11 @@ export class MemberReports {
   stateVersion({ members }: Configuration): number {
     const versions = members.map(({ id }) => this.#latest.get(id)?.stateVersion ?? 0);
     return Math.min(this.#reporting.stateVersion, ...versions);
+  }
+
+  /** Returns the quota that each member reports. */
+  quotas({ members }: Configuration): readonly ReportedQuota[] {
+    return members.map(({ id }) => ({ id, bytes: this.#latest.get(id)?.quotaBytes ?? null }));
   }
 
   /** Returns the latest time that the clocks of a quorum have shown; null without their reports. */

@@ -28,7 +28,7 @@ export class PeriodicCommands {
     return this.#machine.maintenance === undefined ? Infinity : this.#dueMs;
   }
 
-  /** Makes the next call due at once, since a member has reported. */
+  /** Makes the next call due at once, since a member has reported or commands wait for memory. */
   wake(): void {
     this.#dueMs = -Infinity;
   }
@@ -40,7 +40,10 @@ export class PeriodicCommands {
       readonly term: Term;
       readonly now: Instant;
       readonly isShortOfRoom?: boolean;
-      readonly members?: () => Pick<LeaderTime, "stateVersion" | "quorumTime">;
+      readonly members?: () => Pick<
+        LeaderTime,
+        "stateVersion" | "quorumTime" | "quotaBytes" | "quotas"
+      >;
     },
   ): void {
     if (monotonicMs < this.#dueMs && !this.#hadWork) return;

@@ -30,6 +30,12 @@ export interface StateMachine<Result> {
   /** Recognizes the commands that clients send again. Without it, the leader appends every copy. */
   readonly copies?: CommandCopies<Result>;
 
+  /** The smallest quota of a member that the state has recorded. Default: none. */
+  readonly quotaBytes?: number;
+
+  /** Decides whether the state has memory for a client's command. Without it, no quota holds. */
+  admit?(payload: Uint8Array, limit: MemoryLimit): Admission;
+
   /** The approximate size of a snapshot. Default: the size of the last one. */
   readonly sizeBytes?: number;
 
@@ -77,7 +83,35 @@ export interface LeaderTime {
   readonly stateVersion?: number;
   /** The time of a quorum's clocks; null if too few members have reported theirs. */
   readonly quorumTime?: QuorumTime | null;
+  /** The quota that the leader enforces. */
+  readonly quotaBytes?: number;
+  /** The quotas of all members, ordered by id. */
+  readonly quotas?: readonly ReportedQuota[] | undefined;
 }
+
+/** The quota that a member reports. */
+export interface ReportedQuota {
+  /** The id of the member. */
+  readonly id: string;
+  /** Its quota; 0 if it has none, null without a report. */
+  readonly bytes: number | null;
+}
+
+/** The memory that a state may take. */
+export interface MemoryLimit {
+  /** The smallest quota of a member. */
+  readonly quotaBytes: number;
+  /** The growth of the commands that are admitted and not applied. */
+  readonly pendingBytes: number;
+}
+
+/**
+ * The decision about a command.
+ * - A number admits it: the most bytes by which it grows the state.
+ * - `wait`: pending commands or `maintenance` must end first. Later commands wait behind it.
+ * - `refuse`: the state is full.
+ */
+export type Admission = number | "wait" | "refuse";
 
 /** A time that the system clocks of a quorum have reached. */
 export interface QuorumTime {

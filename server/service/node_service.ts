@@ -252,6 +252,7 @@ function failureOf(reason: RequestFailure): ApiError {
     case "no_leader":
     case "overloaded":
     case "storage_full":
+    case "quota_exceeded":
     case "stopping":
     case "timeout":
       return new ApiError(reason);

@@ -107,6 +107,8 @@ function describeCommand(command: Command): string {
       return `compact to ${command.revision}`;
     case "set_version":
       return `set version ${command.version}`;
+    case "set_quotas":
+      return `set quotas ${command.quotas.map(({ id, bytes }) => `${id}=${bytes}`).join(", ")}`;
     case "set_time":
       return `set time to ${command.timeMs} as of revision ${command.revision}`;
     case "maintain":

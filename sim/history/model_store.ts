@@ -135,6 +135,7 @@ export class ModelStore {
         return { kind: "maintained", revision };
       }
       case "set_version":
+      case "set_quotas":
       case "set_time":
       case "auth":
       case "atomic_write":

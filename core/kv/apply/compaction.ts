@@ -12,6 +12,9 @@ import { History } from "../mvcc/history.ts";
 import { type Key, KEY_FIRST } from "../records/key.ts";
 import type { StoredRecord } from "../records/stored_record.ts";
 import type { KvState } from "../state.ts";
+import { STATE_VERSIONS } from "../state_version.ts";
+import { historyBytesMaxOf } from "../memory/quota.ts";
+import { memoryUsageOf } from "../memory/usage.ts";
 
 /** The history that a leader retains. */
 export interface RetentionPolicy {
@@ -20,8 +23,8 @@ export interface RetentionPolicy {
   /** Maximum number of revisions. */
   readonly revisionsMax: number;
   /**
-   * Maximum size of old keys and values. Above it, the older half of the history is compacted. On a
-   * nearly full disk this repeats until there is space or no history.
+   * Maximum memory of old versions and the change log; a quota may allow less. Above it, the older half
+   * of the history is compacted. On a nearly full disk this repeats until there is space or no history.
    */
   readonly bytesMax: number;
 }
@@ -42,6 +45,15 @@ export const SWEEP_STEPS: number = 64;
 /** Steps of sweeping with a `maintain` command. They take a few milliseconds. */
 export const SWEEP_STEPS_OWN: number = 1_024;
 
+/** Returns the steps of sweeping after an entry. From version 3 on, no entry adds more than it sweeps. */
+export function sweepStepsOf(
+  { version }: KvState,
+  { isOwn, changes }: { readonly isOwn: boolean; readonly changes: number },
+): number {
+  const steps = isOwn ? SWEEP_STEPS_OWN : SWEEP_STEPS;
+  return version < STATE_VERSIONS.deadlines ? steps : Math.max(steps, 2 * changes);
+}
+
 /** Records the time of the current revision, once a minute. */
 export function recordRevisionTime(state: KvState): void {
   const { marks, clock: { nowMs: timeMs }, revision } = state;
@@ -55,7 +67,6 @@ export function archiveVersion(state: KvState, key: Key, record: StoredRecord | 
   state.changes.add(state.revision, key);
   if (record === undefined) return;
   state.history.add({ record, endRevision: state.revision });
-  state.historyBytes += record.contentBytes;
 }
 
 /** Returns the state at a later revision and without history. */
@@ -64,7 +75,6 @@ export function withoutPast(state: KvState, revision: number): KvState {
     ...state,
     history: new History(state.arena),
     changes: new ChangeLog(),
-    historyBytes: 0,
     marks: [],
     revision,
     compactRevision: revision,
@@ -92,8 +102,8 @@ export function sweep(state: KvState, stepsMax: number): void {
       if (left <= 0) return;
       const key = keys[at]!;
       // What this revision ended can only be read before it.
-      const dropped = history.drop(key, revision);
-      if (dropped !== undefined) state.historyBytes -= dropped.contentBytes;
+      history.drop(key, revision);
+      changes.onSwept(key);
       state.sweptKey = key;
     }
     changes.forget(revision);
@@ -121,9 +131,12 @@ export function compactionDue(
   const byCount = kept > policy.revisionsMax * 1.1 ? revision - policy.revisionsMax : 0;
   const oldMs = clock.at(time) - policy.ageMsMax;
   const byAge = marks.findLast((mark) => mark.timeMs <= oldMs)?.revision ?? 0;
-  const bytesMax = time.isShortOfRoom === true ? 0 : policy.bytesMax;
-  const isLarge = state.historyBytes > bytesMax && state.sweptRevision === compactRevision;
-  const bySize = isLarge ? revision - Math.floor(kept / 2) : 0;
+  const usage = memoryUsageOf(state);
+  const bytesMax = Math.min(policy.bytesMax, historyBytesMaxOf(usage, time.quotaBytes ?? Infinity));
+  const isLarge = usage.history > bytesMax ||
+    (time.isShortOfRoom === true && state.history.size > 0);
+  const isSwept = state.sweptRevision === compactRevision;
+  const bySize = isLarge && isSwept ? revision - Math.floor(kept / 2) : 0;
   const target = Math.max(byCount, byAge, bySize);
   return target > compactRevision ? target : null;
 }

@@ -5,7 +5,7 @@
  */
 
 import { unreachable } from "../../assert.ts";
-import { type Command, requestKeyOf } from "../commands/command.ts";
+import { type Command, decodeCommand, requestKeyOf } from "../commands/command.ts";
 import { type CommandResult, isCacheable, type RefusalReason } from "../commands/result.ts";
 import { requestDigestOf } from "../sessions/cached_reply.ts";
 import type { KvState } from "../state.ts";
@@ -13,8 +13,11 @@ import { STATE_VERSIONS } from "../state_version.ts";
 import { compact } from "./compaction.ts";
 import { applyLeaseCommand, expireDeadlines } from "./lease_commands.ts";
 import { executeTxn } from "./txn.ts";
-import type { Caller } from "../auth/caller.ts";
+import { type Caller, splitCaller } from "../auth/caller.ts";
 import { executeAtomicWrite } from "./atomic_write.ts";
+import { DecodeError } from "../../codec/decode_error.ts";
+import { smallestOf } from "../memory/member_quotas.ts";
+import { type ReplyBudget, replyBudgetOf } from "../sessions/reply_budget.ts";
 
 /** The content of an entry. */
 export interface LoggedRequest {
@@ -22,6 +25,26 @@ export interface LoggedRequest {
   readonly command: Command;
   /** The bytes of the command. */
   readonly encoded: Uint8Array;
+}
+
+/** Decodes the payload of an entry. Returns null if it is no command. */
+export function parseRequest(payload: Uint8Array): LoggedRequest | null {
+  try {
+    const { caller, encoded } = splitCaller(payload);
+    return { caller, encoded, command: decodeCommand(encoded) };
+  } catch (error) {
+    if (error instanceof DecodeError) return null;
+    throw error;
+  }
+}
+
+/** Whether the store would answer a command by its request key, without executing it. */
+export function isRepeated({ idempotency, sessions, clock }: KvState, command: Command): boolean {
+  const requestKey = requestKeyOf(command);
+  if (requestKey === undefined) return false;
+  return "idempotencyKey" in requestKey
+    ? idempotency.has(requestKey.idempotencyKey, clock.nowMs)
+    : !sessions.isFresh(requestKey, clock.nowMs);
 }
 
 /** Executes a command, unless the store has a cached result for its request key. */
@@ -47,9 +70,13 @@ export function executeOnce(
       const result = execute(state, command);
       if (!isCacheable(result)) return result;
       const reply = { digest: request.digest, owner, answer: result };
+      const budget = budgetOf(state);
       if ("idempotencyKey" in requestKey) {
-        state.idempotency.record(requestKey.idempotencyKey, reply, request);
-      } else state.sessions.record(requestKey, reply);
+        state.idempotency.record(requestKey.idempotencyKey, reply, {
+          clockMs: request.clockMs,
+          budget,
+        });
+      } else state.sessions.record(requestKey, reply, budget);
       return result;
     }
     default:
@@ -73,6 +100,7 @@ function execute(state: KvState, command: Command): CommandResult {
       // A log index names one entry for ever, so no two sessions share an id (thesis §6.3).
       const session = state.appliedIndex;
       state.sessions.open(session, state.clock.nowMs);
+      trimReplies(state);
       return { kind: "session_opened", session, revision };
     }
     case "compact":
@@ -92,6 +120,11 @@ function execute(state: KvState, command: Command): CommandResult {
     case "set_version":
       raiseVersion(state, command.version);
       return { kind: "maintained", revision };
+    case "set_quotas":
+      if (state.version < STATE_VERSIONS.deadlines) return refused("malformed");
+      state.quotas = command.quotas;
+      trimReplies(state);
+      return { kind: "maintained", revision };
     case "set_time":
       if (state.version < STATE_VERSIONS.deadlines) return refused("malformed");
       state.clock.set(command.timeMs);
@@ -106,6 +139,17 @@ function execute(state: KvState, command: Command): CommandResult {
     default:
       return unreachable(command);
   }
+}
+
+function budgetOf({ version, quotas }: KvState): ReplyBudget | null {
+  return version < STATE_VERSIONS.deadlines ? null : replyBudgetOf(smallestOf(quotas));
+}
+
+function trimReplies(state: KvState): void {
+  const budget = budgetOf(state);
+  if (budget === null) return;
+  state.sessions.trim(budget);
+  state.idempotency.trim(budget);
 }
 
 function raiseVersion(state: KvState, version: number): void {

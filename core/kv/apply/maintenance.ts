@@ -9,6 +9,7 @@ import type { LeaderCommand } from "../commands/command.ts";
 import type { KvState } from "../state.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
 import { compactionDue, type RetentionPolicy } from "./compaction.ts";
+import { changedQuotas } from "../memory/member_quotas.ts";
 
 /** Returns the most urgent command that is due, or null. */
 export function maintenanceDue(
@@ -19,6 +20,10 @@ export function maintenanceDue(
   // Releases before that version do not know the command.
   if (version > state.version && version >= STATE_VERSIONS.deadlines) {
     return { kind: "set_version", version };
+  }
+  if (state.version >= STATE_VERSIONS.deadlines && time.quotas !== undefined) {
+    const quotas = changedQuotas(state.quotas, time.quotas);
+    if (quotas !== null) return { kind: "set_quotas", quotas };
   }
   const compactRevision = compactionDue(state, { policy, time });
   if (compactRevision !== null) return { kind: "maintain", compactRevision };

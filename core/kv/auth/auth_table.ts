@@ -7,21 +7,12 @@
 import { RIGHTS } from "../../api/auth.ts";
 import type { RefusalReason } from "../commands/result.ts";
 import { type Key, KEY_FIRST } from "../records/key.ts";
-import { Tree } from "../records/tree.ts";
+import { OVERHEAD_BYTES } from "../memory/overhead.ts";
+import { type Author, AuthorTable } from "./author_table.ts";
 import type { AuthChange, AuthRole, AuthToken } from "./auth_change.ts";
 import { VOUCHED } from "./caller.ts";
 
-/** The origin of a change. */
-export interface Author {
-  /** The leader's wall clock. */
-  readonly timeMs: number;
-  /** The name of the token; empty without one. */
-  readonly token: string;
-  /** The IP address of the client. */
-  readonly address: string;
-  /** The id of the request. */
-  readonly requestId: string;
-}
+export type { Author };
 
 /** Read access to settings, roles and tokens. */
 export interface AuthReader {
@@ -74,12 +65,17 @@ export class AuthTable implements AuthReader {
   isAudited = false;
   generation: object = {};
   /** The authors of the present keys that were written since the audit began. */
-  authors: Tree<Author> = new Tree();
-  readonly #roles = new Map<string, AuthRole>();
+  authors: AuthorTable = new AuthorTable();
+  readonly #roles = new SizedMap<AuthRole>(({ name, read, write }) => [name, ...read, ...write]);
   /** By hash. */
-  readonly #tokens = new Map<string, AuthToken>();
+  readonly #tokens = new SizedMap<AuthToken>(({ name, hash, roles }) => [name, hash, ...roles]);
   /** The hashes of the tokens, by name. */
   readonly #hashes = new Map<string, string>();
+
+  /** The memory of roles, tokens and authors. */
+  get memoryBytes(): number {
+    return this.#roles.memoryBytes + this.#tokens.memoryBytes + this.authors.memoryBytes;
+  }
 
   role(name: string): AuthRole | undefined {
     return BUILT_IN_ROLES.get(name) ?? this.#roles.get(name);
@@ -140,7 +136,7 @@ export class AuthTable implements AuthReader {
         this.isEnabled = change.enabled ?? this.isEnabled;
         this.isAudited = change.audit ?? this.isAudited;
         // Later changes would leave wrong authors.
-        if (!this.isAudited) this.authors = new Tree();
+        if (!this.isAudited) this.authors = new AuthorTable();
         return null;
       case "put_role":
         if (this.#roles.size >= ROLES_MAX && !this.#roles.has(change.role.name)) return "auth_full";
@@ -180,6 +176,33 @@ export class AuthTable implements AuthReader {
     this.#hashes.delete(name);
     this.#tokens.delete(hash);
     return null;
+  }
+}
+
+/** Roles or tokens, and the memory that they take. */
+class SizedMap<Item> extends Map<string, Item> {
+  memoryBytes = 0;
+  readonly #stringsOf: (item: Item) => readonly string[];
+
+  constructor(stringsOf: (item: Item) => readonly string[]) {
+    super();
+    this.#stringsOf = stringsOf;
+  }
+
+  override set(key: string, item: Item): this {
+    this.memoryBytes += this.#sizeBytesOf(item) - this.#sizeBytesOf(this.get(key));
+    return super.set(key, item);
+  }
+
+  override delete(key: string): boolean {
+    this.memoryBytes -= this.#sizeBytesOf(this.get(key));
+    return super.delete(key);
+  }
+
+  #sizeBytesOf(item: Item | undefined): number {
+    if (item === undefined) return 0;
+    const { authItem, string } = OVERHEAD_BYTES;
+    return authItem + this.#stringsOf(item).reduce((sum, { length }) => sum + string + length, 0);
   }
 }
 

@@ -69,6 +69,7 @@ export function permissionsOf(command: Command): readonly Permission[] {
     case "maintain":
     case "set_version":
     case "set_time":
+    case "set_quotas":
       return [{ kind: "right", right: "compaction" }];
     case "lease_grant":
     case "lease_keep_alive":

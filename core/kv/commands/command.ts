@@ -14,6 +14,7 @@
  *   9 atomic_write     checks and mutations (atomic_write.ts)
  *  10 set_version      version u8
  *  11 set_time         timeMs varint, revision varint
+ *  12 set_quotas       quotas (member_quotas.ts)
  * ```
  *
  * @module
@@ -39,6 +40,7 @@ import {
   readAtomicWrite,
   writeAtomicWrite,
 } from "./atomic_write.ts";
+import { type MemberQuota, readQuotas, writeQuotas } from "../memory/member_quotas.ts";
 
 /** A command in the log. */
 export type Command =
@@ -94,12 +96,13 @@ export interface CompactCommand extends Idempotent {
 }
 
 /** A command that no client can send. */
-export type LeaderCommand = MaintainCommand | SetVersionCommand | SetTimeCommand;
+export type LeaderCommand = MaintainCommand | SetVersionCommand | SetTimeCommand | SetQuotasCommand;
 
 /** Whether nodes propose a command by themselves. */
 export function isLeaderCommand(command: Command): command is LeaderCommand {
   const { kind } = command;
-  return kind === "maintain" || kind === "set_version" || kind === "set_time";
+  return kind === "maintain" || kind === "set_version" || kind === "set_time" ||
+    kind === "set_quotas";
 }
 
 /** Raises the version of the state. Every member has agreed to it. */
@@ -114,6 +117,14 @@ export interface SetVersionCommand {
 export interface SetTimeCommand extends QuorumTime {
   /** The kind of command. */
   readonly kind: "set_time";
+}
+
+/** Records the quotas of the members. */
+export interface SetQuotasCommand {
+  /** The kind of command. */
+  readonly kind: "set_quotas";
+  /** The quota of each member that has one. */
+  readonly quotas: readonly MemberQuota[];
 }
 
 /** The leader's periodic command: expires leases and compacts history. */
@@ -174,6 +185,9 @@ export function encodeCommand(command: Command): Uint8Array {
     case "set_version":
       writer.u8(command.version);
       break;
+    case "set_quotas":
+      writeQuotas(writer, command.quotas);
+      break;
     case "set_time":
       writer.varint(command.timeMs);
       writer.varint(command.revision);
@@ -231,6 +245,8 @@ function readCommand(reader: ByteReader): Command {
       return { kind, compactRevision: reader.varint() };
     case "set_version":
       return { kind, version: readVersion(reader) };
+    case "set_quotas":
+      return { kind, quotas: readQuotas(reader) };
     case "set_time":
       return { kind, timeMs: reader.varint(), revision: reader.varint() };
     case "lease_grant":
@@ -300,6 +316,7 @@ const KINDS: EnumCodec<Command["kind"]> = new EnumCodec({
   atomic_write: 9,
   set_version: 10,
   set_time: 11,
+  set_quotas: 12,
 });
 /** The kinds without a request key. */
 const UNNAMED = new Set<Command["kind"]>([
@@ -308,6 +325,7 @@ const UNNAMED = new Set<Command["kind"]>([
   "auth",
   "set_version",
   "set_time",
+  "set_quotas",
 ]);
 const FAULTS: Readonly<Record<TxnFault, string>> = {
   too_many_operations: "Commit has too many operations",

@@ -12,6 +12,7 @@ import type { QuorumTime } from "../../replica/state_machine.ts";
 import { type Key, KEY_FIRST, prefixEnd } from "../records/key.ts";
 import { numberKey } from "../records/number_key.ts";
 import { Tree, type TreeReader } from "../records/tree.ts";
+import { OVERHEAD_BYTES } from "../memory/overhead.ts";
 
 /** A lease. Immutable. */
 export interface Lease {
@@ -51,6 +52,13 @@ export class LeaseTable implements LeaseReader {
   /** The number of items. */
   get size(): number {
     return this.#byId.size;
+  }
+
+  /** The memory of the leases and their keys. An attached key is both a part of its place and the value. */
+  get memoryBytes(): number {
+    return this.#byId.memoryBytes + this.#byExpiry.memoryBytes + this.#byDeadline.memoryBytes +
+      2 * this.#keys.memoryBytes + this.size * OVERHEAD_BYTES.lease +
+      this.#keyBytes.size * OVERHEAD_BYTES.leaseCount;
   }
 
   /** Returns the lease with this id, or undefined. */

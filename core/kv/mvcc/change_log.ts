@@ -5,6 +5,7 @@
  */
 
 import type { Key } from "../records/key.ts";
+import { OVERHEAD_BYTES } from "../memory/overhead.ts";
 
 /** No key, one, or several without order. Most revisions change one, which needs no array. */
 type ChangedKeys = Key | Key[] | undefined;
@@ -12,6 +13,18 @@ type ChangedKeys = Key | Key[] | undefined;
 /** The changed keys of all revisions after the last dropped one. */
 export class ChangeLog {
   readonly #chunks = new Map<number, ChangedKeys[]>();
+  #size = 0;
+  #keyBytes = 0;
+
+  /** The number of changes that are not swept. */
+  get size(): number {
+    return this.#size;
+  }
+
+  /** The memory of their keys. */
+  get memoryBytes(): number {
+    return this.#keyBytes + this.#size * OVERHEAD_BYTES.string;
+  }
 
   /** Adds `key` to the changes of `revision`. */
   add(revision: number, key: Key): void {
@@ -26,6 +39,14 @@ export class ChangeLog {
     if (before === undefined) chunk[place] = key;
     else if (typeof before === "string") chunk[place] = [before, key];
     else before.push(key);
+    this.#size++;
+    this.#keyBytes += key.length;
+  }
+
+  /** Stops counting a change, which snapshots no longer contain. Its key goes with its revision. */
+  onSwept(key: Key): void {
+    this.#size--;
+    this.#keyBytes -= key.length;
   }
 
   /** Returns the keys that `revision` changed, in order. */

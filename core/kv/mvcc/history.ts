@@ -10,6 +10,7 @@ import type { Address, Arena, ArenaReader } from "../records/arena.ts";
 import { type Key, KEY_FIRST } from "../records/key.ts";
 import { StoredRecord } from "../records/stored_record.ts";
 import { Tree, type TreeReader } from "../records/tree.ts";
+import { OVERHEAD_BYTES } from "../memory/overhead.ts";
 
 /** An old version and the revision that replaced or deleted it. */
 export interface PastRecord {
@@ -110,6 +111,7 @@ export class History extends HistoryReader {
   readonly #tree: Tree<Versions>;
   readonly #arena: Arena;
   #size = 0;
+  #recordBytes = 0;
   #epoch = 0;
 
   /**
@@ -128,8 +130,19 @@ export class History extends HistoryReader {
     return this.#size;
   }
 
+  /** The size of the versions in the arena. */
+  get recordBytes(): number {
+    return this.#recordBytes;
+  }
+
+  /** The memory of the keys and their lists of versions. */
+  get indexBytes(): number {
+    const { versionList, version } = OVERHEAD_BYTES;
+    return this.#tree.memoryBytes + this.#tree.size * versionList + this.#size * version;
+  }
+
   /** Adds a version that was just replaced or deleted. It is the last one of its key. */
-  add({ record: { key, address, modRevision }, endRevision }: PastRecord): void {
+  add({ record: { key, address, modRevision, sizeBytes }, endRevision }: PastRecord): void {
     const found = this.#tree.get(key);
     if (found === undefined) {
       const fields = [modRevision, endRevision, address];
@@ -139,6 +152,7 @@ export class History extends HistoryReader {
       versions.end = versions.fields.push(modRevision, endRevision, address);
     }
     this.#size++;
+    this.#recordBytes += sizeBytes;
   }
 
   /** Returns the address of the old version with the key and revision of `record`, or undefined. */
@@ -167,6 +181,7 @@ export class History extends HistoryReader {
     }
     this.#arena.free(record.address, record.sizeBytes);
     this.#size--;
+    this.#recordBytes -= record.sizeBytes;
     return record;
   }
 

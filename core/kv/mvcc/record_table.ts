@@ -73,6 +73,11 @@ export class RecordTable extends RecordReader {
     this.#arena = arena;
   }
 
+  /** The memory of the keys, without the records in the arena. */
+  get indexBytes(): number {
+    return this.#tree.memoryBytes;
+  }
+
   /** Returns the address of the record of `key`, or undefined. */
   find(key: Key): Address | undefined {
     return this.#tree.get(key);

@@ -24,6 +24,7 @@ import {
   removeAt,
   splitIfLarge,
 } from "./tree_node.ts";
+import { OVERHEAD_BYTES } from "../memory/overhead.ts";
 
 /** Read access to a {@linkcode Tree} or a view of it. */
 export interface TreeReader<V> {
@@ -61,6 +62,7 @@ export class Tree<V> implements TreeReader<V> {
   #owner: Owner = {};
   #root: Node<V> = emptyLeaf<V>(this.#owner);
   #size = 0;
+  #keyBytes = 0;
   /** The leaf of the last lookup. The next write often goes to it. */
   #foundIn: Leaf<V> | null = null;
   #foundAt = 0;
@@ -68,6 +70,11 @@ export class Tree<V> implements TreeReader<V> {
   /** The number of keys. */
   get size(): number {
     return this.#size;
+  }
+
+  /** The memory of nodes and keys, without that of the values. */
+  get memoryBytes(): number {
+    return this.#keyBytes + this.#size * OVERHEAD_BYTES.treeKey;
   }
 
   /** Returns the value of `key`, or undefined. */
@@ -128,6 +135,7 @@ export class Tree<V> implements TreeReader<V> {
     if (found !== null && canSpareOne(found)) {
       removeAt(found, this.#foundAt);
       this.#size--;
+      this.#keyBytes -= key.length;
       return true;
     }
     const root = ownedBy(this.#owner, this.#root);
@@ -161,6 +169,7 @@ export class Tree<V> implements TreeReader<V> {
     if (!isBehind) return false;
     insertAt(leaf, at, [key, value]);
     this.#size++;
+    this.#keyBytes += key.length;
     return true;
   }
 
@@ -184,6 +193,7 @@ export class Tree<V> implements TreeReader<V> {
       }
       insertAt(node, at, [key, value]);
       this.#size++;
+      this.#keyBytes += key.length;
       return splitIfLarge(node, at);
     }
     const at = childOf(node.keys, key);
@@ -199,6 +209,7 @@ export class Tree<V> implements TreeReader<V> {
       if (node.keys[at] !== key) return;
       removeAt(node, at);
       this.#size--;
+      this.#keyBytes -= key.length;
       return;
     }
     const at = childOf(node.keys, key);

@@ -5,7 +5,9 @@
  */
 
 import { ByteReader } from "../../codec/byte_reader.ts";
-import type { ByteWriter } from "../../codec/byte_writer.ts";
+import { bytesOf, toBinaryString } from "../../codec/byte_string.ts";
+import { ByteWriter } from "../../codec/byte_writer.ts";
+import { OVERHEAD_BYTES } from "../memory/overhead.ts";
 import { RollingHash } from "../records/rolling_hash.ts";
 import { readRequestKey } from "../commands/request_key.ts";
 import { resultsSizeBytes } from "../commands/operation_result.ts";
@@ -24,6 +26,12 @@ export interface CachedReply {
   /** The result of the first execution. */
   readonly answer: CacheableResult;
 }
+
+/**
+ * A reply as snapshots contain it. Its objects would take up to twenty times as much memory. A small one
+ * is a binary string, which needs no buffer.
+ */
+export type EncodedReply = string | Uint8Array;
 
 /**
  * Returns the hash of a command without its request key. It is equal for all copies of a request.
@@ -62,25 +70,46 @@ export type ReplyLookup =
   | { readonly kind: "reused" };
 
 /** Compares a request with the cached one that has its key. */
-export function lookupReply(kept: CachedReply, { digest, owner }: IncomingRequest): ReplyLookup {
+export function lookupReply(
+  encoded: EncodedReply,
+  { digest, owner }: IncomingRequest,
+): ReplyLookup {
+  const kept = readCachedReply(
+    new ByteReader(typeof encoded === "string" ? bytesOf(encoded) : encoded),
+  );
   const isForeign = kept.owner !== undefined && owner !== undefined && kept.owner !== owner;
   if (isForeign || !kept.digest.equals(digest)) return { kind: "reused" };
   return { kind: "answered", answer: kept.answer };
 }
 
-/** Returns the size of the keys and values in a result. */
-export function answerSizeBytes({ answer }: CachedReply): number {
+/** Returns the size of the keys and values in a reply. It decides evictions before version 3. */
+export function contentBytesOf({ answer }: CachedReply): number {
   return answer.kind === "committed" ? resultsSizeBytes(answer.results) : 0;
 }
 
-/** Writes a cached reply, as snapshots contain it. */
-export function writeCachedReply(writer: ByteWriter, { digest, owner, answer }: CachedReply): void {
-  digest.writeTo(writer);
+/** Returns the memory of a reply. */
+export function memoryBytesOf(encoded: EncodedReply): number {
+  const bufferBytes = typeof encoded === "string" ? 0 : OVERHEAD_BYTES.buffer;
+  return encoded.length + OVERHEAD_BYTES.reply + bufferBytes;
+}
+
+/** Encodes a reply into memory of its own. */
+export function encodeReply({ digest, owner, answer }: CachedReply): EncodedReply {
+  scratch.clear();
+  digest.writeTo(scratch);
   if (owner !== undefined) {
-    writer.u8(OWNER);
-    writer.byteString(owner);
+    scratch.u8(OWNER);
+    scratch.byteString(owner);
   }
-  writeResult(writer, answer);
+  writeResult(scratch, answer);
+  const bytes = scratch.peek(0);
+  return bytes.length <= STRING_BYTES_MAX ? toBinaryString(bytes) : bytes.slice();
+}
+
+/** Writes a reply into a snapshot. */
+export function writeCachedReply(writer: ByteWriter, encoded: EncodedReply): void {
+  if (typeof encoded !== "string") return writer.raw(encoded);
+  for (let at = 0; at < encoded.length; at++) writer.u8(encoded.charCodeAt(at));
 }
 
 /**
@@ -99,3 +128,6 @@ export function readCachedReply(reader: ByteReader): CachedReply {
 
 /** Comes before an owner. No result begins with it. */
 const OWNER = 0xff;
+
+const STRING_BYTES_MAX = 256;
+const scratch = new ByteWriter(STRING_BYTES_MAX);

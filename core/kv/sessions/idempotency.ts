@@ -13,14 +13,19 @@ import type { ByteWriter } from "../../codec/byte_writer.ts";
 import { LIMITS } from "../../limits.ts";
 import { readIdempotencyKey } from "../commands/request_key.ts";
 import {
-  answerSizeBytes,
   type CachedReply,
+  contentBytesOf,
+  type EncodedReply,
+  encodeReply,
   type IncomingRequest,
   lookupReply,
+  memoryBytesOf,
   readCachedReply,
   type ReplyLookup,
   writeCachedReply,
 } from "./cached_reply.ts";
+import { OVERHEAD_BYTES } from "../memory/overhead.ts";
+import type { ReplyBudget } from "./reply_budget.ts";
 
 /**
  * Maximum number of keys that one entry drops because of their age. It takes a fraction of a
@@ -28,8 +33,13 @@ import {
  */
 const AGED_MAX = 256;
 
-interface Kept extends CachedReply {
+interface Kept {
   readonly key: string;
+  readonly encoded: EncodedReply;
+  /** The size of the key, and of the keys and values in the reply. */
+  readonly contentBytes: number;
+  /** Its position in the queue. */
+  place: number;
   /** The replicated time of the first execution. */
   readonly atMs: number;
 }
@@ -41,13 +51,25 @@ export class IdempotencyTable {
    * The entries from `#first` on, oldest first. A map has the same order, but to find its first entry
    * it passes all deleted ones.
    */
-  #queue: Kept[] = [];
+  #queue: (Kept | undefined)[] = [];
   #first = 0;
-  #bytes = 0;
+  #contentBytes = 0;
+  #memoryBytes = 0;
 
   /** The number of cached replies, including expired ones. */
   get size(): number {
     return this.#byKey.size;
+  }
+
+  /** The memory of keys and replies. */
+  get memoryBytes(): number {
+    return this.#memoryBytes;
+  }
+
+  /** Whether a request with this key would not be executed. */
+  has(key: string, clockMs: number): boolean {
+    const kept = this.#byKey.get(key);
+    return kept !== undefined && !isAged(kept, clockMs);
   }
 
   /** Looks up the request with the key `key`. */
@@ -55,29 +77,35 @@ export class IdempotencyTable {
     const { clockMs } = request;
     const kept = this.#byKey.get(key);
     if (kept === undefined || isAged(kept, clockMs)) return { kind: "fresh" };
-    return lookupReply(kept, request);
+    return lookupReply(kept.encoded, request);
   }
 
-  /** Caches the reply to a request for which `lookup` returned `fresh`. */
+  /**
+   * Caches the reply to a request for which `lookup` returned `fresh`.
+   *
+   * @param options `budget` is null before version 3, when only keys and values count.
+   */
   record(
     key: string,
-    { digest, owner, answer }: CachedReply,
-    { clockMs }: Pick<IncomingRequest, "clockMs">,
+    reply: CachedReply,
+    { clockMs, budget }: { readonly clockMs: number; readonly budget: ReplyBudget | null },
   ): void {
     this.#forget(this.#byKey.get(key));
-    this.#add({ key, digest, owner, answer, atMs: clockMs });
-    const { idempotencyKeysMax, idempotencyBytesMax } = LIMITS;
-    let agedLeft = AGED_MAX;
-    for (let oldest = this.#oldest; oldest !== undefined; oldest = this.#oldest) {
-      const isFull = this.size > idempotencyKeysMax || this.#bytes > idempotencyBytesMax;
-      if (!isFull && (agedLeft-- === 0 || !isAged(oldest, clockMs))) break;
-      this.#forget(oldest);
+    this.#add(key, reply, clockMs);
+    this.trim(budget);
+    for (let left = AGED_MAX; left > 0 && isAged(this.#oldest, clockMs); left--) {
+      this.#forget(this.#oldest);
     }
+  }
+
+  /** Drops the oldest keys until the others are within the limits. The newest one stays. */
+  trim(budget: ReplyBudget | null): void {
+    while (this.size > 1 && this.#exceeds(budget)) this.#forget(this.#oldest);
   }
 
   /** Returns a copy of the present table, in linear time. */
   capture(): CapturedKeys {
-    return new CapturedKeys(this.#queue.slice(this.#first).filter((kept) => this.#holds(kept)));
+    return new CapturedKeys(this.#queue.filter((kept) => kept !== undefined));
   }
 
   /**
@@ -92,37 +120,50 @@ export class IdempotencyTable {
     const reply = readCachedReply(reader);
     if (atMs > clockMs) reader.fail("Idempotency key was used in the future");
     if (this.#byKey.has(key)) reader.fail("Idempotency key is there twice");
-    this.#add({ key, ...reply, atMs });
+    this.#add(key, reply, atMs);
   }
 
-  get #oldest(): Kept | undefined {
-    for (; this.#first < this.#queue.length; this.#first++) {
-      const oldest = this.#queue[this.#first]!;
-      if (this.#holds(oldest)) return oldest;
-    }
-    return undefined;
+  /** The oldest entry of a table that is not empty. */
+  get #oldest(): Kept {
+    while (this.#queue[this.#first] === undefined) this.#first++;
+    return this.#queue[this.#first]!;
   }
 
-  /** Whether an entry of the queue is still in the table. */
-  #holds(kept: Kept): boolean {
-    return this.#byKey.get(kept.key) === kept;
+  #exceeds(budget: ReplyBudget | null): boolean {
+    if (this.size > LIMITS.idempotencyKeysMax) return true;
+    return budget === null
+      ? this.#contentBytes > LIMITS.idempotencyBytesMax
+      : this.#memoryBytes > budget.idempotencyBytes;
   }
 
-  #add(kept: Kept): void {
-    this.#byKey.set(kept.key, kept);
-    this.#bytes += sizeBytesOf(kept);
-    // Expired entries are deleted when they are half of the queue, at a constant cost per addition.
-    if (this.#first * 2 > this.#queue.length) {
-      this.#queue = this.#queue.slice(this.#first);
+  #add(key: string, reply: CachedReply, atMs: number): void {
+    // Gaps are closed when they are half of the queue, at a constant cost per addition.
+    if (this.#queue.length > 2 * this.size) {
+      const queue = this.#queue.filter((kept) => kept !== undefined);
+      queue.forEach((kept, place) => kept.place = place);
+      this.#queue = queue;
       this.#first = 0;
     }
+    const contentBytes = key.length + contentBytesOf(reply);
+    const kept = {
+      key,
+      encoded: encodeReply(reply),
+      contentBytes,
+      place: this.#queue.length,
+      atMs,
+    };
+    this.#byKey.set(key, kept);
     this.#queue.push(kept);
+    this.#contentBytes += contentBytes;
+    this.#memoryBytes += sizeBytesOf(kept);
   }
 
   #forget(kept: Kept | undefined): void {
     if (kept === undefined) return;
     this.#byKey.delete(kept.key);
-    this.#bytes -= sizeBytesOf(kept);
+    this.#queue[kept.place] = undefined;
+    this.#contentBytes -= kept.contentBytes;
+    this.#memoryBytes -= sizeBytesOf(kept);
   }
 }
 
@@ -145,12 +186,12 @@ export class CapturedKeys {
     const kept = this.#kept[place]!;
     writer.byteString(kept.key);
     writer.varint(kept.atMs);
-    writeCachedReply(writer, kept);
+    writeCachedReply(writer, kept.encoded);
   }
 }
 
 function sizeBytesOf(kept: Kept): number {
-  return kept.key.length + answerSizeBytes(kept);
+  return kept.key.length + OVERHEAD_BYTES.idempotencyKey + memoryBytesOf(kept.encoded);
 }
 
 function isAged({ atMs }: Kept, clockMs: number): boolean {

@@ -13,17 +13,26 @@ import type { ByteWriter } from "../../codec/byte_writer.ts";
 import { LIMITS } from "../../limits.ts";
 import type { SessionRef } from "../commands/request_key.ts";
 import {
-  answerSizeBytes,
   type CachedReply,
+  contentBytesOf,
+  type EncodedReply,
+  encodeReply,
   type IncomingRequest,
   lookupReply,
+  memoryBytesOf,
   readCachedReply,
   type ReplyLookup,
   writeCachedReply,
 } from "./cached_reply.ts";
+import { OVERHEAD_BYTES } from "../memory/overhead.ts";
+import type { ReplyBudget } from "./reply_budget.ts";
 
-interface SessionReply extends CachedReply {
+interface SessionReply {
   readonly sequence: number;
+  /** Null once the reply is dropped. The request still counts as executed. */
+  readonly encoded: EncodedReply | null;
+  /** The size of its keys and values. It counts until another reply takes the place. */
+  readonly contentBytes: number;
 }
 
 interface Session {
@@ -34,7 +43,9 @@ interface Session {
   /** The highest executed sequence, or 0. */
   highestSequence: number;
   /** The size of the keys and values in the session's results. */
-  bytes: number;
+  contentBytes: number;
+  /** The memory of the session and its replies. */
+  memoryBytes: number;
   /**
    * The result at `sequence % 64` is that of the sequence or of an older one. Older ones are never
    * returned, since `lookup` rejects their sequences first.
@@ -48,11 +59,17 @@ export class SessionTable {
   /** The sessions, least recently used first. A map keeps the order of insertion. */
   readonly #sessions = new Map<number, Session>();
   /** The size of the keys and values in all results. */
-  #bytes = 0;
+  #contentBytes = 0;
+  #memoryBytes = 0;
 
   /** The number of sessions. */
   get size(): number {
     return this.#sessions.size;
+  }
+
+  /** The memory of all sessions and their replies. */
+  get memoryBytes(): number {
+    return this.#memoryBytes;
   }
 
   /**
@@ -65,8 +82,14 @@ export class SessionTable {
       if (!isOneTooMany && !isIdle(session, clockMs)) break;
       this.#forget(session);
     }
-    const fresh = { owner: this.#owner, id, lastUsedMs: clockMs, highestSequence: 0, bytes: 0 };
-    this.#sessions.set(id, { ...fresh, replies: [] });
+    this.#add(emptySession(id, { owner: this.#owner, lastUsedMs: clockMs }));
+  }
+
+  /** Whether a request would be executed. This is no use of its session. */
+  isFresh({ session: id, sequence }: SessionRef, clockMs: number): boolean {
+    const session = this.#sessions.get(id);
+    return session !== undefined && !isIdle(session, clockMs) &&
+      sequence >= firstSequenceOf(session) && replyOf(session, sequence) === undefined;
   }
 
   /** Looks up a request. This counts as a use of its session. */
@@ -76,24 +99,45 @@ export class SessionTable {
     if (known === undefined || isIdle(known, clockMs)) return EXPIRED;
     const session = this.#use(known, clockMs);
     if (ref.sequence <= session.highestSequence - LIMITS.sessionAnswersMax) return EXPIRED;
-    const kept = session.replies[ref.sequence % LIMITS.sessionAnswersMax];
-    return kept?.sequence === ref.sequence ? lookupReply(kept, request) : FRESH;
+    const kept = replyOf(session, ref.sequence);
+    if (kept === undefined) return FRESH;
+    return kept.encoded === null ? EXPIRED : lookupReply(kept.encoded, request);
   }
 
-  /** Caches the reply to a request for which `lookup` returned `fresh`. */
-  record(ref: SessionRef, reply: CachedReply): void {
-    const session = this.#sessions.get(ref.session)!;
-    session.highestSequence = Math.max(session.highestSequence, ref.sequence);
-    const place = ref.sequence % LIMITS.sessionAnswersMax;
-    const grown = answerSizeBytes(reply) - sizeBytesOf(session.replies[place]);
-    session.replies[place] = { sequence: ref.sequence, ...reply };
-    session.bytes += grown;
-    this.#bytes += grown;
-    if (this.#bytes <= LIMITS.sessionsBytesMax) return;
+  /**
+   * Caches the reply to a request for which `lookup` returned `fresh`.
+   *
+   * @param budget Null before version 3, when only keys and values count.
+   */
+  record(
+    { session: id, sequence }: SessionRef,
+    reply: CachedReply,
+    budget: ReplyBudget | null,
+  ): void {
+    const session = this.#sessions.get(id)!;
+    const { contentBytes, memoryBytes } = session;
+    place(session, sessionReplyOf(sequence, reply));
+    advance(session, sequence);
+    if (budget !== null) shrink(session, budget.sessionBytes, sequence);
+    this.#contentBytes += session.contentBytes - contentBytes;
+    this.#memoryBytes += session.memoryBytes - memoryBytes;
+    if (budget === null) this.#trimContent(session);
+    else this.trim(budget);
+  }
+
+  /** Drops the least recently used sessions until the others fit a budget. The last used one stays. */
+  trim({ sessionsBytes }: ReplyBudget): void {
+    while (this.#memoryBytes > sessionsBytes && this.size > 1) {
+      this.#forget(this.#sessions.values().next().value!);
+    }
+  }
+
+  #trimContent(inUse: Session): void {
+    if (this.#contentBytes <= LIMITS.sessionsBytesMax) return;
     for (const oldest of this.#sessions.values()) {
       // The session in use is the last of all: it stays, whatever it holds.
-      if (this.#bytes <= LIMITS.sessionsBytesMax || oldest === session) break;
-      if (oldest.bytes > 0) this.#forget(oldest);
+      if (this.#contentBytes <= LIMITS.sessionsBytesMax || oldest === inUse) break;
+      if (oldest.contentBytes > 0) this.#forget(oldest);
     }
   }
 
@@ -113,13 +157,19 @@ export class SessionTable {
     const session = readSession(reader, this.#owner);
     if (session.lastUsedMs > clockMs) reader.fail("Session was used in the future");
     if (this.#sessions.has(session.id)) reader.fail("Session is there twice");
+    this.#add(session);
+  }
+
+  #add(session: Session): void {
     this.#sessions.set(session.id, session);
-    this.#bytes += session.bytes;
+    this.#contentBytes += session.contentBytes;
+    this.#memoryBytes += session.memoryBytes;
   }
 
   #forget(session: Session): void {
     this.#sessions.delete(session.id);
-    this.#bytes -= session.bytes;
+    this.#contentBytes -= session.contentBytes;
+    this.#memoryBytes -= session.memoryBytes;
   }
 
   #use(known: Session, clockMs: number): Session {
@@ -149,36 +199,93 @@ export class CapturedSessions {
 
   /** Writes the session at `place`. The least recently used one is at 0. */
   write(writer: ByteWriter, place: number): void {
-    const { id, lastUsedMs, highestSequence, replies } = this.#sessions[place]!;
-    writer.varint(id);
-    writer.varint(lastUsedMs);
-    writer.varint(highestSequence);
-    const first = Math.max(1, highestSequence - LIMITS.sessionAnswersMax + 1);
-    for (let sequence = first; sequence <= highestSequence; sequence++) {
-      const kept = replies[sequence % LIMITS.sessionAnswersMax];
-      const isKept = kept?.sequence === sequence;
-      writer.flag(isKept);
-      if (isKept) writeCachedReply(writer, kept);
+    const session = this.#sessions[place]!;
+    writer.varint(session.id);
+    writer.varint(session.lastUsedMs);
+    writer.varint(session.highestSequence);
+    for (let sequence = firstSequenceOf(session); sequence <= session.highestSequence; sequence++) {
+      writeReply(writer, replyOf(session, sequence));
     }
   }
 }
 
 function readSession(reader: ByteReader, owner: object): Session {
-  const id = reader.varint();
-  const lastUsedMs = reader.varint();
-  const highestSequence = reader.varint();
-  const replies: (SessionReply | undefined)[] = [];
-  const first = Math.max(1, highestSequence - LIMITS.sessionAnswersMax + 1);
-  for (let sequence = first; sequence <= highestSequence; sequence++) {
-    if (!reader.flag()) continue;
-    replies[sequence % LIMITS.sessionAnswersMax] = { sequence, ...readCachedReply(reader) };
+  const session = emptySession(reader.varint(), { owner, lastUsedMs: reader.varint() });
+  session.highestSequence = reader.varint();
+  for (let sequence = firstSequenceOf(session); sequence <= session.highestSequence; sequence++) {
+    const reply = readReply(reader, sequence);
+    if (reply !== undefined) place(session, reply);
   }
-  const bytes = replies.reduce((sum, kept) => sum + sizeBytesOf(kept), 0);
-  return { owner, id, lastUsedMs, highestSequence, bytes, replies };
+  return session;
+}
+
+/** Stands in place of the flag of a reply that was dropped, from version 3 on. */
+const DROPPED = 2;
+
+function writeReply(writer: ByteWriter, reply: SessionReply | undefined): void {
+  if (reply === undefined) return writer.flag(false);
+  if (reply.encoded === null) return writer.u8(DROPPED);
+  writer.flag(true);
+  writeCachedReply(writer, reply.encoded);
+}
+
+function readReply(reader: ByteReader, sequence: number): SessionReply | undefined {
+  if (reader.skip(DROPPED)) return { sequence, encoded: null, contentBytes: 0 };
+  return reader.flag() ? sessionReplyOf(sequence, readCachedReply(reader)) : undefined;
+}
+
+function emptySession(
+  id: number,
+  { owner, lastUsedMs }: Pick<Session, "owner" | "lastUsedMs">,
+): Session {
+  const memoryBytes = OVERHEAD_BYTES.session;
+  return { owner, id, lastUsedMs, highestSequence: 0, contentBytes: 0, memoryBytes, replies: [] };
+}
+
+function sessionReplyOf(sequence: number, reply: CachedReply): SessionReply {
+  return { sequence, encoded: encodeReply(reply), contentBytes: contentBytesOf(reply) };
+}
+
+/** Returns the lowest sequence that has not expired. */
+function firstSequenceOf({ highestSequence }: Session): number {
+  return Math.max(1, highestSequence - LIMITS.sessionAnswersMax + 1);
+}
+
+function replyOf({ replies }: Session, sequence: number): SessionReply | undefined {
+  const kept = replies[sequence % LIMITS.sessionAnswersMax];
+  return kept?.sequence === sequence ? kept : undefined;
+}
+
+function place(session: Session, reply: SessionReply): void {
+  const at = reply.sequence % LIMITS.sessionAnswersMax;
+  const before = session.replies[at];
+  session.replies[at] = reply;
+  session.contentBytes += reply.contentBytes - (before?.contentBytes ?? 0);
+  session.memoryBytes += sizeBytesOf(reply) - sizeBytesOf(before);
+}
+
+function drop(session: Session, sequence: number): void {
+  const kept = replyOf(session, sequence);
+  if (kept !== undefined) place(session, { ...kept, encoded: null });
+}
+
+/** Raises the highest sequence. Drops the replies that expire by it, which no snapshot would contain. */
+function advance(session: Session, sequence: number): void {
+  const last = Math.min(session.highestSequence, sequence - LIMITS.sessionAnswersMax);
+  for (let expired = firstSequenceOf(session); expired <= last; expired++) drop(session, expired);
+  session.highestSequence = Math.max(session.highestSequence, sequence);
+}
+
+/** Drops the oldest replies, except that of `newest`, until a session has at most `bytesMax`. */
+function shrink(session: Session, bytesMax: number, newest: number): void {
+  for (let sequence = firstSequenceOf(session); sequence <= session.highestSequence; sequence++) {
+    if (session.memoryBytes <= bytesMax) return;
+    if (sequence !== newest) drop(session, sequence);
+  }
 }
 
 function sizeBytesOf(kept: SessionReply | undefined): number {
-  return kept === undefined ? 0 : answerSizeBytes(kept);
+  return kept === undefined || kept.encoded === null ? 0 : memoryBytesOf(kept.encoded);
 }
 
 function isIdle(session: Session, clockMs: number): boolean {

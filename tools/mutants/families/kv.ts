@@ -110,8 +110,10 @@ export const KV: readonly Mutant[] = [
     row: "K8",
     bug: "after a snapshot was installed, a watch does not find what changed before it",
     file: "core/kv/snapshot/snapshot_reader.ts",
-    anchor: "  if (revision > sweptRevision) changes.add(revision, key);",
-    replacement: "  if (revision < sweptRevision) changes.add(revision, key);",
+    anchor:
+      "  if (revision > sweptRevision + (key <= sweptKey ? 1 : 0)) changes.add(revision, key);",
+    replacement:
+      "  if (revision < sweptRevision + (key <= sweptKey ? 1 : 0)) changes.add(revision, key);",
     killer: { harness: "sim", seeds: 60, rules: ["I27", "I13", "I45"] },
   },
   {
@@ -205,7 +207,7 @@ export const KV: readonly Mutant[] = [
   {
     row: "K20",
     bug: "a payload that is no command throws, on the nodes that meet it",
-    file: "core/kv/state_machine.ts",
+    file: "core/kv/apply/execute.ts",
     anchor: "    if (error instanceof DecodeError) return null;\n",
     replacement: "",
     killer: {

@@ -1,0 +1,41 @@
+/**
+ * Counts the memory of a state in constant time. The result depends on the log alone: a replica that
+ * restored a snapshot counts the same as one that applied every entry.
+ *
+ * @module
+ */
+
+import type { KvState } from "../state.ts";
+import { OVERHEAD_BYTES } from "./overhead.ts";
+
+/** The memory of a store in bytes, by its parts. */
+export interface MemoryUsage {
+  /** The present keys and values. */
+  readonly records: number;
+  /** Old versions and the change log. */
+  readonly history: number;
+  /** Sessions, idempotency keys and their replies. */
+  readonly replies: number;
+  /** Leases, deadlines and the lists of their keys. */
+  readonly leases: number;
+  /** Roles, tokens, and the authors of keys. */
+  readonly auth: number;
+}
+
+/** Returns the memory of a state. */
+export function memoryUsageOf(state: KvState): MemoryUsage {
+  const { arena, records, history, changes, sessions, idempotency, leases, auth } = state;
+  const revisionBytes = (state.revision - state.sweptRevision) * OVERHEAD_BYTES.revision;
+  return {
+    records: arena.liveBytes - history.recordBytes + records.indexBytes,
+    history: history.recordBytes + history.indexBytes + changes.memoryBytes + revisionBytes,
+    replies: sessions.memoryBytes + idempotency.memoryBytes,
+    leases: leases.memoryBytes,
+    auth: auth.memoryBytes,
+  };
+}
+
+/** Returns the memory that no compaction frees. */
+export function liveBytesOf({ records, replies, leases, auth }: MemoryUsage): number {
+  return records + replies + leases + auth;
+}
