@@ -105,12 +105,13 @@ export class DirectConnections {
 /** Whether a URL belongs to an endpoint with a path: a proxy may serve a node under one. */
 function isBelow(url: string, endpoint: string): boolean {
   const base = URL.parse(endpoint);
-  return base !== null && base.pathname !== "/" && url.startsWith(base.href.replace(/\/*$/, "/"));
+  return base !== null && base.pathname !== "/" &&
+    url.startsWith(base.href.replace(/(?<!\/)\/*$/, "/"));
 }
 
 /** Whether a node responds below the endpoint's path. */
 async function isNode(endpoint: string, connections: DirectConnections): Promise<boolean> {
-  const url = `${endpoint.replace(/\/*$/, "")}/health`;
+  const url = `${endpoint.replace(/(?<!\/)\/*$/, "")}/health`;
   const response = await fetch(url, connections.to(url));
   await response.body?.cancel();
   return response.status !== 404;
@@ -136,7 +137,8 @@ function originOf(url: string): string {
 }
 
 /** Failures of a handshake that a retry would meet again. */
-const TLS_FAILURE = /invalid peer certificate: .*|(?<=\(Connect\): ).*InvalidContentType/;
+const TLS_FAILURE =
+  /invalid peer certificate: .*|received corrupt message of type InvalidContentType/;
 
 function causeOf(error: unknown): string {
   return error instanceof Error ? String(error.cause ?? error) : "";

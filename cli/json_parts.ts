@@ -56,7 +56,7 @@ export function skipSpace(text: string, at: number): number {
 /** Returns the same JSON in one line and with the fewest escapes. */
 export function readableJson(json: string): string {
   return json.replace(
-    /"(?:[^"\\]|\\.)*"|\s+/g,
+    /"(?:[^"\\]|\\.)*"?|\s+/g,
     (token) => token.startsWith('"') ? JSON.stringify(JSON.parse(token)) : "",
   );
 }

@@ -44,10 +44,10 @@ export function parseSubjects(
 }
 
 function parseNode(text: string): Omit<Subject, "days"> {
-  const [, name = "", list = ""] = /^(.*?)=(.{1,4096})$/.exec(text) ?? [];
-  const hosts = list.split(",").map((host) =>
-    host.trim().toLowerCase().replace(/^\[(.*)\]$/, "$1")
-  );
+  const [, name = "", list = ""] = /^([^=]*)=(.{1,4096})$/.exec(text) ?? [];
+  // A certificate has no place for the zone of an IPv6 address.
+  const hosts = list.split(",").map((host) => host.trim().toLowerCase().replace(/^\[(.*)\]$/, "$1"))
+    .map((host) => isIP(host) === 6 ? host.split("%")[0]! : host);
   if (
     hosts.every((host) => isIP(host) !== 0 || /^(?:\*\.)?(?:[\w-]+\.)*(?!\d+$)[\w-]+$/.test(host))
   ) {

@@ -43,7 +43,7 @@ const HOST = "127.0.0.1";
  */
 export function planCluster(flags: ClusterFlags): ClusterPlan {
   const ports = portsOf(flags);
-  const dataDir = (flags.data ?? DATA_DEFAULT).replace(/(.)\/+$/, "$1");
+  const dataDir = (flags.data ?? DATA_DEFAULT).replace(/(^\/|[^/])\/+$/, "$1");
   const members = ports.map((port, index) => ({
     id: `n${index + 1}`,
     listen: `${HOST}:${port}`,

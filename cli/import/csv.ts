@@ -99,7 +99,7 @@ function columnsOf(cells: readonly string[]): { key: number; value: number } | n
 /** Splits a text into its rows that are not empty. */
 function rowsIn(text: string, delimiter: string): readonly Row[] {
   const rows: Row[] = [];
-  const plain = new RegExp(`[^${delimiter}\r\n]*`, "y");
+  const ends = `${delimiter}\r\n`;
   let [at, line] = [0, 1];
   while (at < text.length) {
     const row = { cells: [] as string[], line };
@@ -112,9 +112,9 @@ function rowsIn(text: string, delimiter: string): readonly Row[] {
         line += cell.split("\n").length - 1;
         at = end + 1;
       } else {
-        plain.lastIndex = at;
-        cell = plain.exec(text)?.[0] ?? "";
-        at += cell.length;
+        const start = at;
+        while (at < text.length && !ends.includes(text[at]!)) at++;
+        cell = text.slice(start, at);
       }
       row.cells.push(cell);
       if (text[at] !== delimiter) break;

@@ -12,7 +12,7 @@ const NAME = /(?:export[ \t]+)?([\w.-]+)[ \t]*=[ \t]*/y;
 /** A value in quotes, and the rest of its line. */
 const QUOTED = /(?:"((?:\\[^]|[^"\\])*)"|'([^']*)'|`([^`]*)`)[ \t]*(?:#[^\r\n]*)?(?=\r|\n|$)/y;
 const PLAIN = /[^\r\n]*/y;
-const BETWEEN = /(?:\s|#[^\r\n]*)*/y;
+const BETWEEN = /(?:\s|#[^\r\n]*(?:[\r\n]|$))*/y;
 /** Escape sequences between double quotes. */
 const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t" };
 
@@ -57,7 +57,7 @@ function unquoted([, value, ...asIs]: RegExpExecArray, line: number): string {
 }
 
 function plainValue(text: string, line: number): string {
-  const value = text.replace(/(?:^|[ \t]+)#.*$/, "").trimEnd();
+  const value = text.replace(/(?:^|[ \t])#.*/s, "").trimEnd();
   if (value.includes("#")) {
     throw new BadLine(line, "A comment may begin within the value: put the value in quotes");
   }

@@ -224,7 +224,7 @@ function tryParseEndpoint(text: string): string | null {
   if (!URL.canParse(text)) return null;
   const url = new URL(text);
   if (url.protocol !== "http:" && url.protocol !== "https:") return null;
-  return (url.origin + url.pathname).replace(/\/+$/, "");
+  return (url.origin + url.pathname).replace(/([^/])\/+$/, "$1");
 }
 
 function byBackoff(one: Endpoint, other: Endpoint): number {

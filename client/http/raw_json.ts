@@ -154,9 +154,11 @@ export function jsonOf(
     if (NOT_JSON.some((type) => part instanceof type)) throw notJson(part);
     return part;
   });
-  const marks = new RegExp(`"${mark}(\\d+)"`, "g");
   return {
-    text: text.replace(marks, (_, at) => exact[at] ?? ""),
+    text: text.replace(
+      /"([\d.e-]+\/)(\d+)"/g,
+      (all, start, at) => start === mark ? exact[at] ?? "" : all,
+    ),
     isPlain: exact.length === 0,
   };
 }
@@ -178,7 +180,7 @@ export function numbersIn(json: string): ReadonlyMap<unknown, string> {
   const numbers = new Map<unknown, string>();
   // Most texts have no such number.
   if (!/[\d.]{16}|\d[eE]|-0/.test(json)) return numbers;
-  for (const [token] of json.matchAll(/"(?:[^"\\]+|\\.)*"|-?\d[\d.eE+-]*/g)) {
+  for (const [token] of json.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"?|-?\d[\d.eE+-]*/g)) {
     const number = Number(token);
     if (token.startsWith('"') || number === 0) continue;
     const isKept = token.replace(/\D/g, "").length <= DIGITS_KEPT && Number.isFinite(number);

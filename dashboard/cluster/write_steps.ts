@@ -19,7 +19,7 @@ export function writeSteps(
   self: string,
   { members }: { readonly members: readonly string[] },
 ): WriteStep[] {
-  const spans = [...timing.matchAll(/(\w+)(?:;desc="([^"]*)")?;dur=([\d.]+)/g)]
+  const spans = [...timing.matchAll(/(?:^|[, ])(\w+)(?:;desc="([^"]*)")?;dur=([\d.]+)/g)]
     .map(([, name, node = "", ms]) => ({ name, node: decodeURIComponent(node), ms: Number(ms) }));
   const { queue, fsync = [], peer = [], quorum, forward, total } = Object.groupBy(
     spans,

@@ -70,7 +70,7 @@ export function readToken(file: NamedFile): string {
  */
 export function readCertificates(files: TlsFiles): Certificates {
   const cert = readChain(files.cert);
-  const key = blocksIn(readText(files.key, "key"), "[A-Z ]*PRIVATE KEY")[0] ?? "";
+  const key = blocksIn(readText(files.key, "key"), PRIVATE_KEY)[0] ?? "";
   const parsed = parse(
     files.key,
     "a private key in PEM, without a password,",
@@ -89,7 +89,7 @@ export function readCertificates(files: TlsFiles): Certificates {
  */
 export function readChain(file: NamedFile): string {
   const text = readText(file, "certificate");
-  const blocks = blocksIn(text, "CERTIFICATE");
+  const blocks = blocksIn(text, CERTIFICATE);
   const expected = "certificates in PEM";
   // A file that is still being written ends within one.
   if (blocks.length !== text.match(/BEGIN CERTIFICATE/g)?.length) throw unexpected(file, expected);
@@ -97,10 +97,13 @@ export function readChain(file: NamedFile): string {
   return blocks.join("");
 }
 
-/** Returns the blocks with a label (RFC 7468), without the white space that editors add. */
-function blocksIn(text: string, label: string): readonly string[] {
-  const blocks = text.match(new RegExp(`-----BEGIN ${label}-----[^-]*-----END ${label}-----`, "g"));
-  return blocks?.map((block) => `${block.replace(/\s*[\r\n]\s*/g, "\n")}\n`) ?? [];
+const PRIVATE_KEY = /-----BEGIN [A-Z ]*PRIVATE KEY-----[^-]*-----END [A-Z ]*PRIVATE KEY-----/g;
+const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g;
+
+/** Returns the blocks of one kind (RFC 7468), without the white space that editors add. */
+function blocksIn(text: string, kind: RegExp): readonly string[] {
+  const tidy = (space: string) => /[\r\n]/.test(space) ? "\n" : space;
+  return text.match(kind)?.map((block) => `${block.replace(/\s+/g, tidy)}\n`) ?? [];
 }
 
 function readText({ path, source }: NamedFile, what: string): string {

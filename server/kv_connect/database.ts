@@ -131,7 +131,7 @@ function endOfPart(tuple: string, at: number): number {
 function partText(part: string): string | null {
   const type = part.charCodeAt(0);
   if (type === FALSE || type === TRUE) return `${type === TRUE}`;
-  if (type === DOUBLE) return `${toHex(part).replace(/(?:00)+$/, "")}(${doubleOf(part)})`;
+  if (type === DOUBLE) return `${toHex(part).replace(/(?:00){1,8}$/, "")}(${doubleOf(part)})`;
   if (type !== BYTES && type !== STRING) return `${toHex(part)}(${bigintOf(part)}n)`;
   const escaped = part.slice(1, -1);
   if (type === STRING && PLAIN.test(escaped)) return `'${escaped}'`;

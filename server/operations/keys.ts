@@ -84,7 +84,7 @@ function entityTags({ takesWeak }: { readonly takesWeak: boolean }) {
 
 /** Parses a list of entity tags; null if it is malformed or too long. */
 function revisionsIn(text: string, takesWeak: boolean): readonly number[] | null {
-  const item = /[\t ]*(?:(W\/)?("[!#-~\x80-\uffff]*"))?[\t ]*(?:,|$)/y;
+  const item = /[\t ]*(?:(W\/)?("[!#-~\x80-\uffff]*")[\t ]*)?(?:,|$)/y;
   const revisions: number[] = [];
   let tags = 0;
   while (item.lastIndex < text.length) {

@@ -29,7 +29,8 @@ import { rangeOf } from "./keys.ts";
 /** The id of an existing lease. An invalid id belongs to no lease. */
 const lease: z.ZodType<number> = z.unknown().transform((given, context) => {
   if (given === undefined) return refuse(context, "is missing");
-  const id = /^[1-9]\d{0,15}$/.test(String(given)) ? Number(given) : NaN;
+  const text = typeof given === "string" || typeof given === "number" ? `${given}` : "";
+  const id = /^[1-9]\d{0,15}$/.test(text) ? Number(text) : NaN;
   return Number.isSafeInteger(id)
     ? id
     : refuse(context, "is a whole number from 1 to 2^53 - 1", { code: "lease_not_found" });

@@ -280,7 +280,7 @@ function join(directory: string, name: string): string {
 }
 
 function parentOf(path: string): string {
-  const trimmed = path.replace(/[/\\]+$/, "");
+  const trimmed = path.replace(/(^|[^/\\])[/\\]+$/, "$1");
   const end = Math.max(trimmed.lastIndexOf("/"), trimmed.lastIndexOf("\\"));
   if (end < 0) return trimmed === "" ? path : ".";
   return end === 0 ? trimmed.slice(0, 1) : trimmed.slice(0, end);

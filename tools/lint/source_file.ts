@@ -6,7 +6,8 @@
  */
 import { fileURLToPath } from "node:url";
 
-const MEMBERS = [
+/** The folders of production code. */
+export const MEMBERS = [
   "core",
   "storage",
   "transport",
