@@ -4,6 +4,8 @@
  * @module
  */
 
+import { FIRST_RELEASE } from "./release.ts";
+
 /** A run of the program. */
 export interface CommandLine {
   readonly args: readonly string[];
@@ -69,8 +71,25 @@ const ASKED: readonly Asked[] = [
   ["snapshot inspect /nowhere/at/all"],
 ];
 
-/** All runs in their order; `NODE` stands for the URL of the node. */
-export const COMMAND_LINES: readonly CommandLine[] = ASKED.map(([line, rest = {}]) => ({
-  args: line.split(" ").map((word) => word.replace("\t", " ")),
-  ...rest,
-}));
+/** The commands that the second release added. */
+const ASKED_SECOND: readonly Asked[] = [
+  ["auth status --json"],
+  ["role put shop --readwrite shop/ --read config/ --json"],
+  ["role list --json"],
+  ["token create shop-1 --role shop --json"],
+  ["token list --json"],
+  ["audit enable --json"],
+  ["put shop/open yes --json"],
+  ["audit key shop/open --json"],
+  ["token revoke shop-1 --json"],
+  ["role del shop --json"],
+  ["audit disable --json"],
+];
+
+/** Returns all runs that a release knows, in their order; `NODE` stands for the URL of the node. */
+export function commandLinesFor(commit: string): readonly CommandLine[] {
+  return [...ASKED, ...commit === FIRST_RELEASE ? [] : ASKED_SECOND].map(([line, rest = {}]) => ({
+    args: line.split(" ").map((word) => word.replace("\t", " ")),
+    ...rest,
+  }));
+}

@@ -6,11 +6,14 @@
  * @module
  */
 
-/**
- * Directory of the sets, with one folder for each format. The release named in `write_golden.ts`
- * wrote it.
- */
+/** Directory of the sets, with one folder for each version of the state. */
 export const GOLDEN: URL = new URL("../storage/golden/", import.meta.url);
+
+/**
+ * The sets. 6f5ffdb wrote `v1`, and 25ac5b1 `v2`. In `large_replies`, snapshots and backup have frames
+ * that 25ac5b1 itself cannot read.
+ */
+export const GOLDEN_SETS: readonly string[] = ["v1/cluster", "v2/cluster", "v2/large_replies"];
 
 /**
  * The ports of the members, which are part of their logs. No other test uses them, and the listener

@@ -1,25 +1,25 @@
-// Data directories of three members and a backup, written by the first release, opened by today's
+// Data directories of three members and a backup, written by earlier releases, opened by today's
 // code and compared with the responses recorded then. A failure means that existing clusters cannot
 // upgrade.
 //
-// `deno task golden 6f5ffdb FOLDER` wrote tests/storage/golden/v1/cluster, and its files never change.
-// A release that writes another format adds a folder of its own, and its name here.
+// `deno task golden COMMIT FOLDER` wrote each set, and its files never change. A release that writes
+// another format adds a folder of its own, and its name to `GOLDEN_SETS`.
 
 import { fileURLToPath } from "node:url";
 import { assertEquals, assertGreater } from "@std/assert";
-import type { Kv } from "@raftkv/client";
+import { connect, type Kv } from "@raftkv/client";
 import { ServedNode } from "../process/served_node.ts";
 import { Ports } from "../process/ports.ts";
 import { raftkv } from "../cli/fake_surroundings.ts";
 import { until } from "../process/until.ts";
-import { GOLDEN, GOLDEN_PORTS, unpack, unpackFile } from "./golden_set.ts";
+import { assertDatabase } from "./golden_database.ts";
+import { GOLDEN, GOLDEN_PORTS, GOLDEN_SETS, unpack, unpackFile } from "./golden_set.ts";
 import { assertAsNoted, type Noted, readNoted } from "./noted.ts";
 
-const FORMATS = ["v1"];
 const MEMBERS = ["n1", "n2", "n4"];
 
-for (const format of FORMATS) {
-  const set = new URL(`${format}/cluster/`, GOLDEN);
+for (const format of GOLDEN_SETS) {
+  const set = new URL(`${format}/`, GOLDEN);
 
   Deno.test(`${format}: three members' directories go on as the cluster that they were`, async () => {
     using _ports = await goldenPorts();
@@ -38,7 +38,9 @@ for (const format of FORMATS) {
     await using nodes = new Nodes();
     const backup = `${nodes.directory}/backup`;
     await unpackFile(fileURLToPath(new URL("backup.gz", set)), backup);
-    const urls = ports.numbers.slice(0, 3).map((port) => `http://127.0.0.1:${port}`);
+    // The number of members does not depend on the format.
+    const count = format === GOLDEN_SETS[0] ? 3 : 1;
+    const urls = ports.numbers.slice(0, count).map((port) => `http://127.0.0.1:${port}`);
     const members = urls.map((url, index) => `m${index + 1}=${url}`).join(",");
     for (const [index, url] of urls.entries()) {
       const id = `m${index + 1}`;
@@ -85,11 +87,15 @@ async function assertAllThere(
 ): Promise<void> {
   const noted = readNoted(await Deno.readTextFile(new URL("noted.ndjson", set))).filter(isNoted);
   assertGreater(noted.length, 5);
-  for (const { url, client } of all) {
+  const hasTokens = noted.some(({ question }) => question.path === "/v1/tokens");
+  const access = hasTokens ? { token: await Deno.readTextFile(new URL("token.txt", set)) } : {};
+  for (const { url } of all) {
+    await using client = connect({ endpoints: [url], discover: false, ...access });
     await until("a leader", () => client.leader());
     for (const each of noted) await assertAsNoted(url, { ...each, passing });
+    if (access.token !== undefined) await assertDatabase(url, access.token);
   }
-  const [{ client } = all[0]!] = all;
+  await using client = connect({ endpoints: all.map(({ url }) => url), ...access });
   await assertLockHeld(client, JSON.parse(await Deno.readTextFile(new URL("lock.ndjson", set))));
 }
 

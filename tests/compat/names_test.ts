@@ -1,7 +1,8 @@
-// Every name that a package of the first release exports is still exported, and a value is still one.
-// Names that came later may go into promised/names.txt once a release has them; none ever leaves it.
+// Every name that a package of an earlier release exports is still exported, and a value is still one.
+// The names.txt of a release has the names that it added; none ever leaves it.
 
 import { assert, assertEquals, assertGreater } from "@std/assert";
+import { promisedBy, RELEASES } from "./release.ts";
 
 /** The names of one entry point of a package. */
 interface Exported {
@@ -10,11 +11,11 @@ interface Exported {
   readonly types: readonly string[];
 }
 
-const PROMISED: readonly Exported[] = readNames(
-  await Deno.readTextFile(new URL("promised/names.txt", import.meta.url)),
+const PROMISED: readonly Exported[] = RELEASES.flatMap((release) =>
+  readNames(Deno.readTextFileSync(promisedBy(release, "names.txt")))
 );
 
-Deno.test("every exported name of the first release is still exported", async () => {
+Deno.test("every exported name of an earlier release is still exported", async () => {
   assertGreater(PROMISED.length, 20);
   const documented = await documentedNames(PROMISED.map(({ specifier }) => specifier));
   const missing: string[] = [];
@@ -38,7 +39,7 @@ async function documentedNames(
   specifiers: readonly string[],
 ): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
   const urls = specifiers.map((specifier) => import.meta.resolve(specifier));
-  const command = new Deno.Command(Deno.execPath(), { args: ["doc", "--json", ...urls] });
+  const command = new Deno.Command(Deno.execPath(), { args: ["doc", "--json", ...new Set(urls)] });
   const { success, stdout, stderr } = await command.output();
   assert(success, new TextDecoder().decode(stderr));
   const { nodes }: { nodes: Record<string, { symbols: readonly { readonly name: string }[] }> } =

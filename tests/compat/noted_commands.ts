@@ -75,7 +75,16 @@ export async function assertRunsAsNoted(
   const asked = `raftkv ${line.args.join(" ")}`;
   assertEquals(await ended, code, `${asked}: ${surroundings.stderr.text}`);
   const ran = { stdout: surroundings.stdout.text, stderr: surroundings.stderr.text };
-  const passing = ["clusterId", "elapsedMs", "endpoint", "incarnation", "url"];
+  const passing = [
+    "clusterId",
+    "elapsedMs",
+    "endpoint",
+    "incarnation",
+    "url",
+    "token",
+    "time",
+    "requestId",
+  ];
   assertHolds(parseExactly(jsonOf(ran, line)), { noted: printed, passing, asked });
 }
 

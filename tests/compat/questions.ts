@@ -6,6 +6,7 @@
  */
 
 import type { Question } from "./noted.ts";
+import { FIRST_RELEASE } from "./release.ts";
 
 const BYTES = { "Content-Type": "application/octet-stream" };
 const LINES = { Accept: "application/x-ndjson" };
@@ -174,8 +175,43 @@ const ASKED: readonly Asked[] = [
   ["GET /health"],
 ];
 
-/** All requests in their order. */
-export const QUESTIONS: readonly Question[] = ASKED.map(([line, rest = {}]) => {
-  const [method = "", path = ""] = line.split(" ");
-  return { method, path, ...rest };
-});
+const READ = "consistency=stale&maxStaleness=60s&minRevision=2&timeout=5s&explain=1";
+
+/** The routes that the second release added. */
+const ASKED_SECOND: readonly Asked[] = [
+  ["PUT /v1/kv/shop/a/1", { body: '{"value": "apple"}' }],
+  ["PUT /v1/kv/shop/b", { body: '{"value": "pear"}' }],
+  [`GET /v1/folder?prefix=shop/&delimiter=/&limit=5&${READ}`],
+  ["GET /v1/folder?revision=12&startAfter=c"],
+  [`GET /v1/search?prefix=shop/&contains=pea&values=true&limit=5&${READ}`],
+  ["GET /v1/search?contains=a&revision=12&startAfter=c"],
+  [`GET /v1/changes?prefix=jobs&revision=25&limit=5&${READ}`],
+  [`GET /v1/diff?prefix=&from=11&revision=25&limit=5&${READ}`],
+  ["GET /v1/auth?timeout=5s"],
+  ["PUT /v1/roles/shop?timeout=5s", {
+    body: '{"read": ["config/"], "write": ["shop/"], "rights": ["metrics"]}',
+  }],
+  ["GET /v1/roles?timeout=5s"],
+  ["POST /v1/tokens?timeout=5s", { body: '{"name": "shop-1", "roles": ["shop"], "ttl": 1000}' }],
+  ["POST /v1/tokens", { body: '{"name": "shop-1", "roles": []}' }],
+  ["GET /v1/tokens?timeout=5s"],
+  ["POST /v1/auth", { body: '{"enabled": true}' }],
+  ["POST /v1/auth?timeout=5s", { body: '{"audit": true}' }],
+  ["PUT /v1/kv/shop/b", { body: '{"value": "plum"}' }],
+  ["GET /v1/audit/key?key=shop/b&timeout=5s"],
+  ["DELETE /v1/tokens/shop-1?timeout=5s"],
+  ["DELETE /v1/roles/shop?timeout=5s"],
+  ["DELETE /v1/roles/shop"],
+  ["GET /v1/audit?timeout=5s"],
+  ["POST /v1/snapshot?timeout=60s"],
+  ["GET /livez"],
+  ["GET /readyz"],
+];
+
+/** Returns all requests that a release knows, in their order. */
+export function questionsFor(commit: string): readonly Question[] {
+  return [...ASKED, ...commit === FIRST_RELEASE ? [] : ASKED_SECOND].map(([line, rest = {}]) => {
+    const [method = "", path = ""] = line.split(" ");
+    return { method, path, ...rest };
+  });
+}

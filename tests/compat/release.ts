@@ -9,6 +9,17 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 /** The first release with whose programs, data and peers every later one is compatible. */
 export const FIRST_RELEASE = "6f5ffdb";
 
+/** The release that added tokens, the audit and Deno KV. */
+export const SECOND_RELEASE = "25ac5b1";
+
+/** All earlier releases. */
+export const RELEASES: readonly string[] = [FIRST_RELEASE, SECOND_RELEASE];
+
+/** Returns a file with what a release exports, accepts or answers. */
+export function promisedBy(commit: string, name: string): URL {
+  return new URL(`promised/${commit}/${name}`, import.meta.url);
+}
+
 const CHECKOUT: string = fileURLToPath(new URL("../../", import.meta.url));
 
 /** Returns the reason why a release is not available here; null if it is. */

@@ -1,4 +1,4 @@
-// A cluster of the first release that is upgraded node by node while clients of both releases write.
+// A cluster of an earlier release that is upgraded node by node while clients of both releases write.
 
 import { assertEquals, assertGreater, assertRejects } from "@std/assert";
 import { connect } from "@raftkv/client";
@@ -6,21 +6,23 @@ import { Cluster } from "../process/cluster.ts";
 import { contentsOf } from "../process/contents.ts";
 import { MAIN, type ServedNode } from "../process/served_node.ts";
 import { until } from "../process/until.ts";
-import { FIRST_RELEASE, lacksRelease, withRelease } from "./release.ts";
+import { FIRST_RELEASE, lacksRelease, RELEASES, withRelease } from "./release.ts";
 import { Writers } from "./writers.ts";
 import { openRemote } from "../deno_kv/open.ts";
 
-const lacks = lacksRelease(FIRST_RELEASE);
 const SMALL_LOG = ["--snapshot-log-bytes-min", "30000"];
 
-Deno.test({
-  name: "nodes of the first release are upgraded one by one, and no write is lost or done twice" +
-    (lacks === null ? "" : ` (skipped: ${lacks})`),
-  ignore: lacks !== null,
-  fn: () => withRelease(FIRST_RELEASE, ({ main }) => upgrade(main)),
-});
+for (const release of RELEASES) {
+  const lacks = lacksRelease(release);
+  Deno.test({
+    name: `nodes of ${release} are upgraded one by one, and no write is lost or done twice` +
+      (lacks === null ? "" : ` (skipped: ${lacks})`),
+    ignore: lacks !== null,
+    fn: () => withRelease(release, ({ main }) => upgrade(main, release)),
+  });
+}
 
-async function upgrade(main: string): Promise<void> {
+async function upgrade(main: string, release: string): Promise<void> {
   const then: { readonly connect: typeof connect } = await import(
     new URL("../client/mod.ts", main).href
   );
@@ -39,9 +41,14 @@ async function upgrade(main: string): Promise<void> {
   await first.client.moveLeader(first.id);
   await beAway(second, { cluster, main });
   await beAway(leader, { cluster, main: MAIN });
-  // An old member would skip the write, and its state would differ from then on.
   using database = await openRemote(first.url);
-  await assertRejects(() => database.delete(["a"]), Error, `Not so: ${second.id}.`);
+  if (release === FIRST_RELEASE) {
+    // An old member would skip the write, and its state would differ from then on.
+    await assertRejects(() => database.delete(["a"]), Error, `Not so: ${second.id}.`);
+  } else {
+    await database.set(["a"], 1, { expireIn: 3_600_000 });
+    await beAway(second, { cluster, main });
+  }
   await beAway(second, { cluster, main: MAIN });
   await until("all members to read Deno KV", () => database.atomic().delete(["a"]).commit());
 

@@ -7,18 +7,22 @@
  */
 
 import { assertEquals } from "@std/assert";
-import { COMMAND_LINES } from "./command_lines.ts";
+import { commandLinesFor } from "./command_lines.ts";
 import { LoneNode } from "./lone_node.ts";
 import { note } from "./noted.ts";
 import { noteCommand } from "./noted_commands.ts";
-import { QUESTIONS } from "./questions.ts";
-import { unpackRelease } from "./release.ts";
+import { questionsFor } from "./questions.ts";
+import { promisedBy, unpackRelease } from "./release.ts";
 
 const [commit = ""] = Deno.args;
 if (commit === "") {
   console.error("Usage: deno task promise COMMIT");
   Deno.exit(2);
 }
+
+const QUESTIONS = questionsFor(commit);
+/** Routes whose answers are never the same. The golden sets have backups. */
+const UNSTEADY = /^get \/(v1\/snapshot|v1\/node|metrics)/;
 
 const directory = await Deno.makeTempDir({ prefix: "raftkv_" });
 try {
@@ -34,14 +38,16 @@ async function noteAnswers(main: string): Promise<void> {
   await assertWhole(node.url);
   let lines = "";
   for (const question of QUESTIONS) lines += await note(node.url, question);
-  await Deno.writeTextFile(new URL("promised/http.ndjson", import.meta.url), lines);
+  await Deno.writeTextFile(promisedBy(commit, "http.ndjson"), lines);
 }
 
 async function noteCommands(main: string): Promise<void> {
   await using node = await LoneNode.start(main);
   let lines = "";
-  for (const line of COMMAND_LINES) lines += await noteCommand(main, { line, url: node.url });
-  await Deno.writeTextFile(new URL("promised/commands.ndjson", import.meta.url), lines);
+  for (const line of commandLinesFor(commit)) {
+    lines += await noteCommand(main, { line, url: node.url });
+  }
+  await Deno.writeTextFile(promisedBy(commit, "commands.ndjson"), lines);
 }
 
 /**
@@ -53,7 +59,10 @@ async function assertWhole(url: string): Promise<void> {
   } = await (await fetch(`${url}/openapi.json`)).json();
   const missing: string[] = [];
   for (const [path, methods] of Object.entries(paths)) {
-    const pattern = new RegExp(`^${path.replace("{key}", ".+").replace(/\{\w+\}/, "[^/]+")}$`);
+    // A short path has the operation of the long one.
+    const pattern = new RegExp(
+      `^(/v1)?${path.replace("{key}", ".+").replace(/\{\w+\}/, "[^/]+")}$`,
+    );
     for (const [method, { parameters = [] }] of Object.entries(methods)) {
       const asked = QUESTIONS.filter((each) =>
         each.method === method.toUpperCase() && pattern.test(each.path.replace(/\?.*/, ""))
@@ -68,8 +77,7 @@ async function assertWhole(url: string): Promise<void> {
       }
     }
   }
-  // The golden set has a backup, which is too large and never the same.
-  assertEquals(missing, ["get /v1/snapshot", "get /v1/snapshot: timeout"]);
+  assertEquals(missing.filter((each) => !UNSTEADY.test(each)), []);
 }
 
 interface DocumentedMethod {

@@ -3,23 +3,27 @@
  * release writes, with that release, into a folder of its own in `tests/storage/golden`.
  *
  * Three members live through puts, deletes, leases, sessions, a compaction, snapshots and the
- * replacement of a member. One is killed before the end, so that its log is torn off and behind.
+ * replacement of a member. One is killed before the end, so that its log is torn off and behind. A
+ * release with tokens and Deno KV uses them before and after its last snapshot. With `--large-replies`,
+ * that snapshot has cached replies of more than a megabyte.
  *
  * @module
  */
 
 import { assertEquals } from "@std/assert";
+import type { openKv } from "@raftkv/denokv";
 import { Program } from "../process/program.ts";
 import { ServedNode } from "../process/served_node.ts";
 import { until } from "../process/until.ts";
 import { GOLDEN_PORTS, pack, packFile } from "./golden_set.ts";
 import { ask, note, type Question } from "./noted.ts";
 import { ODD_KEYS, VALUES } from "./odd_content.ts";
-import { unpackRelease } from "./release.ts";
+import { fillDatabase, TEN_YEARS_MS } from "./golden_database.ts";
+import { FIRST_RELEASE, unpackRelease } from "./release.ts";
 
 const [commit = "", folder = ""] = Deno.args;
 if (folder === "") {
-  console.error("Usage: deno task golden COMMIT FOLDER");
+  console.error("Usage: deno task golden COMMIT FOLDER [--large-replies]");
   Deno.exit(2);
 }
 
@@ -39,6 +43,10 @@ const first = nodeOf("n1", FIRST);
 const second = nodeOf("n2", SECOND);
 const third = nodeOf("n3", THIRD);
 const fourth = nodeOf("n4", FOURTH, ["--join", FIRST, "--replaces", "n3"]);
+/** The headers of all requests, once the cluster requires a token. */
+let authorization: Readonly<Record<string, string>> = {};
+/** Requests about tokens and the audit, which are noted at the end. */
+const accessQuestions: Question[] = [];
 
 try {
   for (const node of [first, second, third]) node.start();
@@ -47,6 +55,7 @@ try {
   fourth.start();
   await third.expelled();
   await lockAndDie("invoices");
+  if (commit !== FIRST_RELEASE) await writeWithTokens();
   await write({ method: "PUT", path: "/v1/kv/last/seen-by-all", body: '{"value":"yes"}' });
   await first.kill();
   await write({ method: "PUT", path: "/v1/kv/last/missed-by-one", body: '{"value":"yes"}' });
@@ -68,11 +77,22 @@ function nodeOf(id: string, url: string, origin?: readonly string[]): ServedNode
   });
 }
 
-/** Sends a request to the second node, which runs all the time. */
-async function write(question: Question): Promise<{ readonly [name: string]: unknown }> {
-  const { status, json } = await ask(SECOND, question);
+/** Sends a request, by default to the second node, which runs all the time. */
+async function write(
+  question: Question,
+  url = SECOND,
+): Promise<{ readonly [name: string]: unknown }> {
+  const { status, json } = await ask(url, authorized(question));
   assertEquals(status, 200, json);
   return JSON.parse(json);
+}
+
+function authorized(question: Question): Question {
+  return { ...question, headers: { ...authorization, ...question.headers } };
+}
+
+function post(path: string, fields: object): ReturnType<typeof write> {
+  return write({ method: "POST", path, body: JSON.stringify(fields) });
 }
 
 function put(key: string, value: string, parameters = ""): Promise<unknown> {
@@ -98,6 +118,62 @@ async function writeAll(): Promise<void> {
   await put("leased/b", "2", "&lease=7");
   await put("leased/alone", "3", "&ttl=1000000000");
   await write({ method: "POST", path: "/v1/compact", body: `{"revision":${COMPACTED}}` });
+}
+
+/** Closes the cluster, and uses roles, audit and Deno KV on both sides of a snapshot. */
+async function writeWithTokens(): Promise<void> {
+  const root = () => post("/v1/tokens", { name: "root", roles: ["root"] });
+  const token = String((await until("all members to be connected", root))["token"]);
+  await Deno.writeTextFile(`${folder}/token.txt`, token);
+  authorization = { Authorization: `Bearer ${token}` };
+  await post("/v1/auth", { enabled: true, audit: true });
+  const then: { openKv: typeof openKv } = await import(new URL("../denokv/mod.ts", main).href);
+  await using database = await then.openKv({ endpoints: [SECOND], token });
+  await writeAccess("snapshot");
+  await fillDatabase(database, "snapshot");
+  if (Deno.args.includes("--large-replies")) await cacheLargeReplies();
+  for (const url of [FIRST, SECOND, FOURTH]) {
+    // The read makes the node apply all of the above.
+    await write({ path: "/v1/auth" }, url);
+    await write({ method: "POST", path: "/v1/snapshot" }, url);
+  }
+  await writeAccess("log");
+  await fillDatabase(database, "log");
+  accessQuestions.push({ path: "/v1/auth" }, { path: "/v1/roles" }, { path: "/v1/tokens" });
+}
+
+/** Makes a role, a deleted role, a token that writes a key, and a revoked token. */
+async function writeAccess(name: string): Promise<void> {
+  const body = JSON.stringify({ read: [`${name}/`], write: [`${name}/`], rights: ["metrics"] });
+  const roles = [name, "deleted"];
+  for (const role of roles) await write({ method: "PUT", path: `/v1/roles/${role}`, body });
+  const kept = await post("/v1/tokens", { name, roles });
+  const revoked = await post("/v1/tokens", { name: "revoked", roles });
+  await post("/v1/tokens", { name: `${name}-expiring`, roles, ttl: TEN_YEARS_MS / 1_000 });
+  await write({ method: "DELETE", path: "/v1/tokens/revoked" });
+  await write({ method: "DELETE", path: "/v1/roles/deleted" });
+  const headers = { Authorization: `Bearer ${kept["token"]}` };
+  const path = `/v1/kv/${name}/a`;
+  const once = { ...headers, "Idempotency-Key": name };
+  const repeated = { method: "PUT", path, headers: once, body: '{"value":1}' };
+  await write(repeated);
+  accessQuestions.push(
+    repeated,
+    { path: `/v1/audit/key?key=${name}/a` },
+    { path: "/v1/kv/bytes", headers },
+    { path, headers: { Authorization: `Bearer ${revoked["token"]}` } },
+  );
+}
+
+/** Leaves 1.2 MB of replies in a session, and as much under an idempotency key. */
+async function cacheLargeReplies(): Promise<void> {
+  await put("large", `"${"x".repeat(30_000)}"`);
+  const { session } = await write({ method: "POST", path: "/sessions" });
+  const body = JSON.stringify({ success: Array(40).fill({ get: { key: "large" } }) });
+  for (const key of ["large", `${session}/1`]) {
+    await write({ method: "POST", path: "/v1/txn", headers: { "Idempotency-Key": key }, body });
+  }
+  await write({ method: "DELETE", path: "/v1/kv/large" });
 }
 
 /** Acquires a lock with the release's own command, which is killed before it releases the lock. */
@@ -132,7 +208,7 @@ async function repeatable(): Promise<readonly Question[]> {
 
 async function noteAll(): Promise<void> {
   const repeated = await repeatable();
-  for (const question of repeated) await ask(SECOND, question);
+  for (const question of repeated) await ask(SECOND, authorized(question));
   const { revision } = await write({ path: "/v1/kv?countOnly=true" });
   const past = Array.from(
     { length: 4 },
@@ -149,15 +225,15 @@ async function noteAll(): Promise<void> {
     "/cluster/members",
   ];
   let lines = "";
-  for (const question of [...paths.map((path) => ({ path })), ...repeated]) {
-    lines += await note(SECOND, question);
+  for (const question of [...paths.map((path) => ({ path })), ...repeated, ...accessQuestions]) {
+    lines += await note(SECOND, authorized(question));
   }
   await Deno.writeTextFile(`${folder}/noted.ndjson`, lines);
 }
 
 async function packAll(): Promise<void> {
   const backup = `${directory}/backup`;
-  const response = await fetch(`${SECOND}/v1/snapshot`);
+  const response = await fetch(`${SECOND}/v1/snapshot`, { headers: authorization });
   await Deno.writeFile(backup, new Uint8Array(await response.arrayBuffer()));
   await packFile(backup, `${folder}/backup.gz`);
   await Promise.all([second.stop(), fourth.stop()]);

@@ -1,0 +1,77 @@
+/**
+ * Programs that were written for an earlier release: with the packages of today, and with their own
+ * client at a node of today. All of them are that release's examples and tests, as they were.
+ *
+ * @module
+ */
+
+import { fileURLToPath } from "node:url";
+import { assert } from "@std/assert";
+import { LoneNode } from "./lone_node.ts";
+import { lacksRelease, withRelease } from "./release.ts";
+
+const CONFIG = fileURLToPath(new URL("../../deno.json", import.meta.url));
+/** The promises of a client in every runtime. */
+const CASES = "tests/client/contract/cases.ts";
+
+/** Runs all cases with the client that stands beside them, over a WebSocket and over HTTP. */
+const PROGRAM = `
+  import { connect } from "@raftkv/client";
+  import { CASES } from "./${CASES}";
+  const [url] = Deno.args;
+  for (const webSocket of [undefined, false]) {
+    await using kv = connect({ endpoints: [url], ...webSocket === false ? { webSocket } : {} });
+    for (const { name, run } of CASES) {
+      await run({ kv, prefix: webSocket + name }).catch((cause) => {
+        throw new Error(name, { cause });
+      });
+    }
+  }
+  console.log(CASES.length);
+`;
+
+/** Registers the tests of one release. */
+export function testProgramsOf(release: string): void {
+  const lacks = lacksRelease(release);
+  const ignore = lacks !== null;
+  const suffix = ignore ? ` (skipped: ${lacks})` : "";
+
+  Deno.test({
+    name: `programs that were written for ${release} need no change${suffix}`,
+    ignore,
+    fn: () =>
+      withRelease(release, async ({ directory }) => {
+        // Without this, `@raftkv/client` is the package of this checkout.
+        await Deno.remove(`${directory}/deno.json`);
+        const examples = Array.from(Deno.readDirSync(`${directory}/examples`), ({ name }) => name)
+          .filter((name) => name.endsWith(".ts")).map((name) => `examples/${name}`);
+        assert(examples.length > 5);
+        const flags = ["--quiet", "--config", CONFIG];
+        await deno(directory, ["check", ...flags, ...examples, CASES]);
+        const tests = ["tests/client/contract/doors_test.ts", "tests/embed"];
+        // A store on disk behaves the same, only slower.
+        const most = ["--filter", "/^(?!embedded on disk)/"];
+        await deno(directory, ["test", ...flags, "--no-check", "--allow-all", ...most, ...tests]);
+      }),
+  });
+
+  Deno.test({
+    name: `the client of ${release} does all it did at a node of today${suffix}`,
+    ignore,
+    fn: () =>
+      withRelease(release, async ({ directory }) => {
+        await using node = await LoneNode.start();
+        await Deno.writeTextFile(`${directory}/program.ts`, PROGRAM);
+        const args = ["run", "--quiet", "--no-check", "--allow-all", "program.ts", node.url];
+        assert(Number(await deno(directory, args)) > 10);
+      }),
+  });
+}
+
+async function deno(cwd: string, args: readonly string[]): Promise<string> {
+  const command = new Deno.Command(Deno.execPath(), { args: [...args], cwd });
+  const { success, stdout, stderr } = await command.output();
+  const text = new TextDecoder();
+  assert(success, `${text.decode(stdout)}${text.decode(stderr)}`);
+  return text.decode(stdout);
+}
