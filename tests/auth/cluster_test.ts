@@ -6,7 +6,7 @@ import { JoinRefusedError } from "@raftkv/server";
 import { FIRST_RELEASE, lacksRelease, withRelease } from "../compat/release.ts";
 import { Cluster } from "../process/cluster.ts";
 import { Ports } from "../process/ports.ts";
-import { MAIN } from "../process/served_node.ts";
+import { MAIN, type ServedNode } from "../process/served_node.ts";
 import { until } from "../process/until.ts";
 import { outcomeOf, Site } from "./site.ts";
 
@@ -100,23 +100,24 @@ Deno.test({
   ignore: lacks !== null,
   fn: () =>
     withRelease(FIRST_RELEASE, async ({ main: old }) => {
-      await using cluster = await Cluster.start();
-      const leader = await cluster.leader();
-      const last = cluster.nodes.find((node) => node !== leader)!;
-      const restart = async (main: string) => {
-        await last.stop();
-        last.main = main;
-        last.start();
+      await using cluster = await Cluster.start([], { main: old });
+      const [first, second, last] = cluster.nodes as [ServedNode, ServedNode, ServedNode];
+      const restart = async (main: string, node = last) => {
+        await node.stop();
+        node.main = main;
+        node.start(main === MAIN ? ["--cluster-version-max", "2"] : []);
       };
-      await restart(old);
-      await cluster.settled();
-      const { auth } = leader.client;
+      for (const node of [first, second]) {
+        await restart(MAIN, node);
+        await cluster.settled();
+      }
+      const { auth } = first.client;
       await assertRejects(
         () => auth.putRole("r", {}, { timeoutMs: 1_000 }),
         KvError,
         `Not so: ${last.id}.`,
       );
-      await leader.client.put("a", 1, { requestId: "q" });
+      await first.client.put("a", 1, { requestId: "q" });
       assertEquals((await last.client.get("a"))?.value, 1);
       await restart(MAIN);
       await cluster.settled();
@@ -124,6 +125,6 @@ Deno.test({
       await cluster.settled();
       await restart(old);
       await until("the old release to be refused", () =>
-        JSON.stringify(leader.heard).includes("protocol_unsupported"));
+        JSON.stringify(first.heard).includes("protocol_unsupported"));
     }),
 });

@@ -1,6 +1,7 @@
 // docs/configuration.md lists every setting of a node, under its name and with its default.
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
+import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { loadNodeConfig, NODE_SETTINGS, type NodeConfig, variableOf } from "@raftkv/server";
 import { rowsOf } from "./tables.ts";
 
@@ -12,8 +13,8 @@ const SETTINGS = rowsOf(DOCUMENT).filter((cells) => cells.length === 4);
  */
 function load(flags: Readonly<Record<string, string>>): Omit<NodeConfig, "id"> {
   const { id: _, ...config } = loadNodeConfig({ flags, env: {}, file: null });
-  // The log applies this default, not the configuration.
-  return { logLevel: "info", ...config };
+  // The log and the node apply these defaults, not the configuration.
+  return { logLevel: "info", clusterVersionMax: STATE_VERSIONS.latest, ...config };
 }
 
 /** Returns the values of the settings for which the document gives no default. */
