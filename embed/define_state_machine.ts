@@ -5,7 +5,7 @@
  */
 
 import { type Entry, invariant } from "@raftkv/core";
-import { ByteReader, ByteWriter, DecodeError } from "@raftkv/core/codec";
+import { ByteReader, ByteWriter, DecodeError, UnknownFormatError } from "@raftkv/core/codec";
 import type { StateMachine, StateRestorer } from "@raftkv/core/replica";
 
 /** The position and time of a command. They are the same on every node. */
@@ -153,11 +153,24 @@ class Machine<State, Command, Result, Query, Answer>
   }
 
   restorer(): StateRestorer {
-    const slices: Uint8Array[] = [];
-    return {
-      push: (slice) => void slices.push(slice.slice()),
-      finish: () => this.#restore(concatenated(slices)),
-    };
+    return collector((bytes) => {
+      try {
+        ({ state: this.#state, revision: this.#revision, hash: this.#hash } = this.#decode(bytes));
+      } catch (error) {
+        // Each snapshot of this machine has passed its verifier.
+        throw error instanceof DecodeError ? new UnknownFormatError(null) : error;
+      }
+    });
+  }
+
+  verifier(): StateRestorer {
+    return collector((bytes) => {
+      try {
+        this.#decode(bytes);
+      } catch (error) {
+        throw new DecodeError(`The state machine cannot restore it: ${error}`, 0);
+      }
+    });
   }
 
   #execute(payload: Uint8Array, context: ApplyContext): MachineResult<Result> {
@@ -175,15 +188,22 @@ class Machine<State, Command, Result, Query, Answer>
     }
   }
 
-  #restore(bytes: Uint8Array): void {
+  #decode(bytes: Uint8Array): { state: State; revision: number; hash: number } {
     const { restore = (state: Uint8Array) => parsed(state) as State } = this.#definition;
     const reader = new ByteReader(bytes);
     const revision = reader.u64();
     const hash = reader.u32();
-    this.#state = restore(reader.raw(reader.remainingBytes));
-    this.#revision = revision;
-    this.#hash = hash;
+    return { state: restore(reader.raw(reader.remainingBytes)), revision, hash };
   }
+}
+
+/** Collects the slices of a snapshot, and passes them on in one piece. */
+function collector(onWhole: (bytes: Uint8Array) => void): StateRestorer {
+  const slices: Uint8Array[] = [];
+  return {
+    push: (slice) => void slices.push(slice.slice()),
+    finish: () => onWhole(concatenated(slices.splice(0))),
+  };
 }
 
 const encoder = new TextEncoder();

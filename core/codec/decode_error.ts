@@ -1,5 +1,5 @@
 /**
- * The error of all decoders.
+ * The errors of all decoders.
  *
  * @module
  */
@@ -18,5 +18,30 @@ export class DecodeError extends Error {
     super(`Cannot decode at byte ${offsetBytes}: ${reason}`);
     this.reason = reason;
     this.offsetBytes = offsetBytes;
+  }
+}
+
+/** A format's version, and the newest one that this release reads. */
+export interface NewerVersion {
+  /** The version of the bytes. */
+  readonly version: number;
+  /** The newest known version. */
+  readonly versionMax: number;
+}
+
+/** A snapshot is not damaged, but a later release or another state machine wrote it. */
+export class UnknownFormatError extends DecodeError {
+  /** The version of a later release; null for another state machine. */
+  readonly newer: NewerVersion | null;
+
+  /** Builds the message. */
+  constructor(newer: NewerVersion | null) {
+    super(
+      newer === null
+        ? "Snapshot is of another state machine"
+        : `Snapshot is of version ${newer.version}, and this release reads up to ${newer.versionMax}: Upgrade it`,
+      0,
+    );
+    this.newer = newer;
   }
 }

@@ -154,11 +154,12 @@ export function maybeInstall(state: NodeState<unknown>): void {
 
 /**
  * Continues from a snapshot that storage and state machine have installed. If `ok` is false its
- * bytes did not match their digest, and the leader sends it again.
+ * bytes did not match their digest, and the leader sends it again. If they matched and do not load,
+ * the node asks for a later snapshot.
  */
 export function onInstalled(
   state: NodeState<unknown>,
-  result: { readonly meta: SnapshotMeta; readonly ok: boolean },
+  result: { readonly meta: SnapshotMeta; readonly ok: boolean; readonly isUnloadable?: boolean },
 ): void {
   const { meta, ok } = result;
   invariant(
@@ -170,7 +171,8 @@ export function onInstalled(
   state.installing = null;
   if (from === undefined) return;
   if (!ok) {
-    respond(state, from, { last: meta.last, nextOffsetBytes: 0, installed: false });
+    const index = result.isUnloadable === true ? indexAfter(meta.last.index) : meta.last.index;
+    respond(state, from, { last: { ...meta.last, index }, nextOffsetBytes: 0, installed: false });
     return;
   }
   // Entries after the snapshot are kept only if this log contains its last one (§7, step 6).

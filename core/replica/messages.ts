@@ -82,6 +82,8 @@ export type Input =
   | { readonly kind: "snapshot_saved"; readonly meta: SnapshotMeta }
   /** A `save_snapshot` task failed because the disk is full. The log remains. */
   | { readonly kind: "snapshot_failed" }
+  /** A `save_snapshot` task failed because the state machine cannot read the slices. The log remains. */
+  | { readonly kind: "snapshot_unloadable" }
   /** Storage has finished a `read_chunk` task. `chunk` is null if the snapshot was deleted. */
   | {
     readonly kind: "chunk_read";
@@ -97,7 +99,13 @@ export type Input =
     readonly nextOffsetBytes: number;
   }
   /** Storage has finished an `install` task. `ok` is false if the snapshot was corrupt. */
-  | { readonly kind: "installed"; readonly meta: SnapshotMeta; readonly ok: boolean }
+  | {
+    readonly kind: "installed";
+    readonly meta: SnapshotMeta;
+    readonly ok: boolean;
+    /** Whether the bytes arrived whole, and the verifier refused them. */
+    readonly isUnloadable?: boolean;
+  }
   /** The disk became full but for the reserved space, or has free space again. */
   | { readonly kind: "disk_room"; readonly isShort: boolean }
   /**
@@ -120,6 +128,8 @@ export type StorageTask =
     readonly kind: "install";
     readonly meta: SnapshotMeta;
     readonly restorer: StateRestorer;
+    /** Checks the bytes before they replace anything on disk. */
+    readonly verifier?: StateRestorer | undefined;
   }
   | {
     readonly kind: "save_snapshot";
@@ -148,7 +158,10 @@ export interface Corruption {
 }
 
 /** The reason why a request failed: a code of `core/api/failures.ts`. */
-export type RequestFailure = Exclude<ProposalFailure, "not_leader"> | "timeout";
+export type RequestFailure =
+  | Exclude<ProposalFailure, "not_leader">
+  | "timeout"
+  | "snapshot_unloadable";
 
 /** The result of a client's request. Each request gets exactly one. */
 export type Reply<Result> =

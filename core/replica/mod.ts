@@ -11,4 +11,5 @@ export { Replica } from "./replica.ts";
 export { StateDivergedError } from "../raft/errors.ts";
 export * from "./second_store_guard.ts";
 export * from "./state_machine.ts";
+export * from "./verified_snapshot.ts";
 export * from "./deprecated.ts";

@@ -11,6 +11,8 @@ import type { SnapshotMeta } from "../raft/snapshot.ts";
 import type { RequestFailure, RequestId, StateSnapshot } from "./messages.ts";
 import type { ReplicaOutput } from "./output.ts";
 import type { SnapshotPolicy } from "./snapshot_policy.ts";
+import type { StateMachine } from "./state_machine.ts";
+import { verifiedSlices } from "./verified_snapshot.ts";
 
 interface SnapshotRequest {
   /** The last entry that the snapshot must contain. */
@@ -24,6 +26,7 @@ const REQUESTS_MAX = 100;
 /** The snapshots of one replica. */
 export class Snapshots {
   readonly #node: RaftNode<unknown>;
+  readonly #machine: StateMachine<unknown>;
   readonly #policy: SnapshotPolicy;
   readonly #output: ReplicaOutput<unknown>;
   readonly #requests = new Map<RequestId, SnapshotRequest>();
@@ -32,13 +35,15 @@ export class Snapshots {
   /** @param newest The newest stored snapshot. */
   constructor(
     node: RaftNode<unknown>,
-    { policy, newest, output }: {
+    { policy, newest, output, machine }: {
+      readonly machine: StateMachine<unknown>;
       readonly policy: SnapshotPolicy;
       readonly newest: SnapshotMeta | null;
       readonly output: ReplicaOutput<unknown>;
     },
   ) {
     this.#node = node;
+    this.#machine = machine;
     this.#policy = policy;
     this.#newest = newest;
     this.#output = output;
@@ -69,7 +74,8 @@ export class Snapshots {
     const state = capture();
     if (state === null) return;
     this.#policy.onBegin();
-    this.#output.addTask({ kind: "save_snapshot", ...state });
+    const slices = verifiedSlices(state.slices, this.#machine);
+    this.#output.addTask({ kind: "save_snapshot", point: state.point, slices });
   }
 
   /** Handles a stored snapshot: the log that only older snapshots need is deleted. */
@@ -86,6 +92,13 @@ export class Snapshots {
     this.#failAll("storage_full");
     this.#node.onSnapshotFailed();
     this.#output.addTask({ kind: "compact", through: this.#policy.onFailed(nowMs) });
+  }
+
+  /** Handles a snapshot that would not load. The node keeps its log and its older snapshots. */
+  onUnloadable(): void {
+    this.#failAll("snapshot_unloadable");
+    this.#node.onSnapshotFailed();
+    this.#policy.onUnloadable();
   }
 
   /** Handles a snapshot of the leader that replaced the state. */

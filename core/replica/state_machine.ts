@@ -69,6 +69,12 @@ export interface StateMachine<Result> {
 
   /** Begins to restore a snapshot. The present state remains until `finish`. */
   restorer(): StateRestorer;
+
+  /**
+   * Begins to check a snapshot. The verifier refuses what a restorer would, and leaves the state as it
+   * is. A node keeps a snapshot only after this check; without this method, it trusts the digest.
+   */
+  verifier?(): StateRestorer;
 }
 
 /** The leader's time, and what it knows of the members then. */

@@ -256,6 +256,8 @@ function failureOf(reason: RequestFailure): ApiError {
     case "stopping":
     case "timeout":
       return new ApiError(reason);
+    case "snapshot_unloadable":
+      return new ApiError("internal", "The snapshot would not load. The node keeps its log.");
     case "unknown":
       return new ApiError("leadership_lost");
     case "lost":

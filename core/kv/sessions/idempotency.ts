@@ -8,10 +8,8 @@
  * @module
  */
 
-import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";
 import { LIMITS } from "../../limits.ts";
-import { readIdempotencyKey } from "../commands/request_key.ts";
 import {
   type CachedReply,
   contentBytesOf,
@@ -20,7 +18,6 @@ import {
   type IncomingRequest,
   lookupReply,
   memoryBytesOf,
-  readCachedReply,
   type ReplyLookup,
   writeCachedReply,
 } from "./cached_reply.ts";
@@ -108,18 +105,8 @@ export class IdempotencyTable {
     return new CapturedKeys(this.#queue.filter((kept) => kept !== undefined));
   }
 
-  /**
-   * Reads one request and appends it.
-   *
-   * @param clockMs The replicated time of the snapshot. No request is later.
-   * @throws {DecodeError} if there is none, or it contradicts the table
-   */
-  restore(reader: ByteReader, clockMs: number): void {
-    const key = readIdempotencyKey(reader);
-    const atMs = reader.varint();
-    const reply = readCachedReply(reader);
-    if (atMs > clockMs) reader.fail("Idempotency key was used in the future");
-    if (this.#byKey.has(key)) reader.fail("Idempotency key is there twice");
+  /** Appends a request of a snapshot. */
+  restore(key: string, reply: CachedReply, atMs: number): void {
     this.#add(key, reply, atMs);
   }
 

@@ -53,6 +53,9 @@ interface Session {
   readonly replies: (SessionReply | undefined)[];
 }
 
+/** A session without its replies. */
+export type SessionHead = Pick<Session, "id" | "lastUsedMs" | "highestSequence">;
+
 /** The sessions and their cached replies. */
 export class SessionTable {
   #owner: object = {};
@@ -147,17 +150,19 @@ export class SessionTable {
     return new CapturedSessions([...this.#sessions.values()]);
   }
 
-  /**
-   * Reads one session and appends it.
-   *
-   * @param clockMs The replicated time of the snapshot. No use is later.
-   * @throws {DecodeError} if there is none, or it contradicts the table
-   */
-  restore(reader: ByteReader, clockMs: number): void {
-    const session = readSession(reader, this.#owner);
-    if (session.lastUsedMs > clockMs) reader.fail("Session was used in the future");
-    if (this.#sessions.has(session.id)) reader.fail("Session is there twice");
-    this.#add(session);
+  /** Appends a session of a snapshot. */
+  restore({ id, lastUsedMs, highestSequence }: SessionHead): void {
+    this.#add({ ...emptySession(id, { owner: this.#owner, lastUsedMs }), highestSequence });
+  }
+
+  /** Adds a reply of a snapshot to its session. Null stands for one that was dropped. */
+  restoreReply({ session: id, sequence }: SessionRef, reply: CachedReply | null): void {
+    const kept = reply === null
+      ? { sequence, encoded: null, contentBytes: 0 }
+      : sessionReplyOf(sequence, reply);
+    place(this.#sessions.get(id)!, kept);
+    this.#contentBytes += kept.contentBytes;
+    this.#memoryBytes += sizeBytesOf(kept);
   }
 
   #add(session: Session): void {
@@ -197,26 +202,23 @@ export class CapturedSessions {
     return this.#sessions.length;
   }
 
-  /** Writes the session at `place`. The least recently used one is at 0. */
-  write(writer: ByteWriter, place: number): void {
+  /** Yields writers of the head and of each reply of a session. The least recently used one is at 0. */
+  *itemsOf(place: number): Generator<(writer: ByteWriter) => void> {
     const session = this.#sessions[place]!;
-    writer.varint(session.id);
-    writer.varint(session.lastUsedMs);
-    writer.varint(session.highestSequence);
+    yield (writer) => {
+      writer.varint(session.id);
+      writer.varint(session.lastUsedMs);
+      writer.varint(session.highestSequence);
+    };
     for (let sequence = firstSequenceOf(session); sequence <= session.highestSequence; sequence++) {
-      writeReply(writer, replyOf(session, sequence));
+      yield (writer) => writeReply(writer, replyOf(session, sequence));
     }
   }
 }
 
-function readSession(reader: ByteReader, owner: object): Session {
-  const session = emptySession(reader.varint(), { owner, lastUsedMs: reader.varint() });
-  session.highestSequence = reader.varint();
-  for (let sequence = firstSequenceOf(session); sequence <= session.highestSequence; sequence++) {
-    const reply = readReply(reader, sequence);
-    if (reply !== undefined) place(session, reply);
-  }
-  return session;
+/** Reads the head of a session. A reply follows for each sequence that has not expired. */
+export function readSessionHead(reader: ByteReader): SessionHead {
+  return { id: reader.varint(), lastUsedMs: reader.varint(), highestSequence: reader.varint() };
 }
 
 /** Stands in place of the flag of a reply that was dropped, from version 3 on. */
@@ -229,9 +231,10 @@ function writeReply(writer: ByteWriter, reply: SessionReply | undefined): void {
   writeCachedReply(writer, reply.encoded);
 }
 
-function readReply(reader: ByteReader, sequence: number): SessionReply | undefined {
-  if (reader.skip(DROPPED)) return { sequence, encoded: null, contentBytes: 0 };
-  return reader.flag() ? sessionReplyOf(sequence, readCachedReply(reader)) : undefined;
+/** Reads a reply. Returns null if it was dropped, and undefined if its request was not executed. */
+export function readSessionReply(reader: ByteReader): CachedReply | null | undefined {
+  if (reader.skip(DROPPED)) return null;
+  return reader.flag() ? readCachedReply(reader) : undefined;
 }
 
 function emptySession(
@@ -247,7 +250,7 @@ function sessionReplyOf(sequence: number, reply: CachedReply): SessionReply {
 }
 
 /** Returns the lowest sequence that has not expired. */
-function firstSequenceOf({ highestSequence }: Session): number {
+export function firstSequenceOf({ highestSequence }: SessionHead): number {
   return Math.max(1, highestSequence - LIMITS.sessionAnswersMax + 1);
 }
 

@@ -4,8 +4,11 @@
  * @module
  */
 
+import { invariant } from "../../assert.ts";
 import { LIMITS } from "../../limits.ts";
 import { FIELD_BYTES_MAX } from "../auth/caller.ts";
+import { STORED_KEY_BYTES_MAX } from "../records/record.ts";
+import { STATE_VERSIONS } from "../state_version.ts";
 
 /** A frame ends with the item that makes it reach this size. */
 export const FRAME_BYTES = 65_536;
@@ -17,10 +20,25 @@ export const FRAME_LENGTH_BYTES = 4;
 const NUMBERS_BYTES_MAX = 64;
 
 /** The largest cached reply, with its owner and its idempotency key. */
-const REPLY_BYTES_MAX = LIMITS.commitAnswerBytesMax + FIELD_BYTES_MAX +
+export const REPLY_BYTES_MAX: number = LIMITS.commitAnswerBytesMax + FIELD_BYTES_MAX +
   LIMITS.idempotencyKeyBytesMax +
   (LIMITS.commitAnswerRecordsMax + LIMITS.commitOperationsMax + 1) * NUMBERS_BYTES_MAX;
 
-/** The largest content of a frame. Its last item may be a session that is full of the largest replies. */
-export const FRAME_CONTENT_BYTES_MAX: number = FRAME_BYTES +
-  LIMITS.sessionAnswersMax * REPLY_BYTES_MAX;
+/** The largest item. A role, a token and the quotas are each at most as large as their command. */
+const ITEM_BYTES_MAX = Math.max(
+  REPLY_BYTES_MAX,
+  STORED_KEY_BYTES_MAX + LIMITS.valueBytesMax + NUMBERS_BYTES_MAX,
+  LIMITS.commandBytesMax,
+);
+
+/** Whether a frame of this version may end between the replies of a session. */
+export function splitsSessions(version: number): boolean {
+  return version >= STATE_VERSIONS.deadlines;
+}
+
+/** Returns the size of the largest content of a frame: almost a full one, and one more item. */
+export function frameBytesMax(version: number): number {
+  return FRAME_BYTES + ITEM_BYTES_MAX * (splitsSessions(version) ? 1 : LIMITS.sessionAnswersMax);
+}
+
+invariant(REPLY_BYTES_MAX < LIMITS.messageBytesMax, "any result fits in one message");

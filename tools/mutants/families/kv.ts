@@ -11,8 +11,8 @@ export const KV: readonly Mutant[] = [
     row: "K1",
     bug: "a snapshot tells an applied index that its data have already gone beyond",
     file: "core/kv/snapshot/snapshot.ts",
-    anchor: "  const records = state.records.view();",
-    replacement: "  const { records } = state;",
+    anchor: "treeSection(state.records.view(),",
+    replacement: "treeSection(state.records,",
     killer: { harness: "sim", seeds: 40, rules: ["I13", "I45", "I26"] },
   },
   {
@@ -35,9 +35,9 @@ export const KV: readonly Mutant[] = [
   {
     row: "K4",
     bug: "what is left to sweep is forgotten at a restart",
-    file: "core/kv/snapshot/snapshot.ts",
-    anchor: "  writer.varint(state.sweptRevision);",
-    replacement: "  writer.varint(state.compactRevision);",
+    file: "core/kv/snapshot/snapshot_head.ts",
+    anchor: "  writer.varint(head.sweptRevision);",
+    replacement: "  writer.varint(head.compactRevision);",
     killer: {
       harness: "test",
       file: "core/kv/history_test.ts",
@@ -109,11 +109,9 @@ export const KV: readonly Mutant[] = [
   {
     row: "K8",
     bug: "after a snapshot was installed, a watch does not find what changed before it",
-    file: "core/kv/snapshot/snapshot_reader.ts",
-    anchor:
-      "  if (revision > sweptRevision + (key <= sweptKey ? 1 : 0)) changes.add(revision, key);",
-    replacement:
-      "  if (revision < sweptRevision + (key <= sweptKey ? 1 : 0)) changes.add(revision, key);",
+    file: "core/kv/snapshot/state_builder.ts",
+    anchor: "if (!isSwept(this.#state, key, revision))",
+    replacement: "if (isSwept(this.#state, key, revision))",
     killer: { harness: "sim", seeds: 60, rules: ["I27", "I13", "I45"] },
   },
   {

@@ -1,0 +1,175 @@
+/**
+ * Decodes and checks the items between head and tail of a snapshot. It keeps no value and no reply: only
+ * the ids and names by which items refer to each other.
+ *
+ * @module
+ */
+
+import { unreachable } from "../../assert.ts";
+import type { ByteReader } from "../../codec/byte_reader.ts";
+import { readAuthor } from "../auth/audit.ts";
+import { readAuthChange } from "../auth/auth_change.ts";
+import { AuthTable } from "../auth/auth_table.ts";
+import { readIdempotencyKey } from "../commands/request_key.ts";
+import { readLeaseEntry } from "../leases/lease.ts";
+import { type Key, KEY_FIRST } from "../records/key.ts";
+import { readRecord, STORED_KEY_BYTES_MAX } from "../records/record.ts";
+import { readCachedReply } from "../sessions/cached_reply.ts";
+import { firstSequenceOf, readSessionHead, readSessionReply } from "../sessions/session.ts";
+import { readMark, type SectionName, sectionsOf, type SnapshotHead } from "./snapshot_head.ts";
+import { isSwept, type StateBuilder } from "./state_builder.ts";
+
+/** Reads the sections of one snapshot, frame by frame. */
+export class SectionReader {
+  readonly #head: SnapshotHead;
+  readonly #builder: StateBuilder | null;
+  /** The sections that have items left. */
+  readonly #sections: { readonly name: SectionName; left: number }[];
+  readonly #sessionIds = new Set<number>();
+  readonly #idempotencyKeys = new Set<string>();
+  /** In order. */
+  readonly #leaseIds: number[] = [];
+  readonly #auth = new AuthTable();
+  /** The replies of the last session that are still to come. */
+  #replies = { session: 0, sequence: 1, highestSequence: 0 };
+  #keyLast = KEY_FIRST;
+  #pastLast = { key: KEY_FIRST, endRevision: 0 };
+
+  /** Reads the counts that end the head. */
+  constructor(
+    reader: ByteReader,
+    { head, builder }: { readonly head: SnapshotHead; readonly builder: StateBuilder | null },
+  ) {
+    this.#head = head;
+    this.#builder = builder;
+    this.#sections = sectionsOf(head.version).map((name) => ({ name, left: reader.varint() }))
+      .filter(({ left }) => left > 0);
+  }
+
+  /** Whether all items are read. */
+  get isDone(): boolean {
+    return this.#sections.length === 0;
+  }
+
+  /** Reads the items of a frame, up to the end of their section. `content` has the reader's bytes. */
+  readFrame(reader: ByteReader, content: Uint8Array): void {
+    const section = this.#sections[0]!;
+    while (reader.remainingBytes > 0 && section.left > 0) {
+      this.#readItem(section.name, reader, content);
+      if (!this.#isInSession) section.left--;
+    }
+    if (section.left === 0) this.#sections.shift();
+  }
+
+  get #isInSession(): boolean {
+    return this.#replies.sequence <= this.#replies.highestSequence;
+  }
+
+  #readItem(section: SectionName, reader: ByteReader, content: Uint8Array): void {
+    switch (section) {
+      case "sessions":
+        return this.#isInSession ? this.#readReply(reader) : this.#readSession(reader);
+      case "idempotencyKeys":
+        return this.#readIdempotencyKey(reader);
+      case "leases":
+        return this.#readLease(reader);
+      case "records":
+        return this.#readRecord(reader, content);
+      case "past":
+        return this.#readPast(reader, content);
+      case "auth":
+        return this.#readAuth(reader);
+      case "authors": {
+        const key = reader.byteString(STORED_KEY_BYTES_MAX) as Key;
+        const author = readAuthor(reader);
+        return this.#builder?.addAuthor(key, author);
+      }
+      case "marks": {
+        const mark = readMark(reader);
+        return this.#builder?.addMark(mark);
+      }
+      default:
+        return unreachable(section);
+    }
+  }
+
+  #readSession(reader: ByteReader): void {
+    const session = readSessionHead(reader);
+    const { id, lastUsedMs, highestSequence } = session;
+    if (lastUsedMs > this.#head.clock.nowMs) reader.fail("Session was used in the future");
+    if (this.#sessionIds.has(id)) reader.fail("Session is there twice");
+    this.#sessionIds.add(id);
+    this.#replies = { session: id, sequence: firstSequenceOf(session), highestSequence };
+    this.#builder?.addSession(session);
+  }
+
+  #readReply(reader: ByteReader): void {
+    const reply = readSessionReply(reader);
+    if (reply !== undefined) this.#builder?.addSessionReply(this.#replies, reply);
+    this.#replies.sequence++;
+  }
+
+  #readIdempotencyKey(reader: ByteReader): void {
+    const key = readIdempotencyKey(reader);
+    const atMs = reader.varint();
+    const reply = readCachedReply(reader);
+    if (atMs > this.#head.clock.nowMs) reader.fail("Idempotency key was used in the future");
+    if (this.#idempotencyKeys.has(key)) reader.fail("Idempotency key is there twice");
+    this.#idempotencyKeys.add(key);
+    this.#builder?.addIdempotencyKey(key, { atMs, reply });
+  }
+
+  #readLease(reader: ByteReader): void {
+    const lease = readLeaseEntry(reader);
+    if (lease.id <= (this.#leaseIds.at(-1) ?? 0)) reader.fail("Leases are not in order");
+    this.#leaseIds.push(lease.id);
+    this.#builder?.addLease(lease);
+  }
+
+  #readRecord(reader: ByteReader, content: Uint8Array): void {
+    const from = reader.offsetBytes;
+    const record = readRecord(reader);
+    if (record.key <= this.#keyLast) reader.fail("Records are not in order of their keys");
+    if (record.modRevision > this.#head.revision) reader.fail("Record is newer than its snapshot");
+    if (record.lease !== undefined && !includes(this.#leaseIds, record.lease)) {
+      reader.fail("Lease of a record is unknown");
+    }
+    this.#keyLast = record.key;
+    this.#builder?.addRecord(record, content.subarray(from, reader.offsetBytes));
+  }
+
+  #readPast(reader: ByteReader, content: Uint8Array): void {
+    const from = reader.offsetBytes;
+    const { key, modRevision } = readRecord(reader);
+    const to = reader.offsetBytes;
+    const endRevision = reader.varint();
+    const last = this.#pastLast;
+    const isInOrder = last.key < key || (last.key === key && last.endRevision <= modRevision);
+    if (endRevision <= modRevision) reader.fail("Record ended before it began");
+    if (!isInOrder) reader.fail("Past records are not in order");
+    if (endRevision > this.#head.revision) reader.fail("Record ended after its snapshot");
+    if (isSwept(this.#head, key, endRevision)) reader.fail("Record was swept away");
+    this.#pastLast = { key, endRevision };
+    this.#builder?.addPast(this.#pastLast, content.subarray(from, to));
+  }
+
+  #readAuth(reader: ByteReader): void {
+    const change = readAuthChange(reader);
+    // Prefixes are most of a role's size, and no refusal depends on them.
+    const bare = change.kind === "put_role"
+      ? { ...change, role: { ...change.role, read: [], write: [] } }
+      : change;
+    if (this.#auth.apply(bare) !== null) reader.fail("Tokens do not fit their roles");
+    this.#builder?.addAuth(change);
+  }
+}
+
+function includes(sorted: readonly number[], wanted: number): boolean {
+  let low = 0;
+  for (let high = sorted.length; low < high;) {
+    const middle = (low + high) >>> 1;
+    if (sorted[middle]! < wanted) low = middle + 1;
+    else high = middle;
+  }
+  return sorted[low] === wanted;
+}

@@ -1,0 +1,105 @@
+/**
+ * The first frame of a snapshot: the small fields of the state, and the number of items in each section.
+ *
+ * @module
+ */
+
+import type { ByteReader } from "../../codec/byte_reader.ts";
+import type { ByteWriter } from "../../codec/byte_writer.ts";
+import { UnknownFormatError } from "../../codec/decode_error.ts";
+import { ReplicatedClock } from "../leases/clock.ts";
+import { readQuotas, writeQuotas } from "../memory/member_quotas.ts";
+import { type Key, KEY_FIRST } from "../records/key.ts";
+import { STORED_KEY_BYTES_MAX } from "../records/record.ts";
+import { RollingHash } from "../records/rolling_hash.ts";
+import type { KvState, TimeMark } from "../state.ts";
+import { STATE_VERSIONS } from "../state_version.ts";
+
+/** The fields of the state that the head contains. From version 3 on, its marks are empty. */
+export type SnapshotHead = Pick<
+  KvState,
+  | "version"
+  | "revision"
+  | "compactRevision"
+  | "sweptRevision"
+  | "sweptKey"
+  | "appliedIndex"
+  | "clock"
+  | "digest"
+  | "marks"
+  | "leaseLast"
+  | "quotas"
+>;
+
+/** The sections in their order, each with the first version that has it. */
+const SECTIONS = {
+  sessions: STATE_VERSIONS.first,
+  idempotencyKeys: STATE_VERSIONS.first,
+  leases: STATE_VERSIONS.first,
+  records: STATE_VERSIONS.first,
+  past: STATE_VERSIONS.first,
+  auth: STATE_VERSIONS.extended,
+  authors: STATE_VERSIONS.extended,
+  marks: STATE_VERSIONS.deadlines,
+};
+
+/** A run of frames with items of one kind. */
+export type SectionName = keyof typeof SECTIONS;
+
+/** Returns the sections of a version, in their order. */
+export function sectionsOf(version: number): SectionName[] {
+  return (Object.keys(SECTIONS) as SectionName[]).filter((name) => SECTIONS[name] <= version);
+}
+
+/** Writes a head, without the counts. */
+export function writeHead(writer: ByteWriter, head: SnapshotHead): void {
+  writer.u8(head.version);
+  writer.varint(head.revision);
+  writer.varint(head.compactRevision);
+  writer.varint(head.sweptRevision);
+  writer.byteString(head.sweptKey);
+  writer.varint(head.appliedIndex);
+  head.clock.writeTo(writer, head.version);
+  head.digest.writeTo(writer);
+  if (head.version < SECTIONS.marks) writer.list(head.marks, (mark) => writeMark(writer, mark));
+  writer.varint(head.leaseLast);
+  if (head.version >= STATE_VERSIONS.deadlines) writeQuotas(writer, head.quotas);
+}
+
+/** Reads what {@linkcode writeHead} wrote. */
+export function readHead(reader: ByteReader): SnapshotHead {
+  const version = reader.u8();
+  if (version < STATE_VERSIONS.first) throw new UnknownFormatError(null);
+  if (version > STATE_VERSIONS.latest) {
+    throw new UnknownFormatError({ version, versionMax: STATE_VERSIONS.latest });
+  }
+  const revision = reader.varint();
+  if (revision === 0) reader.fail("Snapshot has no revision");
+  const compactRevision = reader.varint();
+  if (compactRevision > revision) reader.fail("Snapshot is compacted past its revision");
+  const sweptRevision = reader.varint();
+  const sweptKey = reader.byteString(STORED_KEY_BYTES_MAX) as Key;
+  const isSweptPast = sweptRevision > compactRevision ||
+    (sweptRevision === compactRevision && sweptKey !== KEY_FIRST);
+  if (isSweptPast) reader.fail("Snapshot is swept past its compaction");
+  return {
+    ...{ version, revision, compactRevision, sweptRevision, sweptKey },
+    appliedIndex: reader.varint(),
+    clock: ReplicatedClock.readFrom(reader, version),
+    digest: RollingHash.readFrom(reader),
+    marks: version < SECTIONS.marks ? reader.list(2, readMark) : [],
+    leaseLast: reader.varint(),
+    quotas: version >= STATE_VERSIONS.deadlines ? readQuotas(reader) : [],
+  };
+}
+
+/** Writes the time of a revision. */
+export function writeMark(writer: ByteWriter, { revision, timeMs }: TimeMark): void {
+  writer.varint(revision);
+  writer.varint(timeMs);
+}
+
+/** Reads the time of a revision. */
+export function readMark(reader: ByteReader): TimeMark {
+  return { revision: reader.varint(), timeMs: reader.varint() };
+}

@@ -1,0 +1,105 @@
+/**
+ * Builds a state from the items of a snapshot. It refuses nothing: all checks are the reader's, so a
+ * snapshot that the reader accepts without a builder also loads.
+ *
+ * @module
+ */
+
+import type { AuthChange } from "../auth/auth_change.ts";
+import type { Author } from "../auth/author_table.ts";
+import type { Lease } from "../leases/lease.ts";
+import type { PastRecord } from "../mvcc/history.ts";
+import type { Key } from "../records/key.ts";
+import type { KeyMetadata } from "../records/record.ts";
+import { StoredRecord } from "../records/stored_record.ts";
+import type { CachedReply } from "../sessions/cached_reply.ts";
+import type { SessionRef } from "../commands/request_key.ts";
+import type { SessionHead } from "../sessions/session.ts";
+import { emptyState, type KvState, type TimeMark } from "../state.ts";
+import type { SnapshotHead } from "./snapshot_head.ts";
+
+/** Takes the items in the order of the snapshot. */
+export class StateBuilder {
+  readonly #state = emptyState();
+  readonly #marks: TimeMark[] = [];
+  #pastLast: PastRecord | null = null;
+
+  setHead(head: SnapshotHead): void {
+    Object.assign(this.#state, head);
+  }
+
+  addSession(session: SessionHead): void {
+    this.#state.sessions.restore(session);
+  }
+
+  addSessionReply(request: SessionRef, reply: CachedReply | null): void {
+    this.#state.sessions.restoreReply(request, reply);
+  }
+
+  addIdempotencyKey(key: string, { atMs, reply }: { atMs: number; reply: CachedReply }): void {
+    this.#state.idempotency.restore(key, reply, atMs);
+  }
+
+  addLease(lease: Lease): void {
+    this.#state.leases.set(lease);
+  }
+
+  /** Adds a current record. Equal records have equal bytes, so the store keeps these as they are. */
+  addRecord({ key, lease, modRevision }: KeyMetadata, bytes: Uint8Array): void {
+    const { arena, records, leases } = this.#state;
+    records.place(key, arena.add(bytes));
+    if (lease !== undefined) leases.attach(lease, key);
+    this.#noteChange(key, modRevision);
+  }
+
+  addPast({ key, endRevision }: { key: Key; endRevision: number }, bytes: Uint8Array): void {
+    const { arena, history } = this.#state;
+    const address = arena.add(bytes);
+    const past = { record: new StoredRecord(arena.blockOf(address), address, key), endRevision };
+    this.#noteDeletion(past);
+    this.#pastLast = past;
+    history.add(past);
+    this.#noteChange(key, past.record.modRevision);
+  }
+
+  addAuth(change: AuthChange): void {
+    this.#state.auth.apply(change);
+  }
+
+  addAuthor(key: Key, author: Author): void {
+    this.#state.auth.authors.set(key, author);
+  }
+
+  addMark(mark: TimeMark): void {
+    this.#marks.push(mark);
+  }
+
+  /** Returns the state after the last item. */
+  finish(): KvState {
+    this.#noteDeletion(null);
+    this.#state.marks = this.#state.marks.concat(this.#marks);
+    return this.#state;
+  }
+
+  /** Records the deletion of a key if no next version replaced its last past record. */
+  #noteDeletion(next: PastRecord | null): void {
+    if (this.#pastLast === null) return;
+    const { record: { key }, endRevision } = this.#pastLast;
+    const after = next?.record.key === key ? next.record : this.#state.records.get(key);
+    if (after?.modRevision !== endRevision) this.#noteChange(key, endRevision);
+  }
+
+  /** Adds a change to the log, unless it is already swept. */
+  #noteChange(key: Key, revision: number): void {
+    if (!isSwept(this.#state, key, revision)) this.#state.changes.add(revision, key);
+  }
+}
+
+/** Whether the sweep has passed the change of a key at a revision. */
+export function isSwept(
+  { sweptRevision, sweptKey }: SnapshotHead,
+  key: Key,
+  revision: number,
+): boolean {
+  return revision <= sweptRevision + (key <= sweptKey ? 1 : 0);
+}
