@@ -10,6 +10,7 @@ import { DEPOSE_LEADER } from "./depose_leader.ts";
 import type { FaultClass } from "./fault.ts";
 import { RUN_TWICE, SET_BACK } from "./directory_faults.ts";
 import { DISK_FAULTS, FAILED_SYNC } from "./disk_faults.ts";
+import { LOST_VOLUMES } from "./lost_volumes.ts";
 import { NETWORK_FAULTS } from "./network_faults.ts";
 import { NODE_FAULTS } from "./node_faults.ts";
 import { IMPOSTOR_FAULTS } from "./impostor_faults.ts";
@@ -25,4 +26,5 @@ export const FAULT_CLASSES: readonly FaultClass[] = [
   FAILED_SYNC,
   SET_BACK,
   RUN_TWICE,
+  LOST_VOLUMES,
 ];

@@ -7,16 +7,10 @@
 
 import { invariant } from "@raftkv/core";
 import type { NodeId } from "@raftkv/core/raft";
-import {
-  IGNORE_EVENTS,
-  type Mesh,
-  openMeshOver,
-  type PeerSocket,
-  type PeerSocketHandlers,
-} from "@raftkv/transport/links";
-import type { EventQueue } from "../clock/event_queue.ts";
+import { type Mesh, openMeshOver } from "@raftkv/transport/links";
 import type { FaultPhase } from "./fault.ts";
 import { CLUSTER_ID } from "./impostor.ts";
+import { dialMesh, later, type Link } from "./virtual_socket.ts";
 
 /** A node, as its peers know it. */
 interface NodeIdentity {
@@ -101,98 +95,11 @@ function openProcess(
         void mesh.close();
       },
     },
-    dial: () => {
-      const [near, far] = LinkEnd.pair(link);
-      near.later(() => {
-        host?.acceptPeer(far);
-        near.open();
-      });
-      return near;
-    },
+    dial: () => dialMesh(link, () => host),
     random,
     timers: { setTimer: (delayMs, ring) => later(link.queue, delayMs, ring) },
   });
   return Object.assign(started, { mesh });
-}
-
-/** Time of a connection. */
-interface Link {
-  readonly queue: EventQueue;
-  readonly frameMs: () => number;
-}
-
-/** One end of a connection; what it sends arrives in order. */
-class LinkEnd implements PeerSocket {
-  readonly bufferedBytes = 0;
-  readonly #link: Link;
-  #handlers: PeerSocketHandlers = IGNORE_EVENTS;
-  #other: LinkEnd | null = null;
-  #isClosed = false;
-  #arrivesMs = 0;
-
-  constructor(link: Link) {
-    this.#link = link;
-  }
-
-  static pair(link: Link): [LinkEnd, LinkEnd] {
-    const [near, far] = [new LinkEnd(link), new LinkEnd(link)];
-    near.#other = far;
-    far.#other = near;
-    return [near, far];
-  }
-
-  listen(handlers: PeerSocketHandlers): void {
-    this.#handlers = handlers;
-  }
-
-  open(): void {
-    if (!this.#isClosed) this.#handlers.onOpen();
-  }
-
-  send(bytes: Uint8Array): void {
-    const other = this.#other;
-    if (other === null || this.#isClosed) return;
-    this.later(() => {
-      if (!other.#isClosed) other.#handlers.onMessage(bytes);
-    });
-  }
-
-  close(): void {
-    this.later(() => {
-      this.#other?.end();
-      this.end();
-    });
-  }
-
-  terminate(): void {
-    this.close();
-  }
-
-  /** Does something after all that was sent has arrived. */
-  later(work: () => void): void {
-    const { frameMs, queue } = this.#link;
-    this.#arrivesMs = Math.max(this.#arrivesMs, queue.nowMs + frameMs());
-    later(queue, this.#arrivesMs - queue.nowMs, work);
-  }
-
-  end(): void {
-    if (this.#isClosed) return;
-    this.#isClosed = true;
-    this.#handlers.onClose("Connection closed");
-  }
-}
-
-/** Does something in `delayMs`, unless what this returns is called before. */
-function later(queue: EventQueue, delayMs: number, work: () => void): () => void {
-  let isWanted = true;
-  queue.after(delayMs, () => {
-    if (!isWanted) return;
-    queue.owesTurn = true;
-    work();
-  });
-  return () => {
-    isWanted = false;
-  };
 }
 
 function urlOf({ id }: NodeIdentity): string {

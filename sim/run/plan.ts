@@ -17,6 +17,7 @@ import type { FaultClass } from "../faults/fault.ts";
 import { RUN_TWICE, SET_BACK } from "../faults/directory_faults.ts";
 import { DISK_FAULTS, FAILED_SYNC } from "../faults/disk_faults.ts";
 import { FAULT_CLASSES } from "../faults/faults.ts";
+import { LOST_VOLUMES } from "../faults/lost_volumes.ts";
 
 /** The draw of one seed. */
 export interface Plan {
@@ -59,11 +60,16 @@ const FILES_SHARES = { failing: 0.5, sound: 0.05 };
 /** In how many of the runs on files syncs fail. */
 const FAILED_SYNC_SHARE = 0.3;
 
-/** In how many runs each fault of copied directories happens. */
+/** In how many runs each fault of copied or lost directories happens. */
 const COPIED_DIRECTORY_SHARE = 0.1;
 
 /** Classes that a seed draws by themselves, so that they leave the rest of its plan as it is. */
-const DRAWN_APART: ReadonlySet<FaultClass> = new Set([FAILED_SYNC, SET_BACK, RUN_TWICE]);
+const DRAWN_APART: ReadonlySet<FaultClass> = new Set([
+  FAILED_SYNC,
+  SET_BACK,
+  RUN_TWICE,
+  LOST_VOLUMES,
+]);
 
 /**
  * One entry a message, two messages at once: logs are compared and mended bit by bit. And a leader
@@ -132,7 +138,7 @@ export function planOf(seed: number, limits: PlanLimits = {}): Plan {
   const apart = pcg32(2 * seed);
   const failsSyncs = apart() < FAILED_SYNC_SHARE && plan.segmentBytesMax !== undefined;
   if (failsSyncs) drawn.push(FAILED_SYNC.name);
-  for (const { name } of [SET_BACK, RUN_TWICE]) {
+  for (const { name } of [SET_BACK, RUN_TWICE, LOST_VOLUMES]) {
     if (apart() < COPIED_DIRECTORY_SHARE) drawn.push(name);
   }
   const { without = [], stormMsMax = Infinity } = limits;

@@ -115,6 +115,22 @@ export const FAILING_DISKS: readonly Mutant[] = [
       why: "the simulator's clock would hardly go on",
     },
   },
+  {
+    row: "own 20",
+    bug: "empty nodes found a second store while a member with data answers",
+    file: "core/replica/second_store_guard.ts",
+    anchor: '  if (provesLoss(answer, own)) return "other_directory";\n',
+    replacement: "",
+    killer: { harness: "sim", seeds: 300, rules: ["I55"] },
+  },
+  {
+    row: "own 21",
+    bug: "a second store serves on when a member with data returns",
+    file: "core/replica/second_store_guard.ts",
+    anchor: "if (!isOnPurpose && provesLoss",
+    replacement: "if (isOnPurpose && provesLoss",
+    killer: { harness: "sim", seeds: 300, rules: ["I55"] },
+  },
 ];
 
 /** Rows without a mutant. */

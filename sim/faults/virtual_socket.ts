@@ -1,0 +1,105 @@
+/**
+ * Sockets in virtual time, over which production meshes link up.
+ *
+ * @module
+ */
+
+import {
+  IGNORE_EVENTS,
+  type Mesh,
+  type PeerSocket,
+  type PeerSocketHandlers,
+} from "@raftkv/transport/links";
+import type { EventQueue } from "../clock/event_queue.ts";
+
+/** Time of a connection. */
+export interface Link {
+  readonly queue: EventQueue;
+  readonly frameMs: () => number;
+}
+
+/** Opens a socket to the mesh that listens when the request arrives. It closes if none does. */
+export function dialMesh(link: Link, listener: () => Mesh | undefined): PeerSocket {
+  const [near, far] = LinkEnd.pair(link);
+  near.later(() => {
+    const mesh = listener();
+    if (mesh === undefined) return near.end();
+    mesh.acceptPeer(far);
+    near.open();
+  });
+  return near;
+}
+
+/** One end of a connection; what it sends arrives in order. */
+class LinkEnd implements PeerSocket {
+  readonly bufferedBytes = 0;
+  readonly #link: Link;
+  #handlers: PeerSocketHandlers = IGNORE_EVENTS;
+  #other: LinkEnd | null = null;
+  #isClosed = false;
+  #arrivesMs = 0;
+
+  constructor(link: Link) {
+    this.#link = link;
+  }
+
+  static pair(link: Link): [LinkEnd, LinkEnd] {
+    const [near, far] = [new LinkEnd(link), new LinkEnd(link)];
+    near.#other = far;
+    far.#other = near;
+    return [near, far];
+  }
+
+  listen(handlers: PeerSocketHandlers): void {
+    this.#handlers = handlers;
+  }
+
+  open(): void {
+    if (!this.#isClosed) this.#handlers.onOpen();
+  }
+
+  send(bytes: Uint8Array): void {
+    const other = this.#other;
+    if (other === null || this.#isClosed) return;
+    this.later(() => {
+      if (!other.#isClosed) other.#handlers.onMessage(bytes);
+    });
+  }
+
+  close(): void {
+    this.later(() => {
+      this.#other?.end();
+      this.end();
+    });
+  }
+
+  terminate(): void {
+    this.close();
+  }
+
+  /** Does something after all that was sent has arrived. */
+  later(work: () => void): void {
+    const { frameMs, queue } = this.#link;
+    this.#arrivesMs = Math.max(this.#arrivesMs, queue.nowMs + frameMs());
+    later(queue, this.#arrivesMs - queue.nowMs, work);
+  }
+
+  end(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#handlers.onClose("Connection closed");
+  }
+}
+
+/** Does something in `delayMs`, unless what this returns is called before. */
+export function later(queue: EventQueue, delayMs: number, work: () => void): () => void {
+  let isWanted = true;
+  queue.after(delayMs, () => {
+    if (!isWanted) return;
+    queue.owesTurn = true;
+    work();
+  });
+  return () => {
+    isWanted = false;
+  };
+}
