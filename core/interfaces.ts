@@ -24,6 +24,12 @@ export interface Storage {
   /** Writes a batch. Resolves only after it would survive a power failure. */
   append(batch: PersistBatch): Promise<void>;
 
+  /** The version of the state that a release must read to open the log; 1 if not given. */
+  readonly stateVersion?: number;
+
+  /** Raises that version. It is durable before the next batch is. */
+  raiseStateVersion?(version: number): void;
+
   /**
    * Whether the disk is full, so that the last batch used reserved space. The host should then
    * write only commands that free space.

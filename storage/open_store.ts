@@ -7,7 +7,7 @@
 import { LIMITS, type Storage, StorageFullError } from "@raftkv/core";
 import { denoVfs } from "./vfs/deno_vfs.ts";
 import { LostLogError, UnsupportedFormatError } from "./errors.ts";
-import { FORMAT_VERSION, HEADER_BYTES_MAX } from "./wal/file_header.ts";
+import { HEADER_BYTES_MAX } from "./wal/file_header.ts";
 import { FileStore } from "./file_store.ts";
 import { INCARNATION_NAME, LOG_IS_GONE } from "./directory/incarnation.ts";
 import { checkIdentity, type NodeIdentity } from "./identity.ts";
@@ -20,7 +20,7 @@ import {
 import { ProgressMeter, type ReadProgress } from "./read_progress.ts";
 import { planRecovery } from "./recovery/recovery_plan.ts";
 import { ReservedSpace } from "./directory/reserved_space.ts";
-import { parseSegmentHeader } from "./wal/segment.ts";
+import { parseSegmentHeader, SEGMENT_VERSION_MAX } from "./wal/segment.ts";
 import { findSegments, segmentFilesIn } from "./wal/segment_files.ts";
 import { type Pause, pauseFor } from "./snapshot/snapshot_throttle.ts";
 import { findSnapshots } from "./snapshot/find_snapshots.ts";
@@ -100,7 +100,7 @@ export async function readIdentity(
     const header = parseSegmentHeader(await readStart(file, HEADER_BYTES_MAX));
     if (header.kind === "header") return header.fields.identity;
     if (header.kind === "damaged") throw new LostLogError({ file: name, ...header });
-    throw new UnsupportedFormatError(name, { ...header, versionMax: FORMAT_VERSION });
+    throw new UnsupportedFormatError(name, { ...header, versionMax: SEGMENT_VERSION_MAX });
   } finally {
     file.close();
   }

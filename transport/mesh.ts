@@ -67,6 +67,9 @@ export interface Mesh extends Transport {
 
   /** Returns the protocol version of the link to a peer; 0 if it is not open. */
   versionOf(peer: NodeId): number;
+
+  /** Closes the links whose protocol version is older than `versionMin` now allows. */
+  closeOutdated(): void;
 }
 
 /**
@@ -167,6 +170,10 @@ class SocketMesh implements Mesh {
 
   versionOf(peer: NodeId): number {
     return this.#links.get(peer)?.version ?? 0;
+  }
+
+  closeOutdated(): void {
+    for (const link of this.#links.values()) link.closeIfOutdated();
   }
 
   close(): Promise<void> {

@@ -124,6 +124,13 @@ export class PeerLink {
     if (!dialed) this.start();
   }
 
+  /** Closes an open link whose protocol version this node no longer speaks. */
+  closeIfOutdated(): void {
+    if (this.isUp && this.#version < this.#context.self.versions.min) {
+      this.#fail("Refused the peer: protocol_unsupported", true);
+    }
+  }
+
   /** Whether the peer may connect with this data directory. */
   accepts(incarnation: string | null): boolean {
     return !isDifferentIncarnation(this.#peer.incarnation ?? null, incarnation);
@@ -145,6 +152,7 @@ export class PeerLink {
     this.#incarnation = incarnation;
     if (this.isUp) this.#failure = { reason: "Peer opened a newer link", refused: false };
     this.#on("adopted");
+    this.closeIfOutdated();
   }
 
   /** Closes the link for good, without a report. */
@@ -239,7 +247,9 @@ export class PeerLink {
         }
         this.#incarnation = result.incarnation;
         this.#version = result.version;
-        return this.#on("authenticated");
+        this.#on("authenticated");
+        // So may the oldest version.
+        return this.closeIfOutdated();
       case "refused_by_peer":
         if (result.refusal === "runs_twice" && result.isProven) {
           this.#context.events.onRunsTwice?.(this.#id);

@@ -67,7 +67,13 @@ export async function rebuildFrom(
   const identity = { clusterId, nodeId: member.id };
   return {
     machine,
-    initialData: { identity, point, entries: [trace], slices: machine.snapshot() },
+    initialData: {
+      identity,
+      point,
+      entries: [trace],
+      stateVersion: machine.version,
+      slices: machine.snapshot(),
+    },
   };
 }
 

@@ -41,6 +41,7 @@ export async function restore(invocation: Invocation, path: string): Promise<Exi
   const meta = await createDataDirectory(directory, {
     identity,
     point,
+    stateVersion: machine.version,
     slices: machine.snapshot(),
   });
   const { index } = meta.last;

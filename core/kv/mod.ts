@@ -5,6 +5,7 @@
  */
 
 export * from "./commands/command.ts";
+export { versionSetBy } from "./commands/version_set_by.ts";
 export * from "./commands/validate_txn.ts";
 export type { DeleteEvent, KvEvent, PutEvent } from "./mvcc/events.ts";
 export * from "./records/key.ts";

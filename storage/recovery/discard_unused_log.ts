@@ -5,8 +5,10 @@
  * @module
  */
 
+import type { Storage } from "@raftkv/core";
 import { decodeConfiguration } from "@raftkv/core/codec";
-import { type DurableState, isCorrupt, type StoredEntry } from "@raftkv/core/raft";
+import { versionSetBy } from "@raftkv/core/kv";
+import { isCorrupt, type StoredEntry } from "@raftkv/core/raft";
 import { denoVfs } from "../vfs/deno_vfs.ts";
 import type { NodeIdentity } from "../identity.ts";
 import { INCARNATION_NAME } from "../directory/incarnation.ts";
@@ -30,17 +32,16 @@ export async function clearUnusedLog(
   const lock = await lockDirectory(directory);
   try {
     const store = await openLocked(directory, { release: () => {} }, identity);
-    const isUnused = holdsOwnEntriesOnly(store.recovered, identity);
+    const isUnused = holdsOwnEntriesOnly(store, identity);
     await store.close();
     const names = await directory.list();
-    const [log, ...others] = segmentFilesIn(names);
-    if (!isUnused || log === undefined || others.length > 0) return false;
+    if (!isUnused) return false;
     // The incarnation is removed first: one without a log is refused, a log without one is not.
     if (names.includes(INCARNATION_NAME)) {
       await directory.remove(INCARNATION_NAME);
       await directory.sync();
     }
-    await directory.remove(log.name);
+    for (const { name } of segmentFilesIn(names)) await directory.remove(name);
     await directory.sync();
     return true;
   } finally {
@@ -50,12 +51,14 @@ export async function clearUnusedLog(
 
 /** Whether the log holds only what a node writes when it elects itself. */
 function holdsOwnEntriesOnly(
-  { hardState, snapshot, base, entries }: DurableState,
+  { recovered: { hardState, snapshot, base, entries }, stateVersion = 1 }: Storage,
   { nodeId }: NodeIdentity,
 ): boolean {
   const { votedFor } = hardState;
+  // The same bytes may be a command of another state machine, whose log has no version.
+  const setsVersion = (entry: StoredEntry) => stateVersion > 1 && versionSetBy(entry) > 0;
   const isOwn = (entry: StoredEntry) =>
-    !isCorrupt(entry) && (entry.kind === "noop" ||
+    !isCorrupt(entry) && (entry.kind === "noop" || setsVersion(entry) ||
       (entry.kind === "configuration" &&
         decodeConfiguration(entry.payload).members.every(({ id }) => id === nodeId)));
   return snapshot === null && base.index === 0 && (votedFor === null || votedFor === nodeId) &&

@@ -13,6 +13,7 @@ import {
   UnsupportedFormatError,
 } from "../errors.ts";
 import { FORMAT_VERSION } from "../wal/file_header.ts";
+import { SEGMENT_VERSION_MAX, sequenceOf } from "../wal/segment.ts";
 import { isSameNode, type NodeIdentity } from "../identity.ts";
 import { RecoveredLog } from "./recovered_log.ts";
 import {
@@ -111,7 +112,8 @@ function checkHeaders(found: Found, identity: NodeIdentity): void {
   for (const { name, header } of headers) {
     if (header.kind === "newer") {
       const { version } = header;
-      throw new UnsupportedFormatError(name, { version, versionMax: FORMAT_VERSION });
+      const versionMax = sequenceOf(name) === null ? FORMAT_VERSION : SEGMENT_VERSION_MAX;
+      throw new UnsupportedFormatError(name, { version, versionMax });
     }
     const owner = header.kind === "scanned"
       ? header.header.identity

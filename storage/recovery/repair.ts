@@ -30,6 +30,8 @@ export interface OpenedDirectory {
   readonly sealed: readonly SegmentFile[];
   /** The segment that takes the next batches. */
   readonly active: ActiveSegment;
+  /** The version of the state in its header. */
+  readonly stateVersion?: number | undefined;
   /** Terms of the stored entries. */
   readonly terms: TermIndex;
   /** The last durable term and vote. */
@@ -90,7 +92,8 @@ export async function repairLog(
     return { name, sequence, previous };
   });
   const snapshots = new SnapshotStore(directory, plan.snapshots);
-  return { sealed, active, ...recoveredStateOf(plan, snapshots), snapshots };
+  const { stateVersion } = plan.segments.at(-1)!.scan.header;
+  return { sealed, active, stateVersion, ...recoveredStateOf(plan, snapshots), snapshots };
 }
 
 /** Copying this much takes no longer than creating a segment. */

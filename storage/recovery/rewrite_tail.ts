@@ -84,6 +84,7 @@ async function moveLastBatch(
     startsAnew: false,
     previous,
     previousEnd: begin,
+    stateVersion: scan.header.stateVersion,
   }, hardState);
   const startBytes = start.bytes.length;
   const frames = new FrameWriter();

@@ -27,6 +27,8 @@ export interface InitialData {
   readonly entries: readonly Entry[];
   /** Sequence of the first segment; greater than any in the directory. */
   readonly sequence: number;
+  /** The version of the state; the first if not given. */
+  readonly stateVersion?: number;
   /** Bytes of the state. */
   readonly slices: Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
 }
@@ -103,7 +105,7 @@ async function writeState(
 
 async function createLog(
   directory: Directory,
-  { identity, point, entries, sequence }: InitialData,
+  { identity, point, entries, sequence, stateVersion }: InitialData,
 ): Promise<void> {
   const { term } = entries.at(-1) ?? point.last;
   const hardState: HardState = { term, votedFor: null };
@@ -113,6 +115,7 @@ async function createLog(
     startsAnew: true,
     previous: point.last,
     previousEnd: NO_END,
+    stateVersion,
   };
   const segment = await createSegment(directory, { header, hardState });
   try {

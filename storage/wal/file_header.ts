@@ -17,7 +17,7 @@
 import { crc32 } from "node:zlib";
 import { ByteReader, ByteWriter, DecodeError } from "@raftkv/core/codec";
 
-/** The newest format version that this release reads and writes. */
+/** The format version of all files, except segments with entries of a later state. */
 export const FORMAT_VERSION = 1;
 
 /** Maximum size. A larger header is refused before memory is allocated. */
@@ -39,10 +39,11 @@ export type ParsedHeader<Fields> =
 export function encodeFileHeader(
   magic: string,
   writeFields: (writer: ByteWriter) => void,
+  { version = FORMAT_VERSION }: { readonly version?: number } = {},
 ): Uint8Array {
   const writer = new ByteWriter(256);
   for (let i = 0; i < MAGIC_BYTES; i++) writer.u8(magic.charCodeAt(i));
-  writer.u32(FORMAT_VERSION);
+  writer.u32(version);
   writer.u32(0);
   writeFields(writer);
   const sizeBytes = writer.sizeBytes + CHECKSUM_BYTES;
@@ -57,7 +58,12 @@ export function encodeFileHeader(
 /** Parses the header at the start of `bytes`. */
 export function parseFileHeader<Fields>(
   bytes: Uint8Array,
-  { magic, readFields }: { magic: string; readFields: (reader: ByteReader) => Fields },
+  { magic, readFields, versions = [FORMAT_VERSION] }: {
+    readonly magic: string;
+    readonly readFields: (reader: ByteReader, version: number) => Fields;
+    /** The versions that this release reads. */
+    readonly versions?: readonly number[];
+  },
 ): ParsedHeader<Fields> {
   const reader = new ByteReader(bytes);
   try {
@@ -65,10 +71,10 @@ export function parseFileHeader<Fields>(
       if (reader.u8() !== magic.charCodeAt(i)) return damaged(i, "File is of another kind");
     }
     const version = reader.u32();
-    if (version === 0 || (version > FORMAT_VERSION && isOurs(bytes))) {
+    if (version === 0 || versions.some((known) => known !== version && isOf(bytes, known))) {
       return damaged(MAGIC_BYTES, `Format version is ${version}, which the checksum contradicts`);
     }
-    if (version > FORMAT_VERSION) return { kind: "newer", version };
+    if (!versions.includes(version)) return { kind: "newer", version };
     const sizeBytes = reader.u32();
     if (sizeBytes < FIELDS_OFFSET_BYTES + CHECKSUM_BYTES || sizeBytes > bytes.length) {
       return damaged(SIZE_OFFSET_BYTES, "Header passes the end of the file");
@@ -79,7 +85,7 @@ export function parseFileHeader<Fields>(
       return damaged(0, "Checksum of the header does not match");
     }
     const fields = new ByteReader(bytes.subarray(FIELDS_OFFSET_BYTES, fieldsEnd));
-    const header = { fields: readFields(fields), sizeBytes, checksum };
+    const header = { fields: readFields(fields, version), sizeBytes, checksum };
     fields.end();
     return { kind: "header", ...header };
   } catch (error) {
@@ -88,13 +94,13 @@ export function parseFileHeader<Fields>(
   }
 }
 
-/** Whether the checksum matches with the current version: then the version field is damaged. */
-function isOurs(bytes: Uint8Array): boolean {
+/** Whether the checksum matches with another version: then the version field is damaged. */
+function isOf(bytes: Uint8Array, version: number): boolean {
   const sizeBytes = new ByteReader(bytes.subarray(SIZE_OFFSET_BYTES)).u32();
   if (sizeBytes < FIELDS_OFFSET_BYTES + CHECKSUM_BYTES || sizeBytes > bytes.length) return false;
   const header = new ByteWriter(sizeBytes);
   header.raw(bytes.subarray(0, sizeBytes - CHECKSUM_BYTES));
-  header.setU32(MAGIC_BYTES, FORMAT_VERSION);
+  header.setU32(MAGIC_BYTES, version);
   const checksum = new ByteReader(bytes.subarray(sizeBytes - CHECKSUM_BYTES)).u32();
   return checksum === crc32(header.peek(0));
 }

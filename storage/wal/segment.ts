@@ -20,8 +20,14 @@
  */
 
 import type { ByteReader } from "@raftkv/core/codec";
+import { STATE_VERSIONS } from "@raftkv/core/kv";
 import type { HardState, LogIndex, LogPosition, NodeId, Term } from "@raftkv/core/raft";
-import { encodeFileHeader, type ParsedHeader, parseFileHeader } from "./file_header.ts";
+import {
+  encodeFileHeader,
+  FORMAT_VERSION,
+  type ParsedHeader,
+  parseFileHeader,
+} from "./file_header.ts";
 import { type ChainLink, type FramePosition, FrameWriter, readU32 } from "./frame.ts";
 import type { NodeIdentity } from "../identity.ts";
 import { addCommit, addHardState } from "./record.ts";
@@ -38,6 +44,19 @@ export interface SegmentHeader {
   readonly previous: LogPosition;
   /** End of the previous segment without its seal; `NO_END` if there is none or it is void. */
   readonly previousEnd: FramePosition;
+  /** The version of the state that its entries may have; the first if not given. */
+  readonly stateVersion?: number | undefined;
+}
+
+/** The newest format version of a segment. */
+export const SEGMENT_VERSION_MAX: number = STATE_VERSIONS.latest;
+
+/**
+ * Returns the format version of a segment: that of the state, once `set_version` has raised it. The
+ * layout is the same, but releases that would misread the entries refuse the file.
+ */
+export function segmentVersionOf(stateVersion: number = STATE_VERSIONS.first): number {
+  return stateVersion < STATE_VERSIONS.deadlines ? FORMAT_VERSION : stateVersion;
 }
 
 /** The end of a missing or void segment. */
@@ -77,7 +96,7 @@ export function encodeSegmentStart(header: SegmentHeader, hardState: HardState):
     writer.u64(header.previous.term);
     writer.u64(header.previousEnd.offsetBytes);
     writer.u32(header.previousEnd.checksum);
-  });
+  }, { version: segmentVersionOf(header.stateVersion) });
   const salt = saltOf(headerBytes);
   const frames = new FrameWriter();
   frames.reset({ salt, checksum: salt });
@@ -91,20 +110,22 @@ export function encodeSegmentStart(header: SegmentHeader, hardState: HardState):
 
 /** Parses the header of a segment. */
 export function parseSegmentHeader(bytes: Uint8Array): ParsedHeader<SegmentHeader> {
-  return parseFileHeader(bytes, { magic: MAGIC, readFields });
+  return parseFileHeader(bytes, { magic: MAGIC, readFields, versions: VERSIONS });
 }
 
 const MAGIC = "RaftKVwl";
+const VERSIONS = [...new Set(Object.values(STATE_VERSIONS).map(segmentVersionOf))];
 const SEQUENCE_DIGITS = 10;
 const INDEX_DIGITS = 16;
 
-function readFields(reader: ByteReader): SegmentHeader {
+function readFields(reader: ByteReader, version: number): SegmentHeader {
   return {
     identity: { clusterId: reader.text(), nodeId: reader.text() as NodeId },
     sequence: reader.u64(),
     startsAnew: reader.flag(),
     previous: { index: reader.u64() as LogIndex, term: reader.u64() as Term },
     previousEnd: { offsetBytes: reader.u64(), checksum: reader.u32() },
+    ...version === FORMAT_VERSION ? {} : { stateVersion: version },
   };
 }
 

@@ -141,7 +141,11 @@ export class VirtualNet {
    */
   start(
     id: NodeId,
-    options: { readonly clusterId?: string; readonly incarnation?: string } = {},
+    options: {
+      readonly clusterId?: string;
+      readonly incarnation?: string;
+      readonly versionMin?: () => number;
+    } = {},
     address = addressOf(id),
   ): VirtualNode {
     const log = new EventLog();

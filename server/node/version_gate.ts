@@ -1,0 +1,65 @@
+/**
+ * Keeps entries of a new version from the releases that would misread them.
+ *
+ * @module
+ */
+
+import type { Storage } from "@raftkv/core";
+import { KvStateMachine, STATE_VERSIONS, versionSetBy } from "@raftkv/core/kv";
+import type { Entry } from "@raftkv/core/raft";
+import type { ReplicaReady, StateMachine } from "@raftkv/core/replica";
+import { VERSION_REPORTS } from "@raftkv/transport";
+
+/** The parts of a node that have a version. */
+export interface VersionGateOptions {
+  readonly store: Pick<Storage, "stateVersion" | "raiseStateVersion">;
+  readonly machine: StateMachine<unknown>;
+}
+
+/**
+ * Follows the version of the log, which is ahead of the applied state's. An older release skips a
+ * command that it does not know, so it must get `set_version` neither from a file nor from a link.
+ */
+export class VersionGate {
+  readonly #store: VersionGateOptions["store"];
+  /** Null for the machine of a program, whose commands have no versions. */
+  readonly #machine: KvStateMachine | null;
+  readonly #onRaised: () => void;
+  #version: number;
+
+  /** @param onRaised Must close the links below {@linkcode VersionGate.peerVersionMin}. */
+  constructor({ store, machine }: VersionGateOptions, onRaised: () => void) {
+    this.#store = store;
+    this.#machine = machine instanceof KvStateMachine ? machine : null;
+    this.#onRaised = onRaised;
+    this.#version = store.stateVersion ?? STATE_VERSIONS.first;
+  }
+
+  /** The oldest version of the peer protocol whose nodes can read the log. */
+  get peerVersionMin(): number {
+    return this.#version >= STATE_VERSIONS.deadlines ? VERSION_REPORTS : 0;
+  }
+
+  /** Reads the output of a turn before any of it is sent or written. */
+  onReady({ persist, sendNow }: Pick<ReplicaReady<unknown>, "persist" | "sendNow">): void {
+    if (this.#machine === null || this.#version >= STATE_VERSIONS.latest) return;
+    // A snapshot brings its version without an entry.
+    this.#raise(this.#machine.version);
+    if (persist !== null) this.#read(persist.entries);
+    // A leader sends entries before they are in a batch.
+    for (const { message } of sendNow) {
+      if (message.type === "append_request") this.#read(message.entries);
+    }
+  }
+
+  #read(entries: readonly Entry[]): void {
+    for (const entry of entries) this.#raise(versionSetBy(entry));
+  }
+
+  #raise(version: number): void {
+    if (version <= this.#version) return;
+    this.#version = version;
+    this.#store.raiseStateVersion?.(version);
+    this.#onRaised();
+  }
+}
