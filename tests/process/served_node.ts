@@ -35,7 +35,7 @@ export interface ServedNodeOptions {
   readonly runtimeFlags?: readonly string[];
   /** The program to start first; that of this checkout by default. */
   readonly main?: string;
-  /** What its client needs if the node requires TLS or a token. */
+  /** The authority and the token of its client. */
   readonly credentials?: Pick<ConnectOptions, "tls" | "token">;
   /** Called with each line of its log. */
   readonly onLine?: (line: string) => void;
