@@ -74,6 +74,7 @@ export type {
   MembersAnswer,
   MembersBody,
   MemberUrlJson,
+  MemoryJson,
   NewMemberJson,
   NodeStatusJson,
   Outcome,

@@ -54,3 +54,4 @@ export {
 } from "@raftkv/storage";
 export type { NamedFile, TlsFiles } from "./config/credential_files.ts";
 export type { SecurityConfig, TlsConfig, TlsMode } from "./config/security.ts";
+export type { MemoryConfig } from "./config/memory_settings.ts";

@@ -7,6 +7,7 @@
 import type { LogLevel, NodeEvent } from "@raftkv/server";
 import { reasonOf } from "../failures.ts";
 import { counted } from "../units.ts";
+import { describeMemory } from "@raftkv/core/api";
 
 /** One log line of a node. */
 export type NodeReport =
@@ -41,6 +42,7 @@ export type NodeReport =
     >
   >
   | AsReport<Extract<NodeEvent, { kind: "clock_skew" | "clocks_agree" | "cluster_version" }>>
+  | AsReport<Extract<NodeEvent, { kind: `memory_${string}` }>>
   | { readonly event: "internal_error"; readonly message: string }
   | { readonly event: "failed"; readonly message: string }
   | { readonly event: "stopped" };
@@ -98,6 +100,8 @@ export const LEVELS: Readonly<Record<NodeReport["event"], LogLevel>> = {
   stopped: "info",
   cluster_version: "info",
   clocks_agree: "info",
+  memory_ok: "info",
+  memory_high: "warn",
   clock_skew: "warn",
   joining: "warn",
   leader_lost: "warn",
@@ -107,9 +111,12 @@ export const LEVELS: Readonly<Record<NodeReport["event"], LogLevel>> = {
   not_reloaded: "warn",
   damaged: "error",
   short_of_room: "error",
+  memory_full: "error",
   internal_error: "error",
   failed: "error",
 };
+
+const MEMORY_LEVELS = { memory_ok: "ok", memory_high: "high", memory_full: "full" } as const;
 
 /** Returns a log line as text. */
 export function describeReport(report: NodeReport): string {
@@ -128,6 +135,10 @@ export function describeReport(report: NodeReport): string {
       return "the damaged data is repaired";
     case "short_of_room":
       return "disk full: accepts only writes that free space";
+    case "memory_ok":
+    case "memory_high":
+    case "memory_full":
+      return `the ${describeMemory({ ...report, level: MEMORY_LEVELS[report.event] })}`;
     case "has_room":
       return "the disk has space again";
     case "joining":

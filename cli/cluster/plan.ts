@@ -39,9 +39,10 @@ const HOST = "127.0.0.1";
 /**
  * Plans the nodes `n1`, `n2`, … on this machine.
  *
+ * @param memoryBytes The memory that they share. Without it, each follows its own settings.
  * @throws {UsageError} if a flag is wrong, or two contradict each other
  */
-export function planCluster(flags: ClusterFlags): ClusterPlan {
+export function planCluster(flags: ClusterFlags, memoryBytes?: number): ClusterPlan {
   const ports = portsOf(flags);
   const dataDir = (flags.data ?? DATA_DEFAULT).replace(/(^\/|[^/])\/+$/, "$1");
   const members = ports.map((port, index) => ({
@@ -50,10 +51,13 @@ export function planCluster(flags: ClusterFlags): ClusterPlan {
     url: `http://${HOST}:${port}`,
   }));
   const cluster = members.map(({ id, url }) => `${id}=${url}`).join(",");
+  const share = memoryBytes === undefined
+    ? []
+    : ["--memory-bytes", `${Math.floor(memoryBytes / members.length)}`];
   const nodes = members.map(({ id, listen, url }) => {
     const data = `${dataDir}/${id}`;
     const own = ["--id", id, "--listen", listen, "--data", data, "--cluster", cluster];
-    return { id, url, dataDir: data, args: ["serve", "--supervised", "--json", ...own] };
+    return { id, url, dataDir: data, args: ["serve", "--supervised", "--json", ...own, ...share] };
   });
   return { nodes, dataDir };
 }

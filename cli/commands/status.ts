@@ -4,7 +4,12 @@
  * @module
  */
 
-import { CLOCK_SKEW_MS_MAX, type ClusterStatusAnswer, type NodeStatusJson } from "@raftkv/core/api";
+import {
+  CLOCK_SKEW_MS_MAX,
+  type ClusterStatusAnswer,
+  describeMemory,
+  type NodeStatusJson,
+} from "@raftkv/core/api";
 import { describeSkew } from "../cluster/node_report.ts";
 import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connection.ts";
@@ -61,9 +66,14 @@ export function describeStatus(answer: ClusterStatusAnswer, style: Style): strin
     `cluster ${clusterId}, term ${term}, ${leader} (as ${nodeId} sees it)`,
     style.dim(titles),
     ...rows.map((row, index) => paint(row, { node: nodes[index], style })),
+    ...memoryLines(answer).map(style.red),
     ...skewLines(nodes).map(style.red),
     ...versionLines(answer),
   ].join("\n");
+}
+
+function memoryLines({ memory }: ClusterStatusAnswer): readonly string[] {
+  return memory === undefined || memory.level === "ok" ? [] : [`the ${describeMemory(memory)}`];
 }
 
 function skewLines(nodes: readonly NodeStatusJson[]): readonly string[] {

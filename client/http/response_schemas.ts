@@ -20,6 +20,7 @@ import type {
   ListAnswer,
   MemberJson,
   MembersAnswer,
+  MemoryJson,
   NewTokenAnswer,
   NodeStatusJson,
   Outcome,
@@ -329,6 +330,9 @@ export const isClusterStatus: Shape<ClusterStatusAnswer> = shape<ClusterStatusAn
     clockSkewMs: optional(count),
   })),
   clusterVersion: optional(count),
+  memory: optional(
+    shape<MemoryJson>({ usedBytes: count, historyBytes: count, quotaBytes: count, level: text }),
+  ),
   shortOfRoom: optional(flag),
 });
 

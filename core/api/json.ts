@@ -5,6 +5,7 @@
  */
 
 import type { Role } from "../raft/message.ts";
+import type { MemoryJson } from "./memory.ts";
 
 export type { Role };
 
@@ -213,6 +214,8 @@ export interface ClusterStatusAnswer {
   readonly nodes: readonly NodeStatusJson[];
   /** The version of the data, which decides the releases that can be members. */
   readonly clusterVersion?: number;
+  /** The memory of the responding node's store; nodes of earlier releases leave it out. */
+  readonly memory?: MemoryJson;
   /** Whether the responding node's disk is full; left out if it is not. */
   readonly shortOfRoom?: boolean;
 }

@@ -15,3 +15,16 @@ export interface MemoryJson {
   /** `high` from 80% of the quota without the history; `full` while the store refuses to grow. */
   readonly level: "ok" | "high" | "full";
 }
+
+/** Describes the memory of a store for an operator, with advice if it is high. */
+export function describeMemory(
+  { usedBytes, quotaBytes, level }: Omit<MemoryJson, "historyBytes">,
+): string {
+  const [used, quota] = [usedBytes, quotaBytes].map((bytes) =>
+    Number((bytes / 2 ** 20).toFixed(1))
+  );
+  const size = `${used} MiB of its memory quota of ${quota} MiB`;
+  if (level === "ok") return `store uses ${size}`;
+  const state = level === "full" ? "full" : "nearly full";
+  return `store is ${state}, at ${size}: delete keys or raise --quota-bytes`;
+}

@@ -41,3 +41,4 @@ export { STATE_VERSIONS } from "./state_version.ts";
 export type { MemberQuota } from "./memory/member_quotas.ts";
 export { memoryJsonOf } from "./memory/quota.ts";
 export type { MemoryUsage } from "./memory/usage.ts";
+export { growthBytesOf } from "./memory/growth.ts";

@@ -44,6 +44,7 @@ export interface Cluster {
   readonly isJoint: boolean;
   /** Whether the disk of the node that serves the page is nearly full. */
   readonly isShortOfRoom: boolean;
+  readonly memory: ClusterStatusAnswer["memory"];
 }
 
 /** The answers of one poll. */
@@ -105,5 +106,6 @@ export function clusterOf(
     configurationIndex: configuration?.index,
     isJoint: configuration?.joint === true,
     isShortOfRoom: status.shortOfRoom === true,
+    memory: status.memory,
   };
 }

@@ -4,6 +4,7 @@
  * @module
  */
 
+import { describeMemory } from "@raftkv/core/api/memory";
 import { counted, duration, listed } from "../format.ts";
 import { type Cluster, type Member, quorumOf } from "./cluster.ts";
 
@@ -35,6 +36,13 @@ export function healthOf(cluster: Cluster): Health {
   if (leader === undefined) {
     return { level: "warning", headline: "No leader: writes wait for an election.", details };
   }
+  if (cluster.memory?.level === "full") {
+    return {
+      level: "bad",
+      headline: "Full: the store accepts only reads, deletes and renewals.",
+      details,
+    };
+  }
   if (cluster.isJoint) {
     return { level: "warning", headline: `${leader.id} leads while the voters change.`, details };
   }
@@ -50,9 +58,12 @@ export function healthOf(cluster: Cluster): Health {
   return { level: "good", headline: `Healthy: ${state}`, details: [advice] };
 }
 
-function problemsOf({ members, leader, nodeId, isShortOfRoom }: Cluster): string[] {
+function problemsOf({ members, leader, nodeId, isShortOfRoom, memory }: Cluster): string[] {
   const problems = members.flatMap((member) => problemOf(member, leader) ?? []);
   if (isShortOfRoom) problems.push(`The disk of ${nodeId} is nearly full: free some space.`);
+  if (memory !== undefined && memory.level !== "ok") {
+    problems.push(`The ${describeMemory(memory)}.`);
+  }
   return problems;
 }
 

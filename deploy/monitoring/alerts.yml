@@ -61,6 +61,17 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} accepts only writes that free space"
+      - alert: RaftKVMemoryHigh
+        expr: sum without (part) (raftkv_memory_used_bytes{part!="history"}) / raftkv_memory_quota_bytes > 0.8
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The store of {{ $labels.instance }} has used 80% of its quota"
+      - alert: RaftKVMemoryFull
+        expr: raftkv_memory_full == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "The store of {{ $labels.instance }} is full: delete keys or raise --quota-bytes"
       - alert: RaftKVManyConnections
         expr: raftkv_network_connections / raftkv_network_connections_max > 0.8
         for: 5m

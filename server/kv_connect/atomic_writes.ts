@@ -16,6 +16,7 @@ import {
   type AtomicWriteCommand,
   type Caller,
   type Command,
+  growthBytesOf,
   permissionsOf,
   type SessionOpened,
   type SessionRef,
@@ -60,6 +61,7 @@ export class AtomicWrites {
     try {
       const isNumbered = command.once !== undefined;
       await this.#admit(call, command, sendHead !== undefined && mayBeRefused(command));
+      if (sendHead !== undefined) await this.#checkQuota(call, command);
       await sendHead?.();
       const result = await (isNumbered
         ? this.#propose<TxnResponse>(command, call.caller, call.timeoutMs)
@@ -74,8 +76,9 @@ export class AtomicWrites {
   }
 
   /** Serves a `dry_run`: throws the failure that a write would have now. A proxy asks before it sends a head. */
-  dryRun(call: DatabaseCall, command: AtomicWriteCommand): Promise<void> {
-    return this.#admit(call, command, mayBeRefused(command));
+  async dryRun(call: DatabaseCall, command: AtomicWriteCommand): Promise<void> {
+    await this.#admit(call, command, mayBeRefused(command));
+    await this.#checkQuota(call, command);
   }
 
   /** Refuses further writes. Returns whether all earlier ones have ended. */
@@ -109,6 +112,17 @@ export class AtomicWrites {
       if (leftMs <= 0 || this.#isDraining) throw failure;
       await delay(PAUSE_MS);
     }
+  }
+
+  /** Foresees the leader's refusal of a write to a full store. A numbered write may be a repetition. */
+  async #checkQuota(call: DatabaseCall, command: AtomicWriteCommand): Promise<void> {
+    const { service } = this.#host;
+    if (
+      service.memory.level === "ok" || command.once !== undefined || growthBytesOf(command) === 0
+    ) return;
+    const respond = () => service.memory.level === "full";
+    const isFull = await read(call, { needs: permissionsOf(command), respond }).catch(() => false);
+    if (isFull) throw new ApiError("quota_exceeded");
   }
 
   /** Proposes a write under one number until there is a result, or the time is over. */

@@ -87,8 +87,15 @@ function requestMetrics({ routes }: Monitor): readonly string[] {
   ];
 }
 
-function storeMetrics({ events, monitor }: KvService, store: StoreGauges): readonly string[] {
+function storeMetrics(
+  { events, monitor, memory }: KvService,
+  store: StoreGauges,
+): readonly string[] {
+  const parts = Object.entries(store.memory).map(([part, bytes]): Series => [{ part }, bytes]);
   return [
+    metric("raftkv_memory_used_bytes", "The memory of the store, by part.", parts),
+    metric("raftkv_memory_quota_bytes", "The smallest quota of a member.", memory.quotaBytes),
+    metric("raftkv_memory_full", "Whether the store refuses to grow.", memory.level === "full"),
     metric("raftkv_mvcc_keys", "Present keys.", store.keys),
     metric(
       "raftkv_mvcc_db_total_size_in_use_in_bytes",

@@ -8,6 +8,7 @@ import { Histogram } from "./prometheus.ts";
 import { RecentEvents } from "./recent_events.ts";
 import { type RequestLog, RouteMonitor } from "./route_monitor.ts";
 import { Sampler } from "./sampler.ts";
+import type { MemoryUsage } from "@raftkv/core/kv";
 
 /** The state of the process around a store. */
 export interface HostGauges {
@@ -25,6 +26,7 @@ export interface StoreGauges {
   readonly keys: number;
   /** The size of keys, values and history. */
   readonly sizeBytes: number;
+  readonly memory: MemoryUsage;
   readonly socketWatches: number;
 }
 

@@ -12,6 +12,7 @@ import {
   encodeCommand,
   type KvReader,
   type KvStateMachine,
+  memoryJsonOf,
   STATE_VERSIONS,
   withCaller,
 } from "@raftkv/core/kv";
@@ -41,6 +42,8 @@ import { callerOf } from "../http/handler.ts";
 import { Monitor } from "../monitor/monitor.ts";
 import { logRequests } from "../monitor/request_log.ts";
 import { KvConnect, withDefaultDatabase } from "../kv_connect/kv_connect.ts";
+import { MemoryObserver } from "../monitor/memory_level.ts";
+import type { MemoryJson } from "@raftkv/core/api";
 
 /** Dependencies of the service of a store. */
 export interface KvNodeServiceOptions extends NodeServiceOptions<CommandResult> {
@@ -62,6 +65,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
   readonly #app: HttpHandler;
   readonly #kvConnect: KvConnect;
   readonly #sockets: WebSocketConnections;
+  readonly #memoryObserver = new MemoryObserver();
   #reportedVersion = STATE_VERSIONS.first;
 
   constructor(options: KvNodeServiceOptions) {
@@ -94,6 +98,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     this.monitor.store = () => ({
       keys: machine.size,
       sizeBytes: machine.sizeBytes,
+      memory: machine.memory,
       socketWatches: this.#sockets.watchCount,
     });
     if (host?.config.logLevel === "debug") logRequests(this, machine, host.onEvent);
@@ -121,6 +126,11 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     const { version, isExtended } = this.#options.machine;
     if (version >= STATE_VERSIONS.deadlines) return VERSION_REPORTS;
     return isExtended ? VERSION_EXTENDED : 0;
+  }
+
+  get memory(): MemoryJson {
+    const { machine, replica } = this.#options;
+    return memoryJsonOf(machine.memory, Math.min(replica.quotaBytes, Number.MAX_SAFE_INTEGER));
   }
 
   get clusterVersion(): number {
@@ -241,6 +251,8 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
       const version = this.#reportedVersion = this.clusterVersion;
       this.#options.host?.onEvent({ kind: "cluster_version", version });
     }
+    const memoryEvent = this.#memoryObserver.observe(this.memory, this.#options.nowMs());
+    if (memoryEvent !== null) this.#options.host?.onEvent(memoryEvent);
     this.#authTasks?.onTurn(this.#outdatedMembers);
     this.#kvConnect.watches.onTurn();
     this.events.onTurn();

@@ -22,6 +22,12 @@ export type NodeEvent =
   | { readonly kind: "short_of_room" }
   /** The disk has free space again. */
   | { readonly kind: "has_room" }
+  /** The store has room again, nears its quota, or refuses to grow. */
+  | {
+    readonly kind: "memory_ok" | "memory_high" | "memory_full";
+    readonly usedBytes: number;
+    readonly quotaBytes: number;
+  }
   /** The node serves under `url`; its log had `recovered` entries. */
   | {
     readonly kind: "started";

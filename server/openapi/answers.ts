@@ -201,6 +201,14 @@ export const ANSWERS: Readonly<Record<string, z.ZodType>> = {
     term: count,
     nodes: z.array(nodeStatus),
     clusterVersion: count,
+    memory: z.strictObject({
+      usedBytes: count,
+      historyBytes: count,
+      quotaBytes: count,
+      level: z.enum(["ok", "high", "full"]),
+    }).meta({
+      description: "The memory of this node's store, and the smallest quota of a member.",
+    }),
     shortOfRoom,
   }),
   leader,

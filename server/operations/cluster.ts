@@ -36,6 +36,7 @@ export const status = operation({
         term,
         nodes: members.map((each) => nodeStatus(each, service.reports.get(each.member.id))),
         clusterVersion: service.clusterVersion,
+        memory: service.memory,
         ...(service.isShortOfRoom ? { shortOfRoom: true } : {}),
       };
       return { json: JSON.stringify(answer) };

@@ -19,6 +19,7 @@ import type { Consistency, ResponseInfo } from "./response_info.ts";
 import type { AuditLog } from "../auth/audit_log.ts";
 import type { Guard } from "../auth/guard.ts";
 import type { Monitor } from "../monitor/monitor.ts";
+import type { MemoryJson } from "@raftkv/core/api";
 
 /** The consistency that a read asks for. */
 export interface ReadConsistency {
@@ -106,6 +107,8 @@ export interface KvService {
   readonly isStateLost: boolean;
   /** Whether its disk is nearly full. */
   readonly isShortOfRoom: boolean;
+  /** The memory of its store. */
+  readonly memory: MemoryJson;
   /** The version of its state. */
   readonly clusterVersion: number;
   /** The latest reports of this node and its connected peers. */

@@ -79,6 +79,7 @@ export abstract class NodeService<Result> implements
     | "guard"
     | "auditLog"
     | "clusterVersion"
+    | "memory"
     | "monitor"
   > {
   readonly #options: NodeServiceOptions<Result>;

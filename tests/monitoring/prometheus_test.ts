@@ -15,6 +15,8 @@ const CASES: Readonly<Record<string, readonly [string, string, string]>> = {
   RaftKVRequestsFailing: ['raftkv_server_requests_total{route="put",code="503"}', "0+1", "0+50"],
   RaftKVSlowDisk: ['raftkv_disk_wal_fsync_duration_seconds_bucket{le="0.128"}', "0+100", "0+90"],
   RaftKVDiskFull: ["raftkv_disk_full", "0+0", "1+0"],
+  RaftKVMemoryHigh: ['raftkv_memory_used_bytes{part="records"}', "70+0", "85+0"],
+  RaftKVMemoryFull: ["raftkv_memory_full", "0+0", "1+0"],
   RaftKVManyConnections: ["raftkv_network_connections", "70+0", "90+0"],
   RaftKVCertificateExpiring: ["raftkv_tls_certificate_expiry_timestamp_seconds", "2e6+0", "1e6+0"],
   RaftKVTokensOff: ["raftkv_auth_enabled", "1+0", "0+0"],
@@ -22,6 +24,8 @@ const CASES: Readonly<Record<string, readonly [string, string, string]>> = {
 };
 
 const BACKGROUND = [
+  ["raftkv_memory_quota_bytes", "100+0"],
+  ['raftkv_memory_used_bytes{part="history"}', "15+0"],
   ["raftkv_server_is_leader", "1+0"],
   ["raftkv_network_connections_max", "100+0"],
   ['raftkv_server_requests_total{route="put",code="200"}', "0+1000"],

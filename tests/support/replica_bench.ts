@@ -26,6 +26,7 @@ import {
   type ReadMode,
   Replica,
   type Reply,
+  type Reporting,
   type StorageTask,
 } from "@raftkv/core/replica";
 import { pcg32 } from "../../core/random.ts";
@@ -44,6 +45,7 @@ export interface ReplicaBenchOptions {
   /** Start of the log, the state before it being lost unless that is at 0. */
   readonly base?: LogPosition;
   readonly snapshotLogBytesMin?: number;
+  readonly reporting?: Reporting;
   readonly seed?: number;
   readonly timing?: Partial<RaftTiming>;
 }
@@ -78,6 +80,7 @@ export class ReplicaBench {
       random: pcg32(options.seed ?? 1),
       now: this.#now(),
       machine: this.machine,
+      ...options.reporting && { reporting: options.reporting },
       snapshotLogBytesMin: options.snapshotLogBytesMin ?? 1 << 30,
     });
   }
@@ -206,15 +209,20 @@ export class ReplicaBench {
     return this.receive("n2", heartbeat(term));
   }
 
-  /** Makes the replica win an election and commit its no-op. */
-  lead(): this {
+  /** Makes the replica win an election. */
+  elect(): this {
     this.linked();
     const others = this.replica.members.map(({ id }) => id).filter((id) => id !== this.replica.id);
     while (this.replica.role === "follower") this.wait(50);
     const term = (this.replica.term + 1) as Term;
     for (const id of others) this.receive(id, { type: "pre_vote_response", term, granted: true });
     for (const id of others) this.receive(id, { type: "vote_response", term, granted: true });
-    this.acknowledge();
+    return this;
+  }
+
+  /** Makes the replica win an election and commit its no-op. */
+  lead(): this {
+    this.elect().acknowledge();
     this.sent = [];
     return this;
   }

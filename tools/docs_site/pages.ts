@@ -69,6 +69,7 @@ export const GROUPS: readonly Group[] = [
       "docs/tls.md",
       "docs/dashboard.md",
       "docs/monitoring.md",
+      "docs/memory.md",
       "docs/configuration.md",
       "docs/operations.md",
       "docs/troubleshooting.md",

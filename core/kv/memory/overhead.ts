@@ -25,7 +25,7 @@ export const OVERHEAD_BYTES = {
   leaseCount: 48,
   author: 144,
   /** A role or token. */
-  authItem: 448,
+  authItem: 288,
   session: 1_536,
   /** A reply in a session. */
   reply: 64,

@@ -108,15 +108,15 @@ export function removeAt<Slot>(page: Page<Slot>, at: number): void {
 
 /**
  * Splits a node that is too large and returns its new right neighbour, else null. A node that grew at
- * its end keeps all but the last pair. Keys that arrive in order, as in a restore, then leave full
- * nodes.
+ * its end keeps all but the last two pairs. Keys that arrive in order, as in a restore, then leave full
+ * nodes. If it gave up only one, descending keys would each land at its end and get a node of their own.
  *
  * @param grownAt The position of the last insertion.
  */
 export function splitIfLarge<V>(node: Node<V>, grownAt: number): Node<V> | null {
   const size = node.keys.length;
   if (size <= SLOTS_MAX) return null;
-  const cut = grownAt === size - 1 ? size - 1 : size >>> 1;
+  const cut = grownAt === size - 1 ? size - 2 : size >>> 1;
   const right = part(node.owner, node, cut);
   node.keys.length = cut;
   node.slots.length = cut;

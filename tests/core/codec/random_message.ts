@@ -185,6 +185,7 @@ const FAILURES = [
   "lost",
   "unknown",
   "storage_full",
+  "quota_exceeded",
 ] as const;
 
 /** One maker for each type of message. */

@@ -1,0 +1,101 @@
+/**
+ * Compares the peak resident memory of three nodes with the rule of docs/memory.md, on Linux:
+ * `deno task bench:memory [LOAD...]`. It fails if a node exceeds the rule.
+ *
+ * @module
+ */
+
+import { setTimeout } from "node:timers/promises";
+import { connect, KvError, put } from "@raftkv/client";
+import { openKv } from "@raftkv/denokv";
+import { residentBytesMaxOf } from "@raftkv/server/memory";
+import { Cluster } from "../tests/process/cluster.ts";
+import type { ServedNode } from "../tests/process/served_node.ts";
+
+const MIB = 2 ** 20;
+const QUOTA = ["--quota-bytes", `${128 * MIB}`];
+const PATIENT = { timeoutMs: 60_000 };
+
+const LOADS: Readonly<
+  Record<string, readonly [flags: string[], (cluster: Cluster) => Promise<void>]>
+> = {
+  expiring: [[], refresh],
+  small: [QUOTA, (cluster) => fillAndInstall(cluster, { valueBytes: 100, keysPerWrite: 128 })],
+  large: [QUOTA, (cluster) => fillAndInstall(cluster, { valueBytes: 250_000, keysPerWrite: 1 })],
+};
+
+/** Writes 100,000 expiring keys of 100 bytes every 30 seconds, for ten minutes. */
+async function refresh({ urls }: Cluster): Promise<void> {
+  using kv = await openKv({ endpoints: urls, ...PATIENT });
+  const startMs = performance.now();
+  for (let batch = 0; batch < 4_000; batch++) {
+    const write = kv.atomic();
+    for (let at = 0; at < 500; at++) {
+      write.set(["sessions", `${(batch * 500 + at) % 100_000}`], "v".repeat(100), {
+        expireIn: 300_000,
+      });
+    }
+    await write.commit();
+    await setTimeout(Math.max(0, startMs + (batch + 1) * 150 - performance.now()));
+  }
+}
+
+/**
+ * Fills the store from eight clients. Replaces all keys while a follower is down, so that it installs a
+ * full snapshot beside its full store.
+ */
+async function fillAndInstall(
+  cluster: Cluster,
+  { valueBytes, keysPerWrite }: { readonly valueBytes: number; readonly keysPerWrite: number },
+): Promise<void> {
+  await using kv = connect({ endpoints: cluster.urls, ...PATIENT });
+  const value = "v".repeat(valueBytes);
+  let writes = 0;
+  const write = async () => {
+    for (;;) {
+      const prefix = `${writes++}/`;
+      const puts = Array.from({ length: keysPerWrite }, (_, at) => put(`${prefix}${at}`, value));
+      await kv.txn().then(...puts).commit();
+    }
+  };
+  const fill = () =>
+    Promise.all(Array.from({ length: 8 }, () =>
+      write().catch((error) => {
+        if (!(error instanceof KvError) || error.code !== "quota_exceeded") throw error;
+      })));
+  await fill();
+  const leader = await cluster.leader();
+  const follower = cluster.nodes.find((node) => node !== leader)!;
+  await follower.stop();
+  for (let at = 0; at < writes; at++) await kv.deleteRange({ prefix: `${at}/` });
+  await fill();
+  follower.start();
+  await cluster.settled();
+}
+
+function peakBytesOf({ pid }: ServedNode): number {
+  return Number(/VmHWM:\s+(\d+)/.exec(Deno.readTextFileSync(`/proc/${pid}/status`))![1]) * 1_024;
+}
+
+if (!Deno.args.every((name) => Object.hasOwn(LOADS, name))) {
+  console.error(`Usage: deno task bench:memory [${Object.keys(LOADS).join("] [")}]`);
+  Deno.exit(2);
+}
+
+for (const name of Deno.args.length > 0 ? Deno.args : Object.keys(LOADS)) {
+  const [flags, load] = LOADS[name]!;
+  await using cluster = await Cluster.start(flags);
+  let storeBytes = 0;
+  const loading = load(cluster).then(() => true);
+  for (let isDone = false; !isDone;) {
+    isDone = await Promise.race([loading, setTimeout(1_000, false)]);
+    const status = await cluster.running[0]!.client.status().catch(() => null);
+    storeBytes = Math.max(storeBytes, status?.memory?.usedBytes ?? 0);
+  }
+  const [peaks, ruleBytes] = [cluster.nodes.map(peakBytesOf), residentBytesMaxOf(storeBytes)];
+  const [store, rule, ...nodes] = [storeBytes, ruleBytes, ...peaks].map((bytes) =>
+    Math.round(bytes / MIB)
+  );
+  console.log(`${name}: store ${store} MiB, rule ${rule} MiB, resident ${nodes.join(", ")} MiB`);
+  if (Math.max(...peaks) > ruleBytes) Deno.exitCode = 1;
+}

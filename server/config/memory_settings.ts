@@ -1,0 +1,75 @@
+/**
+ * The settings for the quota and the history of a store.
+ *
+ * @module
+ */
+
+import { DEFAULT_RETENTION_POLICY as DEFAULTS, type RetentionPolicy } from "@raftkv/core/kv";
+import { integer, type Setting, type SettingReader } from "./config_sources.ts";
+
+/** The limits of a store. Each is left out unless the operator has set it. */
+export interface MemoryConfig {
+  /** The memory that the node may use. Default: that of its cgroup or machine. */
+  readonly memoryBytes?: number;
+  /** The largest store that the node has memory for. Default: what fits into that memory and the heap. */
+  readonly quotaBytes?: number;
+  /** The age at which the node compacts history when it leads. */
+  readonly historyMsMax?: number;
+  /** The most revisions that it retains. */
+  readonly historyRevisionsMax?: number;
+  /** The most memory that the history may take. */
+  readonly historyBytesMax?: number;
+}
+
+/** Reads the settings that are given. */
+export function readMemoryConfig(reader: SettingReader): MemoryConfig {
+  const given = Object.entries(MEMORY_SETTINGS).map((
+    [field, setting],
+  ) => [field, reader.read(setting)]);
+  return Object.fromEntries(given.filter(([, value]) => value !== null));
+}
+
+/** Returns the history that a node retains. */
+export function retentionOf(config: MemoryConfig): RetentionPolicy {
+  return {
+    ageMsMax: config.historyMsMax ?? DEFAULTS.ageMsMax,
+    revisionsMax: config.historyRevisionsMax ?? DEFAULTS.revisionsMax,
+    bytesMax: config.historyBytesMax ?? DEFAULTS.bytesMax,
+  };
+}
+
+const max = 9_000_000_000_000;
+
+/** The settings, by their fields. */
+export const MEMORY_SETTINGS: Readonly<Record<keyof MemoryConfig, Setting<number>>> = {
+  memoryBytes: integer({
+    name: "memory-bytes",
+    meaning: "memory that this node may use (default: that of its cgroup or machine)",
+    min: 1_048_576,
+    max,
+  }),
+  quotaBytes: integer({
+    name: "quota-bytes",
+    meaning: "size at which the store refuses to grow (default: by memory and heap)",
+    min: 1_048_576,
+    max,
+  }),
+  historyMsMax: integer({
+    name: "history-ms-max",
+    meaning: `age at which history is compacted (default ${DEFAULTS.ageMsMax})`,
+    min: 60_000,
+    max: 2_592_000_000,
+  }),
+  historyRevisionsMax: integer({
+    name: "history-revisions-max",
+    meaning: `revisions that the history keeps (default ${DEFAULTS.revisionsMax})`,
+    min: 1,
+    max,
+  }),
+  historyBytesMax: integer({
+    name: "history-bytes-max",
+    meaning: `memory that the history may take (default ${DEFAULTS.bytesMax})`,
+    min: 1,
+    max,
+  }),
+};
