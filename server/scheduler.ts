@@ -9,7 +9,8 @@
  * @module
  */
 
-import { setImmediate } from "node:timers";
+import { nextTick } from "node:process";
+import { setImmediate, setTimeout } from "node:timers";
 
 /**
  * A queue of the scheduler. `prompt` is for work that many clients wait for, such as applying entries.
@@ -23,6 +24,8 @@ export interface EventLoop {
   readonly nowMs: () => number;
   /** Calls back once all microtasks have run. */
   readonly afterMicrotasks: (callback: () => void) => void;
+  /** Calls back in the next turn, which may not poll the sockets. */
+  readonly afterTurn: (callback: () => void) => void;
   /** Calls back once the sockets have been polled. */
   readonly afterPoll: (callback: () => void) => void;
 }
@@ -36,6 +39,8 @@ export class Scheduler {
   readonly #lanes: Record<Lane, (() => void)[]> = { prompt: [], bulk: [] };
   #lastLane: Lane = "bulk";
   #isRunning = false;
+  /** The slices left for this turn, which runs no more than were queued at its start. */
+  #turnSlices = 0;
   #leftMs = BUDGET_MS;
   /** The time at which the running slice spends the budget. */
   #endMs = -Infinity;
@@ -54,7 +59,7 @@ export class Scheduler {
     this.#lanes[lane].push(slice);
     if (this.#isRunning) return;
     this.#isRunning = true;
-    this.#loop.afterMicrotasks(this.#beginSlice);
+    this.#loop.afterTurn(this.#beginTurn);
   }
 
   /** Resolves at the start of the caller's next slice. */
@@ -71,29 +76,43 @@ export class Scheduler {
     }
   }
 
-  readonly #beginSlice = (): void => {
+  readonly #beginTurn = (): void => {
+    this.#turnSlices = this.#lanes.prompt.length + this.#lanes.bulk.length;
+    this.#isRunning = this.#turnSlices > 0;
+    if (this.#isRunning) this.#beginSlice();
+  };
+
+  #beginSlice(): void {
     const other = this.#lastLane === "bulk" ? "prompt" : "bulk";
     if (this.#lanes[other].length > 0) this.#lastLane = other;
-    const slice = this.#lanes[this.#lastLane].shift();
-    this.#isRunning = slice !== undefined;
-    if (slice === undefined) return;
     this.#endMs = this.#loop.nowMs() + this.#leftMs;
     this.#loop.afterMicrotasks(this.#endSlice);
-    slice();
-  };
+    this.#lanes[this.#lastLane].shift()!();
+  }
 
   readonly #endSlice = (): void => {
     this.#leftMs = this.#endMs - this.#loop.nowMs();
     this.#endMs = -Infinity;
-    if (this.#leftMs > 0) return this.#beginSlice();
-    this.#leftMs = BUDGET_MS;
-    this.#loop.afterPoll(this.#beginSlice);
+    if (this.#leftMs <= 0) {
+      this.#leftMs = BUDGET_MS;
+      this.#loop.afterPoll(this.#beginTurn);
+    } else if (--this.#turnSlices > 0) this.#beginSlice();
+    else this.#loop.afterTurn(this.#beginTurn);
   };
+}
+
+/**
+ * Calls back once the sockets of the last poll have been read, so that their requests form a batch. It
+ * is no pause for long work: it lets no further socket in.
+ */
+export function afterAllReads(callback: () => void): void {
+  setImmediate(callback);
 }
 
 /** The scheduler of this event loop. The nodes of one process share it, as they share the thread. */
 export const scheduler: Scheduler = new Scheduler({
   nowMs: () => performance.now(),
-  afterMicrotasks: (callback) => void setImmediate(callback),
+  afterMicrotasks: (callback) => queueMicrotask(() => nextTick(callback)),
+  afterTurn: afterAllReads,
   afterPoll: (callback) => void setTimeout(callback, 0),
 });

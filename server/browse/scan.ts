@@ -17,6 +17,7 @@ import type {
 import { isIn } from "../operations/watch_message.ts";
 import { scheduler } from "../scheduler.ts";
 
+const PAGE_EVENTS = 256;
 const PAGE_BYTES = 131_072;
 
 /** One long read. Its methods fail with `timeout` once its time is over. */
@@ -59,11 +60,20 @@ export class Scan {
     const isWanted = (key: Key) => isIn(range, key);
     for (let revision = to; revision > from; revision--) {
       await this.#maybePause();
-      const { compactRevision } = this.#history;
-      if (revision <= compactRevision) throw new CompactedFailure(compactRevision);
-      const events = Iterator.from(this.#history.eventsAt(revision, isWanted)).toArray();
+      const events: KvEvent[] = [];
+      this.#requireKept(revision);
+      for (const event of Iterator.from(this.#history.eventsAt(revision, isWanted))) {
+        if (events.push(event) % PAGE_EVENTS !== 0) continue;
+        await this.#maybePause();
+        this.#requireKept(revision);
+      }
       if (events.length > 0) yield { revision, events };
     }
+  }
+
+  #requireKept(revision: number): void {
+    const { compactRevision } = this.#history;
+    if (revision <= compactRevision) throw new CompactedFailure(compactRevision);
   }
 
   async #maybePause(): Promise<void> {

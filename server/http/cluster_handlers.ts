@@ -4,7 +4,6 @@
  * @module
  */
 
-import { setImmediate } from "node:timers/promises";
 import type { NodeId } from "@raftkv/core/raft";
 import { encodeBackup } from "@raftkv/storage/backup";
 import { healthOf, type HealthSource } from "../service/health.ts";
@@ -19,6 +18,7 @@ import { execute } from "../operations/service_call.ts";
 import type { TimeLimit } from "../service/kv_service.ts";
 import { failureOf } from "./error_response.ts";
 import type { HttpResponse } from "./message.ts";
+import { pacedStream } from "./paced_stream.ts";
 
 /** Says whether this node can serve, also by the status code, which load balancers look at. */
 export const healthHandler: RouteHandler = (service, schema) => async (request) => {
@@ -83,7 +83,8 @@ export const metricsHandler: RouteHandler = (service, schema) => async (request,
 export const auditHandler: RouteHandler = (service) => async (request, caller) => {
   const fields = auditLog.parse(await requestFields(request, auditLog));
   await execute(service, readCall(fields, TO_AUDIT, () => null), caller);
-  return replyBytes(service, ReadableStream.from(service.auditLog?.read() ?? []), {
+  const check = () => service.guard.check(caller, [TO_AUDIT]);
+  return replyBytes(service, pacedStream(service.auditLog?.read() ?? [], check), {
     type: "application/x-ndjson",
   });
 };
@@ -91,9 +92,10 @@ export const auditHandler: RouteHandler = (service) => async (request, caller) =
 /** Sends the whole state as a backup file. */
 export const backupHandler: RouteHandler = (service) => async (request, caller) => {
   const { timeout = TIMEOUT_MS_DEFAULT } = snapshot.parse(await requestFields(request, snapshot));
+  const needs = { kind: "right", right: "snapshots" } as const;
   const { result: { point, revision, slices } } = await execute(service, {
     kind: "node",
-    needs: { kind: "right", right: "snapshots" },
+    needs,
     confirmMs: timeout,
     audited: { action: "backup" },
     respond: () => service.capture({ timeoutMs: timeout }),
@@ -101,24 +103,8 @@ export const backupHandler: RouteHandler = (service) => async (request, caller) 
   const identity = { clusterId: service.clusterId, nodeId: service.nodeId as NodeId };
   const pieces = encodeBackup({ identity, takenAtMs: Date.now(), revision, point }, slices);
   const name = `raftkv-${service.clusterId}-${point.last.index}.backup`;
-  return replyBytes(service, streamOf(pieces), {
+  return replyBytes(service, pacedStream(pieces, () => service.guard.check(caller, [needs])), {
     revision,
     headers: { "content-disposition": `attachment; filename="${name}"` },
   });
 };
-
-/** Encodes a piece when the client has taken the previous one: a slow client costs no memory. */
-function streamOf(pieces: Iterator<Uint8Array>): ReadableStream<Uint8Array> {
-  return new ReadableStream<Uint8Array>({
-    async pull(controller) {
-      // Other requests get a turn between two pieces, however fast the client is.
-      await setImmediate();
-      const { done, value } = pieces.next();
-      if (done === true) controller.close();
-      else controller.enqueue(value);
-    },
-    cancel() {
-      pieces.return?.();
-    },
-  }, { highWaterMark: 0 });
-}

@@ -5,7 +5,6 @@
  * @module
  */
 
-import { setImmediate } from "node:timers/promises";
 import { ApiError } from "@raftkv/core/api";
 import { REPLAYED } from "./error_response.ts";
 import type { KvService } from "../service/kv_service.ts";
@@ -19,6 +18,7 @@ import type { HttpRequest, HttpResponse } from "./message.ts";
 import { finishText } from "../json/chunked_text.ts";
 import type { Caller } from "@raftkv/core/kv";
 import { bearerIn } from "../auth/tokens.ts";
+import { scheduler } from "../scheduler.ts";
 
 /**
  * Reads the fields in a path, still unvalidated.
@@ -193,10 +193,10 @@ function parseSlice(input: JsonInput, { failures }: RequestSchema): boolean {
   return isLast;
 }
 
-/** Parses the rest of a long body. The request continues in a turn of its own. */
+/** Parses the rest of a long body. */
 async function parseRest(input: JsonInput, schema: RequestSchema): Promise<void> {
-  do await setImmediate(); while (!parseSlice(input, schema));
-  await setImmediate();
+  do if (scheduler.isSpent) await scheduler.pause(); while (!parseSlice(input, schema));
+  if (scheduler.isSpent) await scheduler.pause();
 }
 
 /** The media type of bytes. Any other means JSON. */

@@ -18,9 +18,11 @@ import {
   keyResponse,
   range,
   rangeViewCall,
+  toRead,
   wholeRange,
 } from "../operations/read.ts";
 import { acceptsType, replyBytes, replyUnchanged } from "./response.ts";
+import { pacedStream } from "./paced_stream.ts";
 
 /** Answers with a key as JSON or as its bytes, or with 304. */
 export const keyHandler: RouteHandler =
@@ -57,7 +59,8 @@ async function lines(
   }
   const { result: view, served } = await execute(service, rangeViewCall(query), caller);
   const { revision } = view.range;
-  return replyBytes(service, ndjsonOf(view), { revision, served, type: LINES });
+  const body = pacedStream(ndjsonOf(view), () => service.guard.check(caller, [toRead(view.range)]));
+  return replyBytes(service, body, { revision, served, type: LINES });
 }
 
 const LINES = "application/x-ndjson";

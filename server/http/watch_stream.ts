@@ -9,7 +9,6 @@
  * @module
  */
 
-import { setImmediate } from "node:timers/promises";
 import { ApiError } from "@raftkv/core/api";
 import { type Caller, type ProgressNotice, WatchCursor } from "@raftkv/core/kv";
 import type { KvService } from "../service/kv_service.ts";
@@ -25,6 +24,7 @@ import {
   type Watch,
 } from "../operations/watch_message.ts";
 import { toRead } from "../operations/read.ts";
+import { scheduler } from "../scheduler.ts";
 
 /** Starts a watch: server-sent events, which browsers resume by themselves, or lines. */
 export const watchHandler: RouteHandler = (service) => async (request, caller) => {
@@ -88,7 +88,7 @@ export function watchStream(
 ): ReadableStream<Uint8Array> {
   const encoder = new TextEncoder();
   const { range, kinds, revision } = watch;
-  const cursor = new WatchCursor({ ...range, kinds }, revision);
+  const position = { cursor: new WatchCursor({ ...range, kinds }, revision), workBytes: 0 };
   const left = new AbortController();
   const { signal } = left;
   service.monitor.streamedWatches++;
@@ -96,13 +96,13 @@ export function watchStream(
   return new ReadableStream<Uint8Array>({
     start(controller) {
       // The client learns at once that the watch has begun, and from which revision on.
-      const notice = cursor.bookmark(service.events);
+      const notice = position.cursor.bookmark(service.events);
       if (notice !== null) controller.enqueue(encoder.encode(format(progressMessage(notice))));
     },
     async pull(controller) {
       let message: WatchMessage | "end" | null = null;
       while (message === null && !service.isStopping) {
-        message = await nextMessage(service, watch, { cursor, signal });
+        message = await nextMessage(service, watch, { position, signal });
         if (signal.aborted) return;
         const denial = service.guard.check(caller, [toRead(range)]);
         if (denial !== null) message = { type: "denied", revision, json: deniedJson(denial) };
@@ -127,29 +127,47 @@ function isLast(type: WatchMessage["type"]): boolean {
 /** The node, as a watch needs it. */
 type WatchService = Pick<KvService, "events" | "isStopping" | "status" | "guard" | "monitor">;
 
+/** The progress of a stream. */
+interface Position {
+  cursor: WatchCursor;
+  /** The size of the events since the stream last waited. */
+  workBytes: number;
+}
+
 /** Waits for the next message; null if there is none yet, `end` if the node has no leader. */
 async function nextMessage(
   service: WatchService,
   watch: Watch,
-  { cursor, signal }: { readonly cursor: WatchCursor; readonly signal: AbortSignal },
+  { position, signal }: { readonly position: Position; readonly signal: AbortSignal },
 ): Promise<WatchMessage | "end" | null> {
   const { events } = service;
-  if (cursor.next > events.revision) {
-    await events.reached(cursor.next, { waitMsMax: watch.bookmarkMs, signal });
-    if (cursor.next > events.revision) {
+  const { range, kinds, bookmarkMs: waitMsMax } = watch;
+  if (position.cursor.next > events.revision) {
+    const next = await events.changed(range, position.cursor.next, { waitMsMax, signal });
+    position.cursor = new WatchCursor({ ...range, kinds }, next);
+    position.workBytes = 0;
+    if (next > events.revision) {
       const { leaderId } = service.status();
       if (leaderId === null) return "end";
-      const bookmark = cursor.bookmark(events);
+      const bookmark = position.cursor.bookmark(events);
       return bookmark === null ? null : progressMessage(bookmark, leaderId);
     }
   }
-  const notice = cursor.take(events, LOOK_STEPS);
-  if (notice === null) await setImmediate();
+  const notice = position.cursor.take(events, LOOK_STEPS);
+  if (notice === null && position.cursor.next <= events.revision) await scheduler.pause();
   if (notice?.kind !== "events") return notice && progressMessage(notice);
+  for (const event of notice.events) {
+    position.workBytes += EVENT_BYTES + (event.kind === "put" ? event.record.value.length : 0) +
+      (watch.prevKv ? event.before?.value.length ?? 0 : 0);
+    if (position.workBytes <= SLICE_BYTES) continue;
+    position.workBytes = 0;
+    await scheduler.pause();
+    break;
+  }
   const { revision } = notice;
   const slices = eventsMessage(notice.events, { revision, watch });
   let made = slices.next();
-  for (; made.done !== true && !signal.aborted; made = slices.next()) await setImmediate();
+  for (; made.done !== true && !signal.aborted; made = slices.next()) await scheduler.pause();
   return made.done === true && made.value !== null
     ? { type: "events", revision, json: made.value }
     : null;
@@ -164,3 +182,5 @@ function progressMessage({ kind, revision }: ProgressNotice, leaderId?: string):
 
 /** Revisions and keys that are read before other requests get a turn. */
 const LOOK_STEPS = 256;
+/** The size of the events that are sent in a row, and the share of an event besides its values. */
+const [SLICE_BYTES, EVENT_BYTES] = [32_768, 512];

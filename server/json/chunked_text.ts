@@ -5,7 +5,7 @@
  * @module
  */
 
-import { setImmediate } from "node:timers/promises";
+import { scheduler } from "../scheduler.ts";
 
 /** A generator that writes a text, and yields where others may have a turn. */
 export type TextChunks = Generator<void, string>;
@@ -19,10 +19,10 @@ export function startText(slices: TextChunks): ChunkedText {
   return first.done === true ? first.value : slices;
 }
 
-/** Writes the rest, one slice in each turn. */
+/** Writes the rest in slices of the scheduler. */
 export async function finishText(slices: TextChunks): Promise<string> {
   for (;;) {
-    await setImmediate();
+    if (scheduler.isSpent) await scheduler.pause();
     const next = slices.next();
     if (next.done === true) return next.value;
   }

@@ -6,9 +6,9 @@
  * @module
  */
 
-import { setImmediate } from "node:timers/promises";
-import type { Key, KvReader, RangeRequest } from "@raftkv/core/kv";
+import type { Key, KvReader, RangePage, RangeRequest } from "@raftkv/core/kv";
 import { itemJson } from "../json/kv_json.ts";
+import { scheduler } from "../scheduler.ts";
 
 /** A range to stream. */
 export interface NdjsonRange {
@@ -18,35 +18,26 @@ export interface NdjsonRange {
   readonly range: RangeRequest;
 }
 
-/** Returns a line for each record, then one with the count and the revision. */
-export function ndjsonOf({ view, range }: NdjsonRange): ReadableStream<Uint8Array> {
+/** Yields a line for each record, then one with the count and the revision. A slice may be empty. */
+export function* ndjsonOf({ view, range }: NdjsonRange): Generator<Uint8Array> {
   const encoder = new TextEncoder();
   const { keysOnly = false, revision = view.revision } = range;
-  let after = range.after;
+  let after: Key | null | undefined = range.after;
   let count = 0;
-  return new ReadableStream<Uint8Array>({
-    async pull(controller) {
-      // Other requests get a turn between two slices, however fast the client is.
-      await setImmediate();
-      const limit = Math.min(SLICE_ITEMS, range.limit - count);
-      const next: Key | null | undefined = after;
-      const page = view.range({
-        ...range,
-        ...(next === undefined ? {} : { after: next }),
-        limit,
-        bytesMax: SLICE_BYTES,
-      });
-      let text = "";
-      for (const record of page.records) text += `${itemJson(record, { keysOnly })}\n`;
-      count += page.records.length;
-      const isLast = page.next === null || count >= range.limit;
-      if (isLast) {
-        text += `{"count":${count},"more":${page.next !== null},"revision":${revision}}\n`;
-      } else after = page.next ?? undefined;
-      if (text !== "") controller.enqueue(encoder.encode(text));
-      if (isLast) controller.close();
-    },
-  }, { highWaterMark: 0 });
+  while (after !== null && count < range.limit) {
+    const page: RangePage = view.range({
+      ...range,
+      ...(after === undefined ? {} : { after }),
+      limit: Math.min(SLICE_ITEMS, range.limit - count),
+      bytesMax: SLICE_BYTES,
+    });
+    let text = "";
+    for (const record of page.records) text += `${itemJson(record, { keysOnly })}\n`;
+    count += page.records.length;
+    after = page.next;
+    yield encoder.encode(text);
+  }
+  yield encoder.encode(`{"count":${count},"more":${after !== null},"revision":${revision}}\n`);
 }
 
 /** Counts the keys of a range at a past revision, in slices. */
@@ -62,7 +53,7 @@ export async function countAt({ view, range }: NdjsonRange): Promise<number> {
     });
     count += page.records.length;
     after = page.next;
-    await setImmediate();
+    if (scheduler.isSpent) await scheduler.pause();
   }
   return count;
 }

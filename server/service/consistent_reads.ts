@@ -93,7 +93,7 @@ export class ConsistentReads {
     const { minRevision = 0 } = read.wanted;
     if (reader.revision >= minRevision) return callbacks.resolve(reader, served());
     const waitMsMax = Math.max(0, read.startMs + read.options.timeoutMs - nowMs());
-    void events.reached(minRevision, { waitMsMax, signal: NEVER }).then(() => {
+    void events.reached(minRevision, { waitMsMax }).then(() => {
       if (reader.revision >= minRevision) return callbacks.resolve(reader, served());
       if (isStopping()) return callbacks.reject(new ApiError("stopping"));
       const { revision } = reader;
@@ -110,5 +110,3 @@ function tooStale(thrown: unknown): unknown {
     (thrown.code === "no_leader" || thrown.code === "timeout");
   return isUnanswered ? new ApiError("too_stale") : thrown;
 }
-
-const NEVER = new AbortController().signal;

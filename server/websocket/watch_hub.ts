@@ -24,7 +24,6 @@
  * @module
  */
 
-import { setImmediate } from "node:timers";
 import {
   KEY_FIRST,
   WatchCursor,
@@ -35,6 +34,7 @@ import {
 import type { RevisionFeed } from "../service/kv_service.ts";
 import { bookmarkAt, compactedAt, eventsMessage } from "../operations/watch_message.ts";
 import { type Watcher, WatcherGroup } from "./watcher_group.ts";
+import { BUDGET_MS, scheduler } from "../scheduler.ts";
 
 /** The hub's share of the event loop. */
 export interface HubPace {
@@ -120,13 +120,13 @@ export class WatchHub {
   #schedule(): void {
     if (this.#isScheduled || this.#isStopped) return;
     this.#isScheduled = true;
-    setImmediate(() => {
+    scheduler.defer(() => {
       this.#isScheduled = false;
       if (this.#isStopped) return;
       const nowMs = this.#nowMs();
-      this.#notifyWatchers(nowMs + SLICE_MS);
-      this.#syncWatchers(nowMs + 2 * SLICE_MS);
-    });
+      this.#notifyWatchers(nowMs + BUDGET_MS);
+      this.#syncWatchers(Math.max(nowMs + BUDGET_MS, this.#nowMs() + SYNC_MS_MIN));
+    }, "prompt");
   }
 
   /** Sends new revisions to the synced watchers until `untilMs`, then gives others a turn. */
@@ -175,19 +175,19 @@ export class WatchHub {
     const notice = yield* this.#read(revision);
     if (notice?.kind === "compacted") return this.#unsyncAll();
     if (notice?.kind !== "events") return;
-    const { events } = notice;
     let steps = 0;
     const isTimeToLook = (more: number) => {
       steps = steps >= this.#stepsPerLook ? more : steps + more;
       return steps >= this.#stepsPerLook;
     };
-    for (const { watch, members } of this.#synced.watchersOf(events)) {
+    for (const [{ watch, members }, events] of this.#synced.watchersOf(notice.events)) {
       const message = yield* eventsMessage(events, { revision, watch });
       if (isTimeToLook(events.length)) yield;
       if (message === null) continue;
       const nowMs = this.#nowMs();
       const stepsEach = 1 + Math.floor(message.length / 1_024);
       for (const watcher of members) {
+        if (revision < watcher.watch.revision) continue;
         if (watcher.sink.isCongested) {
           this.#synced.delete(watcher);
           watcher.goTo(revision);
@@ -252,7 +252,7 @@ export class WatchHub {
       sink.onMessage(written.value);
     }
     // While a revision is being sent, equal watchers may have received it already.
-    const isCurrent = watcher.cursor.next === this.#next && this.#notifying === null;
+    const isCurrent = watcher.cursor.next >= this.#next && this.#notifying === null;
     if (isCurrent && this.#unsynced.has(watcher)) {
       this.#synced.add(watcher);
       this.#unsynced.delete(watcher);
@@ -269,27 +269,30 @@ export class WatchHub {
       clearTimeout(this.#timer.id);
     }
     const id = setTimeout(() => {
-      this.#timer = null;
-      this.#sendBookmarks();
+      void scheduler.run(this.#sendBookmarks());
     }, dueMs - nowMs);
     this.#timer = { id, atMs: dueMs };
   }
 
   /** Sends a bookmark to every watcher that has received nothing for its `bookmarkMs`. */
-  #sendBookmarks(): void {
+  *#sendBookmarks(): Generator<void> {
+    this.#timer = null;
     const nowMs = this.#nowMs();
     let earliestMs = Infinity;
-    const look = (watcher: Watcher, next: number) => {
-      const { watch: { bookmarkMs }, sink } = watcher;
+    let looked = 0;
+    for (const watcher of [...this.#synced.watchers(), ...this.#unsynced]) {
+      if (++looked % LOOK_STEPS === 0) yield;
+      const isSynced = this.#synced.has(watcher);
+      if (!isSynced && !this.#unsynced.has(watcher)) continue;
+      const { watch: { bookmarkMs, revision }, sink } = watcher;
       if (watcher.sentAtMs + bookmarkMs <= nowMs) {
         watcher.sentAtMs = nowMs;
+        const next = isSynced ? Math.max(this.#next, revision) : watcher.nextRevision;
         const message = bookmarkAt(this.#events, next);
         if (message !== null && !sink.isCongested) sink.onMessage(message);
       }
       earliestMs = Math.min(earliestMs, watcher.sentAtMs + bookmarkMs);
-    };
-    for (const watcher of this.#synced.watchers()) look(watcher, this.#next);
-    for (const watcher of this.#unsynced) look(watcher, watcher.nextRevision);
+    }
     if (earliestMs < Infinity) this.#armTimer(earliestMs);
   }
 }
@@ -310,8 +313,8 @@ function upTo(events: RevisionFeed, revision: () => number): WatchSource {
 /** Every event of every key. */
 const EVERYTHING: WatchScope = { start: KEY_FIRST, end: null, kinds: ["put", "delete"] };
 
-/** The time for synced watchers, and that for unsynced ones, before others get a turn. */
-const SLICE_MS = 3;
+/** The time that unsynced watchers get even if synced ones have spent the budget. */
+const SYNC_MS_MIN = 1;
 /** Old revisions, and keys that they changed, that one unsynced watcher reads in its turn. */
 const LOOK_STEPS = 256;
 /** The shortest time between two rounds of bookmarks. */

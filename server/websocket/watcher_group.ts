@@ -5,8 +5,9 @@
  * @module
  */
 
-import { type Key, keyAfter, type KvEvent, WatchCursor } from "@raftkv/core/kv";
+import { type KvEvent, WatchCursor } from "@raftkv/core/kv";
 import { keyOf, type Watch } from "../operations/watch_message.ts";
+import { countBefore, RangeIndex } from "../service/range_index.ts";
 
 /** The receiver of a watch's messages. */
 export interface WatchSink {
@@ -49,7 +50,7 @@ export class Watcher {
   /** Sets the position to the start of a revision, and frees everything else. */
   goTo(revision: number): void {
     const { range, kinds } = this.watch;
-    this.cursor = new WatchCursor({ ...range, kinds }, revision);
+    this.cursor = new WatchCursor({ ...range, kinds }, Math.max(revision, this.watch.revision));
     this.writing = null;
   }
 }
@@ -68,13 +69,16 @@ export interface EqualWatchers {
 export class WatcherGroup {
   readonly #byName = new Map<string, EqualWatchers>();
   readonly #byWatcher = new Map<Watcher, EqualWatchers>();
-  /** Watches of a single key: a revision needs a look at few of them, however many there are. */
-  readonly #byKey = new Map<Key, Set<EqualWatchers>>();
-  readonly #ofRanges = new Set<EqualWatchers>();
+  #byRange = new RangeIndex<EqualWatchers>();
 
   /** The number of watchers. */
   get size(): number {
     return this.#byWatcher.size;
+  }
+
+  /** Whether a watcher is in the group. */
+  has(watcher: Watcher): boolean {
+    return this.#byWatcher.has(watcher);
   }
 
   /** All watchers. */
@@ -82,13 +86,13 @@ export class WatcherGroup {
     return this.#byWatcher.keys();
   }
 
-  /** The watchers that may watch a key of one of the events. */
-  watchersOf(events: readonly KvEvent[]): ReadonlySet<EqualWatchers> {
-    const found = new Set(this.#ofRanges);
-    for (const event of events) {
-      for (const equal of this.#byKey.get(keyOf(event)) ?? []) found.add(equal);
+  /** Yields the watchers of a revision's events, each with the events in their range. */
+  *watchersOf(events: readonly KvEvent[]): Generator<[EqualWatchers, readonly KvEvent[]]> {
+    const keys = events.map(keyOf);
+    for (const equal of this.#byRange.matching(keys)) {
+      const { start, end } = equal.watch.range;
+      yield [equal, events.slice(countBefore(keys, start), countBefore(keys, end))];
     }
-    return found;
   }
 
   /** Adds a watcher. */
@@ -108,32 +112,20 @@ export class WatcherGroup {
     equal.members.delete(watcher);
     if (equal.members.size > 0) return;
     this.#byName.delete(equal.name);
-    this.#ofRanges.delete(equal);
-    const key = onlyKeyOf(equal.watch);
-    const ofKey = key === null ? undefined : this.#byKey.get(key);
-    ofKey?.delete(equal);
-    if (key !== null && ofKey?.size === 0) this.#byKey.delete(key);
+    this.#byRange.delete(equal);
   }
 
   /** Removes all watchers. */
   clear(): void {
     this.#byName.clear();
     this.#byWatcher.clear();
-    this.#byKey.clear();
-    this.#ofRanges.clear();
+    this.#byRange = new RangeIndex();
   }
 
   #create(name: string, watch: Watch): EqualWatchers {
     const equal: EqualWatchers = { name, watch, members: new Set() };
     this.#byName.set(name, equal);
-    const key = onlyKeyOf(watch);
-    if (key === null) this.#ofRanges.add(equal);
-    else this.#byKey.set(key, (this.#byKey.get(key) ?? new Set()).add(equal));
+    this.#byRange.add(equal, watch.range);
     return equal;
   }
-}
-
-/** The key of a watch of a single key; null for a range. */
-function onlyKeyOf({ range: { start, end } }: Watch): Key | null {
-  return end === keyAfter(start) ? start : null;
 }

@@ -1,13 +1,13 @@
 // Whatever is written, watched, cancelled and left unread: each watch is told what it has to be, once
 // and in order.
 
-import { setImmediate } from "node:timers";
 import { assert, assertEquals } from "@std/assert";
 import { pcg32 } from "@raftkv/core";
 import { type Key, keyAfter, type KeyRange, type KvEvent, prefixEnd } from "@raftkv/core/kv";
 import { Watcher } from "../../server/websocket/watcher_group.ts";
 import { WatchHub } from "../../server/websocket/watch_hub.ts";
 import { FakeService } from "./fake_service.ts";
+import { scheduler } from "../../server/scheduler.ts";
 
 /** A client that may leave unread what it was sent. */
 class Sink {
@@ -44,7 +44,7 @@ const RANGES: readonly KeyRange[] = [
 ];
 const KINDS: readonly (readonly KvEvent["kind"][])[] = [["put", "delete"], ["put"], ["delete"]];
 
-const turn = () => new Promise((resolve) => setImmediate(resolve));
+const turn = () => scheduler.pause();
 
 /** The revisions of which a watch has to tell. */
 function expected(service: FakeService, { watch }: Watcher, to: number): number[] {

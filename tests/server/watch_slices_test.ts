@@ -19,13 +19,14 @@ import { Watcher } from "../../server/websocket/watcher_group.ts";
 import { WatchHub } from "../../server/websocket/watch_hub.ts";
 import { appUnderTest } from "./app_under_test.ts";
 import type { FakeService } from "./fake_service.ts";
+import { scheduler } from "../../server/scheduler.ts";
 
 const KEYS = LIMITS.commitRangeKeysMax;
 const RANGE = { start: "k" as Key, end: prefixEnd("k" as Key) };
 /** A turn may end a slice of reading and begin one of writing. */
 const TURN_EVENTS_MAX = 2 * SLICE_EVENTS;
 
-const turn = () => new Promise<void>((resolve) => setImmediate(resolve));
+const turn = () => scheduler.pause();
 
 /** Counts the events that are read of revisions, and each look at one of them, in each turn. */
 class Meter implements Disposable {

@@ -9,7 +9,7 @@ import type { Input } from "@raftkv/core/replica";
 import type { Cluster, RequestEnd, SimulatedNode } from "@raftkv/sim";
 import { fetchWith } from "../../../server/http/message.ts";
 import { KvNodeService } from "../../../server/node/kv_node_service.ts";
-import { MachineFeed } from "../../../server/service/revision_feed.ts";
+import { MachineFeed, type StartTimer } from "../../../server/service/revision_feed.ts";
 
 /** A cluster of stores. */
 export type World = Cluster<CommandResult>;
@@ -27,7 +27,7 @@ export class Front {
       clusterId: "simulated",
       replica,
       machine,
-      events: new SimulatedFeed(world, machine),
+      events: new MachineFeed(machine, timerIn(world)),
       nowMs: () => node.clock.monotonicMs,
       push: (input) =>
         carry(world, node, input, (end) => {
@@ -70,34 +70,13 @@ function carry(
 }
 
 /** Wakes watches in virtual time. */
-class SimulatedFeed extends MachineFeed {
-  readonly #world: World;
-  readonly #awaited = new Map<() => void, number>();
-
-  constructor(world: World, machine: KvStateMachine) {
-    super(machine);
-    this.#world = world;
-  }
-
-  override reached(
-    revision: number,
-    { waitMsMax, signal }: { readonly waitMsMax: number; readonly signal: AbortSignal },
-  ): Promise<void> {
-    if (signal.aborted || this.revision >= revision) return Promise.resolve();
-    return new Promise((resolve) => {
-      const wake = () => {
-        if (!this.#awaited.delete(wake)) return;
-        signal.removeEventListener("abort", wake);
-        this.#world.queue.owesTurn = true;
-        resolve();
-      };
-      this.#awaited.set(wake, revision);
-      signal.addEventListener("abort", wake);
-      this.#world.queue.after(waitMsMax, wake);
+function timerIn({ queue }: World): StartTimer {
+  return (ring, delayMs) => {
+    let isCancelled = false;
+    queue.after(delayMs, () => {
+      if (!isCancelled) ring();
     });
-  }
-
-  override onTurn(): void {
-    for (const [wake, awaited] of this.#awaited) if (awaited <= this.revision) wake();
-  }
+    // The feed cancels the timer of each call that it wakes.
+    return () => isCancelled = queue.owesTurn = true;
+  };
 }

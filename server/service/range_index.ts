@@ -1,0 +1,109 @@
+/**
+ * Finds the ranges that include given keys, at a cost that grows with the matches and with the
+ * logarithm of the others. It is an interval tree on a treap.
+ *
+ * @module
+ */
+
+import type { Key, KeyRange } from "@raftkv/core/kv";
+
+interface Node<Item> extends KeyRange {
+  readonly item: Item;
+  /** Orders the nodes with the same start. */
+  readonly serial: number;
+  /** Is at least that of each child. Chance keeps the tree flat, whatever clients watch. */
+  readonly priority: number;
+  /** The last end in the subtree; null if a range in it has none. */
+  endMax: Key | null;
+  left: Subtree<Item>;
+  right: Subtree<Item>;
+}
+
+type Subtree<Item> = Node<Item> | null;
+
+/** Items, each with a range of keys. */
+export class RangeIndex<Item> {
+  readonly #nodes = new Map<Item, Node<Item>>();
+  #root: Subtree<Item> = null;
+  #serial = 0;
+
+  /** Adds an item that is not in the index. */
+  add(item: Item, { start, end }: KeyRange): void {
+    const [serial, priority] = [this.#serial++, Math.random()];
+    const node = { item, start, end, serial, priority, endMax: end, left: null, right: null };
+    this.#nodes.set(item, node);
+    const [before, after] = split(this.#root, node);
+    this.#root = merge(merge(before, node), after);
+  }
+
+  /** Removes an item if it is there. */
+  delete(item: Item): void {
+    const node = this.#nodes.get(item);
+    if (node === undefined) return;
+    this.#nodes.delete(item);
+    this.#root = merge(...split(this.#root, node));
+  }
+
+  /** Returns each item once whose range includes one of the keys, which are in order. */
+  matching(keys: readonly Key[]): Item[] {
+    const found: Item[] = [];
+    // No range of the subtree includes a key before `first`.
+    const visit = (node: Subtree<Item>, first: Key | undefined): void => {
+      if (node === null || !isBefore(first, node.endMax)) return;
+      visit(node.left, first);
+      const next = keys[countBefore(keys, node.start)];
+      if (isBefore(next, node.end)) found.push(node.item);
+      visit(node.right, next);
+    };
+    visit(this.#root, keys[0]);
+    return found;
+  }
+}
+
+/** Counts the keys before a bound; null is after all. The keys are in order. */
+export function countBefore(keys: readonly Key[], bound: Key | null): number {
+  let low = 0;
+  for (let high = keys.length; low < high;) {
+    const middle = (low + high) >>> 1;
+    if (isBefore(keys[middle], bound)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+function isBefore(key: Key | undefined, end: Key | null): boolean {
+  return key !== undefined && (end === null || key < end);
+}
+
+/** Returns the nodes before `at` and those after it. Neither part has `at` itself. */
+function split<Item>(node: Subtree<Item>, at: Node<Item>): [Subtree<Item>, Subtree<Item>] {
+  if (node === null) return [null, null];
+  if (node === at) return [node.left, node.right];
+  if (node.start === at.start ? node.serial < at.serial : node.start < at.start) {
+    const [before, after] = split(node.right, at);
+    node.right = before;
+    return [withEndMax(node), after];
+  }
+  const [before, after] = split(node.left, at);
+  node.left = after;
+  return [before, withEndMax(node)];
+}
+
+function merge<Item>(before: Subtree<Item>, after: Subtree<Item>): Subtree<Item> {
+  if (before === null || after === null) return before ?? after;
+  if (before.priority > after.priority) {
+    before.right = merge(before.right, after);
+    return withEndMax(before);
+  }
+  after.left = merge(before, after.left);
+  return withEndMax(after);
+}
+
+function withEndMax<Item>(node: Node<Item>): Node<Item> {
+  node.endMax = laterEnd(laterEnd(node.end, node.left), node.right);
+  return node;
+}
+
+function laterEnd(end: Key | null, child: Subtree<unknown>): Key | null {
+  return end !== null && child !== null && isBefore(end, child.endMax) ? child.endMax : end;
+}
