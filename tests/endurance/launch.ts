@@ -1,0 +1,24 @@
+/**
+ * Starts a run in a process of its own: `Deno.openKv` trusts only an authority that Deno knew at its
+ * start.
+ *
+ * @module
+ */
+
+import { parseSubjects, writeCredentials } from "../../cli/certs/directory.ts";
+import { QUOTA_BYTES } from "./judges/memory_judge.ts";
+import type { RunPlan } from "./main.ts";
+
+/** Writes the credentials and runs the test; returns whether it passed. */
+export async function launch(plan: RunPlan): Promise<boolean> {
+  const pki = `${plan.directory}/pki`;
+  const subjects = parseSubjects({ nodes: ["node=127.0.0.1"], clients: [], days: 30 });
+  writeCredentials(pki, { subjects, renews: false });
+  const main = new URL("./main.ts", import.meta.url).href;
+  const { success } = await new Deno.Command(Deno.execPath(), {
+    args: ["run", "-qA", "--unstable-kv", `--cert=${pki}/ca.crt`, main, JSON.stringify(plan)],
+    // The nodes inherit these. A checkout without quotas ignores the variable, but not the flag.
+    env: { RAFTKV_QUOTA_BYTES: `${QUOTA_BYTES}`, NO_PROXY: "127.0.0.1" },
+  }).spawn().status;
+  return success;
+}

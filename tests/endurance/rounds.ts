@@ -1,0 +1,166 @@
+/**
+ * The rounds of the endurance test: all workloads under faults, then each way in which data pass
+ * from one process to another.
+ *
+ * @module
+ */
+
+import { setTimeout as delay } from "node:timers/promises";
+import { assertEquals } from "@std/assert";
+import type { ServedNode } from "../process/served_node.ts";
+import { within } from "./deadline.ts";
+import { Draw } from "./draw.ts";
+import { drawVictims, FAULTS } from "./faults.ts";
+import type { Journal } from "./journal.ts";
+import { type Contents, contentsOf, Ledger } from "./judges/ledger.ts";
+import type { Site } from "./site/site.ts";
+import { TRANSPORTS, User } from "./user.ts";
+import { drive, LEDGER_PREFIXES, OWN_PREFIXES, type Scenario, type Workload } from "./workload.ts";
+import { WORKLOADS } from "./workloads/workloads.ts";
+
+/** Round n injects each fault n times, up to this many: the first round is the short one. */
+const PASSES_MAX = 3;
+/** The time without a fault before each fault, for each pass of the round. */
+const CALM_MS = 3_500;
+const PATIENCE_MS = 60_000;
+const STAGE_MS_MAX = 300_000;
+
+type Running = Workload & Scenario & { readonly name: string };
+
+/** The rounds of one run, on one store. */
+export class Rounds {
+  readonly #site: Site;
+  readonly #journal: Journal;
+  readonly #draw: Draw;
+  readonly #ledger = new Ledger();
+  readonly #workloads: readonly Running[];
+  #token = "";
+
+  constructor(site: Site, { seed, journal }: { readonly seed: number; readonly journal: Journal }) {
+    this.#site = site;
+    this.#journal = journal;
+    this.#draw = new Draw(seed);
+    const context = { ledger: this.#ledger, installation: site.installation };
+    this.#workloads = Object.entries(WORKLOADS)
+      .map(([name, workload]) => ({ name, ...workload, ...workload.create(context) }));
+  }
+
+  /** Starts the cluster, turns the audit on, and creates the token of the programs. */
+  async start(): Promise<void> {
+    await this.#site.disturb(() => this.#site.members.forEach((node) => node.start()));
+    const { auth } = (await this.#site.leader()).node.client;
+    const prefixes = [...LEDGER_PREFIXES, ...OWN_PREFIXES];
+    await auth.configure({ audit: true });
+    await auth.putRole("programs", { read: prefixes, write: prefixes });
+    this.#token = (await auth.createToken("programs", { roles: ["programs"] })).token;
+  }
+
+  /** Runs one round; the first has the number 1. */
+  async run(round: number): Promise<void> {
+    const ending = new AbortController();
+    const load = Promise.all(this.#workloads.map((each) => this.#load(each, ending.signal)));
+    await this.#injectFaults(Math.min(round, PASSES_MAX)).finally(() => ending.abort());
+    for (const summary of await load) this.#journal.note(`  ${summary}`);
+    await this.#stage("snapshot", () => this.#snapshot());
+    await this.#stage("restart of all", () => this.#restart());
+    await this.#stage("new member", () => this.#replaceFollower());
+    await this.#stage("backup restored elsewhere", () => this.#restore());
+  }
+
+  /** Runs the users of a workload; returns a line that counts their steps. */
+  async #load(workload: Running, ending: AbortSignal): Promise<string> {
+    const { urls, relayUrls, installation: { ca, rootToken } } = this.#site;
+    const counts = new Map<string, number>();
+    const transports = this.#draw.shuffle(TRANSPORTS);
+    await Promise.all(Array.from({ length: workload.users }, async (_, index) => {
+      const draw = this.#draw.fork();
+      const transport = transports[index % transports.length] ?? "WebSocket";
+      await using user = new User({
+        draw,
+        transport,
+        ca,
+        // A user of one node makes followers forward, and an impatient one meets unknown outcomes.
+        urls: draw.pick([urls, relayUrls, [draw.pick(urls)]]),
+        timeoutMs: draw.pick([2_000, 10_000]),
+        token: workload.isRoot ? rootToken : this.#token,
+      });
+      await drive(() => workload.step(user), {
+        ending,
+        patienceMs: PATIENCE_MS,
+        pauseMs: () => draw.between(0, 2 * workload.pauseMs),
+        onStep: (result) => counts.set(result, (counts.get(result) ?? 0) + 1),
+      }).catch((error) => this.#journal.fail(`${workload.name} over ${transport}`, error));
+    }));
+    return `${workload.name}: ${[...counts].map(([result, n]) => `${n} ${result}`).join(", ")}`;
+  }
+
+  async #injectFaults(passes: number): Promise<void> {
+    const [site, draw] = [this.#site, this.#draw];
+    const faults = Array.from({ length: passes }, () => Object.entries(FAULTS)).flat();
+    for (const [name, fault] of draw.shuffle(faults)) {
+      await delay(passes * CALM_MS);
+      const victims = await drawVictims(site, draw);
+      this.#journal.note(`${name}: ${victims.map(({ id }) => id).join(", ")}`);
+      await site.disturb(() => fault(victims, { site, draw }));
+    }
+  }
+
+  async #stage(name: string, work: () => Promise<void>): Promise<void> {
+    this.#journal.note(name);
+    await within(STAGE_MS_MAX, work(), { detail: () => name });
+  }
+
+  async #snapshot(): Promise<void> {
+    await this.#site.installation.operate(["snapshot", "take"], this.#site.urls);
+    for (const node of this.#site.members) await this.#compare(node);
+  }
+
+  async #restart(): Promise<void> {
+    const { members } = this.#site;
+    const isGraceful = this.#draw.chance(0.5);
+    await this.#site.disturb(async () => {
+      await Promise.all(members.map(async (node) => {
+        if (isGraceful) assertEquals((await node.stop()).code, 0, `Exit code of ${node.id}`);
+        else await node.kill();
+      }));
+      for (const node of members) node.start();
+    });
+    // No request has outlived the restart, and a new leader has committed: all outcomes are final.
+    for (const node of members) this.#ledger.settle(await this.#compare(node));
+  }
+
+  async #replaceFollower(): Promise<void> {
+    const { node: leader } = await this.#site.leader();
+    const old = this.#draw.pick(this.#site.members.filter((node) => node !== leader));
+    await this.#compare(await this.#site.replace(old));
+  }
+
+  async #restore(): Promise<void> {
+    const { installation, urls } = this.#site;
+    const backup = `${installation.directory}/store.backup`;
+    await installation.operate(["snapshot", "save", backup], [this.#draw.pick(urls)]);
+    const node = await this.#site.restore(backup);
+    await this.#compare(node);
+    await this.#site.discard(node);
+    await Deno.remove(backup);
+  }
+
+  /** Compares the state of one node with all that was acknowledged. */
+  async #compare({ id, url }: ServedNode): Promise<Contents> {
+    const { ca, rootToken: token } = this.#site.installation;
+    const options = { ca, token, urls: [url], timeoutMs: PATIENCE_MS, draw: this.#draw.fork() };
+    await using user = new User({ ...options, transport: "HTTP/1.1" });
+    const contents = await this.#ledger.read({ prefix: "" }, async () => {
+      const entries = await Array.fromAsync(user.kv.list({ pageSize: 1_000 }));
+      const isOwn = (key: string) => OWN_PREFIXES.some((prefix) => key.startsWith(prefix));
+      return contentsOf(entries.filter(({ key }) => !isOwn(key)));
+    }).catch((cause) => {
+      throw new Error(`Cannot confirm the contents of ${id}: ${cause.message}`, { cause });
+    });
+    for (const { name, verify } of this.#workloads) {
+      await verify?.(user).catch((error) => this.#journal.fail(`${name} at ${id}`, error));
+    }
+    this.#journal.note(`  ${id} has ${contents.size} keys as acknowledged`);
+    return contents;
+  }
+}

@@ -1,0 +1,89 @@
+/**
+ * The program under test with its certificates, secret and root token.
+ *
+ * @module
+ */
+
+import { pathToFileURL } from "node:url";
+import { assert } from "@std/assert";
+import { Program } from "../../process/program.ts";
+import type { Finished } from "../../process/raftkv.ts";
+import { ServedNode } from "../../process/served_node.ts";
+
+/** The address and the origin of a node. */
+export interface NodePlan {
+  readonly url: string;
+  /** The flags that say which cluster it belongs to. */
+  readonly origin: readonly string[];
+  readonly onLine: (line: string) => void;
+}
+
+/** A checkout, and the directory of one run. */
+export class Installation {
+  readonly directory: string;
+  readonly ca: string;
+  readonly rootToken: string;
+  readonly #checkout: string;
+  readonly #pki: string;
+
+  /** Reads the credentials from `pki` in the directory. */
+  constructor(checkout: string, directory: string) {
+    this.directory = directory;
+    this.#checkout = checkout;
+    this.#pki = `${directory}/pki`;
+    this.ca = Deno.readTextFileSync(`${this.#pki}/ca.crt`);
+    this.rootToken = Deno.readTextFileSync(`${this.#pki}/root.token`).trim();
+  }
+
+  /** Returns a node with default settings, TLS and tokens, whose log goes to `NAME.log`. */
+  node(name: string, { url, origin, onLine }: NodePlan): ServedNode {
+    const files = {
+      "tls-cert": "node.crt",
+      "tls-key": "node.key",
+      "tls-ca": "ca.crt",
+      "secret-file": "secret",
+      "root-token-file": "root.token",
+    };
+    return new ServedNode({
+      id: name,
+      url,
+      origin,
+      dataDir: `${this.directory}/${name}`,
+      flags: Object.entries(files).flatMap(([flag, file]) => [`--${flag}`, `${this.#pki}/${file}`]),
+      runtimeFlags: [`--allow-read=${this.#pki}`],
+      main: this.#main,
+      credentials: { token: this.rootToken, tls: { ca: this.ca } },
+      onLine: (line) => {
+        Deno.writeTextFileSync(`${this.directory}/${name}.log`, `${line}\n`, { append: true });
+        onLine(line);
+      },
+    });
+  }
+
+  /** Runs the command line as root, to its end. */
+  async raftkv(
+    args: readonly string[],
+    { urls, stdin = "" }: { readonly urls: readonly string[]; readonly stdin?: string },
+  ): Promise<Finished> {
+    await using program = new Program(Deno.execPath(), ["run", "-qA", this.#main, ...args], {
+      env: {
+        RAFTKV_ENDPOINTS: urls.join(","),
+        RAFTKV_CACERT: `${this.#pki}/ca.crt`,
+        RAFTKV_TOKEN: this.rootToken,
+      },
+    });
+    await program.input(stdin);
+    const { code } = await program.ended;
+    return { code, stdout: program.stdout, stderr: program.stderr };
+  }
+
+  /** Runs a command of an operator, which must succeed. */
+  async operate(args: readonly string[], urls: readonly string[]): Promise<void> {
+    const { code, stdout, stderr } = await this.raftkv([...args, "--timeout", "60s"], { urls });
+    assert(code === 0, `raftkv ${args.join(" ")} ended with ${code}: ${stdout}${stderr}`);
+  }
+
+  get #main(): string {
+    return pathToFileURL(`${this.#checkout}/cli/main.ts`).href;
+  }
+}

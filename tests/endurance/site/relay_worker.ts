@@ -1,0 +1,73 @@
+/**
+ * TCP relays on loopback that can delay and throttle what they carry. They have a thread of their
+ * own: a busy client would otherwise hold up heartbeats, a fault that nobody injected.
+ *
+ * @module
+ */
+
+import { setTimeout as delay } from "node:timers/promises";
+
+/** The quality of each connection of a relay, in each direction. */
+export interface Slowness {
+  readonly delayMs: number;
+  readonly bytesPerMs: number;
+}
+
+/** The message that opens a relay or changes its speed. */
+export interface RelayOrder {
+  readonly port: number;
+  readonly targetPort: number;
+  readonly slowness: Slowness | null;
+}
+
+const HOSTNAME = "127.0.0.1";
+/** The chunks on their way in one direction, beyond which the sender has to wait. */
+const CHUNKS_MAX = 32;
+
+const orders = new Map<number, RelayOrder>();
+
+addEventListener("message", (event) => {
+  const order = (event as MessageEvent<RelayOrder>).data;
+  if (!orders.has(order.port)) void serve(order);
+  orders.set(order.port, order);
+});
+
+async function serve(order: RelayOrder): Promise<void> {
+  for await (const near of Deno.listen({ hostname: HOSTNAME, port: order.port })) {
+    // Either side may be killed at any time; the other one sees its connection end.
+    relay(near, order).catch(() => {});
+  }
+}
+
+async function relay(accepted: Deno.TcpConn, { port, targetPort }: RelayOrder): Promise<void> {
+  using near = accepted;
+  using far = await Deno.connect({ hostname: HOSTNAME, port: targetPort });
+  near.setNoDelay(true);
+  far.setNoDelay(true);
+  await Promise.race([
+    near.readable.pipeThrough(linkOf(port)).pipeTo(far.writable),
+    far.readable.pipeThrough(linkOf(port)).pipeTo(near.writable),
+  ]);
+}
+
+/** Returns one direction of a connection: a queue whose chunks leave when they are due. */
+function linkOf(port: number): ReadableWritablePair<Uint8Array, Uint8Array> {
+  type Queued = { readonly chunk: Uint8Array; readonly dueMs: number };
+  const slowness = () => orders.get(port)?.slowness ?? null;
+  let sentMs = 0;
+  const entry = new TransformStream<Uint8Array, Queued>({
+    transform(chunk, queue) {
+      const { delayMs = 0, bytesPerMs = Infinity } = slowness() ?? {};
+      sentMs = Math.max(sentMs, performance.now()) + chunk.length / bytesPerMs;
+      queue.enqueue({ chunk, dueMs: sentMs + delayMs });
+    },
+  });
+  const exit = new TransformStream<Queued, Uint8Array>({
+    async transform({ chunk, dueMs }, queue) {
+      const waitMs = dueMs - performance.now();
+      if (slowness() !== null && waitMs > 0) await delay(waitMs);
+      queue.enqueue(chunk);
+    },
+  }, { highWaterMark: CHUNKS_MAX });
+  return { writable: entry.writable, readable: entry.readable.pipeThrough(exit) };
+}

@@ -1,0 +1,203 @@
+/**
+ * The cluster of a run: three processes that reach each other through relays, under the eyes of the
+ * judges of logs, elections and memory.
+ *
+ * @module
+ */
+
+import { setTimeout as delay } from "node:timers/promises";
+import { assert } from "@std/assert";
+import { parseReport } from "../../../cli/cluster/node_report.ts";
+import { Ports } from "../../process/ports.ts";
+import type { ServedNode } from "../../process/served_node.ts";
+import { until } from "../../process/until.ts";
+import type { Journal } from "../journal.ts";
+import { ElectionJudge } from "../judges/election_judge.ts";
+import { isAlarming } from "../judges/failures.ts";
+import { MemoryJudge } from "../judges/memory_judge.ts";
+import type { Installation } from "./installation.ts";
+import type { RelayOrder, Slowness } from "./relay_worker.ts";
+
+/** Three members and one that joins. The relay of each listens this many ports above it. */
+const PLACES = 4;
+/** The longest default election timeout: a timer that a fault has let run may still fire. */
+const AFTERMATH_MS = 2_000;
+const SAMPLE_EVERY_MS = 500;
+
+/** The nodes of a run. */
+export class Site implements AsyncDisposable {
+  readonly installation: Installation;
+  readonly memory = new MemoryJudge();
+  readonly #elections = new ElectionJudge();
+  readonly #journal: Journal;
+  readonly #ports = new Ports();
+  readonly #relays = new Worker(new URL("./relay_worker.ts", import.meta.url), { type: "module" });
+  readonly #sampler = setInterval(() => this.#sample(), SAMPLE_EVERY_MS);
+  /** The nodes that must neither end by themselves nor log an error. */
+  readonly #judged = new Set<ServedNode>();
+  readonly #all: ServedNode[] = [];
+  readonly #crash = Promise.withResolvers<void>();
+  #members: readonly ServedNode[];
+  #lastId = 0;
+
+  constructor(installation: Installation, journal: Journal) {
+    this.installation = installation;
+    this.#journal = journal;
+    const urls = this.#urls.slice(0, 3);
+    const list = urls.map((url, index) => `n${index + 1}=${relayOf(url)}`).join(",");
+    this.#members = urls.map((url, index) =>
+      this.#member(url, ["--id", `n${index + 1}`, "--cluster", list])
+    );
+  }
+
+  get members(): readonly ServedNode[] {
+    return this.#members;
+  }
+
+  /** The URLs at which the members listen. */
+  get urls(): readonly string[] {
+    return this.#members.map(({ url }) => url);
+  }
+
+  /** The URLs that the members advertise. */
+  get relayUrls(): readonly string[] {
+    return this.urls.map(relayOf);
+  }
+
+  /** Resolves when a node has ended by itself. */
+  get crashed(): Promise<void> {
+    return this.#crash.promise;
+  }
+
+  /** Waits until every member serves reads and all name one leader. */
+  leader(): Promise<{ readonly node: ServedNode; readonly term: number }> {
+    return until("all members to serve under one leader", async () => {
+      const [first, ...others] = await Promise.all(this.#members.map(async ({ client }) => {
+        await client.get("probe");
+        return await client.leader();
+      }));
+      const node = this.#members.find(({ id }) => id === first?.id);
+      const term = first?.term ?? 0;
+      return node !== undefined && others.every((each) => each.term === term) && { node, term };
+    });
+  }
+
+  /** Runs a fault, and waits for the recovery. Elections are allowed only meanwhile. */
+  disturb(fault: () => void | Promise<void>): Promise<void> {
+    return this.#elections.excuse(async () => {
+      await fault();
+      await this.leader();
+      await delay(AFTERMATH_MS);
+      const { node, term } = await this.leader();
+      this.#journal.note(`  ${node.id} leads in term ${term}; ${this.memory}`);
+      return term;
+    });
+  }
+
+  /** Sets the speed of all connections that were made to a node's advertised URL. */
+  throttle({ url }: ServedNode, slowness: Slowness | null): void {
+    const order: RelayOrder = { port: portOf(relayOf(url)), targetPort: portOf(url), slowness };
+    this.#relays.postMessage(order);
+  }
+
+  /** Replaces a member by a node with an empty directory, which it returns. */
+  async replace(old: ServedNode): Promise<ServedNode> {
+    const url = this.#urls.find((each) => !this.urls.includes(each));
+    assert(url !== undefined);
+    const node = this.#member(url, ["--join", this.relayUrls.join(","), "--replaces", old.id]);
+    this.#judged.delete(old);
+    node.start();
+    await node.report("its vote", ({ event }) => event === "votes");
+    await node.status();
+    await old.expelled();
+    this.#members = this.#members.map((each) => each === old ? node : each);
+    await this.discard(old);
+    return node;
+  }
+
+  /** Starts a new cluster of one node from a backup. */
+  async restore(backup: string): Promise<ServedNode> {
+    const url = this.#urls.at(-1) ?? "";
+    const origin = ["--id", "restored", "--cluster", `restored=${url}`];
+    const node = this.#node("restored", { url, origin });
+    const args = ["snapshot", "restore", backup, "--data", node.dataDir, ...origin];
+    await this.installation.operate(args, [url]);
+    node.start();
+    await node.report("a leader", ({ event }) => event === "leader_elected");
+    return node;
+  }
+
+  /** Ends a node that is no member, and deletes its data. */
+  async discard(node: ServedNode): Promise<void> {
+    await this.#end(node);
+    await Deno.remove(node.dataDir, { recursive: true });
+  }
+
+  /** Ends all processes, and leaves their files. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    clearInterval(this.#sampler);
+    await Promise.all(this.#all.map((node) => this.#end(node)));
+    this.#relays.terminate();
+    this.#ports[Symbol.dispose]();
+  }
+
+  get #urls(): readonly string[] {
+    return this.#ports.numbers.map(urlOf);
+  }
+
+  #member(url: string, flags: readonly string[]): ServedNode {
+    const origin = [...flags, "--advertise", relayOf(url)];
+    const node = this.#node(`n${++this.#lastId}`, { url, origin });
+    this.throttle(node, null);
+    return node;
+  }
+
+  #node(name: string, plan: { url: string; origin: readonly string[] }): ServedNode {
+    const onLine = (line: string) => this.#onLine(node, line);
+    const node: ServedNode = this.installation.node(name, { ...plan, onLine });
+    this.#all.push(node);
+    this.#judged.add(node);
+    return node;
+  }
+
+  #onLine(node: ServedNode, line: string): void {
+    if (this.#judged.has(node) && isAlarming(line)) this.#journal.fail(`log of ${node.id}`, line);
+    const report = parseReport(line);
+    if (report?.event !== "leader_elected" || !this.#members.includes(node)) return;
+    this.#journal.judge("elections", () => this.#elections.onLeader(report.term));
+  }
+
+  #sample(): void {
+    const headers = { authorization: `Bearer ${this.installation.rootToken}` };
+    for (const node of this.#judged) {
+      if (node.hasEnded) {
+        this.#journal.fail(`process of ${node.id}`, "It ended by itself");
+        this.#crash.resolve();
+      } else if (node.isRunning) {
+        fetch(`${node.url}/metrics`, { headers }).then(async (response) => {
+          const text = await response.text();
+          if (!response.ok) return;
+          this.#journal.judge(`memory of ${node.id}`, () => this.memory.onMetrics(text));
+        }).catch(() => {/* The node is starting, or was just killed. */});
+      }
+    }
+  }
+
+  async #end(node: ServedNode): Promise<void> {
+    this.#judged.delete(node);
+    await node[Symbol.asyncDispose]();
+    if (node.stray.length > 0) this.#journal.fail(`output of ${node.id}`, node.stray.join("\n"));
+  }
+}
+
+function urlOf(port: number): string {
+  return `https://127.0.0.1:${port}`;
+}
+
+function portOf(url: string): number {
+  return Number(new URL(url).port);
+}
+
+function relayOf(url: string): string {
+  return urlOf(portOf(url) + PLACES);
+}

@@ -1,0 +1,90 @@
+/**
+ * The interface of a workload, and the loop that drives one of its users.
+ *
+ * @module
+ */
+
+import { setTimeout as delay } from "node:timers/promises";
+import { within } from "./deadline.ts";
+import { isExpected } from "./judges/failures.ts";
+import type { Ledger } from "./judges/ledger.ts";
+import type { Installation } from "./site/installation.ts";
+import type { User } from "./user.ts";
+
+/** The prefixes whose keys the ledger judges. Every write to them must go through it. */
+export const LEDGER_PREFIXES: readonly string[] = ["data/", "deno/data/"];
+/** The prefixes whose keys workloads judge themselves. */
+export const OWN_PREFIXES: readonly string[] = ["own/", "deno/own/", "raftkv/"];
+
+/** One kind of program. */
+export interface Workload {
+  /** The number of concurrent users. Three cover all transports. */
+  readonly users: number;
+  /** The mean pause of a user between two steps. */
+  readonly pauseMs: number;
+  /** Whether its users have the root token, not one for the prefixes above. */
+  readonly isRoot?: boolean;
+  /** Creates the state that its users share through all rounds. */
+  create(context: { readonly ledger: Ledger; readonly installation: Installation }): Scenario;
+}
+
+/** A workload in a run. */
+export interface Scenario {
+  /** Makes a few requests and judges their answers. It lets failed requests throw. */
+  step(user: User): Promise<void>;
+  /** Judges what the ledger does not, as root at one node, after each stage of a round's end. */
+  verify?(user: User): Promise<void>;
+}
+
+/** The pace and the end of a user's steps. */
+export interface DriveOptions {
+  readonly pauseMs: () => number;
+  /** Aborted when the cluster has recovered from the last fault of the round. */
+  readonly ending: AbortSignal;
+  /** The time for a successful step from then on. */
+  readonly patienceMs: number;
+  /** Called after each step with `ok`, or with code and outcome of its failure. */
+  readonly onStep: (result: string) => void;
+}
+
+/**
+ * Repeats a step until one succeeds after the faults have ended.
+ *
+ * @throws if a step fails in an unexpected way, or the user makes no progress
+ */
+export async function drive(step: () => Promise<void>, options: DriveOptions): Promise<void> {
+  const { pauseMs, ending, patienceMs, onStep } = options;
+  let isOver = false;
+  let lastFailure = "none";
+  const repeat = async () => {
+    while (!isOver) {
+      try {
+        await step();
+        onStep("ok");
+        if (ending.aborted) return;
+      } catch (error) {
+        if (!isExpected(error)) throw error;
+        lastFailure = error.message;
+        onStep(`${error.code} (${error.outcome})`);
+      }
+      await delay(pauseMs(), null, ending.aborted ? {} : { signal: ending }).catch(() => {});
+    }
+  };
+  const steps = repeat();
+  if (!ending.aborted) {
+    await Promise.race([
+      steps,
+      new Promise((end) => ending.addEventListener("abort", end)),
+    ]);
+  }
+  await within(patienceMs, steps, { detail: () => `Last failure: ${lastFailure}` }).finally(() =>
+    isOver = true
+  );
+}
+
+/** Waits for all concurrent parts of a step, so that none outlives it; throws the worst failure. */
+export async function allEnded(parts: readonly Promise<unknown>[]): Promise<void> {
+  const errors = (await Promise.allSettled(parts))
+    .flatMap((part) => part.status === "rejected" ? [part.reason] : []);
+  if (errors.length > 0) throw errors.find((error) => !isExpected(error)) ?? errors[0];
+}

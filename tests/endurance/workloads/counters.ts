@@ -1,0 +1,35 @@
+/**
+ * Bursts of additions to hot counters, by `increment` and by the `sum` of Deno KV.
+ *
+ * @module
+ */
+
+import { type KvU64, openKv } from "@raftkv/denokv";
+import { Tally } from "../judges/tally.ts";
+import { allEnded, type Workload } from "../workload.ts";
+
+const KEY = "own/counter";
+
+/** Each addition counts once, also beyond the 64 writes that a client sends at a time. */
+export const COUNTERS: Workload = {
+  users: 3,
+  pauseMs: 1_500,
+  create() {
+    const [increments, sums] = [new Tally(), new Tally()];
+    return {
+      async step({ kv, draw, connectOptions }) {
+        await using database = await openKv({ ...connectOptions, database: "own" });
+        const add = draw.pick([
+          () => increments.add(() => kv.increment(KEY)),
+          () => sums.add(() => database.atomic().sum([KEY], 1n).commit()),
+        ]);
+        await allEnded(Array.from({ length: draw.size(100) }, add));
+      },
+      async verify({ kv, connectOptions }) {
+        await using database = await openKv({ ...connectOptions, database: "own" });
+        await increments.read(async () => (await kv.get<number>(KEY))?.value ?? 0);
+        await sums.read(async () => Number((await database.get<KvU64>([KEY])).value?.value ?? 0));
+      },
+    };
+  },
+};

@@ -1,0 +1,36 @@
+/**
+ * Concurrent updates of one document, which counts them.
+ *
+ * @module
+ */
+
+import type { StoredEntry } from "@raftkv/client";
+import { Tally } from "../judges/tally.ts";
+import type { User } from "../user.ts";
+import { allEnded, type Workload } from "../workload.ts";
+
+const KEY = "own/document";
+
+/** No update is lost or made twice. */
+export const UPDATES: Workload = {
+  users: 3,
+  pauseMs: 1_500,
+  create() {
+    const tally = new Tally();
+    const verify = ({ kv }: User) => tally.read(async () => countOf(await kv.get(KEY)));
+    return {
+      verify,
+      async step(user) {
+        const { kv, draw } = user;
+        const text = draw.text(draw.size(131_072));
+        const update = () => kv.update(KEY, (found) => [countOf(found) + 1, text]);
+        await allEnded(Array.from({ length: draw.size(10) }, () => tally.add(update)));
+        await verify(user);
+      },
+    };
+  },
+};
+
+function countOf(found: StoredEntry | null): number {
+  return found === null ? 0 : (found.value as [number, string])[0];
+}

@@ -1,0 +1,25 @@
+/**
+ * An operator who looks at the cluster, takes snapshots and compacts the history while it is busy.
+ *
+ * @module
+ */
+
+import { assertEquals } from "@std/assert";
+import type { Workload } from "../workload.ts";
+
+/** Upkeep disturbs no other workload. */
+export const UPKEEP: Workload = {
+  users: 1,
+  pauseMs: 3_000,
+  isRoot: true,
+  create: () => ({
+    async step(user) {
+      const { kv, draw } = user;
+      assertEquals((await kv.status()).nodes.length, 3);
+      if (draw.chance(0.2)) await user.fetch("/v1/snapshot?timeout=30s", { method: "POST" });
+      if (draw.chance(0.05)) await user.fetch("/v1/snapshot?timeout=30s");
+      // So seldom that the history also reaches its own limit in a long run.
+      if (draw.chance(0.01)) await kv.compact(await user.revision());
+    },
+  }),
+};

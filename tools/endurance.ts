@@ -1,0 +1,48 @@
+/**
+ * Runs every workload against a real cluster under faults: `deno task test:endurance`.
+ *
+ * @module
+ */
+import { resolve } from "node:path";
+import { parseArgs } from "@std/cli/parse-args";
+import { existsSync } from "@std/fs/exists";
+import { launch } from "../tests/endurance/launch.ts";
+import { readFlags, usageError } from "./usage_error.ts";
+import { parseInteger } from "./whole_number.ts";
+
+const TASK = "test:endurance";
+
+const HELP = `deno task test:endurance [flags]
+
+--minutes N      begin new rounds for so long (0: one short round)
+--seed N         decides the requests and the faults, but not their timing (1)
+--checkout DIR   the checkout that nodes and command line run (this one)`;
+
+const flags = parseArgs(Deno.args, {
+  string: ["minutes", "seed", "checkout"],
+  boolean: ["help"],
+  unknown: (flag) => usageError(TASK, `Cannot take ${flag}`),
+});
+
+if (flags.help) {
+  console.log(HELP);
+  Deno.exit(0);
+}
+
+const { minutes, seed } = readFlags(TASK, () => ({
+  minutes: parseInteger("minutes", { text: flags.minutes, base: 0 }),
+  seed: parseInteger("seed", { text: flags.seed, base: 1 }),
+}));
+const checkout = resolve(flags.checkout ?? ".");
+if (!existsSync(`${checkout}/cli/main.ts`)) {
+  usageError(TASK, `Cannot use --checkout: It has no cli/main.ts: "${checkout}"`);
+}
+
+const directory = Deno.makeTempDirSync({ prefix: "raftkv_endurance_" });
+if (await launch({ minutes, seed, checkout, directory })) {
+  Deno.removeSync(directory, { recursive: true });
+} else {
+  console.log(`Journal, logs and data: ${directory}`);
+  console.log(`Repeat: deno task ${[TASK, ...Deno.args].join(" ")}`);
+  Deno.exit(1);
+}
