@@ -56,8 +56,8 @@ export function explainFence({ kind, witness }: Fence, { id, url }: Member): str
       return `${witness} has the cluster's data and knows ${id} by another data directory. Start ` +
         `${id} on that one if it exists. If a majority still has its data, replace the node, with ` +
         `an empty directory: raftkv serve --join URL --replaces ${id} --advertise ${url}. If not, ` +
-        `stop all nodes, run ${RECOVER} on the directory of ${witness} (or on this one, to give up ` +
-        `the data of ${witness}), and add the others with --join (${MANUAL})`;
+        `stop all nodes, run ${RECOVER} on the directory of ${witness}, and add the others with ` +
+        `--join. Keep this directory if clients wrote to it (${MANUAL})`;
     case "restored":
       return `Its directory is empty, and ${witness} belongs to a cluster that was restored or ` +
         "recovered. Delete the directory, then restore the same backup here, or start the node " +

@@ -114,9 +114,9 @@ const REFUSAL_HELP: ReadonlyMap<string, string> = new Map([
   ["not_a_member", "it was removed, or its log is still behind"],
   [
     "other_incarnation",
-    "its data directory is not the one that the cluster knows: start it on that one, or replace it " +
-    "with --join and --replaces; if a majority lost theirs, keep the remaining directories and run " +
-    "raftkv recover --force-new-cluster on one",
+    "a member's data directory is not the one that the cluster knows: start it on that one, or " +
+    "replace it with --join and --replaces; if a majority lost theirs, keep all directories and run " +
+    "raftkv recover --force-new-cluster on one with the data",
   ],
   ["protocol_unsupported", "the releases are too far apart: upgrade the older one"],
   ["wrong_cluster", "the two belong to different clusters: compare --cluster and --data of both"],

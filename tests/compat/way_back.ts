@@ -1,0 +1,97 @@
+// Scenarios in which an earlier release meets directories and members of today's.
+
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { createHash } from "node:crypto";
+import { EXIT } from "../../cli/exit_code.ts";
+import { Cluster } from "../process/cluster.ts";
+import { Ports } from "../process/ports.ts";
+import { MAIN, ServedNode } from "../process/served_node.ts";
+import { until } from "../process/until.ts";
+import { TemporaryDirectory } from "../support/temporary_directory.ts";
+import { lacksRelease, withRelease } from "./release.ts";
+
+/** Registers a test that gets the program of a release. */
+export function testWith(commit: string, name: string, fn: (main: string) => Promise<void>): void {
+  const lacks = lacksRelease(commit);
+  Deno.test({
+    name: `${commit}: ${name}${lacks === null ? "" : ` (skipped: ${lacks})`}`,
+    ignore: lacks !== null,
+    fn: () => withRelease(commit, ({ main }) => fn(main)),
+  });
+}
+
+/** A node returns to the release while the upgrade is postponed, and is refused after it. */
+export async function rollBack(main: string): Promise<void> {
+  using files = new TemporaryDirectory();
+  using ports = new Ports();
+  const url = `http://127.0.0.1:${ports.numbers[0]}`;
+  await using node = new ServedNode({ id: "n1", url, dataDir: files.path, origin: [], flags: [] });
+  const start = (program: string, flags: readonly string[] = []) => {
+    node.main = program;
+    node.start(flags);
+  };
+  start(MAIN, ["--cluster-version-max", "2"]);
+  await until("a write", () => node.client.put("a", 1));
+  await node.stop();
+  start(main);
+  assertEquals((await until("a read", () => node.client.get("a"))).value, 1);
+  await node.stop();
+
+  start(MAIN);
+  await untilUpgraded(node);
+  await node.kill();
+  const before = digestsIn(files.path);
+  start(main);
+  const { code, said } = await node.ended();
+  assertEquals(code, EXIT.failed);
+  assertMatch(said, /Its format is 3, the newest known here is 1/);
+  assertEquals(digestsIn(files.path), before);
+}
+
+/** A node of the release joins an upgraded cluster, gets no link and never votes. */
+export async function joinUpgraded(main: string): Promise<void> {
+  await using cluster = await Cluster.start();
+  for (const node of cluster.nodes) await untilUpgraded(node);
+  using files = new TemporaryDirectory();
+  using ports = new Ports();
+  await using old = new ServedNode({
+    ...{ id: "old", url: `http://127.0.0.1:${ports.numbers[0]}`, dataDir: files.path, main },
+    ...{ origin: ["--join", cluster.urls.join(), "--replaces", "n3"], flags: [] },
+  });
+  old.start();
+  await old.report("a refusal", (each) => JSON.stringify(each).includes("protocol_unsupported"));
+  const { members } = await (await cluster.leader()).client.members();
+  assertEquals(members.map(({ role }) => role), ["candidate", "voter", "voter", "voter"]);
+}
+
+/** Two empty nodes find the data on a member of the release that has no leader and dials neither. */
+export async function loseVolumes(main: string): Promise<void> {
+  await using cluster = await Cluster.start([], { main });
+  const keeper = cluster.nodes[2]!;
+  await until("all directories to be known", async () => {
+    return (await keeper.client.members()).members.every(({ incarnation }) => incarnation);
+  });
+  const lost = cluster.nodes.slice(0, 2);
+  for (const node of lost) await node.kill();
+  for (const node of lost) {
+    await Deno.remove(node.dataDir, { recursive: true });
+    node.main = MAIN;
+    node.start();
+  }
+  for (const node of lost) {
+    const { code, said } = await node.ended();
+    assertEquals(code, EXIT.notAMember);
+    assertStringIncludes(said, "n3 has the cluster's data");
+  }
+}
+
+async function untilUpgraded(node: ServedNode): Promise<void> {
+  await node.report("version 3", (each) => each.event === "cluster_version" && each.version === 3);
+}
+
+function digestsIn(directory: string): Record<string, string> {
+  return Object.fromEntries([...Deno.readDirSync(directory)].map(({ name }) => {
+    const bytes = Deno.readFileSync(`${directory}/${name}`);
+    return [name, createHash("sha256").update(bytes).digest("hex")];
+  }));
+}
