@@ -9,13 +9,14 @@ import type { LogIndex, NodeId } from "./raft/ids.ts";
 import type { Member } from "./raft/configuration.ts";
 import type { DurableState, PersistBatch } from "./raft/persist.ts";
 import type { SnapshotChunk, SnapshotMeta, SnapshotPoint } from "./raft/snapshot.ts";
+import type { StateRestorer } from "./replica/state_machine.ts";
 
 /**
  * The durable state of a node: log, term, vote and snapshots.
  *
  * The host calls `append`, `reclaimRoom`, `compact` and `installSnapshot` one at a time; other
- * calls may run beside them. If a call fails with another error than {@linkcode StorageFullError},
- * the host must stop the node, since the state on disk is unknown.
+ * calls may run beside them. If a call fails with another error than {@linkcode StorageFullError}
+ * or `DecodeError`, the host must stop the node, since the state on disk is unknown.
  */
 export interface Storage {
   /** The state at opening. The host reads it before the first write, which frees it. */
@@ -49,6 +50,7 @@ export interface Storage {
    *
    * @param slices The state's bytes, produced lazily.
    * @param isUrgent Whether to write without pauses, called before each; never if not given.
+   * @throws {DecodeError} if `slices` throws it; nothing has changed then
    */
   saveSnapshot(
     point: SnapshotPoint,
@@ -80,8 +82,9 @@ export interface Storage {
    * the last entry that the snapshot covers.
    *
    * @returns false if the digest does not match. The received bytes are then deleted.
+   * @throws {DecodeError} if the verifier refuses the bytes; they are deleted, and nothing else changes
    */
-  installSnapshot(meta: SnapshotMeta): Promise<boolean>;
+  installSnapshot(meta: SnapshotMeta, verifier?: StateRestorer): Promise<boolean>;
 
   /** Closes the files and unlocks the directory, after all other calls have ended. */
   close(): Promise<void>;

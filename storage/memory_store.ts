@@ -20,6 +20,8 @@ import {
   type Term,
   TERM_ZERO,
 } from "@raftkv/core/raft";
+import type { StateRestorer } from "@raftkv/core/replica";
+import { LOADED_BYTES } from "./snapshot/load_snapshot.ts";
 import { isSameSnapshot } from "./snapshot/snapshot_receiver.ts";
 import { yieldToEventLoop } from "./snapshot/snapshot_throttle.ts";
 import { validateBatch } from "./validate_batch.ts";
@@ -48,14 +50,20 @@ interface Disk {
 /** A store in memory. Each call takes effect when it resolves. */
 export class MemoryStore implements Storage {
   readonly #disk: Disk;
+  readonly #pause: (() => Promise<void>) | undefined;
   #staged:
     | { readonly meta: SnapshotMeta; readonly chunks: Uint8Array[]; sizeBytes: number }
     | null = null;
   #recovered: DurableState | null;
   #isOpen = true;
 
-  /** Opens an empty store. */
-  constructor() {
+  /**
+   * Opens an empty store.
+   *
+   * @param options `pause` lets other work run between two slices of a snapshot.
+   */
+  constructor(options: { readonly pause?: () => Promise<void> } = {}) {
+    this.#pause = options.pause;
     this.#disk = {
       hardState: { term: TERM_ZERO, votedFor: null },
       base: POSITION_ZERO,
@@ -124,7 +132,7 @@ export class MemoryStore implements Storage {
     for (const slice of slices) {
       hash.update(slice);
       chunks.push(slice.slice());
-      await this.#turn();
+      await this.#turn(this.#pause);
     }
     await this.#turn();
     const state = concatenated(chunks);
@@ -161,7 +169,7 @@ export class MemoryStore implements Storage {
   }
 
   /** Verifies the received snapshot and installs it. */
-  async installSnapshot(meta: SnapshotMeta): Promise<boolean> {
+  async installSnapshot(meta: SnapshotMeta, verifier?: StateRestorer): Promise<boolean> {
     await this.#turn();
     this.#recovered = null;
     const staged = this.#staged;
@@ -169,8 +177,12 @@ export class MemoryStore implements Storage {
     if (staged === null || !isSameSnapshot(staged.meta, meta)) return false;
     const state = concatenated(staged.chunks);
     const hash = createHash("sha256");
-    hash.update(state);
+    await this.#inSlices(state, (slice) => hash.update(slice));
     if (hash.digest("hex") !== meta.digest) return false;
+    if (verifier !== undefined) {
+      await this.#inSlices(state, (slice) => verifier.push(slice));
+      verifier.finish();
+    }
     const newest = this.#disk.snapshots[0]?.meta.last.index ?? 0;
     if (newest >= meta.last.index) return true;
     this.#keep({ meta, state });
@@ -186,6 +198,13 @@ export class MemoryStore implements Storage {
     this.#isOpen = false;
   }
 
+  async #inSlices(state: Uint8Array, take: (slice: Uint8Array) => void): Promise<void> {
+    for (let at = 0; at < state.length; at += LOADED_BYTES) {
+      take(state.subarray(at, at + LOADED_BYTES));
+      await this.#turn(this.#pause);
+    }
+  }
+
   #keep(snapshot: MemorySnapshot): void {
     const { index } = snapshot.meta.last;
     const others = this.#disk.snapshots.filter(({ meta }) => meta.last.index !== index);
@@ -194,8 +213,8 @@ export class MemoryStore implements Storage {
   }
 
   /** Leaves time for a crash between a call and its effect. */
-  async #turn(): Promise<void> {
-    await Promise.resolve();
+  async #turn(pause?: () => Promise<void>): Promise<void> {
+    await pause?.();
     if (!this.#isOpen) throw new Error("Cannot use the store: It is closed");
   }
 }

@@ -12,7 +12,7 @@ export { readJoining, writeJoining } from "./directory/join_marker.ts";
 export type { NodeIdentity } from "./identity.ts";
 export { openStore, readIdentity, type StoreOptions } from "./open_store.ts";
 export type { ReadProgress } from "./read_progress.ts";
-export type { Pause } from "./snapshot/snapshot_throttle.ts";
+export { type Pause, pauseFor } from "./snapshot/snapshot_throttle.ts";
 export { clearUnusedLog } from "./recovery/discard_unused_log.ts";
 export { type Directory, type File, type Lock, NoSpaceError, type Vfs } from "./vfs/vfs.ts";
 export * from "./deprecated.ts";

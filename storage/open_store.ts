@@ -5,6 +5,7 @@
  */
 
 import { LIMITS, type Storage, StorageFullError } from "@raftkv/core";
+import type { StateRestorer } from "@raftkv/core/replica";
 import { denoVfs } from "./vfs/deno_vfs.ts";
 import { LostLogError, UnsupportedFormatError } from "./errors.ts";
 import { HEADER_BYTES_MAX } from "./wal/file_header.ts";
@@ -18,12 +19,12 @@ import {
   repairLog,
 } from "./recovery/repair.ts";
 import { ProgressMeter, type ReadProgress } from "./read_progress.ts";
-import { planRecovery } from "./recovery/recovery_plan.ts";
+import { planRecovery, type RecoveryPlan } from "./recovery/recovery_plan.ts";
 import { ReservedSpace } from "./directory/reserved_space.ts";
 import { parseSegmentHeader, SEGMENT_VERSION_MAX } from "./wal/segment.ts";
 import { findSegments, segmentFilesIn } from "./wal/segment_files.ts";
 import { type Pause, pauseFor } from "./snapshot/snapshot_throttle.ts";
-import { findSnapshots } from "./snapshot/find_snapshots.ts";
+import { findSnapshots, type FoundSnapshot, tryLoading } from "./snapshot/find_snapshots.ts";
 import {
   type Directory,
   type Lock,
@@ -49,6 +50,13 @@ export interface StoreOptions extends NodeIdentity {
   readonly pause?: Pause;
   /** Reports repeatedly how much of the directory has been read. */
   readonly onProgress?: (progress: ReadProgress) => void;
+  /**
+   * Begins to restore the state machine. The store opens with the newest snapshot that a restorer has
+   * finished, and passes over those that it refuses. By default the store trusts the digest.
+   */
+  readonly restorer?: () => StateRestorer;
+  /** Reports a snapshot that the restorer refused. */
+  readonly onUnloadable?: (error: Error) => void;
 }
 
 /**
@@ -116,11 +124,11 @@ export async function openLocked(
   options: StoreOptions,
 ): Promise<Storage> {
   const { clusterId, nodeId, segmentBytesMax = LIMITS.segmentBytesMax } = options;
-  const { pause = pauseFor, onProgress = () => {}, reserveBytes: sizeBytes = 0 } = options;
+  const { pause = pauseFor, reserveBytes: sizeBytes = 0 } = options;
   const identity: NodeIdentity = { clusterId, nodeId };
   const start = await withReservedSpace(
     directory,
-    () => recoverDirectory(directory, { identity, segmentBytesMax, onProgress }),
+    () => recoverDirectory(directory, { ...options, identity, segmentBytesMax }),
   );
   const wal = new Wal({ directory, identity, segmentBytesMax, ...start });
   const { recovered, snapshots } = start;
@@ -143,23 +151,49 @@ async function withReservedSpace<T>(directory: Directory, work: () => Promise<T>
   }
 }
 
+interface Recovering extends StoreOptions {
+  readonly identity: NodeIdentity;
+  readonly segmentBytesMax: number;
+}
+
 async function recoverDirectory(
   directory: Directory,
-  { identity, segmentBytesMax, onProgress }: {
-    readonly identity: NodeIdentity;
-    readonly segmentBytesMax: number;
-    readonly onProgress: (progress: ReadProgress) => void;
-  },
+  options: Recovering,
 ): Promise<OpenedDirectory> {
+  const { identity, segmentBytesMax } = options;
   const names = await directory.list();
-  const meter = await ProgressMeter.over(directory, { names, onProgress });
-  const found = {
-    segments: await findSegments(directory, { names, meter }),
-    snapshots: await findSnapshots(directory, { names, meter }),
-  };
-  const plan = planRecovery(found, { path: directory.path, identity });
+  const plan = await planAndRestore(directory, { ...options, names });
   await removeUnfinished(directory, names);
   return plan === null
     ? await initializeLog(directory, identity)
     : await repairLog(directory, { plan, segmentBytesMax });
+}
+
+/** Plans the recovery, and plans it again for as long as the chosen snapshot does not load. */
+async function planAndRestore(
+  directory: Directory,
+  options: Recovering & { readonly names: readonly string[] },
+): Promise<RecoveryPlan | null> {
+  const { names, identity, restorer, onUnloadable, onProgress = () => {} } = options;
+  const meter = await ProgressMeter.over(directory, { names, onProgress });
+  const segments = await findSegments(directory, { names, meter });
+  const planWith = (snapshots: readonly FoundSnapshot[]) =>
+    planRecovery({ segments, snapshots }, { path: directory.path, identity });
+  let snapshots = await findSnapshots(directory, { names, meter });
+  let plan = planWith(snapshots);
+  while (restorer !== undefined && plan?.snapshots[0] !== undefined) {
+    const { last } = plan.snapshots[0].meta;
+    const place = snapshots.findIndex(({ index }) => index === last.index);
+    const tried = await tryLoading(directory, { found: snapshots[place]!, restorer: restorer() });
+    if (tried.refusal === undefined) break;
+    const older = snapshots.slice(place + 1).map(({ name }) => name);
+    snapshots = [
+      ...snapshots.slice(0, place),
+      tried,
+      ...await findSnapshots(directory, { names: older }),
+    ];
+    plan = planWith(snapshots);
+    onUnloadable?.(new Error(`Cannot load "${tried.name}": ${tried.refusal.message}`));
+  }
+  return plan;
 }

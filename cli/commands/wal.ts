@@ -43,13 +43,17 @@ export const walCommand: Command = {
   run: (invocation) => runSubcommand(invocation, { command: "wal", verbs: { dump, verify } }),
 };
 
-const loadInspect = () => import("@raftkv/storage/inspect");
+async function loadInspect() {
+  const { KvStateMachine } = await import("@raftkv/core/kv");
+  const verifier = () => new KvStateMachine().verifier();
+  return { ...await import("@raftkv/storage/inspect"), verifier };
+}
 
 async function dump({ output }: Invocation, path: string): Promise<ExitCode> {
   checkIsOfOneNode(path);
-  const { dumpDirectory } = await loadInspect();
+  const { dumpDirectory, verifier } = await loadInspect();
   let isDamaged = false;
-  for await (const item of dumpDirectory(path)) {
+  for await (const item of dumpDirectory(path, { verifier })) {
     if (item.kind !== "record") isDamaged ||= item.report.condition === "damaged";
     await output.write(output.isJson ? JSON.stringify(jsonOfItem(item)) : describeItem(item));
   }
@@ -58,7 +62,7 @@ async function dump({ output }: Invocation, path: string): Promise<ExitCode> {
 
 async function verify({ output, context }: Invocation, path: string): Promise<ExitCode> {
   checkIsOfOneNode(path);
-  const { inspectDirectory } = await loadInspect();
+  const { inspectDirectory, verifier } = await loadInspect();
   const painter = new ProgressBar(context.stderr);
   const startedMs = performance.now();
   const onProgress = ({ bytesRead, bytesTotal }: ReadProgress) => {
@@ -66,7 +70,7 @@ async function verify({ output, context }: Invocation, path: string): Promise<Ex
     const elapsedMs = performance.now() - startedMs;
     painter.paint({ count, unit: "MB", bytes: bytesRead, bytesTotal, elapsedMs });
   };
-  const report = await inspectDirectory(path, { onProgress });
+  const report = await inspectDirectory(path, { onProgress, verifier });
   await painter.clear();
   await output.result({
     json: { ...report, outlook: jsonOfOutlook(report.outlook) },
@@ -90,12 +94,13 @@ const BYTES_PER_MB = 1_000_000;
 
 function describe(report: DirectoryReport): string {
   const { segments, snapshots, otherNames, outlook, isDamaged } = report;
+  const isNewer = [...snapshots, ...segments].some(({ condition }) => condition === "newer");
   return [
     describeOwner(report),
     ...snapshots.map(describeSnapshot),
     ...segments.map(describeSegment),
     ...otherNames.map((name) => `${name}  not looked at`),
     ...describeOutlook(outlook),
-    isDamaged ? "DAMAGED" : "sound",
+    isNewer ? "written by a later release" : isDamaged ? "DAMAGED" : "sound",
   ].join("\n");
 }

@@ -6,6 +6,7 @@
 
 import type { Invocation } from "../command.ts";
 import { CommandFailure, UsageError } from "../failures.ts";
+import { KvStateMachine } from "@raftkv/core/kv";
 import type { Member, NodeId } from "@raftkv/core/raft";
 import { parseNodeId, parseNodeUrl } from "@raftkv/server";
 import { type DirectoryReport, inspectDirectory } from "@raftkv/storage/inspect";
@@ -20,7 +21,8 @@ export async function forceNewCluster(invocation: Invocation): Promise<ExitCode>
   const { flags } = invocation;
   const settings = settingsOf(invocation);
   const { directory, id } = settings;
-  const found = await inspectDirectory(directory);
+  const verifier = () => new KvStateMachine().verifier();
+  const found = await inspectDirectory(directory, { verifier });
   if (found.outlook.kind === "refused") throw found.outlook.error;
   const explanation = explain(found);
   if (!flags.has("yes") && !await confirm(invocation, { explanation, word: id })) {
@@ -31,6 +33,7 @@ export async function forceNewCluster(invocation: Invocation): Promise<ExitCode>
   let rebuilt: Rebuilt | null = null;
   const rescue = await recoverAsNewCluster(directory, {
     nodeId: id,
+    verifier,
     rebuild: async (store) => {
       const { snapshot } = store.recovered;
       const member = memberFrom(settings, snapshot?.configuration.members ?? []);

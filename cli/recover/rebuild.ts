@@ -7,6 +7,7 @@
 import { LIMITS, type Storage } from "@raftkv/core";
 import { encodeConfiguration } from "@raftkv/core/codec";
 import { KvStateMachine } from "@raftkv/core/kv";
+import { verifiedSlices } from "@raftkv/core/replica";
 import {
   configurationOf,
   type DurableState,
@@ -72,7 +73,7 @@ export async function rebuildFrom(
       point,
       entries: [trace],
       stateVersion: machine.version,
-      slices: machine.snapshot(),
+      slices: verifiedSlices(machine.snapshot(), machine),
     },
   };
 }

@@ -45,7 +45,7 @@ async function openStream(path: string): Promise<ReadableStream<Uint8Array>> {
  */
 export async function writeWhole(
   path: string,
-  write: (put: (bytes: Uint8Array) => Promise<void>) => Promise<void>,
+  write: (put: (bytes: Uint8Array) => Promise<void>, draft: string) => Promise<void>,
 ): Promise<void> {
   const draft = `${path}.partial`;
   const file = await Deno.open(draft, { write: true, create: true, truncate: true, mode: 0o600 })
@@ -57,7 +57,7 @@ export async function writeWhole(
     if (Deno.build.os !== "windows") await Deno.chmod(draft, 0o600);
     await write(async (bytes) => {
       for (let at = 0; at < bytes.length;) at += await file.write(bytes.subarray(at));
-    });
+    }, draft);
     await file.sync();
     file.close();
   } catch (error) {

@@ -6,6 +6,7 @@
  */
 
 import { KvStateMachine } from "@raftkv/core/kv";
+import { verifiedSlices } from "@raftkv/core/replica";
 import { parseClusterList, parseNodeId } from "@raftkv/server";
 import type { BackupSummary } from "@raftkv/storage/backup";
 import { createDataDirectory } from "@raftkv/storage/plant";
@@ -42,7 +43,7 @@ export async function restore(invocation: Invocation, path: string): Promise<Exi
     identity,
     point,
     stateVersion: machine.version,
-    slices: machine.snapshot(),
+    slices: verifiedSlices(machine.snapshot(), machine),
   });
   const { index } = meta.last;
   const ids = members.map((member) => member.id).join(", ");

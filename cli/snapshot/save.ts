@@ -1,9 +1,11 @@
 /**
- * `raftkv snapshot save`: receives a backup and verifies it before the file gets its name.
+ * `raftkv snapshot save`: receives a backup and decodes it before the file gets its name.
  *
  * @module
  */
 
+import { DecodeError } from "@raftkv/core/codec";
+import { KvStateMachine } from "@raftkv/core/kv";
 import { BackupReader, type BackupSummary } from "@raftkv/storage/backup";
 import type { ConnectOptions } from "@raftkv/client";
 import type { Invocation } from "../command.ts";
@@ -11,7 +13,7 @@ import { endpointsOf, transportFor } from "../connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { CommandFailure, reasonOf } from "../failures.ts";
 import { ProgressBar } from "../progress.ts";
-import { jsonOfBackup, writeWhole } from "./backup_file.ts";
+import { jsonOfBackup, stateOf, writeWhole } from "./backup_file.ts";
 import { stopSignal } from "../stop_signal.ts";
 import { download } from "../download.ts";
 
@@ -56,7 +58,7 @@ async function keep(
   using stop = stopSignal(context);
   const stoppable = body.pipeThrough(new TransformStream<Uint8Array, Uint8Array>(), stop);
   try {
-    await writeWhole(path, async (put) => {
+    await writeWhole(path, async (put, draft) => {
       for await (const piece of withoutSilence(stoppable)) {
         reader.push(piece);
         await put(piece);
@@ -67,6 +69,7 @@ async function keep(
       }
       // Throws for an incomplete backup, before the file gets its name.
       reader.finish();
+      await verifyState(draft);
     });
   } catch (error) {
     if (!stop.signal.aborted) throw error;
@@ -75,6 +78,19 @@ async function keep(
     await painter.clear();
   }
   return reader.finish();
+}
+
+/** Decodes the state of a backup whose digest matches. */
+async function verifyState(path: string): Promise<void> {
+  const verifier = new KvStateMachine().verifier();
+  try {
+    for await (const slice of stateOf(path)) verifier.push(slice);
+    verifier.finish();
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    const message = `Cannot save a backup that would not load: ${error.reason}`;
+    throw new CommandFailure(message, { code: "damaged", exitCode: EXIT.damaged });
+  }
 }
 
 async function* withoutSilence(body: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {

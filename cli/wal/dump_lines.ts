@@ -33,7 +33,10 @@ export function describeItem(item: DumpItem): string {
 
 /** Returns the line of a snapshot. */
 export function describeSnapshot(report: SnapshotReport): string {
-  const { name, sizeBytes, condition, meta, reason } = report;
+  const { name, sizeBytes, condition, meta, isDecoded } = report;
+  const reason = condition === "sound" && isDecoded === false
+    ? "Only its digest is checked: It is of another state machine"
+    : report.reason;
   const content = meta === null
     ? ""
     : `  up to ${position(meta.last)}, voters ${meta.configuration.voters.join(",")}, ` +

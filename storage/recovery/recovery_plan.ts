@@ -5,9 +5,11 @@
  * @module
  */
 
+import { UnknownFormatError } from "@raftkv/core/codec";
 import { type HardState, type LogPosition, POSITION_ZERO } from "@raftkv/core/raft";
 import {
   CorruptLogError,
+  DirectoryUnusableError,
   IdentityMismatchError,
   LostLogError,
   UnsupportedFormatError,
@@ -76,6 +78,7 @@ export interface RecoveryPlan {
  * @throws {CorruptLogError} if no crash explains what was found and no other node can replace it
  * @throws {LostLogError} if the end of the log or the last vote may be missing
  * @throws {IdentityMismatchError} if it belongs to another node
+ * @throws {DirectoryUnusableError} if another state machine wrote its snapshot
  * @throws {UnsupportedFormatError} if a later release wrote it
  */
 export function planRecovery(
@@ -88,6 +91,7 @@ export function planRecovery(
     throw new LostLogError({ file: path, offsetBytes: null, reason });
   }
   checkHeaders(found, identity);
+  checkStateFormats(found, path);
   const start = found.segments.findLastIndex(({ reading }) =>
     reading.kind === "scanned" && reading.header.startsAnew
   );
@@ -123,6 +127,16 @@ function checkHeaders(found: Found, identity: NodeIdentity): void {
     if (owner !== null && !isSameNode(owner, identity)) {
       throw new IdentityMismatchError({ file: name, expected: identity, found: owner });
     }
+  }
+}
+
+/** Refuses a state that this program does not know: it would misread the log, too. */
+function checkStateFormats({ snapshots }: Found, path: string): void {
+  for (const { name, refusal } of snapshots) {
+    if (!(refusal instanceof UnknownFormatError)) continue;
+    throw refusal.newer === null
+      ? new DirectoryUnusableError(path, refusal.reason)
+      : new UnsupportedFormatError(name, refusal.newer);
   }
 }
 
@@ -231,7 +245,11 @@ function factsOf(snapshot: FoundSnapshot, log: RecoveredLog): SnapshotFacts {
     : log.termAt(last.index) === last.term
     ? "within"
     : "outside";
-  const content = snapshot.content === "sound" ? "sound" : "damaged";
+  const content = snapshot.refusal !== undefined
+    ? "unloadable"
+    : snapshot.content === "sound"
+    ? "sound"
+    : "damaged";
   return { content, place, logReached: header.logReaches };
 }
 

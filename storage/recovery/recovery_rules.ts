@@ -136,9 +136,9 @@ export const SEGMENT_TABLE: readonly Row<SegmentFacts, SegmentVerdict>[] = [
 export interface SnapshotFacts {
   /**
    * `sound`: its digest matches. `damaged`: only its header is readable. `unreadable`: its header
-   * is not.
+   * is not. `unloadable`: its digest matches, and the state machine refuses it.
    */
-  readonly content: "sound" | "damaged" | "unreadable";
+  readonly content: "sound" | "damaged" | "unreadable" | "unloadable";
   /**
    * `within`: the log holds its last entry or begins right after it. `below`: the log begins later.
    * `outside`: the log ends earlier or holds another entry there.
@@ -197,6 +197,23 @@ export const SNAPSHOT_TABLE: readonly Row<SnapshotFacts, SnapshotVerdict>[] = [
   },
   {
     when: { content: "damaged", place: "outside", logReached: true },
+    verdict: { action: "refuse", as: "lost", reason: LOST_ENTRIES },
+  },
+  // The file is as it was written, and a later release may read it.
+  {
+    when: { content: "unloadable", place: "within" },
+    verdict: { action: "pass" },
+  },
+  {
+    when: { content: "unloadable", place: "below" },
+    verdict: { action: "pass" },
+  },
+  {
+    when: { content: "unloadable", place: "outside", logReached: false },
+    verdict: { action: "pass" },
+  },
+  {
+    when: { content: "unloadable", place: "outside", logReached: true },
     verdict: { action: "refuse", as: "lost", reason: LOST_ENTRIES },
   },
 ];

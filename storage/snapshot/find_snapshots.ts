@@ -5,9 +5,12 @@
  */
 
 import { createHash } from "node:crypto";
+import type { DecodeError } from "@raftkv/core/codec";
+import type { StateRestorer } from "@raftkv/core/replica";
 import type { LogIndex } from "@raftkv/core/raft";
 import { HEADER_BYTES_MAX, type ParsedHeader } from "../wal/file_header.ts";
 import type { ProgressMeter } from "../read_progress.ts";
+import { loadSnapshot } from "./load_snapshot.ts";
 import { parseSnapshotHeader, type SnapshotHeader, snapshotIndexOf } from "./snapshot_header.ts";
 import { type Directory, type File, readStart } from "../vfs/vfs.ts";
 
@@ -21,6 +24,8 @@ export interface FoundSnapshot {
   readonly header: ParsedHeader<SnapshotHeader>;
   /** Whether size and digest match; unchecked if a newer snapshot is sound, unless all are read. */
   readonly content: "sound" | "damaged" | "unchecked";
+  /** The reason why the state machine refused a content whose digest matches. */
+  readonly refusal?: DecodeError;
 }
 
 /** Reads the snapshots among `names`, newest first, until one is sound, or all of them. */
@@ -28,7 +33,7 @@ export async function findSnapshots(
   directory: Directory,
   { names, meter, readsAll = false }: {
     readonly names: readonly string[];
-    readonly meter: ProgressMeter;
+    readonly meter?: ProgressMeter;
     readonly readsAll?: boolean;
   },
 ): Promise<FoundSnapshot[]> {
@@ -43,12 +48,23 @@ export async function findSnapshots(
         : await contentOf(file, { header, meter });
       isOneSound ||= content === "sound";
       found.push({ name, index, header, content });
-      meter.done(name);
+      meter?.done(name);
     } finally {
       file.close();
     }
   }
   return found;
+}
+
+/** Passes a sound snapshot to a restorer. Returns it with the refusal, if there is one. */
+export async function tryLoading(
+  directory: Directory,
+  { found, restorer }: { readonly found: FoundSnapshot; readonly restorer: StateRestorer },
+): Promise<FoundSnapshot> {
+  const { name, header, content } = found;
+  if (content !== "sound" || header.kind !== "header") return found;
+  const refusal = await loadSnapshot(directory, { name, headerBytes: header.sizeBytes, restorer });
+  return refusal === null ? found : { ...found, refusal };
 }
 
 function snapshotFilesIn(names: readonly string[]): { name: string; index: LogIndex }[] {
@@ -64,7 +80,7 @@ async function contentOf(
   file: File,
   { header, meter }: {
     readonly header: ParsedHeader<SnapshotHeader>;
-    readonly meter: ProgressMeter;
+    readonly meter: ProgressMeter | undefined;
   },
 ): Promise<"sound" | "damaged"> {
   if (header.kind !== "header") return "damaged";
@@ -75,7 +91,7 @@ async function contentOf(
   for (let offsetBytes = 0; offsetBytes < meta.sizeBytes; offsetBytes += SLICE_BYTES) {
     const count = await file.readAt(header.sizeBytes + offsetBytes, slice);
     hash.update(slice.subarray(0, count));
-    meter.within(header.sizeBytes + offsetBytes + count);
+    meter?.within(header.sizeBytes + offsetBytes + count);
   }
   return hash.digest("hex") === meta.digest ? "sound" : "damaged";
 }

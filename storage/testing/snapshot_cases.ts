@@ -4,8 +4,9 @@
  * @module
  */
 
-import { assert, assertEquals, assertFalse } from "@std/assert";
+import { assert, assertEquals, assertFalse, assertRejects } from "@std/assert";
 import type { Storage } from "@raftkv/core";
+import { DecodeError } from "@raftkv/core/codec";
 import type { DurableState, LogIndex, SnapshotMeta } from "@raftkv/core/raft";
 import {
   batchOf,
@@ -35,6 +36,30 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
       assertEquals(meta.sizeBytes, stateOf(8).length);
       assertEquals(await readAll(next, meta), stateOf(8));
       assertEquals(endOf(next.recovered), positionOf(10, 1));
+      await next.close();
+    },
+  },
+  {
+    rule: "a snapshot that would not load replaces nothing, whether it is saved or received",
+    run: async (place) => {
+      const store = await openWithEntries(place, 10);
+      const kept = await save(store, 4);
+      const refuse = () => {
+        throw new DecodeError("Refused", 0);
+      };
+      const slices = slicesOf(stateOf(8)).map((slice, at) => at < 3 ? slice : refuse());
+      await assertRejects(() => store.saveSnapshot(pointOf(8, 1), slices), DecodeError);
+      const meta = await save(new MemoryStore(), 20);
+      await stageAll(store, { meta, state: stateOf(20) });
+      const seen: number[] = [];
+      const verifier = { push: (slice: Uint8Array) => seen.push(...slice), finish: refuse };
+      await assertRejects(() => store.installSnapshot(meta, verifier), DecodeError);
+      assertEquals(seen, [...stateOf(20)]);
+      await store.append(batchOf([entryOf(11, 1)]));
+      await place.crash();
+      const next = await place.open();
+      assertEquals(next.recovered.snapshot, kept);
+      assertEquals(next.recovered.entries, entriesOf(1, { first: 1, last: 11 }));
       await next.close();
     },
   },

@@ -9,6 +9,7 @@
  */
 
 import { isCorrupt, type LogPosition } from "@raftkv/core/raft";
+import type { StateRestorer } from "@raftkv/core/replica";
 import { INCARNATION_NAME, LOG_IS_GONE } from "../directory/incarnation.ts";
 import { RESERVE_NAME, UNFINISHED_RESERVE_NAME } from "../directory/reserved_space.ts";
 import { LostLogError } from "../errors.ts";
@@ -16,7 +17,6 @@ import type { NodeIdentity } from "../identity.ts";
 import { ProgressMeter, type ReadProgress } from "../read_progress.ts";
 import { UNFINISHED_NAMES } from "../recovery/repair.ts";
 import { type Found, planRecovery, type RecoveryPlan } from "../recovery/recovery_plan.ts";
-import { findSnapshots } from "../snapshot/find_snapshots.ts";
 import { snapshotIndexOf } from "../snapshot/snapshot_header.ts";
 import { denoVfs } from "../vfs/deno_vfs.ts";
 import {
@@ -38,8 +38,8 @@ import {
   type SegmentReport,
   segmentReportOf,
   type SnapshotReport,
-  snapshotReportOf,
 } from "./inspection_report.ts";
+import { inspectSnapshots } from "./inspect_snapshots.ts";
 
 export type {
   DirectoryReport,
@@ -65,6 +65,8 @@ export interface InspectOptions {
   readonly vfs?: Vfs;
   /** Reports repeatedly how much has been read. */
   readonly onProgress?: (progress: ReadProgress) => void;
+  /** Decodes each snapshot. Without it, a snapshot is sound if its digest matches. */
+  readonly verifier?: () => StateRestorer;
 }
 
 /** Number of times that a changing directory is read. */
@@ -125,7 +127,7 @@ function ownerOf({ segments, snapshots }: Found): NodeIdentity | null {
 
 async function inspectFiles(
   directory: Directory,
-  { onProgress = () => {} }: InspectOptions,
+  { onProgress = () => {}, verifier }: InspectOptions,
 ): Promise<DirectoryReport> {
   const names = await directory.list();
   const meter = await ProgressMeter.over(directory, { names, onProgress });
@@ -138,10 +140,11 @@ async function inspectFiles(
     segments.push({ ...found, reading: withoutPayloads(found.reading) });
     meter.done(name);
   }
-  const snapshots = await findSnapshots(directory, { names, meter, readsAll: true });
-  const snapshotReports = await Promise.all(snapshots.map(async (found) => {
-    return snapshotReportOf(found, await sizeOf(directory, found.name));
-  }));
+  const { snapshots, snapshotReports } = await inspectSnapshots(directory, {
+    names,
+    meter,
+    verifier,
+  });
   const found = { segments, snapshots };
   const identity = ownerOf(found);
   const outlook = forecast(found, { path: directory.path, identity, names });
@@ -303,11 +306,11 @@ export type DumpItem =
  */
 export async function* dumpDirectory(
   path: string,
-  { vfs = denoVfs, onProgress = () => {} }: InspectOptions = {},
+  { vfs = denoVfs, ...options }: InspectOptions = {},
 ): AsyncGenerator<DumpItem> {
   const directory = await openExisting(vfs, path);
   const { names, meter, snapshots } = await readStable(directory, {
-    look: () => beginReading(directory, onProgress),
+    look: () => beginReading(directory, options),
     isPlausible: () => true,
   });
   for (const report of snapshots) yield { kind: "snapshot", report };
@@ -323,15 +326,12 @@ export async function* dumpDirectory(
 
 async function beginReading(
   directory: Directory,
-  onProgress: (progress: ReadProgress) => void,
+  { onProgress = () => {}, verifier }: InspectOptions,
 ) {
   const names = await directory.list();
   const meter = await ProgressMeter.over(directory, { names, onProgress });
-  const found = await findSnapshots(directory, { names, meter, readsAll: true });
-  const snapshots = await Promise.all(found.map(async (each) => {
-    return snapshotReportOf(each, await sizeOf(directory, each.name));
-  }));
-  return { names, meter, snapshots };
+  const { snapshotReports } = await inspectSnapshots(directory, { names, meter, verifier });
+  return { names, meter, snapshots: snapshotReports };
 }
 
 /** Reads a segment; null if the node has compacted it meanwhile. */

@@ -4,6 +4,7 @@
  * @module
  */
 
+import { UnknownFormatError } from "@raftkv/core/codec";
 import type { HardState, LogPosition, SnapshotMeta } from "@raftkv/core/raft";
 import type { NodeIdentity } from "../identity.ts";
 import type { FoundSegment } from "../wal/segment_files.ts";
@@ -59,6 +60,8 @@ export interface SnapshotReport {
   readonly meta: SnapshotMeta | null;
   /** The damage, or null. */
   readonly reason: string | null;
+  /** Whether the verifier has read the whole state. It cannot read that of another state machine. */
+  readonly isDecoded?: boolean;
 }
 
 /** Result of opening the directory. */
@@ -143,7 +146,7 @@ export function segmentReportOf({ name, reading }: FoundSegment, sizeBytes: numb
 
 /** Describes a snapshot whose content was read. */
 export function snapshotReportOf(found: FoundSnapshot, sizeBytes: number): SnapshotReport {
-  const { name, header, index } = found;
+  const { name, header, index, refusal } = found;
   if (header.kind === "newer") {
     return { name, sizeBytes, condition: "newer", meta: null, reason: null };
   }
@@ -151,6 +154,10 @@ export function snapshotReportOf(found: FoundSnapshot, sizeBytes: number): Snaps
     return { name, sizeBytes, condition: "damaged", meta: null, reason: header.reason };
   }
   const { meta } = header.fields;
+  if (refusal !== undefined) {
+    const condition = refusal instanceof UnknownFormatError ? "newer" : "damaged";
+    return { name, sizeBytes, condition, meta, reason: refusal.message };
+  }
   const reason = found.content === "damaged"
     ? "Size or digest of the state does not match"
     : meta.last.index !== index

@@ -10,6 +10,7 @@
 
 import type { Storage } from "@raftkv/core";
 import type { SnapshotMeta } from "@raftkv/core/raft";
+import type { StateRestorer } from "@raftkv/core/replica";
 import { denoVfs } from "../vfs/deno_vfs.ts";
 import { DirectoryUnusableError, IdentityMismatchError } from "../errors.ts";
 import { checkIdentity, type NodeIdentity } from "../identity.ts";
@@ -27,6 +28,8 @@ export interface RecoverOptions {
   readonly nodeId: NodeIdentity["nodeId"];
   /** The file system; that of the machine by default. */
   readonly vfs?: Vfs;
+  /** Checks snapshots, so that the member opens with one that loads. */
+  readonly verifier?: () => StateRestorer;
   /** Reads the state of the member and returns the initial data of the new one. */
   readonly rebuild: (
     store: Storage,
@@ -59,7 +62,7 @@ export async function recoverAsNewCluster(
   path: string,
   options: RecoverOptions,
 ): Promise<RecoveredCluster> {
-  const { nodeId, vfs = denoVfs, rebuild } = options;
+  const { nodeId, vfs = denoVfs, rebuild, verifier } = options;
   const directory = await openExisting(vfs, path);
   const lock = await lockDirectory(directory);
   try {
@@ -72,7 +75,10 @@ export async function recoverAsNewCluster(
     // The lock is held until the new files are complete, so that no other process opens the
     // directory between.
     const borrowed = { release: () => {} };
-    const store = await openLocked(directory, borrowed, before);
+    const store = await openLocked(directory, borrowed, {
+      ...before,
+      ...verifier && { restorer: verifier },
+    });
     try {
       return await startNewCluster(directory, { before, initial: await rebuild(store, before) });
     } finally {

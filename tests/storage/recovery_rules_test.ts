@@ -18,12 +18,13 @@ const SEGMENT_FACTS: SegmentFacts[] = (["clean", "torn", "corrupt"] as const).fl
   )
 );
 
-const SNAPSHOT_FACTS: SnapshotFacts[] = (["sound", "damaged", "unreadable"] as const).flatMap(
-  (content) =>
-    (["within", "below", "outside"] as const).flatMap((place) =>
-      FLAGS.map((logReached) => ({ content, place, logReached }))
-    ),
-);
+const SNAPSHOT_FACTS: SnapshotFacts[] = (["sound", "damaged", "unreadable", "unloadable"] as const)
+  .flatMap(
+    (content) =>
+      (["within", "below", "outside"] as const).flatMap((place) =>
+        FLAGS.map((logReached) => ({ content, place, logReached }))
+      ),
+  );
 
 Deno.test("every segment that can be found has exactly one verdict", () => {
   for (const facts of SEGMENT_FACTS) decide(SEGMENT_TABLE, facts);

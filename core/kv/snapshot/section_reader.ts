@@ -148,7 +148,7 @@ export class SectionReader {
     if (endRevision <= modRevision) reader.fail("Record ended before it began");
     if (!isInOrder) reader.fail("Past records are not in order");
     if (endRevision > this.#head.revision) reader.fail("Record ended after its snapshot");
-    if (isSwept(this.#head, key, endRevision)) reader.fail("Record was swept away");
+    if (isSwept(this.#head, { key, revision: endRevision })) reader.fail("Record was swept away");
     this.#pastLast = { key, endRevision };
     this.#builder?.addPast(this.#pastLast, content.subarray(from, to));
   }

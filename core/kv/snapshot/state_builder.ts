@@ -91,15 +91,14 @@ export class StateBuilder {
 
   /** Adds a change to the log, unless it is already swept. */
   #noteChange(key: Key, revision: number): void {
-    if (!isSwept(this.#state, key, revision)) this.#state.changes.add(revision, key);
+    if (!isSwept(this.#state, { key, revision })) this.#state.changes.add(revision, key);
   }
 }
 
 /** Whether the sweep has passed the change of a key at a revision. */
 export function isSwept(
   { sweptRevision, sweptKey }: SnapshotHead,
-  key: Key,
-  revision: number,
+  { key, revision }: { readonly key: Key; readonly revision: number },
 ): boolean {
   return revision <= sweptRevision + (key <= sweptKey ? 1 : 0);
 }

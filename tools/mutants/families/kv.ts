@@ -110,8 +110,8 @@ export const KV: readonly Mutant[] = [
     row: "K8",
     bug: "after a snapshot was installed, a watch does not find what changed before it",
     file: "core/kv/snapshot/state_builder.ts",
-    anchor: "if (!isSwept(this.#state, key, revision))",
-    replacement: "if (isSwept(this.#state, key, revision))",
+    anchor: "if (!isSwept(this.#state, { key, revision }))",
+    replacement: "if (isSwept(this.#state, { key, revision }))",
     killer: { harness: "sim", seeds: 60, rules: ["I27", "I13", "I45"] },
   },
   {

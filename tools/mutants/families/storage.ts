@@ -315,8 +315,8 @@ export const STORAGE: readonly Mutant[] = [
     row: "S21",
     bug: "a snapshot older than the log's beginning is taken for the state there",
     file: "storage/recovery/recovery_rules.ts",
-    anchor: 'verdict: { action: "pass" }',
-    replacement: 'verdict: { action: "use" }',
+    anchor: '"sound", place: "below" },\n    verdict: { action: "pass" }',
+    replacement: '"sound", place: "below" },\n    verdict: { action: "use" }',
     killer: {
       harness: "test",
       file: "storage/corruption_test.ts",
