@@ -4,11 +4,12 @@
  * @module
  */
 
-import type { Key, KvRecord } from "@raftkv/core/kv";
+import type { AuthReader, Key, KvRecord } from "@raftkv/core/kv";
 import { checkAttribution } from "./exactly_once.ts";
 import { checkCausality } from "./causality.ts";
 import { describeKeyCounterexample } from "./explain.ts";
 import { resolveUnknownOutcomes } from "./unknown_outcomes.ts";
+import { checkFinalAuth } from "./final_auth.ts";
 import { type Finding, HISTORY_RULES } from "./finding.ts";
 import { type JournalEntry, journalOf } from "./journal.ts";
 import { KEY_MODEL } from "./key_model.ts";
@@ -39,6 +40,8 @@ export interface HistoryAccount {
   readonly totals?: readonly ConservedTotal[];
   /** Content of the store at the end, in the order of the keys. */
   readonly finalRecords?: readonly KvRecord[];
+  /** Settings, roles, tokens and authors at the end. */
+  readonly finalAuth?: AuthReader;
   /** True time, for leases. */
   readonly trueTime?: TrueTime;
 }
@@ -119,6 +122,7 @@ function checkLog(
     ...account.journal === undefined ? [] : checkCausality(history, places, watches),
     ...watches.flatMap((watch) => checkWatch(watch, store)),
     ...checkFinal(store, account.finalRecords),
+    ...account.finalAuth === undefined ? [] : checkFinalAuth(account.finalAuth, store),
     ...trueTime === undefined ? [] : checkLeaseTimes(journal, store, trueTime),
   ];
   const leasesExpired = store.expiries;

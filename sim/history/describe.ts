@@ -100,7 +100,7 @@ function describeCommand(command: Command): string {
     case "commit":
       return describeBranches(command);
     case "atomic_write":
-      return command.mutations.map(({ kind, key }) => `${kind} ${key}`).join(", ");
+      return command.mutations.map(({ kind, key }) => `${kind} ${show(key)}`).join(", ");
     case "open_session":
       return "open session";
     case "compact":
@@ -191,7 +191,8 @@ function describeValue(value: Uint8Array): string {
 }
 
 function show(key: Key): string {
-  return JSON.stringify(key);
+  const rest = key.length > SHOWN_KEY_BYTES_MAX ? `… (${key.length} bytes)` : "";
+  return `${JSON.stringify(key.slice(0, SHOWN_KEY_BYTES_MAX))}${rest}`;
 }
 
 function round(timeMs: number): number {
@@ -199,3 +200,4 @@ function round(timeMs: number): number {
 }
 
 const SHOWN_BYTES_MAX = 24;
+const SHOWN_KEY_BYTES_MAX = 64;

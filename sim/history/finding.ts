@@ -27,5 +27,7 @@ export const HISTORY_RULES = {
   lease: "I28 leases live as long as promised",
   fencing: "I29 fencing tokens grow",
   atomic: "I30 transactions are atomic",
+  access: "I43 callers do what their roles allow",
+  audit: "I51 the audit names the author of each change",
   vacuous: "enough happened to learn from",
 } as const satisfies Readonly<Record<string, string>>;

@@ -5,11 +5,26 @@
  * @module
  */
 
-import type { CacheableResult, Command, CommandResult } from "@raftkv/core/kv";
+import type {
+  Author,
+  CacheableResult,
+  Caller,
+  ChangedKeys,
+  Command,
+  CommandResult,
+} from "@raftkv/core/kv";
 import { appliedOf, commandOf, isRepeated, type KvOperation } from "./kv_operation.ts";
 
 /** Marks a command whose request is not known. */
 export const NOBODY: number = -1;
+
+/** The audit's record of one entry. */
+export interface AuditRecord {
+  /** The origin of the command. */
+  readonly author: Author;
+  /** The keys that the entry changed. */
+  readonly changed: ChangedKeys;
+}
 
 /** One command of the log. */
 export interface JournalEntry {
@@ -19,6 +34,10 @@ export interface JournalEntry {
   readonly term: number;
   /** That leader's clock then, in milliseconds. */
   readonly timeMs: number;
+  /** The sender. Default: one of whom nothing is known. */
+  readonly caller?: Caller;
+  /** The audit's record; null if it made none, absent if that is not known. */
+  readonly audit?: AuditRecord | null;
   /** Request. */
   readonly command: Command;
   /** Answer of the store. */

@@ -77,8 +77,14 @@ export const KEY_MODEL: Model<KeyState, KeyRequest, KeyAnswer> = {
 
 /** The value as the state of a key has it. */
 export function textOf(value: Uint8Array): string {
-  return keyFromBytes(value);
+  if (value.length < 256) return keyFromBytes(value);
+  const text = TEXTS.get(value) ?? keyFromBytes(value);
+  TEXTS.set(value, text);
+  return text;
 }
+
+/** The texts of long values, which a search visits many times. */
+const TEXTS = new WeakMap<Uint8Array, string>();
 
 function statesAfter(
   state: KeyState,

@@ -5,6 +5,7 @@
  */
 
 import type { Command, CommandResult, Key, KeyRange, KvRecord } from "@raftkv/core/kv";
+import { keyAfter } from "@raftkv/core/kv";
 import type { ReadProof } from "@raftkv/core/raft";
 import type { Operation } from "./operation.ts";
 import { bytesEqual } from "../storage/bytes_equal.ts";
@@ -72,6 +73,11 @@ export function revisionOf(answer: KvAnswer): number | null {
 /** Whether an answer is that of an earlier sending. */
 export function isRepeated(result: CommandResult): boolean {
   return "replayed" in result && result.replayed === true;
+}
+
+/** Whether a range holds exactly one key. */
+export function isOneKey({ start, end }: KeyRange): boolean {
+  return end === keyAfter(start);
 }
 
 /** Whether `key` lies in the range. */

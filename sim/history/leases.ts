@@ -36,7 +36,7 @@ export const LEASE_LATE_MS_MAX: number = 5_000;
 export function checkRenewals(journal: readonly JournalEntry[]): Finding[] {
   const findings: Finding[] = [];
   const revoked = new Map<number, number>();
-  for (const { index, result, operation } of journal) {
+  for (const { index, command, result, operation } of journal) {
     if (isRepeated(result)) continue;
     if (result.kind === "lease_granted") revoked.delete(result.lease);
     // A key that was put with a time to live got a lease of its own, perhaps of an id that was
@@ -44,6 +44,8 @@ export function checkRenewals(journal: readonly JournalEntry[]): Finding[] {
     if (result.kind === "committed") {
       for (const id of leasesIn(result.results)) revoked.delete(id);
     }
+    // An atomic write does not tell which ids its keys got.
+    if (command.kind === "atomic_write") revoked.clear();
     if (result.kind === "lease_revoked") revoked.set(result.lease, index);
     if (result.kind !== "lease_renewed") continue;
     const since = revoked.get(result.lease);

@@ -24,7 +24,8 @@ import {
   type TxnRequest,
   type ValueEncoding,
 } from "@raftkv/core/kv";
-import { isWithin } from "./kv_operation.ts";
+import { textOf } from "./key_model.ts";
+import { isOneKey, isWithin } from "./kv_operation.ts";
 
 /** A lease in force. */
 export interface ReferenceLease {
@@ -54,6 +55,8 @@ export interface ModelSnapshot {
   readonly records: ReadonlyMap<Key, KvRecord>;
   /** The leases in force. */
   readonly leases: ReadonlyMap<number, ReferenceLease>;
+  /** Returns the keys of a lease. */
+  keysOf(lease: number): readonly Key[];
 }
 
 /** The changes of one commit. */
@@ -65,7 +68,17 @@ export class ReferenceDraft {
   /** The highest id that the store gave to a lease. */
   leaseLast: number;
   readonly #store: ModelSnapshot;
-  #answerBytes = 0;
+  /** The amounts that count against the limits of a commit. */
+  readonly #used = {
+    answerBytes: 0,
+    answerRecords: 0,
+    comparedKeys: 0,
+    comparedBytes: 0,
+    deletedKeys: 0,
+    deletedKeyBytes: 0,
+  };
+  /** The keys of each lease that the commit adds to. One that leaves it meanwhile still counts. */
+  readonly #attached = new Map<number, { keys: number; bytes: number }>();
 
   /** Begins without changes. */
   constructor(store: ModelSnapshot) {
@@ -77,15 +90,34 @@ export class ReferenceDraft {
   carryOut(
     { compares = [], operations, otherwise = [] }: TxnRequest,
   ): NestedResult | RefusalReason {
+    for (const compare of compares) this.#count(compare);
+    if (this.#isTooLarge) return "range_too_large";
     const succeeded = compares.every((compare) => this.#isTrue(compare));
     const results: OperationResult[] = [];
     for (const operation of succeeded ? operations : otherwise) {
       const result = this.#do(operation);
       if (typeof result === "string") return result;
-      if (this.#answerBytes > LIMITS.commitAnswerBytesMax) return "range_too_large";
+      if (this.#isTooLarge) return "range_too_large";
       results.push(result);
     }
     return { kind: "commit", succeeded, results };
+  }
+
+  get #isTooLarge(): boolean {
+    const used = this.#used;
+    return used.answerBytes > LIMITS.commitAnswerBytesMax ||
+      used.answerRecords > LIMITS.commitAnswerRecordsMax ||
+      used.comparedKeys > LIMITS.commitRangeKeysMax ||
+      used.comparedBytes > LIMITS.commitCompareBytesMax ||
+      used.deletedKeys > LIMITS.commitRangeKeysMax ||
+      used.deletedKeyBytes > LIMITS.commitRangeKeyBytesMax;
+  }
+
+  #count(compare: Compare): void {
+    if (compare.target === "count") return;
+    const keys = isOneKey(compare) ? 1 : this.#range(compare).length;
+    if (!isOneKey(compare)) this.#used.comparedKeys += keys;
+    if (compare.target === "value") this.#used.comparedBytes += keys * compare.operand.length;
   }
 
   #do(operation: Operation): OperationResult | RefusalReason {
@@ -108,8 +140,12 @@ export class ReferenceDraft {
       }
       case "delete":
         return this.#delete({ start: operation.key, end: keyAfter(operation.key) }, operation);
-      case "delete_range":
+      case "delete_range": {
+        const keys = this.#range(operation).map(({ key }) => key);
+        this.#used.deletedKeys += keys.length;
+        this.#used.deletedKeyBytes += keyBytesOf(keys);
         return this.#delete(operation, operation);
+      }
       case "commit":
         return this.carryOut(operation);
     }
@@ -126,7 +162,7 @@ export class ReferenceDraft {
   }
 
   #leaseFor(
-    { lease, ttlMs }: PutOperation,
+    { key, lease, ttlMs }: PutOperation,
     before: KvRecord | null,
   ): { readonly lease?: number } | RefusalReason {
     const { index: sinceIndex, leases, nowMs } = this.#store;
@@ -139,7 +175,18 @@ export class ReferenceDraft {
     if (lease === undefined) return {};
     const known = leases.get(lease);
     if (known === undefined) return "lease_not_found";
-    return known.isPrivate && before?.lease !== lease ? "lease_not_found" : { lease };
+    if (before?.lease === lease) return { lease };
+    if (known.isPrivate) return "lease_not_found";
+    return this.#maybeAttach(lease, key) ? { lease } : "lease_full";
+  }
+
+  #maybeAttach(lease: number, key: Key): boolean {
+    const added = this.#attached.has(lease) ? [key] : [...this.#store.keysOf(lease), key];
+    const size = this.#attached.get(lease) ?? { keys: 0, bytes: 0 };
+    this.#attached.set(lease, size);
+    size.keys += added.length;
+    size.bytes += keyBytesOf(added);
+    return size.keys <= LIMITS.leaseKeysMax && size.bytes <= LIMITS.leaseKeyBytesMax;
   }
 
   #increment({ key, delta, min = INT64_MIN, max = INT64_MAX }: IncrementOperation):
@@ -190,7 +237,10 @@ export class ReferenceDraft {
   }
 
   #range(range: KeyRange): KvRecord[] {
-    return [...new Set([...this.#store.records.keys(), ...this.written.keys()])]
+    const keys = isOneKey(range)
+      ? [range.start]
+      : new Set([...this.#store.records.keys(), ...this.written.keys()]);
+    return [...keys]
       .filter((key) => isWithin(range, key))
       .sort()
       .map((key) => this.#get(key))
@@ -198,7 +248,9 @@ export class ReferenceDraft {
   }
 
   #shown(record: KvRecord | null): KvRecord | null {
-    if (record !== null) this.#answerBytes += record.key.length + record.value.length;
+    if (record === null) return null;
+    this.#used.answerRecords++;
+    this.#used.answerBytes += record.key.length + record.value.length;
     return record;
   }
 
@@ -216,7 +268,7 @@ function isTrueOf(record: KvRecord | null, compare: Compare): boolean {
   switch (compare.target) {
     case "value": {
       if (record === null) return false;
-      return stands(keyFromBytes(record.value), relation, keyFromBytes(compare.operand));
+      return stands(textOf(record.value), relation, textOf(compare.operand));
     }
     case "version":
       return stands(record?.version ?? 0, relation, compare.operand);
@@ -231,7 +283,13 @@ function isTrueOf(record: KvRecord | null, compare: Compare): boolean {
   }
 }
 
-function stands<T>(left: T, relation: Compare["relation"], right: T): boolean {
+/** Returns the size of all keys together. */
+export function keyBytesOf(keys: readonly Key[]): number {
+  return keys.reduce((sum, key) => sum + key.length, 0);
+}
+
+/** Whether two values stand in a relation. */
+export function stands<T>(left: T, relation: Compare["relation"], right: T): boolean {
   return { "=": left === right, "!=": left !== right, "<": left < right, ">": left > right }[
     relation
   ];

@@ -3,24 +3,33 @@
  * records, and lists of what each revision changed. It shares no code with the real one but the
  * names of things, so that the two can be held against each other.
  *
- * It knows no limit on sizes and numbers: histories that come near them are not for it.
+ * It knows the limits of one command and of one lease. It does not know those of the tables of kept
+ * replies, roles and tokens: histories that fill them are not for it.
  *
  * @module
  */
 
+import { LIMITS } from "@raftkv/core";
+import { ANONYMOUS } from "@raftkv/core/kv";
 import type {
+  AtomicWriteRequest,
+  Author,
+  AuthToken,
   Command,
   CommandResult,
   Key,
   KeyRange,
   KvRecord,
   LeaseCommand,
+  Operation,
   RefusalReason,
-  TxnCommand,
+  TxnRequest,
 } from "@raftkv/core/kv";
-import type { JournalEntry } from "./journal.ts";
+import type { AuditRecord, JournalEntry } from "./journal.ts";
 import { isWithin } from "./kv_operation.ts";
-import { ReferenceDraft, type ReferenceLease } from "./model_draft.ts";
+import { effectOf } from "./model_atomic_write.ts";
+import { ModelAuth } from "./model_auth.ts";
+import { ReferenceDraft, type ReferenceLease, stands } from "./model_draft.ts";
 import { ReferenceMemory } from "./reference_memory.ts";
 
 /** Change of one key by one revision. */
@@ -47,6 +56,9 @@ export interface ReferenceExpiry {
   readonly sinceIndex: number;
 }
 
+/** The number of expired leases and keys after which an entry leaves the rest to the next. */
+const EXPIRED_MAX = 1_024;
+
 /** The store, entry by entry. */
 export class ModelStore {
   /** The store's revision. */
@@ -67,25 +79,40 @@ export class ModelStore {
   readonly changes: Map<number, readonly ReferenceChange[]> = new Map();
   /** The leases that ran out. */
   readonly expiries: ReferenceExpiry[] = [];
+  /** Settings, roles and tokens. */
+  readonly auth: ModelAuth = new ModelAuth();
+  /** The author of each key that was written under the audit. */
+  readonly authors: Map<Key, Author> = new Map();
+  /** The audit's record of the last entry; null if it made none. */
+  audit: AuditRecord | null = null;
+  /** The date, in milliseconds since 1970. */
+  dateMs = 0;
   readonly #versions = new Map<Key, { readonly revision: number; record: KvRecord | null }[]>();
   readonly #memory = new ReferenceMemory();
   #last: { readonly term: number; readonly timeMs: number } | null = null;
 
   /** Carries out an entry. */
-  apply({ index, term, timeMs, command }: JournalEntry): CommandResult {
+  apply({ index, term, timeMs, command, caller = ANONYMOUS }: JournalEntry): CommandResult {
+    const { auth, revision: first } = this;
+    const wasAudited = auth.isAudited;
     this.index = index;
     this.#advance(term, timeMs);
     this.#expire(index);
-    const once = "once" in command ? command.once : undefined;
-    if (once === undefined) return this.#execute(command, index);
-    const { nowMs } = this;
-    const earlier = this.#memory.recall(once, { command, nowMs });
-    if (earlier !== null) return earlier;
-    const answer = this.#execute(command, index);
-    // The past does not come back: a repetition is refused again. All other answers stand.
-    const isLasting = answer.kind !== "refused" || answer.reason !== "compacted";
-    if (isLasting) this.#memory.remember(once, { command, answer, atMs: nowMs });
-    return answer;
+    const expired = this.revision;
+    const { credential, address, requestId } = caller;
+    const token = auth.tokenOf(credential, this.dateMs);
+    const result = this.#denialOf(command, token) ?? this.#executeOnce(command, credential);
+    const author = { timeMs: this.dateMs, token: token?.name ?? "", address, requestId };
+    this.audit = wasAudited || auth.isAudited ? this.#record(author, { first, expired }) : null;
+    if (!auth.isAudited) this.authors.clear();
+    return result;
+  }
+
+  /** Returns the keys of a lease. */
+  keysOf(id: number): Key[] {
+    const keys: Key[] = [];
+    for (const { key, lease } of this.records.values()) if (lease === id) keys.push(key);
+    return keys;
   }
 
   /** Returns the value of `key` at a revision, compacted or not. */
@@ -107,20 +134,59 @@ export class ModelStore {
     if (this.#last === null) this.nowMs = timeMs;
     else if (this.#last.term === term) this.nowMs += Math.max(0, timeMs - this.#last.timeMs);
     this.#last = { term, timeMs };
+    this.dateMs = timeMs;
   }
 
   #expire(index: number): void {
     const due = [...this.leases.values()]
       .filter(({ expiresMs }) => expiresMs <= this.nowMs)
       .sort((a, b) => a.expiresMs - b.expiresMs || a.id - b.id);
+    let count = 0;
     for (const { id, expiresMs, sinceIndex, ttlMs } of due) {
+      if (count >= EXPIRED_MAX) return;
       this.expiries.push({ lease: id, index, leftMs: expiresMs - this.nowMs, sinceIndex, ttlMs });
-      this.#endLease(id);
+      count += 1 + this.#endLease(id);
     }
   }
 
-  #execute(command: Command, index: number): CommandResult {
-    const { revision } = this;
+  #denialOf(command: Command, token: AuthToken | undefined): CommandResult | null {
+    if (!this.auth.isEnabled || command.kind === "maintain") return null;
+    if (token === undefined) return refusedFor("unauthenticated");
+    const grants = this.auth.grantsOf(token, (lease) => this.keysOf(lease));
+    return grants.allow(command) ? null : refusedFor("permission_denied");
+  }
+
+  /** Records the changes after revision `first`. Those up to `expired` are of keys that expired. */
+  #record(
+    author: Author,
+    { first, expired }: { readonly first: number; readonly expired: number },
+  ): AuditRecord {
+    const changed = { put: [] as Key[], deleted: [] as Key[], expired: [] as Key[] };
+    for (let revision = first + 1; revision <= this.revision; revision++) {
+      for (const { key, record } of this.changes.get(revision) ?? []) {
+        if (record === null) this.authors.delete(key);
+        else this.authors.set(key, author);
+        changed[record !== null ? "put" : revision > expired ? "deleted" : "expired"].push(key);
+      }
+    }
+    return { author, changed };
+  }
+
+  #executeOnce(command: Command, credential: string): CommandResult {
+    const once = "once" in command ? command.once : undefined;
+    if (once === undefined) return this.#execute(command);
+    const request = { command, owner: this.auth.isEnabled ? credential : null, atMs: this.nowMs };
+    const earlier = this.#memory.recall(once, request);
+    if (earlier !== null) return earlier;
+    const answer = this.#execute(command);
+    // The past does not come back: a repetition is refused again. All other answers stand.
+    const isLasting = answer.kind !== "refused" || answer.reason !== "compacted";
+    if (isLasting) this.#memory.remember(once, { ...request, answer });
+    return answer;
+  }
+
+  #execute(command: Command): CommandResult {
+    const { index, revision } = this;
     switch (command.kind) {
       case "commit":
         return this.#commit(command);
@@ -134,20 +200,18 @@ export class ModelStore {
         if (target > this.compactRevision && target <= revision) this.compactRevision = target;
         return { kind: "maintained", revision };
       }
-      case "set_version":
-      case "set_quotas":
-      case "set_time":
-      case "auth":
+      case "auth": {
+        const refusal = this.auth.apply(command.change, this.dateMs);
+        return refusal === null ? this.#commit({ operations: [] }) : refusedFor(refusal);
+      }
       case "atomic_write":
-        throw new TypeError(
-          `Cannot model a command: No workload makes one of kind ${command.kind}`,
-        );
+        return this.#write(command);
       default:
         return this.#carryOutLease(command);
     }
   }
 
-  #commit(command: TxnCommand): CommandResult {
+  #commit(command: TxnRequest): CommandResult {
     const draft = new ReferenceDraft(this);
     const outcome = draft.carryOut(command);
     if (typeof outcome === "string") return { kind: "refused", reason: outcome };
@@ -155,6 +219,26 @@ export class ModelStore {
     this.#settle(draft);
     const { succeeded, results } = outcome;
     return { kind: "committed", revision: this.revision, succeeded, results };
+  }
+
+  #write({ checks, mutations }: AtomicWriteRequest): CommandResult {
+    const results = checks.map(({ key, relation, revision }) => {
+      const succeeded = stands(this.records.get(key)?.modRevision ?? 0, relation, revision);
+      return { kind: "commit", succeeded, results: [] } as const;
+    });
+    if (results.some(({ succeeded }) => !succeeded)) {
+      return { kind: "committed", revision: this.revision, succeeded: false, results };
+    }
+    const effect = effectOf(mutations, this);
+    if (typeof effect === "string") return refusedFor(effect);
+    const operations = [...effect].map(([key, written]): Operation => {
+      if (written === null) return { kind: "delete", key };
+      const { expireAtMs, ...value } = written;
+      const ttlMs = Math.max(1, Math.min(expireAtMs - this.dateMs, LIMITS.leaseTtlMsMax));
+      return { kind: "put", key, ...value, ...expireAtMs === 0 ? {} : { ttlMs } };
+    });
+    this.#commit({ operations });
+    return { kind: "committed", revision: this.revision, succeeded: true, results: [] };
   }
 
   #settle(draft: ReferenceDraft): void {
@@ -223,8 +307,7 @@ export class ModelStore {
 
   /** Ends a lease and its keys, at one revision if there are any. */
   #endLease(id: number): number {
-    const keys = [...this.records.values()].filter(({ lease }) => lease === id)
-      .map(({ key }) => key);
+    const keys = this.keysOf(id);
     this.leases.delete(id);
     if (keys.length === 0) return 0;
     this.revision++;

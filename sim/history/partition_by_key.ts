@@ -4,33 +4,34 @@
  *
  * Some of a history is no part of any key's: reads that need not be fresh, reads of the past,
  * conditions on revisions and leases, which a key alone knows nothing of. And keys that end with
- * leases have no part, since no client requested their end.
+ * leases have no part, since no client requested their end. Nor have the keys of atomic writes, whose
+ * answers tell no values: the replay of the log checks them.
  *
  * @module
  */
 
-import type {
-  Compare,
-  Key,
-  KeyRange,
-  Operation as Step,
-  OperationResult,
-  TxnRequest,
-} from "@raftkv/core/kv";
-import { keyAfter } from "@raftkv/core/kv";
+import type { Compare, Key, Operation as Step, OperationResult, TxnRequest } from "@raftkv/core/kv";
 import type { KeyAnswer, KeyChange, KeyOperation, KeyRequest, KeyStep } from "./key_model.ts";
-import { isWithin, type KvOperation, type ReadRequest } from "./kv_operation.ts";
+import { isOneKey, isWithin, type KvOperation, type ReadRequest } from "./kv_operation.ts";
 import type { Outcome } from "./operation.ts";
 
-/** The part of each key that no lease ever held. */
+/** The part of each key that no lease ever held and no atomic write changed. */
 export function partitionByKey(history: readonly KvOperation[]): ReadonlyMap<Key, KeyOperation[]> {
   const named = new Set<Key>();
-  const leased = new Set<Key>();
+  const exempt = new Set<Key>();
+  const prefixes = new Set<Key>();
   for (const { request } of history) {
-    if (request.kind === "commit") noteKeys(request, named, leased);
+    if (request.kind === "atomic_write") {
+      for (const { kind, key } of request.mutations) {
+        (kind === "delete_prefix" || kind === "set_versionstamped" ? prefixes : exempt).add(key);
+      }
+    }
+    if (request.kind === "commit") noteKeys(request, named, exempt);
     else if (request.kind === "read" && isOneKey(request)) named.add(request.start);
   }
-  const keys = [...named].filter((key) => !leased.has(key)).sort();
+  const keys = [...named].filter((key) => !exempt.has(key))
+    .filter((key) => !prefixes.values().some((prefix) => key.startsWith(prefix)))
+    .sort();
   const parts = new Map<Key, KeyOperation[]>(keys.map((key) => [key, []]));
   for (const operation of history) {
     for (const key of keysTouched(operation, keys)) {
@@ -41,13 +42,13 @@ export function partitionByKey(history: readonly KvOperation[]): ReadonlyMap<Key
   return parts;
 }
 
-function noteKeys(branches: TxnRequest, named: Set<Key>, leased: Set<Key>): void {
+function noteKeys(branches: TxnRequest, named: Set<Key>, exempt: Set<Key>): void {
   for (const step of [...branches.operations, ...branches.otherwise ?? []]) {
-    if (step.kind === "commit") noteKeys(step, named, leased);
+    if (step.kind === "commit") noteKeys(step, named, exempt);
     if (!("key" in step)) continue;
     named.add(step.key);
     const hasLease = step.kind === "put" && (step.lease ?? step.ttlMs) !== undefined;
-    if (hasLease) leased.add(step.key);
+    if (hasLease) exempt.add(step.key);
   }
 }
 
@@ -156,10 +157,6 @@ function stepOf(step: Step, result: OperationResult | undefined, key: Key): KeyS
 function isKnownTo(compare: Compare, key: Key): boolean {
   const isOwn = isOneKey(compare) && compare.start === key;
   return isOwn && ["value", "version", "count"].includes(compare.target);
-}
-
-function isOneKey({ start, end }: KeyRange): boolean {
-  return end === keyAfter(start);
 }
 
 function unconditional(operations: readonly KeyStep[]): KeyRequest {

@@ -78,7 +78,9 @@ function checkRevision(operation: KvOperation, floor: Floor): Finding[] {
     const rule = answer.proof === "lease" ? HISTORY_RULES.freshByLease : HISTORY_RULES.fresh;
     return [findingOf(rule, operation, { floor, what })];
   }
-  const isNew = answer.result.kind === "committed";
+  // An atomic write whose check fails takes no revision.
+  const isNew = answer.result.kind === "committed" &&
+    (answer.result.succeeded || request.kind !== "atomic_write");
   if (isNew ? revision > floor.value : revision >= floor.value) return [];
   const what = `took revision ${revision}, though ${floor.value} had been seen before`;
   return [findingOf(HISTORY_RULES.serializable, operation, { floor, what })];

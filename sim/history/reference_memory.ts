@@ -10,6 +10,8 @@ import { isSame } from "./kv_operation.ts";
 
 interface Kept {
   readonly command: Command;
+  /** The credential of the caller, if the store required one. */
+  readonly owner: string | null;
   readonly answer: CommandResult;
   readonly atMs: number;
 }
@@ -33,13 +35,14 @@ export class ReferenceMemory {
   /** The answer to a named request that is no new one; null if it is to be carried out. */
   recall(
     once: RequestKey,
-    { command, nowMs }: { readonly command: Command; readonly nowMs: number },
+    { command, owner, atMs: nowMs }: Omit<Kept, "answer">,
   ): CommandResult | null {
     const kept = "session" in once ? this.#ofSession(once, nowMs) : this.#ofKey(once, nowMs);
     if (kept === "expired") return { kind: "refused", reason: "session_expired" };
     if (kept === undefined) return null;
     const isOther = !isSame({ ...kept.command, once: null }, { ...command, once: null });
-    if (isOther) return { kind: "refused", reason: "idempotency_key_reused" };
+    const isForeign = owner !== null && kept.owner !== null && owner !== kept.owner;
+    if (isOther || isForeign) return { kind: "refused", reason: "idempotency_key_reused" };
     return { ...kept.answer, replayed: true } as CommandResult;
   }
 

@@ -38,6 +38,9 @@ export function replay(journal: readonly JournalEntry[]): Replay {
       const expired = store.expiries.some((expiry) => expiry.index === entry.index);
       return { store, places, findings: [differenceOf(entry, { expected, expired })] };
     }
+    if (entry.audit !== undefined && !isSame(store.audit, entry.audit)) {
+      return { store, places, findings: [wrongAudit(entry, store)] };
+    }
     const { revision, compactRevision } = store;
     places.push({ entry, revision, compactRevision });
   }
@@ -96,6 +99,8 @@ function differenceOf(entry: JournalEntry, expectation: Expectation): Finding {
 }
 
 function ruleOf({ command, result }: JournalEntry, { expected, expired }: Expectation): string {
+  if (command.kind === "auth" && result.kind !== expected.kind) return HISTORY_RULES.access;
+  if ([result, expected].some(isDenied)) return HISTORY_RULES.access;
   if (isRepeated(result) !== isRepeated(expected)) return HISTORY_RULES.exactlyOnce;
   const isForgotten = expected.kind === "refused" && expected.reason === "session_expired";
   if (isForgotten) return HISTORY_RULES.exactlyOnce;
@@ -109,6 +114,29 @@ function ruleOf({ command, result }: JournalEntry, { expected, expired }: Expect
     if (isLarge) return HISTORY_RULES.atomic;
   }
   return HISTORY_RULES.serializable;
+}
+
+function isDenied(result: CommandResult): boolean {
+  return result.kind === "refused" &&
+    (result.reason === "unauthenticated" || result.reason === "permission_denied");
+}
+
+function wrongAudit(
+  { index, command, audit, operation }: JournalEntry,
+  store: ModelStore,
+): Finding {
+  // Other keys than expected may be the right record of a wrong change.
+  const keysOf = (record: typeof audit) => Object.values(record?.changed ?? {}).flat().sort();
+  const isOtherChange = audit && store.audit && !isSame(keysOf(audit), keysOf(store.audit));
+  return {
+    rule: isOtherChange ? HISTORY_RULES.serializable : HISTORY_RULES.audit,
+    evidence: [
+      `The audit has another record of ${index}: ${describeRequest(command)}`,
+      `  recorded: ${JSON.stringify(audit)}`,
+      `  expected: ${JSON.stringify(store.audit)}`,
+    ].join("\n"),
+    operations: operation === null ? [] : [operation],
+  };
 }
 
 function outOfOrder({ index, operation, command }: JournalEntry, before: number): Finding {

@@ -6,6 +6,7 @@
  * @module
  */
 
+import { LIMITS } from "@raftkv/core";
 import type { KeyRange, KvEvent } from "@raftkv/core/kv";
 import { type Finding, HISTORY_RULES } from "./finding.ts";
 import { isSame, isWithin } from "./kv_operation.ts";
@@ -97,16 +98,25 @@ function faultOf(message: WatchedMessage, { watch, store, next }: ExpectedPositi
   const missed = firstChange(watch, store, { from: next, through });
   if (missed !== null) return `revision ${missed} was passed over by ${kind} of ${revision}`;
   if (message.kind !== "events") return null;
-  const expected = changesAt(watch, store, revision).map(eventOf);
+  const expected = eventsAt(watch, store, revision);
   return isSame(expected, message.events)
     ? null
     : `revision ${revision} was told as ${show(message.events)}, and was ${show(expected)}`;
 }
 
-function changesAt(watch: WatchRecord, store: ModelStore, revision: number) {
-  return (store.changes.get(revision) ?? []).filter((change) =>
-    isWithin(watch, change.key) && watch.kinds.includes(eventOf(change).kind)
-  );
+/** Returns the events of a revision. The previous values after the first MiB are left out. */
+function eventsAt(watch: WatchRecord, store: ModelStore, revision: number): KvEvent[] {
+  const changes = (store.changes.get(revision) ?? []).filter(({ key }) => isWithin(watch, key));
+  let bytes = 0;
+  return changes.map(eventOf).map((event): KvEvent => {
+    const { before } = event;
+    if (before === null) return event;
+    if (bytes >= LIMITS.listBytesMax) {
+      return { ...event, before: { ...before, value: new Uint8Array(0) }, isBeforeCut: true };
+    }
+    bytes += before.key.length + before.value.length;
+    return event;
+  }).filter(({ kind }) => watch.kinds.includes(kind));
 }
 
 function firstChange(
@@ -115,7 +125,7 @@ function firstChange(
   { from, through }: { readonly from: number; readonly through: number },
 ): number | null {
   for (let revision = from; revision <= through; revision++) {
-    if (changesAt(watch, store, revision).length > 0) return revision;
+    if (eventsAt(watch, store, revision).length > 0) return revision;
   }
   return null;
 }

@@ -7,6 +7,8 @@
 
 import type { Random } from "@raftkv/core";
 import type { Configuration, NodeId } from "@raftkv/core/raft";
+import { CALM_NETWORK } from "../cluster/network.ts";
+import { FileStorage } from "../storage/file_storage.ts";
 import type { World } from "../faults/fault.ts";
 
 /**
@@ -60,4 +62,20 @@ function hasMajority(
     const count = half.filter((id) => core.has(id)).length;
     return half.length === 0 || 2 * count > half.length;
   });
+}
+
+/** Ends all faults, and starts every node that still has a disk. Clocks keep their rates. */
+export function heal(world: World): void {
+  world.trace.note("* all faults end");
+  world.network.heal();
+  world.network.options = CALM_NETWORK;
+  world.syncMsMax = 1;
+  for (const node of world.nodes) {
+    node.resume();
+    node.turnMs = 0;
+    node.storage.mend();
+    if (node.storage instanceof FileStorage) node.storage.repair();
+    if (node.isStopping) world.crash(node.id);
+    if (!node.isUp && world.hasStarted(node.id)) world.start(node.id);
+  }
 }

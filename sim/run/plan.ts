@@ -41,6 +41,8 @@ export interface Plan {
   readonly stormMs: number;
   /** Mean time between two client requests, in milliseconds. */
   readonly actMsMean: number;
+  /** Whether clients draw sizes up to the limits. */
+  readonly isHeavy: boolean;
 }
 
 /** Parts of a plan to leave out or cut short. */
@@ -56,6 +58,9 @@ export interface PlanLimits {
  * of files, which the others cannot have.
  */
 const FILES_SHARES = { failing: 0.5, sound: 0.05 };
+
+/** One seed in so many is heavy. Such a run costs as much as several others. */
+const HEAVY_SEEDS = 12;
 
 /** In how many of the runs on files syncs fail. */
 const FAILED_SYNC_SHARE = 0.3;
@@ -142,10 +147,24 @@ export function planOf(seed: number, limits: PlanLimits = {}): Plan {
     if (apart() < COPIED_DIRECTORY_SHARE) drawn.push(name);
   }
   const { without = [], stormMsMax = Infinity } = limits;
+  const isHeavy = seed % HEAVY_SEEDS === 0;
+  const sized = isHeavy ? { ...plan, ...heavyPartsOf(plan) } : plan;
   return {
-    ...plan,
+    ...sized,
+    isHeavy,
     faults: drawn.filter((name) => !without.includes(name)),
-    stormMs: Math.min(plan.stormMs, stormMsMax),
+    stormMs: Math.min(sized.stormMs, stormMsMax),
+  };
+}
+
+/** Returns a short and busy time of faults, and snapshots and files that suit megabytes of state. */
+function heavyPartsOf(plan: Omit<Plan, "faults" | "isHeavy">) {
+  return {
+    stormMs: Math.min(plan.stormMs, 20_000),
+    actMsMean: 80,
+    snapshotLogBytesMin: 1 << 20,
+    snapshotChunkBytes: Math.max(plan.snapshotChunkBytes, 1 << 18),
+    segmentBytesMax: plan.segmentBytesMax && plan.segmentBytesMax * 100,
   };
 }
 
@@ -157,6 +176,7 @@ export function describePlan(plan: Plan): string {
     `${(stormMs / 1_000).toFixed(0)} s`,
     `election ${timing.electionTimeoutMsMin} ms`,
     ...(timing.leaseDriftMs === undefined ? [] : ["lease reads"]),
+    ...(plan.isHeavy ? ["heavy"] : []),
     ...(windows === NARROW_WINDOWS ? ["narrow windows"] : []),
     ...(segmentBytesMax === undefined ? [] : [`files of ${segmentBytesMax} bytes`]),
     `snapshot each ${snapshotLogBytesMin} bytes`,

@@ -11,14 +11,15 @@ import { StateDivergedError, type StateMachine } from "@raftkv/core/replica";
 import { yieldToEventLoop } from "@raftkv/storage/memory";
 import { randomExponentialMs } from "../clock/chance.ts";
 import { Cluster } from "../cluster/cluster.ts";
-import { CALM_NETWORK } from "../cluster/network.ts";
-import { drawCore } from "./healed_nodes.ts";
+import { drawCore, heal } from "./healed_nodes.ts";
 import { FaultPhase, type FaultState, type World } from "../faults/fault.ts";
 import { FAULT_CLASSES } from "../faults/faults.ts";
 import { CoverageMarks } from "./coverage_marks.ts";
 import { Marks } from "../observe/marks.ts";
-import { FileStorage } from "../storage/file_storage.ts";
+import { bytesEqual } from "../storage/bytes_equal.ts";
+import { concat } from "../storage/disk.ts";
 import { describePlan, type Plan, type PlanLimits, planOf } from "./plan.ts";
+import { SnapshotChecker } from "./snapshot_checker.ts";
 import type { Violation, Workload, WorkloadKind } from "./workload.ts";
 
 /** Share of runs in which all nodes restart once the faults are over. */
@@ -88,6 +89,7 @@ class Run<Result> {
   readonly #kind: WorkloadKind<Result>;
   readonly #workload: Workload;
   readonly #watch: CoverageMarks;
+  readonly #snapshots: SnapshotChecker<Result>;
   readonly #random: Random;
   readonly #faults: FaultState = {
     isOver: false,
@@ -103,7 +105,9 @@ class Run<Result> {
     // Every part of a run has a chance of its own, so that leaving one out disturbs the others
     // least.
     this.#random = pcg32(16 * plan.seed + 2);
-    this.world = new Cluster<Result>({ ...plan, createMachine: () => workload.createMachine() });
+    this.#snapshots = new SnapshotChecker(workload);
+    const createMachine = () => this.#snapshots.createMachine();
+    this.world = new Cluster<Result>({ ...plan, createMachine });
     this.world.trace.onLine = onLine ?? null;
     this.#watch = new CoverageMarks(this.world, this.marks);
     this.world.witnesses.add(this.#watch);
@@ -111,6 +115,7 @@ class Run<Result> {
       world: this.world,
       random: pcg32(16 * plan.seed + 3),
       marks: this.marks,
+      isHeavy: plan.isHeavy,
     });
   }
 
@@ -125,10 +130,11 @@ class Run<Result> {
       await this.#injectFaults();
       const core = await this.#heal();
       await this.#converge(core);
-      return this.#check(core);
+      const violation = this.#check(core);
+      return this.#snapshots.violation ?? violation;
     } catch (error) {
-      // A node that ended comes before anything else that failed.
-      return this.#endWithoutCause() ?? violationFrom(error);
+      // A bad snapshot, or a node that ended, is the cause of anything else that failed.
+      return this.#snapshots.violation ?? this.#endWithoutCause() ?? violationFrom(error);
     }
   }
 
@@ -277,11 +283,11 @@ class Run<Result> {
     if (end !== null) return end;
     const members = this.#coreMembers(core);
     this.#watch.onEnd();
-    const states = members.map((id) => ({ id, bytes: stateOf(world, id) }));
-    const [first] = states;
-    for (const { id, bytes } of states) {
-      if (bytes === first?.bytes) continue;
-      const evidence = `${first?.id} and ${id} differ: ${first?.bytes} and ${bytes}`;
+    const [first, ...others] = members.map((id) => ({ id, bytes: stateOf(world, id) }));
+    for (const { id, bytes } of others) {
+      if (bytesEqual(bytes, first!.bytes)) continue;
+      const at = bytes.findIndex((byte, place) => byte !== first!.bytes[place]);
+      const evidence = `${first!.id} and ${id} differ from byte ${at < 0 ? bytes.length : at} on`;
       return { invariant: "I45 replicas are byte-equal", evidence };
     }
     const final = world.node(members[0]!).machine as StateMachine<unknown>;
@@ -329,29 +335,9 @@ class Run<Result> {
   }
 }
 
-/** Ends all faults, and starts every node that still has a disk. Clocks keep their rates. */
-function heal(world: World): void {
-  world.trace.note("* all faults end");
-  world.network.heal();
-  world.network.options = CALM_NETWORK;
-  world.syncMsMax = 1;
-  for (const node of world.nodes) {
-    node.resume();
-    node.turnMs = 0;
-    node.storage.mend();
-    if (node.storage instanceof FileStorage) node.storage.repair();
-    if (node.isStopping) world.crash(node.id);
-    if (!node.isUp && world.hasStarted(node.id)) world.start(node.id);
-  }
-}
-
-/** The bytes of a node's state, as text. */
-function stateOf(world: World, id: NodeId): string {
-  const capture = world.node(id).capture();
-  if (capture === null) return "none";
-  let text = "";
-  for (const slice of capture.slices) text += slice.toHex();
-  return text;
+/** The bytes of a node's state. */
+function stateOf(world: World, id: NodeId): Uint8Array {
+  return concat([...world.node(id).capture()?.slices ?? []]);
 }
 
 /** The rule that is broken if a node ends by this error without a cause. */

@@ -28,6 +28,8 @@ export interface WorkloadOptions<Result> {
   readonly random: Random;
   /** Records the marks that were reached. */
   readonly marks: Marks;
+  /** Whether the clients should draw sizes up to the limits. Default: false. */
+  readonly isHeavy?: boolean;
 }
 
 /** The clients of one run. */
@@ -61,6 +63,8 @@ export interface WorkloadKind<Result> {
   readonly marks: readonly string[];
   /** Makes the empty state machine of a node that starts. */
   createMachine(): StateMachine<Result>;
+  /** Returns facts of a state, as JSON, that a snapshot must keep beside revision and hash. */
+  summaryOf?(machine: StateMachine<Result>): object;
   /** Makes the clients of one run. */
   create(parts: WorkloadOptions<Result>): Workload;
   /** A fresh command that any node may propose at any time, to see whether writes are served. */

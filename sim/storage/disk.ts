@@ -247,7 +247,8 @@ export class SimulatedDisk {
   }
 }
 
-function concat(parts: readonly Uint8Array[]): Uint8Array {
+/** Returns the bytes of all parts in one array. */
+export function concat(parts: readonly Uint8Array[]): Uint8Array {
   const whole = new Uint8Array(
     parts.reduce((size, part) => size + part.length, 0),
   );

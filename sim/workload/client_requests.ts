@@ -6,13 +6,18 @@
  * @module
  */
 
-import { invariant, type Random } from "@raftkv/core";
+import { invariant, LIMITS, type Random } from "@raftkv/core";
 import {
+  type Caller,
   type Command,
   type CommandResult,
   decodeCommand,
   encodeCommand,
   type KvReader,
+  type KvRecord,
+  type RangeRequest,
+  type RefusalReason,
+  withCaller,
 } from "@raftkv/core/kv";
 import type { ReadProof } from "@raftkv/core/raft";
 import type { ReadMode } from "@raftkv/core/replica";
@@ -38,6 +43,10 @@ export interface ClientRequest {
   readonly node: string | null;
   /** Operation. */
   readonly request: KvRequest;
+  /** The sender of a command. Default: that of the options. */
+  readonly caller?: Caller;
+  /** Whether it has the key of an earlier request. A kept reply then means that it had no effect. */
+  readonly isCopy?: boolean;
   /** Mode of reads that must be fresh. */
   readonly mode?: ReadMode;
   /** Told the answer, or null if there will be none. */
@@ -56,6 +65,8 @@ export interface ClientRequestsOptions {
   readonly recorder: HistoryRecorder<KvRequest, KvAnswer>;
   /** Records the client of each request. */
   readonly book: LogRecorder;
+  /** The sender of commands that name none; null in a run without callers. */
+  readonly caller: Caller | null;
 }
 
 interface PendingRequest extends ClientRequest {
@@ -92,9 +103,11 @@ export class ClientRequests {
   begin(call: ClientRequest): void {
     const { recorder, random } = this.#options;
     const command = call.request.kind === "read" ? null : call.request;
-    const payload = command === null ? null : encodeCommand(command);
+    const encoded = command === null ? null : encodeCommand(command);
+    const { caller = this.#options.caller } = call;
+    const payload = encoded === null || caller === null ? encoded : withCaller(encoded, caller);
     // Commands have one form in the log, whatever the form of the request.
-    const request = payload === null ? call.request : decodeCommand(payload);
+    const request = encoded === null ? call.request : decodeCommand(encoded);
     const operation = recorder.invoke(call.client, request);
     this.openCount++;
     const timeoutMs = anyBetween(random, { least: 200, most: 5_000 });
@@ -170,14 +183,13 @@ export class ClientRequests {
     if (end.kind === "applied") {
       const { index, result } = end;
       if ("replayed" in result && result.replayed === true) {
+        if (call.isCopy === true) return this.#end(call, null);
         marks.hit("an answer was given again");
         if (this.#isOfAnother(call.term)) {
           marks.hit("an answer was given again by another leader");
         }
       }
-      // A session that was forgotten does not show whether an earlier sending had an effect.
-      const isLost = call.isUnknown && result.kind === "refused" &&
-        result.reason === "session_expired";
+      const isLost = call.isUnknown && result.kind === "refused" && INCONCLUSIVE.has(result.reason);
       this.#end(call, isLost ? null : { kind: "applied", index, result });
       return;
     }
@@ -222,13 +234,28 @@ function read(machine: KvReader, request: ReadRequest): ReadAnswer | null {
   if (asked < compactRevision) return null;
   // A node that is behind its client's revision shows it by its own revision.
   if (asked > revision) return { kind: "read", revision, records: [] };
-  const page = machine.range({ start, end, limit, bytesMax: Infinity, revision: asked });
-  return { kind: "read", revision, records: page.records };
+  const records = readPages(machine, { start, end, limit, revision: asked });
+  return { kind: "read", revision, records };
+}
+
+/** Reads a range page by page, up to `limit` records. */
+export function readPages(machine: KvReader, request: Omit<RangeRequest, "bytesMax">): KvRecord[] {
+  const { records, next } = machine.range({ ...request, bytesMax: LIMITS.listBytesMax });
+  const limit = request.limit - records.length;
+  if (next === null || limit === 0) return [...records];
+  return [...records, ...readPages(machine, { ...request, limit, after: next })];
 }
 
 function hasName(command: Command): boolean {
   return "once" in command && command.once !== undefined;
 }
+
+/** Refusals that do not show whether an earlier sending had an effect. */
+const INCONCLUSIVE: ReadonlySet<RefusalReason> = new Set([
+  "session_expired",
+  "unauthenticated",
+  "permission_denied",
+]);
 
 /** Ends after which a request certainly has no effect. */
 const CERTAIN_FAILURES: ReadonlySet<string> = new Set([

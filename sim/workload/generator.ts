@@ -4,49 +4,86 @@
  * @module
  */
 
+import { LIMITS, type Random } from "@raftkv/core";
 import type { Compare, Key, Operation } from "@raftkv/core/kv";
-import { anyBetween } from "../clock/chance.ts";
+import type { KvRequest } from "../history/mod.ts";
+import { atomicWrite } from "./atomic_writes.ts";
+import { changeAuth } from "./auth_changes.ts";
+import { fillRange, wideTransaction } from "./bulk.ts";
 import {
   accountKey,
   anyKey,
   anyRange,
   counterKey,
+  denoKey,
   EVERYTHING,
+  keyOf,
   leasedKey,
   only,
   under,
 } from "./keyspace.ts";
 import type { KvClient } from "./kv_client.ts";
 
-interface Action {
+/** Something that a client does. */
+export interface Action {
   /** Weight beside the others. */
   readonly weight: number;
+  /** Sends the requests. */
   readonly happen: (client: KvClient) => void;
 }
 
-const ACTIONS: readonly Action[] = [
-  { weight: 22, happen: readOne },
-  { weight: 8, happen: readRange },
-  { weight: 4, happen: readPast },
-  { weight: 22, happen: (client) => client.commit({ operations: [put(client)] }) },
-  { weight: 5, happen: deleteOne },
-  { weight: 1, happen: deleteMany },
-  { weight: 8, happen: compareAndSet },
-  { weight: 8, happen: transaction },
-  { weight: 8, happen: count },
-  { weight: 7, happen: transfer },
-  { weight: 10, happen: lease },
-  { weight: 9, happen: (client) => client.locks.act() },
-  { weight: 1, happen: compact },
-  { weight: 1, happen: (client) => client.openSession() },
-];
+/** The source of each kind of request: actions of clients, or the leader. A new kind needs one. */
+export const ACTIONS: Readonly<
+  Record<KvRequest["kind"], readonly [Action, ...Action[]] | "leader">
+> = {
+  read: [
+    { weight: 22, happen: readOne },
+    { weight: 8, happen: readRange },
+    { weight: 4, happen: readPast },
+  ],
+  commit: [
+    { weight: 20, happen: (client) => client.commit({ operations: [put(client)] }) },
+    { weight: 2, happen: putLongKey },
+    { weight: 5, happen: deleteOne },
+    { weight: 1, happen: deleteMany },
+    { weight: 8, happen: compareAndSet },
+    { weight: 8, happen: transaction },
+    { weight: 8, happen: count },
+    { weight: 7, happen: transfer },
+    { weight: 5.5, happen: putLeased },
+    { weight: 9, happen: (client) => client.locks.act() },
+    { weight: 3, happen: wideTransaction },
+    { weight: 1.5, happen: fillRange },
+    { weight: 1.5, happen: (client) => client.sendCopy() },
+  ],
+  lease_grant: [{ weight: 2.5, happen: grant }],
+  lease_keep_alive: [{ weight: 1.5, happen: renew }],
+  lease_revoke: [{ weight: 1, happen: revoke }],
+  compact: [{ weight: 1.5, happen: compact }],
+  open_session: [{ weight: 1, happen: (client) => client.openSession() }],
+  atomic_write: [{ weight: 20, happen: atomicWrite }],
+  auth: [{ weight: 20, happen: changeAuth }],
+  maintain: "leader",
+};
 
-const WEIGHT_TOTAL = ACTIONS.reduce((sum, { weight }) => sum + weight, 0);
+/** Returns the actions of a run that leaves some kinds of requests out. */
+export function actionsWithout(kinds: readonly KvRequest["kind"][]): readonly Action[] {
+  const unused = kinds.map((kind) => ACTIONS[kind]);
+  return Object.values(ACTIONS)
+    .flatMap((source) => source === "leader" || unused.includes(source) ? [] : source);
+}
 
-/** A client does something. */
-export function nextOperation(client: KvClient): void {
-  let left = client.random() * WEIGHT_TOTAL;
-  for (const { weight, happen } of ACTIONS) {
+/** Returns the actions with a few of them favoured, on which a heavy run then spends its budget. */
+export function withFavourites(actions: readonly Action[], random: Random): readonly Action[] {
+  return actions.map((action) =>
+    random() < 0.2 ? { ...action, weight: 10 * action.weight } : action
+  );
+}
+
+/** A client does one of the actions. */
+export function nextOperation(client: KvClient, actions: readonly Action[]): void {
+  let left = client.random() * actions.reduce((sum, { weight }) => sum + weight, 0);
+  for (const { weight, happen } of actions) {
     left -= weight;
     if (left < 0) return happen(client);
   }
@@ -54,12 +91,14 @@ export function nextOperation(client: KvClient): void {
 
 function readOne(client: KvClient): void {
   const { random } = client;
-  const key = client.oneOf([anyKey, anyKey, anyKey, leasedKey, counterKey])(random);
+  const key = client.oneOf([anyKey, anyKey, anyKey, leasedKey, counterKey, denoKey])(random);
   readAny(client, { ...only(key), limit: 1 });
 }
 
 function readRange(client: KvClient): void {
-  const limit = client.random() < 0.8 ? 1_000 : 2;
+  const limit = client.random() < 0.8
+    ? LIMITS.listItemsMax
+    : client.sizes.upTo(LIMITS.listItemsMax, 4);
   readAny(client, { ...anyRange(client.random), limit });
 }
 
@@ -84,6 +123,11 @@ function readPast(client: KvClient): void {
 function put(client: KvClient, key: Key = anyKey(client.random)): Operation {
   const put = { kind: "put", key, value: client.value(), encoding: "text" } as const;
   return client.random() < 0.5 ? put : { ...put, prevKv: true };
+}
+
+function putLongKey(client: KvClient): void {
+  const key = keyOf(client.sizes.padded("cold/1", LIMITS.keyBytesMax));
+  client.commit({ operations: [put(client, key)] });
 }
 
 function deleteOne(client: KvClient): void {
@@ -154,35 +198,37 @@ function transfer(client: KvClient): void {
   });
 }
 
-function lease(client: KvClient): void {
-  const { random, hearsay } = client;
-  const known = hearsay.leases.slice(-5);
-  const lease = client.oneOf(known) ?? 0;
-  const dice = random();
-  if (dice < 0.25 || lease === 0) {
-    const id = random() < 0.7 ? 0 : 1 + Math.floor(random() * 8);
-    client.lease({ kind: "lease_grant", lease: id, ttlMs: ttlMs(client) });
-  } else if (dice < 0.4) {
-    client.lease({ kind: "lease_keep_alive", lease }, (alive) => {
-      client.marks.hit(alive === null ? "a renewal was refused" : "a lease was renewed");
-    });
-  } else if (dice < 0.45) client.lease({ kind: "lease_revoke", lease });
-  else {
-    const key = leasedKey(random);
-    const put = { kind: "put", key, value: client.value(), encoding: "text" } as const;
-    const isOwn = random() < 0.4;
-    const operation = isOwn ? { ...put, ttlMs: ttlMs(client) } : { ...put, lease };
-    client.commit({ operations: [operation] });
-  }
+function grant(client: KvClient): void {
+  const lease = client.random() < 0.7 ? 0 : anyLease(client);
+  client.lease({ kind: "lease_grant", lease, ttlMs: client.ttlMs() });
 }
 
-function ttlMs({ random }: KvClient): number {
-  return Math.floor(anyBetween(random, { least: 100, most: 8_000 }));
+function renew(client: KvClient): void {
+  client.lease({ kind: "lease_keep_alive", lease: anyLease(client) }, (alive) => {
+    client.marks.hit(alive === null ? "a renewal was refused" : "a lease was renewed");
+  });
+}
+
+function revoke(client: KvClient): void {
+  client.lease({ kind: "lease_revoke", lease: anyLease(client) });
+}
+
+function putLeased(client: KvClient): void {
+  const key = leasedKey(client.random);
+  const put = { kind: "put", key, value: client.value(), encoding: "text" } as const;
+  const life = client.random() < 0.4 ? { ttlMs: client.ttlMs() } : { lease: anyLease(client) };
+  client.commit({ operations: [{ ...put, ...life }] });
+}
+
+/** Returns a recent lease, or the id after it, which the store may have given to a single key. */
+function anyLease(client: KvClient): number {
+  const lease = client.oneOf(client.hearsay.leases.slice(-5)) ?? 1;
+  return client.random() < 0.85 ? lease : lease + 1;
 }
 
 function compact(client: KvClient): void {
   const { hearsay, random } = client;
-  const revision = hearsay.revision - Math.floor(random() * 40);
+  const revision = hearsay.revision + 5 - Math.floor(random() * 45);
   if (revision <= 1) return;
   client.ask({ kind: "compact", revision }, {
     onEnd: (answer) => {

@@ -41,6 +41,11 @@ export function leasedKey(random: Random): Key {
   return keyOf(`leased/${Math.floor(random() * 5)}`);
 }
 
+/** A key of Deno KV. */
+export function denoKey(random: Random): Key {
+  return keyOf(`deno/key/${Math.floor(random() * 8)}`);
+}
+
 /** A key that counts. */
 export function counterKey(random: Random): Key {
   return keyOf(`count/${Math.floor(random() * 2)}`);
@@ -66,7 +71,8 @@ export function anyRange(random: Random): KeyRange {
   const dice = random();
   if (dice < 0.3) return under("hot/");
   if (dice < 0.5) return under("cold/");
-  if (dice < 0.8) return ACCOUNTS;
+  if (dice < 0.7) return ACCOUNTS;
+  if (dice < 0.8) return under("deno/");
   if (dice < 0.9) return under("leased/");
   return EVERYTHING;
 }

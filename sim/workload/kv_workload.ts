@@ -5,7 +5,13 @@
  */
 
 import type { Random } from "@raftkv/core";
-import { type CommandResult, encodeCommand, type KvReader, KvStateMachine } from "@raftkv/core/kv";
+import {
+  type CommandResult,
+  encodeCommand,
+  type KvReader,
+  KvStateMachine,
+  VOUCHED,
+} from "@raftkv/core/kv";
 import type { StateMachine } from "@raftkv/core/replica";
 import { anyBetween } from "../clock/chance.ts";
 import { WALL_AT_START_MS } from "../clock/clock.ts";
@@ -24,11 +30,19 @@ import {
 } from "../history/mod.ts";
 import type { Marks } from "../observe/marks.ts";
 import type { Violation, Workload, WorkloadKind, WorkloadOptions } from "../run/workload.ts";
-import { anyWatch, nextOperation } from "./generator.ts";
-import { ClientRequests, LEASE_READ_MARKS } from "./client_requests.ts";
+import { COMMAND_MARKS, LIMIT_MARKS, marksOf } from "./command_marks.ts";
+import {
+  type Action,
+  actionsWithout,
+  anyWatch,
+  nextOperation,
+  withFavourites,
+} from "./generator.ts";
+import { ClientRequests, LEASE_READ_MARKS, readPages } from "./client_requests.ts";
 import { ACCOUNTS, EVERYTHING, keyOf } from "./keyspace.ts";
 import { KvClient, type SharedState } from "./kv_client.ts";
 import { LogRecorder } from "./log_recorder.ts";
+import { HEAVY_BYTES, Sizes } from "./sizes.ts";
 import { STALE_READ_MARK, StaleReadProber } from "./stale_read_prober.ts";
 import { Watcher } from "./watcher.ts";
 
@@ -57,8 +71,11 @@ export const KV: WorkloadKind<CommandResult> = {
     "a watch went on at another node",
     "a watch came to a node that was behind it",
     "a watch was told that the past is compacted",
+    ...COMMAND_MARKS,
+    ...LIMIT_MARKS,
   ],
   createMachine: () => new KvStateMachine(),
+  summaryOf: (machine) => summaryOf(machine as KvStateMachine),
   create: (options) => new KvWorkload(options),
   probe: () => PROBE,
 };
@@ -78,9 +95,10 @@ class KvWorkload implements Workload {
   readonly #random: Random;
   readonly #marks: Marks;
   readonly #recorder: HistoryRecorder<KvRequest, KvAnswer>;
-  readonly #book = new LogRecorder([PROBE]);
+  readonly #book: LogRecorder;
+  readonly #actions: readonly Action[];
   readonly #requests: ClientRequests;
-  readonly #hearsay: SharedState = { revision: 1, leases: [] };
+  readonly #hearsay: SharedState = { revision: 1, leases: [], credentials: [], lastNamed: null };
   readonly #clients: readonly KvClient[];
   readonly #watchers: Watcher[] = [];
   readonly #prober: StaleReadProber;
@@ -88,20 +106,33 @@ class KvWorkload implements Workload {
   #settledMs = Infinity;
   #leasesAreLeft = false;
 
-  constructor({ world, random, marks }: WorkloadOptions<CommandResult>) {
+  constructor({ world, random, marks, isHeavy = false }: WorkloadOptions<CommandResult>) {
     this.#world = world;
     this.#random = random;
     this.#marks = marks;
     this.#recorder = new HistoryRecorder(() => world.queue.nowMs);
     const recorder = this.#recorder;
-    this.#requests = new ClientRequests({ world, random, marks, recorder, book: this.#book });
+    const unused = OPTIONAL_KINDS.filter(() => random() < 0.5);
+    const actions = actionsWithout(unused);
+    this.#actions = isHeavy ? withFavourites(actions, random) : actions;
+    const hasCaller = !unused.includes("auth");
+    const caller = hasCaller ? { credential: VOUCHED.root, address: "", requestId: "" } : null;
+    const book = this.#book = new LogRecorder(world, [PROBE]);
+    this.#requests = new ClientRequests({ world, random, marks, recorder, book, caller });
     this.#prober = new StaleReadProber({ world, random, marks, requests: this.#requests });
     world.witnesses.add(this.#book);
+    const shared = {
+      random,
+      marks,
+      hasCaller,
+      requests: this.#requests,
+      hearsay: this.#hearsay,
+      sizes: new Sizes(random, isHeavy ? HEAVY_BYTES : 0),
+      dateMs: () => WALL_AT_START_MS + Math.floor(world.queue.nowMs),
+    };
     this.#clients = Array.from({ length: 2 + Math.floor(random() * 5) }, (_, at) => {
       const home = world.nodes[at % world.nodes.length]!.id;
-      const requests = this.#requests;
-      const hearsay = this.#hearsay;
-      return new KvClient({ name: `c${at + 1}`, home, random, marks, requests, hearsay });
+      return new KvClient({ ...shared, name: `c${at + 1}`, home });
     });
   }
 
@@ -131,7 +162,7 @@ class KvWorkload implements Workload {
     const client = this.#clients[Math.floor(this.#random() * this.#clients.length)]!;
     if (client.isBusy) return;
     if (this.#watchers.length < WATCHERS_MAX && this.#random() < WATCH_RATE) this.#watch(client);
-    else nextOperation(client);
+    else nextOperation(client, this.#actions);
   }
 
   settle(): void {
@@ -146,6 +177,7 @@ class KvWorkload implements Workload {
     const history = this.#recorder.operations;
     const account = this.#account(final);
     const { findings, undecided, leasesExpired } = checkHistory(account, LIMITS);
+    for (const mark of account.journal.flatMap(marksOf)) this.#marks.hit(mark);
     if (leasesExpired.length > 0) this.#marks.hit("a lease ran out");
     if (leasesExpired.some((expiry) => isOfLaterTerm(expiry, account.journal))) {
       this.#marks.hit("a lease ran out under another leader than it was last renewed under");
@@ -160,8 +192,7 @@ class KvWorkload implements Workload {
 
   #account(final: StateMachine<unknown>): HistoryAccount & { readonly journal: JournalEntry[] } {
     const history = this.#recorder.operations;
-    const reader = final as unknown as KvReader;
-    const everything = { ...EVERYTHING, limit: Infinity, bytesMax: Infinity };
+    const machine = final as KvStateMachine;
     const holdings = this.#clients.flatMap(({ locks }) => locks.holdings).map((taken) => {
       const { invoked, ended } = history[taken.operation]!;
       return { ...taken, invoked, ended: ended! };
@@ -174,7 +205,8 @@ class KvWorkload implements Workload {
       holdings,
       fencedWrites: this.#clients.flatMap(({ locks }) => locks.writes),
       totals: [{ ...ACCOUNTS, total: 0n }],
-      finalRecords: reader.range(everything).records,
+      finalRecords: readPages(machine, { ...EVERYTHING, limit: Infinity }),
+      finalAuth: machine.auth,
       trueTime: this.#trueTime(),
     };
   }
@@ -213,6 +245,14 @@ class KvWorkload implements Workload {
   }
 }
 
+/** Returns what a store tells of itself without a look at its records. */
+function summaryOf(machine: KvStateMachine): object {
+  const { size, pastSize, compactRevision, auth } = machine;
+  const leases = machine.leaseIds(0, 16).map((id) => [id, machine.expireAtMs(id)]);
+  const access = [auth.isEnabled, auth.isAudited, auth.roles(), auth.tokens()];
+  return { size, pastSize, compactRevision, leases, access };
+}
+
 /** Whether a lease was granted or last renewed in an earlier term than that in which it ran out. */
 function isOfLaterTerm(
   { lease, index }: ReferenceExpiry,
@@ -228,6 +268,9 @@ function isOfLaterTerm(
 
 /** A short run may reach little: the marks show whether a batch of runs reaches enough. */
 const LIMITS = { ...DEFAULT_LIMITS, minimum: { commands: 0, reads: 0 } };
+
+/** Half of the runs leave out each of these, and do more of the rest. */
+const OPTIONAL_KINDS = ["auth", "atomic_write"] as const;
 
 /** Share of actions that begin a time without requests. */
 const QUIET_RATE = 1 / 150;

@@ -5,14 +5,21 @@
  * @module
  */
 
-import { type CommandResult, decodeCommand, keyFromBytes } from "@raftkv/core/kv";
+import {
+  type CommandResult,
+  decodeCommand,
+  type KvStateMachine,
+  splitCaller,
+} from "@raftkv/core/kv";
 import type { Entry, NodeId } from "@raftkv/core/raft";
-import { type JournalEntry, type KvOperation, NOBODY } from "../history/mod.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import { type AuditRecord, type JournalEntry, type KvOperation, NOBODY } from "../history/mod.ts";
 import type { SimulationObserver } from "../observe/observer.ts";
 
 interface Written {
   readonly entry: Entry;
   readonly result: CommandResult;
+  readonly audit: AuditRecord | null;
 }
 
 /** The log of one run. */
@@ -21,13 +28,17 @@ export class LogRecorder implements Partial<SimulationObserver> {
   /** Clients that sent exactly these bytes, in the order of sending. */
   readonly #askers = new Map<string, number[]>();
   readonly #own: ReadonlySet<string>;
+  readonly #world: Cluster<CommandResult>;
+  /** The audit record of the entry that a node is applying. */
+  #audit: AuditRecord | null = null;
 
   /**
    * Begins empty.
    *
    * @param own Commands that the world proposes itself.
    */
-  constructor(own: readonly Uint8Array[]) {
+  constructor(world: Cluster<CommandResult>, own: readonly Uint8Array[]) {
+    this.#world = world;
     this.#own = new Set(own.map(textOf));
   }
 
@@ -39,9 +50,16 @@ export class LogRecorder implements Partial<SimulationObserver> {
     else if (!askers.includes(operation)) askers.push(operation);
   }
 
+  onApplied(id: NodeId): void {
+    this.#audit = null;
+    const machine = this.#world.node(id).machine as KvStateMachine;
+    machine.onAudited = ({ author, changed }) => this.#audit = { author, changed: changed! };
+  }
+
   onCarriedOut(_id: NodeId, entry: Entry, result: unknown): void {
     const last = this.#written.at(-1)?.entry.index ?? 0;
-    if (entry.index > last) this.#written.push({ entry, result: result as CommandResult });
+    if (entry.index <= last) return;
+    this.#written.push({ entry, result: result as CommandResult, audit: this.#audit });
   }
 
   /** Returns the log, with the operations of `history` beside their commands. */
@@ -52,16 +70,17 @@ export class LogRecorder implements Partial<SimulationObserver> {
       if (isApplied && outcome.answer.kind === "applied") answered.set(outcome.answer.index, id);
     }
     const taken = new Set(answered.values());
-    return this.#written.map(({ entry, result }) => {
+    return this.#written.map(({ entry, result, audit }) => {
       const { index, term, timeMs, payload } = entry;
-      const command = decodeCommand(payload);
+      const { caller, encoded } = splitCaller(payload);
+      const command = decodeCommand(encoded);
       const text = textOf(payload);
       const isOwn = command.kind === "maintain" || this.#own.has(text);
       const operation = isOwn
         ? null
         : answered.get(index) ?? this.#askerOf(text, { history, taken });
       if (operation !== null) taken.add(operation);
-      return { index, term, timeMs, command, result, operation };
+      return { index, term, timeMs, caller, command, result, audit, operation };
     });
   }
 
@@ -84,5 +103,5 @@ export class LogRecorder implements Partial<SimulationObserver> {
 }
 
 function textOf(payload: Uint8Array): string {
-  return keyFromBytes(payload);
+  return payload.toBase64();
 }

@@ -66,9 +66,8 @@ export class Watcher {
   finish(machine: StateMachine<unknown>): WatchRecord {
     this.#isOver = true;
     const source = machine as unknown as WatchSource;
-    for (let notice = this.#take(source); notice !== null; notice = this.#take(source)) {
-      this.#note(notice, "the end");
-    }
+    const take = () => this.#take(source, Infinity);
+    for (let notice = take(); notice !== null; notice = take()) this.#note(notice, "the end");
     const { name, revision, kinds, start, end } = this.#plan;
     const endRevision = source.revision;
     return { name, revision, kinds, start, end, messages: this.#messages, endRevision };
@@ -115,8 +114,8 @@ export class Watcher {
     }
   }
 
-  #take(source: WatchSource): WatchNotice | null {
-    return this.#cursor.take(source, LOOK_STEPS) ??
+  #take(source: WatchSource, steps: number = LOOK_STEPS): WatchNotice | null {
+    return this.#cursor.take(source, steps) ??
       (this.#cursor.next <= source.revision ? this.#cursor.bookmark(source) : null);
   }
 

@@ -1,0 +1,105 @@
+/**
+ * The atomic writes of Deno KV in the reference store. It shares only the encoding of numbers with the
+ * real one.
+ *
+ * @module
+ */
+
+import { LIMITS } from "@raftkv/core";
+import {
+  type ArithmeticMutation,
+  decodeNumeric,
+  type EncodedValue,
+  encodeNumeric,
+  type Key,
+  type KeyMutation,
+  type Numeric,
+  type RefusalReason,
+} from "@raftkv/core/kv";
+import { keyBytesOf, type ModelSnapshot } from "./model_draft.ts";
+
+/** The last value that an atomic write gives a key. */
+export interface WrittenValue extends EncodedValue {
+  /** The date at which the key expires; 0 for never. */
+  readonly expireAtMs: number;
+}
+
+/** Returns the last value of each key that the mutations change, and null for a deleted one. */
+export function effectOf(
+  mutations: readonly KeyMutation[],
+  { records, revision }: ModelSnapshot,
+): ReadonlyMap<Key, WrittenValue | null> | RefusalReason {
+  const effect = new Map<Key, WrittenValue | null>();
+  const versionstamp = (BigInt(revision + 1) << 16n).toString(16).padStart(20, "0");
+  const swept: Key[] = [];
+  for (const mutation of mutations) {
+    const { key } = mutation;
+    switch (mutation.kind) {
+      case "set":
+      case "set_versionstamped": {
+        const suffix = mutation.kind === "set" ? "" : `'${versionstamp}'`;
+        effect.set(key + suffix as Key, { ...mutation.value, expireAtMs: mutation.expireAtMs });
+        break;
+      }
+      case "delete":
+        effect.set(key, null);
+        break;
+      case "delete_prefix": {
+        const stored = [...records.keys()].filter((each) => each.startsWith(key)).sort();
+        swept.push(...stored);
+        if (swept.length > LIMITS.commitRangeKeysMax) return "range_too_large";
+        if (keyBytesOf(swept) > LIMITS.commitRangeKeyBytesMax) return "range_too_large";
+        for (const [each, value] of effect) {
+          if (value !== null && each.startsWith(key)) effect.delete(each);
+        }
+        for (const each of stored) effect.set(each, null);
+        break;
+      }
+      default: {
+        const result = calculate(mutation, (effect.has(key) ? effect : records).get(key) ?? null);
+        if (typeof result === "string") return result;
+        effect.set(key, { ...encodeNumeric(result), expireAtMs: 0 });
+      }
+    }
+  }
+  return effect;
+}
+
+const U64_END = 1n << 64n;
+
+function calculate(
+  mutation: ArithmeticMutation,
+  stored: EncodedValue | null,
+): Numeric | RefusalReason {
+  const { kind, clamps } = mutation;
+  const operand = decodeNumeric(mutation.operand);
+  if (operand === null) return "not_an_integer";
+  const bounds = [mutation.min, mutation.max].filter((bound) => bound !== null);
+  const isWellTyped = operand.type === "KvU64" ||
+    (kind === "sum" && bounds.every((bound) => decodeNumeric(bound)?.type === operand.type));
+  if (!isWellTyped) return "not_an_integer";
+  if (stored === null) return operand;
+  const before = decodeNumeric(stored);
+  if (before?.type === "KvU64" && operand.type !== "Number") {
+    const [a, b] = [before.value, operand.value];
+    const isPlain = bounds.length === 0 && !clamps && b >= 0n && b < U64_END;
+    if (operand.type === "BigInt" && !isPlain) return "not_an_integer";
+    const [min, max] = a < b ? [a, b] : [b, a];
+    return { type: "KvU64", value: { sum: (a + b) % U64_END, min, max }[kind] };
+  }
+  if (before?.type === "Number" && operand.type === "Number") {
+    return bounded({ type: "Number", value: before.value + operand.value }, mutation);
+  }
+  if (before?.type === "BigInt" && operand.type === "BigInt") {
+    return bounded({ type: "BigInt", value: before.value + operand.value }, mutation);
+  }
+  return "not_an_integer";
+}
+
+function bounded(sum: Numeric, { min, max, clamps }: ArithmeticMutation): Numeric | RefusalReason {
+  const [least, most] = [min && decodeNumeric(min), max && decodeNumeric(max)];
+  let result = sum;
+  if (least !== null && result.value < least.value) result = least;
+  if (most !== null && result.value > most.value) result = most;
+  return clamps || result === sum ? result : "out_of_range";
+}

@@ -1,0 +1,164 @@
+/**
+ * The settings, roles and tokens of the reference store, and what they allow.
+ *
+ * @module
+ */
+
+import {
+  type AuthChange,
+  type AuthRole,
+  type AuthToken,
+  type Command,
+  type Key,
+  type KeyRange,
+  type Operation,
+  prefixEnd,
+  type RefusalReason,
+  ROOT_ROLE,
+  VOUCHED,
+} from "@raftkv/core/kv";
+import { isWithin } from "./kv_operation.ts";
+
+const ROOT_TOKEN: AuthToken = {
+  name: VOUCHED.root,
+  hash: VOUCHED.root,
+  roles: [ROOT_ROLE.name],
+  expiresMs: 0,
+};
+
+/** Returns the keys of a lease. */
+type LeaseKeys = (lease: number) => readonly Key[];
+
+/** Who may do what. */
+export class ModelAuth {
+  /** Whether commands need a token. */
+  isEnabled = false;
+  /** Whether the store records authors. */
+  isAudited = false;
+  /** The roles. */
+  roles: readonly AuthRole[] = [];
+  /** The tokens, with those that have expired since the last change. */
+  tokens: readonly AuthToken[] = [];
+
+  /** Returns the token that a credential stands for at a date. */
+  tokenOf(credential: string, dateMs: number): AuthToken | undefined {
+    return [ROOT_TOKEN, ...this.#validAt(dateMs)].find(({ hash }) => hash === credential);
+  }
+
+  /** Returns all that the roles of a token allow. */
+  grantsOf({ roles: names }: AuthToken, keysOf: LeaseKeys): Grants {
+    return new Grants(
+      [ROOT_ROLE, ...this.roles].filter(({ name }) => names.includes(name)),
+      keysOf,
+    );
+  }
+
+  /** Deletes the expired tokens. Then applies a change, or returns the reason for refusing it. */
+  apply(change: AuthChange, dateMs: number): RefusalReason | null {
+    this.tokens = this.#validAt(dateMs);
+    const { roles, tokens } = this;
+    switch (change.kind) {
+      case "settings":
+        if (change.enabled !== null) this.isEnabled = change.enabled;
+        if (change.audit !== null) this.isAudited = change.audit;
+        return null;
+      case "put_role":
+        this.roles = [...roles.filter(({ name }) => name !== change.role.name), change.role];
+        return null;
+      case "delete_role":
+        this.roles = roles.filter(({ name }) => name !== change.name);
+        if (this.roles.length === roles.length) return "role_not_found";
+        this.tokens = tokens.map((token) => {
+          return { ...token, roles: token.roles.filter((name) => name !== change.name) };
+        });
+        return null;
+      case "create_token": {
+        const { token } = change;
+        const known = [ROOT_ROLE, ...roles].map(({ name }) => name);
+        if (!token.roles.every((name) => known.includes(name))) return "role_not_found";
+        const isTaken = tokens.some(({ name, hash }) => name === token.name || hash === token.hash);
+        if (isTaken) return "token_exists";
+        this.tokens = [...tokens, token];
+        return null;
+      }
+      case "revoke_token":
+        this.tokens = tokens.filter(({ name }) => name !== change.name);
+        return this.tokens.length === tokens.length ? "token_not_found" : null;
+    }
+  }
+
+  #validAt(dateMs: number): AuthToken[] {
+    return this.tokens.filter(({ expiresMs }) => expiresMs === 0 || dateMs < expiresMs);
+  }
+}
+
+/** The union of some roles. */
+export class Grants {
+  readonly #read: readonly Key[];
+  readonly #write: readonly Key[];
+  readonly #rights: AuthRole["rights"];
+  readonly #keysOf: LeaseKeys;
+  readonly #leases = new Map<number, boolean>();
+
+  /** Joins the roles for one command. */
+  constructor(roles: readonly AuthRole[], keysOf: LeaseKeys) {
+    this.#read = roles.flatMap(({ read }) => read);
+    this.#write = roles.flatMap(({ write }) => write);
+    this.#rights = roles.flatMap(({ rights }) => rights);
+    this.#keysOf = keysOf;
+  }
+
+  /** Whether the roles allow a command, whichever branch it takes. */
+  allow(command: Exclude<Command, { kind: "maintain" }>): boolean {
+    switch (command.kind) {
+      case "open_session":
+        return true;
+      case "auth":
+        return this.#rights.includes("tokens");
+      case "compact":
+        return this.#rights.includes("compaction");
+      case "lease_grant":
+      case "lease_keep_alive":
+      case "lease_revoke":
+        return this.#allowLease(command.lease);
+      case "commit":
+        return this.#allowOperation(command);
+      case "atomic_write": {
+        const { checks, mutations } = command;
+        const read = [...checks, ...mutations.filter((mutation) => "operand" in mutation)];
+        return read.every((each) => covers(this.#read, each)) &&
+          mutations.every((each) => covers(this.#write, each));
+      }
+    }
+  }
+
+  #allowOperation(operation: Operation): boolean {
+    if (operation.kind === "commit") {
+      const { compares = [], operations, otherwise = [] } = operation;
+      return compares.every((compare) => covers(this.#read, compare)) &&
+        [...operations, ...otherwise].every((each) => this.#allowOperation(each));
+    }
+    const mayRead = covers(this.#read, operation);
+    if (operation.kind === "get" || operation.kind === "range") return mayRead;
+    const reveals = operation.kind === "increment" || operation.prevKv === true;
+    const lease = operation.kind === "put" ? operation.lease : undefined;
+    return covers(this.#write, operation) && (mayRead || !reveals) &&
+      (lease === undefined || this.#allowLease(lease));
+  }
+
+  #allowLease(lease: number): boolean {
+    const isAllowed = this.#leases.get(lease) ??
+      (this.#write.length > 0 && this.#keysOf(lease).every((key) => covers(this.#write, { key })));
+    this.#leases.set(lease, isAllowed);
+    return isAllowed;
+  }
+}
+
+/** Whether a key, or each key of a range, has one of the prefixes. */
+function covers(prefixes: readonly Key[], target: { readonly key: Key } | KeyRange): boolean {
+  if ("key" in target) return prefixes.some((prefix) => target.key.startsWith(prefix));
+  // A gap begins at the start of the range or at the end of a prefix.
+  const ends = prefixes.map(prefixEnd).filter((end) => end !== null);
+  return [target.start, ...ends.filter((end) => isWithin(target, end))]
+    .every((key) => covers(prefixes, { key }));
+}

@@ -1,0 +1,69 @@
+/**
+ * I13: every snapshot that a node writes loads, and gives the state that it was taken of. A run itself
+ * loads only the few that a restart or a follower needs.
+ *
+ * @module
+ */
+
+import type { StateMachine } from "@raftkv/core/replica";
+import { bytesEqual } from "../storage/bytes_equal.ts";
+import { concat } from "../storage/disk.ts";
+import type { Violation, WorkloadKind } from "./workload.ts";
+
+/** Loads the snapshots of one run. */
+export class SnapshotChecker<Result> {
+  /** The first snapshot that broke the rule. To throw would look like a failure of the disk. */
+  violation: Violation | null = null;
+  readonly #kind: WorkloadKind<Result>;
+  /** The last snapshot that was loaded. Nodes often write the same one. */
+  #last: { readonly bytes: Uint8Array; readonly summary: string } | null = null;
+
+  /** Checks the machines of this kind. */
+  constructor(kind: WorkloadKind<Result>) {
+    this.#kind = kind;
+  }
+
+  /** Makes a state machine whose snapshots are checked once their last slice is taken. */
+  createMachine(): StateMachine<Result> {
+    const machine = this.#kind.createMachine();
+    const snapshot = machine.snapshot.bind(machine);
+    machine.snapshot = () => this.#passOn(snapshot(), this.#summaryOf(machine));
+    return machine;
+  }
+
+  *#passOn(slices: Iterable<Uint8Array>, summary: string): Iterable<Uint8Array> {
+    const taken: Uint8Array[] = [];
+    for (const slice of slices) {
+      taken.push(slice);
+      yield slice;
+    }
+    const bytes = concat(taken);
+    if (this.#last?.summary === summary && bytesEqual(this.#last.bytes, bytes)) return;
+    this.#last = { bytes, summary };
+    this.violation ??= this.#check(bytes, summary);
+  }
+
+  #check(bytes: Uint8Array, summary: string): Violation | null {
+    const broken = (rule: string, what: string) => ({
+      invariant: `I13 equal states: ${rule}`,
+      evidence: `The snapshot of ${bytes.length} bytes of ${summary} ${what}`,
+    });
+    const copy = this.#kind.createMachine();
+    try {
+      const restorer = copy.restorer();
+      restorer.push(bytes);
+      restorer.finish();
+    } catch (error) {
+      return broken("every snapshot loads", `fails: ${error}`);
+    }
+    const loaded = this.#summaryOf(copy);
+    if (loaded === summary && bytesEqual(concat([...copy.snapshot()]), bytes)) return null;
+    const what = loaded === summary ? "gives a state with another snapshot" : `gives ${loaded}`;
+    return broken("a snapshot gives the state that it was taken of", what);
+  }
+
+  #summaryOf(machine: StateMachine<Result>): string {
+    const { revision, stateHash } = machine;
+    return JSON.stringify({ revision, stateHash, ...this.#kind.summaryOf?.(machine) });
+  }
+}

@@ -1,0 +1,124 @@
+/**
+ * Draws the atomic writes of Deno KV.
+ *
+ * @module
+ */
+
+import { LIMITS } from "@raftkv/core";
+import {
+  type ArithmeticMutation,
+  atomicWriteBytes,
+  type EncodedValue,
+  encodeNumeric,
+  type Key,
+  type KeyMutation,
+  type Numeric,
+  type RevisionCheck,
+  type SetMutation,
+  STORED_KEY_BYTES_MAX,
+} from "@raftkv/core/kv";
+import { RELATIONS, REQUEST_MAX } from "@raftkv/core/kv-connect";
+import { denoKey, keyOf, leasedKey } from "./keyspace.ts";
+import type { KvClient } from "./kv_client.ts";
+import { KEY_COST_BYTES } from "./sizes.ts";
+
+/** The longest key of a mutation, which leaves room for a versionstamp. */
+const KEY_BYTES_MAX = STORED_KEY_BYTES_MAX - 32;
+
+/** Draws a mutation. `expireAtMs` is the deadline that most keys of its write have. */
+type DrawMutation = (client: KvClient, expireAtMs: number) => KeyMutation;
+
+/** Draws each kind of mutation. */
+export const MUTATIONS: Readonly<Record<KeyMutation["kind"], DrawMutation>> = {
+  set: (client, expireAtMs) => set(client, expireAtMs),
+  set_versionstamped: (client, expireAtMs) => ({
+    ...set(client, expireAtMs),
+    kind: "set_versionstamped",
+    key: keyOf(client.sizes.padded("deno/log/", KEY_BYTES_MAX, 16)),
+  }),
+  delete: (client) => ({ kind: "delete", key: anyKey(client) }),
+  delete_prefix: (client) => {
+    const key = keyOf(client.oneOf(["deno/", "deno/log/", "deno/log/", "deno/key/"]));
+    return { kind: "delete_prefix", key };
+  },
+  sum: (client) => arithmetic(client, "sum"),
+  min: (client) => arithmetic(client, "min"),
+  max: (client) => arithmetic(client, "max"),
+};
+
+const MIXED = [...Object.values(MUTATIONS), MUTATIONS.set, MUTATIONS.set, MUTATIONS.sum];
+
+/** Sends an atomic write with any checks and mutations. */
+export function atomicWrite(client: KvClient): void {
+  const { random, sizes } = client;
+  const checkCount = random() < 0.7 ? 0 : sizes.upTo(REQUEST_MAX.checks, 3);
+  const checks = Array.from({ length: checkCount }, () => check(client));
+  const expireAtMs = random() < 0.5 ? 0 : client.deadlineMs();
+  const count = sizes.upTo(random() < 0.3 ? REQUEST_MAX.mutations : 6, 6);
+  // One of hundreds of mixed mutations would always be refused.
+  const mutations = count > 12
+    ? manySets(client, { count, expireAtMs })
+    : Array.from({ length: count }, () => client.oneOf(MIXED)(client, expireAtMs));
+  while (atomicWriteBytes({ checks, mutations }) > LIMITS.requestBytesMax) mutations.pop();
+  client.write({ checks, mutations });
+}
+
+function manySets(
+  client: KvClient,
+  { count, expireAtMs }: { readonly count: number; readonly expireAtMs: number },
+): KeyMutation[] {
+  const bytes = Math.ceil(client.sizes.upTo(LIMITS.requestBytesMax) / count);
+  client.sizes.spend(count * KEY_COST_BYTES);
+  return Array.from({ length: count }, (_, at) => {
+    const value = { encoding: "bytes", value: client.filledValue(bytes) } as const;
+    return { kind: "set", key: keyOf(`deno/key/${at}`), value, expireAtMs };
+  });
+}
+
+/** Returns a key of Deno KV, or one that transactions write too. */
+function anyKey({ random }: KvClient): Key {
+  return random() < 0.9 ? denoKey(random) : leasedKey(random);
+}
+
+function check(client: KvClient): RevisionCheck {
+  const key = anyKey(client);
+  return { key, relation: client.oneOf(RELATIONS), revision: client.seen.get(key) ?? 0 };
+}
+
+function set(client: KvClient, expireAtMs: number): SetMutation {
+  return {
+    kind: "set",
+    key: anyKey(client),
+    value: { encoding: "bytes", value: client.value() },
+    expireAtMs: client.random() < 0.9 ? expireAtMs : client.deadlineMs(),
+  };
+}
+
+const TYPES: readonly Numeric["type"][] = ["KvU64", "BigInt", "Number"];
+
+/** Returns a mutation whose key, operand and bounds are mostly of one type. */
+function arithmetic(client: KvClient, kind: ArithmeticMutation["kind"]): ArithmeticMutation {
+  const { random } = client;
+  const type = kind === "sum" ? client.oneOf(TYPES) : "KvU64";
+  const number = () => anyNumber(client, random() < 0.93 ? type : client.oneOf(TYPES));
+  const bound = () => type !== "KvU64" && random() < 0.3 ? number() : null;
+  const key = random() < 0.95 ? keyOf(`deno/${type}`) : anyKey(client);
+  return { kind, key, operand: number(), min: bound(), max: bound(), clamps: random() < 0.4 };
+}
+
+/** The size of the greatest bigint that sums take. */
+const BIGINT_BITS_MAX = 8_192;
+
+function anyNumber({ random, sizes }: KvClient, type: Numeric["type"]): EncodedValue {
+  const small = Math.floor(random() * 41) - 20;
+  switch (type) {
+    case "Number":
+      return encodeNumeric({ type, value: small / 2 });
+    case "KvU64":
+      return encodeNumeric({ type, value: BigInt.asUintN(64, BigInt(small)) });
+    case "BigInt": {
+      const ones = (1n << BigInt(sizes.upTo(BIGINT_BITS_MAX, 70))) - 1n;
+      return encodeNumeric({ type, value: small < 0 ? -ones : ones });
+    }
+  }
+}

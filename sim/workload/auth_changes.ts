@@ -1,0 +1,75 @@
+/**
+ * Draws changes of settings, roles and tokens.
+ *
+ * @module
+ */
+
+import { LIMITS } from "@raftkv/core";
+import { type AuthChange, type Key, ROOT_ROLE } from "@raftkv/core/kv";
+import { keyOf } from "./keyspace.ts";
+import type { KvClient } from "./kv_client.ts";
+
+/** The limits that the HTTP interface sets for roles and tokens. */
+const AUTH_MAX = { nameBytes: 64, prefixes: 64, roles: 16 };
+
+const ROLE_NAMES = ["r", "staff", "role".padEnd(AUTH_MAX.nameBytes, ".")];
+const TOKEN_NAMES = ["t", "ci", "app", "ops", "web", "token".padEnd(AUTH_MAX.nameBytes, ".")];
+
+/** Prefixes that cover all, some or a part of the ranges that clients use. */
+const PREFIXES = ["hot/", "hot/1", "c", "cold/1", "bank/", "l", "leased/1", "deno/", "range/"];
+
+/** Draws each kind of change. */
+export const AUTH_CHANGES: Readonly<Record<AuthChange["kind"], (client: KvClient) => AuthChange>> =
+  {
+    settings: (client) => {
+      const setting = () => client.oneOf([true, true, true, null, false]);
+      return { kind: "settings", enabled: setting(), audit: setting() };
+    },
+    put_role: (client) => ({
+      kind: "put_role",
+      role: {
+        name: client.oneOf(ROLE_NAMES),
+        read: anyPrefixes(client),
+        write: anyPrefixes(client),
+        rights: ROOT_ROLE.rights.filter(() => client.random() < 0.5),
+      },
+    }),
+    delete_role: (client) => ({ kind: "delete_role", name: client.oneOf(ROLE_NAMES) }),
+    create_token: (client) => {
+      const { random, sizes } = client;
+      const role = () => random() < 0.1 ? ROOT_ROLE.name : client.oneOf(ROLE_NAMES);
+      const token = {
+        name: client.oneOf(TOKEN_NAMES),
+        hash: client.uniqueName().padEnd(43, "_"),
+        roles: Array.from({ length: sizes.upTo(AUTH_MAX.roles, 2) }, role),
+        expiresMs: random() < 0.6 ? 0 : client.deadlineMs(),
+      };
+      return { kind: "create_token", token };
+    },
+    revoke_token: (client) => ({ kind: "revoke_token", name: client.oneOf(TOKEN_NAMES) }),
+  };
+
+/** Roles and tokens come more often than they go. */
+const MIXED = [
+  ...Object.values(AUTH_CHANGES),
+  ...[AUTH_CHANGES.settings, AUTH_CHANGES.put_role, AUTH_CHANGES.put_role],
+  ...[AUTH_CHANGES.create_token, AUTH_CHANGES.create_token, AUTH_CHANGES.create_token],
+];
+
+/** Sends a change, and tells all clients of a new token. */
+export function changeAuth(client: KvClient): void {
+  const change = client.oneOf(MIXED)(client);
+  client.ask({ kind: "auth", change }, {
+    onEnd: (answer) => {
+      if (answer?.kind !== "applied" || answer.result.kind !== "committed") return;
+      if (change.kind === "create_token") client.hearsay.credentials.push(change.token.hash);
+    },
+  });
+}
+
+function anyPrefixes({ random, sizes }: KvClient): Key[] {
+  const prefixes = random() < 0.2 ? [""] : PREFIXES.filter(() => random() < 0.5);
+  const [count, bytes] = [sizes.upTo(AUTH_MAX.prefixes, 4), sizes.upTo(LIMITS.keyBytesMax, 8)];
+  while (prefixes.length < count) prefixes.push(`${prefixes.length}`.padEnd(bytes, "\xff"));
+  return prefixes.map(keyOf);
+}

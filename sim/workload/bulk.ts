@@ -1,0 +1,97 @@
+/**
+ * Requests with many parts: wide and deep transactions, and ranges and leases with many keys.
+ *
+ * @module
+ */
+
+import { LIMITS } from "@raftkv/core";
+import type { Compare, KeyRange, Operation, TxnRequest } from "@raftkv/core/kv";
+import { anyKey, keyOf, only, under } from "./keyspace.ts";
+import type { KvClient } from "./kv_client.ts";
+import { KEY_COST_BYTES } from "./sizes.ts";
+
+/** Commits a transaction of any number of operations and comparisons, at any depth. */
+export function wideTransaction(client: KvClient): void {
+  const { random, sizes } = client;
+  const depth = sizes.upTo(LIMITS.commitDepthMax);
+  const length = sizes.upTo(LIMITS.commitOperationsMax - (depth - 1), 6);
+  const keyBytes = sizes.upTo(LIMITS.keyBytesMax, 8);
+  const bytesEach = Math.floor(sizes.upTo(LIMITS.requestBytesMax, 500) / length) - keyBytes;
+  const valueBytes = Math.min(Math.max(1, bytesEach), LIMITS.valueBytesMax);
+  const readShare = client.oneOf([0, 0.5, 1]);
+  const operations = Array.from({ length }, (_, at): Operation => {
+    if (random() < readShare) return { kind: "get", key: anyKey(random) };
+    const key = keyOf(at.toString(36).padEnd(keyBytes, "\xff"));
+    return {
+      kind: "put",
+      key,
+      value: client.filledValue(valueBytes),
+      encoding: "bytes",
+      prevKv: true,
+    };
+  });
+  const compares = Array.from({ length: sizes.upTo(LIMITS.commitComparesMax, 4) }, (): Compare => {
+    return { ...only(anyKey(random)), target: "lease", relation: "=", operand: 0 };
+  });
+  let txn: TxnRequest = { compares, operations };
+  for (let level = 1; level < depth; level++) txn = { operations: [{ kind: "commit", ...txn }] };
+  client.commit(txn);
+}
+
+/** Fills a new range, often to a limit and with one lease, and then uses all of its keys at once. */
+export function fillRange(client: KvClient): void {
+  if (client.random() < 0.5) return fill(client, null);
+  client.lease({ kind: "lease_grant", lease: 0, ttlMs: 5_000 }, (lease) => fill(client, lease));
+}
+
+function fill(client: KvClient, lease: number | null): void {
+  const { sizes } = client;
+  const prefix = `range/${client.uniqueName()}/`;
+  const keyBytes = Math.max(prefix.length + 4, sizes.upTo(LIMITS.keyBytesMax, 32));
+  const fitting = lease === null
+    ? Math.min(LIMITS.commitRangeKeysMax, LIMITS.commitRangeKeyBytesMax / keyBytes)
+    : Math.min(LIMITS.leaseKeysMax, LIMITS.leaseKeyBytesMax / keyBytes);
+  const limit = client.random() < 0.8 ? fitting : Math.min(fitting, LIMITS.commitAnswerRecordsMax);
+  const length = sizes.around(Math.floor(limit), 8);
+  sizes.spend(length * KEY_COST_BYTES);
+  const left = Array.from({ length }, (_, at): Operation => ({
+    kind: "put",
+    key: keyOf(`${prefix}${at}`.padEnd(keyBytes, ".")),
+    value: client.filledValue(1),
+    encoding: "bytes",
+    ...lease === null ? {} : { lease },
+  }));
+  const putNext = () => {
+    const operations = left.splice(0, LIMITS.commitOperationsMax);
+    client.commit({ operations }, (committed) => {
+      if (committed !== null && left.length > 0) putNext();
+      else use(client, under(prefix));
+    });
+  };
+  putNext();
+}
+
+/** Compares and reads a range, and then deletes it in one of three ways. */
+function use(client: KvClient, range: KeyRange): void {
+  const { random, sizes } = client;
+  const pages = Array.from({ length: sizes.upTo(4) }, (): Operation => ({
+    kind: "range",
+    ...range,
+    limit: sizes.upTo(LIMITS.listItemsMax),
+    descending: random() < 0.5,
+    keysOnly: random() < 0.3,
+    countOnly: random() < 0.1,
+  }));
+  const operand = client.value();
+  const compares: Compare[] = [{ ...range, target: "value", relation: "!=", operand }];
+  const deletion = { kind: "delete_range", ...range } as const;
+  const mutations = [{ kind: "delete_prefix", key: range.start }] as const;
+  client.commit(
+    { compares, operations: pages },
+    client.oneOf([
+      () => client.commit({ operations: [deletion] }),
+      () => client.commit({ operations: [{ ...deletion, prevKv: true }] }),
+      () => client.write({ checks: [], mutations }),
+    ]),
+  );
+}
