@@ -51,5 +51,6 @@ export {
   type SimulationObserver,
   SimulationObservers,
 } from "./observe/observer.ts";
+export type { NodeReport } from "./node_options.ts";
 export { KV } from "./workload/kv_workload.ts";
 export * from "./deprecated.ts";

@@ -6,12 +6,15 @@
 
 import type { Random } from "@raftkv/core";
 import type { Configuration, FlowControlOptions, NodeId, RaftTiming } from "@raftkv/core/raft";
-import type { Reply, StateMachine } from "@raftkv/core/replica";
+import type { Reply, Reporting, StateMachine } from "@raftkv/core/replica";
 import type { SimulatedDisk } from "./storage/disk.ts";
 import type { EventQueue } from "./clock/event_queue.ts";
 import type { Network } from "./cluster/network.ts";
 import type { NodeStorage, StorageEvents } from "./storage/node_storage.ts";
 import type { SimulationObservers } from "./observe/observer.ts";
+
+/** The version and the quota that a node reports to the others. */
+export type NodeReport = Omit<Reporting, "isUnderstoodBy">;
 
 /** Its parts and its surroundings. */
 export interface SimulatedNodeOptions<Result> {
@@ -27,6 +30,8 @@ export interface SimulatedNodeOptions<Result> {
   readonly snapshotLogBytesMin: number;
   /** Makes the empty state machine of each start. */
   readonly createMachine: () => StateMachine<Result>;
+  /** Whether a peer exchanges reports. Default: none does. */
+  readonly hasReports?: (peer: NodeId) => boolean;
   /** The node's source of chance. */
   readonly random: Random;
   /** Events to come. */

@@ -1,6 +1,6 @@
 /**
- * The clocks of a simulated node: a monotonic one, which runs a little too fast or too slow, and a
- * wall clock, which may be set forward or back.
+ * The clocks of a simulated node: a monotonic one, which runs a little too fast or too slow, a system
+ * clock, which may be set, and the wall clock of entries, which a start reads from the system clock.
  *
  * @module
  */
@@ -18,6 +18,8 @@ export class NodeClock {
   #anchor = { trueMs: 0, ownMs: 0 };
   #wallAheadMs = 0;
   #wasPut = false;
+  /** The errors of the system clock, each with the true time at which it began. */
+  readonly #settings = [{ sinceMs: 0, aheadMs: 0 }];
 
   /** Right at first. */
   constructor(queue: EventQueue) {
@@ -41,26 +43,55 @@ export class NodeClock {
     this.#rate = rate;
   }
 
-  /** Both clocks, as the node reads them. */
+  /** The error of the wall clock, in milliseconds. */
+  get wallAheadMs(): number {
+    return this.#wallAheadMs;
+  }
+
+  get #systemAheadMs(): number {
+    return this.#settings.at(-1)!.aheadMs;
+  }
+
+  /** All clocks, as the node reads them. */
   now(): Instant {
-    const wallMs = WALL_AT_START_MS + this.#queue.nowMs + this.#wallAheadMs;
-    return { monotonicMs: this.monotonicMs, wallMs: Math.floor(wallMs) };
+    const dateMs = WALL_AT_START_MS + this.#queue.nowMs;
+    return {
+      monotonicMs: this.monotonicMs,
+      wallMs: Math.floor(dateMs + this.#wallAheadMs),
+      systemMs: Math.floor(dateMs + this.#systemAheadMs),
+    };
   }
 
   /** A machine that starts counts from another moment than the one before. */
   restart(ownMs: number): void {
     this.#anchor = { trueMs: this.#queue.nowMs, ownMs };
+    this.#wallAheadMs = this.#systemAheadMs;
   }
 
-  /** Whether the clock on the wall has always told true time. */
+  /** Whether the clock on the wall has never jumped while the node ran. */
   get isWallRight(): boolean {
     return !this.#wasPut;
   }
 
-  /** Puts the clock on the wall forward, or back if negative. */
+  /** Puts the wall clock and the system clock forward, or back if negative. */
   jumpWall(byMs: number): void {
     this.#wasPut = true;
     this.#wallAheadMs += byMs;
+    this.setSystem(this.#systemAheadMs + byMs);
+  }
+
+  /** Sets the system clock ahead of true time, or behind it if negative. */
+  setSystem(aheadMs: number): void {
+    this.#settings.push({ sinceMs: this.#queue.nowMs, aheadMs });
+  }
+
+  /** Returns the latest date that the system clock showed between two true times. */
+  latestSystemMs(fromMs: number, toMs: number): number {
+    return this.#settings.reduce((latestMs, { sinceMs, aheadMs }, at) => {
+      const untilMs = Math.min(toMs, this.#settings[at + 1]?.sinceMs ?? Infinity);
+      const overlaps = untilMs >= Math.max(fromMs, sinceMs);
+      return overlaps ? Math.max(latestMs, WALL_AT_START_MS + untilMs + aheadMs) : latestMs;
+    }, -Infinity);
   }
 
   /** True milliseconds until the monotonic clock shows `ownMs`. */

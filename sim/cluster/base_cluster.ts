@@ -120,6 +120,7 @@ export class BaseCluster<Result> {
       network: this.network,
       createStorage: (ledger, events) => this.#createStorage(id, { ledger, events }),
       snapshotChunkBytes: this.#options.snapshotChunkBytes ?? LIMITS.snapshotChunkBytes,
+      hasReports: (peer) => this.node(peer).report !== null,
       onReply: (reply) => this.requests.onReply(reply),
       onTurn: (turn) => this.requests.onTurn(id, turn),
       onHalted: (id, error) => {
@@ -133,6 +134,7 @@ export class BaseCluster<Result> {
       },
       witnesses: this.witnesses,
     });
+    node.report = this.#options.reportOf?.(this.#all.length) ?? null;
     this.#byId.set(id, node);
     this.#all.push(node);
     return id;

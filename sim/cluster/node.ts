@@ -26,7 +26,7 @@ import {
 import { NodeClock } from "../clock/clock.ts";
 import { SimulatedDisk } from "../storage/disk.ts";
 import { StorageTasks } from "./storage_tasks.ts";
-import type { SimulatedNodeOptions } from "../node_options.ts";
+import type { NodeReport, SimulatedNodeOptions } from "../node_options.ts";
 import type { NodeStorage } from "../storage/node_storage.ts";
 import type { ObservableNode } from "../observe/observable_node.ts";
 import { SimulatedProcess } from "./process.ts";
@@ -47,6 +47,8 @@ export class SimulatedNode<Result> implements ObservableNode {
   readonly saves: SaveQueue;
   /** Time that a step waits for the processor, in milliseconds; 0 if it never does. */
   turnMs: number = 0;
+  /** Its report from its next start on; null if it exchanges no reports. */
+  report: NodeReport | null = null;
   readonly #options: SimulatedNodeOptions<Result>;
   readonly #tasks: StorageTasks;
   /** State since the last start; null while the node is down. */
@@ -189,7 +191,7 @@ export class SimulatedNode<Result> implements ObservableNode {
 
   /** Starts from what the disk holds; `onUp` is called once that is read. */
   start(onUp: () => void = () => {}): void {
-    const { random } = this.#options;
+    const { random, hasReports: isUnderstoodBy = () => false } = this.#options;
     this.#process.renew();
     this.clock.restart(random() * 1_000);
     const machine = this.#options.createMachine();
@@ -207,6 +209,7 @@ export class SimulatedNode<Result> implements ObservableNode {
         now: this.clock.now(),
         machine,
         snapshotLogBytesMin: this.#options.snapshotLogBytesMin,
+        ...this.report === null ? {} : { reporting: { ...this.report, isUnderstoodBy } },
       });
       this.#running = { replica, machine };
       this.#wakeMs = Infinity;

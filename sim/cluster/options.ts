@@ -6,6 +6,7 @@
 
 import type { Configuration, FlowControlOptions, NodeId, RaftTiming } from "@raftkv/core/raft";
 import type { StateMachine } from "@raftkv/core/replica";
+import type { NodeReport } from "../node_options.ts";
 import type { NodeObserver } from "../observe/observer.ts";
 import type { ModelStorageOptions } from "../storage/model_storage.ts";
 import type { NodeStorage } from "../storage/node_storage.ts";
@@ -17,6 +18,8 @@ export interface BaseClusterOptions<Result> {
   readonly seed: number;
   /** Makes the empty state machine of a node that starts. */
   readonly createMachine: () => StateMachine<Result>;
+  /** Returns what a node reports, by its place among all from 0 on. Default: nothing. */
+  readonly reportOf?: (place: number) => NodeReport | null;
   /** A calm one if not given. */
   readonly network?: NetworkOptions;
   /** The defaults of production if not given. */

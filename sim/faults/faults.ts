@@ -14,6 +14,8 @@ import { LOST_VOLUMES } from "./lost_volumes.ts";
 import { NETWORK_FAULTS } from "./network_faults.ts";
 import { NODE_FAULTS } from "./node_faults.ts";
 import { IMPOSTOR_FAULTS } from "./impostor_faults.ts";
+import { UPGRADE } from "./upgrade.ts";
+import { WRONG_CLOCK } from "./wrong_clock.ts";
 
 /** Every class of faults there is. */
 export const FAULT_CLASSES: readonly FaultClass[] = [
@@ -27,4 +29,6 @@ export const FAULT_CLASSES: readonly FaultClass[] = [
   SET_BACK,
   RUN_TWICE,
   LOST_VOLUMES,
+  WRONG_CLOCK,
+  UPGRADE,
 ];

@@ -7,6 +7,7 @@
 import type { AuthReader, Key, KvRecord } from "@raftkv/core/kv";
 import { checkAttribution } from "./exactly_once.ts";
 import { checkCausality } from "./causality.ts";
+import { checkDeadlines, type SystemClocks } from "./deadlines.ts";
 import { describeKeyCounterexample } from "./explain.ts";
 import { resolveUnknownOutcomes } from "./unknown_outcomes.ts";
 import { checkFinalAuth } from "./final_auth.ts";
@@ -44,6 +45,8 @@ export interface HistoryAccount {
   readonly finalAuth?: AuthReader;
   /** True time, for leases. */
   readonly trueTime?: TrueTime;
+  /** The system clocks, for deadlines. It needs `trueTime`. */
+  readonly systemClocks?: SystemClocks;
 }
 
 /** Least content of a history that the check requires. */
@@ -75,6 +78,8 @@ export interface HistoryReport {
   readonly keysSearched: number;
   /** The leases that the time of the log has ended. */
   readonly leasesExpired: readonly ReferenceExpiry[];
+  /** Number of deadlines that have passed. */
+  readonly deadlinesPassed: number;
 }
 
 /** Checks everything that the account allows to check. */
@@ -99,7 +104,7 @@ export function checkHistory(
   const undecided = [...log.undecided, ...parts.undecided];
   const verdict = findings.length > 0 ? "refused" : undecided.length > 0 ? "undecided" : "accepted";
   const { keysSearched } = parts;
-  return { verdict, findings, undecided, keysSearched, leasesExpired: log.leasesExpired };
+  return { verdict, findings, undecided, keysSearched, ...log.ended };
 }
 
 /** Result of one part of a check. */
@@ -110,8 +115,8 @@ interface PartialReport {
 
 function checkLog(
   account: HistoryAccount,
-): PartialReport & Pick<HistoryReport, "leasesExpired"> {
-  const { history, watches = [], trueTime } = account;
+): PartialReport & { readonly ended: Pick<HistoryReport, "leasesExpired" | "deadlinesPassed"> } {
+  const { history, watches = [], trueTime, systemClocks: clocks } = account;
   const journal = account.journal ?? journalOf(history);
   const { store, places, findings: differences } = replay(journal);
   const attribution = account.journal === undefined ? [] : checkAttribution(history, journal);
@@ -124,21 +129,22 @@ function checkLog(
     ...checkFinal(store, account.finalRecords),
     ...account.finalAuth === undefined ? [] : checkFinalAuth(account.finalAuth, store),
     ...trueTime === undefined ? [] : checkLeaseTimes(journal, store, trueTime),
+    ...trueTime && clocks ? checkDeadlines(journal, store, { time: trueTime, clocks }) : [],
   ];
-  const leasesExpired = store.expiries;
+  const ended = { leasesExpired: store.expiries, deadlinesPassed: store.passedDeadlines.length };
   const [first] = found;
   const unknown = history.filter((each) =>
     commandOf(each) !== null && each.outcome.kind === "unknown"
   );
   // Without the log, a request without an answer may be missing.
   if (first === undefined || account.journal !== undefined || unknown.length === 0) {
-    return { findings: [...named, ...found], undecided: [], leasesExpired };
+    return { findings: [...named, ...found], undecided: [], ended };
   }
   const undecided = [
     `The order of revisions: one of ${unknown.length} requests of unknown outcome may explain ` +
     `this, or nothing may: ${first.evidence}`,
   ];
-  return { findings: named, undecided, leasesExpired };
+  return { findings: named, undecided, ended };
 }
 
 function checkParts(

@@ -29,5 +29,6 @@ export const HISTORY_RULES = {
   atomic: "I30 transactions are atomic",
   access: "I43 callers do what their roles allow",
   audit: "I51 the audit names the author of each change",
+  deadline: "I52 deadlines pass by the clocks of a majority",
   vacuous: "enough happened to learn from",
 } as const satisfies Readonly<Record<string, string>>;

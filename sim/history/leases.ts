@@ -19,7 +19,7 @@ import type { ModelStore, ReferenceExpiry } from "./model_store.ts";
 export interface TrueTime {
   /** When the leader took an entry in, in milliseconds of true time. */
   readonly trueMsOf: (entry: JournalEntry) => number;
-  /** Whether the leaders' clocks have told true time all along: else leases may end early. */
+  /** Whether the leaders' clocks have kept the pace of true time: else leases may end early. */
   readonly clocksAreRight: boolean;
   /**
    * Time since which a quorum has run and clocks have been right; Infinity if there is none.
@@ -82,6 +82,7 @@ export function checkLeaseTimes(
       return checkEarly(expiry, livedMs, time);
     }),
     ...[...store.leases.values()].flatMap((lease) => {
+      if (lease.deadlineRevision !== undefined) return [];
       return checkLate(lease, trueMs.get(lease.sinceIndex)!, time);
     }),
   ];

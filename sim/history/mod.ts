@@ -8,6 +8,7 @@
 
 export * from "./check_history.ts";
 export { describeOperation, describeRequest, describeResult } from "./describe.ts";
+export type { SystemClocks } from "./deadlines.ts";
 export * from "./finding.ts";
 export * from "./journal.ts";
 export * from "./kv_operation.ts";

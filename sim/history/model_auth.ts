@@ -11,6 +11,7 @@ import {
   type Command,
   type Key,
   type KeyRange,
+  type LeaderCommand,
   type Operation,
   prefixEnd,
   type RefusalReason,
@@ -29,7 +30,7 @@ const ROOT_TOKEN: AuthToken = {
 /** Returns the keys of a lease. */
 type LeaseKeys = (lease: number) => readonly Key[];
 
-/** Who may do what. */
+/** Settings, roles and tokens. */
 export class ModelAuth {
   /** Whether commands need a token. */
   isEnabled = false;
@@ -109,7 +110,7 @@ export class Grants {
   }
 
   /** Whether the roles allow a command, whichever branch it takes. */
-  allow(command: Exclude<Command, { kind: "maintain" }>): boolean {
+  allow(command: Exclude<Command, LeaderCommand>): boolean {
     switch (command.kind) {
       case "open_session":
         return true;

@@ -39,6 +39,8 @@ export interface ReferenceLease {
   readonly sinceIndex: number;
   /** Whether it was made for one key alone. */
   readonly isPrivate: boolean;
+  /** The revision that wrote its key, if it is a deadline. `expiresMs` is then a date. */
+  readonly deadlineRevision?: number;
 }
 
 /** State that a commit finds. */

@@ -9,8 +9,8 @@
  * @module
  */
 
-import { LIMITS } from "@raftkv/core";
-import { ANONYMOUS } from "@raftkv/core/kv";
+import { LIMITS, unreachable } from "@raftkv/core";
+import { ANONYMOUS, isLeaderCommand, STATE_VERSIONS } from "@raftkv/core/kv";
 import type {
   AtomicWriteRequest,
   Author,
@@ -20,15 +20,18 @@ import type {
   Key,
   KeyRange,
   KvRecord,
+  LeaderCommand,
   LeaseCommand,
   Operation,
   RefusalReason,
+  SetTimeCommand,
   TxnRequest,
 } from "@raftkv/core/kv";
 import type { AuditRecord, JournalEntry } from "./journal.ts";
 import { isWithin } from "./kv_operation.ts";
 import { effectOf } from "./model_atomic_write.ts";
 import { ModelAuth } from "./model_auth.ts";
+import { ModelClock } from "./model_clock.ts";
 import { ReferenceDraft, type ReferenceLease, stands } from "./model_draft.ts";
 import { ReferenceMemory } from "./reference_memory.ts";
 
@@ -67,8 +70,6 @@ export class ModelStore {
   compactRevision = 0;
   /** The entry that was carried out last. */
   index = 0;
-  /** The time of the log, in milliseconds. */
-  nowMs = 0;
   /** The highest id that the store itself gave to a lease. */
   leaseLast = 0;
   /** Values by key. */
@@ -85,24 +86,37 @@ export class ModelStore {
   readonly authors: Map<Key, Author> = new Map();
   /** The audit's record of the last entry; null if it made none. */
   audit: AuditRecord | null = null;
-  /** The date, in milliseconds since 1970. */
-  dateMs = 0;
+  /** The time of the log, and the date. */
+  readonly clock: ModelClock = new ModelClock();
+  /** The deadlines that passed, one for each revision, and the entries at which they did. */
+  readonly passedDeadlines: (ReferenceLease & { readonly index: number })[] = [];
   readonly #versions = new Map<Key, { readonly revision: number; record: KvRecord | null }[]>();
   readonly #memory = new ReferenceMemory();
-  #last: { readonly term: number; readonly timeMs: number } | null = null;
+  #hasDeadlines = false;
+
+  /** The time of the log, in milliseconds. */
+  get nowMs(): number {
+    return this.clock.nowMs;
+  }
+
+  /** The date by which tokens expire. With deadlines, none does until a quorum has told the date. */
+  get #tokenDateMs(): number {
+    return this.#hasDeadlines && !this.clock.isSet ? 0 : this.clock.dateMs;
+  }
 
   /** Carries out an entry. */
-  apply({ index, term, timeMs, command, caller = ANONYMOUS }: JournalEntry): CommandResult {
+  apply(entry: JournalEntry): CommandResult {
+    const { index, term, timeMs, command, caller = ANONYMOUS } = entry;
     const { auth, revision: first } = this;
     const wasAudited = auth.isAudited;
     this.index = index;
-    this.#advance(term, timeMs);
+    this.clock.advance(term, timeMs);
     this.#expire(index);
-    const expired = this.revision;
+    const expired = command.kind === "set_time" ? Infinity : this.revision;
     const { credential, address, requestId } = caller;
-    const token = auth.tokenOf(credential, this.dateMs);
-    const result = this.#denialOf(command, token) ?? this.#executeOnce(command, credential);
-    const author = { timeMs: this.dateMs, token: token?.name ?? "", address, requestId };
+    const token = auth.tokenOf(credential, this.#tokenDateMs);
+    const author = { timeMs: this.clock.dateMs, token: token?.name ?? "", address, requestId };
+    const result = this.#denialOf(command, token) ?? this.#executeOnce(entry, credential);
     this.audit = wasAudited || auth.isAudited ? this.#record(author, { first, expired }) : null;
     if (!auth.isAudited) this.authors.clear();
     return result;
@@ -129,28 +143,37 @@ export class ModelStore {
       .filter((record) => record !== null);
   }
 
-  /** Only what passes within a term counts, and only forwards. */
-  #advance(term: number, timeMs: number): void {
-    if (this.#last === null) this.nowMs = timeMs;
-    else if (this.#last.term === term) this.nowMs += Math.max(0, timeMs - this.#last.timeMs);
-    this.#last = { term, timeMs };
-    this.dateMs = timeMs;
-  }
-
   #expire(index: number): void {
     const due = [...this.leases.values()]
-      .filter(({ expiresMs }) => expiresMs <= this.nowMs)
+      .filter((lease) => lease.deadlineRevision === undefined && lease.expiresMs <= this.nowMs)
       .sort((a, b) => a.expiresMs - b.expiresMs || a.id - b.id);
     let count = 0;
     for (const { id, expiresMs, sinceIndex, ttlMs } of due) {
       if (count >= EXPIRED_MAX) return;
       this.expiries.push({ lease: id, index, leftMs: expiresMs - this.nowMs, sinceIndex, ttlMs });
-      count += 1 + this.#endLease(id);
+      count += 1 + this.#endLeases([id]);
+    }
+  }
+
+  /** Deletes the keys whose deadline has passed. Those of one write and one deadline go together. */
+  #passDeadlines({ timeMs, revision }: SetTimeCommand): void {
+    const due = [...this.leases.values()]
+      .filter((lease) =>
+        (lease.deadlineRevision ?? Infinity) <= revision && lease.expiresMs <= timeMs
+      )
+      .sort((a, b) => a.expiresMs - b.expiresMs || a.id - b.id);
+    let count = 0;
+    for (
+      const group of Map.groupBy(due, (each) => `${each.sinceIndex} ${each.expiresMs}`).values()
+    ) {
+      if (count >= EXPIRED_MAX) return;
+      this.passedDeadlines.push({ ...group[0]!, index: this.index });
+      count += group.length + this.#endLeases(group.map(({ id }) => id));
     }
   }
 
   #denialOf(command: Command, token: AuthToken | undefined): CommandResult | null {
-    if (!this.auth.isEnabled || command.kind === "maintain") return null;
+    if (!this.auth.isEnabled || isLeaderCommand(command)) return null;
     if (token === undefined) return refusedFor("unauthenticated");
     const grants = this.auth.grantsOf(token, (lease) => this.keysOf(lease));
     return grants.allow(command) ? null : refusedFor("permission_denied");
@@ -172,11 +195,13 @@ export class ModelStore {
     return { author, changed };
   }
 
-  #executeOnce(command: Command, credential: string): CommandResult {
+  #executeOnce({ command, result }: JournalEntry, credential: string): CommandResult {
     const once = "once" in command ? command.once : undefined;
     if (once === undefined) return this.#execute(command);
     const request = { command, owner: this.auth.isEnabled ? credential : null, atMs: this.nowMs };
     const earlier = this.#memory.recall(once, request);
+    const isDropped = result.kind === "refused" && result.reason === "session_expired";
+    if (isDropped && "session" in once && this.#memory.mayHaveDropped) return result;
     if (earlier !== null) return earlier;
     const answer = this.#execute(command);
     // The past does not come back: a repetition is refused again. All other answers stand.
@@ -186,6 +211,10 @@ export class ModelStore {
   }
 
   #execute(command: Command): CommandResult {
+    if (isLeaderCommand(command)) {
+      this.#maintain(command);
+      return { kind: "maintained", revision: this.revision };
+    }
     const { index, revision } = this;
     switch (command.kind) {
       case "commit":
@@ -195,19 +224,31 @@ export class ModelStore {
         return { kind: "session_opened", session: index, revision };
       case "compact":
         return this.#compact(command.revision);
-      case "maintain": {
-        const target = command.compactRevision;
-        if (target > this.compactRevision && target <= revision) this.compactRevision = target;
-        return { kind: "maintained", revision };
-      }
       case "auth": {
-        const refusal = this.auth.apply(command.change, this.dateMs);
+        const refusal = this.auth.apply(command.change, this.#tokenDateMs);
         return refusal === null ? this.#commit({ operations: [] }) : refusedFor(refusal);
       }
       case "atomic_write":
         return this.#write(command);
       default:
         return this.#carryOutLease(command);
+    }
+  }
+
+  #maintain(command: LeaderCommand): void {
+    switch (command.kind) {
+      case "maintain":
+        return void this.#compact(command.compactRevision);
+      case "set_version":
+        this.#hasDeadlines ||= command.version >= STATE_VERSIONS.deadlines;
+        return;
+      case "set_time":
+        this.clock.set(command.timeMs);
+        return this.#passDeadlines(command);
+      case "set_quotas":
+        return command.quotas.forEach(({ bytes }) => this.#memory.onQuota(bytes));
+      default:
+        unreachable(command);
     }
   }
 
@@ -234,10 +275,16 @@ export class ModelStore {
     const operations = [...effect].map(([key, written]): Operation => {
       if (written === null) return { kind: "delete", key };
       const { expireAtMs, ...value } = written;
-      const ttlMs = Math.max(1, Math.min(expireAtMs - this.dateMs, LIMITS.leaseTtlMsMax));
+      const ttlMs = Math.max(1, Math.min(expireAtMs - this.clock.dateMs, LIMITS.leaseTtlMsMax));
       return { kind: "put", key, ...value, ...expireAtMs === 0 ? {} : { ttlMs } };
     });
     this.#commit({ operations });
+    for (const [key, written] of this.#hasDeadlines ? effect : []) {
+      const lease = this.leases.get(this.records.get(key)?.lease ?? 0);
+      if (lease === undefined) continue;
+      const deadline = { expiresMs: written!.expireAtMs, deadlineRevision: this.revision };
+      this.leases.set(lease.id, { ...lease, ...deadline });
+    }
     return { kind: "committed", revision: this.revision, succeeded: true, results: [] };
   }
 
@@ -296,19 +343,20 @@ export class ModelStore {
     }
     const known = this.leases.get(command.lease);
     if (known === undefined) return refusedFor("lease_not_found");
-    const { id: lease, ttlMs } = known;
+    const { id: lease, ttlMs, isPrivate } = known;
     if (command.kind === "lease_revoke") {
-      const deleted = this.#endLease(lease);
+      const deleted = this.#endLeases([lease]);
       return { kind: "lease_revoked", lease, deleted, revision: this.revision };
     }
-    this.leases.set(lease, { ...known, expiresMs: this.nowMs + ttlMs, sinceIndex });
+    const expiresMs = this.nowMs + ttlMs;
+    this.leases.set(lease, { id: lease, ttlMs, expiresMs, sinceIndex, isPrivate });
     return { kind: "lease_renewed", lease, ttlMs, revision: this.revision };
   }
 
-  /** Ends a lease and its keys, at one revision if there are any. */
-  #endLease(id: number): number {
-    const keys = this.keysOf(id);
-    this.leases.delete(id);
+  /** Ends leases and their keys, at one revision if there are any. */
+  #endLeases(ids: readonly number[]): number {
+    const keys = ids.flatMap((id) => this.keysOf(id));
+    for (const id of ids) this.leases.delete(id);
     if (keys.length === 0) return 0;
     this.revision++;
     this.#change(new Map(keys.map((key) => [key, null])));

@@ -5,6 +5,7 @@
  */
 
 import { LIMITS } from "@raftkv/core";
+import { encodeResult } from "@raftkv/core/kv";
 import type { Command, CommandResult, RequestKey, SessionRef } from "@raftkv/core/kv";
 import { isSame } from "./kv_operation.ts";
 
@@ -22,13 +23,30 @@ interface ReferenceSession {
   readonly answers: Map<number, Kept>;
 }
 
+/** More bytes than the real store counts for a session, and for a reply beside its content. */
+const OVERHEAD_BYTES = { session: 2_048, reply: 512 };
+
 /** The named requests of a reference store. */
 export class ReferenceMemory {
   readonly #sessions = new Map<number, ReferenceSession>();
   readonly #keys = new Map<string, Kept>();
+  /** An upper bound of the memory of all sessions so far. */
+  #sessionBytes = 0;
+  #quotaBytes = Infinity;
+
+  /** Whether the sessions may have outgrown their part of a quota. The store then drops any of them. */
+  get mayHaveDropped(): boolean {
+    return this.#sessionBytes > this.#quotaBytes / 16;
+  }
+
+  /** Notes the quota of a member. */
+  onQuota(bytes: number): void {
+    this.#quotaBytes = Math.min(this.#quotaBytes, bytes);
+  }
 
   /** Begins a session. */
   open(id: number, nowMs: number): void {
+    this.#sessionBytes += OVERHEAD_BYTES.session;
     this.#sessions.set(id, { lastUsedMs: nowMs, highest: 0, answers: new Map() });
   }
 
@@ -53,6 +71,7 @@ export class ReferenceMemory {
       return;
     }
     const session = this.#sessions.get(once.session)!;
+    this.#sessionBytes += OVERHEAD_BYTES.reply + encodeResult(kept.answer).length;
     session.answers.set(once.sequence, kept);
     session.highest = Math.max(session.highest, once.sequence);
   }

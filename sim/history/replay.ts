@@ -106,6 +106,7 @@ function ruleOf({ command, result }: JournalEntry, { expected, expired }: Expect
   if (isForgotten) return HISTORY_RULES.exactlyOnce;
   const isOfLease = expired || command.kind.startsWith("lease_") ||
     [result, expected].some((each) => each.kind === "refused" && each.reason.startsWith("lease_"));
+  if (command.kind === "set_time" && !expired) return HISTORY_RULES.deadline;
   if (isOfLease) return HISTORY_RULES.lease;
   if (result.kind === "committed" && expected.kind === "committed") {
     if (result.revision !== expected.revision) return HISTORY_RULES.revision;

@@ -64,7 +64,7 @@ function hasMajority(
   });
 }
 
-/** Ends all faults, and starts every node that still has a disk. Clocks keep their rates. */
+/** Ends all faults, and starts every node that still has a disk. System clocks are corrected. */
 export function heal(world: World): void {
   world.trace.note("* all faults end");
   world.network.heal();
@@ -73,6 +73,7 @@ export function heal(world: World): void {
   for (const node of world.nodes) {
     node.resume();
     node.turnMs = 0;
+    node.clock.setSystem(0);
     node.storage.mend();
     if (node.storage instanceof FileStorage) node.storage.repair();
     if (node.isStopping) world.crash(node.id);

@@ -18,6 +18,8 @@ import { RUN_TWICE, SET_BACK } from "../faults/directory_faults.ts";
 import { DISK_FAULTS, FAILED_SYNC } from "../faults/disk_faults.ts";
 import { FAULT_CLASSES } from "../faults/faults.ts";
 import { LOST_VOLUMES } from "../faults/lost_volumes.ts";
+import { UPGRADE } from "../faults/upgrade.ts";
+import { WRONG_CLOCK } from "../faults/wrong_clock.ts";
 
 /** The draw of one seed. */
 export interface Plan {
@@ -43,6 +45,8 @@ export interface Plan {
   readonly actMsMean: number;
   /** Whether clients draw sizes up to the limits. */
   readonly isHeavy: boolean;
+  /** The memory of the nodes: without a quota, with one that is never reached, or with a small one. */
+  readonly quota: "none" | "ample" | "tight";
 }
 
 /** Parts of a plan to leave out or cut short. */
@@ -68,12 +72,20 @@ const FAILED_SYNC_SHARE = 0.3;
 /** In how many runs each fault of copied or lost directories happens. */
 const COPIED_DIRECTORY_SHARE = 0.1;
 
+/** In how many runs system clocks are wrong, and in how many the nodes are upgraded. */
+const CLOCK_AND_UPGRADE_SHARE = 0.3;
+
+/** The smallest quota of a node. */
+const QUOTA_BYTES = { ample: 1 << 30, tight: 32_000 };
+
 /** Classes that a seed draws by themselves, so that they leave the rest of its plan as it is. */
 const DRAWN_APART: ReadonlySet<FaultClass> = new Set([
   FAILED_SYNC,
   SET_BACK,
   RUN_TWICE,
   LOST_VOLUMES,
+  WRONG_CLOCK,
+  UPGRADE,
 ]);
 
 /**
@@ -146,19 +158,23 @@ export function planOf(seed: number, limits: PlanLimits = {}): Plan {
   for (const { name } of [SET_BACK, RUN_TWICE, LOST_VOLUMES]) {
     if (apart() < COPIED_DIRECTORY_SHARE) drawn.push(name);
   }
+  for (const { name } of [WRONG_CLOCK, UPGRADE]) {
+    if (random() < CLOCK_AND_UPGRADE_SHARE) drawn.push(name);
+  }
   const { without = [], stormMsMax = Infinity } = limits;
   const isHeavy = seed % HEAVY_SEEDS === 0;
   const sized = isHeavy ? { ...plan, ...heavyPartsOf(plan) } : plan;
   return {
     ...sized,
     isHeavy,
+    quota: either("none", "none", "none", "ample", "ample", isHeavy ? "ample" : "tight"),
     faults: drawn.filter((name) => !without.includes(name)),
     stormMs: Math.min(sized.stormMs, stormMsMax),
   };
 }
 
 /** Returns a short and busy time of faults, and snapshots and files that suit megabytes of state. */
-function heavyPartsOf(plan: Omit<Plan, "faults" | "isHeavy">) {
+function heavyPartsOf(plan: Omit<Plan, "faults" | "isHeavy" | "quota">) {
   return {
     stormMs: Math.min(plan.stormMs, 20_000),
     actMsMean: 80,
@@ -166,6 +182,11 @@ function heavyPartsOf(plan: Omit<Plan, "faults" | "isHeavy">) {
     snapshotChunkBytes: Math.max(plan.snapshotChunkBytes, 1 << 18),
     segmentBytesMax: plan.segmentBytesMax && plan.segmentBytesMax * 100,
   };
+}
+
+/** Returns the quota of a node by its place among all. Neighbours have different ones. */
+export function quotaOf({ quota, seed }: Plan, place: number): { readonly quotaBytes?: number } {
+  return quota === "none" ? {} : { quotaBytes: QUOTA_BYTES[quota] * (1 + (seed + place) % 3) };
 }
 
 /** The draw in one line. */
@@ -177,6 +198,7 @@ export function describePlan(plan: Plan): string {
     `election ${timing.electionTimeoutMsMin} ms`,
     ...(timing.leaseDriftMs === undefined ? [] : ["lease reads"]),
     ...(plan.isHeavy ? ["heavy"] : []),
+    ...(plan.quota === "none" ? [] : [`${plan.quota} quota`]),
     ...(windows === NARROW_WINDOWS ? ["narrow windows"] : []),
     ...(segmentBytesMax === undefined ? [] : [`files of ${segmentBytesMax} bytes`]),
     `snapshot each ${snapshotLogBytesMin} bytes`,

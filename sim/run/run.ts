@@ -18,7 +18,7 @@ import { CoverageMarks } from "./coverage_marks.ts";
 import { Marks } from "../observe/marks.ts";
 import { bytesEqual } from "../storage/bytes_equal.ts";
 import { concat } from "../storage/disk.ts";
-import { describePlan, type Plan, type PlanLimits, planOf } from "./plan.ts";
+import { describePlan, type Plan, type PlanLimits, planOf, quotaOf } from "./plan.ts";
 import { SnapshotChecker } from "./snapshot_checker.ts";
 import type { Violation, Workload, WorkloadKind } from "./workload.ts";
 
@@ -107,7 +107,10 @@ class Run<Result> {
     this.#random = pcg32(16 * plan.seed + 2);
     this.#snapshots = new SnapshotChecker(workload);
     const createMachine = () => this.#snapshots.createMachine();
-    this.world = new Cluster<Result>({ ...plan, createMachine });
+    const { stateVersion } = workload;
+    const reportOf = (place: number) =>
+      stateVersion === undefined ? null : { stateVersion, ...quotaOf(plan, place) };
+    this.world = new Cluster<Result>({ ...plan, createMachine, reportOf });
     this.world.trace.onLine = onLine ?? null;
     this.#watch = new CoverageMarks(this.world, this.marks);
     this.world.witnesses.add(this.#watch);
@@ -116,6 +119,7 @@ class Run<Result> {
       random: pcg32(16 * plan.seed + 3),
       marks: this.marks,
       isHeavy: plan.isHeavy,
+      isTight: plan.quota === "tight",
     });
   }
 

@@ -30,6 +30,8 @@ export interface WorkloadOptions<Result> {
   readonly marks: Marks;
   /** Whether the clients should draw sizes up to the limits. Default: false. */
   readonly isHeavy?: boolean;
+  /** Whether the quota is so small that the clients fill it. Default: false. */
+  readonly isTight?: boolean;
 }
 
 /** The clients of one run. */
@@ -61,6 +63,8 @@ export interface WorkloadKind<Result> {
   readonly name: string;
   /** The marks that a batch of seeds with this workload must hit, beside those of the cluster. */
   readonly marks: readonly string[];
+  /** The version of the state that nodes report. Without it, they exchange no reports. */
+  readonly stateVersion?: number;
   /** Makes the empty state machine of a node that starts. */
   createMachine(): StateMachine<Result>;
   /** Returns facts of a state, as JSON, that a snapshot must keep beside revision and hash. */

@@ -38,6 +38,16 @@ export function wideTransaction(client: KvClient): void {
   client.commit(txn);
 }
 
+/** Commits a transaction with a reply of any size: it writes a key and reads it many times. */
+export function longReply(client: KvClient): void {
+  const key = anyKey(client.random);
+  const length = client.oneOf([2, 8, 64]);
+  const recordBytes = Math.ceil(client.sizes.around(LIMITS.commitAnswerBytesMax, 500) / length);
+  const value = client.filledValue(Math.max(0, recordBytes - key.length));
+  const gets = Array.from({ length }, (): Operation => ({ kind: "get", key }));
+  client.commit({ operations: [{ kind: "put", key, value, encoding: "bytes" }, ...gets] });
+}
+
 /** Fills a new range, often to a limit and with one lease, and then uses all of its keys at once. */
 export function fillRange(client: KvClient): void {
   if (client.random() < 0.5) return fill(client, null);

@@ -15,6 +15,7 @@ import {
   encodeCommand,
   type KvReader,
   type KvRecord,
+  type Operation,
   type RangeRequest,
   type RefusalReason,
   withCaller,
@@ -45,7 +46,7 @@ export interface ClientRequest {
   readonly request: KvRequest;
   /** The sender of a command. Default: that of the options. */
   readonly caller?: Caller;
-  /** Whether it has the key of an earlier request. A kept reply then means that it had no effect. */
+  /** Whether it has the key of an earlier request. Only the replay of the log checks its reply. */
   readonly isCopy?: boolean;
   /** Mode of reads that must be fresh. */
   readonly mode?: ReadMode;
@@ -67,6 +68,8 @@ export interface ClientRequestsOptions {
   readonly book: LogRecorder;
   /** The sender of commands that name none; null in a run without callers. */
   readonly caller: Caller | null;
+  /** Whether the quota is so small that the store may drop an idempotency key at any time. */
+  readonly isTight: boolean;
 }
 
 interface PendingRequest extends ClientRequest {
@@ -92,6 +95,17 @@ export class ClientRequests {
   /** Begins with none. */
   constructor(options: ClientRequestsOptions) {
     this.#options = options;
+  }
+
+  /** Whether nothing is sent again. */
+  get isSettling(): boolean {
+    return this.#isSettling;
+  }
+
+  /** Whether a command takes effect once, however often it is sent. */
+  mayRepeat(command: Command): boolean {
+    const once = "once" in command ? command.once : undefined;
+    return once !== undefined && ("session" in once || !this.#options.isTight);
   }
 
   /** Nothing is sent again from now on. */
@@ -182,8 +196,9 @@ export class ClientRequests {
     const { marks } = this.#options;
     if (end.kind === "applied") {
       const { index, result } = end;
+      const isVoid = result.kind === "refused" || "replayed" in result;
+      if (call.isCopy === true && isVoid) return this.#end(call, null);
       if ("replayed" in result && result.replayed === true) {
-        if (call.isCopy === true) return this.#end(call, null);
         marks.hit("an answer was given again");
         if (this.#isOfAnother(call.term)) {
           marks.hit("an answer was given again by another leader");
@@ -193,9 +208,14 @@ export class ClientRequests {
       this.#end(call, isLost ? null : { kind: "applied", index, result });
       return;
     }
+    if (end.kind === "failed" && end.reason === "quota_exceeded") {
+      marks.hit(FULL_MARK);
+      const isJustified = this.#options.isTight && mayGrow(call.request as Command);
+      invariant(isJustified, "I54 quota: only a full store refuses, and only growth", () => end);
+    }
     const isCertain = end.kind === "failed" && CERTAIN_FAILURES.has(end.reason);
     call.isUnknown ||= !isCertain;
-    const mayRepeat = !call.isUnknown || hasName(call.request as Command);
+    const mayRepeat = !call.isUnknown || this.mayRepeat(call.request as Command);
     if (mayRepeat && this.#mayGoOn(call)) this.#sendLater(call);
     else this.#end(call, null);
   }
@@ -246,9 +266,20 @@ export function readPages(machine: KvReader, request: Omit<RangeRequest, "bytesM
   return [...records, ...readPages(machine, { ...request, limit, after: next })];
 }
 
-function hasName(command: Command): boolean {
-  return "once" in command && command.once !== undefined;
+/** Whether a command may take memory. A full store must accept all others. */
+function mayGrow(command: Command | Operation): boolean {
+  switch (command.kind) {
+    case "commit":
+      return [...command.operations, ...command.otherwise ?? []].some(mayGrow);
+    case "atomic_write":
+      return command.mutations.some(({ kind }) => !kind.startsWith("delete"));
+    default:
+      return ["put", "increment", "lease_grant", "auth"].includes(command.kind);
+  }
 }
+
+/** The mark of a store at its quota. */
+export const FULL_MARK = "a full store refused a write";
 
 /** Refusals that do not show whether an earlier sending had an effect. */
 const INCONCLUSIVE: ReadonlySet<RefusalReason> = new Set([
@@ -263,6 +294,7 @@ const CERTAIN_FAILURES: ReadonlySet<string> = new Set([
   "overloaded",
   "stopping",
   "lost",
+  "quota_exceeded",
 ]);
 const SENDINGS_MAX = 8;
 

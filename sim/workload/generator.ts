@@ -9,7 +9,7 @@ import type { Compare, Key, Operation } from "@raftkv/core/kv";
 import type { KvRequest } from "../history/mod.ts";
 import { atomicWrite } from "./atomic_writes.ts";
 import { changeAuth } from "./auth_changes.ts";
-import { fillRange, wideTransaction } from "./bulk.ts";
+import { fillRange, longReply, wideTransaction } from "./bulk.ts";
 import {
   accountKey,
   anyKey,
@@ -43,7 +43,7 @@ export const ACTIONS: Readonly<
   ],
   commit: [
     { weight: 20, happen: (client) => client.commit({ operations: [put(client)] }) },
-    { weight: 2, happen: putLongKey },
+    { weight: 3, happen: putLongKey },
     { weight: 5, happen: deleteOne },
     { weight: 1, happen: deleteMany },
     { weight: 8, happen: compareAndSet },
@@ -53,6 +53,7 @@ export const ACTIONS: Readonly<
     { weight: 5.5, happen: putLeased },
     { weight: 9, happen: (client) => client.locks.act() },
     { weight: 3, happen: wideTransaction },
+    { weight: 1.5, happen: longReply },
     { weight: 1.5, happen: fillRange },
     { weight: 1.5, happen: (client) => client.sendCopy() },
   ],
@@ -64,6 +65,19 @@ export const ACTIONS: Readonly<
   atomic_write: [{ weight: 20, happen: atomicWrite }],
   auth: [{ weight: 20, happen: changeAuth }],
   maintain: "leader",
+  set_version: "leader",
+  set_time: "leader",
+  set_quotas: "leader",
+};
+
+/** Writes values that fill a small quota soon. */
+export const HOARDING: Action = {
+  weight: 25,
+  happen(client) {
+    const key = keyOf(`cold/${client.uniqueName()}`);
+    const value = client.filledValue(client.sizes.upTo(16_000));
+    client.commit({ operations: [{ kind: "put", key, value, encoding: "bytes" }] });
+  },
 };
 
 /** Returns the actions of a run that leaves some kinds of requests out. */

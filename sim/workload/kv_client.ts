@@ -252,7 +252,9 @@ export class KvClient {
     if (result.kind === "lease_granted") hearsay.leases.push(result.lease);
     if (result.kind !== "committed") return;
     if (this.sizes.isHeavy) this.sizes.spend(encodeResult(result).length);
-    if ("once" in request) hearsay.lastNamed = request;
+    if (request.kind !== "read" && this.#options.requests.mayRepeat(request)) {
+      hearsay.lastNamed = request;
+    }
     this.#learnFrom(result.results);
   }
 

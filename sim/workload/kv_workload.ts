@@ -10,6 +10,7 @@ import {
   encodeCommand,
   type KvReader,
   KvStateMachine,
+  STATE_VERSIONS,
   VOUCHED,
 } from "@raftkv/core/kv";
 import type { StateMachine } from "@raftkv/core/replica";
@@ -35,13 +36,17 @@ import {
   type Action,
   actionsWithout,
   anyWatch,
+  HOARDING,
   nextOperation,
   withFavourites,
 } from "./generator.ts";
-import { ClientRequests, LEASE_READ_MARKS, readPages } from "./client_requests.ts";
+import { ClientRequests, FULL_MARK, LEASE_READ_MARKS, readPages } from "./client_requests.ts";
+import { ClockRecorder } from "./clock_recorder.ts";
+import { startJanitor } from "./janitor.ts";
 import { ACCOUNTS, EVERYTHING, keyOf } from "./keyspace.ts";
 import { KvClient, type SharedState } from "./kv_client.ts";
 import { LogRecorder } from "./log_recorder.ts";
+import { ReportRules, UPGRADE_MARK } from "./report_rules.ts";
 import { HEAVY_BYTES, Sizes } from "./sizes.ts";
 import { STALE_READ_MARK, StaleReadProber } from "./stale_read_prober.ts";
 import { Watcher } from "./watcher.ts";
@@ -71,9 +76,13 @@ export const KV: WorkloadKind<CommandResult> = {
     "a watch went on at another node",
     "a watch came to a node that was behind it",
     "a watch was told that the past is compacted",
+    "a deadline passed",
+    UPGRADE_MARK,
+    FULL_MARK,
     ...COMMAND_MARKS,
     ...LIMIT_MARKS,
   ],
+  stateVersion: STATE_VERSIONS.latest,
   createMachine: () => new KvStateMachine(),
   summaryOf: (machine) => summaryOf(machine as KvStateMachine),
   create: (options) => new KvWorkload(options),
@@ -96,6 +105,7 @@ class KvWorkload implements Workload {
   readonly #marks: Marks;
   readonly #recorder: HistoryRecorder<KvRequest, KvAnswer>;
   readonly #book: LogRecorder;
+  readonly #clocks: ClockRecorder;
   readonly #actions: readonly Action[];
   readonly #requests: ClientRequests;
   readonly #hearsay: SharedState = { revision: 1, leases: [], credentials: [], lastNamed: null };
@@ -106,21 +116,27 @@ class KvWorkload implements Workload {
   #settledMs = Infinity;
   #leasesAreLeft = false;
 
-  constructor({ world, random, marks, isHeavy = false }: WorkloadOptions<CommandResult>) {
+  constructor(
+    { world, random, marks, isHeavy = false, isTight = false }: WorkloadOptions<CommandResult>,
+  ) {
     this.#world = world;
     this.#random = random;
     this.#marks = marks;
     this.#recorder = new HistoryRecorder(() => world.queue.nowMs);
     const recorder = this.#recorder;
     const unused = OPTIONAL_KINDS.filter(() => random() < 0.5);
-    const actions = actionsWithout(unused);
+    const actions = [...actionsWithout(unused), ...isTight ? [HOARDING] : []];
     this.#actions = isHeavy ? withFavourites(actions, random) : actions;
     const hasCaller = !unused.includes("auth");
     const caller = hasCaller ? { credential: VOUCHED.root, address: "", requestId: "" } : null;
     const book = this.#book = new LogRecorder(world, [PROBE]);
-    this.#requests = new ClientRequests({ world, random, marks, recorder, book, caller });
+    this.#requests = new ClientRequests({ world, random, marks, recorder, book, caller, isTight });
     this.#prober = new StaleReadProber({ world, random, marks, requests: this.#requests });
-    world.witnesses.add(this.#book);
+    this.#clocks = new ClockRecorder(world);
+    for (const each of [book, this.#clocks, new ReportRules(world, marks)]) {
+      world.witnesses.add(each);
+    }
+    if (isTight) startJanitor(world, this.#requests);
     const shared = {
       random,
       marks,
@@ -176,8 +192,9 @@ class KvWorkload implements Workload {
   judge(final: StateMachine<unknown>): readonly Violation[] {
     const history = this.#recorder.operations;
     const account = this.#account(final);
-    const { findings, undecided, leasesExpired } = checkHistory(account, LIMITS);
+    const { findings, undecided, leasesExpired, deadlinesPassed } = checkHistory(account, LIMITS);
     for (const mark of account.journal.flatMap(marksOf)) this.#marks.hit(mark);
+    if (deadlinesPassed > 0) this.#marks.hit("a deadline passed");
     if (leasesExpired.length > 0) this.#marks.hit("a lease ran out");
     if (leasesExpired.some((expiry) => isOfLaterTerm(expiry, account.journal))) {
       this.#marks.hit("a lease ran out under another leader than it was last renewed under");
@@ -208,13 +225,14 @@ class KvWorkload implements Workload {
       finalRecords: readPages(machine, { ...EVERYTHING, limit: Infinity }),
       finalAuth: machine.auth,
       trueTime: this.#trueTime(),
+      systemClocks: this.#clocks,
     };
   }
 
-  /** Wall clocks show true time unless a fault has set one forward or back. */
+  /** A wrong system clock excuses no lease that ends early; only a jump of the timestamps does. */
   #trueTime(): TrueTime {
     return {
-      trueMsOf: ({ timeMs }: JournalEntry) => timeMs - WALL_AT_START_MS,
+      trueMsOf: (entry) => this.#clocks.trueMsOf(entry),
       clocksAreRight: this.#world.nodes.every(({ clock }) => clock.isWallRight),
       calmSinceMs: this.#settledMs,
       endMs: this.#world.queue.nowMs,
@@ -247,10 +265,21 @@ class KvWorkload implements Workload {
 
 /** Returns what a store tells of itself without a look at its records. */
 function summaryOf(machine: KvStateMachine): object {
-  const { size, pastSize, compactRevision, auth } = machine;
+  const { size, pastSize, compactRevision, version, memory, quotaBytes, nextDeadlineMs, auth } =
+    machine;
   const leases = machine.leaseIds(0, 16).map((id) => [id, machine.expireAtMs(id)]);
   const access = [auth.isEnabled, auth.isAudited, auth.roles(), auth.tokens()];
-  return { size, pastSize, compactRevision, leases, access };
+  return {
+    size,
+    pastSize,
+    compactRevision,
+    version,
+    memory,
+    quotaBytes,
+    nextDeadlineMs,
+    leases,
+    access,
+  };
 }
 
 /** Whether a lease was granted or last renewed in an earlier term than that in which it ran out. */

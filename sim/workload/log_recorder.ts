@@ -8,6 +8,7 @@
 import {
   type CommandResult,
   decodeCommand,
+  isLeaderCommand,
   type KvStateMachine,
   splitCaller,
 } from "@raftkv/core/kv";
@@ -75,7 +76,7 @@ export class LogRecorder implements Partial<SimulationObserver> {
       const { caller, encoded } = splitCaller(payload);
       const command = decodeCommand(encoded);
       const text = textOf(payload);
-      const isOwn = command.kind === "maintain" || this.#own.has(text);
+      const isOwn = isLeaderCommand(command) || this.#own.has(text);
       const operation = isOwn
         ? null
         : answered.get(index) ?? this.#askerOf(text, { history, taken });

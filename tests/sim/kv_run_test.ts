@@ -12,15 +12,17 @@ import {
   encodeCommand,
   type Key,
   KvStateMachine,
+  splitCaller,
+  withCaller,
 } from "@raftkv/core/kv";
 import type { Entry } from "@raftkv/core/raft";
 import { FAULT_CLASSES, KV, runSeed } from "@raftkv/sim";
+import { LIMIT_MARKS } from "../../sim/workload/command_marks.ts";
 
-/** One run in two hundred: a wall clock must jump by most of an hour. Large batches demand it. */
-const RARE = "a session was forgotten";
-
-Deno.test("the answers to clients of a store with faults have one explanation", async () => {
-  const missing = new Set(KV.marks.filter((mark) => mark !== RARE));
+// The marks count each kind of command, operation and mutation that took effect.
+Deno.test("every kind of command is applied under faults, and all answers have one explanation", async () => {
+  // Few runs are heavy: large batches demand their marks.
+  const missing = new Set(KV.marks.filter((mark) => !LIMIT_MARKS.includes(mark)));
   for (let seed = 1; seed <= 25 || (missing.size > 0 && seed <= 100); seed++) {
     const report = await runSeed(seed, { workload: KV, stormMsMax: 120_000 });
     const broken = report.violation === null ? null : { ...report };
@@ -54,8 +56,9 @@ class Misreading extends KvStateMachine {
   }
 
   override apply(entry: Entry) {
-    const command = this.#misread(decodeCommand(entry.payload));
-    return super.apply({ ...entry, payload: encodeCommand(command) });
+    const { caller, encoded } = splitCaller(entry.payload);
+    const command = this.#misread(decodeCommand(encoded));
+    return super.apply({ ...entry, payload: withCaller(encodeCommand(command), caller) });
   }
 }
 
@@ -110,4 +113,24 @@ Deno.test("a store that reads what stood there one revision ago is found out (I2
     }
   }
   await findsOut("I24 reads see what was acknowledged", () => new Behind());
+});
+
+Deno.test("a snapshot that does not load, or loads as another state, is found out (I13)", async () => {
+  class Truncating extends KvStateMachine {
+    override snapshot() {
+      return [...super.snapshot()].slice(0, -1);
+    }
+  }
+  class Blank extends KvStateMachine {
+    override snapshot() {
+      return new KvStateMachine().snapshot();
+    }
+  }
+  const without = FAULT_CLASSES.map(({ name }) => name);
+  const ruleOf = async (createMachine: () => KvStateMachine) => {
+    const options = { workload: { ...KV, createMachine }, without, stormMsMax: 1_000 };
+    return (await runSeed(2, options)).violation?.invariant ?? "";
+  };
+  assertStringIncludes(await ruleOf(() => new Truncating()), "every snapshot loads");
+  assertStringIncludes(await ruleOf(() => new Blank()), "gives the state that it was taken of");
 });

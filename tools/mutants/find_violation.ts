@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { runSeed } from "@raftkv/sim";
+import { describePlan, planOf, runSeed } from "@raftkv/sim";
 import { Explorer, type StartName } from "@raftkv/sim/explore";
 import { WORKLOAD } from "../sim/workload.ts";
 import type { Killer } from "./mutant.ts";
@@ -28,8 +28,9 @@ if (import.meta.main) {
 
 async function search(options: SearchOptions): Promise<Find | null> {
   if (options.harness === "explore") return explore(options);
-  const { from = 1 } = options;
+  const { from = 1, plan = "" } = options;
   for (let seed = from; seed < from + options.seeds; seed++) {
+    if (!describePlan(planOf(seed)).includes(plan)) continue;
     const { violation } = await runSeed(seed, { workload: WORKLOAD });
     if (violation !== null) {
       // Where something did not happen in time, the states of the nodes do not matter.

@@ -1,0 +1,31 @@
+/**
+ * System clocks that are hours wrong, and are corrected later.
+ *
+ * @module
+ */
+
+import type { FaultClass } from "./fault.ts";
+
+const HOUR_MS = 3_600_000;
+
+/** Sets the system clock of the leader, of any node, or of all nodes. */
+export const WRONG_CLOCK: FaultClass = {
+  name: "wrong_clock",
+  what: "system clocks are up to 12 hours wrong until they are corrected",
+  begin(phase) {
+    const { world } = phase;
+    phase.every(phase.between(3_000, 30_000), () => {
+      const leaders = world.nodes.filter(({ isLeader }) => isLeader);
+      const nodes = phase.oneOf([leaders, [phase.anyNode()], [...world.nodes]]);
+      const aheadMs = phase.oneOf([1, 1, -1]) * Math.floor(phase.between(5_000, 12 * HOUR_MS));
+      const set = (ms: number) => {
+        for (const { id, clock } of nodes) {
+          phase.note(`wrong_clock: ${id} is ${ms} ms ahead`);
+          clock.setSystem(ms);
+        }
+      };
+      set(aheadMs);
+      phase.after(phase.between(1_000, 20_000), () => set(0));
+    });
+  },
+};

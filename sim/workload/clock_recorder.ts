@@ -1,0 +1,61 @@
+/**
+ * Relates the entries of the log to true time and to the system clocks of the voters.
+ *
+ * @module
+ */
+
+import type { CommandResult } from "@raftkv/core/kv";
+import type { Configuration, Entry, NodeId } from "@raftkv/core/raft";
+import { WALL_AT_START_MS } from "../clock/clock.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import type { JournalEntry, SystemClocks } from "../history/mod.ts";
+import type { ObservableNode } from "../observe/observable_node.ts";
+import type { SimulationObserver } from "../observe/observer.ts";
+
+/** The clocks of one run. */
+export class ClockRecorder implements Partial<SimulationObserver>, SystemClocks {
+  readonly epochMs: number = WALL_AT_START_MS;
+  readonly #world: Cluster<CommandResult>;
+  /** The error of the timestamps of each term. */
+  readonly #aheadMs = new Map<number, number>();
+  /** The true time at which the first node applied each entry. */
+  readonly #appliedMs = new Map<number, number>();
+  /** The true times between which a leader used each configuration. */
+  readonly #used = new Map<Configuration, { readonly fromMs: number; toMs: number }>();
+
+  /** Begins with nothing seen. */
+  constructor(world: Cluster<CommandResult>) {
+    this.#world = world;
+  }
+
+  onStepped({ id }: ObservableNode): void {
+    const { replica, clock } = this.#world.node(id);
+    if (replica?.role !== "leader") return;
+    const { nowMs } = this.#world.queue;
+    this.#aheadMs.set(replica.term, clock.wallAheadMs);
+    const used = this.#used.get(replica.configuration);
+    if (used === undefined) this.#used.set(replica.configuration, { fromMs: nowMs, toMs: nowMs });
+    else used.toMs = nowMs;
+  }
+
+  onApplied(_id: NodeId, { index }: Entry): void {
+    if (!this.#appliedMs.has(index)) this.#appliedMs.set(index, this.#world.queue.nowMs);
+  }
+
+  /** Returns the true time at which the leader appended an entry, unless its timestamps jumped since. */
+  trueMsOf({ term, timeMs }: JournalEntry): number {
+    return timeMs - this.epochMs - (this.#aheadMs.get(term) ?? 0);
+  }
+
+  majorityMs(fromIndex: number, toIndex: number): number {
+    const [fromMs, toMs] = [this.#appliedMs.get(fromIndex)!, this.#appliedMs.get(toIndex)!];
+    const majorityOf = (voters: readonly NodeId[]) => {
+      const shown = voters.map((id) => this.#world.node(id).clock.latestSystemMs(fromMs, toMs));
+      return shown.sort((a, b) => b - a)[voters.length >> 1] ?? Infinity;
+    };
+    const dates = [...this.#used]
+      .filter(([, used]) => used.fromMs <= toMs && used.toMs >= fromMs)
+      .map(([{ voters, votersOutgoing }]) => Math.min(...[voters, votersOutgoing].map(majorityOf)));
+    return Math.max(...dates);
+  }
+}

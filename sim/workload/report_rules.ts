@@ -1,0 +1,73 @@
+/**
+ * I53 and I54: the cluster keeps to the version and the quota that its members report.
+ *
+ * @module
+ */
+
+import { invariant } from "@raftkv/core";
+import { type CommandResult, type KvStateMachine, STATE_VERSIONS } from "@raftkv/core/kv";
+import type { Entry, NodeId } from "@raftkv/core/raft";
+import type { Cluster } from "../cluster/cluster.ts";
+import type { Marks } from "../observe/marks.ts";
+import type { ObservableNode } from "../observe/observable_node.ts";
+import type { SimulationObserver } from "../observe/observer.ts";
+
+/** The mark of an upgrade in the middle of a run. */
+export const UPGRADE_MARK = "a store with tokens or Deno KV was upgraded";
+
+/** Checks each entry at the first node that applies it. */
+export class ReportRules implements Partial<SimulationObserver> {
+  readonly #world: Cluster<CommandResult>;
+  readonly #marks: Marks;
+  /** The quota of the leader of each term. */
+  readonly #quotas = new Map<number, number>();
+  /** The store after the last entry. */
+  #last = { index: 0, term: 0, version: 0, keys: 0, recordBytes: 0, quotaBytes: Infinity };
+  /** The largest quota that the state has had in the term of the last entry. */
+  #termQuotaBytes = Infinity;
+
+  /** Begins with nothing seen. */
+  constructor(world: Cluster<CommandResult>, marks: Marks) {
+    this.#world = world;
+    this.#marks = marks;
+  }
+
+  onStepped({ id }: ObservableNode): void {
+    const { replica, report } = this.#world.node(id);
+    if (replica?.role === "leader") this.#quotas.set(replica.term, report?.quotaBytes ?? Infinity);
+  }
+
+  onCarriedOut(id: NodeId, { index, term }: Entry): void {
+    const before = this.#last;
+    if (index <= before.index) return;
+    const { version, size: keys, memory, quotaBytes } = this.#world.node(id)
+      .machine as KvStateMachine;
+    this.#last = { index, term, version, keys, recordBytes: memory.records, quotaBytes };
+    if (version > Math.max(before.version, STATE_VERSIONS.extended)) {
+      this.#checkVersion(id, version);
+      if (before.version === STATE_VERSIONS.extended) this.#marks.hit(UPGRADE_MARK);
+    }
+    this.#termQuotaBytes = Math.max(
+      before.quotaBytes,
+      term > before.term ? 0 : this.#termQuotaBytes,
+    );
+    // A leader without a quota of its own may admit commands before it has applied those of others.
+    const ownBytes = this.#quotas.get(term) ?? Infinity;
+    const limitBytes = ownBytes === Infinity ? ownBytes : Math.min(ownBytes, this.#termQuotaBytes);
+    invariant(
+      keys <= before.keys || before.recordBytes < limitBytes,
+      "I54 quota: a full store takes no new key",
+      () => ({ before, after: this.#last, limitBytes }),
+    );
+  }
+
+  #checkVersion(id: NodeId, version: number): void {
+    const older = this.#world.node(id).configuration!.members
+      .filter((member) => (this.#world.node(member.id).report?.stateVersion ?? 0) < version);
+    invariant(
+      older.length === 0,
+      "I53 versions: a version begins only when all members support it",
+      () => ({ version, older }),
+    );
+  }
+}

@@ -1,0 +1,27 @@
+// The sizes that simulated clients draw.
+
+import { assert, assertEquals } from "@std/assert";
+import { LIMITS, pcg32 } from "@raftkv/core";
+import { Sizes } from "../../sim/workload/sizes.ts";
+
+const LIMIT = LIMITS.valueBytesMax;
+
+const many = (draw: () => number) => new Set(Array.from({ length: 5_000 }, draw));
+
+Deno.test("a heavy run draws every order of magnitude from one to the limit", () => {
+  for (let seed = 1; seed <= 4; seed++) {
+    const sizes = new Sizes(pcg32(seed), 1);
+    const drawn = many(() => sizes.upTo(LIMIT, 10));
+    assertEquals([Math.min(...drawn), Math.max(...drawn)], [1, LIMIT]);
+    assertEquals(new Set(drawn.values().map(Math.clz32)).size, Math.log2(LIMIT) + 1);
+    assert(
+      many(() => sizes.around(LIMIT, 10)).isSupersetOf(new Set([LIMIT - 1, LIMIT, LIMIT + 1])),
+    );
+  }
+});
+
+Deno.test("sizes are light once the budget is spent", () => {
+  const sizes = new Sizes(pcg32(1), 100);
+  sizes.spend(100);
+  assertEquals(Math.max(...many(() => sizes.around(LIMIT, 10))), 10);
+});
