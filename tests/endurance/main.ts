@@ -4,6 +4,7 @@
  * @module
  */
 
+import { existsSync } from "@std/fs/exists";
 import { Journal } from "./journal.ts";
 import { Rounds } from "./rounds.ts";
 import { Installation } from "./site/installation.ts";
@@ -46,6 +47,13 @@ let round = 0;
 if (journal.findings.size === 0) {
   console.log(`Seed ${seed} passed round ${round} after ${elapsedMinutes().toFixed(1)} minutes.`);
 } else {
+  for (const { name } of Deno.readDirSync(directory)) {
+    // Only the nodes that were still in use have data.
+    const path = `${directory}/${name}.log`;
+    if (!existsSync(path)) continue;
+    const lines = Deno.readTextFileSync(path).trimEnd().split("\n");
+    console.log([`\nLast lines of ${name}:`, ...lines.slice(-8)].join("\n"));
+  }
   console.log(`\nSeed ${seed} failed in round ${round}:`);
   for (const [source, finding] of journal.findings) console.log(`- ${source}: ${finding}`);
 }

@@ -1,14 +1,17 @@
 /**
- * Transactions that replace all keys of a folder, up to the limits of operations and bytes.
+ * Transactions that replace all keys of a folder, up to the limits of operations, bytes and answers.
  *
  * @module
  */
 
 import { assert } from "@std/assert";
-import { put } from "@raftkv/client";
+import { put, range } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
 import { contentsOf } from "../judges/ledger.ts";
 import type { Workload } from "../workload.ts";
+
+/** The old and the new values of a folder, with their keys, fill the answer of a transaction. */
+const FOLDER_BYTES_MAX = LIMITS.commitAnswerBytesMax / 2 - 16_384;
 
 /** A list in pages never shows half of a transaction. */
 export const TRANSACTIONS: Workload = {
@@ -17,17 +20,23 @@ export const TRANSACTIONS: Workload = {
   create: ({ ledger }) => ({
     async step({ kv, draw }) {
       const length = draw.pick([1, 2, 16, LIMITS.commitOperationsMax]);
-      const prefix = `data/folders/${length}-${draw.size(16)}/`;
+      const prefix = `data/folders/${length}-${draw.size(4)}/`;
+      const isFull = draw.chance(0.15);
       const changes = Array.from({ length }, (_, index) => ({
         key: prefix + index,
-        value: draw.value(LIMITS.valueBytesMax / length),
+        value: isFull
+          ? draw.text(FOLDER_BYTES_MAX / length)
+          : draw.value(FOLDER_BYTES_MAX / length),
       }));
       const prevKv = draw.chance(0.5);
       await ledger.write(changes, async () => {
         const puts = changes.map(({ key, value }) => put(key, value, { prevKv }));
-        const { revision, results } = await kv.txn().then(...puts).commit();
-        const replaced = contentsOf(results.map((result) => result.prevKv ?? null));
-        for (const [key, version] of replaced) ledger.witness(key, version);
+        const reads = length < LIMITS.commitOperationsMax ? [range({ prefix })] : [];
+        const { revision, results } = await kv.txn().then(...puts, ...reads).commit();
+        for (const result of results) {
+          const shown = contentsOf("items" in result ? result.items : [result.prevKv ?? null]);
+          for (const [key, version] of shown) ledger.witness(key, version);
+        }
         return revision;
       });
       const list = kv.list({ prefix, pageSize: draw.between(10, 200), reverse: draw.chance(0.5) });
