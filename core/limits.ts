@@ -30,8 +30,10 @@ export const LIMITS: {
   readonly commitAnswerBytesMax: number;
   /** Most records in the response to one transaction. */
   readonly commitAnswerRecordsMax: number;
-  /** Largest encoded command in bytes. */
+  /** Largest encoded command in bytes, without the ends of ranges that a request only implies. */
   readonly commandBytesMax: number;
+  /** Largest command or result of any state machine that fits in a message, in bytes. */
+  readonly payloadBytesMax: number;
   /** Most bytes of entries in one append message, unless a single entry is larger. */
   readonly appendBytesMax: number;
   /** Largest message between nodes in bytes. */
@@ -83,6 +85,7 @@ export const LIMITS: {
   commitAnswerBytesMax: 2_097_152,
   commitAnswerRecordsMax: 2_048,
   commandBytesMax: 1_703_936,
+  payloadBytesMax: 4_193_280,
   appendBytesMax: 1_048_576,
   messageBytesMax: 4_194_304,
   snapshotChunkBytes: 1_048_576,
@@ -127,5 +130,15 @@ invariant(
   "the answer just given is always remembered",
 );
 invariant(LIMITS.commandBytesMax < LIMITS.reserveBytes, "the reserve takes any command");
+invariant(
+  LIMITS.commandBytesMax +
+      (LIMITS.commitComparesMax + LIMITS.commitOperationsMax) * (LIMITS.keyBytesMax + 1) <
+    LIMITS.payloadBytesMax,
+  "any command fits in one message with the ends of all its ranges",
+);
+invariant(
+  LIMITS.payloadBytesMax + 1_024 <= LIMITS.messageBytesMax,
+  "a payload leaves room for headers",
+);
 invariant(LIMITS.snapshotChunkBytes < LIMITS.messageBytesMax, "a chunk fits in one message");
 invariant(LIMITS.messageBytesMax < LIMITS.segmentBytesMax, "any batch part fits in one segment");

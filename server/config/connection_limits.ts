@@ -27,7 +27,8 @@ export interface ListenerLimits {
 /** The default limits. */
 export const LISTENER_LIMITS: ListenerLimits = {
   connectionsMax: 10_000,
-  headerBytesMax: 16_384,
+  // A page may end at a key of Deno KV, which takes up to 43 KB in the URL of the next one.
+  headerBytesMax: 65_536,
   headersMsMax: 10_000,
   requestMsMax: 60_000,
   answerMsMax: 60_000,
@@ -46,7 +47,7 @@ export const LIMIT_SETTINGS: Readonly<Record<keyof ListenerLimits, Setting<numbe
   headerBytesMax: integer({
     name: "header-bytes-max",
     meaning: `most bytes of request line and headers (default ${LISTENER_LIMITS.headerBytesMax})`,
-    // A key and a cursor of full length, percent-encoded, and room for headers.
+    // A prefix of 2,048 bytes, percent-encoded, its cursor, and room for headers.
     min: 16_384,
     max: 1_048_576,
   }),

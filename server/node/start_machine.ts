@@ -4,7 +4,7 @@
  * @module
  */
 
-import { ApiError, invariant } from "@raftkv/core";
+import { ApiError, invariant, LIMITS } from "@raftkv/core";
 import type { StateMachine } from "@raftkv/core/replica";
 import type { NodeConfig } from "../config/config.ts";
 import { failureResponse } from "../http/error_response.ts";
@@ -31,7 +31,8 @@ export interface MachineNode<Result> {
   /**
    * Proposes a command, on whichever node leads, and resolves to its result.
    *
-   * @throws {ApiError} if the command has no result in time; `outcome` says whether it was applied
+   * @throws {ApiError} if the command is too large, or has no result in time; `outcome` says whether it
+   *   was applied
    */
   propose(payload: Uint8Array, limit: MachineLimit): Promise<Result>;
 
@@ -71,10 +72,17 @@ export async function startMachine<Result>(
   };
 }
 
+/** A node without peers sends no message, so its commands need only fit in a record of the log. */
+const LONE_PAYLOAD_BYTES_MAX = LIMITS.segmentBytesMax - 1_024;
+
 /** Takes commands and queries from the program alone. Over HTTP the node reports its health only. */
 class MachineService<Result> extends NodeService<Result>
   implements Omit<MachineNode<Result>, "node"> {
   async propose(payload: Uint8Array, limit: MachineLimit): Promise<Result> {
+    const bytesMax = this.members().length === 1 ? LONE_PAYLOAD_BYTES_MAX : LIMITS.payloadBytesMax;
+    if (payload.length > bytesMax) {
+      throw new ApiError("body_too_large", `The command is larger than ${bytesMax} bytes.`);
+    }
     const reply = await this.replyTo(limit, (requestId, deadlineMs) => ({
       kind: "propose",
       ...{ requestId, payload, deadlineMs },

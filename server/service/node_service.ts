@@ -26,7 +26,7 @@ import type {
   NewLeader,
   TimeLimit,
 } from "./kv_service.ts";
-import { membershipFailureOf, transferFailureOf } from "./refusals.ts";
+import { checkMembersFit, membershipFailureOf, transferFailureOf } from "./refusals.ts";
 import type { Credentials } from "../auth/credentials.ts";
 import type { NodeConfig } from "../config/config.ts";
 import type { Monitor } from "../monitor/monitor.ts";
@@ -154,6 +154,7 @@ export abstract class NodeService<Result> implements
     { change, expectedIndex }: ChangeRequest,
     limit: TimeLimit,
   ): Promise<Membership> {
+    checkMembersFit(this.members(), [...change.add, ...change.move]);
     const [first, ...others] = this.members();
     // After a restart, a node without a directory has forgotten its vote and could vote twice. A node
     // with a directory has an incarnation in its first entry.

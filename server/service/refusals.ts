@@ -31,3 +31,22 @@ export function stateLostFailure(): ApiError {
   const reason = "The node lost its state to damage and waits for a snapshot: try another node.";
   return new ApiError("no_leader", reason);
 }
+
+/** An eighth of the header of a snapshot. The rest is a margin for changes that this node has not seen. */
+const MEMBERS_BYTES_MAX = 131_072;
+/** Most bytes of a member besides its URL. */
+const MEMBER_BYTES = 256;
+
+/**
+ * Refuses new URLs with which the members might not fit in the header of a snapshot.
+ *
+ * @throws {ApiError} `invalid_body`
+ */
+export function checkMembersFit(
+  members: readonly { readonly url: string }[],
+  added: readonly { readonly url: string }[],
+): void {
+  const bytes = [...members, ...added].reduce((sum, { url }) => sum + MEMBER_BYTES + url.length, 0);
+  if (added.length === 0 || bytes <= MEMBERS_BYTES_MAX) return;
+  throw new ApiError("invalid_body", "The list of members would be too long: remove some first.");
+}

@@ -75,7 +75,7 @@ const RULES: Readonly<Record<string, readonly [number[], string]>> = {
   ],
   "nothing interrupts headers": [[...UNENDED, ...get(3)], "goAway protocol"],
   "headers end": [
-    [...UNENDED, ...times(100, () => frame(FRAME.continuation, 0, 1, []))],
+    [...UNENDED, ...times(400, () => frame(FRAME.continuation, 0, 1, []))],
     "goAway enhanceYourCalm",
   ],
   "an index is in the table": [get(1, [0xbe]), "goAway compression"],

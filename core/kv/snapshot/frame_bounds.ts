@@ -41,4 +41,4 @@ export function frameBytesMax(version: number): number {
   return FRAME_BYTES + ITEM_BYTES_MAX * (splitsSessions(version) ? 1 : LIMITS.sessionAnswersMax);
 }
 
-invariant(REPLY_BYTES_MAX < LIMITS.messageBytesMax, "any result fits in one message");
+invariant(REPLY_BYTES_MAX < LIMITS.payloadBytesMax, "any result fits in one message");

@@ -1,0 +1,50 @@
+import { assertEquals, assertLess, assertThrows } from "@std/assert";
+import { DecodeError } from "@raftkv/core/codec";
+import { STATE_VERSIONS } from "@raftkv/core/kv";
+import { FRAME_BYTES, REPLY_BYTES_MAX } from "../../../core/kv/snapshot/frame_bounds.ts";
+import { snapshotOf } from "../../../core/kv/snapshot/snapshot.ts";
+import { emptyState } from "../../../core/kv/state.ts";
+import { joined, put, restored, snapshotBytes } from "./apply.ts";
+import {
+  cacheLargestReplies,
+  checkCombinedLimits,
+  Subject,
+  testEachLimit,
+} from "./at_the_limits.ts";
+
+testEachLimit(STATE_VERSIONS.latest);
+
+Deno.test("a state is restored whichever limits it combines", () => {
+  checkCombinedLimits({ seed: 1, numRuns: 6 });
+});
+
+Deno.test("a frame has at most one large reply of a session", () => {
+  const store = new Subject(STATE_VERSIONS.latest);
+  cacheLargestReplies(store, 3);
+  assertLess(store.restart(), FRAME_BYTES + REPLY_BYTES_MAX);
+});
+
+Deno.test("the times of a long history are in frames of the usual size", () => {
+  const marks = Array.from({ length: 50_000 }, (_, at) => ({ revision: at, timeMs: at * 60_000 }));
+  const frames = [...snapshotOf({ ...emptyState(), version: STATE_VERSIONS.latest, marks })];
+  for (const { length } of frames) assertLess(length, FRAME_BYTES + 16);
+  assertEquals(snapshotBytes(restored(joined(frames))), joined(frames));
+});
+
+Deno.test("a verifier refuses each flipped bit for the reason that a restorer gives", () => {
+  const store = new Subject(STATE_VERSIONS.latest);
+  for (const once of [{ session: store.session, sequence: 2 }, { idempotencyKey: "k" }]) {
+    store.apply({ kind: "commit", once, operations: [{ ...put("a", "1"), ttlMs: 5 }] });
+  }
+  const { machine } = store;
+  const bytes = snapshotBytes(machine);
+  for (let bit = 0; bit < bytes.length * 8; bit++) {
+    const [verified, loaded] = [machine.verifier(), machine.restorer()].map((reader) =>
+      assertThrows(() => {
+        reader.push(bytes.with(bit >>> 3, bytes[bit >>> 3]! ^ 1 << (bit & 7)));
+        reader.finish();
+      }, DecodeError).message
+    );
+    assertEquals(verified, loaded);
+  }
+});

@@ -1,0 +1,42 @@
+import { assertEquals } from "@std/assert";
+import { LIMITS } from "@raftkv/core";
+import {
+  cacheLargestReplies,
+  checkCombinedLimits,
+  Subject,
+  testEachLimit,
+  VERSIONS,
+} from "../core/kv/at_the_limits.ts";
+
+for (const version of VERSIONS.slice(0, -1)) testEachLimit(version);
+
+Deno.test("many states are restored whichever limits they combine", () => {
+  checkCombinedLimits({ seed: 2, numRuns: 100 });
+});
+
+for (const version of VERSIONS.slice(1)) {
+  Deno.test(`version ${version} restores a session that is full of the largest replies`, () => {
+    const store = new Subject(version);
+    cacheLargestReplies(store, LIMITS.sessionAnswersMax + 1);
+    store.restart();
+  });
+
+  Deno.test(`version ${version} restores full tables of sessions, idempotency keys and tokens`, () => {
+    const store = new Subject(version);
+    const fill = (limit: number, add: (name: string) => void) => {
+      for (let count = 1; count <= limit + 1; count++) {
+        add(`${count}`);
+        if (count >= limit - 1) store.restart();
+      }
+    };
+    fill(LIMITS.sessionsMax - 1, () => store.apply({ kind: "open_session" }));
+    fill(10_000, (name) => {
+      const token = { name, hash: name, roles: ["root"], expiresMs: 0 };
+      store.apply({ kind: "auth", change: { kind: "create_token", token } });
+    });
+    assertEquals(store.machine.auth.tokens().length, 10_000);
+    fill(LIMITS.idempotencyKeysMax, (idempotencyKey) => {
+      store.apply({ kind: "commit", once: { idempotencyKey }, operations: [] });
+    });
+  });
+}
