@@ -7,9 +7,13 @@
 import { deserialize, Serializer } from "node:v8";
 import { ENCODING, type KvValue } from "@raftkv/core/kv-connect";
 import { isKvU64, KvU64 } from "./kv_u64.ts";
+import { partsOf, trimViews } from "./trim_views.ts";
 
 /** The bytes of `{}` in V8's format. */
 const EMPTY_OBJECT = "o{\0";
+/** The tag of a view, and those of its types: the typed arrays and `DataView`. */
+const VIEW = 0x56;
+const VIEW_TYPES = "bBCwWdDhfFqQ?";
 const HOST_TYPES = ["Blob", "File", "CryptoKey"];
 
 /**
@@ -34,6 +38,21 @@ export function decodeValue(data: Uint8Array, encoding: number | undefined): unk
 }
 
 function serialize(value: unknown): Uint8Array {
+  const serialized = serializeAsIs(value);
+  if (serialized.includes(EMPTY_OBJECT)) refuseHostObjects(value);
+  if (typeof value !== "object" || !mayHaveView(serialized)) return asFormat15(serialized);
+  // The clone is what V8 has seen, whatever getters and classes the value has, and may be changed.
+  return asFormat15(serializeAsIs(trimViews(deserialize(serialized))));
+}
+
+function mayHaveView(serialized: Uint8Array): boolean {
+  for (let at = serialized.indexOf(VIEW); at >= 0; at = serialized.indexOf(VIEW, at + 1)) {
+    if (VIEW_TYPES.includes(String.fromCharCode(serialized[at + 1] ?? 0))) return true;
+  }
+  return false;
+}
+
+function serializeAsIs(value: unknown): ReturnType<Serializer["releaseBuffer"]> {
   // `v8.serialize` writes typed arrays in a form of Node's own, which Deno KV cannot read.
   const serializer = new Serializer();
   serializer.writeHeader();
@@ -42,22 +61,15 @@ function serialize(value: unknown): Uint8Array {
   } catch (cause) {
     throw new TypeError(cause instanceof Error ? cause.message : String(cause), { cause });
   }
-  const serialized = serializer.releaseBuffer();
-  if (serialized.includes(EMPTY_OBJECT)) refuseHostObjects(value);
-  return asFormat15(serialized);
+  return serializer.releaseBuffer();
 }
 
 /** Finds the objects that `Deno.Kv` keeps, but that `node:v8` in Deno writes as empty ones. */
 function refuseHostObjects(value: unknown): void {
-  const found = new Set([value]);
-  for (const part of found) {
-    if (typeof part !== "object" || part === null || ArrayBuffer.isView(part)) continue;
+  for (const part of partsOf(value)) {
     const type = Reflect.get(part, Symbol.toStringTag);
     if (HOST_TYPES.includes(type)) {
       throw new TypeError(`Cannot store a ${type}: Convert it to bytes`);
-    }
-    for (const child of part instanceof Map || part instanceof Set ? part : Object.values(part)) {
-      found.add(child);
     }
   }
 }

@@ -1,0 +1,64 @@
+/**
+ * V8 serializes the whole buffer behind a typed array. That of a small `Buffer` is a pool with other data
+ * of the process, so each view of a part gets a buffer of its own first.
+ *
+ * @module
+ */
+
+import { types } from "node:util";
+
+/**
+ * Replaces the views in a deserialized value that show only a part of their buffer. A buffer that the
+ * value also holds as a whole stays shared. Changes the value, and returns it.
+ */
+export function trimViews(value: unknown): unknown {
+  const root = [value];
+  const parts = partsOf(root);
+  const whole = new Set<unknown>(parts);
+  const views = [...parts].filter((part) => ArrayBuffer.isView(part));
+  for (const { buffer, byteLength } of views) if (byteLength === buffer.byteLength) whole.add(buffer);
+  const copies = new Map<unknown, unknown>();
+  for (const view of views) if (!whole.has(view.buffer)) copies.set(view, copyOf(view));
+  if (copies.size === 0) return value;
+  for (const part of parts) replaceIn(part, (child) => copies.get(child) ?? child);
+  return root[0];
+}
+
+/** Returns the objects that the serializer finds in a value, each once. */
+export function partsOf(value: unknown): ReadonlySet<object> {
+  const parts = new Set<object>();
+  const add = (part: unknown) => typeof part === "object" && part !== null && parts.add(part);
+  add(value);
+  for (const part of parts) {
+    if (types.isMap(part) || types.isSet(part)) {
+      for (const entry of part.entries()) entry.forEach(add);
+    } else for (const name of namesOf(part)) add(Reflect.get(part, name));
+  }
+  return parts;
+}
+
+function namesOf(part: object): readonly string[] {
+  if (ArrayBuffer.isView(part)) return [];
+  return types.isNativeError(part) ? ["cause"] : Object.keys(part);
+}
+
+function replaceIn(part: object, replace: (child: unknown) => unknown): void {
+  if (types.isMap(part)) {
+    const entries = [...part];
+    part.clear();
+    for (const [key, child] of entries) part.set(replace(key), replace(child));
+  } else if (types.isSet(part)) {
+    const children = [...part];
+    part.clear();
+    for (const child of children) part.add(replace(child));
+  } else {
+    for (const name of namesOf(part)) {
+      const child = Reflect.get(part, name);
+      if (ArrayBuffer.isView(child)) Reflect.set(part, name, replace(child));
+    }
+  }
+}
+
+function copyOf({ constructor, buffer, byteOffset, byteLength }: ArrayBufferView): unknown {
+  return Reflect.construct(constructor, [buffer.slice(byteOffset, byteOffset + byteLength)]);
+}
