@@ -9,9 +9,10 @@ import type { Right } from "../../api/auth.ts";
 import type { Command } from "../commands/command.ts";
 import type { Operation, TxnRequest } from "../commands/operation.ts";
 import type { KeyRange } from "../mvcc/range.ts";
-import { type Key, KEY_FIRST, prefixEnd } from "../records/key.ts";
-import type { AuthRole } from "./auth_change.ts";
+import type { Key } from "../records/key.ts";
+import type { AuthToken } from "./auth_change.ts";
 import type { AuthReader } from "./auth_table.ts";
+import { GrantedKeys } from "./granted_keys.ts";
 import type { AtomicWriteRequest } from "../commands/atomic_write.ts";
 
 /** Reading or writing. */
@@ -34,6 +35,8 @@ export interface AuthSource {
   readonly auth: AuthReader;
   /** Returns the keys that are attached to a lease. */
   leaseKeys(lease: number): readonly Key[];
+  /** Returns the first of those keys from `from` on. Default: a search in all of them. */
+  leaseKeyFrom?(lease: number, from: Key): Key | undefined;
 }
 
 /**
@@ -48,8 +51,8 @@ export function authorize(
 ): Permission | null {
   const token = source.auth.token(caller.credential, caller.nowMs);
   if (token === undefined) return { kind: "token" };
-  const roles = token.roles.map((name) => source.auth.role(name)!);
-  return needed.find((permission) => !isGranted(permission, roles, source)) ?? null;
+  const grants = grantsOf(source.auth, token);
+  return needed.find((permission) => !isGranted(permission, grants, source)) ?? null;
 }
 
 /** Returns the permissions of a command. A transaction needs those of both branches. */
@@ -109,7 +112,7 @@ function addOperation(needed: Permission[], operation: Operation): void {
     );
   }
   const lease = operation.kind === "put" ? operation.lease : undefined;
-  // A lease may have thousands of keys to look at.
+  // The keys of a lease may lie in hundreds of ranges.
   if (lease === undefined || needed.some((each) => each.kind === "lease" && each.lease === lease)) {
     return;
   }
@@ -130,40 +133,43 @@ function modesOf(operation: Exclude<Operation, { kind: "commit" }>): readonly Ac
   }
 }
 
-function isGranted(
-  permission: Permission,
-  roles: readonly AuthRole[],
-  source: AuthSource,
-): boolean {
+function isGranted(permission: Permission, grants: Grants, source: AuthSource): boolean {
   if (permission.kind === "token") return true;
-  if (permission.kind === "right") {
-    return roles.some(({ rights }) => rights.includes(permission.right));
-  }
-  const { mode } = permission;
-  const prefixes = roles.length === 1 ? roles[0]![mode] : roles.flatMap((role) => role[mode]);
-  if (prefixes.includes(KEY_FIRST)) return true;
+  if (permission.kind === "right") return grants.rights.has(permission.right);
+  const keys = grants[permission.mode];
   switch (permission.kind) {
     case "key":
-      return prefixOf(permission.key, prefixes) !== undefined;
+      return keys.has(permission.key);
     case "range":
-      return covers(prefixes, permission.range);
+      return keys.covers(permission.range);
     case "lease":
-      return prefixes.length > 0 &&
-        source.leaseKeys(permission.lease).every((key) => prefixOf(key, prefixes) !== undefined);
+      return !keys.isEmpty && keys.hasAll((from) =>
+        source.leaseKeyFrom === undefined
+          ? source.leaseKeys(permission.lease).toSorted().find((key) => key >= from)
+          : source.leaseKeyFrom(permission.lease, from));
   }
 }
 
-/** Whether the start of a range, and every possible key in it, has one of the prefixes. */
-function covers(prefixes: readonly Key[], { start, end }: KeyRange): boolean {
-  for (let from = start;;) {
-    const prefix = prefixOf(from, prefixes);
-    if (prefix === undefined) return false;
-    const next = prefixEnd(prefix);
-    if (next === null || (end !== null && next >= end)) return true;
-    from = next;
-  }
+/** The union of a token's roles. */
+interface Grants extends Readonly<Record<AccessMode, GrantedKeys>> {
+  readonly rights: ReadonlySet<Right>;
 }
 
-function prefixOf(key: Key, prefixes: readonly Key[]): Key | undefined {
-  return prefixes.find((prefix) => key.startsWith(prefix));
+function grantsOf(auth: AuthReader, token: AuthToken): Grants {
+  let recent = recentGrants.get(auth.generation);
+  const known = recent?.get(token);
+  if (known !== undefined) return known;
+  if (recent === undefined || recent.size === RECENT_TOKENS_MAX) recentGrants.set(auth.generation, recent = new Map());
+  const roles = token.roles.map((name) => auth.role(name)!);
+  const grants = {
+    read: new GrantedKeys(roles.flatMap(({ read }) => read)),
+    write: new GrantedKeys(roles.flatMap(({ write }) => write)),
+    rights: new Set(roles.flatMap(({ rights }) => rights)),
+  };
+  recent.set(token, grants);
+  return grants;
 }
+
+/** A cache by generation of the roles. No decision depends on what it holds. */
+const recentGrants = new WeakMap<object, Map<AuthToken, Grants>>();
+const RECENT_TOKENS_MAX = 256;

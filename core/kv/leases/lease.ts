@@ -82,6 +82,12 @@ export class LeaseTable implements LeaseReader {
     return keysIn(this.#keys, id);
   }
 
+  /** Returns the first attached key from `from` on, or undefined. */
+  keyFrom(id: number, from: Key): Key | undefined {
+    const found = this.#keys.ceiling(keyPlaceOf(id, from));
+    return found?.[0].startsWith(placeOf(id)) ? found[1] : undefined;
+  }
+
   /** Ids greater than `after`, in order, at most `limit` of them. */
   ids(after: number, limit: number): number[] {
     return idsIn(this.#byId, { after, limit });
