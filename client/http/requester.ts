@@ -15,7 +15,7 @@ import type { Operation, OperationFields } from "./operation.ts";
 import type { EndpointPicker, Preference } from "./endpoint_picker.ts";
 import { type RequestOptions, timeoutMsOf } from "../request_options.ts";
 import { RequestScope } from "./request_scope.ts";
-import { type AttemptFailure, attemptLimitMs, decideRetry, outcomeOf } from "./retry.ts";
+import { type AttemptFailure, attemptLimitMs, decideRetry, lastAttemptLimitMs, outcomeOf } from "./retry.ts";
 import type { Timers } from "./timers.ts";
 import type { PendingWatch } from "../watch/watcher.ts";
 import { aborted, type SessionSequence, WriteSession } from "./write_session.ts";
@@ -74,8 +74,20 @@ interface History {
   mayBeApplied: boolean;
   /** The endpoint of the last attempt. */
   endpoint: string | undefined;
-  /** The last failure with a reason: a response or a refused connection, not a missing response. */
-  explained?: { readonly endpoint: string; readonly failure: AttemptFailure };
+  /** The failure that says most about the reason. */
+  explained?: FailedAttempt;
+}
+
+interface FailedAttempt {
+  readonly endpoint: string;
+  readonly failure: AttemptFailure;
+}
+
+/** Whether a failure says at least as much as an earlier one. A node's reason holds while the node is up. */
+function explainsMore({ endpoint, failure }: FailedAttempt, earlier: FailedAttempt | undefined): boolean {
+  if (failure.kind === "lost") return false;
+  if (earlier?.failure.kind !== "answered" || earlier.failure.code === "timeout") return true;
+  return failure.kind === "answered" ? failure.code !== "timeout" : endpoint === earlier.endpoint;
 }
 
 /** Sends requests until they succeed, fail permanently, or time out. */
@@ -227,12 +239,15 @@ export class Requester {
     const endpoint = endpoints.choose({ preference: call.prefer, avoid: history.endpoint });
     history.endpoint = endpoint;
     history.attempts += 1;
-    const limitMs = Math.min(attemptLimitMs(scope.remainingMs), attemptStepMs * history.attempts);
+    // An administrative request gets no second attempt after a missing response.
+    const limitMs = call.kind === "admin"
+      ? lastAttemptLimitMs(scope.remainingMs)
+      : Math.min(attemptLimitMs(scope.remainingMs), attemptStepMs * history.attempts);
     const result = await send(endpoint, { operation: call, scope, limitMs });
     discovery.note(endpoint, result);
     if (result.kind === "failure") {
       const { failure } = result;
-      if (failure.kind !== "lost") history.explained = { endpoint, failure };
+      if (explainsMore({ endpoint, failure }, history.explained)) history.explained = { endpoint, failure };
       return result;
     }
     const isRead = call.kind === undefined && call.fields["idempotencyKey"] === undefined;
@@ -283,12 +298,8 @@ function timeoutOf(
   },
 ): KvError {
   const tries = history.attempts === 1 ? "one attempt" : `${history.attempts} attempts`;
-  // A missing response at the end of the time says less than an earlier failure with a reason.
-  const { explained } = history;
-  const isAnswer = last.kind === "lost" && explained?.failure.kind === "answered";
-  const { endpoint, failure } = last.kind === "lost" && explained !== undefined
-    ? explained
-    : { endpoint: history.endpoint, failure: last };
+  const { endpoint, failure } = history.explained ?? { endpoint: history.endpoint, failure: last };
+  const isAnswer = failure !== last && failure.kind === "answered";
   const end = `the last ${isAnswer ? "response from" : "at"} ${endpoint}: ${failure.message}`;
   return new KvError(
     `Gave up after ${scope.timeoutMs} ms and ${tries}, ${end}`,

@@ -116,6 +116,11 @@ export function attemptLimitMs(remainingMs: number): number {
   return Math.max(0, Math.min(remainingMs, share, ATTEMPT_MS_MAX));
 }
 
+/** Returns the time limit of an attempt that leaves no time for another. */
+export function lastAttemptLimitMs(remainingMs: number): number {
+  return Math.max(0, Math.min(remainingMs, ATTEMPT_MS_MAX));
+}
+
 function verdictOf(question: RetryQuestion): "retry" | "retry_in_new_session" | "final" {
   const { failure, request, mayBeApplied } = question;
   if (request === "admin" && outcomeOf(failure) === "unknown") return "final";
