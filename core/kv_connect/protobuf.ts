@@ -13,10 +13,12 @@ import { ByteWriter, varintBytes } from "../codec/byte_writer.ts";
 export interface MessageCodec<Message> {
   /** Encodes a message. Its integers are not negative. */
   encode(message: Message): Uint8Array;
+  /** Encodes a large message. Before each message in it, it yields the size of that one. */
+  encodeInSteps(message: Message): Generator<number, Uint8Array, undefined>;
   /**
    * Decodes a message, and skips unknown fields. Its bytes are views of `bytes`.
    *
-   * @throws {DecodeError} if `bytes` contain none, or a field is repeated too often
+   * @throws {DecodeError} if `bytes` contain none, or it has too many fields
    */
   decode(bytes: Uint8Array): Message;
 }
@@ -46,6 +48,11 @@ interface Field {
 
 type Values = Record<string, unknown>;
 
+/** The number of fields that a message and its parts may still have. */
+interface Allowance {
+  fields: number;
+}
+
 class Codec implements MessageCodec<unknown> {
   readonly #fields: readonly Field[];
   readonly #byNumber: ReadonlyMap<number, Field>;
@@ -63,17 +70,30 @@ class Codec implements MessageCodec<unknown> {
     return slab.keep(writer.finish());
   }
 
+  *encodeInSteps(values: Values): Generator<number, Uint8Array, undefined> {
+    const sizes: number[] = [];
+    const writer = new ByteWriter(this.#measure(values, sizes) + VARINT_BYTES_MAX);
+    yield* this.#writeInSteps(writer, values, sizes.reverse());
+    return writer.peek(0);
+  }
+
   decode(bytes: Uint8Array): Values {
+    return this.read(bytes, { fields: FIELDS_MAX });
+  }
+
+  /** Decodes a message that may be a part of another. */
+  read(bytes: Uint8Array, left: Allowance): Values {
     const reader = new ByteReader(bytes);
     const values: Values = {};
     while (reader.remainingBytes > 0) {
+      if (--left.fields < 0) reader.fail(`There are more than ${FIELDS_MAX} fields`);
       const tag = readInteger(reader);
       if (tag < 8) reader.fail("Field has no number");
       const field = this.#byNumber.get(Math.floor(tag / 8));
       const content = readContent(reader, tag % 8);
       if (field === undefined) continue;
       const { name, type, max } = field;
-      const value = valueOf(content, type) ?? reader.fail(`Field ${name} has another type`);
+      const value = valueOf(content, type, left) ?? reader.fail(`Field ${name} has another type`);
       if (type === "packed") values[name] = (values[name] as unknown[] ?? []).concat(value);
       else if (max === 0) values[name] = value;
       else if (((values[name] ??= []) as unknown[]).push(value) > max) {
@@ -101,6 +121,21 @@ class Codec implements MessageCodec<unknown> {
       }
     }
     return sum;
+  }
+
+  *#writeInSteps(writer: ByteWriter, values: Values, sizes: number[]): Generator<number, void> {
+    for (const { name, number, type, max } of this.#fields) {
+      if (typeof type === "string" || max === 0) {
+        this.#write(writer, { [name]: values[name] }, sizes);
+        continue;
+      }
+      for (const item of (values[name] ?? []) as Values[]) {
+        yield sizes.at(-1)!;
+        writer.varint(number * 8 + DELIMITED);
+        writer.varint(sizes.pop()!);
+        yield* type.#writeInSteps(writer, item, sizes);
+      }
+    }
   }
 
   #write(writer: ByteWriter, values: Values, sizes: number[]): void {
@@ -147,7 +182,7 @@ function readContent(reader: ByteReader, wireType: number): number | Uint8Array 
 }
 
 /** Returns the value of a field, or null if its content does not fit its type. */
-function valueOf(content: number | Uint8Array | null, type: Field["type"]): unknown {
+function valueOf(content: number | Uint8Array | null, type: Field["type"], left: Allowance): unknown {
   if (typeof content === "number") {
     return type === "bool"
       ? content !== 0
@@ -158,7 +193,7 @@ function valueOf(content: number | Uint8Array | null, type: Field["type"]): unkn
   if (content === null || type === "integer" || type === "bool") return null;
   if (type === "bytes") return content;
   if (type === "binary") return toBinaryString(content);
-  if (type !== "packed") return type.decode(content);
+  if (type !== "packed") return type.read(content, left);
   const items: number[] = [];
   for (const reader = new ByteReader(content); reader.remainingBytes > 0;) {
     items.push(readInteger(reader));
@@ -185,6 +220,8 @@ function packedBytes(items: readonly number[]): number {
   return items.reduce((sum, item) => sum + varintBytes(item), 0);
 }
 
+/** Bounds the work for unknown and repeated fields. The largest write has 10,400 fields. */
+const FIELDS_MAX = 16_384;
 const VARINT = 0;
 const DELIMITED = 2;
 const FIXED_BYTES: Readonly<Record<number, number>> = { 1: 8, 5: 4 };

@@ -75,9 +75,8 @@ export function observed(
   },
 ): HttpHandler {
   return async (request) => {
-    const { headers } = request;
     const caller = callerOf(service, request);
-    const observation = route.begin(caller, headers.get("traceparent"));
+    const observation = route.begin(caller, request);
     let response: HttpResponse;
     try {
       response = await handle(request, caller);

@@ -46,6 +46,8 @@ export interface HttpResponse {
   readonly headers: Record<string, string>;
   /** A stream is created while it is sent, and cancelled if the client leaves. */
   readonly body: string | Uint8Array | ReadableStream<Uint8Array> | null;
+  /** Whether a stream may go on until its client leaves, as that of a watch does. Default: true. */
+  readonly isEndless?: boolean;
 }
 
 /** Handles a request. */

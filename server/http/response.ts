@@ -44,13 +44,13 @@ export function replyFailure(
 export function replyBytes(
   service: KvService,
   body: string | Uint8Array | ReadableStream<Uint8Array>,
-  options: ReplyOptions & { readonly type?: string },
+  options: ReplyOptions & { readonly type?: string; readonly isEndless?: boolean },
 ): HttpResponse {
   const headers = contentHeaders(options.type ?? "application/octet-stream");
   // A proxy that collects a response before it forwards it would never forward a watch.
   if (body instanceof ReadableStream) headers["x-accel-buffering"] = "no";
   addNodeHeaders(headers, service, options);
-  return { status: 200, headers, body };
+  return { status: 200, headers, body, isEndless: options.isEndless ?? false };
 }
 
 /** Creates a response of text other than JSON. */

@@ -63,10 +63,12 @@ export class Router {
   }
 
   /** Handles a request. */
-  readonly handle: HttpHandler = (request) =>
-    request.failure === null
-      ? this.#app.fetch(request as unknown as Request) as unknown as HttpResponse
-      : replyFailure(this.#service, request.failure);
+  readonly handle: HttpHandler = (request) => {
+    if (request.failure !== null) return replyFailure(this.#service, request.failure);
+    // It asks about the server as a whole (RFC 9110, section 9.3.7).
+    if (request.path === "*" && request.method === "OPTIONS") return replyEmpty(this.#service, {});
+    return this.#app.fetch(request as unknown as Request) as unknown as HttpResponse;
+  };
 }
 
 function asStandard(response: HttpResponse): Response {

@@ -38,7 +38,7 @@ export const watchHandler: RouteHandler = (service) => async (request, caller) =
   const isLines = acceptsType(request, "application/x-ndjson", { usual: "text/event-stream" });
   const stream = watchStream(service, watch, { caller, format: isLines ? LINES : EVENT_STREAM });
   const type = isLines ? "application/x-ndjson" : "text/event-stream";
-  return replyBytes(service, stream, { type });
+  return replyBytes(service, stream, { type, isEndless: true });
 };
 
 /** The revision after the last event that the client has; null if it has none. */

@@ -13,6 +13,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { ApiError } from "@raftkv/core/api";
 import {
   ANONYMOUS,
+  atomicWriteBytes,
   type AtomicWriteCommand,
   type Caller,
   type Command,
@@ -24,6 +25,8 @@ import {
   VOUCHED,
 } from "@raftkv/core/kv";
 import { type AtomicWriteOutput, STATUS } from "@raftkv/core/kv-connect";
+import { Semaphore } from "../listener/semaphore.ts";
+import { scheduler } from "../scheduler.ts";
 import { execute } from "../operations/service_call.ts";
 import { type DatabaseCall, type DatabaseHost, read } from "./call.ts";
 import { versionstampOf } from "./entries.ts";
@@ -33,6 +36,8 @@ import { SessionPool } from "./session_pool.ts";
 export class AtomicWrites {
   readonly #host: DatabaseHost;
   readonly #sessions: SessionPool;
+  /** The bytes of large writes that may be proposed at a time. */
+  readonly #window = new Semaphore(WINDOW_BYTES);
   /** The revision of the last result. A follower gets results before it applies their entries. */
   #revision = 0;
   #pending = 0;
@@ -59,15 +64,11 @@ export class AtomicWrites {
     if (this.#isDraining) throw new ApiError("stopping");
     this.#pending++;
     try {
-      const isNumbered = command.once !== undefined;
       await this.#admit(call, command, sendHead !== undefined && mayBeRefused(command));
       if (sendHead !== undefined) await this.#checkQuota(call, command);
       await sendHead?.();
-      const result = await (isNumbered
-        ? this.#propose<TxnResponse>(command, call.caller, call.timeoutMs)
-        : this.#proposeOnce(call, command)).catch((thrown) =>
-          this.#explain(call, command, thrown)
-        );
+      const result = await this.#proposeInWindow(call, command)
+        .catch((thrown) => this.#explain(call, command, thrown));
       this.#revision = Math.max(this.#revision, result.revision);
       return outputOf(result);
     } finally {
@@ -89,11 +90,13 @@ export class AtomicWrites {
 
   /** Throws the failures that can be foreseen, while the response can still have their status. */
   async #admit(call: DatabaseCall, command: AtomicWriteCommand, isTried: boolean): Promise<void> {
-    const { service, machine, outdatedFailure } = this.#host;
+    const { service, machine, outdatedFailure, isUpgrading } = this.#host;
     const { guard, events } = service;
+    // Half of the time at most, so that the reason reaches a client whose own timer runs.
+    const endMs = performance.now() + Math.min(call.timeoutMs / 2, ATTEMPT_MS);
     if (isTried) await events.reached(this.#revision, { waitMsMax: ATTEMPT_MS, signal: NEVER });
     const faultOf = () => isTried ? machine.faultOf(command) : null;
-    const isDoubtful = !machine.isExtended || service.status().leaderId === null ||
+    const isDoubtful = !machine.isExtended || isUpgrading() || service.status().leaderId === null ||
       faultOf() !== null ||
       (guard.isEnforced && guard.check(call.caller, permissionsOf(command)) !== null);
     if (!isDoubtful) return;
@@ -106,11 +109,28 @@ export class AtomicWrites {
     );
     if (fault !== null) throw new ApiError(fault.reason, fault.message);
     // The last member of a new cluster may be about to connect.
-    for (let leftMs = Math.min(call.timeoutMs, ATTEMPT_MS);; leftMs -= PAUSE_MS) {
-      const failure = outdatedFailure();
-      if (failure === null) return;
-      if (leftMs <= 0 || this.#isDraining) throw failure;
-      await delay(PAUSE_MS);
+    const isEarly = () => outdatedFailure() !== null || isUpgrading();
+    while (isEarly() && !this.#isDraining && performance.now() < endMs) await delay(PAUSE_MS);
+    const failure = outdatedFailure();
+    if (failure !== null) throw failure;
+  }
+
+  /** Proposes a small write at once, and a large one when the window has room for it. */
+  async #proposeInWindow(call: DatabaseCall, command: AtomicWriteCommand): Promise<TxnResponse> {
+    const { caller, timeoutMs } = call;
+    const propose = (timeoutMs: number) =>
+      command.once === undefined
+        ? this.#proposeOnce({ caller, timeoutMs }, command)
+        : this.#propose<TxnResponse>(command, caller, timeoutMs);
+    const sizeBytes = atomicWriteBytes(command);
+    if (sizeBytes <= SMALL_BYTES) return await propose(timeoutMs);
+    const endMs = performance.now() + timeoutMs;
+    if (!await this.#window.tryAcquire(sizeBytes, timeoutMs * WAIT_SHARE)) throw new ApiError("overloaded");
+    try {
+      await scheduler.pause();
+      return await propose(Math.max(1, endMs - performance.now()));
+    } finally {
+      this.#window.release(sizeBytes);
     }
   }
 
@@ -127,7 +147,7 @@ export class AtomicWrites {
 
   /** Proposes a write under one number until there is a result, or the time is over. */
   async #proposeOnce(
-    { caller, timeoutMs }: DatabaseCall,
+    { caller, timeoutMs }: Pick<DatabaseCall, "caller" | "timeoutMs">,
     command: AtomicWriteCommand,
   ): Promise<TxnResponse> {
     const endMs = performance.now() + timeoutMs;
@@ -149,8 +169,9 @@ export class AtomicWrites {
           if (!mayRepeat || performance.now() >= endMs) {
             throw new ApiError(code, message, isUnknown ? "unknown" : "not_applied");
           }
+          // Without a pause, the copy finds the entry still pending.
+          if (code !== "timeout") await delay(PAUSE_MS);
         }
-        await delay(PAUSE_MS);
       }
     } finally {
       if (once !== null) this.#sessions.release(once);
@@ -202,5 +223,10 @@ const PASSING: ReadonlySet<string> = new Set([
 /** The time limit of one attempt. A leader that hangs has been replaced by then. */
 const ATTEMPT_MS = 2_000;
 const PAUSE_MS = 10;
+/** Small writes wait in the log behind no more than this. */
+const WINDOW_BYTES = 4_194_304;
+const SMALL_BYTES = 16_384;
+/** The share of its time for which a write waits for the window. A later start risks an unknown outcome. */
+const WAIT_SHARE = 2 / 3;
 const NODE: Caller = { ...ANONYMOUS, credential: VOUCHED.visitor };
 const NEVER = new AbortController().signal;

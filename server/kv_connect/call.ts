@@ -10,7 +10,7 @@ import { execute } from "../operations/service_call.ts";
 import type { KvService } from "../service/kv_service.ts";
 import type { Database } from "./database.ts";
 import type { HttpRequest } from "../http/message.ts";
-import type { TurnBudget } from "./turn_budget.ts";
+import type { Pace } from "./pace.ts";
 
 /** The node that serves the databases. */
 export interface DatabaseHost {
@@ -18,6 +18,8 @@ export interface DatabaseHost {
   readonly machine: KvStateMachine;
   /** Returns the failure of a write that some member has not said that it reads, or null. */
   readonly outdatedFailure: () => ApiError | null;
+  /** Whether the cluster is about to commit the version in which `expireIn` is a deadline. */
+  readonly isUpgrading: () => boolean;
   readonly onInternalError: (thrown: unknown) => void;
 }
 
@@ -28,8 +30,7 @@ export interface DatabaseCall {
   readonly caller: Caller;
   readonly timeoutMs: number;
   readonly awaitRoom: HttpRequest["awaitRoom"];
-  /** Shared by all requests of the node. */
-  readonly budget: TurnBudget;
+  readonly pace: Pace;
 }
 
 /**

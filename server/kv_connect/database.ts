@@ -14,10 +14,9 @@
  * @module
  */
 
-import { isUtf8 } from "node:buffer";
+import { Buffer, isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
 import { ApiError, isDatabaseName } from "@raftkv/core/api";
-import { bytesOf, toBinaryString } from "@raftkv/core/codec";
 import type { Key, KeyRange } from "@raftkv/core/kv";
 import { REQUEST_MAX } from "@raftkv/core/kv-connect";
 
@@ -102,15 +101,15 @@ export class Database {
 
 /** Returns each part of a tuple after a slash, or null if the bytes are no tuple. */
 function textOf(tuple: string): string | null {
-  let text = "";
+  const parts = [""];
   for (let at = 0; at < tuple.length;) {
     const end = endOfPart(tuple, at);
     const part = end <= tuple.length ? partText(tuple.slice(at, end)) : null;
     if (part === null) return null;
-    text += `/${part}`;
+    parts.push(part);
     at = end;
   }
-  return text;
+  return parts.join("/");
 }
 
 /** Returns the position after the part that begins at `at`; NaN if none does. */
@@ -137,7 +136,7 @@ function partText(part: string): string | null {
   if (type === STRING && PLAIN.test(escaped)) return `'${escaped}'`;
   const content = escaped.replaceAll("\0\xff", "\0");
   if (type === BYTES) return `$${toHex(content)}`;
-  if (!isUtf8(bytesOf(content))) return null;
+  if (NOT_ASCII.test(content) && !isUtf8(Buffer.from(content, "latin1"))) return null;
   return `'${content.replace(/[^)-\xff]/g, (character) => `(${toHex(character)})`)}'`;
 }
 
@@ -153,19 +152,24 @@ function bigintOf(part: string): bigint {
   const type = part.charCodeAt(0);
   const digits = toHex(part.slice(type === LONG_NEGATIVE || type === LONG_POSITIVE ? 2 : 1));
   const value = BigInt(`0x0${digits}`);
-  return type < ZERO ? value + 1n - 16n ** BigInt(digits.length) : value;
+  return type < ZERO ? value + 1n - (1n << BigInt(4 * digits.length)) : value;
 }
 
 function delimited(type: number, content: string): string {
   return `${String.fromCharCode(type)}${content.replaceAll("\0", "\0\xff")}\0`;
 }
 
+// A key may have thousands of tiny parts, and a typed array for each would cost most of the time.
 function toHex(binary: string): string {
-  return bytesOf(binary).toHex();
+  let hex = "";
+  for (let at = 0; at < binary.length; at++) hex += HEX[binary.charCodeAt(at)];
+  return hex;
 }
 
 function fromHex(hex: string): string {
-  return toBinaryString(Uint8Array.fromHex(hex));
+  let binary = "";
+  for (let at = 0; at < hex.length; at += 2) binary += String.fromCharCode(parseInt(hex.slice(at, at + 2), 16));
+  return binary;
 }
 
 function tooLong(): ApiError {
@@ -181,6 +185,8 @@ const [LONG_NEGATIVE, ZERO, LONG_POSITIVE] = [0x0b, 0x14, 0x1d];
 const DOUBLE_BYTES = 9;
 /** A cursor may follow a key of full length with a versionstamp. */
 const BOUND_BYTES_MAX = REQUEST_MAX.readKeyBytes + 23;
+const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
+const NOT_ASCII = /[\x80-\xff]/;
 const PLAIN = /^[)-~]*$/;
 const PLAIN_STRINGS = /^(?:\/'[)-.0-~]*')+$/;
 const PART = /\/(?:'([^']*)'|\$((?:[\da-f]{2})*)|((?:[\da-f]{2})+)\([^)]*\)|(true|false))/gy;

@@ -18,7 +18,8 @@ import {
 } from "@raftkv/core/kv";
 import { ENCODING, type KvEntry, type KvValue } from "@raftkv/core/kv-connect";
 import { utf8Of } from "../json/stored_value.ts";
-import { jsonOfV8, v8OfJson } from "./v8_json.ts";
+import { STEP_BYTES, type Steps } from "./pace.ts";
+import { readableOfV8, v8OfJson, v8OfLargeJson } from "./v8_json.ts";
 
 /**
  * Returns the form in which the store keeps a value.
@@ -26,25 +27,30 @@ import { jsonOfV8, v8OfJson } from "./v8_json.ts";
  * @param options `isOpaque` keeps V8's format, which may be shorter than JSON.
  * @throws {ApiError} if the value is malformed or too large
  */
-export function storedOf(
+export function* storedOf(
   { data = NO_BYTES, encoding = 0 }: KvValue,
   { isOpaque }: { readonly isOpaque: boolean },
-): EncodedValue {
+): Steps<EncodedValue> {
+  yield data.length;
   if (encoding === ENCODING.u64 && data.length === 8) {
     return encodeNumeric({ type: "KvU64", value: Buffer.from(data).readBigUInt64LE() });
   }
   if (encoding !== ENCODING.v8 && encoding !== ENCODING.bytes) {
     throw new ApiError("invalid_body", "A value has no valid encoding.");
   }
-  const stored = (encoding === ENCODING.v8 && !isOpaque ? readableOf(data) : null) ??
+  const stored = (encoding === ENCODING.v8 && !isOpaque ? yield* readableOf(data) : null) ??
     wrapOpaque(data, encoding);
   if (stored.value.length > LIMITS.valueBytesMax) throw new ApiError("value_too_large");
   return stored;
 }
 
 /** Returns a record as the entry with this key. */
-export function entryOf(key: string, record: KvRecord): KvEntry {
-  const { data: value, encoding } = wireValueOf(record);
+export function* entryOf(key: string, record: KvRecord): Steps<KvEntry> {
+  yield record.value.length;
+  const { data: value, encoding } =
+    record.encoding === "json" && record.value.length > 2 * STEP_BYTES
+      ? { data: yield* v8OfLargeJson(decoder.decode(record.value)), encoding: ENCODING.v8 }
+      : wireValueOf(record);
   return { key, value, encoding, versionstamp: versionstampOf(record.modRevision) };
 }
 
@@ -70,18 +76,13 @@ export function revisionOf(versionstamp: string): number {
 }
 
 /** Returns a serialized value as text or JSON, if it comes back from that as it is. */
-function readableOf(v8: Uint8Array): EncodedValue | null {
-  const json = jsonOfV8(v8);
-  if (json === null) return null;
-  const text: string | null = json.startsWith('"') ? JSON.parse(json) : null;
-  const isText = text !== null && text.isWellFormed();
-  const value = utf8Of(isText ? text : json);
+function* readableOf(v8: Uint8Array): Steps<EncodedValue | null> {
+  const readable = yield* readableOfV8(v8);
+  if (readable === null || readable.text.length > LIMITS.valueBytesMax) return null;
+  const { encoding, text } = readable;
+  const value = utf8Of(text);
   if (value.length > LIMITS.valueBytesMax) return null;
-  return isText
-    ? { encoding: "text", value }
-    : u64In(value) === null
-    ? { encoding: "json", value }
-    : null;
+  return encoding === "text" || u64In(value) === null ? { encoding, value } : null;
 }
 
 function wireValueOf({ encoding, value }: EncodedValue): Required<KvValue> {

@@ -6,15 +6,15 @@
 
 import { ApiError, FAILURES } from "@raftkv/core/api";
 import { DecodeError } from "@raftkv/core/codec";
-import type { Caller } from "@raftkv/core/kv";
+import type { AtomicWriteCommand, Caller } from "@raftkv/core/kv";
 import {
   ATOMIC_WRITE,
   ATOMIC_WRITE_OUTPUT,
+  type AtomicWrite,
   isRepeatable,
   lateFailureOf,
   type MessageCodec,
   SNAPSHOT_READ,
-  SNAPSHOT_READ_OUTPUT,
   WATCH,
 } from "@raftkv/core/kv-connect";
 import type * as z from "zod";
@@ -30,10 +30,10 @@ import { AtomicWrites } from "./atomic_writes.ts";
 import type { DatabaseCall, DatabaseHost } from "./call.ts";
 import { Database } from "./database.ts";
 import { metadataOf } from "./metadata.ts";
-import { snapshotRead } from "./snapshot_read.ts";
+import { rangesOf, snapshotRead, type WantedRange } from "./snapshot_read.ts";
 import { Watches } from "./watches.ts";
 import { commandOf } from "./write_command.ts";
-import { TurnBudget } from "./turn_budget.ts";
+import { Pace, type Steps } from "./pace.ts";
 
 /** Returns a request that opens a node's bare URL as one for the database `default`, and any other as it is. */
 export function withDefaultDatabase(request: HttpRequest): HttpRequest {
@@ -49,7 +49,6 @@ export class KvConnect {
   readonly writes: AtomicWrites;
   readonly watches: Watches;
   readonly #host: DatabaseHost;
-  readonly #budget = new TurnBudget();
   /** The databases of recent requests. */
   readonly #databases = new Map<string, Database>();
 
@@ -64,19 +63,20 @@ export class KvConnect {
     const handlers: Record<string, DatabaseHandler> = {
       "": metadata,
       "/": metadata,
-      "/snapshot_read": async (call, { body }) =>
-        replyBytes(
-          service,
-          SNAPSHOT_READ_OUTPUT.encode(await snapshotRead(call, parse(SNAPSHOT_READ, body))),
-          PROTOBUF,
-        ),
+      "/snapshot_read": async (call, { body }) => {
+        const wanted = await call.pace.run(translateRead(call, body));
+        return replyBytes(service, await snapshotRead(call, wanted), PROTOBUF);
+      },
       [WRITE_PATH]: (call, request) => this.#write(call, request),
       "/dry_run": async (call, { body }) => {
-        await this.writes.dryRun(call, commandOf(call.database, parse(ATOMIC_WRITE, body)));
+        const { command } = await call.pace.run(translateWrite(call, body));
+        await this.writes.dryRun(call, command);
         return replyBytes(service, "", PROTOBUF);
       },
-      "/watch": async (call, { body }) =>
-        replyBytes(service, await this.watches.open(call, parse(WATCH, body)), {}),
+      "/watch": async (call, { body }) => {
+        const watch = await call.pace.run(parse(WATCH, body));
+        return replyBytes(service, await this.watches.open(call, watch), { isEndless: true });
+      },
     };
     for (const [path, handle] of Object.entries(handlers)) {
       router.serve(`/deno/:id${path}`, {
@@ -108,13 +108,12 @@ export class KvConnect {
       PARAMETERS,
       (_, value) => timeoutMs = fieldOf("timeout", duration.safeParse(value)),
     );
-    return { host: this.#host, database, caller, timeoutMs, awaitRoom, budget: this.#budget };
+    return { host: this.#host, database, caller, timeoutMs, awaitRoom, pace: new Pace() };
   }
 
   async #write(call: DatabaseCall, request: HttpRequest): Promise<HttpResponse> {
     const { service } = this.#host;
-    const write = parse(ATOMIC_WRITE, request.body);
-    const command = commandOf(call.database, write);
+    const { write, command } = await call.pace.run(translateWrite(call, request.body));
     const key = request.headers.get("idempotency-key");
     const once = key === undefined
       ? key
@@ -155,7 +154,20 @@ export class KvConnect {
   }
 }
 
-function parse<Message>(codec: MessageCodec<Message>, body: Uint8Array): Message {
+function* translateRead(call: DatabaseCall, body: Uint8Array): Steps<readonly WantedRange[]> {
+  return yield* rangesOf(call, yield* parse(SNAPSHOT_READ, body));
+}
+
+function* translateWrite(
+  { database }: DatabaseCall,
+  body: Uint8Array,
+): Steps<{ readonly write: AtomicWrite; readonly command: AtomicWriteCommand }> {
+  const write = yield* parse(ATOMIC_WRITE, body);
+  return { write, command: yield* commandOf(database, write) };
+}
+
+function* parse<Message>(codec: MessageCodec<Message>, body: Uint8Array): Steps<Message> {
+  yield body.length;
   try {
     return codec.decode(body);
   } catch (error) {

@@ -22,6 +22,9 @@ export async function metadataOf(
   request: HttpRequest,
 ): Promise<string> {
   const { headers, body, isSecure = false } = request;
+  if (body.length > BODY_BYTES_MAX) {
+    throw new ApiError("body_too_large", "The body of a metadata exchange is larger than 16 KiB.");
+  }
   const version = body.length === 0 ? 1 : newestVersionIn(textOfBody(body));
   await execute(host.service, { kind: "node", needs: { kind: "token" }, respond: () => {} }, caller)
     // A token that the node cannot judge now is judged with its first request for data.
@@ -51,5 +54,7 @@ function newestVersionIn(json: string): number {
   throw new ApiError("invalid_body", "The supportedVersions include none of 1, 2 and 3.");
 }
 
+/** Bounds the work of `JSON.parse`. Clients send about 30 bytes. */
+const BODY_BYTES_MAX = 16_384;
 /** Long enough for a client whose clock is hours ahead, which would else ask without a pause. */
 const VALID_MS = 86_400_000;

@@ -5,31 +5,42 @@
  */
 
 import { ApiError } from "@raftkv/core/api";
-import type { KeyRange, KvReader, KvRecord, RangeRequest } from "@raftkv/core/kv";
+import type { KeyRange, KvReader, RangeRequest } from "@raftkv/core/kv";
 import {
   type KvEntry,
   type ReadRange,
   type ReadRangeOutput,
   REQUEST_MAX,
+  SNAPSHOT_READ_OUTPUT,
   type SnapshotRead,
-  type SnapshotReadOutput,
   STATUS,
 } from "@raftkv/core/kv-connect";
+import { Semaphore } from "../listener/semaphore.ts";
+import { scheduler } from "../scheduler.ts";
 import { type DatabaseCall, read } from "./call.ts";
 import { entryOf, versionstampOf } from "./entries.ts";
-import { TURN_BYTES } from "./turn_budget.ts";
+import type { Steps } from "./pace.ts";
+
+/** A range of the store, which is also the permission to read it. */
+export interface WantedRange {
+  readonly kind: "range";
+  readonly mode: "read";
+  readonly range: KeyRange;
+  readonly asked: ReadRange;
+}
 
 /**
- * Serves a `snapshot_read`.
+ * Translates the ranges of a `snapshot_read`.
  *
- * @throws {ApiError} if it is malformed, asks for too much, or fails
+ * @throws {ApiError} if it is malformed, or asks for too much
  */
-export function snapshotRead(
-  call: DatabaseCall,
+export function* rangesOf(
+  { database }: DatabaseCall,
   { ranges = [] }: SnapshotRead,
-): Promise<SnapshotReadOutput> {
+): Steps<readonly WantedRange[]> {
+  const wanted: WantedRange[] = [];
   let entries = 0;
-  const wanted = ranges.map((asked) => {
+  for (const asked of ranges) {
     const { start = "", end = "", limit = 0, countOnly = false } = asked;
     if (!countOnly && (limit < 1 || (entries += limit) > REQUEST_MAX.entries)) {
       throw new ApiError(
@@ -37,31 +48,74 @@ export function snapshotRead(
         "Each range has a limit of at least 1, and all of at most 1,000.",
       );
     }
-    return {
-      kind: "range",
-      mode: "read",
-      range: call.database.rangeOf(start, end),
-      asked,
-    } as const;
-  });
-  return read(call, { needs: wanted, respond: (reader) => readAll(call, reader, wanted) });
+    yield start.length + end.length;
+    wanted.push({ kind: "range", mode: "read", range: database.rangeOf(start, end), asked });
+  }
+  return wanted;
 }
 
-/** Reads page by page, from a view of the store if it must wait. */
-async function readAll(
+/**
+ * Reads ranges, and returns the encoded response.
+ *
+ * @throws {ApiError} if the values are too large, or the read fails
+ */
+export function snapshotRead(
   call: DatabaseCall,
-  reader: KvReader,
-  wanted: readonly { readonly range: KeyRange; readonly asked: ReadRange }[],
-): Promise<SnapshotReadOutput> {
-  const ranges: ReadRangeOutput[] = [];
-  const { budget } = call;
-  let sizeBytes = 0;
-  for (const { range: { start, end }, asked } of wanted) {
-    const { limit = 0, reverse: descending = false, keysOnly = false } = asked;
-    if (asked.countOnly === true) {
-      ranges.push({ count: start < end! ? reader.count({ start, end }) : 0 });
-      continue;
+  wanted: readonly WantedRange[],
+): Promise<Uint8Array> {
+  const respond = (reader: KvReader) => new RangeReader(call, reader).readAll(wanted);
+  return read(call, { needs: wanted, respond });
+}
+
+/** Reads the ranges of one request page by page, from a view of the store if it must wait. */
+class RangeReader {
+  readonly #call: DatabaseCall;
+  #reader: KvReader;
+  #sizeBytes = 0;
+
+  constructor(call: DatabaseCall, reader: KvReader) {
+    this.#call = call;
+    this.#reader = reader;
+  }
+
+  async readAll(wanted: readonly WantedRange[]): Promise<Uint8Array> {
+    const { pace, awaitRoom } = this.#call;
+    const steps = this.#steps(wanted);
+    let view: KvReader | undefined;
+    let hasPlace = false;
+    try {
+      for (let step = steps.next();; step = steps.next()) {
+        if (step.done === true) return step.value;
+        const needsPlace = !hasPlace && this.#sizeBytes > LARGE_BYTES;
+        if (!pace.mustPause(step.value) && !needsPlace) continue;
+        // The view also keeps the bytes of the records that were read before it.
+        this.#reader = view ??= this.#reader.view();
+        if (needsPlace) {
+          // In this order, a client that does not read holds no place of the process.
+          await awaitRoom?.();
+          await largeReads.acquire();
+          hasPlace = true;
+        }
+        await scheduler.pause();
+      }
+    } finally {
+      if (hasPlace) largeReads.release();
     }
+  }
+
+  *#steps(wanted: readonly WantedRange[]): Steps<Uint8Array> {
+    const ranges: ReadRangeOutput[] = [];
+    for (const each of wanted) ranges.push(yield* this.#read(each));
+    const output = { ranges, readIsStronglyConsistent: true, status: STATUS.success };
+    return this.#sizeBytes > LARGE_BYTES
+      ? yield* SNAPSHOT_READ_OUTPUT.encodeInSteps(output)
+      : SNAPSHOT_READ_OUTPUT.encode(output);
+  }
+
+  *#read({ range: { start, end }, asked }: WantedRange): Steps<ReadRangeOutput> {
+    const { database, host } = this.#call;
+    const { limit = 0, reverse: descending = false, keysOnly = false, countOnly = false } = asked;
+    if (countOnly) return { count: start < end! ? this.#reader.count({ start, end }) : 0 };
     const values: KvEntry[] = [];
     let request: RangeRequest = {
       start,
@@ -70,50 +124,44 @@ async function readAll(
       descending,
       keysOnly,
       asViews: true,
-      bytesMax: TURN_BYTES,
+      bytesMax: PAGE_BYTES,
     };
     for (;;) {
-      const isLarge = sizeBytes >= TURN_BYTES / 2;
-      if (isLarge || budget.pause !== null) reader = reader.view();
-      if (isLarge) await call.awaitRoom?.();
-      while (budget.pause !== null) await budget.pause;
-      const { records, next } = reader.range(request);
-      for (const record of records) {
-        const entry = values.length < limit ? entryIn(call, record, asked) : null;
-        if (entry !== null) values.push(entry);
-        budget.spend(RECORD_BYTES + record.key.length + record.value.length);
-        sizeBytes += entry === null ? 0 : record.value.length;
+      const { records, next } = this.#reader.range(request);
+      // A later write ends the lease, so its time is read with the page.
+      const expiries = records.map(({ lease }) => lease && host.machine.expireAtMs(lease));
+      for (let at = 0; at < records.length && values.length < limit; at++) {
+        const record = records[at]!;
+        yield RECORD_BYTES + record.key.length;
+        const key = database.tupleOf(record.key);
+        if (key === null) continue;
+        this.#count(record.value.length);
+        const entry = keysOnly
+          ? { key, versionstamp: versionstampOf(record.modRevision) }
+          : yield* entryOf(key, record);
+        const expireAtMs = expiries[at];
+        values.push(expireAtMs === undefined ? entry : { ...entry, expireAtMs });
       }
-      if (sizeBytes > RESPONSE_BYTES_MAX) {
-        throw new ApiError(
-          "range_too_large",
-          "The values are larger than 128 MiB: use a smaller batchSize.",
-        );
-      }
-      if (next === null || values.length === limit) break;
+      if (next === null || values.length === limit) return { values };
       // Any number of keys in the folder may be none of the database.
       request = { ...request, after: next, limit: REQUEST_MAX.entries };
     }
-    ranges.push({ values });
   }
-  return { ranges, readIsStronglyConsistent: true, status: STATUS.success };
-}
 
-function entryIn(
-  { database, host }: DatabaseCall,
-  record: KvRecord,
-  { keysOnly }: ReadRange,
-): KvEntry | null {
-  const key = database.tupleOf(record.key);
-  if (key === null) return null;
-  const entry = keysOnly === true
-    ? { key, versionstamp: versionstampOf(record.modRevision) }
-    : entryOf(key, record);
-  return record.lease === undefined
-    ? entry
-    : { ...entry, expireAtMs: host.machine.expireAtMs(record.lease) };
+  #count(sizeBytes: number): void {
+    if ((this.#sizeBytes += sizeBytes) <= RESPONSE_BYTES_MAX) return;
+    throw new ApiError(
+      "range_too_large",
+      "The values are larger than 128 MiB: use a smaller batchSize.",
+    );
+  }
 }
 
 /** The work for a record besides its key and value. */
 const RECORD_BYTES = 64;
+const PAGE_BYTES = 262_144;
+/** The size from which a response needs a place. */
+const LARGE_BYTES = 131_072;
 const RESPONSE_BYTES_MAX = 134_217_728;
+/** The places for large responses that are being built. The listener bounds those that are being sent. */
+const largeReads = new Semaphore(4);

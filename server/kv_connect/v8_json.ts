@@ -6,20 +6,35 @@
  */
 
 import { Buffer } from "node:buffer";
+import { LIMITS } from "@raftkv/core";
 import { ByteReader, ByteSlab, ByteWriter, DecodeError, toBinaryString } from "@raftkv/core/codec";
 import { readV8Number, V8_HEADER, writeV8Double } from "@raftkv/core/kv";
 import { VALUE_DEPTH_MAX } from "../json/stored_value.ts";
+import { type Container, parseTree } from "./json_tree.ts";
+import { STEP_BYTES, type Steps } from "./pace.ts";
+
+/** A value as text. A well-formed string stands for itself, and any other value is JSON. */
+export interface Readable {
+  readonly encoding: "text" | "json";
+  readonly text: string;
+}
 
 /**
- * Returns the JSON of a serialized value. Returns null if JSON would lose something of it, such as a date,
- * `undefined` or an object that occurs twice, or if the format is unknown.
+ * Returns a serialized value as text. Returns null if JSON would lose something of it, such as a date,
+ * `undefined` or an object that occurs twice, if the JSON outgrows a value, or if the format is unknown.
  */
-export function jsonOfV8(bytes: Uint8Array): string | null {
+export function* readableOfV8(bytes: Uint8Array): Steps<Readable | null> {
   const reader = new ByteReader(bytes);
   try {
     if (!reader.skip(0xff) || !VERSIONS.includes(reader.varint())) return null;
-    const json = readJson(reader, 0);
-    return reader.remainingBytes === 0 ? json : null;
+    const tag = readTag(reader);
+    const scalar = readScalar(reader, tag);
+    const isText = typeof scalar === "string" && scalar.isWellFormed();
+    const text = scalar === undefined
+      ? yield* new JsonOfV8(reader).read(tag)
+      : isText ? scalar : JSON.stringify(scalar);
+    if (text === null || reader.remainingBytes > 0) return null;
+    return { encoding: isText ? "text" : "json", text };
   } catch (error) {
     if (error instanceof DecodeError) return null;
     throw error;
@@ -34,56 +49,121 @@ export function v8OfJson(value: unknown, sizeBytes: number): Uint8Array {
   return slab.keep(writer.finish());
 }
 
-function readJson(reader: ByteReader, depth: number): string | null {
+/** Serializes the value of a large JSON text in steps. */
+export function* v8OfLargeJson(json: string): Steps<Uint8Array> {
+  const tree = yield* parseTree(json);
+  if (!isContainer(tree)) return v8OfJson(tree, json.length);
+  const writer = new ByteWriter(json.length);
+  let steppedBytes = 0;
+  function* write(container: Container): Steps<void> {
+    const isArray = Array.isArray(container);
+    const size = isArray ? container.length : container.size;
+    writer.u8(isArray ? TAG.denseArray : TAG.object);
+    if (isArray) writer.varint(size);
+    for (const [key, value] of container.entries()) {
+      if (typeof key === "string") writeString(writer, key);
+      if (isContainer(value)) yield* write(value);
+      else writeValue(writer, value);
+      if (writer.sizeBytes - steppedBytes < STEP_BYTES) continue;
+      steppedBytes = writer.sizeBytes;
+      yield STEP_BYTES;
+    }
+    writer.u8(isArray ? TAG.denseArrayEnd : TAG.objectEnd);
+    if (isArray) writer.varint(0);
+    writer.varint(size);
+  }
+  writer.raw(V8_HEADER);
+  yield* write(tree);
+  return writer.finish();
+}
+
+function isContainer(value: unknown): value is Container {
+  return typeof value === "object" && value !== null;
+}
+
+/** Writes the JSON of one serialized array or object. Its depth does not add to the cost of a part. */
+class JsonOfV8 {
+  readonly #reader: ByteReader;
+  /** The JSON of the earlier steps, and the parts of this one. */
+  #json = "";
+  readonly #parts: string[] = [];
+  /** The number of remaining bytes at which this step ends. */
+  #stepEndBytes: number;
+
+  constructor(reader: ByteReader) {
+    this.#reader = reader;
+    this.#stepEndBytes = reader.remainingBytes - STEP_BYTES;
+  }
+
+  *read(tag: number): Steps<string | null> {
+    return (yield* this.#container(tag, 1)) ? this.#json + this.#parts.join("") : null;
+  }
+
+  /**
+   * Reads an object, or an array without holes and properties. Returns whether it is one. V8 writes an
+   * array that has had holes with its indexes.
+   */
+  *#container(tag: number, depth: number): Steps<boolean> {
+    const reader = this.#reader;
+    const parts = this.#parts;
+    const isObject = tag === TAG.object;
+    const isSparse = tag === TAG.sparseArray;
+    if (depth > VALUE_DEPTH_MAX || !(isObject || isSparse || tag === TAG.denseArray)) return false;
+    const length = isObject ? 0 : reader.varint();
+    parts.push(isObject ? "{" : "[");
+    let count = 0;
+    for (; isObject ? !reader.skip(TAG.objectEnd) : count < length; count++) {
+      if (count > 0) parts.push(",");
+      if (isSparse && readV8Number(reader, reader.u8()) !== count) return false;
+      if (isObject) {
+        const key = readScalar(reader, readTag(reader));
+        if (key === undefined) return false;
+        parts.push(JSON.stringify(`${key}`), ":");
+      }
+      const itemTag = readTag(reader);
+      const item = readScalar(reader, itemTag);
+      if (item !== undefined) parts.push(typeof item === "string" ? JSON.stringify(item) : `${item}`);
+      else if (!(yield* this.#container(itemTag, depth + 1))) return false;
+      if (reader.remainingBytes > this.#stepEndBytes) continue;
+      if (!this.#endStep()) return false;
+      yield STEP_BYTES;
+    }
+    parts.push(isObject ? "}" : "]");
+    if (isObject) return reader.varint() === count;
+    return reader.skip(isSparse ? TAG.sparseArrayEnd : TAG.denseArrayEnd) &&
+      reader.varint() === (isSparse ? length : 0) && reader.varint() === length;
+  }
+
+  /** Returns whether the JSON may still fit in a value. */
+  #endStep(): boolean {
+    this.#json += this.#parts.splice(0).join("");
+    this.#stepEndBytes = this.#reader.remainingBytes - STEP_BYTES;
+    return this.#json.length <= LIMITS.valueBytesMax;
+  }
+}
+
+function readTag(reader: ByteReader): number {
   reader.skip(TAG.padding);
-  const tag = reader.u8();
+  return reader.u8();
+}
+
+/** Reads the value after a tag. Returns undefined for a container, and for all that JSON lacks. */
+function readScalar(reader: ByteReader, tag: number): string | number | boolean | null | undefined {
   switch (tag) {
     case TAG.null:
-      return "null";
+      return null;
     case TAG.true:
     case TAG.false:
-      return `${tag === TAG.true}`;
+      return tag === TAG.true;
     case TAG.oneByteString:
-      return JSON.stringify(toBinaryString(reader.bytes()));
+      return toBinaryString(reader.bytes());
     case TAG.twoByteString:
-      return JSON.stringify(Buffer.from(reader.bytes()).toString("utf16le"));
-    case TAG.object:
-      return depth < VALUE_DEPTH_MAX ? readObject(reader, depth + 1) : null;
-    case TAG.denseArray:
-    case TAG.sparseArray:
-      return depth < VALUE_DEPTH_MAX ? readArray(reader, tag, depth + 1) : null;
+      return Buffer.from(reader.bytes()).toString("utf16le");
     default: {
       const number = readV8Number(reader, tag);
-      return Number.isFinite(number) && !Object.is(number, -0) ? `${number}` : null;
+      return Number.isFinite(number) && !Object.is(number, -0) ? number : undefined;
     }
   }
-}
-
-function readObject(reader: ByteReader, depth: number): string | null {
-  const members: string[] = [];
-  while (!reader.skip(TAG.objectEnd)) {
-    const key = readJson(reader, VALUE_DEPTH_MAX);
-    const value = key && readJson(reader, depth);
-    if (key === null || value === null) return null;
-    members.push(`${key.startsWith('"') ? key : `"${key}"`}:${value}`);
-  }
-  return reader.varint() === members.length ? `{${members.join()}}` : null;
-}
-
-/** Reads an array without holes and properties. V8 writes one that has had holes with its indexes. */
-function readArray(reader: ByteReader, tag: number, depth: number): string | null {
-  const isSparse = tag === TAG.sparseArray;
-  const length = reader.varint();
-  const items: string[] = [];
-  while (items.length < length) {
-    if (isSparse && readV8Number(reader, reader.u8()) !== items.length) return null;
-    const item = readJson(reader, depth);
-    if (item === null) return null;
-    items.push(item);
-  }
-  const isWhole = reader.skip(isSparse ? TAG.sparseArrayEnd : TAG.denseArrayEnd) &&
-    reader.varint() === (isSparse ? length : 0) && reader.varint() === length;
-  return isWhole ? `[${items.join()}]` : null;
 }
 
 function writeValue(writer: ByteWriter, value: unknown): void {

@@ -8,8 +8,10 @@
 import { Buffer } from "node:buffer";
 import type { Key, KvRecord, Permission } from "@raftkv/core/kv";
 import { STATUS, type Watch, WATCH_OUTPUT } from "@raftkv/core/kv-connect";
+import { scheduler } from "../scheduler.ts";
 import { type DatabaseCall, type DatabaseHost, read } from "./call.ts";
 import { entryOf } from "./entries.ts";
+import { Pace, type Steps } from "./pace.ts";
 
 interface Watcher {
   readonly call: DatabaseCall;
@@ -26,7 +28,7 @@ export class Watches {
   readonly #all = new Set<Watcher>();
   readonly #byKey = new Map<Key, Set<Watcher>>();
   /** The encoded states of keys, which their watches share until the next change or ping. */
-  readonly #states = new Map<Key, Uint8Array>();
+  readonly #states = new Map<Key, Promise<Uint8Array>>();
   #revision = 0;
   #authGeneration: object | null = null;
   #pings: ReturnType<typeof setInterval> | undefined;
@@ -55,12 +57,16 @@ export class Watches {
         if (!watcher.isBehind && !this.#mustEnd(watcher)) {
           await new Promise<void>((resolve) => watcher.wake = resolve);
         }
-        while (call.budget.pause !== null) await call.budget.pause;
+        if (scheduler.isSpent) await scheduler.pause();
         if (!this.#all.has(watcher)) return;
         if (this.#mustEnd(watcher)) {
           this.#remove(watcher);
-          controller.close();
-        } else for (const part of this.#frameOf(watcher)) controller.enqueue(part);
+          return controller.close();
+        }
+        const frame = await this.#frameOf(watcher);
+        // All watches of a key have waited for the same state.
+        if (scheduler.isSpent) await scheduler.pause();
+        if (this.#all.has(watcher)) frame.forEach((part) => controller.enqueue(part));
       },
       cancel: () => this.#remove(watcher),
     }, { highWaterMark: 0 });
@@ -101,23 +107,21 @@ export class Watches {
   }
 
   /** Returns the parts of the next message, or a ping if nothing has changed. */
-  #frameOf(watcher: Watcher): readonly Uint8Array[] {
+  async #frameOf(watcher: Watcher): Promise<readonly Uint8Array[]> {
     // A snapshot replaces the state between two turns.
     this.onTurn();
-    const { call: { budget }, keys, isBehind } = watcher;
-    budget.spend(FRAME_BYTES);
+    const { keys, isBehind } = watcher;
     if (!isBehind) return [PING];
     watcher.isBehind = false;
+    const pace = new Pace();
+    // All records are read before the first pause, and so at one revision.
+    const states = keys.map(({ key, tuple }) => {
+      const state = this.#states.get(key) ?? pace.run(stateOf(tuple, this.#host.machine.get(key)));
+      this.#states.set(key, state);
+      return state;
+    });
     // Messages in a row are read as one with the fields of all.
-    const parts = [
-      SUCCESS,
-      ...keys.map(({ key, tuple }) => {
-        const state = this.#states.get(key) ?? stateOf(tuple, this.#host.machine.get(key));
-        if (!this.#states.has(key)) budget.spend(state.length);
-        this.#states.set(key, state);
-        return state;
-      }),
-    ];
+    const parts = [SUCCESS, ...await Promise.all(states)];
     const sizeBytes = parts.reduce((sum, { length }) => sum + length, 0);
     const length = Buffer.alloc(4);
     length.writeUInt32LE(sizeBytes);
@@ -159,15 +163,13 @@ export class Watches {
   }
 }
 
-function stateOf(tuple: string, record: KvRecord | undefined): Uint8Array {
+function* stateOf(tuple: string, record: KvRecord | undefined): Steps<Uint8Array> {
   // Deno's client takes a key that is not marked as changed for a deleted one.
-  const entry = record === undefined ? {} : { entryIfChanged: entryOf(tuple, record) };
+  const entry = record === undefined ? {} : { entryIfChanged: yield* entryOf(tuple, record) };
   return WATCH_OUTPUT.encode({ keys: [{ changed: true, ...entry }] });
 }
 
 const SUCCESS = WATCH_OUTPUT.encode({ status: STATUS.success });
-/** The work for a frame besides its values. */
-const FRAME_BYTES = 1_024;
 /** A larger frame is sent in its shared parts. */
 const COPIED_BYTES_MAX = 8_192;
 /** A frame of length 0. */

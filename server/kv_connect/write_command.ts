@@ -9,6 +9,8 @@ import { ApiError } from "@raftkv/core/api";
 import {
   atomicWriteBytes,
   type AtomicWriteCommand,
+  type EncodedValue,
+  type Key,
   type KeyMutation,
   type RevisionCheck,
 } from "@raftkv/core/kv";
@@ -22,26 +24,39 @@ import {
 } from "@raftkv/core/kv-connect";
 import type { Database } from "./database.ts";
 import { revisionOf, storedOf, versionstampOf } from "./entries.ts";
+import type { Steps } from "./pace.ts";
 
 /**
  * Returns the command of a write. Every node returns the same, so that a client may repeat it at any.
  *
  * @throws {ApiError} if the write is malformed or too large
  */
-export function commandOf(
+export function* commandOf(
   database: Database,
   { checks = [], mutations = [], enqueue }: AtomicWrite,
-): AtomicWriteCommand {
+): Steps<AtomicWriteCommand> {
   if (enqueue !== undefined) {
     throw invalid("Queues are not supported: KV Connect has no way to deliver a message");
   }
+  const checked: RevisionCheck[] = [];
+  for (const check of checks) {
+    yield check.key?.length ?? 0;
+    checked.push(checkOf(database, check));
+  }
+  const roomBytes = CONTENT_BYTES_MAX - atomicWriteBytes({ checks: checked, mutations: [] });
+  const keys: Key[] = [];
+  // The second round keeps the keys, and only copies the values.
   for (const isOpaque of [false, true]) {
-    const command: AtomicWriteCommand = {
-      kind: "atomic_write",
-      checks: checks.map((check) => checkOf(database, check)),
-      mutations: mutations.map((mutation) => mutationOf(database, mutation, { isOpaque })),
-    };
-    if (atomicWriteBytes(command) <= LIMITS.commandBytesMax - ENVELOPE_BYTES) return command;
+    const changes: KeyMutation[] = [];
+    let leftBytes = roomBytes;
+    for (let at = 0; at < mutations.length && leftBytes >= 0; at++) {
+      const mutation = mutations[at]!;
+      yield mutation.key?.length ?? 0;
+      const change = yield* mutationOf(keys[at] ??= keyOf(database, mutation), mutation, { isOpaque });
+      changes.push(change);
+      leftBytes -= atomicWriteBytes({ checks: [], mutations: [change] });
+    }
+    if (leftBytes >= 0) return { kind: "atomic_write", checks: checked, mutations: changes };
   }
   throw new ApiError("body_too_large", "The keys and values of the write are too large together.");
 }
@@ -60,43 +75,54 @@ function checkOf(database: Database, check: Check): RevisionCheck {
   return { key, relation, revision: relation === "<" ? revision + 1 : Number.MAX_SAFE_INTEGER };
 }
 
-function mutationOf(
-  database: Database,
-  mutation: Mutation,
-  form: { readonly isOpaque: boolean },
-): KeyMutation {
-  const { key: tuple = "", value = {}, expireAtMs = 0 } = mutation;
-  const kind = KINDS[mutation.mutationType ?? 0];
+function kindOf({ mutationType = 0 }: Mutation): KeyMutation["kind"] {
+  const kind = KINDS[mutationType];
   if (kind === undefined) throw invalid("A mutation has an unknown type");
+  return kind;
+}
+
+function keyOf(database: Database, mutation: Mutation): Key {
+  const { key: tuple = "" } = mutation;
+  const kind = kindOf(mutation);
   const isPrefix = kind === "delete_prefix" || kind === "set_versionstamped";
-  const key = isPrefix ? database.prefixOf(tuple) : database.keyOf(tuple);
+  return isPrefix ? database.prefixOf(tuple) : database.keyOf(tuple);
+}
+
+interface Form {
+  readonly isOpaque: boolean;
+}
+
+function* mutationOf(key: Key, mutation: Mutation, form: Form): Steps<KeyMutation> {
+  const { value = {}, expireAtMs = 0 } = mutation;
+  const kind = kindOf(mutation);
   if (kind === "delete" || kind === "delete_prefix") return { kind, key };
   if (kind === "set" || kind === "set_versionstamped") {
     if (expireAtMs < -1) throw invalid("The time of expiry is negative");
     const atMs = Math.min(Math.max(0, expireAtMs), Number.MAX_SAFE_INTEGER);
-    return { kind, key, value: storedOf(value, form), expireAtMs: atMs };
+    return { kind, key, value: yield* storedOf(value, form), expireAtMs: atMs };
   }
-  const boundOf = (data: Uint8Array | undefined) =>
-    data === undefined || data.length === 0
-      ? null
-      : storedOf({ data, encoding: ENCODING.v8 }, form);
   const { sumMin, sumMax, sumClamp: clamps = false } = mutation;
   return {
     kind,
     key,
-    operand: storedOf(value, form),
-    min: boundOf(sumMin),
-    max: boundOf(sumMax),
+    operand: yield* storedOf(value, form),
+    min: yield* boundOf(sumMin, form),
+    max: yield* boundOf(sumMax, form),
     clamps,
   };
+}
+
+function* boundOf(data: Uint8Array | undefined, form: Form): Steps<EncodedValue | null> {
+  if (data === undefined || data.length === 0) return null;
+  return yield* storedOf({ data, encoding: ENCODING.v8 }, form);
 }
 
 function invalid(reason: string): ApiError {
   return new ApiError("invalid_body", `${reason}.`);
 }
 
-/** Room for the caller and the request key. */
-const ENVELOPE_BYTES = 2_048;
+/** Leaves room for the caller and the request key. */
+const CONTENT_BYTES_MAX = LIMITS.commandBytesMax - 2_048;
 
 const KINDS: Readonly<Record<number, KeyMutation["kind"]>> = {
   [MUTATION_TYPE.set]: "set",

@@ -6,7 +6,7 @@
 
 import type { ListenerLimits } from "../config/connection_limits.ts";
 import type { HttpHandler } from "../http/message.ts";
-import { setTimeout as delay } from "node:timers/promises";
+import { scheduler } from "../scheduler.ts";
 
 /** The bytes of a connection; a `Deno.Conn` is one. */
 export interface ByteStream {
@@ -24,7 +24,7 @@ export interface ByteStream {
 export interface Connection {
   /** The time since which it waits for a whole request; infinite while it serves one. */
   readonly waitingSinceMs: number;
-  /** The size of the bodies that the client has sent in part, and of the responses that it is to take. */
+  /** The size of the requests that the client has sent in part, and of the responses that it is to take. */
   readonly heldBytes: number;
   /** The time after which {@linkcode Connection.expire} is due. */
   readonly deadlineMs: number;
@@ -49,6 +49,8 @@ export interface ConnectionOptions {
   readonly handle: HttpHandler;
   readonly limits: ListenerLimits;
   readonly clock: Clock;
+  /** Counts bytes of bodies that have arrived. */
+  readonly onReceived?: (sizeBytes: number) => void;
 }
 
 /** Writes all bytes. */
@@ -73,6 +75,8 @@ export class Connections implements Clock {
   readonly #tickMs: number;
   #tickedMs = performance.now();
   #isExpiring = false;
+  /** The bytes of bodies that have arrived since the last check of memory. */
+  #uncheckedBytes = 0;
   #onEmpty: () => void = () => {};
   nowMs = 0;
   dateText = new Date().toUTCString();
@@ -98,6 +102,11 @@ export class Connections implements Clock {
     this.#connections.delete(connection);
     if (this.size === 0) this.#onEmpty();
   }
+
+  /** Counts bytes of bodies. A fast network brings more between two ticks than the limit allows. */
+  readonly onReceived = (sizeBytes: number): void => {
+    if ((this.#uncheckedBytes += sizeBytes) >= HELD_BYTES_MAX / 16) this.#limitHeld();
+  };
 
   /** Closes the connection that has waited longest for a request. Returns whether any was waiting. */
   evict(): boolean {
@@ -143,13 +152,14 @@ export class Connections implements Clock {
     for (const connection of this.#connections) {
       if (connection.deadlineMs >= this.nowMs) continue;
       connection.expire();
-      if (++count % EXPIRIES_IN_A_TURN === 0) await delay(1);
+      if (++count % EXPIRIES_IN_A_TURN === 0) await scheduler.pause();
     }
     this.#isExpiring = false;
   }
 
   /** Disconnects the clients that have stalled for longest, if all take too much memory. */
   #limitHeld(): void {
+    this.#uncheckedBytes = 0;
     const holding = [...this.#connections].filter(({ heldBytes }) => heldBytes > 0);
     let sumBytes = 0;
     for (const connection of holding.sort((a, b) => b.deadlineMs - a.deadlineMs)) {

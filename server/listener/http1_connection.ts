@@ -4,10 +4,10 @@
  * @module
  */
 
-import { setImmediate } from "node:timers/promises";
 import { ApiError } from "@raftkv/core/api";
 import { failureResponse } from "../http/error_response.ts";
 import { cancelBody, type HttpResponse } from "../http/message.ts";
+import { scheduler } from "../scheduler.ts";
 import {
   type ByteStream,
   type Connection,
@@ -56,11 +56,16 @@ export class Http1Connection implements Connection {
     const { handle, limits, clock } = this.#options;
     // All that a usual request waits for is awaited here, since each async function costs it time.
     for (let next: Http1Request | null = null;;) {
-      while (next === null) {
+      for (let readBytes = 0; next === null;) {
         if (!this.#awaitsMore()) return null;
         if (this.#parser.takeExpectation()) await writeAll(this.#stream, CONTINUE);
         const sizeBytes = await (this.#early ?? this.#stream.read(this.#parser.space()));
         this.#early = null;
+        if ((readBytes += sizeBytes ?? 0) > SLICE_BYTES) {
+          this.#options.onReceived?.(readBytes);
+          readBytes = 0;
+          if (scheduler.isSpent) await scheduler.pause();
+        }
         this.#parser.received(sizeBytes ?? 0);
         next = sizeBytes === null ? this.#parser.cutOff() : this.#parser.next();
         if (sizeBytes === null && next === null) return null;
@@ -76,11 +81,11 @@ export class Http1Connection implements Connection {
       const sent = this.#send(next, await handle(next));
       if (!(typeof sent === "boolean" ? sent : await sent)) break;
       // Reads and writes that need not wait would keep the event loop from all other work.
-      if (++this.#requests % IN_A_ROW_MAX === 0) await setImmediate();
+      if (++this.#requests % IN_A_ROW_MAX === 0) await scheduler.pause("prompt");
       next = this.#parser.next();
       if (next !== null && !this.#writer.isFull) continue;
       await this.#write();
-      if (next !== null) await setImmediate();
+      if (next !== null) await scheduler.pause("prompt");
       this.waitingSinceMs = clock.nowMs;
       this.deadlineMs = clock.nowMs + limits.idleMsMax;
     }
@@ -128,7 +133,7 @@ export class Http1Connection implements Connection {
     const { arriving } = this.#parser;
     this.#isIdle = arriving === null;
     if (arriving === null) return !this.#isClosing;
-    this.heldBytes = this.#parser.bodyBytes;
+    this.heldBytes = this.#parser.heldBytes;
     this.#begunMs ??= clock.nowMs;
     this.deadlineMs = this.#begunMs +
       (arriving === "head" ? limits.headersMsMax : limits.requestMsMax);
@@ -141,7 +146,7 @@ export class Http1Connection implements Connection {
    */
   #send(request: Http1Request, response: HttpResponse): boolean | Promise<boolean> {
     const { isHead, takesChunks } = request;
-    const { body } = response;
+    const { body, isEndless = true } = response;
     const isStream = body instanceof ReadableStream;
     // Without chunks, the end of the connection is the end of the stream.
     const keepsAlive = request.keepsAlive && (takesChunks || !isStream) && !this.#isClosing;
@@ -149,13 +154,15 @@ export class Http1Connection implements Connection {
     this.#writer.add(response, { isHead, takesChunks, keepsAlive, dateText });
     if (isHead) cancelBody(response);
     if (!isStream || isHead) return keepsAlive;
-    return this.#sendStream(body, { takesChunks }).then((isWhole) => isWhole && keepsAlive);
+    return this.#sendStream(body, { takesChunks, isEndless }).then((isWhole) =>
+      isWhole && keepsAlive
+    );
   }
 
   /** Sends a stream no faster than the client reads it. Returns whether the client was there to its end. */
   async #sendStream(
     body: ReadableStream<Uint8Array>,
-    { takesChunks }: { readonly takesChunks: boolean },
+    { takesChunks, isEndless }: { readonly takesChunks: boolean; readonly isEndless: boolean },
   ): Promise<boolean> {
     const reader = body.getReader();
     let isLeft = false;
@@ -165,7 +172,8 @@ export class Http1Connection implements Connection {
     };
     // Only a read tells that the client has left while there is nothing to send.
     this.#early ??= this.#stream.read(this.#parser.space());
-    this.#early.then((sizeBytes) => sizeBytes === null && onLeft(), onLeft);
+    // A client that has closed only its own half still takes a body that ends (RFC 9112, section 9.6).
+    this.#early.then((sizeBytes) => sizeBytes === null && isEndless && onLeft(), onLeft);
     try {
       await this.#write();
       for (;;) {
@@ -212,13 +220,15 @@ export class Http1Connection implements Connection {
     await this.#stream.closeWrite();
     while (await (this.#early ?? this.#stream.read(DISCARDED)) !== null) {
       this.#early = null;
-      await setImmediate();
+      await scheduler.pause();
     }
   }
 }
 
 /** Most requests of one connection in one turn of the event loop. */
 const IN_A_ROW_MAX = 32;
+/** Most bytes of a request that are parsed outside the scheduler. */
+const SLICE_BYTES = 32_768;
 
 const DISCARDED = new Uint8Array(65_536);
 const CLOSING = { isHead: false, takesChunks: true, keepsAlive: false };

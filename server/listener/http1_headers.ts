@@ -82,7 +82,9 @@ function bodyBytesOf(headers: ReadonlyMap<string, string>): number | null {
     return Number(length);
   }
   if (length !== undefined) throw malformed("Content-Length and Transfer-Encoding are both there.");
-  if (coding.toLowerCase() !== "chunked") throw new ApiError("unsupported_encoding");
+  const codings = tokensOf(coding);
+  if (codings.at(-1) !== "chunked") throw malformed("Transfer-Encoding does not end with chunked.");
+  if (codings.length > 1) throw new ApiError("unsupported_encoding");
   return null;
 }
 

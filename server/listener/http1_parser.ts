@@ -49,9 +49,10 @@ export class Http1Parser {
     return this.#input.sizeBytes === 0 ? null : "head";
   }
 
-  /** The bytes that an arriving body has so far. */
-  get bodyBytes(): number {
-    return this.#body?.sizeBytes ?? 0;
+  /** The bytes that an arriving request has so far. */
+  get heldBytes(): number {
+    const headBytes = this.#head === null ? 0 : this.#lines!.length + this.#head.query.length;
+    return headBytes + this.#input.sizeBytes + (this.#body?.sizeBytes ?? 0);
   }
 
   /** Whether the client waits for `100 Continue` before it sends the body; true once for each request. */
@@ -156,8 +157,7 @@ function headOf([, name = "", target = "", minor]: RegExpExecArray, fields: Head
   return {
     method: isHead ? "GET" : name,
     path,
-    // Some clients send UTF-8 as it is.
-    query: query === "" ? "" : query.replace(NOT_ASCII, percentEncoded),
+    query: asciiQueryOf(query),
     headers: target.startsWith("/") ? fields.headers : headersFor(target, name, fields.headers),
     body: NO_BYTES,
     failure: targetFailure(path),
@@ -169,8 +169,11 @@ function headOf([, name = "", target = "", minor]: RegExpExecArray, fields: Head
   };
 }
 
-function percentEncoded(byte: string): string {
-  return `%${byte.charCodeAt(0).toString(16)}`;
+/** Percent-encodes the bytes of a query that are not ASCII: some clients send UTF-8 as it is. */
+export function asciiQueryOf(query: string): string {
+  return query === ""
+    ? ""
+    : query.replace(NOT_ASCII, (byte) => `%${byte.charCodeAt(0).toString(16)}`);
 }
 
 /** Returns the headers of a request whose target is not a path (RFC 9112, section 3.2). */

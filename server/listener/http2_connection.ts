@@ -5,8 +5,8 @@
  */
 
 import { Buffer } from "node:buffer";
-import { setImmediate } from "node:timers/promises";
 import { DecodeError } from "@raftkv/core/codec";
+import { scheduler } from "../scheduler.ts";
 import { type ByteStream, type Connection, type ConnectionOptions, end } from "./connection.ts";
 import { HpackDecoder } from "./hpack.ts";
 import {
@@ -97,7 +97,7 @@ export class Http2Connection implements Connection {
         workBytes += Math.max(sizeBytes, TURN_BYTES / 32);
         if (workBytes < TURN_BYTES) continue;
         workBytes = 0;
-        await setImmediate();
+        await scheduler.pause("prompt");
       }
     } finally {
       this.terminate();
@@ -185,6 +185,7 @@ export class Http2Connection implements Connection {
   #onData({ flags, streamId, payload, sizeBytes }: Frame): void {
     const stream = this.#streamOf(streamId);
     stream?.onData(payload);
+    this.#host.onReceived?.(sizeBytes);
     if ((flags & FLAG.endStream) !== 0) stream?.onEnd();
     this.#receivedBytes += sizeBytes;
     if (this.#receivedBytes < WINDOW_BYTES / 2) return;

@@ -11,6 +11,7 @@ import { ByteSlab, ByteWriter } from "@raftkv/core/codec";
 import { cancelBody, type HttpRequest, type HttpResponse } from "../http/message.ts";
 import { targetFailure, targetOf } from "../http/request_target.ts";
 import type { ConnectionOptions } from "./connection.ts";
+import { asciiQueryOf } from "./http1_parser.ts";
 import { ERROR, FLAG, FRAME, PAYLOAD_BYTES_MAX } from "./http2_frames.ts";
 import type { RequestHead } from "./http2_headers.ts";
 import type { Http2Output } from "./http2_output.ts";
@@ -186,7 +187,7 @@ export class Http2Stream {
     const method = headers.get(":method") ?? "";
     return {
       path,
-      query,
+      query: asciiQueryOf(query),
       headers,
       method: method === "HEAD" ? "GET" : method,
       body: this.#failure === null && this.#body !== null ? this.#body.finish() : NO_BYTES,

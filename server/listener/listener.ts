@@ -76,7 +76,7 @@ class PortListener implements Listener {
         else stream.close();
       } catch (error) {
         if (this.#isClosing) return;
-        // The process has too many open files, or the client has gone already.
+        if (CLIENT_ERRORS.some((type) => error instanceof type)) continue;
         this.#report(error instanceof Error ? error.message : String(error));
         if (isOutOfFiles(error)) this.#connections.evict();
         await new Promise((resolve) => setTimeout(resolve, ACCEPT_PAUSE_MS));
@@ -145,7 +145,8 @@ class PortListener implements Listener {
       request.isSecure = isSecure;
       return this.#options.handle(request);
     };
-    const options = { handle, limits, clock: this.#connections };
+    const { onReceived } = this.#connections;
+    const options = { handle, limits, onReceived, clock: this.#connections };
     const connection = new Http1Connection(stream, options);
     this.#connections.add(connection);
     let isHandedOver = false;
@@ -156,8 +157,6 @@ class PortListener implements Listener {
     try {
       const request = await connection.serve();
       if (request?.protocol === "h2") {
-        // HTTP/2 is much code to show to a client that may not even ask.
-        if (clientFailure !== null) return await connection.refuse(clientFailure);
         const http2 = new Http2Connection(stream, options);
         this.#connections.add(http2);
         this.#connections.delete(connection);
@@ -197,6 +196,9 @@ function openPort({ host, port }: ListenerOptions): Deno.TcpListener {
 /** Paths that need neither TLS nor a certificate: supervisors ask them, and they reveal nothing. */
 const PROBES: ReadonlySet<string> = new Set(["/livez", "/readyz"]);
 
-/** The pause after an error, so that one that stays does not take the processor. */
+/** The errors of `accept` for a client that has gone already. They say nothing about the next one. */
+const CLIENT_ERRORS = [Deno.errors.NotConnected, Deno.errors.ConnectionAborted, Deno.errors.ConnectionReset];
+
+/** The pause after another error, so that one that stays does not take the processor. */
 const ACCEPT_PAUSE_MS = 100;
 const REPORT_PAUSE_MS = 10_000;

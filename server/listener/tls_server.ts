@@ -89,7 +89,8 @@ export class TlsServer {
 function lacking(what: string): ApiError {
   return new ApiError(
     "unauthenticated",
-    `The connection needs ${what} that is valid and signed by the node's --tls-ca.`,
+    `The connection needs ${what} that is valid and signed by the node's --tls-ca. ` +
+ "It must be of X.509 version 3.",
   );
 }
 

@@ -11,8 +11,10 @@ import {
   SpanKind,
   SpanStatusCode,
   trace,
+  TraceFlags,
 } from "@opentelemetry/api";
 import type { Caller } from "@raftkv/core/kv";
+import type { HttpRequest } from "../http/message.ts";
 import { Histogram } from "./prometheus.ts";
 
 /** A request that has begun. */
@@ -56,13 +58,24 @@ export class RouteMonitor {
   }
 
   /** Notes that a request begins, perhaps as a part of its client's trace. */
-  begin(caller: Caller, traceparent?: string): Observation {
-    const span = this.#tracer?.startSpan(
-      `${this.labels.method} ${this.labels.route}`,
-      { kind: SpanKind.SERVER },
-      propagation.extract(ROOT_CONTEXT, { traceparent }),
-    );
-    return { caller, startMs: performance.now(), span };
+  begin(caller: Caller, request?: HttpRequest): Observation {
+    return { caller, startMs: performance.now(), span: this.#startSpan(request) };
+  }
+
+  #startSpan(request: HttpRequest | undefined): Span | undefined {
+    if (this.#tracer === null) return undefined;
+    const context = propagation.extract(ROOT_CONTEXT, {
+      traceparent: request?.headers.get("traceparent"),
+      tracestate: request?.headers.get("tracestate"),
+    });
+    const { traceFlags = TraceFlags.SAMPLED, traceState } = trace.getSpanContext(context) ?? {};
+    if ((traceFlags & TraceFlags.SAMPLED) === 0) return undefined;
+    const attributes: Record<string, string> = {};
+    if (request !== undefined) attributes["url.scheme"] = request.isSecure ? "https" : "http";
+    // Deno exports the span's own field for it empty.
+    if (traceState !== undefined) attributes["w3c.tracestate"] = traceState.serialize();
+    const name = `${this.labels.method} ${this.labels.route}`;
+    return this.#tracer.startSpan(name, { kind: SpanKind.SERVER, attributes }, context);
   }
 
   /** Notes that a request has its response. */

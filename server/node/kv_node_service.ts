@@ -108,6 +108,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
       service: this,
       machine,
       outdatedFailure,
+      isUpgrading: () => this.#isUpgrading(),
       onInternalError: onError,
     });
     this.#app = router.handle;
@@ -156,6 +157,17 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
       id !== this.nodeId && host.versionOf(id) < VERSION_EXTENDED
     );
   };
+
+  /** Whether the cluster lacks the version of deadlines, although no member stands in its way. */
+  #isUpgrading(): boolean {
+    const { machine, host } = this.#options;
+    const { deadlines } = STATE_VERSIONS;
+    return machine.version < deadlines && host !== undefined &&
+      this.members().every(({ id }) =>
+        (id === this.nodeId || host.versionOf(id) >= VERSION_REPORTS) &&
+        (this.reports.get(id)?.stateVersion ?? deadlines) >= deadlines
+      );
+  }
 
   #outdatedFailure(): ApiError | null {
     const outdated = this.#outdatedMembers();

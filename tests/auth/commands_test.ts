@@ -151,6 +151,7 @@ Deno.test("certs keeps what exists, renews on request, and writes nothing for a 
   assertMatch(await shell.ok(certs), /^kept/);
   await shell.fails(`${certs} n1=fd00::1`, /other hosts.*--renew/);
   await shell.ok(`${certs} n1=fd00::1 --renew`);
+  assertMatch(await shell.ok(`${certs} n1=fd00::1%eth0`), /^kept/);
   assertEquals(read("ca.key", "secret", "root.token"), lasting);
   assertNotEquals(read("n1.key"), own);
   assertEquals(Deno.statSync(`${files.path}/n1.key`).mode! & 0o077, 0);

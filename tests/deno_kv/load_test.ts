@@ -2,8 +2,9 @@
 
 import { assert, assertEquals } from "@std/assert";
 import { SNAPSHOT_READ, WATCH } from "@raftkv/core/kv-connect";
-import { setImmediate } from "node:timers";
+import { scheduler } from "../../server/scheduler.ts";
 import { Site } from "../auth/site.ts";
+import { spendBudget } from "../support/spent_budget.ts";
 import { openRemote } from "./open.ts";
 
 const LARGE = new Uint8Array(60_000);
@@ -23,7 +24,7 @@ Deno.test("watches that nobody reads leave room for writes and lists", async () 
   await Promise.all(readers.map((reader) => reader.cancel()));
 });
 
-Deno.test("watches share the encoding of a large value, and many reads of it take several turns", async () => {
+Deno.test("watches share the encoding of a large value, and many reads of it take several slices", async () => {
   await using site = new Site();
   const node = await site.start({ data: ":memory:" });
   await site.connect(node).put("deno/app/true", LARGE);
@@ -38,11 +39,12 @@ Deno.test("watches share the encoding of a large value, and many reads of it tak
   }));
   assert(first !== undefined && first === second);
   const read = SNAPSHOT_READ.encode({ ranges: [{ end: "\xff", limit: 1 }] });
-  let inTurn = 0;
+  using _ = spendBudget();
+  let inSlice = 0;
   const counts = await Promise.all(Array.from({ length: 100 }, async () => {
     await post("snapshot_read", read);
-    setImmediate(() => inTurn = 0);
-    return ++inTurn;
+    scheduler.defer(() => inSlice = 0, "prompt");
+    return ++inSlice;
   }));
   assert(Math.max(...counts) <= 12, counts.join());
 });

@@ -35,8 +35,11 @@ Deno.test("a span reaches the collector as a part of its client's trace", async 
   const url = await until("the node to start", () => /started on (\S+)/.exec(node.stdout)?.[1]);
 
   const [traceId, parentSpanId] = ["0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"];
+  // The client does not record this trace, so the node exports no span of it.
+  await put({ url }, { traceparent: `00-${"1".repeat(32)}-${parentSpanId}-00` });
   const revision = await put({ url }, {
     "traceparent": `00-${traceId}-${parentSpanId}-01`,
+    "tracestate": "shop=7",
     "x-request-id": "order-7",
     "authorization": "Bearer private-token",
   });
@@ -49,6 +52,8 @@ Deno.test("a span reaches the collector as a part of its client's trace", async 
     "http.request.method": "PUT",
     "http.route": "/v1/kv/{key}",
     "http.response.status_code": 200,
+    "url.scheme": "http",
+    "w3c.tracestate": "shop=7",
     "client.address": "127.0.0.1",
     "raftkv.request_id": "order-7",
     "raftkv.revision": revision,

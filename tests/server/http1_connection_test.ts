@@ -1,11 +1,11 @@
 // One connection over a stream that never has to wait.
 
 import { assert, assertEquals } from "@std/assert";
-import { setImmediate } from "node:timers";
 import type { HttpHandler } from "../../server/http/message.ts";
 import { type ByteStream, Connections } from "../../server/listener/connection.ts";
 import { Http1Connection } from "../../server/listener/http1_connection.ts";
 import { LISTENER_LIMITS } from "../../server/listener/options.ts";
+import { scheduler } from "../../server/scheduler.ts";
 import { until } from "../process/until.ts";
 import { ok } from "./raw_http.ts";
 
@@ -35,7 +35,7 @@ Deno.test("the requests of one read are answered in order, in one write", async 
 Deno.test("a client that never has to wait lets other work run", async () => {
   let handled = 0;
   let handledBefore = Infinity;
-  setImmediate(() => handledBefore = handled);
+  scheduler.defer(() => handledBefore = handled, "prompt");
   await writesAfter(Array(200).fill(request("GET /")), () => ok(`${handled++}`));
   assert(handledBefore <= 32, `${handledBefore}`);
 });
@@ -110,7 +110,7 @@ Deno.test("clients that are due together are let go in several turns", async () 
 Deno.test("a pipeline of large responses lets other work run after each", async () => {
   let handled = 0;
   let handledBefore = Infinity;
-  setImmediate(() => handledBefore = handled);
+  scheduler.defer(() => handledBefore = handled, "prompt");
   await writesAfter([request("GET /").repeat(5)], () => ok(`${handled++}`.repeat(70_000)));
   assertEquals([handledBefore, handled], [1, 5]);
 });

@@ -1,0 +1,16 @@
+// Makes long work pause wherever it may, so that a test does not depend on the speed of its machine.
+
+import { scheduler } from "../../server/scheduler.ts";
+
+/** Lets the scheduler report a spent budget until the result is disposed of, and counts the questions. */
+export function spendBudget(): Disposable & { questions: number } {
+  const spent = {
+    questions: 0,
+    [Symbol.dispose]: () => void Reflect.deleteProperty(scheduler, "isSpent"),
+  };
+  Object.defineProperty(scheduler, "isSpent", {
+    configurable: true,
+    get: () => ++spent.questions > 0,
+  });
+  return spent;
+}
