@@ -43,11 +43,6 @@ export class NodeClock {
     this.#rate = rate;
   }
 
-  /** The error of the wall clock, in milliseconds. */
-  get wallAheadMs(): number {
-    return this.#wallAheadMs;
-  }
-
   get #systemAheadMs(): number {
     return this.#settings.at(-1)!.aheadMs;
   }

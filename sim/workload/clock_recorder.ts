@@ -16,8 +16,10 @@ import type { SimulationObserver } from "../observe/observer.ts";
 export class ClockRecorder implements Partial<SimulationObserver>, SystemClocks {
   readonly epochMs: number = WALL_AT_START_MS;
   readonly #world: Cluster<CommandResult>;
-  /** The error of the timestamps of each term. */
-  readonly #aheadMs = new Map<number, number>();
+  /** The true time of the last input of each node, with which it read its clocks. */
+  readonly #inputMs = new Map<NodeId, number>();
+  /** The true time at which the leader of each term appended each entry. */
+  readonly #appendedMs = new Map<number, Map<number, number>>();
   /** The true time at which the first node applied each entry. */
   readonly #appliedMs = new Map<number, number>();
   /** The true times between which a leader used each configuration. */
@@ -28,11 +30,27 @@ export class ClockRecorder implements Partial<SimulationObserver>, SystemClocks 
     this.#world = world;
   }
 
+  onTold({ id }: ObservableNode): void {
+    this.#inputMs.set(id, this.#world.queue.nowMs);
+  }
+
+  onReceived(node: ObservableNode): void {
+    this.onTold(node);
+  }
+
+  onStarted(node: ObservableNode): void {
+    this.onTold(node);
+  }
+
   onStepped({ id }: ObservableNode): void {
-    const { replica, clock } = this.#world.node(id);
+    const { replica } = this.#world.node(id);
     if (replica?.role !== "leader") return;
     const { nowMs } = this.#world.queue;
-    this.#aheadMs.set(replica.term, clock.wallAheadMs);
+    const appended = this.#appendedMs.get(replica.term) ?? new Map<number, number>();
+    this.#appendedMs.set(replica.term, appended);
+    for (let index = replica.status().lastIndex; index > 0 && !appended.has(index); index--) {
+      appended.set(index, this.#inputMs.get(id) ?? 0);
+    }
     const used = this.#used.get(replica.configuration);
     if (used === undefined) this.#used.set(replica.configuration, { fromMs: nowMs, toMs: nowMs });
     else used.toMs = nowMs;
@@ -42,9 +60,9 @@ export class ClockRecorder implements Partial<SimulationObserver>, SystemClocks 
     if (!this.#appliedMs.has(index)) this.#appliedMs.set(index, this.#world.queue.nowMs);
   }
 
-  /** Returns the true time at which the leader appended an entry, unless its timestamps jumped since. */
-  trueMsOf({ term, timeMs }: JournalEntry): number {
-    return timeMs - this.epochMs - (this.#aheadMs.get(term) ?? 0);
+  /** Returns the true time at which the leader appended an entry. */
+  trueMsOf({ term, index }: JournalEntry): number {
+    return Math.floor(this.epochMs + this.#appendedMs.get(term)!.get(index)!) - this.epochMs;
   }
 
   majorityMs(fromIndex: number, toIndex: number): number {

@@ -3,16 +3,20 @@
  *
  * @module
  */
+import { ACCESS } from "./families/access.ts";
 import { CLIENT, CLIENT_EXCUSED } from "./families/client.ts";
 import { CONDUCT, CONDUCT_EXCUSED } from "./families/conduct.ts";
+import { DENO_KV } from "./families/deno_kv.ts";
 import { ELECTIONS, ELECTIONS_EXCUSED } from "./families/elections.ts";
 import { FAILING_DISKS, FAILING_DISKS_EXCUSED } from "./families/failing_disks.ts";
 import { KV, KV_EXCUSED } from "./families/kv.ts";
+import { LIMITS } from "./families/limits.ts";
 import { MEMBERSHIP, MEMBERSHIP_EXCUSED } from "./families/membership.ts";
 import { READS, READS_EXCUSED } from "./families/reads.ts";
 import { REPLICATION, REPLICATION_EXCUSED } from "./families/replication.ts";
 import { REPAIR, REPAIR_EXCUSED } from "./families/repair.ts";
 import { STORAGE, STORAGE_EXCUSED } from "./families/storage.ts";
+import { TIME } from "./families/time.ts";
 import type { Exempt, Mutant } from "./mutant.ts";
 
 /** Mutants that concern one part. */
@@ -39,6 +43,10 @@ export const FAMILIES: Families = {
     excused: CONDUCT_EXCUSED,
   },
   kv: { title: "The store", mutants: KV, excused: KV_EXCUSED },
+  limits: { title: "Sizes and quotas", mutants: LIMITS, excused: [] },
+  access: { title: "Tokens, roles and the audit", mutants: ACCESS, excused: [] },
+  deno_kv: { title: "Atomic writes", mutants: DENO_KV, excused: [] },
+  time: { title: "Deadlines, clocks and upgrades", mutants: TIME, excused: [] },
   repair: { title: "Repair", mutants: REPAIR, excused: REPAIR_EXCUSED },
   client: { title: "The client", mutants: CLIENT, excused: CLIENT_EXCUSED },
   storage: { title: "Storage", mutants: STORAGE, excused: STORAGE_EXCUSED },

@@ -28,9 +28,9 @@ if (import.meta.main) {
 
 async function search(options: SearchOptions): Promise<Find | null> {
   if (options.harness === "explore") return explore(options);
-  const { from = 1, plan = "" } = options;
+  const { from = 1, plan = [] } = options;
   for (let seed = from; seed < from + options.seeds; seed++) {
-    if (!describePlan(planOf(seed)).includes(plan)) continue;
+    if (!plan.every((words) => describePlan(planOf(seed)).includes(words))) continue;
     const { violation } = await runSeed(seed, { workload: WORKLOAD });
     if (violation !== null) {
       // Where something did not happen in time, the states of the nodes do not matter.

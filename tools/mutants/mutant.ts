@@ -22,8 +22,8 @@ export type Killer =
     readonly harness: "sim";
     /** Most seeds that it may take, from 1 on. */
     readonly seeds: number;
-    /** Words of the plan, as "heavy": seeds whose plan lacks them are passed over. */
-    readonly plan?: string;
+    /** Words of the plan, as "heavy": seeds whose plan lacks one are passed over. */
+    readonly plan?: readonly string[];
     /** First words of the rules that may be broken. */
     readonly rules: readonly string[];
   }

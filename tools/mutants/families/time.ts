@@ -1,0 +1,88 @@
+/**
+ * Bugs of deadlines, wrong clocks and upgrades.
+ *
+ * @module
+ */
+import type { Mutant } from "../mutant.ts";
+
+/** All of them. */
+export const TIME: readonly Mutant[] = [
+  {
+    row: "own 69",
+    bug: "deadlines pass by the leader's clock alone",
+    file: "core/replica/member_reports.ts",
+    anchor: "quorumValue(configuration, timeOf);",
+    replacement:
+      "timeOf(this.#id);\n    if (timeMs > 0) return { timeMs, revision: this.#latest.get(this.#id)!.revision };",
+    killer: { harness: "sim", seeds: 600, plan: ["wrong_clock", "3 nodes"], rules: ["I52"] },
+  },
+  {
+    row: "own 70",
+    bug: "the reading of a clock that was corrected since deletes later keys",
+    file: "core/replica/member_reports.ts",
+    anchor: "quorumValue(configuration, revisionOf)",
+    replacement: "this.#machine.revision",
+    killer: { harness: "sim", seeds: 3_000, plan: ["wrong_clock", "1 node"], rules: ["I52"] },
+  },
+  {
+    row: "own 71",
+    bug: "a node reports the clock that it read at its start",
+    file: "core/replica/member_reports.ts",
+    anchor: "Math.floor(systemMsOf(now))",
+    replacement: "now.wallMs",
+    killer: { harness: "sim", seeds: 3_000, plan: ["wrong_clock", "1 node"], rules: ["I52"] },
+  },
+  {
+    row: "own 72",
+    bug: "the keys of one write expire one by one",
+    file: "core/kv/apply/lease_commands.ts",
+    anchor: "end(state, passed)",
+    replacement: "end(state, passed.slice(0, 1))",
+    killer: { harness: "sim", seeds: 600, plan: ["1 node"], rules: ["I52", "I28"] },
+  },
+  {
+    row: "own 73",
+    bug: "the leader proposes nothing when a deadline has passed",
+    file: "core/kv/apply/maintenance.ts",
+    anchor: "leases.firstPassed(quorumTime).length > 0",
+    replacement: "false",
+    killer: { harness: "sim", seeds: 600, plan: ["1 node"], rules: ["I52"] },
+  },
+  {
+    row: "own 74",
+    bug: "the date of tokens stays ahead after the clocks are corrected",
+    file: "core/kv/leases/clock.ts",
+    anchor: "Math.abs((this.#dateAt(this.at(now)) ?? Infinity) - timeMs)",
+    replacement: "timeMs - (this.#dateAt(this.at(now)) ?? 0)",
+    killer: { harness: "sim", seeds: 3_000, plan: ["wrong_clock", "1 node"], rules: ["I52"] },
+  },
+  {
+    row: "own 75",
+    bug: "leases count by the system clock",
+    file: "core/raft/leader.ts",
+    anchor: "timeMs: state.wallMs",
+    replacement: "timeMs: state.systemMs",
+    killer: { harness: "sim", seeds: 2_000, plan: ["wrong_clock", "1 node"], rules: ["I28"] },
+  },
+  {
+    row: "own 76",
+    bug: "an entry of the old version gets a deadline",
+    file: "core/kv/apply/atomic_write.ts",
+    anchor: "version >= STATE_VERSIONS.deadlines",
+    replacement: "true",
+    killer: {
+      harness: "sim",
+      seeds: 2_000,
+      plan: ["1 node", "upgrade"],
+      rules: ["I28", "I13", "I23"],
+    },
+  },
+  {
+    row: "own 77",
+    bug: "a version begins while a member has not reported",
+    file: "core/replica/member_reports.ts",
+    anchor: "?.stateVersion ?? 0",
+    replacement: "?.stateVersion ?? Infinity",
+    killer: { harness: "sim", seeds: 100, plan: ["upgrade"], rules: ["I53"] },
+  },
+];
