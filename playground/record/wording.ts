@@ -33,7 +33,7 @@ export function disksName(ids: readonly string[]): string {
 
 /** Whether a message is one that an idle cluster sends all the time. */
 export function isRoutine({ type }: Message): boolean {
-  return type.startsWith("heartbeat") || type === "state_hash";
+  return type.startsWith("heartbeat") || type.startsWith("report_") || type === "state_hash";
 }
 
 /** Returns the label of a message in the picture, and its name in a sentence. */
