@@ -16,6 +16,9 @@ import { keyFields, leaseFields, nameFields } from "./request_target.ts";
 import { Router } from "./router.ts";
 import { ROUTES } from "./routes.ts";
 import type { RouteMonitor } from "../monitor/route_monitor.ts";
+import { authenticationOf, execute } from "../operations/service_call.ts";
+import { scheduler } from "../scheduler.ts";
+import { SMALL_REQUEST_BYTES } from "../service/byte_budget.ts";
 
 /** Settings of the app besides the node. */
 export interface AppOptions {
@@ -65,7 +68,10 @@ const PATH_FIELDS: Readonly<Record<string, PathFields>> = {
 
 type OnError = (thrown: unknown, request: HttpRequest) => HttpResponse;
 
-/** Identifies the caller of each request, and reports the request to the monitor. */
+/**
+ * Identifies the caller of each request, and reports the request to the monitor. The handler gets a large
+ * body only from an authenticated caller, and in a slice of the scheduler.
+ */
 export function observed(
   handle: CallerHandler,
   { service, route, onError }: {
@@ -74,12 +80,22 @@ export function observed(
     readonly onError: OnError;
   },
 ): HttpHandler {
+  const handleLarge: CallerHandler = (request, caller) =>
+    service.budget.hold(request.body.length, async () => {
+      const authentication = authenticationOf(service, caller);
+      if (authentication !== null) await execute(service, authentication, caller);
+      await scheduler.pause();
+      return handle(request, caller);
+    });
   return async (request) => {
     const caller = callerOf(service, request);
     const observation = route.begin(caller, request);
     let response: HttpResponse;
     try {
-      response = await handle(request, caller);
+      response = await (request.body.length > SMALL_REQUEST_BYTES ? handleLarge : handle)(
+        request,
+        caller,
+      );
     } catch (thrown) {
       response = onError(thrown, request);
     }

@@ -5,6 +5,7 @@
  * @module
  */
 
+import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
 import { REPLAYED } from "./error_response.ts";
 import type { KvService } from "../service/kv_service.ts";
@@ -70,7 +71,16 @@ export function httpHandler(
     }
     const read = requestFields(request, operation, pathFields);
     const fields = read instanceof Promise ? await read : read;
-    return replyExecuted(service, await execute(service, operation.parseCall(fields), caller));
+    const call = operation.parseCall(fields);
+    const executed = await execute(service, call, caller);
+    // A write has taken effect, so that its response cannot be refused.
+    if (call.kind !== "read" || typeof executed.result.json === "string") {
+      return replyExecuted(service, executed);
+    }
+    return service.budget.hold(
+      LIMITS.listBytesMax,
+      async () => await replyExecuted(service, executed),
+    );
   };
 }
 

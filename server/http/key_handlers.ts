@@ -23,6 +23,7 @@ import {
 } from "../operations/read.ts";
 import { acceptsType, replyBytes, replyUnchanged } from "./response.ts";
 import { pacedStream } from "./paced_stream.ts";
+import { scheduler } from "../scheduler.ts";
 
 /** Answers with a key as JSON or as its bytes, or with 304. */
 export const keyHandler: RouteHandler =
@@ -35,6 +36,7 @@ export const keyHandler: RouteHandler =
       return replyUnchanged(service, { etag, revision, served });
     }
     if (!acceptsType(request, "application/octet-stream")) {
+      if (record.value.length > ENCODED_AT_ONCE_BYTES) await scheduler.pause();
       return replyExecuted(service, { result: keyResponse(found), served });
     }
     return replyBytes(service, record.value, { revision, served, headers: rawHeaders(record) });
@@ -63,6 +65,7 @@ async function lines(
   return replyBytes(service, body, { revision, served, type: LINES });
 }
 
+const ENCODED_AT_ONCE_BYTES = 65_536;
 const LINES = "application/x-ndjson";
 
 function rawHeaders(record: KvRecord): Record<string, string> {

@@ -29,7 +29,11 @@ import type {
   StoreView,
   TimeLimit,
 } from "../service/kv_service.ts";
-import { NodeService, type NodeServiceOptions } from "../service/node_service.ts";
+import {
+  NodeService,
+  type NodeServiceOptions,
+  type ReplicaRequest,
+} from "../service/node_service.ts";
 import { writeSpans } from "../service/response_info.ts";
 import { MachineFeed } from "../service/revision_feed.ts";
 import { WebSocketConnections } from "../websocket/websocket_connections.ts";
@@ -44,6 +48,8 @@ import { logRequests } from "../monitor/request_log.ts";
 import { KvConnect, withDefaultDatabase } from "../kv_connect/kv_connect.ts";
 import { MemoryObserver } from "../monitor/memory_level.ts";
 import type { MemoryJson } from "@raftkv/core/api";
+import { writeCostOf } from "../service/write_cost.ts";
+import { type QueuedWrite, WriteQueue } from "../service/write_queue.ts";
 
 /** Dependencies of the service of a store. */
 export interface KvNodeServiceOptions extends NodeServiceOptions<CommandResult> {
@@ -62,6 +68,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
   readonly #authTasks: AuthTasks | null;
   readonly #options: KvNodeServiceOptions;
   readonly #reads: ConsistentReads;
+  readonly #writes: WriteQueue;
   readonly #app: HttpHandler;
   readonly #kvConnect: KvConnect;
   readonly #sockets: WebSocketConnections;
@@ -89,6 +96,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
         }),
     });
     const { machine, host, onInternalError: onError } = options;
+    this.#writes = new WriteQueue({ ...options, copies: machine.copies });
     const directory = host?.config.dataDirectory ?? null;
     this.guard = new Guard(machine, host?.credentials ?? new Credentials({ secret: null }));
     this.auditLog = directory === null ? null : new AuditLog({ directory, onError });
@@ -193,7 +201,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     const { nowMs } = this.#options;
     const explains = options.explain === true;
     const startMs = explains ? nowMs() : 0;
-    this.request(options, {
+    const request: ReplicaRequest<CommandResult> = {
       inputOf: (requestId, deadlineMs) => ({
         kind: "propose",
         requestId,
@@ -215,7 +223,30 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
         this.monitor.failedProposals++;
         reject(thrown);
       },
-    });
+    };
+    const { client, timeoutMs } = options;
+    const cost = writeCostOf(this.#options.machine, command, { sizeBytes: payload.length });
+    if (this.isStopping || this.#writes.passes(cost, client)) return this.request(options, request);
+    this.#enqueue(request, { payload, cost, client, deadlineMs: nowMs() + timeoutMs });
+  }
+
+  #enqueue(
+    { inputOf, resolve, reject }: ReplicaRequest<CommandResult>,
+    write: Omit<QueuedWrite, "propose" | "reject">,
+  ): void {
+    const propose = (onEnd: () => void) =>
+      this.request({ timeoutMs: write.deadlineMs - this.#options.nowMs() }, {
+        inputOf,
+        resolve: (reply) => {
+          resolve(reply);
+          onEnd();
+        },
+        reject: (thrown) => {
+          reject(thrown);
+          onEnd();
+        },
+      });
+    this.#writes.add({ ...write, propose, reject });
   }
 
   readThen(
@@ -267,6 +298,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     if (memoryEvent !== null) this.#options.host?.onEvent(memoryEvent);
     this.#authTasks?.onTurn(this.#outdatedMembers);
     this.#kvConnect.watches.onTurn();
+    this.#writes.advance();
     this.events.onTurn();
     this.#sockets.onTurn();
     this.#options.host?.monitor.sampler.onTime(this.#options.nowMs(), this.events.revision);
@@ -278,12 +310,14 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
 
   override beginStop(stop: { readonly isRemoved: boolean }): void {
     super.beginStop(stop);
+    this.#writes.stop();
     this.#kvConnect.watches.stop();
     this.events.stop();
   }
 
   override close(): void {
     this.events.stop();
+    this.#writes.stop();
     super.close();
     this.#kvConnect.watches.stop();
     this.#sockets.close();

@@ -22,6 +22,7 @@ import type { ResponseInfo } from "../service/response_info.ts";
 import type { ChunkedText } from "../json/chunked_text.ts";
 import type { Action } from "../auth/audit_log.ts";
 import type { Guard } from "../auth/guard.ts";
+import { TIMEOUT_MS_DEFAULT } from "./fields.ts";
 
 /** A response, the same over HTTP and WebSocket. */
 export interface ServiceResponse {
@@ -86,6 +87,8 @@ export interface CallContext {
 /** The caller of a call, and the callbacks for its end. */
 export interface PendingCall<Result> extends Callbacks<Result> {
   readonly caller: Caller;
+  /** The connection whose writes keep their order. */
+  readonly client?: object;
 }
 
 /** The result of a command that was not refused. */
@@ -109,7 +112,8 @@ export function start<Result>(
   }
   if (denial !== null && caller.credential === "" && !guard.isBehind) return pending.reject(denial);
   // This node may not have applied the latest change of tokens and roles yet.
-  service.readThen({ consistency: "linearizable" }, { timeoutMs: timeoutMs ?? CONFIRM_MS }, {
+  const options = { timeoutMs: timeoutMs ?? CONFIRM_MS, client: pending.client };
+  service.readThen({ consistency: "linearizable" }, options, {
     resolve: () => {
       guard.logged = null;
       const latest = denialOf(guard, call, caller);
@@ -125,7 +129,17 @@ export function start<Result>(
   });
 }
 
-/** The time limit of that read for calls that have none. */
+/**
+ * Returns the call that must succeed before the node works on a large request; null if the caller has a
+ * valid token or needs none.
+ */
+export function authenticationOf({ guard }: KvService, caller: Caller): NodeCall<void> | null {
+  const needs = { kind: "token" } as const;
+  if (guard.check(caller, [needs]) === null) return null;
+  return { kind: "node", needs, confirmMs: TIMEOUT_MS_DEFAULT, respond: () => {} };
+}
+
+/** The time limit of the read that confirms the tokens, for calls that have none. */
 const CONFIRM_MS = 1_000;
 
 function denialOf(guard: Guard, call: ServiceCall<unknown>, caller: Caller): ApiError | null {
@@ -145,7 +159,7 @@ function run<Result>(
   switch (call.kind) {
     case "propose": {
       const { command, timeoutMs, explain = false } = call;
-      return service.proposeThen(command, { timeoutMs, explain, caller }, {
+      return service.proposeThen(command, { timeoutMs, explain, caller, client: pending.client }, {
         resolve: (result, served) =>
           finish(pending, () => call.respond(acceptedOf(result)), served),
         reject,

@@ -11,6 +11,7 @@ import type { ReadMode, ReadTimings } from "@raftkv/core/replica";
 import type { Callbacks, CallOptions, ReadConsistency, RevisionFeed } from "./kv_service.ts";
 import { stateLostFailure } from "./refusals.ts";
 import { readSpans, type ResponseInfo } from "./response_info.ts";
+import { Pacer } from "./pacer.ts";
 
 /** Dependencies of the reads of a node. */
 export interface ReadingNode {
@@ -32,6 +33,8 @@ export interface ReadingNode {
 /** Serves the reads of one node and tracks the age of its state. */
 export class ConsistentReads {
   readonly #node: ReadingNode;
+  /** One read index may end thousands of reads. Each may see any later state as well. */
+  readonly #pacer: Pacer;
   /**
    * The state has all writes acknowledged before this time of the monotonic clock. Only a read index
    * moves it: a heartbeat may come from a former leader that does not know of its successor.
@@ -40,6 +43,7 @@ export class ConsistentReads {
 
   constructor(node: ReadingNode) {
     this.#node = node;
+    this.#pacer = new Pacer(node.nowMs);
   }
 
   /** Calls back when the read may see the state; the callback must read at once. */
@@ -91,10 +95,12 @@ export class ConsistentReads {
   ): void {
     const { reader, events, nowMs, isStopping } = this.#node;
     const { minRevision = 0 } = read.wanted;
-    if (reader.revision >= minRevision) return callbacks.resolve(reader, served());
+    const { client } = read.options;
+    const respond = () => callbacks.resolve(reader, served());
+    if (reader.revision >= minRevision) return this.#pacer.run(respond, client);
     const waitMsMax = Math.max(0, read.startMs + read.options.timeoutMs - nowMs());
     void events.reached(minRevision, { waitMsMax }).then(() => {
-      if (reader.revision >= minRevision) return callbacks.resolve(reader, served());
+      if (reader.revision >= minRevision) return this.#pacer.run(respond, client);
       if (isStopping()) return callbacks.reject(new ApiError("stopping"));
       const { revision } = reader;
       callbacks.reject(

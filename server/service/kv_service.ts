@@ -27,6 +27,7 @@ import type { AuditLog } from "../auth/audit_log.ts";
 import type { Guard } from "../auth/guard.ts";
 import type { Monitor } from "../monitor/monitor.ts";
 import type { MemoryJson } from "@raftkv/core/api";
+import type { ByteBudget } from "./byte_budget.ts";
 
 /** The consistency that a read asks for. */
 export interface ReadConsistency {
@@ -49,6 +50,8 @@ export interface CallOptions extends TimeLimit {
   readonly explain?: boolean;
   /** The sender of a command; nobody if not given. */
   readonly caller?: Caller;
+  /** The connection of a client that sends many calls at a time. They keep their order. */
+  readonly client?: object | undefined;
 }
 
 /** Callbacks for the end of a call, of which one is called once. They cost less than a promise. */
@@ -131,6 +134,8 @@ export interface KvService {
   readonly reports: ReadonlyMap<NodeId, ReceivedReport>;
   /** Checks the permissions of callers. */
   readonly guard: Guard;
+  /** The memory for large requests and responses. */
+  readonly budget: ByteBudget;
   /** The audit log; null without a data directory. */
   readonly auditLog: AuditLog | null;
   /** Measures the node and its requests. */

@@ -31,6 +31,7 @@ import type { Credentials } from "../auth/credentials.ts";
 import type { NodeConfig } from "../config/config.ts";
 import type { Monitor } from "../monitor/monitor.ts";
 import type { NodeEvent } from "../node/node_events.ts";
+import { ByteBudget } from "./byte_budget.ts";
 
 /** Dependencies of the service of a node. */
 export interface NodeServiceOptions<Result> {
@@ -82,6 +83,7 @@ export abstract class NodeService<Result> implements
     | "memory"
     | "monitor"
   > {
+  readonly budget: ByteBudget = new ByteBudget();
   readonly #options: NodeServiceOptions<Result>;
   readonly #pending = new PendingMap<RequestId, Callbacks<Success<Result>>>();
   #requests = 0;

@@ -6,17 +6,23 @@
  * @module
  */
 
+import { Buffer } from "node:buffer";
 import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
 import { failureBody, failureOf, ReplayedFailure } from "../http/error_response.ts";
-import { fieldsOf, type JsonFields, type JsonInput } from "../json/json_input.ts";
+import { fieldsOf, type JsonFields } from "../json/json_input.ts";
 import type { KvService } from "../service/kv_service.ts";
 import { type ResponseInfo, servedField } from "../service/response_info.ts";
 import { finishText, finishTextSync } from "../json/chunked_text.ts";
-import { type ReadCall, type ServiceResponse, start } from "../operations/service_call.ts";
+import {
+  authenticationOf,
+  type ReadCall,
+  type ServiceResponse,
+  start,
+} from "../operations/service_call.ts";
 import type { Operation } from "../operations/operation.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
-import { Incoming } from "./incoming.ts";
+import { type Frame, Incoming } from "./incoming.ts";
 import type { WebSocketLimits } from "./limits.ts";
 import { OPERATIONS } from "./operations.ts";
 import { Outgoing } from "./outgoing.ts";
@@ -66,7 +72,7 @@ export class Connection {
     const outgoing = new Outgoing(socket, options.limits, {
       onCongested: () => this.#pause(),
       onDrained: () => {
-        if (!this.#isFull()) this.#resume();
+        this.#resume();
         options.hub.onDrained();
       },
       // A client that does not read would not read a closing frame either.
@@ -78,10 +84,11 @@ export class Connection {
     this.#outgoing = outgoing;
     this.#watches = new ConnectionWatches(options.hub, outgoing);
     this.#incoming = new Incoming({
-      onFrame: (input, sizeUnits) => this.#onRead(input, sizeUnits),
-      onUnreadable: (thrown) => {
-        if (!this.#isEnded) this.#fail(null, thrown);
-      },
+      budget: options.service.budget,
+      frameMessagesMax: options.limits.frameMessagesMax,
+      onMessage: (message, frame) => this.#onMessage(message, frame),
+      onUnreadable: (thrown) => this.#fail(null, thrown),
+      onDrained: () => this.#resume(),
     });
     socket.listen({
       onOpen: () => this.#outgoing.send(hello),
@@ -130,39 +137,22 @@ export class Connection {
     if (isLarger(text, this.#options.limits.messageBytesMax)) {
       return this.close(1009, "The message is too large");
     }
-    this.#incoming.push(text);
+    if (!this.#incoming.maybePush(text)) return this.close(1013, "The node is overloaded");
+    if (this.#incoming.waitingUnits > READ_AHEAD_UNITS) this.#pause();
     // Requests beyond the limits are refused as `overloaded`. Only a flood of frames ends the socket.
     if (this.#incoming.waitingUnits > WAITING_SHARE * this.#options.limits.requestBytesMax) {
       this.close(1008, "Too many frames wait to be read");
     }
   }
 
-  #onRead(input: JsonInput, sizeUnits: number): void {
-    if (this.#isEnded) return;
-    const { result } = input;
-    if (!Array.isArray(result)) return this.#onMessage(result, input, sizeUnits);
-    const { frameMessagesMax } = this.#options.limits;
-    // Each message gets a response: those to a frame of many empty messages would be hundreds of times
-    // as large as the frame.
-    if (result.length > frameMessagesMax) {
-      const reason = `A frame holds at most ${frameMessagesMax} messages.`;
-      return this.#fail(null, new ApiError("invalid_body", reason));
-    }
-    const sizeEach = Math.ceil(sizeUnits / result.length);
-    for (const message of result) {
-      this.#onMessage(message, input, sizeEach);
-      if (this.#isEnded) return;
-    }
-  }
-
-  #onMessage(message: unknown, input: JsonInput, sizeBytes: number): void {
+  #onMessage(message: unknown, frame: Frame): void {
     let id: number | null = null;
     try {
       const fields = fieldsOf(message);
       id = this.#idOf(fields);
       const { op } = fields;
       const operation = typeof op === "string" ? OPERATIONS.get(op) : undefined;
-      input.checkComplete(message, operation?.failures ?? []);
+      frame.input.checkComplete(message, operation?.failures ?? []);
       switch (op) {
         case "watch":
           return this.#watch(id, fields);
@@ -174,7 +164,7 @@ export class Connection {
           );
           this.#caller = { ...this.#caller, credential };
           this.checkWatches();
-          return this.#startRequest(id, auth, { fields: {}, sizeBytes });
+          return this.#startRequest(id, auth, { fields: {}, frame });
         }
         case "ping":
           return this.#outgoing.send(`{"id":${id},"result":{}}`);
@@ -182,7 +172,7 @@ export class Connection {
       if (operation === undefined) {
         throw new ApiError("route_not_found", "There is no operation of this name.");
       }
-      this.#startRequest(id, operation, { fields, sizeBytes });
+      this.#startRequest(id, operation, { fields, frame });
     } catch (thrown) {
       this.#fail(id, thrown);
     }
@@ -191,8 +181,9 @@ export class Connection {
   #startRequest(
     id: number,
     operation: Operation,
-    { fields, sizeBytes }: { readonly fields: JsonFields; readonly sizeBytes: number },
+    { fields, frame }: { readonly fields: JsonFields; readonly frame: Frame },
   ): void {
+    const sizeBytes = frame.messageBytes;
     this.#admit(id, sizeBytes);
     const { service } = this.#options;
     const requestId = requestIdOf(fields.requestId ?? fields.idempotencyKey);
@@ -201,12 +192,18 @@ export class Connection {
     const request = new PendingRequest(this, route, { id, sizeBytes, caller });
     this.#pending.add(id);
     this.#pendingBytes += sizeBytes;
-    try {
-      const call = operation.parseCall(fields);
-      start(service, call.kind === "read" ? this.#unlessUnread(call) : call, request);
-    } catch (thrown) {
-      request.reject(thrown);
-    }
+    const reject = (thrown: unknown) => request.reject(thrown);
+    const resolve = () => {
+      try {
+        const call = operation.parseCall(fields);
+        start(service, call.kind === "read" ? this.#unlessUnread(call) : call, request);
+      } catch (thrown) {
+        reject(thrown);
+      }
+    };
+    const authentication = frame.isLarge ? authenticationOf(service, caller) : null;
+    if (authentication === null) resolve();
+    else start(service, authentication, { caller, client: this, resolve, reject });
   }
 
   /**
@@ -218,7 +215,7 @@ export class Connection {
       if (this.#isUnread()) throw unread();
       return call.respond(reader, context);
     };
-    return { ...call, respond };
+    return { ...call, respond, client: this };
   }
 
   /** Sends the response to a request. */
@@ -260,7 +257,7 @@ export class Connection {
   #removePending(id: number, sizeBytes: number): void {
     this.#pending.delete(id);
     this.#pendingBytes -= sizeBytes;
-    if (this.#isPaused && !this.#isFull()) this.#resume();
+    this.#resume();
   }
 
   /**
@@ -334,7 +331,7 @@ export class Connection {
   #isFull(): boolean {
     const { requestsMax, requestBytesMax } = this.#options.limits;
     return this.#outgoing.isCongested || this.#pending.size >= requestsMax / 2 ||
-      this.#pendingBytes >= requestBytesMax / 2;
+      this.#pendingBytes >= requestBytesMax / 2 || this.#incoming.waitingUnits > READ_AHEAD_UNITS;
   }
 
   /** Whether the client has so much unread that its requests are refused. */
@@ -351,7 +348,7 @@ export class Connection {
   }
 
   #resume(): void {
-    if (!this.#isPaused) return;
+    if (!this.#isPaused || this.#isFull()) return;
     this.#isPaused = false;
     this.#socket.resume();
   }
@@ -365,6 +362,9 @@ export class Connection {
     this.#options.onEnd();
   }
 }
+
+/** The node stops reading a socket whose waiting frames have more characters. */
+const READ_AHEAD_UNITS = 65_536;
 
 /** Bytes of waiting frames, as a multiple of the limit for the bytes of unanswered requests. */
 const WAITING_SHARE = 4;
@@ -380,5 +380,5 @@ function unread(): ApiError {
 
 function isLarger(text: string, bytesMax: number): boolean {
   // UTF-8 takes at most three bytes for a UTF-16 unit.
-  return text.length * 3 > bytesMax && new TextEncoder().encode(text).length > bytesMax;
+  return text.length * 3 > bytesMax && Buffer.byteLength(text) > bytesMax;
 }

@@ -1,43 +1,54 @@
 /**
- * The frames that a client has sent. They are parsed in order, a large one in slices, so that no frame
- * delays other clients.
+ * The frames that a client has sent. Their messages are started in order. A small frame starts at once;
+ * a large one, or one whose messages take long, goes on in slices of the scheduler.
  *
  * @module
  */
 
-import { setImmediate } from "node:timers";
-import { JsonInput, SLICE_UNITS } from "../json/json_input.ts";
+import { ApiError } from "@raftkv/core/api";
+import { JsonInput } from "../json/json_input.ts";
+import { scheduler } from "../scheduler.ts";
+import { type ByteBudget, SMALL_REQUEST_BYTES } from "../service/byte_budget.ts";
 
-/** Receives the frames in order. */
-export interface IncomingHandlers {
-  /** Receives a frame that was parsed. */
-  readonly onFrame: (input: JsonInput, sizeUnits: number) => void;
-  /** Receives the error of a frame that is no JSON. */
-  readonly onUnreadable: (thrown: unknown) => void;
+/** A frame that was parsed. */
+export interface Frame {
+  readonly input: JsonInput;
+  /** The share of each message in its size. */
+  readonly messageBytes: number;
+  readonly isLarge: boolean;
 }
 
-/** A frame that is being parsed. */
-interface Reading {
-  readonly input: JsonInput;
-  readonly sizeUnits: number;
+/** The limits of the frames, and their receivers. */
+export interface IncomingOptions {
+  readonly budget: ByteBudget;
+  readonly frameMessagesMax: number;
+  readonly onMessage: (message: unknown, frame: Frame) => void;
+  /** Receives the error of a frame that is no JSON or has too many messages. */
+  readonly onUnreadable: (thrown: unknown) => void;
+  /** Called when no frame waits any more. */
+  readonly onDrained: () => void;
 }
 
 /** The cost of a frame besides its characters. */
 const FRAME_UNITS = 128;
+/** The messages of a small frame that start in one step. */
+const STEP_MESSAGES = 32;
+/** The work that a client gets outside the scheduler, once in each period. */
+const [AT_ONCE_MS, PERIOD_MS] = [2, 4];
 
 /** The frames of one client. */
 export class Incoming {
-  readonly #handlers: IncomingHandlers;
+  readonly #options: IncomingOptions;
   #waiting: string[] = [];
-  /** The number of waiting frames that were parsed. Removing each at once would move all others. */
-  #readCount = 0;
   #waitingUnits = 0;
-  #reading: Reading | null = null;
-  /** Whether the next turn continues. */
-  #isScheduled = false;
+  #budgetBytes = 0;
+  /** The work on the waiting frames; null if there are none. */
+  #steps: Iterator<void> | null = null;
+  #periodStartMs = -Infinity;
+  #spentMs = 0;
 
-  constructor(handlers: IncomingHandlers) {
-    this.#handlers = handlers;
+  constructor(options: IncomingOptions) {
+    this.#options = options;
   }
 
   /** The characters of all waiting frames, and a constant for each frame. */
@@ -45,55 +56,85 @@ export class Incoming {
     return this.#waitingUnits;
   }
 
-  /** Adds a frame. */
-  push(text: string): void {
-    this.#waiting.push(text);
+  /** Adds a frame if the node has memory for it, and returns whether it did. */
+  maybePush(text: string): boolean {
+    const budgetBytes = budgetBytesOf(text);
+    if (!this.#options.budget.maybeTake(budgetBytes)) return false;
+    this.#budgetBytes += budgetBytes;
     this.#waitingUnits += text.length + FRAME_UNITS;
-    if (!this.#isScheduled) this.#parseSome();
+    this.#waiting.push(text);
+    if (this.#steps !== null) return true;
+    this.#steps = this.#readAll();
+    if (budgetBytes === 0) this.#workAtOnce();
+    if (this.#steps !== null) scheduler.defer(this.#slice);
+    return true;
   }
 
   /** Removes all waiting frames. */
   end(): void {
+    this.#options.budget.release(this.#budgetBytes);
     this.#waiting = [];
-    this.#readCount = 0;
-    this.#waitingUnits = 0;
-    this.#reading = null;
+    this.#waitingUnits = this.#budgetBytes = 0;
+    this.#steps = null;
   }
 
-  /** Parses a slice of one frame, or as many small frames as take about as long. */
-  readonly #parseSome = (): void => {
-    this.#isScheduled = false;
-    for (let left = SLICE_UNITS; left > 0;) {
-      this.#reading ??= this.#next();
-      if (this.#reading === null) return;
-      left -= this.#reading.sizeUnits + FRAME_UNITS;
-      this.#readSlice(this.#reading);
+  #workAtOnce(): void {
+    let nowMs = performance.now();
+    if (nowMs - this.#periodStartMs > PERIOD_MS) [this.#periodStartMs, this.#spentMs] = [nowMs, 0];
+    while (this.#steps !== null && this.#spentMs < AT_ONCE_MS) {
+      const startMs = nowMs;
+      this.#step();
+      nowMs = performance.now();
+      this.#spentMs += nowMs - startMs;
     }
-    this.#isScheduled = true;
-    setImmediate(this.#parseSome);
+  }
+
+  readonly #slice = (): void => {
+    do this.#step(); while (this.#steps !== null && !scheduler.isSpent);
+    if (this.#steps !== null) scheduler.defer(this.#slice);
   };
 
-  #readSlice(reading: Reading): void {
-    try {
-      if (!reading.input.readSlice()) return;
-    } catch (thrown) {
-      this.#reading = null;
-      this.#handlers.onUnreadable(thrown);
-      return;
-    }
-    this.#reading = null;
-    this.#handlers.onFrame(reading.input, reading.sizeUnits);
+  #step(): void {
+    if (this.#steps?.next().done !== true) return;
+    this.#steps = null;
+    this.#options.onDrained();
   }
 
-  #next(): Reading | null {
-    const text = this.#waiting[this.#readCount];
-    if (text === undefined) return null;
-    this.#readCount++;
-    this.#waitingUnits -= text.length + FRAME_UNITS;
-    if (this.#readCount === this.#waiting.length) {
-      this.#waiting = [];
-      this.#readCount = 0;
+  *#readAll(): Generator<void> {
+    for (let text; (text = this.#waiting.shift()) !== undefined;) {
+      try {
+        yield* this.#read(text);
+      } catch (thrown) {
+        this.#options.onUnreadable(thrown);
+      }
+      // The message has ended the connection.
+      if (this.#steps === null) return;
+      this.#waitingUnits -= text.length + FRAME_UNITS;
+      this.#budgetBytes -= budgetBytesOf(text);
+      this.#options.budget.release(budgetBytesOf(text));
+      if (this.#waiting.length > 0) yield;
     }
-    return { input: new JsonInput(text), sizeUnits: text.length };
   }
+
+  *#read(text: string): Generator<void> {
+    const { frameMessagesMax, onMessage } = this.#options;
+    const input = new JsonInput(text);
+    while (!input.readSlice()) yield;
+    const messages: unknown[] = Array.isArray(input.result) ? input.result : [input.result];
+    // Each message gets a response: those to a frame of many empty messages would be hundreds of times
+    // as large as the frame.
+    if (messages.length > frameMessagesMax) {
+      throw new ApiError("invalid_body", `A frame holds at most ${frameMessagesMax} messages.`);
+    }
+    const messageBytes = Math.ceil(text.length / messages.length);
+    const frame = { input, messageBytes, isLarge: text.length > SMALL_REQUEST_BYTES };
+    for (let at = 0; at < messages.length; at++) {
+      if (frame.isLarge || (at + 1) % STEP_MESSAGES === 0) yield;
+      onMessage(messages[at], frame);
+    }
+  }
+}
+
+function budgetBytesOf({ length }: string): number {
+  return length > SMALL_REQUEST_BYTES ? length : 0;
 }

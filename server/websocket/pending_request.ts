@@ -39,6 +39,10 @@ export class PendingRequest implements PendingCall<ServiceResponse> {
     this.#observation = route.begin(caller);
   }
 
+  get client(): object {
+    return this.#responder;
+  }
+
   resolve(response: ServiceResponse, served?: ResponseInfo): void {
     this.#route.end(this.#observation, 200, response.revision);
     this.#responder.onResponse(this, response, served);

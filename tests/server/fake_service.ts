@@ -34,6 +34,7 @@ import type { ResponseInfo } from "../../server/service/response_info.ts";
 import { Credentials } from "../../server/auth/credentials.ts";
 import { Guard } from "../../server/auth/guard.ts";
 import { Monitor } from "../../server/monitor/monitor.ts";
+import { ByteBudget } from "../../server/service/byte_budget.ts";
 
 export class FakeService implements KvService {
   readonly nodeId = "n1";
@@ -66,6 +67,7 @@ export class FakeService implements KvService {
   readonly #machine = new KvStateMachine();
   readonly events = new MachineFeed(this.#machine);
   readonly guard = new Guard(this.#machine, new Credentials({ secret: null }));
+  budget = new ByteBudget();
   readonly auditLog = null;
   readonly monitor = new Monitor();
   /** Called after each command. */

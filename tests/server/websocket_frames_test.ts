@@ -1,9 +1,11 @@
 // Large frames are read by slices: what comes after one keeps its place, and waits within bounds.
 
 import { assert, assertEquals } from "@std/assert";
-import { Incoming } from "../../server/websocket/incoming.ts";
+import { Incoming, type IncomingOptions } from "../../server/websocket/incoming.ts";
 import { WEBSOCKET_LIMITS } from "../../server/websocket/limits.ts";
 import { connect, resultOf, rule } from "./ws_client.ts";
+import { scheduler } from "../../server/scheduler.ts";
+import { ByteBudget } from "../../server/service/byte_budget.ts";
 
 const LARGE = `[${"1,".repeat(400_000)}1]`;
 
@@ -49,55 +51,59 @@ rule("many large writes at once are each answered, and the socket stays", async 
   assertEquals(answered.toSorted((a, b) => Number(a) - Number(b)), ids);
 }, { limits: { ...WEBSOCKET_LIMITS, requestBytesMax: 4_000_000 } });
 
-rule("a client whose frames wait beyond the limit is let go", async ({ url, service }) => {
-  const client = await connect(url);
-  for (let left = 0; left < 20; left++) {
-    client.send(`{"id":${left},"op":"put","key":"a","value":${LARGE}}`);
-  }
-  await client.closed;
-  await using next = await connect(url);
-  resultOf(await next.ask({ op: "ping" }));
-  assert(service.proposals.length < 20);
+rule("a client that sends faster than the node parses is slowed down", async ({ url }) => {
+  await using client = await connect(url);
+  for (let id = 0; id < 8; id++) client.send(`{"id":${id},"op":"put","key":"a","value":${LARGE}}`);
+  for (let id = 0; id < 8; id++) assertEquals((await client.next()).id, id);
 }, { limits: { ...WEBSOCKET_LIMITS, requestBytesMax: 1_000_000 } });
 
-Deno.test("what waits is let go with its client", () => {
-  const read: number[] = [];
-  const incoming = new Incoming({
-    onFrame: (_input, sizeUnits) => read.push(sizeUnits),
-    onUnreadable: () => read.push(0),
+rule("a node without memory for a large frame serves small ones", async ({ url, service }) => {
+  service.budget = new ByteBudget(LARGE.length);
+  await using client = await connect(url);
+  client.send(`{"id":1,"op":"put","key":"a","value":${LARGE}}`);
+  assertEquals((await client.closed).code, 1013);
+  assert(service.budget.maybeTake(LARGE.length));
+  await using next = await connect(url);
+  resultOf(await next.ask({ op: "put", key: "a", value: 1 }));
+});
+
+function incomingWith(options: Partial<IncomingOptions>): Incoming {
+  const handlers = { onMessage: () => {}, onUnreadable: () => {}, onDrained: () => {} };
+  return new Incoming({
+    budget: new ByteBudget(),
+    frameMessagesMax: 1_024,
+    ...handlers,
+    ...options,
   });
-  incoming.push("[]");
-  incoming.push(`{"value":${LARGE}}`);
-  incoming.push("{}");
-  assertEquals([read, incoming.waitingUnits > 0], [[2], true]);
+}
+
+Deno.test("what waits is let go with its client", async () => {
+  const read: unknown[] = [];
+  const budget = new ByteBudget(1_000_000);
+  const incoming = incomingWith({ budget, onMessage: (message) => read.push(message) });
+  for (const frame of ["1", `{"value":${LARGE}}`, "2"]) assert(incoming.maybePush(frame));
+  assert(incoming.waitingUnits > 0);
   incoming.end();
-  assertEquals(incoming.waitingUnits, 0);
+  await scheduler.pause();
+  assertEquals([read, incoming.waitingUnits], [[1], 0]);
+  assertEquals([budget.maybeTake(1_000_000), budget.maybeTake(1)], [true, false]);
 });
 
 Deno.test("frames without anything in them count while they wait", () => {
-  const incoming = new Incoming({ onFrame: () => {}, onUnreadable: () => {} });
-  incoming.push(`{"value":${LARGE}}`);
+  const incoming = incomingWith({});
+  incoming.maybePush(`{"value":${LARGE}}`);
   const before = incoming.waitingUnits;
-  for (let left = 0; left < 100; left++) incoming.push("");
+  for (let left = 0; left < 100; left++) incoming.maybePush("");
   assert(incoming.waitingUnits - before >= 100 * 64);
   incoming.end();
 });
 
 Deno.test("a flood of small frames behind a large one is read to its end", async () => {
-  const sizes: number[] = [];
+  let count = 0;
   const { promise, resolve } = Promise.withResolvers<void>();
-  const incoming = new Incoming({
-    onFrame: (_input, sizeUnits) => {
-      sizes.push(sizeUnits);
-      if (sizes.length === FLOOD + 2) resolve();
-    },
-    onUnreadable: () => {},
-  });
-  const large = `{"value":${LARGE}}`;
-  incoming.push(large);
-  for (let left = FLOOD; left > 0; left--) incoming.push("0");
-  incoming.push("{}");
+  const incoming = incomingWith({ onMessage: () => count++, onDrained: resolve });
+  incoming.maybePush(`{"value":${LARGE}}`);
+  for (let left = 0; left < FLOOD; left++) incoming.maybePush("{}");
   await promise;
-  assertEquals([sizes[0], sizes[1], sizes.at(-1)], [large.length, 1, 2]);
-  assertEquals(incoming.waitingUnits, 0);
+  assertEquals([count, incoming.waitingUnits], [FLOOD + 1, 0]);
 });

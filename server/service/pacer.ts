@@ -1,0 +1,43 @@
+/**
+ * Paces steps that are mostly short but may be long or come by the thousand, such as the responses to
+ * reads. They run at once while they take less than half of the time, and else in the scheduler.
+ *
+ * @module
+ */
+
+import { BUDGET_MS, scheduler } from "../scheduler.ts";
+
+/** Runs the steps of each client in order. Clients whose steps wait take turns. */
+export class Pacer {
+  readonly #nowMs: () => number;
+  readonly #waiting = new Map<object, (() => void)[]>();
+  /** The time at which the node has rested for as long as the steps that ran at once took. */
+  #restedAtMs = -Infinity;
+
+  constructor(nowMs: () => number) {
+    this.#nowMs = nowMs;
+  }
+
+  /** Runs a step now or later. Without a client it is in no order with others. */
+  run(step: () => void, client: object = step): void {
+    const startMs = this.#nowMs();
+    const mustWait = this.#restedAtMs > startMs + BUDGET_MS ||
+      (this.#waiting.size > 0 && this.#waiting.has(client));
+    if (mustWait) return this.#defer(step, client);
+    step();
+    this.#restedAtMs = Math.max(this.#restedAtMs, startMs) + 2 * (this.#nowMs() - startMs);
+  }
+
+  #defer(step: () => void, client: object): void {
+    const steps = this.#waiting.get(client) ?? [];
+    steps.push(step);
+    if (this.#waiting.has(client)) return;
+    this.#waiting.set(client, steps);
+    const slice = () => {
+      do steps.shift()!(); while (steps.length > 0 && !scheduler.isSpent);
+      if (steps.length > 0) scheduler.defer(slice);
+      else this.#waiting.delete(client);
+    };
+    scheduler.defer(slice);
+  }
+}

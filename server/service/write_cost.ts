@@ -1,0 +1,105 @@
+/**
+ * Estimates the work of replicating, applying and answering a command, by this node's state. The unit is
+ * the write of one small key. An estimate only orders proposals, and never changes a result.
+ *
+ * @module
+ */
+
+import { LIMITS } from "@raftkv/core";
+import {
+  type Command,
+  type Key,
+  keyAfter,
+  type KeyRange,
+  type KvReader,
+  type Operation,
+  prefixEnd,
+  type TxnRequest,
+} from "@raftkv/core/kv";
+
+/** The bytes that take as long to copy, check and write as one key. */
+const UNIT_BYTES = 512;
+/** The cost of a key that gets a lease of its own. */
+const EXPIRING_KEY = 3;
+/** The cost of a key that is only compared. */
+const COMPARED_KEY = 0.25;
+/** The records by which the size of a range is estimated. */
+const SAMPLE_RECORDS = 4;
+
+/** Returns the cost of a command whose encoding has `sizeBytes`. */
+export function writeCostOf(
+  store: KvReader,
+  command: Command,
+  { sizeBytes }: { readonly sizeBytes: number },
+): number {
+  let cost = sizeBytes / UNIT_BYTES;
+  if (command.kind === "commit") cost += txnCost(store, command);
+  if (command.kind === "lease_revoke") cost += store.lease(command.lease)?.keys.length ?? 0;
+  if (command.kind === "atomic_write") {
+    cost += command.checks.length * COMPARED_KEY;
+    for (const mutation of command.mutations) {
+      const { kind, key } = mutation;
+      if (kind === "delete_prefix") cost += keysIn(store, { start: key, end: prefixEnd(key) });
+      else cost += "expireAtMs" in mutation && mutation.expireAtMs > 0 ? EXPIRING_KEY : 1;
+    }
+  }
+  return cost;
+}
+
+function txnCost(
+  store: KvReader,
+  { compares = [], operations, otherwise = [] }: TxnRequest,
+): number {
+  let cost = Math.max(branchCost(store, operations), branchCost(store, otherwise));
+  for (const compare of compares) {
+    const keys = compare.target === "count" ? 1 : keysIn(store, compare);
+    const operandBytes = compare.target === "value" ? compare.operand.length : 0;
+    cost += keys * (COMPARED_KEY + operandBytes / UNIT_BYTES);
+  }
+  return cost;
+}
+
+function branchCost(store: KvReader, operations: readonly Operation[]): number {
+  let cost = 0;
+  for (const operation of operations) cost += operationCost(store, operation);
+  return cost;
+}
+
+function operationCost(store: KvReader, operation: Operation): number {
+  switch (operation.kind) {
+    case "commit":
+      return txnCost(store, operation);
+    case "increment":
+      return 1;
+    case "get":
+      return keyReadCost(store, operation.key);
+    case "put":
+    case "delete":
+      return ("ttlMs" in operation ? EXPIRING_KEY : 1) +
+        (operation.prevKv === true ? keyReadCost(store, operation.key) : 0);
+    case "delete_range": {
+      const keys = keysIn(store, operation);
+      return keys * (operation.prevKv === true ? recordCost(store, operation) : 1);
+    }
+    case "range":
+      if (operation.countOnly) return 1;
+      return Math.min(operation.limit, keysIn(store, operation)) * recordCost(store, operation);
+  }
+}
+
+/** The store refuses a command that has more keys in a range, without visiting them. */
+function keysIn(store: KvReader, range: KeyRange): number {
+  if (range.end === keyAfter(range.start)) return 1;
+  return 1 + Math.min(store.count(range), LIMITS.commitRangeKeysMax);
+}
+
+function keyReadCost(store: KvReader, key: Key): number {
+  return recordCost(store, { start: key, end: keyAfter(key) });
+}
+
+/** Returns the cost of returning one record of a range. */
+function recordCost(store: KvReader, { start, end }: KeyRange): number {
+  const sample = { start, end, asViews: true, limit: SAMPLE_RECORDS, bytesMax: Infinity };
+  const sizes = store.range(sample).records.map(({ key, value }) => key.length + value.length);
+  return 1 + Math.max(0, ...sizes) / UNIT_BYTES;
+}

@@ -1,0 +1,150 @@
+/**
+ * Holds costly writes back before they are proposed. Every write waits for all entries before it in the
+ * log, so a node keeps only some milliseconds of costly work there. Cheap writes pass the queue, unless
+ * their own client has a write in it.
+ *
+ * The order is that of self-clocked fair queueing: clients get equal shares of the work.
+ *
+ * @module
+ */
+
+import { ApiError } from "@raftkv/core/api";
+import type { CommandCopies } from "@raftkv/core/replica";
+
+/** A write that is not proposed yet. */
+export interface QueuedWrite {
+  readonly payload: Uint8Array;
+  /** The estimate of `writeCostOf`. */
+  readonly cost: number;
+  /** The connection whose writes keep their order, if any. */
+  readonly client: object | undefined;
+  readonly deadlineMs: number;
+  /** Proposes it, and calls `onEnd` when it has a result or has failed. */
+  readonly propose: (onEnd: () => void) => void;
+  /** Takes the failure of a write that was never proposed. */
+  readonly reject: (failure: ApiError) => void;
+}
+
+/** The node of a queue. */
+export interface WriteQueueOptions {
+  readonly replica: { readonly term: number; readonly leaderId: string | null };
+  readonly copies: Pick<CommandCopies<unknown>, "hashOf" | "isCopy">;
+  readonly nowMs: () => number;
+}
+
+interface Place extends QueuedWrite {
+  readonly hash: number | null;
+  /** The virtual time at which it would end if all clients were served at once. */
+  readonly finish: number;
+}
+
+/** The costly writes of one node's clients. */
+export class WriteQueue {
+  readonly #options: WriteQueueOptions;
+  /** Ordered by `finish`. */
+  #waiting: Place[] = [];
+  #waitingBytes = 0;
+  readonly #waitingOf = new Map<object | undefined, { count: number; finish: number }>();
+  readonly #proposed = new Set<Place>();
+  #proposedCost = 0;
+  #virtualTime = 0;
+  #term: number;
+  #firstDeadlineMs = Infinity;
+
+  constructor(options: WriteQueueOptions) {
+    this.#options = options;
+    this.#term = options.replica.term;
+  }
+
+  /** Whether a write may be proposed without the queue. */
+  passes(cost: number, client: object | undefined): boolean {
+    return cost <= CHEAP_COST_MAX && !this.#waitingOf.has(client);
+  }
+
+  /** Proposes a write now or later, or rejects it as `overloaded`. */
+  add(write: QueuedWrite): void {
+    const { payload, client = write } = write;
+    if (this.#waiting.length >= WRITES_MAX || this.#waitingBytes + payload.length > BYTES_MAX) {
+      return write.reject(new ApiError("overloaded"));
+    }
+    const hash = this.#options.copies.hashOf(payload);
+    // A copy goes with its original, so that the leader appends the two once.
+    const original = hash === null ? undefined : this.#originalOf(payload, hash);
+    const cost = original === undefined ? Math.min(Math.ceil(write.cost), WINDOW_COST) : 0;
+    const before = this.#waitingOf.get(client) ?? { count: 0, finish: 0 };
+    const finish = Math.max(before.finish, original?.finish ?? this.#virtualTime) + cost;
+    this.#waitingOf.set(client, { count: before.count + 1, finish });
+    const at = this.#waiting.findLastIndex((other) => other.finish <= finish) + 1;
+    this.#waiting.splice(at, 0, { ...write, client, cost, hash, finish });
+    this.#waitingBytes += payload.length;
+    this.#firstDeadlineMs = Math.min(this.#firstDeadlineMs, write.deadlineMs);
+    this.advance();
+  }
+
+  /** Rejects the writes whose time is over, and proposes those that fit; to be called after each turn. */
+  advance(): void {
+    if (this.#waiting.length === 0) return;
+    const { replica: { term, leaderId }, nowMs } = this.#options;
+    if (term !== this.#term) {
+      // What an earlier leader has got may stay without an answer until its deadline.
+      this.#term = term;
+      this.#proposed.clear();
+      this.#proposedCost = 0;
+    }
+    if (this.#firstDeadlineMs <= nowMs()) {
+      this.#rejectUntil(nowMs(), leaderId === null ? "no_leader" : "overloaded");
+    }
+    for (let next; (next = this.#waiting[0]) !== undefined;) {
+      if (next.cost > 0 && this.#proposedCost >= WINDOW_COST) return;
+      this.#waiting.shift();
+      this.#propose(next);
+    }
+  }
+
+  /** Rejects all waiting writes: the node stops. */
+  stop(): void {
+    this.#rejectUntil(Infinity, "stopping");
+  }
+
+  #originalOf(payload: Uint8Array, hash: number): Place | undefined {
+    const hasHash = (other: Place) => other.hash === hash;
+    const found = this.#proposed.values().find(hasHash) ?? this.#waiting.find(hasHash);
+    return found && this.#options.copies.isCopy(payload, found.payload) ? found : undefined;
+  }
+
+  #propose(place: Place): void {
+    this.#release(place);
+    this.#virtualTime = Math.max(this.#virtualTime, place.finish);
+    this.#proposed.add(place);
+    this.#proposedCost += place.cost;
+    place.propose(() => {
+      if (this.#proposed.delete(place)) this.#proposedCost -= place.cost;
+      this.advance();
+    });
+  }
+
+  #rejectUntil(untilMs: number, code: "no_leader" | "overloaded" | "stopping"): void {
+    const { due = [], later = [] } = Object.groupBy(
+      this.#waiting,
+      ({ deadlineMs }) => deadlineMs <= untilMs ? "due" : "later",
+    );
+    this.#waiting = later;
+    this.#firstDeadlineMs = Math.min(...later.map(({ deadlineMs }) => deadlineMs));
+    const failure = new ApiError(code);
+    for (const place of due) {
+      this.#release(place);
+      place.reject(failure);
+    }
+  }
+
+  #release({ payload, client }: Place): void {
+    this.#waitingBytes -= payload.length;
+    if (--this.#waitingOf.get(client)!.count === 0) this.#waitingOf.delete(client);
+  }
+}
+
+const CHEAP_COST_MAX = 10;
+/** A node proposes no further costly write while those without a result cost this much. */
+export const WINDOW_COST = 2_048;
+const WRITES_MAX = 10_000;
+const BYTES_MAX = 67_108_864;
