@@ -42,6 +42,16 @@ export function withDefaultDatabase(request: HttpRequest): HttpRequest {
   return opens ? { ...request, path: "/deno/default" } : request;
 }
 
+/** The paths below a database. */
+export const DATABASE_PATHS = [
+  "",
+  "/",
+  "/snapshot_read",
+  "/atomic_write",
+  "/dry_run",
+  "/watch",
+] as const;
+
 type DatabaseHandler = (call: DatabaseCall, request: HttpRequest) => Promise<HttpResponse>;
 
 /** The databases of Deno KV on one node. */
@@ -60,7 +70,7 @@ export class KvConnect {
     const { service } = host;
     const metadata: DatabaseHandler = async (call, request) =>
       replyBytes(service, await metadataOf(call, request), { type: "application/json" });
-    const handlers: Record<string, DatabaseHandler> = {
+    const handlers: Record<typeof DATABASE_PATHS[number], DatabaseHandler> = {
       "": metadata,
       "/": metadata,
       "/snapshot_read": async (call, { body }) => {

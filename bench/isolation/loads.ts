@@ -1,0 +1,151 @@
+/**
+ * The loads of the benchmark: each case on each interface, and malformed requests made from the schemas.
+ *
+ * @module
+ */
+
+import { once } from "node:events";
+import { ROUTES } from "../../server/http/routes.ts";
+import { DATABASE_PATHS } from "../../server/kv_connect/kv_connect.ts";
+import { authenticate } from "../../server/operations/auth.ts";
+import { type RequestSchema, requestSchema } from "../../server/operations/operation.ts";
+import { cancel, watch } from "../../server/operations/watch.ts";
+import { OPERATIONS } from "../../server/websocket/operations.ts";
+import { type Case, CASES } from "./cases.ts";
+import { denoKvCases } from "./deno_kv_cases.ts";
+import { fetchSender, type Fields, frameSender, routeSender, type Sender } from "./senders.ts";
+import { CLIENTS, DENSE_VALUE, type Store, times } from "./store.ts";
+
+/** Requests that are measured together. */
+export interface Load {
+  readonly name: string;
+  /** Matches the answers that show that the requests did what they are meant to. */
+  readonly expected: RegExp;
+  /** Whether the requests are not repeated. */
+  readonly isOnce?: boolean;
+  readonly prepare: (store: Store) => readonly Sender[] | Promise<readonly Sender[]>;
+}
+
+const MESSAGES: readonly RequestSchema[] = [
+  ...OPERATIONS.values(),
+  ...[watch, cancel, authenticate, requestSchema({ name: "ping", summary: "" })],
+];
+const REFUSED = /^invalid_|_too_large$|^too_many_|_not_found$|^unauthenticated$/;
+
+/**
+ * Returns all loads.
+ *
+ * @throws {RangeError} if an operation has no case
+ */
+export function allLoads(cases: typeof CASES = CASES): readonly Load[] {
+  for (const { name } of [...ROUTES.map(({ schema }) => schema), ...MESSAGES]) {
+    if (!(name.replace("ByQuery", "") in cases)) throw noCase(name);
+  }
+  const idle: Sender = (_, over) => once(over, "abort").then(() => []);
+  const put = { key: "put", value: DENSE_VALUE };
+  return [
+    { name: "no load", expected: /^ok$/, prepare: () => [idle] },
+    {
+      name: "no token",
+      expected: /^unauthenticated$/,
+      prepare: () =>
+        sendersOf("put", { fields: put }).map(([, senderOf]) => senderOf(put))
+          .map((send): Sender => ({ url }, over) => send({ url, token: "unknown" }, over)),
+    },
+    ...denoKvLoads(),
+    ...Object.entries(cases).flatMap(([op, all]) => [
+      ...all.flatMap((each) => legalLoads(op, each)),
+      // A ping ignores its fields.
+      {
+        name: `${op}, malformed`,
+        expected: op === "ping" ? /^ok$/ : REFUSED,
+        isOnce: true,
+        prepare: () => malformed(op),
+      },
+    ]),
+  ];
+}
+
+/** Returns the interfaces that have an operation, each with its encoding. */
+function sendersOf(op: string, { accept, copies }: Case) {
+  const route = ROUTES.find(({ schema }) => schema.name === op);
+  const found: [name: string, (fields: Fields) => Sender, RequestSchema][] = [];
+  if (route !== undefined && copies === undefined) {
+    found.push([
+      "HTTP",
+      (fields) => routeSender(route, fields, accept === undefined ? {} : { accept }),
+      route.schema,
+    ]);
+  }
+  const schema = MESSAGES.find(({ name }) => name === op);
+  if (schema !== undefined && accept === undefined) {
+    found.push([
+      "WebSocket",
+      (fields) => frameSender(times(copies ?? 1, () => ({ op, ...fields }))),
+      schema,
+    ]);
+  }
+  return found;
+}
+
+function legalLoads(op: string, legal: Case): Load[] {
+  const { name, fields, isOnce = false, failure = "ok" } = legal;
+  return sendersOf(op, legal).map(([over, senderOf]) => ({
+    name: [op, name ?? [], over].flat().join(", "),
+    expected: new RegExp(`^(ok|${failure})$`),
+    isOnce,
+    prepare: (store) =>
+      Promise.all(
+        times(isOnce ? CLIENTS : 1, async () =>
+          senderOf(typeof fields === "function" ? await fields(store) : fields)),
+      ),
+  }));
+}
+
+/** Fills each field in turn, and an unknown one, with as much as its place holds. */
+function malformed(op: string): Sender[] {
+  return sendersOf(op, { fields: {} }).flatMap(([over, senderOf, { locations }]) =>
+    [...locations.keys(), "unknown"].flatMap((name) => {
+      const values = over === "HTTP" && locations.get(name) !== "body"
+        ? [`,${" ".repeat(5_000)}x`, "9".repeat(15_000)]
+        : [
+          `${" ".repeat(1_500_000)}x`,
+          times(128, () => ({ txn: { success: times(28, () => ({})) } })),
+          [DENSE_VALUE],
+        ];
+      return values.map((value) =>
+        senderOf({ ...name === "value" ? { encoding: "base64" } : {}, [name]: value })
+      );
+    })
+  );
+}
+
+function denoKvLoads(): Load[] {
+  const cases = denoKvCases();
+  const sendersTo = (path: string, bodies: readonly Uint8Array[]) =>
+    bodies.map((body) =>
+      fetchSender(`/deno/bench${path}?timeout=60s`, { method: "POST", body: body as BodyInit })
+    );
+  return DATABASE_PATHS.filter((path) => path !== "/").flatMap((path) => {
+    const name = `Deno KV ${path.slice(1) || "metadata"}`;
+    const bodies = cases[path];
+    if (bodies === undefined) throw noCase(name);
+    const prepare = async (store: Store) => {
+      const writes = sendersTo("/atomic_write", cases["/atomic_write"]!.legal);
+      for (const send of writes) await send(store, new AbortController().signal);
+      return sendersTo(path, bodies.legal);
+    };
+    return [
+      { name, expected: /^ok$/, prepare },
+      {
+        name: `${name}, malformed`,
+        expected: REFUSED,
+        prepare: () => sendersTo(path, bodies.malformed),
+      },
+    ];
+  });
+}
+
+function noCase(operation: string): RangeError {
+  return new RangeError(`Cannot measure the operation "${operation}": It has no case`);
+}

@@ -1,0 +1,63 @@
+/**
+ * Whether any request holds up the others: `deno run -A bench/isolation_bench.ts`. Sixteen clients send
+ * the most expensive legal and malformed requests of each operation to the leader of three processes,
+ * while another process writes to every node.
+ *
+ * Flags: `--keys 1000000`, `--seconds 0.5` for each load, `--filter REGEXP` for the names of the loads.
+ * The exit code is 1 after an election, a wait of 100 ms, or an answer that its load does not expect.
+ *
+ * @module
+ */
+
+import { parseArgs } from "@std/cli/parse-args";
+import { Cluster } from "../tests/process/cluster.ts";
+import { allLoads } from "./isolation/loads.ts";
+import { sendFor } from "./isolation/senders.ts";
+import { Store } from "./isolation/store.ts";
+import { Writer } from "./isolation/writer.ts";
+
+const WAIT_MS_MAX = 100;
+
+const flags = parseArgs(Deno.args, {
+  string: ["keys", "seconds", "filter"],
+  default: { keys: "1000000", seconds: "0.5", filter: "" },
+  unknown: (flag) => {
+    throw new RangeError(`Cannot read the flag ${flag}: It is unknown`);
+  },
+});
+const [keys, seconds] = [Number(flags.keys), Number(flags.seconds)];
+const loads = allLoads().filter(({ name }) => new RegExp(flags.filter).test(name));
+if (!(keys >= 5_000 && seconds > 0 && loads.length > 0)) {
+  throw new RangeError("Cannot measure: It takes 5,000 keys, some time, and a filter that matches");
+}
+
+await using cluster = await Cluster.start();
+const store = new Store((await cluster.leader()).url);
+await store.fill(keys);
+await using writer = new Writer(cluster.urls, store.token);
+const total = { elections: 0, longestMs: 0, missed: 0 };
+console.log(`${"load".padEnd(48)} writes median longest elections  answers`);
+for (const { name, expected, prepare, isOnce } of loads) {
+  const senders = await prepare(store);
+  const term = await store.settle(cluster.urls);
+  await writer.begin();
+  const answers = await sendFor(senders, { store, seconds: isOnce ? 0 : seconds });
+  const { count, medianMs, longestMs, failures } = await writer.end();
+  const elections = await store.settle(cluster.urls) - term;
+  const isMet = elections === 0 && failures === 0 && longestMs < WAIT_MS_MAX &&
+    answers.keys().every((code) => expected.test(code));
+  total.elections += elections;
+  total.longestMs = Math.max(total.longestMs, longestMs);
+  if (!isMet) total.missed++;
+  const figures = [count, medianMs, longestMs, elections].map((each) => each.toFixed().padStart(7));
+  const notes = [...answers].map(([code, times]) => `${times} ${code}`);
+  if (failures > 0) notes.push(`${failures} writes failed`);
+  console.log(
+    `${name.padEnd(48)}${figures.join("")}      ${notes.join(", ")}${isMet ? "" : "  MISSED"}`,
+  );
+}
+console.log(
+  `${loads.length} loads, ${total.missed} missed: ${total.elections} elections, ` +
+    `longest wait ${total.longestMs.toFixed()} ms`,
+);
+Deno.exitCode = total.missed > 0 ? 1 : 0;
