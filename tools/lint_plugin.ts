@@ -10,6 +10,7 @@ import { functionLength } from "./lint/function_length.ts";
 import { layering } from "./lint/layering.ts";
 import { noAmbient } from "./lint/no_ambient.ts";
 import { moduleComment } from "./lint/module_comment.ts";
+import { oneScheduler } from "./lint/one_scheduler.ts";
 import { positionalArguments } from "./lint/positional_arguments.ts";
 
 const plugin: Deno.lint.Plugin = {
@@ -21,6 +22,7 @@ const plugin: Deno.lint.Plugin = {
     layering,
     "no-ambient": noAmbient,
     "module-comment": moduleComment,
+    "one-scheduler": oneScheduler,
     "positional-arguments": positionalArguments,
   },
 };

@@ -36,6 +36,7 @@ import {
   type ProposeCall,
   type ServiceResponse,
 } from "./service_call.ts";
+import { joined, startText, type TextChunks } from "../json/chunked_text.ts";
 
 const TO_MANAGE: Permission = { kind: "right", right: "tokens" };
 
@@ -130,8 +131,9 @@ export const roles = operation({
     readCall(
       request,
       TO_MANAGE,
-      (_, { service }) =>
-        jsonResponse({ roles: [ROOT_ROLE, ...service.guard.auth.roles()].map(roleJson) }),
+      (_, { service }) => ({
+        json: startText(listJson("roles", [ROOT_ROLE, ...service.guard.auth.roles()], roleJson)),
+      }),
     ),
 });
 
@@ -179,7 +181,9 @@ export const tokens = operation({
     readCall(
       request,
       TO_MANAGE,
-      (_, { service }) => jsonResponse({ tokens: service.guard.auth.tokens().map(tokenJson) }),
+      (_, { service }) => ({
+        json: startText(listJson("tokens", service.guard.auth.tokens(), tokenJson)),
+      }),
     ),
 });
 
@@ -270,6 +274,14 @@ function authResponse({ service: { guard }, caller }: CallContext): ServiceRespo
 
 function jsonResponse(answer: object): ServiceResponse {
   return { json: JSON.stringify(answer) };
+}
+
+function* listJson<Item>(
+  name: string,
+  items: readonly Item[],
+  jsonOf: (item: Item) => object,
+): TextChunks {
+  return `{"${name}":[${yield* joined(items, (item) => JSON.stringify(jsonOf(item)))}]}`;
 }
 
 function changeable(role: string): string {

@@ -74,7 +74,9 @@ export class WriteQueue {
     const before = this.#waitingOf.get(client) ?? { count: 0, finish: 0 };
     const finish = Math.max(before.finish, original?.finish ?? this.#virtualTime) + cost;
     this.#waitingOf.set(client, { count: before.count + 1, finish });
-    const at = this.#waiting.findLastIndex((other) => other.finish <= finish) + 1;
+    const follows = original !== undefined && before.count === 0;
+    const at = 1 +
+      this.#waiting.findLastIndex((other) => follows ? other === original : other.finish <= finish);
     this.#waiting.splice(at, 0, { ...write, client, cost, hash, finish });
     this.#waitingBytes += payload.length;
     this.#firstDeadlineMs = Math.min(this.#firstDeadlineMs, write.deadlineMs);

@@ -19,6 +19,7 @@ import {
 import { Replica, type Reply, StateDivergedError } from "@raftkv/core/replica";
 import { ReplicaLoop } from "../../server/node/replica_loop.ts";
 import { JournalMachine, line } from "../support/journal_machine.ts";
+import { BUDGET_MS } from "../../server/scheduler.ts";
 
 const recovered = {
   hardState: { term: 0 as Term, votedFor: null },
@@ -68,7 +69,7 @@ class Harness {
   isUrgent: (() => boolean) | null = null;
   #onTurn = () => {};
 
-  constructor(ids: readonly string[]) {
+  constructor(ids: readonly string[], machine = new JournalMachine()) {
     const unused = () => Promise.reject(new Error("Not part of this test"));
     const store: Storage = {
       recovered,
@@ -105,7 +106,7 @@ class Harness {
       windows: DEFAULT_FLOW_CONTROL,
       random: pcg32(1),
       now: now(),
-      machine: new JournalMachine(),
+      machine,
       snapshotLogBytesMin: 1 << 20,
     });
     this.loop = new ReplicaLoop({
@@ -178,6 +179,28 @@ Deno.test("inputs that arrive during a sync are one batch", async () => {
   await harness.until(() => harness.replies.length === 50);
   assert(harness.replies.every((reply) => reply.kind === "applied"));
   await harness.loop.stop();
+});
+
+Deno.test("entries that take long are applied in turns of their own", async () => {
+  const machine = new JournalMachine();
+  const apply = machine.apply.bind(machine);
+  machine.apply = (entry) => {
+    for (const endMs = performance.now() + BUDGET_MS; performance.now() <= endMs;);
+    return apply(entry);
+  };
+  const harness = new Harness(["n1"], machine);
+  harness.loop.push({ kind: "tick" });
+  await harness.disk.asked(1);
+  harness.disk.finish(0);
+  await harness.disk.asked(2);
+  for (const requestId of [1, 2, 3]) harness.propose(requestId, "x");
+  harness.disk.finish(1);
+  await harness.disk.asked(3);
+  harness.disk.finish(2);
+  const counts = new Set<number>();
+  await harness.until(() => counts.add(harness.replies.length).has(3));
+  await harness.loop.stop();
+  assertEquals([...counts], [0, 1, 2, 3]);
 });
 
 Deno.test("a failed write ends the node, and it sends nothing that depends on the write", async () => {

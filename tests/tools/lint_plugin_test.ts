@@ -195,3 +195,12 @@ Deno.test("the path of a file is not taken from its URL as it stands there", () 
   assertEquals(said("ROOT.pathname;"), complaint);
   assertEquals(said("new URL(request.url).pathname; url.pathname;"), []);
 });
+
+Deno.test("the server yields only through its scheduler", () => {
+  const count = (path: string, code: string) => complaints("one-scheduler", { path, code }).length;
+  for (const code of ["setImmediate(f)", "setTimeout(f)", "setTimeout(f, 0)", "await delay(1)"]) {
+    const paths = ["server/a.ts", "server/scheduler.ts", "cli/a.ts"];
+    assertEquals(paths.map((path) => count(path, code)), [1, 0, 0], code);
+  }
+  assertEquals(count("server/a.ts", "setTimeout(f, waitMs); await delay(100);"), 0);
+});

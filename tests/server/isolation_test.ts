@@ -1,0 +1,100 @@
+// No request holds up the others, takes memory without a bound, or outlives its permission.
+
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import { ApiError } from "@raftkv/core/api";
+import { ByteBudget, SMALL_REQUEST_BYTES } from "../../server/service/byte_budget.ts";
+import { Site } from "../auth/site.ts";
+import { appUnderTest } from "./app_under_test.ts";
+import { connect, resultOf } from "./ws_client.ts";
+
+const LINES = { headers: { accept: "application/x-ndjson" } };
+
+/** Transactions that write 2,560 keys below `k`. */
+const FILLING = Array.from({ length: 20 }, (_, txn) => ({
+  success: Array.from({ length: 128 }, (_, at) => ({ put: { key: `k${txn}/${at}`, value: 1 } })),
+}));
+
+Deno.test("a cheap write overtakes the costly ones of another socket, but not of its own", async () => {
+  await using site = new Site();
+  const { url } = await site.start();
+  await site.connect({ url }).put("a", 0);
+  await using busy = await connect(url);
+  await using other = await connect(url);
+  for (const txn of FILLING) resultOf(await busy.ask({ op: "txn", ...txn }));
+  const compare = [{ prefix: "k", target: "version", value: 1 }];
+  const put = { op: "put", key: "a", value: 1, timeout: "60s" };
+  const costly = Array.from(
+    { length: 300 },
+    (_, id) => ({ id, op: "txn", compare, timeout: "60s" }),
+  );
+  busy.send([...costly, { id: 300, ...put }, { id: 301, op: "ping" }]);
+  const revisions: number[] = [];
+  let overtaking = Infinity;
+  for (let left = 302; left > 0; left--) {
+    const answer = await busy.next();
+    // The node has started the whole frame by then.
+    if (answer.id === 301) overtaking = resultOf(await other.ask(put)).revision;
+    else revisions[answer.id] = resultOf(answer).revision;
+  }
+  assert(overtaking < revisions[299]!);
+  assertEquals(revisions, revisions.toSorted((a, b) => a - b));
+});
+
+Deno.test("a large request without a valid token is refused before it is validated", async () => {
+  await using site = new Site();
+  const { node: { url }, token } = await site.withTenant();
+  const body = "x".repeat(SMALL_REQUEST_BYTES + 1);
+  for (const [given, status] of [["", 401], ["unknown", 401], [token, 400]] as const) {
+    const headers = { authorization: `Bearer ${given}` };
+    const response = await fetch(`${url}/v1/txn`, { method: "POST", headers, body });
+    await response.bytes();
+    assertEquals(response.status, status);
+  }
+  await using client = await connect(url);
+  assertEquals((await client.ask({ op: "get", key: body })).error.code, "unauthenticated");
+  client.send([{ id: 1, op: "authenticate", token }, {
+    id: 2,
+    op: "put",
+    key: "own/a",
+    value: body,
+  }]);
+  for (const _ of [1, 2]) resultOf(await client.next());
+});
+
+Deno.test("large requests and lists beyond the budget are refused, and small ones served", async () => {
+  const { service, put, request } = appUnderTest();
+  service.budget = new ByteBudget(1_100_000);
+  const large = JSON.stringify({ value: "v".repeat(600_000) });
+  const outcomesOf = (...responses: Promise<Response>[]) =>
+    Promise.all(responses.map(async (each) => (await (await each).json()).error?.code ?? "ok"));
+  await service.budget.hold(600_000, async () => {
+    assertEquals(await outcomesOf(put("/v1/kv/a", large), put("/v1/kv/b", '{"value":1}')), [
+      "overloaded",
+      "ok",
+    ]);
+  });
+  assertEquals(await outcomesOf(put("/v1/kv/a", large)), ["ok"]);
+  assertEquals(await outcomesOf(request("/v1/kv"), request("/v1/kv")), ["ok", "overloaded"]);
+  assert(service.budget.maybeTake(1_100_000));
+});
+
+Deno.test("a list as lines passes thousands of keys that its revision did not have", async () => {
+  const { put, request } = appUnderTest();
+  await put("/v1/kv/z", '{"value":1}');
+  for (const txn of FILLING) {
+    await request("/v1/txn", { method: "POST", body: JSON.stringify(txn) });
+  }
+  const lines = (await (await request("/v1/kv?revision=2", LINES)).text()).split("\n");
+  assertEquals(JSON.parse(lines[1]!), { count: 1, more: false, revision: 2 });
+});
+
+Deno.test("a list as lines and a backup break off when their caller loses the permission", async () => {
+  for (const path of ["/v1/kv", "/v1/snapshot"]) {
+    const { service, put, request } = appUnderTest();
+    await put("/v1/kv/a", '{"value":1}');
+    const reader = (await request(path, LINES)).body!.getReader();
+    await reader.read();
+    service.guard.check = () => new ApiError("unauthenticated");
+    await assertRejects(() => reader.read(), ApiError);
+  }
+});

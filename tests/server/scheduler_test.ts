@@ -1,0 +1,69 @@
+// Long work shares one budget and lets sockets in. Counted, not timed.
+
+import { assert, assertEquals } from "@std/assert";
+import { BUDGET_MS, Scheduler, scheduler } from "../../server/scheduler.ts";
+import { Pacer } from "../../server/service/pacer.ts";
+
+/** Runs a slice for each letter, capitals in the prompt lane. Returns their order, with `|` for a poll. */
+function traceOf(slices: string, eachMs: number): string {
+  let [nowMs, trace] = [0, ""];
+  const due: (() => void)[] = [];
+  const later = (callback: () => void) => void due.push(callback);
+  const subject = new Scheduler({
+    nowMs: () => nowMs,
+    afterMicrotasks: later,
+    afterTurn: later,
+    afterPoll: (callback) => {
+      trace += "|";
+      later(callback);
+    },
+  });
+  for (const name of slices) {
+    subject.defer(() => {
+      assert(!subject.isSpent);
+      trace += name;
+      nowMs += eachMs;
+    }, name < "a" ? "prompt" : "bulk");
+  }
+  for (const callback of due) callback();
+  assert(subject.isSpent);
+  return trace;
+}
+
+Deno.test("all slices share one budget between two polls", () => {
+  assertEquals(traceOf("abcde", BUDGET_MS / 2), "ab|cd|e");
+});
+
+Deno.test("the lanes take turns", () => {
+  assertEquals(traceOf("abcXY", BUDGET_MS), "X|a|Y|b|c|");
+});
+
+Deno.test("a socket is read after a few slices, however many tasks run", async () => {
+  using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  using client = await Deno.connect({ hostname: "127.0.0.1", port: listener.addr.port });
+  using server = await listener.accept();
+  let [slices, isRead] = [0, false];
+  const read = server.read(new Uint8Array(1)).then(() => isRead = true);
+  await Promise.all(Array.from({ length: 32 }, async () => {
+    for (await scheduler.pause(); !isRead; await scheduler.pause()) {
+      if (++slices === 2) void client.write(new Uint8Array(1));
+      for (const endMs = performance.now() + BUDGET_MS; performance.now() < endMs;);
+    }
+  }));
+  await read;
+  assert(slices < 30, `${slices} slices`);
+});
+
+Deno.test("steps run at once until they take long, and keep the order of their client", async () => {
+  let nowMs = 0;
+  const pacer = new Pacer(() => nowMs);
+  const [busy, ran] = [{}, [] as string[]];
+  pacer.run(() => nowMs += 2 * BUDGET_MS, busy);
+  pacer.run(() => ran.push("second"), busy);
+  nowMs += 2 * BUDGET_MS;
+  pacer.run(() => ran.push("third"), busy);
+  pacer.run(() => ran.push("other"));
+  assertEquals(ran, ["other"]);
+  await new Promise<void>((resolve) => pacer.run(resolve, busy));
+  assertEquals(ran, ["other", "second", "third"]);
+});
