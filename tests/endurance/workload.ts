@@ -16,6 +16,8 @@ export const LEDGER_PREFIXES: readonly string[] = ["data/", "deno/data/"];
 /** The prefixes whose keys workloads judge themselves. */
 export const OWN_PREFIXES: readonly string[] = ["own/", "deno/own/", "raftkv/"];
 
+const REST_MS_MAX = 3_000;
+
 /** One kind of program. */
 export interface Workload {
   /** The number of concurrent users. Three cover all transports. */
@@ -57,7 +59,10 @@ export async function drive(step: () => Promise<void>, options: DriveOptions): P
   let isOver = false;
   let lastFailure = "none";
   const repeat = async () => {
-    while (!isOver) {
+    for (let restMs = 0; !isOver;) {
+      await delay(pauseMs() + restMs, null, ending.aborted ? {} : { signal: ending })
+        .catch(() => {});
+      const startMs = performance.now();
       try {
         await step();
         onStep("ok");
@@ -67,7 +72,8 @@ export async function drive(step: () => Promise<void>, options: DriveOptions): P
         lastFailure = error.message;
         onStep(`${error.code} (${error.outcome})`);
       }
-      await delay(pauseMs(), null, ending.aborted ? {} : { signal: ending }).catch(() => {});
+      // Slow answers slow the user down: work that it has given up would otherwise pile up.
+      restMs = Math.min(REST_MS_MAX, performance.now() - startMs);
     }
   };
   const steps = repeat();
