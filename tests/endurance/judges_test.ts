@@ -135,12 +135,10 @@ Deno.test("an election fails unless a fault explains it", async () => {
 
 Deno.test("memory fails above its bound, and if it was never measured", () => {
   const judge = new MemoryJudge();
-  const report = (bytes: number) => judge.onMetrics(`process_resident_memory_bytes ${bytes}\n`);
-  assertThrows(() => judge.onMetrics(""), Error, "lack");
   assertThrows(() => judge.onEnd(), Error, "No node");
-  report(BOUND_BYTES);
+  judge.onSample(BOUND_BYTES);
   judge.onEnd();
-  assertThrows(() => report(BOUND_BYTES + 1), Error, "above its bound");
+  assertThrows(() => judge.onSample(BOUND_BYTES + 1), Error, "above its bound");
 });
 
 Deno.test("a log fails with an error or a stray line, but not with a warning", () => {

@@ -55,6 +55,9 @@ if (journal.findings.size === 0) {
     console.log([`\nLast lines of ${name}:`, ...lines.slice(-8)].join("\n"));
   }
   console.log(`\nSeed ${seed} failed in round ${round}:`);
+  console.log(
+    `(load average ${Deno.loadavg()[0]?.toFixed(1)} on ${navigator.hardwareConcurrency} cores)`,
+  );
   for (const [source, finding] of journal.findings) console.log(`- ${source}: ${finding}`);
 }
 // After a failure, users may still wait for nodes that are gone.

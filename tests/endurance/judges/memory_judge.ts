@@ -13,21 +13,19 @@ export const QUOTA_BYTES: number = 128 * MIB;
 /** The manual's bound of resident memory. */
 export const BOUND_BYTES: number = 256 * MIB + 4 * QUOTA_BYTES;
 
-/** The most memory that any node has reported. */
+/** The most memory that any node has used. */
 export class MemoryJudge {
   #peakBytes = 0;
 
-  /** Notes the response of a node to `/metrics`; throws if the node is above its bound. */
-  onMetrics(text: string): void {
-    const residentBytes = Number(/^process_resident_memory_bytes (\d+)$/m.exec(text)?.[1]);
-    assert(residentBytes > 0, "The metrics lack the resident memory");
+  /** Notes the memory of a node; throws if it is above the bound. */
+  onSample(residentBytes: number): void {
     this.#peakBytes = Math.max(this.#peakBytes, residentBytes);
     assert(residentBytes <= BOUND_BYTES, `A node is above its bound: ${this}`);
   }
 
   /** Throws if no node was ever measured. */
   onEnd(): void {
-    assert(this.#peakBytes > 0, "No node has reported its memory");
+    assert(this.#peakBytes > 0, "No node was measured");
   }
 
   toString(): string {

@@ -1,6 +1,6 @@
 /**
- * The cluster of a run: three processes that reach each other through relays, under the eyes of the
- * judges of logs, elections and memory.
+ * The cluster of a run: three processes that reach each other through relays. It passes their logs,
+ * elections and memory to the judges.
  *
  * @module
  */
@@ -168,17 +168,14 @@ export class Site implements AsyncDisposable {
   }
 
   #sample(): void {
-    const headers = { authorization: `Bearer ${this.installation.rootToken}` };
     for (const node of this.#judged) {
       if (node.hasEnded) {
         this.#journal.fail(`process of ${node.id}`, "It ended by itself");
         this.#crash.resolve();
       } else if (node.isRunning) {
-        fetch(`${node.url}/metrics`, { headers }).then(async (response) => {
-          const text = await response.text();
-          if (!response.ok) return;
-          this.#journal.judge(`memory of ${node.id}`, () => this.memory.onMetrics(text));
-        }).catch(() => {/* The node is starting, or was just killed. */});
+        residentBytesOf(node, this.installation.rootToken).then((bytes) =>
+          this.#journal.judge(`memory of ${node.id}`, () => this.memory.onSample(bytes))
+        ).catch(() => {/* The node is starting, or was just killed. */});
       }
     }
   }
@@ -188,6 +185,21 @@ export class Site implements AsyncDisposable {
     await node[Symbol.asyncDispose]();
     if (node.stray.length > 0) this.#journal.fail(`output of ${node.id}`, node.stray.join("\n"));
   }
+}
+
+/** Returns the peak so far where the kernel keeps it, else what the node reports now. */
+async function residentBytesOf({ pid, url }: ServedNode, token: string): Promise<number> {
+  if (Deno.build.os === "linux") {
+    return 1_024 * numberIn(await Deno.readTextFile(`/proc/${pid}/status`), /^VmHWM:\s+(\d+)/m);
+  }
+  const metrics = await fetch(`${url}/metrics`, { headers: { authorization: `Bearer ${token}` } });
+  return numberIn(await metrics.text(), /^process_resident_memory_bytes (\d+)/m);
+}
+
+function numberIn(text: string, pattern: RegExp): number {
+  const match = pattern.exec(text);
+  assert(match !== null);
+  return Number(match[1]);
 }
 
 function urlOf(port: number): string {

@@ -16,6 +16,7 @@ export const UPKEEP: Workload = {
     async step(user) {
       const { kv, draw } = user;
       assertEquals((await kv.status()).nodes.length, 3);
+      await user.fetch("/metrics");
       if (draw.chance(0.2)) await user.fetch("/v1/snapshot?timeout=30s", { method: "POST" });
       if (draw.chance(0.05)) await user.fetch("/v1/snapshot?timeout=30s");
       // So seldom that the history also reaches its own limit in a long run.
