@@ -14,19 +14,27 @@ import {
   type MessageCodec,
   SNAPSHOT_READ,
 } from "@raftkv/core/kv-connect";
-import type { HttpRequest, HttpResponse } from "@raftkv/server/listener";
+import {
+  ByteBudget,
+  type HttpRequest,
+  type HttpResponse,
+  SMALL_REQUEST_BYTES,
+} from "@raftkv/server/listener";
 import { reasonOf } from "../failures.ts";
 import type { ClientPool } from "./client_pool.ts";
 import { type Failure, failureResponse, textResponse } from "./failure_response.ts";
 import { parseRoute, type Route } from "./route.ts";
 
 const STOPPING = "The proxy is stopping.";
+/** The size of the large requests that may wait for the cluster. Programs repeat further ones. */
+const PENDING_BYTES_MAX = 33_554_432;
 
 /** The handler of a proxy. */
 export class Forwarder {
   readonly #clients: ClientPool;
   readonly #onUnavailable: (reason: string) => void;
   readonly #pending = new Set<Promise<HttpResponse>>();
+  readonly #budget = new ByteBudget(PENDING_BYTES_MAX);
   #isClosing = false;
 
   /** @param onUnavailable Receives the reason of a timeout, and of a failure that the program cannot be told. */
@@ -41,7 +49,9 @@ export class Forwarder {
     if (request.path === "/livez") return textResponse(200, "ok\n");
     const route = parseRoute(request);
     if (route instanceof ApiError) return failureResponse(route);
-    const response = this.#forward(route, request);
+    const forward = () => this.#forward(route, request);
+    const { length } = request.body;
+    const response = length > SMALL_REQUEST_BYTES ? this.#budget.hold(length, forward) : forward();
     this.#pending.add(response);
     try {
       return await response;
@@ -156,7 +166,7 @@ export class Forwarder {
 
   /** Returns the failure for an error. `outcome` is that of a request that was interrupted. */
   #failureOf(error: unknown, outcome: Outcome): Failure {
-    if (error instanceof KvError) return error;
+    if (error instanceof KvError || error instanceof ApiError) return error;
     return this.#isClosing
       ? new ApiError("stopping", STOPPING, outcome)
       : new ApiError("internal", reasonOf(error), outcome);

@@ -6,7 +6,8 @@
  */
 
 import type { Caller, KvRecord } from "@raftkv/core/kv";
-import { ifNoneMatch } from "@std/http/etag";
+import { ApiError } from "@raftkv/core/api";
+import { failsIfMatch, isUnchanged } from "./entity_tags.ts";
 import { etagOf, httpHandler, replyExecuted, requestFields, type RouteHandler } from "./handler.ts";
 import type { HttpRequest, HttpResponse } from "./message.ts";
 import type { KvService } from "../service/kv_service.ts";
@@ -32,7 +33,10 @@ export const keyHandler: RouteHandler =
     const { result: found, served } = await execute(service, findCall(get.parse(fields)), caller);
     const { record, revision } = found;
     const etag = etagOf(record.modRevision);
-    if (!ifNoneMatch(request.headers.get("if-none-match") ?? null, etag)) {
+    if (failsIfMatch(request, etag)) {
+      throw new ApiError("precondition_failed", `Its revision is ${record.modRevision}.`);
+    }
+    if (isUnchanged(request, etag)) {
       return replyUnchanged(service, { etag, revision, served });
     }
     if (!acceptsType(request, "application/octet-stream")) {

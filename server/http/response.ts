@@ -120,9 +120,12 @@ export function acceptsType(
   type: string,
   { usual = "application/json" }: { readonly usual?: string } = {},
 ): boolean {
-  const accept = headers.get("accept")?.toLowerCase() ?? "";
+  const accept = headers.get("accept")?.slice(0, ACCEPT_LENGTH_MAX).toLowerCase() ?? "";
   // Most clients send one type: to parse every list would take a tenth of the time of a read.
   if (accept === type) return true;
   if (!accept.includes(type)) return false;
   return accepts({ headers: new Headers({ accept }) }, type, usual) === type;
 }
+
+/** The part of `Accept` and `Accept-Encoding` that the node reads. Each item costs microseconds. */
+export const ACCEPT_LENGTH_MAX = 2_048;

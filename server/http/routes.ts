@@ -83,6 +83,7 @@ export interface RouteDescription {
 const KEY_RESPONSES = {
   handler: keyHandler,
   headers: {
+    "If-Match": "Entity tags: the response is 412 if none of them is that of the key.",
     "If-None-Match": "Entity tags: the response is 304 if one of them is that of the key.",
     Accept: "`application/octet-stream` for the bytes of the value.",
   },

@@ -6,14 +6,24 @@
 
 import { Buffer } from "node:buffer";
 import { Duplex } from "node:stream";
-import { type ByteStream, type Connection, end, writeAll } from "./connection.ts";
+import { scheduler } from "../scheduler.ts";
+import {
+  type ByteStream,
+  type Connection,
+  type ConnectionOptions,
+  end,
+  writeAll,
+} from "./connection.ts";
 
-/** The stream of a connection that no longer speaks HTTP/1.1. Its protocol sets the limits. */
+/** The stream of a connection that no longer speaks HTTP/1.1. */
 export class ConnectionSocket extends Duplex implements Connection {
   readonly waitingSinceMs = Infinity;
-  readonly heldBytes = 0;
-  readonly deadlineMs = Infinity;
+  heldBytes = 0;
+  deadlineMs = Infinity;
   readonly #stream: ByteStream;
+  #options: Omit<ConnectionOptions, "handle"> | null = null;
+  /** The bytes since the last message or pause. */
+  #unpausedBytes = 0;
   #space = new Uint8Array(SPACE_BYTES);
 
   /** @param received Bytes that were read from the connection and belong to the new protocol. */
@@ -23,8 +33,27 @@ export class ConnectionSocket extends Duplex implements Connection {
     if (received.length > 0) this.unshift(received);
   }
 
+  /** Subjects unfinished messages to the limits of requests. The protocol then reports their ends. */
+  limitMessages(options: Omit<ConnectionOptions, "handle">): void {
+    this.#options = options;
+  }
+
+  /** Notes that a message has arrived whole. */
+  onMessage(): void {
+    this.heldBytes = this.#unpausedBytes = 0;
+    this.deadlineMs = Infinity;
+  }
+
+  /** Notes that some of the bytes belong to no message. */
+  onControlFrame(sizeBytes: number): void {
+    this.heldBytes = Math.max(0, this.heldBytes - sizeBytes);
+    if (this.heldBytes <= SMALL_BYTES) this.deadlineMs = Infinity;
+  }
+
   expire(): void {
-    this.destroy();
+    // It is no fault of the client if the node does not read.
+    if (this.isPaused()) this.deadlineMs += this.#options!.limits.requestMsMax;
+    else this.destroy();
   }
 
   close(): void {}
@@ -43,8 +72,22 @@ export class ConnectionSocket extends Duplex implements Connection {
       else if (sizeBytes <= SPACE_BYTES && this.#space.length > SPACE_BYTES) {
         this.#space = new Uint8Array(SPACE_BYTES);
       }
-      this.push(bytes);
+      if (!this.#countReceived(sizeBytes)) return this.push(bytes);
+      return scheduler.pause().then(() => this.push(bytes));
     }).catch((error: Error) => this.destroy(error));
+  }
+
+  /** Returns whether the bytes must wait for a slice of the scheduler. */
+  #countReceived(sizeBytes: number): boolean {
+    if (this.#options === null) return false;
+    const { clock, limits, onReceived } = this.#options;
+    if ((this.heldBytes += sizeBytes) > SMALL_BYTES) {
+      this.deadlineMs = Math.min(this.deadlineMs, clock.nowMs + limits.requestMsMax);
+      onReceived?.(sizeBytes);
+    }
+    const mustPause = this.#unpausedBytes > SMALL_BYTES;
+    this.#unpausedBytes = (mustPause ? 0 : this.#unpausedBytes) + sizeBytes;
+    return mustPause;
   }
 
   override _write(bytes: Uint8Array, _encoding: string, onDone: Done): void {
@@ -67,6 +110,8 @@ export class ConnectionSocket extends Duplex implements Connection {
 
 type Done = (error?: Error | null) => void;
 
+/** An unfinished message up to this size has no deadline. */
+const SMALL_BYTES = 16_384;
 /** The space for one read of a connection that sends little. */
 const SPACE_BYTES = 4_096;
 const LARGE_SPACE_BYTES = 65_536;

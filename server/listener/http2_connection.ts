@@ -36,6 +36,7 @@ export class Http2Connection implements Connection {
   /** The number of handlers at work. One whose client has reset its stream still counts. */
   #handling = 0;
   #lastId = 0;
+  #reader: FrameReader | null = null;
   /** The bytes of bodies that the connection's window has not got back. */
   #receivedBytes = 0;
   #state: "open" | "closing" | "ended" = "open";
@@ -60,7 +61,7 @@ export class Http2Connection implements Connection {
   }
 
   get heldBytes(): number {
-    return this.#host.heldBytes + this.#output.sizeBytes;
+    return this.#host.heldBytes + this.#output.sizeBytes + (this.#reader?.heldBytes ?? 0);
   }
 
   get deadlineMs(): number {
@@ -81,7 +82,7 @@ export class Http2Connection implements Connection {
   async serve(received: Uint8Array): Promise<void> {
     const { headerBytesMax } = this.#host.limits;
     // Headers somewhat beyond the limit still get their 431.
-    const reader = new FrameReader(received, 4 * headerBytesMax);
+    const reader = this.#reader = new FrameReader(received, 4 * headerBytesMax);
     this.#output.frame({ type: FRAME.settings, flags: 0, streamId: 0 }, OWN_SETTINGS);
     this.#output.control({ type: FRAME.windowUpdate, streamId: 0 }, [WINDOW_BYTES]);
     try {

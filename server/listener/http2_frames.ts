@@ -85,6 +85,11 @@ export class FrameReader {
     this.#end = received.length;
   }
 
+  /** The size of a header block whose end has not arrived. */
+  get heldBytes(): number {
+    return this.#block?.sizeBytes ?? 0;
+  }
+
   /** Returns the space for the next read. */
   space(): Uint8Array {
     this.#bytes.copyWithin(0, this.#start, this.#end);

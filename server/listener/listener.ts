@@ -150,9 +150,11 @@ class PortListener implements Listener {
     const connection = new Http1Connection(stream, options);
     this.#connections.add(connection);
     let isHandedOver = false;
-    const socketOf = (received: Uint8Array) => {
+    const socketOf = (isPeer: boolean) => {
       isHandedOver = true;
-      return this.#socketOf(stream, received);
+      const socket = this.#socketOf(stream, connection.rest());
+      if (!isPeer) socket.limitMessages(options);
+      return socket;
     };
     try {
       const request = await connection.serve();
@@ -163,8 +165,9 @@ class PortListener implements Listener {
         await http2.serve(connection.rest()).finally(() => this.#connections.delete(http2));
       } else if (request !== null) {
         request.address = address;
-        const refusal = (request.path === PEER_PATH ? peerFailure : clientFailure) ??
-          this.#webSockets.accept(request, () => socketOf(connection.rest()));
+        const isPeer = request.path === PEER_PATH;
+        const refusal = (isPeer ? peerFailure : clientFailure) ??
+          this.#webSockets.accept(request, () => socketOf(isPeer));
         if (refusal !== null) await connection.refuse(refusal);
       }
     } catch {
@@ -197,7 +200,11 @@ function openPort({ host, port }: ListenerOptions): Deno.TcpListener {
 const PROBES: ReadonlySet<string> = new Set(["/livez", "/readyz"]);
 
 /** The errors of `accept` for a client that has gone already. They say nothing about the next one. */
-const CLIENT_ERRORS = [Deno.errors.NotConnected, Deno.errors.ConnectionAborted, Deno.errors.ConnectionReset];
+const CLIENT_ERRORS = [
+  Deno.errors.NotConnected,
+  Deno.errors.ConnectionAborted,
+  Deno.errors.ConnectionReset,
+];
 
 /** The pause after another error, so that one that stays does not take the processor. */
 const ACCEPT_PAUSE_MS = 100;

@@ -52,6 +52,11 @@ export class WebSocketServer {
     const socket = socketOf();
     server.handleUpgrade(incoming as unknown as IncomingMessage, socket, NO_BYTES, (webSocket) => {
       if (isPeer) return this.#options.onPeerSocket(peerSocketOf(webSocket));
+      const onControlFrame = ({ length }: Uint8Array) =>
+        socket.onControlFrame(CONTROL_HEAD_BYTES + length);
+      webSocket.on("message", () => socket.onMessage());
+      webSocket.on("ping", onControlFrame);
+      webSocket.on("pong", onControlFrame);
       this.#watchOver(webSocket);
       this.#options.onClientSocket(clientSocketOf(webSocket), request);
     });
@@ -131,5 +136,8 @@ function serverOf(maxPayload: number): Server {
 
 /** The time limit for the other side to close a WebSocket, in milliseconds. */
 const CLOSE_MS_MAX = 1_000;
+
+/** The head of a client's ping or pong, with its mask (RFC 6455, section 5.2). */
+const CONTROL_HEAD_BYTES = 6;
 
 const NO_BYTES = new Uint8Array();

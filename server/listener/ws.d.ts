@@ -14,7 +14,9 @@ export interface ServerOptions {
 }
 
 export type WebSocket = PeerSocketLike & {
-  on(event: "message" | "pong" | "close", listener: () => void): void;
+  on(event: "message" | "close", listener: () => void): void;
+  /** Listens to a control frame. */
+  on(event: "ping" | "pong", listener: (payload: Uint8Array) => void): void;
   send(text: string): void;
   close(code: number, reason: string): void;
   pause(): void;

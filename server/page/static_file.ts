@@ -7,10 +7,10 @@
 import { createHash } from "node:crypto";
 import { extname } from "node:path";
 import { gunzipSync } from "node:zlib";
-import { ifNoneMatch } from "@std/http/etag";
 import { acceptsEncodings } from "@std/http/negotiation";
+import { isUnchanged } from "../http/entity_tags.ts";
 import type { HttpHandler, HttpRequest } from "../http/message.ts";
-import { replyBytes } from "../http/response.ts";
+import { ACCEPT_LENGTH_MAX, replyBytes } from "../http/response.ts";
 import type { KvService } from "../service/kv_service.ts";
 
 const CONTENT_TYPES: Readonly<Record<string, string>> = {
@@ -60,7 +60,7 @@ export function staticFile(service: KvService, { name, packed }: StaticFile): Ht
       "content-security-policy": CONTENT_SECURITY_POLICY,
       "referrer-policy": "no-referrer",
     };
-    if (!ifNoneMatch(request.headers.get("if-none-match") ?? null, etag)) {
+    if (isUnchanged(request, etag)) {
       return { ...replyBytes(service, "", { type, headers }), status: 304, body: null };
     }
     if (!acceptsGzip(request)) {
@@ -71,7 +71,7 @@ export function staticFile(service: KvService, { name, packed }: StaticFile): Ht
 }
 
 function acceptsGzip(request: HttpRequest): boolean {
-  const accepted = request.headers.get("accept-encoding");
+  const accepted = request.headers.get("accept-encoding")?.slice(0, ACCEPT_LENGTH_MAX);
   if (!accepted) return false;
   const headers = new Headers({ "accept-encoding": accepted });
   return acceptsEncodings({ headers }, "gzip", "identity") === "gzip";

@@ -142,3 +142,36 @@ Deno.test("whoever gives up a lock is told soon, even if the claim cannot be wit
 function json(body: unknown, status = 200): Promise<Response> {
   return Promise.resolve(Response.json(body, { status }));
 }
+
+/** Connects to two nodes, without delays between attempts. Each request takes a second. */
+function hurried(fetch: (url: string) => Promise<Response>) {
+  let nowMs = 0;
+  const after = (delayMs: number, ring: () => void) => {
+    if (delayMs === 0) queueMicrotask(ring);
+    return () => {};
+  };
+  return connect({
+    ...{ endpoints: ["http://n1.test", "http://n2.test"], discover: false, random: () => 0 },
+    timers: { nowMs: () => nowMs, after },
+    fetch: (url) => (nowMs += 1_000, fetch(url)),
+  });
+}
+
+Deno.test("a timeout keeps the reason of a node, although a later attempt has none", async () => {
+  const codes = ["members_outdated"];
+  await using kv = hurried((url) => {
+    const code = url.includes("/v1/kv") && codes.shift() || "timeout";
+    return json({ error: { code, message: code, retryable: true, outcome: "not_applied" } }, 503);
+  });
+  await assertRejects(() => kv.get("a", { timeoutMs: 9_000 }), KvError, "members_outdated");
+});
+
+Deno.test("the only attempt of an administrative request has all its time", async () => {
+  const timeouts: (string | null)[] = [];
+  await using kv = hurried((url) => {
+    if (url.includes("/roles")) timeouts.push(new URL(url).searchParams.get("timeout"));
+    return json({}, 400);
+  });
+  await assertRejects(() => kv.auth.deleteRole("r", { timeoutMs: 30_000 }), KvError);
+  assertEquals(timeouts, ["27000ms"]);
+});

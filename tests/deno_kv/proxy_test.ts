@@ -183,3 +183,16 @@ Deno.test("a wrong flag ends the proxy before it listens", async () => {
     assertEquals([code, stdout], [2, ""], flag);
   }
 });
+
+Deno.test("large requests beyond 32 MiB are told to retry, and small ones pass", async () => {
+  const answer = Promise.withResolvers<Uint8Array>();
+  const client = { write: () => answer.promise } as unknown as KvConnectClient;
+  const forwarder = new Forwarder(new ClientPool(() => client), () => {});
+  const request = { method: "POST", path: WRITE, query: "", headers: new Map(), failure: null };
+  const send = async (body: Uint8Array) => (await forwarder.handle({ ...request, body })).status;
+  const large = new Uint8Array(1_048_576);
+  const statuses = Promise.all([...Array(33).fill(large), new Uint8Array(100)].map(send));
+  answer.resolve(new Uint8Array());
+  assertEquals(await statuses, [...Array(32).fill(200), 503, 200]);
+  assertEquals(await send(large), 200);
+});

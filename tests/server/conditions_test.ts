@@ -110,3 +110,14 @@ Deno.test("a condition in a header is refused where it would be ignored, and not
   assert(ways.includes(`post /v1/increment: ${inTxn}`));
   assert(ways.includes("post /v1/txn: Put the condition into the field compare."));
 });
+
+Deno.test("a read compares If-Match strongly, and before If-None-Match", async () => {
+  const app = appUnderTest();
+  await write(app, "/v1/kv/a", {});
+  const get = (tags: string, more = {}) =>
+    app.request("/v1/kv/a", { headers: { "if-match": tags, ...more } });
+  for (const tags of ["*", '"2"', '"1" , "2"']) assertEquals((await get(tags)).status, 200);
+  for (const tags of ['"1"', 'W/"2"']) {
+    await assertFailure(await get(tags, { "if-none-match": "*" }), 412, "precondition_failed");
+  }
+});

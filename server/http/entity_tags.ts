@@ -1,0 +1,24 @@
+/**
+ * Evaluates the conditions of a `GET` (RFC 9110, section 13.1) in linear time.
+ *
+ * @module
+ */
+
+import type { HttpRequest } from "./message.ts";
+
+/** Whether a request has an `If-Match` that this strong entity tag does not satisfy. */
+export function failsIfMatch({ headers }: HttpRequest, etag: string): boolean {
+  const condition = headers.get("if-match");
+  return condition !== undefined && !matches(condition, [etag]);
+}
+
+/** Whether `If-None-Match` says that the client has the content with this entity tag. */
+export function isUnchanged({ headers }: HttpRequest, etag: string): boolean {
+  const condition = headers.get("if-none-match");
+  if (condition === undefined) return false;
+  return matches(condition, [etag, etag.startsWith("W/") ? etag.slice(2) : `W/${etag}`]);
+}
+
+function matches(condition: string, tags: readonly string[]): boolean {
+  return condition === "*" || condition.split(",").some((tag) => tags.includes(tag.trim()));
+}
