@@ -53,7 +53,7 @@ async function fillAndInstall(
   let writes = 0;
   const write = async () => {
     for (;;) {
-      const prefix = `${writes++}/`;
+      const prefix = `${writes >> 4}/${writes++ % 16}/`;
       const puts = Array.from({ length: keysPerWrite }, (_, at) => put(`${prefix}${at}`, value));
       await kv.txn().then(...puts).commit();
     }
@@ -67,7 +67,7 @@ async function fillAndInstall(
   const leader = await cluster.leader();
   const follower = cluster.nodes.find((node) => node !== leader)!;
   await follower.stop();
-  for (let at = 0; at < writes; at++) await kv.deleteRange({ prefix: `${at}/` });
+  for (let at = 0; at <= writes >> 4; at++) await kv.deleteRange({ prefix: `${at}/` });
   await fill();
   follower.start();
   await cluster.settled();

@@ -71,6 +71,8 @@ spec:
             - { name: RAFTKV_TLS_CA, value: /raftkv/secret/ca.crt }
             - { name: RAFTKV_TLS_CERT, value: /raftkv/secret/node.crt }
             - { name: RAFTKV_TLS_KEY, value: /raftkv/secret/node.key }
+            # The quota follows this. Keep it equal to the requested memory, which no cgroup shows.
+            - { name: RAFTKV_MEMORY_BYTES, value: "1073741824" }
             # For the command line in a pod.
             - { name: RAFTKV_ENDPOINTS, value: $(RAFTKV_ADVERTISE) }
             - { name: RAFTKV_CACERT, value: /raftkv/secret/ca.crt }

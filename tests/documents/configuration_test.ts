@@ -4,6 +4,7 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { loadNodeConfig, NODE_SETTINGS, type NodeConfig, variableOf } from "@raftkv/server";
 import { rowsOf } from "./tables.ts";
+import { retentionOf } from "../../server/config/memory_settings.ts";
 
 const DOCUMENT = Deno.readTextFileSync(new URL("../../docs/configuration.md", import.meta.url));
 const SETTINGS = rowsOf(DOCUMENT).filter((cells) => cells.length === 4);
@@ -14,7 +15,13 @@ const SETTINGS = rowsOf(DOCUMENT).filter((cells) => cells.length === 4);
 function load(flags: Readonly<Record<string, string>>): Omit<NodeConfig, "id"> {
   const { id: _, ...config } = loadNodeConfig({ flags, env: {}, file: null });
   // The log and the node apply these defaults, not the configuration.
-  return { logLevel: "info", clusterVersionMax: STATE_VERSIONS.latest, ...config };
+  const { ageMsMax, revisionsMax, bytesMax } = retentionOf(config);
+  const history = {
+    historyMsMax: ageMsMax,
+    historyRevisionsMax: revisionsMax,
+    historyBytesMax: bytesMax,
+  };
+  return { ...history, logLevel: "info", clusterVersionMax: STATE_VERSIONS.latest, ...config };
 }
 
 /** Returns the values of the settings for which the document gives no default. */
@@ -34,6 +41,8 @@ function unset(): Readonly<Record<string, unknown>> {
     "tls-key": tls?.key ?? null,
     "tls-ca": tls?.ca ?? null,
     "lease-drift-ms": timing.leaseDriftMs ?? null,
+    "memory-bytes": load({}).memoryBytes ?? null,
+    "quota-bytes": load({}).quotaBytes ?? null,
     "cors-origin": corsOrigins,
   };
 }

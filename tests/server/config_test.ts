@@ -86,6 +86,12 @@ Deno.test("flags go before the environment, the environment before the file, for
     "election-timeout-ms-max": ["5001", "5002", "5003"],
     "lease-drift-ms": ["1", "2", "3"],
     "snapshot-log-bytes-min": ["1", "2", "3"],
+    "cluster-version-max": ["2", "3", "2"],
+    "memory-bytes": ["2000001", "2000002", "2000003"],
+    "quota-bytes": ["2000001", "2000002", "2000003"],
+    "history-ms-max": ["60001", "60002", "60003"],
+    "history-revisions-max": ["1", "2", "3"],
+    "history-bytes-max": ["1", "2", "3"],
     "connections-max": ["1", "2", "3"],
     "header-bytes-max": ["20001", "20002", "20003"],
     "headers-ms-max": ["1", "2", "3"],
@@ -121,7 +127,7 @@ Deno.test("flags go before the environment, the environment before the file, for
     assertEquals(shown, alone, name);
     assertEquals(
       new Set([...shown, name.startsWith("tls-") ? JSON.stringify(load({})) : show({})]).size,
-      name === "secret" ? 3 : 4,
+      name === "secret" || name === "cluster-version-max" ? 3 : 4,
     );
   }
 });

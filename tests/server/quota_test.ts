@@ -84,7 +84,7 @@ Deno.test("a full store says so on every interface, and serves all that does not
   await fill(kv);
   assertEquals((await send(kv, "/v1/kv/a", { method: "PUT", body: '{"value":1}' }))[0], 507);
   assertEquals((await send(kv, "/v1/leases", grant))[0], 507);
-  await using socket = await connect(`${kv.node.url.replace("http", "ws")}/v1/ws`);
+  await using socket = await connect(kv.node.url);
   assertEquals((await socket.ask({ op: "put", key: "a", value: 1 })).error.code, "quota_exceeded");
   using builtIn = await openRemote(kv.node.url);
   using own = await openKv({ endpoints: [kv.node.url] });
