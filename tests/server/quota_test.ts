@@ -80,7 +80,7 @@ Deno.test("a full store says so on every interface, and serves all that does not
   const named = { method: "PUT", body: '{"value":1}', headers: { "idempotency-key": "first" } };
   assertEquals((await send(kv, "/v1/kv/named", named))[0], 200);
   const grant = { method: "POST", body: '{"ttl":600}' };
-  const lease = JSON.parse((await send(kv, "/v1/leases", grant))[1]).id;
+  const lease = JSON.parse((await send(kv, "/v1/leases", grant))[1]).lease;
   await fill(kv);
   assertEquals((await send(kv, "/v1/kv/a", { method: "PUT", body: '{"value":1}' }))[0], 507);
   assertEquals((await send(kv, "/v1/leases", grant))[0], 507);
