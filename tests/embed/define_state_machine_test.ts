@@ -1,6 +1,7 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import type { Entry, LogIndex, Term } from "@raftkv/core/raft";
 import { DecodeError } from "@raftkv/core/codec";
+import { verifiedSlices } from "@raftkv/core/replica";
 import { Cluster } from "@raftkv/sim";
 import { CommandRefused, defineStateMachine, RaftKV } from "@raftkv/embed";
 import { Ports } from "../process/ports.ts";
@@ -150,4 +151,20 @@ Deno.test("three nodes keep a machine together, whoever is asked and whoever lea
   }
   await third.close();
   await Deno.remove(directory, { recursive: true });
+});
+
+Deno.test("the verifier refuses a snapshot that the program cannot restore, and changes no state", () => {
+  const machineOf = (state: string) =>
+    defineStateMachine({
+      initial: () => state,
+      apply: (state: string) => ({ state, result: null }),
+      query: (state: string) => state,
+      snapshot: (state) => new TextEncoder().encode(state),
+      restore: (bytes) => `${BigInt(new TextDecoder().decode(bytes))}`,
+    }).create();
+  const machine = machineOf("1");
+  const verify = (state: string) => [...verifiedSlices(machineOf(state).snapshot(), machine)];
+  verify("2");
+  assertThrows(() => verify("two"), DecodeError, "cannot restore");
+  assertEquals(machine.state, "1");
 });
