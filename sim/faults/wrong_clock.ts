@@ -14,7 +14,7 @@ export const WRONG_CLOCK: FaultClass = {
   what: "system clocks are up to 12 hours wrong until they are corrected",
   begin(phase) {
     const { world } = phase;
-    phase.every(phase.between(3_000, 30_000), () => {
+    phase.every(phase.between(2_000, 20_000), () => {
       const leaders = world.nodes.filter(({ isLeader }) => isLeader);
       const nodes = phase.oneOf([leaders, [phase.anyNode()], [...world.nodes]]);
       const aheadMs = phase.oneOf([1, 1, -1]) * Math.floor(phase.between(5_000, 12 * HOUR_MS));

@@ -63,6 +63,16 @@ export function atomicWrite(client: KvClient): void {
   client.write({ checks, mutations });
 }
 
+/** Writes new keys with one deadline. Some outlive the run, unless a clock that is ahead ends them. */
+export function expiringWrite(client: KvClient): void {
+  const expireAtMs = client.deadlineMs() + client.oneOf([0, 0, 60_000, 600_000]);
+  const mutations = Array.from({ length: client.sizes.upTo(3) }, (): KeyMutation => {
+    const value = { encoding: "bytes", value: client.filledValue(8) } as const;
+    return { kind: "set", key: keyOf(`deno/${client.uniqueName()}`), value, expireAtMs };
+  });
+  client.write({ checks: [], mutations });
+}
+
 function manySets(
   client: KvClient,
   { count, expireAtMs }: { readonly count: number; readonly expireAtMs: number },

@@ -7,7 +7,7 @@
 import { LIMITS, type Random } from "@raftkv/core";
 import type { Compare, Key, Operation } from "@raftkv/core/kv";
 import type { KvRequest } from "../history/mod.ts";
-import { atomicWrite } from "./atomic_writes.ts";
+import { atomicWrite, expiringWrite } from "./atomic_writes.ts";
 import { changeAuth } from "./auth_changes.ts";
 import { fillRange, longReply, wideTransaction } from "./bulk.ts";
 import {
@@ -62,7 +62,7 @@ export const ACTIONS: Readonly<
   lease_revoke: [{ weight: 1, happen: revoke }],
   compact: [{ weight: 1.5, happen: compact }],
   open_session: [{ weight: 1, happen: (client) => client.openSession() }],
-  atomic_write: [{ weight: 20, happen: atomicWrite }],
+  atomic_write: [{ weight: 30, happen: atomicWrite }, { weight: 10, happen: expiringWrite }],
   auth: [{ weight: 20, happen: changeAuth }],
   maintain: "leader",
   set_version: "leader",

@@ -25,6 +25,7 @@ import {
   type JournalEntry,
   type KvAnswer,
   type KvRequest,
+  LEASE_LATE_MS_MAX,
   type ReferenceExpiry,
   timelinePage,
   type TrueTime,
@@ -248,14 +249,16 @@ class KvWorkload implements Workload {
     this.#watchers.push(new Watcher(plan, options));
   }
 
-  /** Clients renew no leases any more: every lease must end, and soon. */
+  /** Clients renew no leases any more: every short lease must end, and soon. */
   #awaitLeases(): void {
     const { queue } = this.#world;
     const [leader] = this.#world.leaders();
     const machine = leader === undefined ? null : this.#world.node(leader.id).machine;
     const reader = machine as unknown as KvReader | null;
-    const isOver = queue.nowMs - this.#settledMs > LEASES_MS_MAX;
-    if (this.#requests.openCount === 0 && (isOver || reader?.leaseIds(0, 1).length === 0)) {
+    const left = reader?.leaseIds(0, Infinity);
+    const areLong = left?.every((id) => reader!.lease(id)!.ttlMs > LEASES_MS_MAX);
+    const waitMs = left?.length === 0 ? 0 : areLong ? LEASE_LATE_MS_MAX : LEASES_MS_MAX;
+    if (this.#requests.openCount === 0 && queue.nowMs - this.#settledMs > waitMs) {
       this.#leasesAreLeft = false;
       return;
     }

@@ -74,7 +74,7 @@ export const TIME: readonly Mutant[] = [
       harness: "sim",
       seeds: 2_000,
       plan: ["1 node", "upgrade"],
-      rules: ["I28", "I13", "I23"],
+      rules: ["I52", "I28", "I13", "I23"],
     },
   },
   {
