@@ -212,7 +212,7 @@ export class Connection {
    */
   #unlessUnread(call: ReadCall): ReadCall {
     const respond: ReadCall["respond"] = (reader, context) => {
-      if (this.#isUnread()) throw unread();
+      if (this.#isEnded || this.#isUnread()) throw unread();
       return call.respond(reader, context);
     };
     return { ...call, respond, client: this };
