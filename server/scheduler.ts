@@ -26,12 +26,18 @@ export interface EventLoop {
   readonly afterMicrotasks: (callback: () => void) => void;
   /** Calls back in the next turn, which may not poll the sockets. */
   readonly afterTurn: (callback: () => void) => void;
-  /** Calls back once the sockets have been polled. */
-  readonly afterPoll: (callback: () => void) => void;
+  /** Calls back once the sockets have been polled, and at the earliest after `restMs`. */
+  readonly afterPoll: (callback: () => void, restMs: number) => void;
 }
 
 /** The work between two polls. It is small because a write needs several polls on several nodes. */
 export const BUDGET_MS = 3;
+
+/**
+ * The scheduler rests for as long as a slice has overdrawn the budget, up to this time. A write then ends
+ * between two long slices, instead of meeting one at each of its polls.
+ */
+const REST_MS_MAX = 10;
 
 /** Runs slices one at a time, those of a lane in the order of their arrival. */
 export class Scheduler {
@@ -94,8 +100,8 @@ export class Scheduler {
     this.#leftMs = this.#endMs - this.#loop.nowMs();
     this.#endMs = -Infinity;
     if (this.#leftMs <= 0) {
+      this.#loop.afterPoll(this.#beginTurn, Math.min(-this.#leftMs, REST_MS_MAX));
       this.#leftMs = BUDGET_MS;
-      this.#loop.afterPoll(this.#beginTurn);
     } else if (--this.#turnSlices > 0) this.#beginSlice();
     else this.#loop.afterTurn(this.#beginTurn);
   };
@@ -114,5 +120,5 @@ export const scheduler: Scheduler = new Scheduler({
   nowMs: () => performance.now(),
   afterMicrotasks: (callback) => queueMicrotask(() => nextTick(callback)),
   afterTurn: afterAllReads,
-  afterPoll: (callback) => void setTimeout(callback, 0),
+  afterPoll: (callback, restMs) => void setTimeout(callback, restMs),
 });

@@ -1,5 +1,6 @@
 /**
- * The most expensive legal requests of each operation of HTTP and WebSocket.
+ * The most expensive requests of each operation of HTTP and WebSocket: legal ones, and those that fail
+ * their last check.
  *
  * @module
  */
@@ -16,7 +17,7 @@ export interface Case {
   readonly fields: Fields | ((store: Store) => Fields | Promise<Fields>);
   /** Whether a request uses up what was prepared: each client then sends one of its own. */
   readonly isOnce?: true;
-  /** The failure that a legal request may have. */
+  /** The failure that the request may have. */
   readonly failure?: string;
   /** The media type to ask for; such a case is for HTTP only. */
   readonly accept?: string;
@@ -88,6 +89,11 @@ export const CASES: Readonly<Record<string, readonly Case[]>> = {
   ],
   put: [
     { name: "dense", fields: { key: "put", value: DENSE_VALUE, prevKv: true } },
+    {
+      name: "too large",
+      fields: { key: "put", value: [DENSE_VALUE, " "] },
+      failure: "value_too_large",
+    },
     { name: "escaped", fields: { key: "put", value: ESCAPED_VALUE, prevKv: true } },
     { ...FULL_FRAME, fields: { key: "put", value: "v".repeat(1_400) } },
   ],
@@ -108,6 +114,21 @@ export const CASES: Readonly<Record<string, readonly Case[]>> = {
         success: times(OPERATIONS, (at) => ({
           put: { key: `txn/${at}`, value: DENSE_VALUE.slice(0, 6_000), ttl: 1, prevKv: true },
         })),
+      },
+    },
+    {
+      name: "duplicate key",
+      failure: "duplicate_key",
+      fields: {
+        success: times(
+          OPERATIONS,
+          (at) => ({
+            put: {
+              key: `${at % (OPERATIONS - 1)}`.padStart(LIMITS.keyBytesMax, "k"),
+              value: DENSE_VALUE.slice(0, 5_000),
+            },
+          }),
+        ),
       },
     },
     { name: "reads", fields: { success: [{ range: { prefix: "large/", limit: 2 } }] } },

@@ -113,9 +113,9 @@ function malformed(op: string): Sender[] {
           times(128, () => ({ txn: { success: times(28, () => ({})) } })),
           [DENSE_VALUE],
         ];
-      return values.map((value) =>
-        senderOf({ ...name === "value" ? { encoding: "base64" } : {}, [name]: value })
-      );
+      // Some fields take such a value.
+      const spoiled = locations.has("timeout") ? { timeout: 0 } : {};
+      return values.map((value) => senderOf({ ...spoiled, [name]: value }));
     })
   );
 }

@@ -49,7 +49,8 @@ import { KvConnect, withDefaultDatabase } from "../kv_connect/kv_connect.ts";
 import { MemoryObserver } from "../monitor/memory_level.ts";
 import type { MemoryJson } from "@raftkv/core/api";
 import { writeCostOf } from "../service/write_cost.ts";
-import { type QueuedWrite, WriteQueue } from "../service/write_queue.ts";
+import { type QueuedWrite, WINDOW_COST, WriteQueue } from "../service/write_queue.ts";
+import { scheduler } from "../scheduler.ts";
 
 /** Dependencies of the service of a store. */
 export interface KvNodeServiceOptions extends NodeServiceOptions<CommandResult> {
@@ -238,8 +239,13 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
       this.request({ timeoutMs: write.deadlineMs - this.#options.nowMs() }, {
         inputOf,
         resolve: (reply) => {
-          resolve(reply);
-          onEnd();
+          const respond = () => {
+            resolve(reply);
+            onEnd();
+          };
+          // The response may be as much work as the entry that this turn has applied.
+          if (write.cost < WINDOW_COST || this.isStopping) respond();
+          else scheduler.defer(respond, "prompt");
         },
         reject: (thrown) => {
           reject(thrown);

@@ -13,8 +13,8 @@ function traceOf(slices: string, eachMs: number): string {
     nowMs: () => nowMs,
     afterMicrotasks: later,
     afterTurn: later,
-    afterPoll: (callback) => {
-      trace += "|";
+    afterPoll: (callback, restMs) => {
+      trace += "|" + ".".repeat(restMs);
       later(callback);
     },
   });
@@ -32,6 +32,10 @@ function traceOf(slices: string, eachMs: number): string {
 
 Deno.test("all slices share one budget between two polls", () => {
   assertEquals(traceOf("abcde", BUDGET_MS / 2), "ab|cd|e");
+});
+
+Deno.test("a slice that overdraws the budget is followed by a rest", () => {
+  assertEquals(traceOf("ab", BUDGET_MS + 2), "a|..b|..");
 });
 
 Deno.test("the lanes take turns", () => {
