@@ -3,7 +3,13 @@
 import { assert, assertEquals, assertGreater, assertLessOrEqual } from "@std/assert";
 import fc from "fast-check";
 import { LIMITS } from "@raftkv/core";
-import { type Command, growthBytesOf, KvStateMachine, type RequestKey } from "@raftkv/core/kv";
+import {
+  type Command,
+  encodeCommand,
+  growthBytesOf,
+  KvStateMachine,
+  type RequestKey,
+} from "@raftkv/core/kv";
 import { del, keyOf, Log, put, restored, snapshotBytes } from "./apply.ts";
 import { someBranches } from "./arbitrary_commit.ts";
 import type { Measured } from "./measure_memory.ts";
@@ -11,7 +17,11 @@ import { usedBytesOf } from "./sizes.ts";
 
 const VERSION_3: Command = { kind: "set_version", version: 3 };
 const quotaOf = (bytes: number): Command => ({ kind: "set_quotas", quotas: [{ id: "n1", bytes }] });
-const read = (once: RequestKey): Command => ({ kind: "commit", once, operations: [{ kind: "get", key: keyOf("k") }] });
+const read = (once: RequestKey): Command => ({
+  kind: "commit",
+  once,
+  operations: [{ kind: "get", key: keyOf("k") }],
+});
 
 function storeAfter(...commands: Command[]): [KvStateMachine, Log] {
   const [machine, log] = [new KvStateMachine(), new Log()];
@@ -20,8 +30,14 @@ function storeAfter(...commands: Command[]): [KvStateMachine, Log] {
 }
 
 Deno.test("every part counts at least its real memory, and at most twice as much", async () => {
-  const args = ["run", "--quiet", "--v8-flags=--expose-gc", import.meta.resolve("./measure_memory.ts")];
-  const { stdout, success } = await new Deno.Command(Deno.execPath(), { args, stderr: "inherit" }).output();
+  const args = [
+    "run",
+    "--quiet",
+    "--v8-flags=--expose-gc",
+    import.meta.resolve("./measure_memory.ts"),
+  ];
+  const { stdout, success } = await new Deno.Command(Deno.execPath(), { args, stderr: "inherit" })
+    .output();
   assert(success);
   for (const line of new TextDecoder().decode(stdout).trim().split("\n")) {
     const { counted, real }: Measured = JSON.parse(line);
@@ -35,28 +51,43 @@ Deno.test("every part counts at least its real memory, and at most twice as much
 
 Deno.test("a store that is restored after every entry counts, evicts and answers like one that is not", () => {
   const once = fc.oneof(
-    fc.record({ session: fc.integer({ min: 1, max: 2 }), sequence: fc.integer({ min: 1, max: 150 }) }),
+    fc.record({
+      session: fc.integer({ min: 1, max: 2 }),
+      sequence: fc.integer({ min: 1, max: 150 }),
+    }),
     fc.record({ idempotencyKey: fc.constantFrom("a", "b", "c") }),
   );
-  const commit = fc.tuple(someBranches, once).map(([txn, once]): Command => ({ kind: "commit", ...txn, once }));
+  const commit = fc.tuple(someBranches, once).map(([txn, once]): Command => ({
+    kind: "commit",
+    ...txn,
+    once,
+  }));
   const names = Array.from({ length: 100 }, (_, at) => `${at}`);
   const other = fc.constantFrom<Command | "compact">(
-    VERSION_3, quotaOf(4_000), quotaOf(28_000), "compact",
+    VERSION_3,
+    quotaOf(4_000),
+    quotaOf(28_000),
+    "compact",
     { kind: "auth", change: { kind: "settings", enabled: null, audit: true } },
     { kind: "commit", operations: names.map((name) => ({ ...put(name, "v"), ttlMs: 5 })) },
     { kind: "commit", operations: names.map(del) },
   );
-  fc.assert(fc.property(fc.array(fc.oneof(commit, other), { minLength: 30, maxLength: 30 }), (commands) => {
-    const [machine, log] = storeAfter({ kind: "open_session" }, { kind: "open_session" });
-    let [copy, copyLog] = storeAfter({ kind: "open_session" }, { kind: "open_session" });
-    for (const each of commands) {
-      const command: Command = each === "compact" ? { kind: each, revision: machine.revision } : each;
-      copyLog.timeMs = ++log.timeMs;
-      assertEquals(copyLog.apply(copy, command), log.apply(machine, command));
-      copy = restored(snapshotBytes(copy));
-      assertEquals(copy.memory, machine.memory);
-    }
-  }), { numRuns: 25 });
+  fc.assert(
+    fc.property(fc.array(fc.oneof(commit, other), { minLength: 30, maxLength: 30 }), (commands) => {
+      const [machine, log] = storeAfter({ kind: "open_session" }, { kind: "open_session" });
+      let [copy, copyLog] = storeAfter({ kind: "open_session" }, { kind: "open_session" });
+      for (const each of commands) {
+        const command: Command = each === "compact"
+          ? { kind: each, revision: machine.revision }
+          : each;
+        copyLog.timeMs = ++log.timeMs;
+        assertEquals(copyLog.apply(copy, command), log.apply(machine, command));
+        copy = restored(snapshotBytes(copy));
+        assertEquals(copy.memory, machine.memory);
+      }
+    }),
+    { numRuns: 25 },
+  );
 });
 
 Deno.test("replies count their keys and values before version 3, and their memory from then on", () => {
@@ -74,10 +105,15 @@ Deno.test("a session above its share drops its oldest replies, and executes no r
   const [other, session] = [log.open(machine), log.open(machine)];
   log.send(machine, other, 1);
   log.commit(machine, put("k", "v".repeat(10_000)));
-  for (let sequence = 1; sequence <= 30; sequence++) log.apply(machine, read({ session, sequence }));
+  for (let sequence = 1; sequence <= 30; sequence++) {
+    log.apply(machine, read({ session, sequence }));
+  }
   assertLessOrEqual(machine.memory.replies, 1_000_000 / 8);
   for (const store of [restored(snapshotBytes(machine)), machine]) {
-    assertEquals(log.apply(store, read({ session, sequence: 1 })), { kind: "refused", reason: "session_expired" });
+    assertEquals(log.apply(store, read({ session, sequence: 1 })), {
+      kind: "refused",
+      reason: "session_expired",
+    });
     assert("replayed" in log.apply(store, read({ session, sequence: 30 })));
     assert("replayed" in log.send(store, other, 1));
   }
@@ -96,7 +132,10 @@ Deno.test("replies yield to a quota that shrinks", () => {
 });
 
 Deno.test("no write grows the store by more than the leader reserves for it", () => {
-  const [machine, log] = storeAfter({ kind: "auth", change: { kind: "settings", enabled: null, audit: true } });
+  const [machine, log] = storeAfter({
+    kind: "auth",
+    change: { kind: "settings", enabled: null, audit: true },
+  });
   for (const key of ["k", "k".repeat(LIMITS.keyBytesMax)]) {
     for (const expiry of [{}, { ttlMs: 1_000 }]) {
       const command: Command = { kind: "commit", operations: [{ ...put(key, "v"), ...expiry }] };
@@ -109,9 +148,22 @@ Deno.test("no write grows the store by more than the leader reserves for it", ()
 
 Deno.test("from version 3 on, sweeping keeps up with large writes", () => {
   const [machine, log] = storeAfter(VERSION_3);
-  const write = () => log.commit(machine, ...Array.from({ length: 128 }, (_, at) => put(`${at}`, "")));
+  const write = () =>
+    log.commit(machine, ...Array.from({ length: 128 }, (_, at) => put(`${at}`, "")));
   for (let at = 0; at < 20; at++) write();
   log.apply(machine, { kind: "compact", revision: machine.revision });
   for (let at = 0; at < 12; at++) write();
   assertEquals(machine.pastSize, 12 * 128);
+});
+
+Deno.test("neither a full store nor a full disk refuses a write that was already applied", () => {
+  const [machine, log] = storeAfter({ kind: "open_session" });
+  for (const once of [{ session: 1, sequence: 1 }, { idempotencyKey: "name" }]) {
+    const payload = encodeCommand({ kind: "commit", once, operations: [put("k", "v")] });
+    const verdicts =
+      () => [machine.admit(payload, { quotaBytes: 1, pendingBytes: 0 }), machine.frees(payload)];
+    assertEquals(verdicts(), ["refuse", false]);
+    machine.apply(log.entry(payload));
+    assertEquals(verdicts(), [0, true]);
+  }
 });
