@@ -30,9 +30,7 @@ export function* readableOfV8(bytes: Uint8Array): Steps<Readable | null> {
     const tag = readTag(reader);
     const scalar = readScalar(reader, tag);
     const isText = typeof scalar === "string" && scalar.isWellFormed();
-    const text = scalar === undefined
-      ? yield* new JsonOfV8(reader).read(tag)
-      : isText ? scalar : JSON.stringify(scalar);
+    const text = isText ? scalar : yield* new JsonOfV8(reader).read(tag, scalar);
     if (text === null || reader.remainingBytes > 0) return null;
     return { encoding: isText ? "text" : "json", text };
   } catch (error) {
@@ -81,7 +79,7 @@ function isContainer(value: unknown): value is Container {
   return typeof value === "object" && value !== null;
 }
 
-/** Writes the JSON of one serialized array or object. Its depth does not add to the cost of a part. */
+/** Writes the JSON of one serialized value. Its depth does not add to the cost of a part. */
 class JsonOfV8 {
   readonly #reader: ByteReader;
   /** The JSON of the earlier steps, and the parts of this one. */
@@ -95,8 +93,37 @@ class JsonOfV8 {
     this.#stepEndBytes = reader.remainingBytes - STEP_BYTES;
   }
 
-  *read(tag: number): Steps<string | null> {
-    return (yield* this.#container(tag, 1)) ? this.#json + this.#parts.join("") : null;
+  /** Returns the JSON of the value that began with this tag, and is this scalar if any. */
+  *read(tag: number, scalar: Scalar): Steps<string | null> {
+    const isWhole = this.#maybeAdd(scalar) || (yield* this.#inSteps(tag, scalar, 1));
+    return isWhole ? this.#json + this.#parts.join("") : null;
+  }
+
+  /** Adds a scalar unless it is a long string. Returns whether it did. */
+  #maybeAdd(scalar: Scalar): boolean {
+    const isString = typeof scalar === "string";
+    if (scalar === undefined || (isString && scalar.length > STEP_BYTES)) return false;
+    this.#parts.push(isString ? JSON.stringify(scalar) : `${scalar}`);
+    return true;
+  }
+
+  #inSteps(tag: number, scalar: Scalar, depth: number): Steps<boolean> {
+    return typeof scalar === "string" ? this.#longString(scalar) : this.#container(tag, depth);
+  }
+
+  /** Adds a string, which escapes may make six times as long. Returns whether it fits. */
+  *#longString(text: string): Steps<boolean> {
+    this.#parts.push('"');
+    for (let start = 0, end = 0; start < text.length; start = end) {
+      yield STEP_BYTES;
+      end += STEP_BYTES;
+      // Each half of a surrogate pair would be escaped.
+      if ((text.codePointAt(end - 1) ?? 0) > 0xffff) end++;
+      this.#parts.push(JSON.stringify(text.slice(start, end)).slice(1, -1));
+      if (!this.#endStep()) return false;
+    }
+    this.#parts.push('"');
+    return true;
   }
 
   /**
@@ -118,12 +145,12 @@ class JsonOfV8 {
       if (isObject) {
         const key = readScalar(reader, readTag(reader));
         if (key === undefined) return false;
-        parts.push(JSON.stringify(`${key}`), ":");
+        if (!this.#maybeAdd(`${key}`) && !(yield* this.#longString(`${key}`))) return false;
+        parts.push(":");
       }
       const itemTag = readTag(reader);
       const item = readScalar(reader, itemTag);
-      if (item !== undefined) parts.push(typeof item === "string" ? JSON.stringify(item) : `${item}`);
-      else if (!(yield* this.#container(itemTag, depth + 1))) return false;
+      if (!this.#maybeAdd(item) && !(yield* this.#inSteps(itemTag, item, depth + 1))) return false;
       if (reader.remainingBytes > this.#stepEndBytes) continue;
       if (!this.#endStep()) return false;
       yield STEP_BYTES;
@@ -147,8 +174,10 @@ function readTag(reader: ByteReader): number {
   return reader.u8();
 }
 
-/** Reads the value after a tag. Returns undefined for a container, and for all that JSON lacks. */
-function readScalar(reader: ByteReader, tag: number): string | number | boolean | null | undefined {
+/** Undefined stands for a container, and for all that JSON lacks. */
+type Scalar = string | number | boolean | null | undefined;
+
+function readScalar(reader: ByteReader, tag: number): Scalar {
   switch (tag) {
     case TAG.null:
       return null;

@@ -50,6 +50,14 @@ Deno.test("a value of many parts takes many steps, in both directions", () => {
   assert(finish(v8OfLargeJson(json)).count >= (json.length + v8.length) / STEP_BYTES - 2);
 });
 
+Deno.test("a long string is escaped in steps, and only while its JSON fits in a value", () => {
+  const text = `\n${"😀".repeat(STEP_BYTES)}\ud800`;
+  for (const value of [text, { [text]: text }]) {
+    assertEquals(finish(readableOfV8(serialize(value))).result?.text, JSON.stringify(value));
+  }
+  assertEquals(finish(readableOfV8(serialize(["\x01".repeat(1e6)]))), { result: null, count: 22 });
+});
+
 Deno.test("keys are translated once, and only until the write is too large", () => {
   let keys = 0;
   const database = new class extends Database {
