@@ -61,9 +61,9 @@ function faultsIn(path: string, code: string): string[] {
 
 Deno.test("every regular expression of the product is linear", () => {
   const faults: string[] = [];
-  const options = { includeDirs: false, includeSymlinks: false, skip: [/page.built/] };
+  const options = { includeDirs: false, includeSymlinks: false } as const;
   for (const member of MEMBERS) {
-    for (const { path } of walkSync(ROOT + member, options)) {
+    for (const { path } of walkSync(ROOT + member, { ...options, skip: [/page.built/] })) {
       if (/\.tsx?$/.test(path)) faults.push(...faultsIn(path, Deno.readTextFileSync(path)));
     }
   }
