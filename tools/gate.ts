@@ -20,7 +20,7 @@ for (const names of Deno.args) {
       failed += count.failed;
       if (!ok) console.log(output);
       console.log(
-        `${ok ? "ok    " : "FAILED"} ${name.padEnd(13)} ${seconds.toFixed(1).padStart(6)} s`,
+        `${ok ? "ok    " : "FAILED"} ${name.padEnd(14)} ${seconds.toFixed(1).padStart(6)} s`,
       );
     }),
   );

@@ -6,7 +6,7 @@ import { Draw } from "./draw.ts";
 import { ElectionJudge } from "./judges/election_judge.ts";
 import { isAlarming } from "./judges/failures.ts";
 import { type Contents, digestOf, Ledger } from "./judges/ledger.ts";
-import { BOUND_BYTES, MemoryJudge } from "./judges/memory_judge.ts";
+import { MemoryJudge } from "./judges/memory_judge.ts";
 import { Tally } from "./judges/tally.ts";
 import { WatchJudge } from "./judges/watch_judge.ts";
 import { allEnded, drive } from "./workload.ts";
@@ -135,10 +135,13 @@ Deno.test("an election fails unless a fault explains it", async () => {
 
 Deno.test("memory fails above its bound, and if it was never measured", () => {
   const judge = new MemoryJudge();
-  assertThrows(() => judge.onEnd(), Error, "No node");
-  judge.onSample(BOUND_BYTES);
-  judge.onEnd();
-  assertThrows(() => judge.onSample(BOUND_BYTES + 1), Error, "above its bound");
+  assertThrows(() => judge.check(), Error, "No node");
+  judge.onStore(10 * 2 ** 20);
+  judge.onResident(296 * 2 ** 20);
+  judge.check();
+  judge.onResident(296 * 2 ** 20 + 1);
+  judge.onResident(1);
+  assertThrows(() => judge.check(), Error, "above its bound");
 });
 
 Deno.test("a log fails with an error or a stray line, but not with a warning", () => {

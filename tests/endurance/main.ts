@@ -38,7 +38,6 @@ let round = 0;
       journal.note(`round ${++round}, minute ${Math.floor(elapsedMinutes())} of ${minutes}`);
       await rounds.run(round);
     } while (journal.findings.size === 0 && elapsedMinutes() < minutes);
-    site.memory.onEnd();
   };
   await Promise.race([run(), site.crashed]).catch((error) => journal.fail("round", error));
   journal.note(`${site.memory}`);

@@ -65,6 +65,7 @@ export class Rounds {
     await this.#stage("restart of all", () => this.#restart());
     await this.#stage("new member", () => this.#replaceFollower());
     await this.#stage("backup restored elsewhere", () => this.#restore());
+    this.#journal.judge("memory", () => this.#site.memory.check());
   }
 
   /** Runs the users of a workload; returns a line that counts their steps. */

@@ -1,5 +1,5 @@
 /**
- * The judge of memory: a node stays within the sizing rule of `docs/deployment.md`.
+ * The judge of memory: a node stays within the rule of `docs/memory.md`.
  *
  * @module
  */
@@ -8,27 +8,37 @@ import { assert } from "@std/assert";
 
 const MIB = 2 ** 20;
 
-/** The quota of the nodes. The default would allow most of the machine, and so prove nothing. */
+/** The quota of the nodes, so small that history and kept replies soon reach their shares of it. */
 export const QUOTA_BYTES: number = 128 * MIB;
-/** The manual's bound of resident memory. */
-export const BOUND_BYTES: number = 256 * MIB + 4 * QUOTA_BYTES;
 
-/** The most memory that any node has used. */
+/** The largest process and the largest store so far: a process returns its memory late. */
 export class MemoryJudge {
-  #peakBytes = 0;
+  #residentBytes = 0;
+  #storeBytes = 0;
 
-  /** Notes the memory of a node; throws if it is above the bound. */
-  onSample(residentBytes: number): void {
-    this.#peakBytes = Math.max(this.#peakBytes, residentBytes);
-    assert(residentBytes <= BOUND_BYTES, `A node is above its bound: ${this}`);
+  /** Notes the resident memory of a node. */
+  onResident(bytes: number): void {
+    this.#residentBytes = Math.max(this.#residentBytes, bytes);
   }
 
-  /** Throws if no node was ever measured. */
-  onEnd(): void {
-    assert(this.#peakBytes > 0, "No node was measured");
+  /** Notes the size of the store. One above the quota earns no more memory. */
+  onStore(bytes: number): void {
+    this.#storeBytes = Math.max(this.#storeBytes, Math.min(bytes, QUOTA_BYTES));
+  }
+
+  /** Throws if a node was above the bound, or none was measured. */
+  check(): void {
+    assert(this.#residentBytes > 0, "No node was measured");
+    assert(this.#residentBytes <= this.#boundBytes, `A node was above its bound: ${this}`);
   }
 
   toString(): string {
-    return `peak memory ${Math.round(this.#peakBytes / MIB)} of ${BOUND_BYTES / MIB} MiB`;
+    const [resident, bound, store] = [this.#residentBytes, this.#boundBytes, this.#storeBytes]
+      .map((bytes) => Math.round(bytes / MIB));
+    return `peak memory ${resident} of ${bound} MiB for a store of ${store} MiB`;
+  }
+
+  get #boundBytes(): number {
+    return 256 * MIB + 4 * this.#storeBytes;
   }
 }

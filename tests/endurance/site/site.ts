@@ -22,7 +22,7 @@ import type { RelayOrder, Slowness } from "./relay_worker.ts";
 const PLACES = 4;
 /** The longest default election timeout: a timer that a fault has let run may still fire. */
 const AFTERMATH_MS = 2_000;
-const SAMPLE_EVERY_MS = 500;
+const SAMPLE_EVERY_MS = 1_000;
 
 /** The nodes of a run. */
 export class Site implements AsyncDisposable {
@@ -173,11 +173,16 @@ export class Site implements AsyncDisposable {
         this.#journal.fail(`process of ${node.id}`, "It ended by itself");
         this.#crash.resolve();
       } else if (node.isRunning) {
-        residentBytesOf(node, this.installation.rootToken).then((bytes) =>
-          this.#journal.judge(`memory of ${node.id}`, () => this.memory.onSample(bytes))
-        ).catch(() => {/* The node is starting, or was just killed. */});
+        this.#measure(node).catch(() => {/* The node is starting, or was just killed. */});
       }
     }
+  }
+
+  async #measure(node: ServedNode): Promise<void> {
+    this.memory.onResident(await residentBytesOf(node, this.installation.rootToken));
+    if (node !== this.#members[0]) return;
+    // A checkout without quotas reports no size.
+    this.memory.onStore((await node.client.status()).memory?.usedBytes ?? Infinity);
   }
 
   async #end(node: ServedNode): Promise<void> {
