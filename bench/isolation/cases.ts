@@ -168,7 +168,7 @@ export const CASES: Readonly<Record<string, readonly Case[]>> = {
   auditLog: PLAIN,
   lastChange: [{ fields: { key: "large/0" } }],
   snapshot: PLAIN,
-  takeSnapshot: [{ fields: { timeout: "60s" } }],
+  takeSnapshot: [{ fields: { timeout: "20s" }, failure: "timeout" }],
   compact: [{
     fields: async (store) => ({ revision: (await store.ask("GET /v1/node")).revision }),
     failure: "compacted",

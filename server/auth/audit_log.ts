@@ -32,6 +32,8 @@ export class AuditLog {
   /** The index of the last entry that has lines; null until the files were read. */
   #index: number | null = null;
   #pending = "";
+  /** The fields of the last author: one command may have thousands of lines. */
+  #last: { readonly author: Author; readonly json: string } | null = null;
   #writing: Promise<void> = Promise.resolve();
   /** Whether the file may end within a line. */
   #isTorn = false;
@@ -67,9 +69,12 @@ export class AuditLog {
   add(author: Author, action: Action): void {
     if (this.#pending.length > FILE_BYTES_MAX) return this.#fail("The disk is too slow");
     if (this.#pending === "") this.#writing = this.#writing.then(() => this.#write());
-    this.#pending += `${
-      JSON.stringify({ ...authorJson(author), ...action, index: this.#lastIndex() })
-    }\n`;
+    if (this.#last?.author !== author) {
+      this.#last = { author, json: JSON.stringify(authorJson(author)).slice(1, -1) };
+    }
+    this.#pending += `{${this.#last.json},${
+      JSON.stringify(action).slice(1, -1)
+    },"index":${this.#lastIndex()}}\n`;
   }
 
   /** Waits until all lines so far are in the file. */

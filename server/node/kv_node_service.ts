@@ -235,23 +235,25 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     { inputOf, resolve, reject }: ReplicaRequest<CommandResult>,
     write: Omit<QueuedWrite, "propose" | "reject">,
   ): void {
-    const propose = (onEnd: () => void) =>
-      this.request({ timeoutMs: write.deadlineMs - this.#options.nowMs() }, {
+    const { nowMs } = this.#options;
+    const propose = (onEnd: () => void) => {
+      const startMs = nowMs();
+      this.request({ timeoutMs: write.deadlineMs - startMs }, {
         inputOf,
         resolve: (reply) => {
-          const respond = () => {
-            resolve(reply);
-            onEnd();
-          };
+          if (write.cost < WINDOW_COST || this.isStopping) resolve(reply);
           // The response may be as much work as the entry that this turn has applied.
-          if (write.cost < WINDOW_COST || this.isStopping) respond();
-          else scheduler.defer(respond, "prompt");
+          else scheduler.defer(() => resolve(reply), "prompt");
+          if (write.cost < 2 * WINDOW_COST) onEnd();
+          // The other nodes apply it only now. Without a rest, a cheap write would meet two such entries.
+          else setTimeout(onEnd, Math.min(nowMs() - startMs, REST_MS_MAX));
         },
         reject: (thrown) => {
           reject(thrown);
           onEnd();
         },
       });
+    };
     this.#writes.add({ ...write, propose, reject });
   }
 
@@ -329,6 +331,9 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     this.#sockets.close();
   }
 }
+
+/** The longest rest after one of the costliest writes. */
+const REST_MS_MAX = 50;
 
 /** Also accepted on a full disk. */
 const NO_EFFECT: Command = { kind: "maintain", compactRevision: 0 };
