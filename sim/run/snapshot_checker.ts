@@ -23,7 +23,7 @@ export class SnapshotChecker<Result> {
     this.#kind = kind;
   }
 
-  /** Makes a state machine whose snapshots are checked once their last slice is taken. */
+  /** Makes a state machine whose snapshots are checked once a node has read them. */
   createMachine(): StateMachine<Result> {
     const machine = this.#kind.createMachine();
     const snapshot = machine.snapshot.bind(machine);
@@ -33,11 +33,19 @@ export class SnapshotChecker<Result> {
 
   *#passOn(slices: Iterable<Uint8Array>, summary: string): Iterable<Uint8Array> {
     const taken: Uint8Array[] = [];
-    for (const slice of slices) {
-      taken.push(slice);
-      yield slice;
+    const rest = Iterator.from(slices);
+    try {
+      for (let next = rest.next(); next.done !== true; next = rest.next()) {
+        taken.push(next.value);
+        yield next.value;
+      }
+    } finally {
+      // A node that finds a fault by itself stops before the last slice.
+      this.#onTaken(concat([...taken, ...rest]), summary);
     }
-    const bytes = concat(taken);
+  }
+
+  #onTaken(bytes: Uint8Array, summary: string): void {
     if (this.#last?.summary === summary && bytesEqual(this.#last.bytes, bytes)) return;
     this.#last = { bytes, summary };
     this.violation ??= this.#check(bytes, summary);

@@ -53,7 +53,7 @@ export const ACCESS: readonly Mutant[] = [
     file: "core/kv/auth/authorize.ts",
     anchor: "  for (const operation of otherwise) addOperation(needed, operation);\n",
     replacement: "",
-    killer: { harness: "sim", seeds: 2_000, plan: ["1 node"], rules: ["I43"] },
+    killer: { harness: "sim", seeds: 4_000, plan: ["1 node"], rules: ["I43"] },
   },
   {
     row: "own 55",

@@ -3,7 +3,14 @@
  *
  * @module
  */
-import type { Mutant } from "../mutant.ts";
+import type { Killer, Mutant } from "../mutant.ts";
+
+const SIMULATOR: Killer = {
+  harness: "sim",
+  seeds: 2_000,
+  plan: ["1 node"],
+  rules: ["I20", "I23", "I24", "I26", "I27", "I28", "I30", "I52"],
+};
 
 /** All of them. */
 export const DENO_KV: readonly Mutant[] = [
@@ -13,12 +20,7 @@ export const DENO_KV: readonly Mutant[] = [
     file: "core/kv/apply/atomic_write.ts",
     anchor: "if (!checks.every((check)",
     replacement: "if (checks.length > 0 && !checks.some((check)",
-    killer: {
-      harness: "sim",
-      seeds: 600,
-      plan: ["1 node"],
-      rules: ["I20", "I23", "I24", "I26", "I27", "I28", "I30", "I52"],
-    },
+    killer: SIMULATOR,
   },
   {
     row: "own 61",
@@ -26,12 +28,7 @@ export const DENO_KV: readonly Mutant[] = [
     file: "core/kv/apply/atomic_write.ts",
     anchor: "(revision + 1).toString(16)",
     replacement: "revision.toString(16)",
-    killer: {
-      harness: "sim",
-      seeds: 600,
-      plan: ["1 node"],
-      rules: ["I20", "I23", "I24", "I26", "I27", "I28", "I30", "I52"],
-    },
+    killer: SIMULATOR,
   },
   {
     row: "own 62",
@@ -39,12 +36,7 @@ export const DENO_KV: readonly Mutant[] = [
     file: "core/kv/apply/atomic_write.ts",
     anchor: "} else this.#writes.set(key,",
     replacement: "} else if (!this.#writes.has(key)) this.#writes.set(key,",
-    killer: {
-      harness: "sim",
-      seeds: 1_000,
-      plan: ["1 node"],
-      rules: ["I20", "I23", "I24", "I26", "I27", "I28", "I30", "I52"],
-    },
+    killer: SIMULATOR,
   },
   {
     row: "own 63",
@@ -52,12 +44,7 @@ export const DENO_KV: readonly Mutant[] = [
     file: "core/kv/apply/atomic_write.ts",
     anchor: 'kind === "put" && key.startsWith(prefix)',
     replacement: "false",
-    killer: {
-      harness: "sim",
-      seeds: 600,
-      plan: ["1 node"],
-      rules: ["I20", "I23", "I24", "I26", "I27", "I28", "I30", "I52"],
-    },
+    killer: SIMULATOR,
   },
   {
     row: "own 64",
@@ -65,12 +52,7 @@ export const DENO_KV: readonly Mutant[] = [
     file: "core/kv/apply/atomic_write.ts",
     anchor: "written ?? this.#state.records.get(key)",
     replacement: "this.#state.records.get(key)",
-    killer: {
-      harness: "sim",
-      seeds: 600,
-      plan: ["1 node"],
-      rules: ["I20", "I23", "I24", "I26", "I27", "I28", "I30", "I52"],
-    },
+    killer: SIMULATOR,
   },
   {
     row: "own 65",
@@ -78,12 +60,7 @@ export const DENO_KV: readonly Mutant[] = [
     file: "core/kv/apply/arithmetic.ts",
     anchor: "BigInt.asUintN(64, a + b)",
     replacement: "a + b",
-    killer: {
-      harness: "sim",
-      seeds: 600,
-      plan: ["1 node"],
-      rules: ["I20", "I23", "I24", "I26", "I27", "I28", "I30", "I52"],
-    },
+    killer: SIMULATOR,
   },
   {
     row: "own 66",
@@ -91,12 +68,7 @@ export const DENO_KV: readonly Mutant[] = [
     file: "core/kv/apply/arithmetic.ts",
     anchor: "result === sum || clamps",
     replacement: "true",
-    killer: {
-      harness: "sim",
-      seeds: 600,
-      plan: ["1 node"],
-      rules: ["I20", "I23", "I24", "I26", "I27", "I28", "I30", "I52"],
-    },
+    killer: SIMULATOR,
   },
   {
     row: "own 67",
@@ -104,12 +76,7 @@ export const DENO_KV: readonly Mutant[] = [
     file: "core/kv/apply/arithmetic.ts",
     anchor: "a < b ? a : b",
     replacement: "b",
-    killer: {
-      harness: "sim",
-      seeds: 600,
-      plan: ["1 node"],
-      rules: ["I20", "I23", "I24", "I26", "I27", "I28", "I30", "I52"],
-    },
+    killer: SIMULATOR,
   },
   {
     row: "own 68",
@@ -117,11 +84,6 @@ export const DENO_KV: readonly Mutant[] = [
     file: "core/kv/apply/arithmetic.ts",
     anchor: "a > b ? a : b",
     replacement: "BigInt.asIntN(64, a) > BigInt.asIntN(64, b) ? a : b",
-    killer: {
-      harness: "sim",
-      seeds: 600,
-      plan: ["1 node"],
-      rules: ["I20", "I23", "I24", "I26", "I27", "I28", "I30", "I52"],
-    },
+    killer: SIMULATOR,
   },
 ];

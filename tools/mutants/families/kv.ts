@@ -163,7 +163,7 @@ export const KV: readonly Mutant[] = [
     file: "core/kv/leases/clock.ts",
     anchor: "term === this.#last.term ? timeMs - this.#last.timeMs : 0",
     replacement: "term >= this.#last.term ? timeMs - this.#last.timeMs : 0",
-    killer: { harness: "sim", seeds: 40, rules: ["I28", "I26", "I23"] },
+    killer: { harness: "sim", seeds: 40, rules: ["I28", "I26", "I23", "I52", "I51"] },
   },
   {
     row: "K14",
@@ -188,7 +188,7 @@ export const KV: readonly Mutant[] = [
       state.leases.set({ ...lease, expiresMs: state.clock.nowMs + lease.ttlMs });
     }
 `,
-    killer: { harness: "sim", seeds: 40, rules: ["I28", "I26", "I23"] },
+    killer: { harness: "sim", seeds: 40, rules: ["I28", "I26", "I23", "I52", "I51"] },
   },
   {
     row: "K14",
