@@ -35,8 +35,9 @@ export class LearnerProgressReporter {
     const { replica, onEvent } = this.#options;
     const former = this.#role;
     this.#role = roleOf(replica);
-    const wasLearner = former === "learner" || former === "candidate";
-    if (this.#role === "voter" && wasLearner) onEvent({ kind: "votes" });
+    // The entries that add and promote a node may reach it in one batch.
+    const hadNoVote = former !== null && former !== "voter";
+    if (this.#role === "voter" && hadNoVote) onEvent({ kind: "votes" });
     // It rejects when the node stops.
     if (!this.#isReporting) this.#report().catch(() => {});
   }
