@@ -42,7 +42,7 @@ const FULL_ROLE = { read: PREFIXES, write: PREFIXES };
 
 const scanFrom = (field: string, fields: Fields): Case => ({
   fields: async (store) => ({ ...SCAN, ...fields, [field]: await store.earlyRevision() }),
-  failure: "timeout|compacted",
+  failure: "timeout|overloaded|compacted",
 });
 const fullLease = async (store: Store) => ({ lease: await store.fullLease() });
 
@@ -72,16 +72,19 @@ function listOf(count: number, add: (store: Store) => Promise<unknown>, fields: 
 
 /** The cases by the name of the operation, in the order in which they run. */
 export const CASES: Readonly<Record<string, readonly Case[]>> = {
-  get: [{ fields: { key: "large/0" } }, { ...FULL_FRAME, fields: { key: "large/0" } }],
+  get: [{ fields: { key: "large/0" } }, {
+    ...FULL_FRAME,
+    fields: { key: "large/0", timeout: "1s" },
+  }],
   range: [
     { name: "large values", fields: { prefix: "large/" } },
-    { ...FULL_FRAME, fields: { prefix: "k/", limit, order: "desc" } },
+    { ...FULL_FRAME, fields: { ...SCAN, prefix: "k/", order: "desc" } },
     { name: "past count", isOnce: true, ...scanFrom("revision", { countOnly: true }) },
     { name: "lines", fields: {}, accept: "application/x-ndjson" },
   ],
   folder: [scanFrom("revision", { prefix: "k/" })],
-  search: [{ fields: { ...SCAN, contains: "vvvvx", values: true }, failure: "timeout" }],
-  changes: [{ fields: SCAN, failure: "timeout" }],
+  search: [{ fields: { ...SCAN, contains: "vvvvx", values: true }, failure: "timeout|overloaded" }],
+  changes: [{ fields: SCAN, failure: "timeout|overloaded" }],
   diff: [scanFrom("from", {})],
   watch: [
     { fields: async (store) => ({ revision: await store.earlyRevision(), prevKv: true }) },

@@ -95,18 +95,33 @@ export class ConsistentReads {
   ): void {
     const { reader, events, nowMs, isStopping } = this.#node;
     const { minRevision = 0 } = read.wanted;
-    const { client } = read.options;
-    const respond = () => callbacks.resolve(reader, served());
-    if (reader.revision >= minRevision) return this.#pacer.run(respond, client);
+    const respond = () => this.#pace(read, callbacks, served);
+    if (reader.revision >= minRevision) return respond();
     const waitMsMax = Math.max(0, read.startMs + read.options.timeoutMs - nowMs());
     void events.reached(minRevision, { waitMsMax }).then(() => {
-      if (reader.revision >= minRevision) return this.#pacer.run(respond, client);
+      if (reader.revision >= minRevision) return respond();
       if (isStopping()) return callbacks.reject(new ApiError("stopping"));
       const { revision } = reader;
       callbacks.reject(
         new ApiError("revision_not_reached", `The latest revision of the node is ${revision}.`),
       );
     });
+  }
+
+  /** Lets a read see the state now, or after the work of others if its time lasts until then. */
+  #pace(
+    { options, startMs }: { readonly options: CallOptions; readonly startMs: number },
+    callbacks: Callbacks<KvReader>,
+    served: () => ResponseInfo,
+  ): void {
+    const { reader, nowMs } = this.#node;
+    let hasWaited = false;
+    this.#pacer.run(() => {
+      if (hasWaited && nowMs() > startMs + options.timeoutMs) {
+        callbacks.reject(new ApiError("overloaded", "The read has waited too long for others."));
+      } else callbacks.resolve(reader, served());
+    }, options.client);
+    hasWaited = true;
   }
 }
 

@@ -12,6 +12,8 @@ import { Log, put } from "../core/kv/apply.ts";
 /** The reads of a node whose leader answers by hand. */
 class Desk {
   nowMs = 1_000;
+  /** The time that a response takes. */
+  responseMs = 0;
   isStopping = false;
   isStateLost = false;
   readonly asked: { readonly mode: ReadMode; readonly settle: Callbacks<ReadTimings> }[] = [];
@@ -32,6 +34,7 @@ class Desk {
     const settled = new Promise<typeof end>((resolve) => {
       this.#reads.readThen(freshness, { timeoutMs: 50, ...options }, {
         resolve: ({ revision }: KvReader, served) => {
+          this.nowMs += this.responseMs;
           resolve(Object.assign(end, { revision, served }));
         },
         reject: (thrown) => {
@@ -70,6 +73,15 @@ Deno.test("a stale read without a bound sends no request, and its age is unknown
   const desk = new Desk();
   assertEquals(desk.read(STALE).end, { revision: 1, served: { consistency: "stale" } });
   assertEquals(desk.asked, []);
+});
+
+Deno.test("reads wait after a long response, and no longer than their timeout", async () => {
+  const desk = new Desk();
+  desk.responseMs = 60;
+  const reads = [desk.read(STALE), desk.read(STALE), desk.read(STALE)];
+  assertEquals(reads.map(({ end }) => end.revision), [1, undefined, undefined]);
+  const ends = await Promise.all(reads.map(({ settled }) => settled));
+  assertEquals(ends.map(({ code }) => code), [undefined, undefined, "overloaded"]);
 });
 
 Deno.test("a stale read returns the time since the last read index", () => {
