@@ -98,7 +98,7 @@ export const CASES: Readonly<Record<string, readonly Case[]>> = {
       failure: "value_too_large",
     },
     { name: "escaped", fields: { key: "put", value: ESCAPED_VALUE, prevKv: true } },
-    { ...FULL_FRAME, fields: { key: "put", value: "v".repeat(1_400) } },
+    { ...FULL_FRAME, fields: { key: "put", value: "v".repeat(1_400), timeout: "2s" } },
   ],
   delete: [{
     isOnce: true,

@@ -17,7 +17,13 @@ import {
   type Refused,
 } from "@raftkv/core/kv";
 import { ReplayedFailure } from "../http/error_response.ts";
-import type { Callbacks, CallOptions, KvService, ReadConsistency } from "../service/kv_service.ts";
+import type {
+  Callbacks,
+  CallOptions,
+  KvService,
+  Pipeline,
+  ReadConsistency,
+} from "../service/kv_service.ts";
 import type { ResponseInfo } from "../service/response_info.ts";
 import type { ChunkedText } from "../json/chunked_text.ts";
 import type { Action } from "../auth/audit_log.ts";
@@ -88,7 +94,7 @@ export interface CallContext {
 export interface PendingCall<Result> extends Callbacks<Result> {
   readonly caller: Caller;
   /** The connection whose writes keep their order. */
-  readonly client?: object;
+  readonly client?: Pipeline;
 }
 
 /** The result of a command that was not refused. */

@@ -44,6 +44,12 @@ export interface TimeLimit {
   readonly timeoutMs: number;
 }
 
+/** A connection with many calls under way. */
+export interface Pipeline {
+  /** The size of its unanswered requests. */
+  readonly pendingBytes: number;
+}
+
 /** Options of a call. */
 export interface CallOptions extends TimeLimit {
   /** Whether the result includes timings. */
@@ -51,7 +57,7 @@ export interface CallOptions extends TimeLimit {
   /** The sender of a command; nobody if not given. */
   readonly caller?: Caller;
   /** The connection of a client that sends many calls at a time. They keep their order. */
-  readonly client?: object | undefined;
+  readonly client?: Pipeline | undefined;
 }
 
 /** Callbacks for the end of a call, of which one is called once. They cost less than a promise. */

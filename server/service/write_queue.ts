@@ -1,7 +1,7 @@
 /**
  * Holds costly writes back before they are proposed. Every write waits for all entries before it in the
  * log, so a node keeps only some milliseconds of costly work there. Cheap writes pass the queue, unless
- * their own client has a write in it.
+ * their own client has a write in it, or so many under way that they are costly together.
  *
  * The order is that of self-clocked fair queueing: clients get equal shares of the work.
  *
@@ -10,6 +10,7 @@
 
 import { ApiError } from "@raftkv/core/api";
 import type { CommandCopies } from "@raftkv/core/replica";
+import type { Pipeline } from "./kv_service.ts";
 
 /** A write that is not proposed yet. */
 export interface QueuedWrite {
@@ -57,8 +58,9 @@ export class WriteQueue {
   }
 
   /** Whether a write may be proposed without the queue. */
-  passes(cost: number, client: object | undefined): boolean {
-    return cost <= CHEAP_COST_MAX && !this.#waitingOf.has(client);
+  passes(cost: number, client: Pipeline | undefined): boolean {
+    return cost <= CHEAP_COST_MAX && (client?.pendingBytes ?? 0) <= CHEAP_BYTES_MAX &&
+      !this.#waitingOf.has(client);
   }
 
   /** Proposes a write now or later, or rejects it as `overloaded`. */
@@ -146,6 +148,7 @@ export class WriteQueue {
 }
 
 const CHEAP_COST_MAX = 10;
+const CHEAP_BYTES_MAX = 262_144;
 /** A node proposes no further costly write while those without a result cost this much. */
 export const WINDOW_COST = 2_048;
 const WRITES_MAX = 10_000;

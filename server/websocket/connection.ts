@@ -102,6 +102,11 @@ export class Connection {
     return this.#outgoing.unreadBytes + this.#writing * LIMITS.commitAnswerBytesMax;
   }
 
+  /** The size of the unanswered requests. */
+  get pendingBytes(): number {
+    return this.#pendingBytes;
+  }
+
   /** Sends a message that answers no request, before all other messages of this turn. */
   announce(message: string): void {
     this.#outgoing.send(message, "first");

@@ -10,9 +10,10 @@ import { failureOf } from "../http/error_response.ts";
 import type { Observation, RouteMonitor } from "../monitor/route_monitor.ts";
 import type { PendingCall, ServiceResponse } from "../operations/service_call.ts";
 import type { ResponseInfo } from "../service/response_info.ts";
+import type { Pipeline } from "../service/kv_service.ts";
 
 /** The connection that sends the response. */
-export interface Responder {
+export interface Responder extends Pipeline {
   onResponse(request: PendingRequest, response: ServiceResponse, served?: ResponseInfo): void;
   onFailure(request: PendingRequest, thrown: unknown): void;
 }
@@ -39,7 +40,7 @@ export class PendingRequest implements PendingCall<ServiceResponse> {
     this.#observation = route.begin(caller);
   }
 
-  get client(): object {
+  get client(): Pipeline {
     return this.#responder;
   }
 

@@ -30,9 +30,9 @@ class Subject {
 }
 
 Deno.test("clients share the log by cost, and each keeps its order", () => {
-  const [subject, client] = [new Subject(), {}];
+  const [subject, client] = [new Subject(), { pendingBytes: 0 }];
   subject.add([1, 2, 3], { client });
-  assertEquals([client, {}, undefined].map((each) => subject.queue.passes(1, each)), [
+  assertEquals([client, { ...client }, undefined].map((each) => subject.queue.passes(1, each)), [
     false,
     true,
     true,
@@ -43,6 +43,10 @@ Deno.test("clients share the log by cost, and each keeps its order", () => {
   assertEquals(subject.proposed, [1]);
   for (const end of subject.ends) end();
   assertEquals([subject.proposed, subject.queue.passes(1, client)], [[1, 6, 2, 5, 3, 4], true]);
+});
+
+Deno.test("cheap writes of a client with a megabyte of them under way take their turn", () => {
+  assertEquals(new Subject().queue.passes(1, { pendingBytes: 1_000_000 }), false);
 });
 
 Deno.test("a copy is proposed while its original is pending", () => {
