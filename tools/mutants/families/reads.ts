@@ -40,7 +40,7 @@ export const READS: readonly Mutant[] = [
     file: "core/replica/read_index_requests.ts",
     anchor: "    if (this.#query?.requestId !== requestId) return;",
     replacement: "    if (this.#query === null) return;",
-    killer: { harness: "sim", seeds: 60, rules: ["I24", "I23"] },
+    killer: { harness: "sim", seeds: 60, rules: ["I24", "I23", "who asks for a quorum gets one"] },
   },
   {
     row: "L4",
