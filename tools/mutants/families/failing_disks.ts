@@ -121,7 +121,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
     file: "core/replica/second_store_guard.ts",
     anchor: '  if (provesLoss(answer, own)) return "other_directory";\n',
     replacement: "",
-    killer: { harness: "sim", seeds: 300, rules: ["I55"] },
+    killer: { harness: "sim", seeds: 300, plan: ["lost_volumes"], rules: ["I55"] },
   },
   {
     row: "own 21",
@@ -129,7 +129,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
     file: "core/replica/second_store_guard.ts",
     anchor: "if (!isOnPurpose && provesLoss",
     replacement: "if (isOnPurpose && provesLoss",
-    killer: { harness: "sim", seeds: 300, rules: ["I55"] },
+    killer: { harness: "sim", seeds: 300, plan: ["lost_volumes"], rules: ["I55"] },
   },
 ];
 

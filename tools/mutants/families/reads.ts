@@ -16,7 +16,7 @@ export const READS: readonly Mutant[] = [
     file: "core/raft/leader.ts",
     anchor: CONFIRMED,
     replacement: "    const quorumRound = Infinity;",
-    killer: { harness: "sim", seeds: 60, rules: ["I24", "I23"] },
+    killer: { harness: "sim", seeds: 200, rules: ["I24", "I23"] },
   },
   {
     row: "L2",
@@ -32,7 +32,7 @@ export const READS: readonly Mutant[] = [
     file: "core/raft/pending_reads.ts",
     anchor: "round: ++this.#last as ReadRound",
     replacement: "round: Math.min(++this.#last, 2) as ReadRound",
-    killer: { harness: "sim", seeds: 60, rules: ["I24", "I23"] },
+    killer: { harness: "sim", seeds: 200, rules: ["I24", "I23"] },
   },
   {
     row: "L3",
@@ -40,7 +40,7 @@ export const READS: readonly Mutant[] = [
     file: "core/replica/read_index_requests.ts",
     anchor: "    if (this.#query?.requestId !== requestId) return;",
     replacement: "    if (this.#query === null) return;",
-    killer: { harness: "sim", seeds: 60, rules: ["I24", "I23", "who asks for a quorum gets one"] },
+    killer: { harness: "sim", seeds: 200, rules: ["I24", "I23", "who asks for a quorum gets one"] },
   },
   {
     row: "L4",
@@ -61,7 +61,7 @@ export const READS: readonly Mutant[] = [
     anchor: "    this.#waiting.push(token);",
     replacement:
       "    if (this.#current !== null) (this.#current.tokens as Token[]).push(token);\n    else this.#waiting.push(token);",
-    killer: { harness: "sim", seeds: 60, rules: ["I24", "I23"] },
+    killer: { harness: "sim", seeds: 200, rules: ["I24", "I23"] },
   },
   {
     row: "L6",
