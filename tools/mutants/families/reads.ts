@@ -73,7 +73,7 @@ export const READS: readonly Mutant[] = [
     const asked = (id: NodeId) =>
       id === state.id ? Infinity : role.progress.get(id)?.ackedRound ?? 0;
     const quorumRound = Math.max(quorumValue(state.configuration, asked), ...rounds);`,
-    killer: { harness: "sim", seeds: 100, rules: ["I24", "I23"] },
+    killer: { harness: "sim", seeds: 600, plan: ["5 nodes", "split"], rules: ["I24", "I23"] },
   },
   {
     row: "L7",
