@@ -32,3 +32,4 @@ export { namesOtherDirectories, provesLoss, RESTORED_INDEX_MIN, type Roster } fr
 export * from "./snapshot.ts";
 export * from "./deprecated.ts";
 export type * from "./report_message.ts";
+export { quorumValue } from "./quorum.ts";

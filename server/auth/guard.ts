@@ -28,8 +28,11 @@ export class Guard {
   readonly #hashes = new Map<string, string>();
   /** The tokens by the node's log, while that has changes of them from before a restart to apply. */
   logged: AuthReader | null = null;
+  /** Returns the date by which tokens expire. */
+  readonly dateMs: () => number;
 
-  constructor(source: AuthSource, credentials: Credentials) {
+  constructor(source: AuthSource, credentials: Credentials, { dateMs = Date.now } = {}) {
+    this.dateMs = dateMs;
     this.#source = source;
     this.#credentials = credentials;
   }
@@ -75,7 +78,7 @@ export class Guard {
 
   /** Returns the token of a caller, if it is valid. */
   tokenOf(caller: Caller): AuthToken | undefined {
-    return this.auth.token(this.vouchFor(caller).credential, Date.now());
+    return this.auth.token(this.vouchFor(caller).credential, this.dateMs());
   }
 
   /** Returns the failure of a caller that lacks a permission, if requests need a token. */
@@ -95,10 +98,10 @@ export class Guard {
       const source = { auth: this.logged, leaseKeys: () => [] };
       const isOpen = !this.logged.isEnabled && !this.auth.isEnabled && !this.hasRootToken;
       const isAllowed = isLooking &&
-        (isOpen || authorize(source, needed, { credential, nowMs: Date.now() }) === null);
+        (isOpen || authorize(source, needed, { credential, nowMs: this.dateMs() }) === null);
       return isAllowed ? null : new ApiError("no_leader");
     }
-    const lacking = authorize(this.#source, needed, { credential, nowMs: Date.now() });
+    const lacking = authorize(this.#source, needed, { credential, nowMs: this.dateMs() });
     if (lacking === null) return null;
     if (lacking.kind !== "token") {
       return new ApiError("permission_denied", `The token ${describe(lacking)}.`);

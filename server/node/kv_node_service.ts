@@ -42,6 +42,7 @@ import { AuditLog } from "../auth/audit_log.ts";
 import { AuthTasks } from "../auth/auth_tasks.ts";
 import { Credentials } from "../auth/credentials.ts";
 import { Guard } from "../auth/guard.ts";
+import { majorityDateMs } from "../auth/majority_date.ts";
 import { callerOf } from "../http/handler.ts";
 import { Monitor } from "../monitor/monitor.ts";
 import { logRequests } from "../monitor/request_log.ts";
@@ -99,7 +100,9 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     const { machine, host, onInternalError: onError } = options;
     this.#writes = new WriteQueue({ ...options, copies: machine.copies });
     const directory = host?.config.dataDirectory ?? null;
-    this.guard = new Guard(machine, host?.credentials ?? new Credentials({ secret: null }));
+    this.guard = new Guard(machine, host?.credentials ?? new Credentials({ secret: null }), {
+      dateMs: () => majorityDateMs(options.replica, { ownMs: Date.now(), nowMs: options.nowMs }),
+    });
     this.auditLog = directory === null ? null : new AuditLog({ directory, onError });
     machine.onAudited = (applied) => this.auditLog?.addCommand(applied);
     this.#authTasks = host === undefined ? null : new AuthTasks(this, host);

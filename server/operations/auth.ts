@@ -202,12 +202,15 @@ export const createToken = operation({
   failures: [...BODY_FAILURES, "role_not_found", "token_exists", "auth_full"],
   call: ({ name, roles, ttl, ...request }) => {
     const secret = newToken();
-    const expiresMs = ttl === undefined ? 0 : Date.now() + ttl * 1_000;
-    const token = { name, roles, expiresMs, hash: hashOf(secret) };
-    return changeCall({ kind: "create_token", token }, request, {
-      ...tokenJson(token),
-      token: secret,
-    });
+    const until = (expiresMs: number) => {
+      const token = { name, roles, expiresMs, hash: hashOf(secret) };
+      return changeCall({ kind: "create_token", token }, request, {
+        ...tokenJson(token),
+        token: secret,
+      });
+    };
+    const call = until(0);
+    return ttl === undefined ? call : { ...call, atDate: (dateMs) => until(dateMs + ttl * 1_000) };
   },
 });
 

@@ -56,6 +56,8 @@ export interface ProposeCall<Result = ServiceResponse> extends CallOptions {
   readonly command: Command;
   /** Creates the response once the command is applied. */
   readonly respond: (accepted: Accepted) => Result;
+  /** Returns the call to make instead, if its command depends on the date. */
+  readonly atDate?: (dateMs: number) => ProposeCall<Result>;
 }
 
 /** Reads the store. */
@@ -164,10 +166,10 @@ function run<Result>(
   const reject = (thrown: unknown) => pending.reject(thrown);
   switch (call.kind) {
     case "propose": {
-      const { command, timeoutMs, explain = false } = call;
+      const { command, respond, timeoutMs, explain = false } =
+        call.atDate?.(service.guard.dateMs()) ?? call;
       return service.proposeThen(command, { timeoutMs, explain, caller, client: pending.client }, {
-        resolve: (result, served) =>
-          finish(pending, () => call.respond(acceptedOf(result)), served),
+        resolve: (result, served) => finish(pending, () => respond(acceptedOf(result)), served),
         reject,
       });
     }
@@ -190,7 +192,7 @@ function audit({ service: { guard, auditLog }, caller }: CallContext, action: Ac
   if (!guard.auth.isAudited) return;
   const { address, requestId } = caller;
   auditLog?.add({
-    timeMs: Date.now(),
+    timeMs: guard.dateMs(),
     token: guard.tokenOf(caller)?.name ?? "",
     address,
     requestId,
