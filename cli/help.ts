@@ -53,7 +53,7 @@ const EXIT_CODES: readonly string[] = [
   "a file is damaged",
   "the state of the node differs from that of the other nodes",
   "the node lost acknowledged data and must be replaced",
-  "the node was removed from the cluster",
+  "the node was removed from the cluster, or lost its volume",
 ];
 
 /** Returns the text of `raftkv COMMAND --help`. */

@@ -190,11 +190,11 @@ export function describeReport(report: NodeReport): string {
 /** Returns a warning about the clock of a peer. */
 export function describeSkew(
   { peer, skewMs }: { readonly peer: string; readonly skewMs: number },
+  observer = "this node",
 ): string {
   const seconds = (Math.abs(skewMs) / 1_000).toLocaleString("en-US", { maximumFractionDigits: 1 });
-  return `the clock of ${peer} is ${seconds} s ${
-    skewMs > 0 ? "ahead" : "behind"
-  }: check NTP on both hosts`;
+  const side = skewMs > 0 ? "ahead of" : "behind";
+  return `the clock of ${peer} is ${seconds} s ${side} that of ${observer}: check NTP on both hosts`;
 }
 
 function describeFields(fields: object): readonly string[] {

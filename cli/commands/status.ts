@@ -67,7 +67,7 @@ export function describeStatus(answer: ClusterStatusAnswer, style: Style): strin
     style.dim(titles),
     ...rows.map((row, index) => paint(row, { node: nodes[index], style })),
     ...memoryLines(answer).map(style.red),
-    ...skewLines(nodes).map(style.red),
+    ...skewLines(answer).map(style.red),
     ...versionLines(answer),
   ].join("\n");
 }
@@ -76,15 +76,23 @@ function memoryLines({ memory }: ClusterStatusAnswer): readonly string[] {
   return memory === undefined || memory.level === "ok" ? [] : [`the ${describeMemory(memory)}`];
 }
 
-function skewLines(nodes: readonly NodeStatusJson[]): readonly string[] {
+function skewLines({ nodes, nodeId }: ClusterStatusAnswer): readonly string[] {
   return nodes.flatMap(({ id: peer, clockSkewMs: skewMs = 0 }) =>
-    Math.abs(skewMs) > CLOCK_SKEW_MS_MAX ? [describeSkew({ peer, skewMs })] : []
+    Math.abs(skewMs) > CLOCK_SKEW_MS_MAX ? [describeSkew({ peer, skewMs }, nodeId)] : []
   );
 }
 
+/** Every release that reports a cluster version supports this one. */
+const VERSION_UNPOSTPONED_MIN = 3;
+
 /** Names the members that an upgrade of the cluster version waits for. */
-function versionLines({ clusterVersion = 0, nodes }: ClusterStatusAnswer): readonly string[] {
+function versionLines({ clusterVersion, leaderId, nodes }: ClusterStatusAnswer): readonly string[] {
+  // Without a leader, a restarted node has not applied its log.
+  if (clusterVersion === undefined || leaderId === null) return [];
   const newest = Math.max(...nodes.map((node) => node.clusterVersionMax ?? 0));
+  if (Math.max(newest, clusterVersion) < VERSION_UNPOSTPONED_MIN) {
+    return [`cluster version ${clusterVersion}; --cluster-version-max postpones later ones`];
+  }
   const awaited = nodes.filter((node) => node.clusterVersionMax !== newest).map(({ id }) => id);
   if (newest <= clusterVersion || awaited.length === 0) return [];
   return [`cluster version ${clusterVersion}; version ${newest} waits for ${awaited.join(", ")}`];

@@ -70,13 +70,22 @@ async function verify({ output, context }: Invocation, path: string): Promise<Ex
     const elapsedMs = performance.now() - startedMs;
     painter.paint({ count, unit: "MB", bytes: bytesRead, bytesTotal, elapsedMs });
   };
-  const report = await inspectDirectory(path, { onProgress, verifier });
+  const report = await withFence(await inspectDirectory(path, { onProgress, verifier }));
   await painter.clear();
   await output.result({
     json: { ...report, outlook: jsonOfOutlook(report.outlook) },
     text: describe(report),
   });
   return report.isDamaged ? EXIT.damaged : EXIT.ok;
+}
+
+/** Adds that no node starts on a fenced directory, however sound its files are. */
+async function withFence(report: DirectoryReport): Promise<DirectoryReport> {
+  const { readFence } = await import("@raftkv/storage");
+  const reason = report.identity && await readFence(report.path, report.identity.clusterId);
+  return reason === null
+    ? report
+    : { ...report, outlook: { kind: "refused", error: new Error(reason) } };
 }
 
 /** Refuses the directory above those of the nodes, which would pass as empty and sound. */

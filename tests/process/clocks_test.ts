@@ -1,6 +1,12 @@
 // Real nodes with a wrong clock, and with a cluster version that is postponed.
 
-import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "@std/assert";
+import {
+  assertAlmostEquals,
+  assertEquals,
+  assertMatch,
+  assertRejects,
+  assertStringIncludes,
+} from "@std/assert";
 import { describeStatus } from "../../cli/commands/status.ts";
 import { styleOf } from "../../cli/style.ts";
 import { FakeSink } from "../cli/fake_surroundings.ts";
@@ -40,6 +46,12 @@ Deno.test("a leader whose clock is ahead deletes no live key, and the others rep
   );
   const metrics = await (await fetch(`${other.url}/metrics`)).text();
   assertMatch(metrics, /clock_skew_seconds\{peer="n1"\} 7[12]\d\d/);
+  await until(
+    "n1 to doubt its own clock",
+    async () => (await statusText(fast)).match(/behind that of n1/g)?.length === 2,
+  );
+  const { expires } = await fast.client.auth.createToken("job", { roles: ["root"], ttl: 3_600 });
+  assertAlmostEquals(Date.parse(`${expires}`), Date.now() + 3_600_000, 600_000);
   fast.signal("SIGUSR2");
   await other.report("the correction", ({ event }) => event === "clocks_agree");
 });
@@ -47,6 +59,7 @@ Deno.test("a leader whose clock is ahead deletes no live key, and the others rep
 Deno.test("one member postpones the cluster version; after it, a quorum uses a new feature", async () => {
   await using cluster = await Cluster.start(["--cluster-version-max", "2"]);
   const [first, second, last] = cluster.nodes as [ServedNode, ServedNode, ServedNode];
+  await until("the status to say so", async () => (await statusText(first)).includes("postpones"));
   for (const node of [first, second]) {
     await node.stop();
     node.start(["--cluster-version-max", "3"]);

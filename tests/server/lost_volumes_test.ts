@@ -130,6 +130,8 @@ Deno.test("empty nodes found no store while a member with data answers, nor afte
   assertEquals(hosts.site.events.filter(({ kind }) => kind === "leader_elected"), []);
   await hosts.stop("n1");
   await assertRejects(() => hosts.start("n2"), NotAMemberError, RECOVER);
+  const { stdout } = await raftkv(["wal", "verify", hosts.site.path("n2")]);
+  assertStringIncludes(stdout, "A node would refuse to start");
 
   await hosts.recover("n1");
   await hosts.wipe("n2", "n3");
