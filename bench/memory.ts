@@ -8,12 +8,15 @@
 import { setTimeout } from "node:timers/promises";
 import { connect, KvError, put } from "@raftkv/client";
 import { openKv } from "@raftkv/denokv";
-import { residentBytesMaxOf } from "@raftkv/server/memory";
+import { allowanceWithin, residentBytesMaxOf } from "@raftkv/server/memory";
 import { Cluster } from "../tests/process/cluster.ts";
 import type { ServedNode } from "../tests/process/served_node.ts";
+import { burst, overHttp1, overHttp2, overWebSocket } from "./memory_burst.ts";
 
 const MIB = 2 ** 20;
 const QUOTA = ["--quota-bytes", `${128 * MIB}`];
+const SMALL_MEMORY_BYTES = 512 * MIB;
+const SMALL_MEMORY = ["--memory-bytes", `${SMALL_MEMORY_BYTES}`];
 const PATIENT = { timeoutMs: 60_000 };
 
 const LOADS: Readonly<
@@ -22,6 +25,9 @@ const LOADS: Readonly<
   expiring: [[], refresh],
   small: [QUOTA, (cluster) => fillAndInstall(cluster, { valueBytes: 100, keysPerWrite: 128 })],
   large: [QUOTA, (cluster) => fillAndInstall(cluster, { valueBytes: 250_000, keysPerWrite: 1 })],
+  "burst-http1": [SMALL_MEMORY, (cluster) => burst(cluster, overHttp1)],
+  "burst-http2": [SMALL_MEMORY, (cluster) => burst(cluster, overHttp2)],
+  "burst-websocket": [SMALL_MEMORY, (cluster) => burst(cluster, overWebSocket)],
 };
 
 /** Writes 100,000 expiring keys of 100 bytes every 30 seconds, for ten minutes. */
@@ -92,7 +98,9 @@ for (const name of Deno.args.length > 0 ? Deno.args : Object.keys(LOADS)) {
     const status = await cluster.running[0]!.client.status().catch(() => null);
     storeBytes = Math.max(storeBytes, status?.memory?.usedBytes ?? 0);
   }
-  const [peaks, ruleBytes] = [cluster.nodes.map(peakBytesOf), residentBytesMaxOf(storeBytes)];
+  const allowanceBytes = flags === SMALL_MEMORY ? allowanceWithin(SMALL_MEMORY_BYTES) : 0;
+  const ruleBytes = residentBytesMaxOf(storeBytes, allowanceBytes);
+  const peaks = cluster.nodes.map(peakBytesOf);
   const [store, rule, ...nodes] = [storeBytes, ruleBytes, ...peaks].map((bytes) =>
     Math.round(bytes / MIB)
   );

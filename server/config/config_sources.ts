@@ -105,6 +105,20 @@ export function integer(
   };
 }
 
+/** Creates a setting for a number of bytes, which may have a binary unit, as in `64MiB`. */
+export function byteSize(options: Parameters<typeof integer>[0]): Setting<number> {
+  const plain = integer(options);
+  return {
+    ...plain,
+    expected: `${plain.expected}, or such a size in KiB, MiB, GiB or TiB`,
+    parse: (text) => {
+      const [, count, prefix] = /^(\d+)([KMGT])iB$/.exec(text) ?? [];
+      if (prefix === undefined) return plain.parse(text);
+      return plain.parse(`${Number(count) * 1_024 ** (1 + "KMGT".indexOf(prefix))}`);
+    },
+  };
+}
+
 /** Reads settings from their sources. */
 export class SettingReader {
   readonly #sources: ConfigSources;

@@ -1,11 +1,12 @@
 /**
- * Finds the memory that this process may use, and the quota that fits into it.
+ * Finds the memory that this process may use, and the allowance and quota that fit into it.
  *
  * @module
  */
 
 import process from "node:process";
 import { getHeapStatistics } from "node:v8";
+import { BUDGET_BYTES_MAX } from "../service/byte_budget.ts";
 
 /** The limits of a process. */
 export interface MemoryLimits {
@@ -17,7 +18,7 @@ export interface MemoryLimits {
 
 const MIB = 2 ** 20;
 
-/** The memory of a node beside its store: the runtime, and requests on their way. */
+/** The memory of a node beside its store: the runtime, and small requests on their way. */
 const BASE_BYTES = 256 * MIB;
 
 /** The copies of a store that must fit: itself, a snapshot that is installed, garbage, and the log. */
@@ -27,6 +28,17 @@ const MEMORY_TIMES = 4;
 const HEAP_BASE_BYTES = 128 * MIB;
 const HEAP_TIMES = 3;
 
+/** The copies of a large request: as bytes, text, value, command, message and record, and their garbage. */
+const ALLOWANCE_TIMES = 8;
+
+/** The buffers that V8 lets pile up before it collects them. */
+const GARBAGE_BYTES = 64 * MIB;
+
+/** Requests get a third of the memory above the smallest that the manual supports. */
+const MEMORY_BYTES_MIN = 512 * MIB;
+const MEMORY_PER_ALLOWANCE = 3 * ALLOWANCE_TIMES;
+
+const ALLOWANCE_BYTES_MIN = 16 * MIB;
 const QUOTA_BYTES_MIN = 8 * MIB;
 
 /** V8 limits its heap to a little more than half of the memory that Deno finds in cgroup or machine. */
@@ -42,16 +54,27 @@ export function readMemoryLimits(): MemoryLimits {
   return { memoryBytes, heapBytes };
 }
 
+/** Returns the bytes of large requests that a node with this memory works on at a time, in whole MiB. */
+export function allowanceWithin(memoryBytes: number): number {
+  const bytes = Math.floor((memoryBytes - MEMORY_BYTES_MIN) / MEMORY_PER_ALLOWANCE / MIB) * MIB;
+  return Math.min(Math.max(ALLOWANCE_BYTES_MIN, bytes), BUDGET_BYTES_MAX);
+}
+
 /** Returns the largest quota that fits into both limits, in whole MiB. */
 export function quotaWithin({ memoryBytes, heapBytes }: MemoryLimits): number {
   const bytes = Math.min(
-    (memoryBytes - BASE_BYTES) / MEMORY_TIMES,
+    (memoryBytes - residentBytesMaxOf(0, allowanceWithin(memoryBytes))) / MEMORY_TIMES,
     (heapBytes - HEAP_BASE_BYTES) / HEAP_TIMES,
   );
   return Math.max(QUOTA_BYTES_MIN, Math.floor(bytes / MIB) * MIB);
 }
 
-/** Returns the resident memory that the manual allows a node whose store has this size. */
-export function residentBytesMaxOf(storeBytes: number): number {
-  return BASE_BYTES + MEMORY_TIMES * storeBytes;
+/**
+ * Returns the resident memory that the manual allows a node whose store has this size.
+ *
+ * @param allowanceBytes The allowance of the node, if its load has bursts of large requests.
+ */
+export function residentBytesMaxOf(storeBytes: number, allowanceBytes = 0): number {
+  const burstBytes = allowanceBytes === 0 ? 0 : GARBAGE_BYTES + ALLOWANCE_TIMES * allowanceBytes;
+  return BASE_BYTES + MEMORY_TIMES * storeBytes + burstBytes;
 }

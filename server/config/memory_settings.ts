@@ -5,7 +5,7 @@
  */
 
 import { DEFAULT_RETENTION_POLICY as DEFAULTS, type RetentionPolicy } from "@raftkv/core/kv";
-import { integer, type Setting, type SettingReader } from "./config_sources.ts";
+import { byteSize, integer, type Setting, type SettingReader } from "./config_sources.ts";
 
 /** The limits of a store. Each is left out unless the operator has set it. */
 export interface MemoryConfig {
@@ -42,13 +42,13 @@ const max = 9_000_000_000_000;
 
 /** The settings, by their fields. */
 export const MEMORY_SETTINGS: Readonly<Record<keyof MemoryConfig, Setting<number>>> = {
-  memoryBytes: integer({
+  memoryBytes: byteSize({
     name: "memory-bytes",
     meaning: "memory that this node may use (default: that of its cgroup or machine)",
     min: 1_048_576,
     max,
   }),
-  quotaBytes: integer({
+  quotaBytes: byteSize({
     name: "quota-bytes",
     meaning: "size at which the store refuses to grow (default: by memory and heap)",
     min: 1_048_576,
@@ -66,7 +66,7 @@ export const MEMORY_SETTINGS: Readonly<Record<keyof MemoryConfig, Setting<number
     min: 1,
     max,
   }),
-  historyBytesMax: integer({
+  historyBytesMax: byteSize({
     name: "history-bytes-max",
     meaning: `memory that the history may take (default ${DEFAULTS.bytesMax})`,
     min: 1,

@@ -107,6 +107,8 @@ function isSpace(byte: number): boolean {
 
 /** Encodes the text of a value that is kept only until its command is. */
 export function utf8Of(text: string): Uint8Array {
+  // A long value would keep all of its room, which is three times its size.
+  if (text.length > SHORT_UNITS_MAX) return encoder.encode(text);
   const room = values.reserve(text.length * UTF8_BYTES_PER_UNIT_MAX);
   const { written } = encoder.encodeInto(text, room);
   return values.keep(room.subarray(0, written));
@@ -115,6 +117,7 @@ export function utf8Of(text: string): Uint8Array {
 const encoder = new TextEncoder();
 /** Memory for values until their commands are encoded. */
 const values = new ByteSlab();
+const SHORT_UNITS_MAX = 16_384;
 const UTF8_BYTES_PER_UNIT_MAX = 3;
 const WHITE_SPACE = /[\t\n\r ]/;
 const TAB = 0x09;

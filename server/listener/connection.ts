@@ -7,6 +7,7 @@
 import type { ListenerLimits } from "../config/connection_limits.ts";
 import type { HttpHandler } from "../http/message.ts";
 import { scheduler } from "../scheduler.ts";
+import { BUDGET_BYTES_MAX, type ByteBudget } from "../service/byte_budget.ts";
 
 /** The bytes of a connection; a `Deno.Conn` is one. */
 export interface ByteStream {
@@ -51,6 +52,13 @@ export interface ConnectionOptions {
   readonly clock: Clock;
   /** Counts bytes of bodies that have arrived. */
   readonly onReceived?: (sizeBytes: number) => void;
+  /** The budget in which large requests wait for room. Without it, they are read at once. */
+  readonly budget?: ByteBudget | undefined;
+}
+
+/** Returns the most bytes that all connections may hold. They have one copy, where work has several. */
+export function heldBytesMaxOf(budget: ByteBudget | undefined): number {
+  return Math.min(3 * (budget?.sizeBytes ?? Infinity), BUDGET_BYTES_MAX);
 }
 
 /** Writes all bytes. */
@@ -73,6 +81,7 @@ export class Connections implements Clock {
   readonly #connections = new Set<Connection>();
   readonly #timer: ReturnType<typeof setInterval>;
   readonly #tickMs: number;
+  readonly #heldBytesMax: number;
   #tickedMs = performance.now();
   #isExpiring = false;
   /** The bytes of bodies that have arrived since the last check of memory. */
@@ -82,7 +91,8 @@ export class Connections implements Clock {
   dateText = new Date().toUTCString();
 
   /** @param limitMsMin The shortest time limit of a connection. */
-  constructor(limitMsMin: number) {
+  constructor(limitMsMin: number, budget?: ByteBudget) {
+    this.#heldBytesMax = heldBytesMaxOf(budget);
     this.#tickMs = Math.min(TICK_MS_MAX, limitMsMin / 4);
     this.#timer = setInterval(() => this.#onTick(), this.#tickMs);
   }
@@ -105,7 +115,7 @@ export class Connections implements Clock {
 
   /** Counts bytes of bodies. A fast network brings more between two ticks than the limit allows. */
   readonly onReceived = (sizeBytes: number): void => {
-    if ((this.#uncheckedBytes += sizeBytes) >= HELD_BYTES_MAX / 16) this.#limitHeld();
+    if ((this.#uncheckedBytes += sizeBytes) >= this.#heldBytesMax / 16) this.#limitHeld();
   };
 
   /** Closes the connection that has waited longest for a request. Returns whether any was waiting. */
@@ -164,11 +174,10 @@ export class Connections implements Clock {
     let sumBytes = 0;
     for (const connection of holding.sort((a, b) => b.deadlineMs - a.deadlineMs)) {
       sumBytes += connection.heldBytes;
-      if (sumBytes > HELD_BYTES_MAX) connection.terminate();
+      if (sumBytes > this.#heldBytesMax) connection.terminate();
     }
   }
 }
 
-const HELD_BYTES_MAX = 268_435_456;
 const EXPIRIES_IN_A_TURN = 2;
 const TICK_MS_MAX = 1_000;

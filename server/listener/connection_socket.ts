@@ -7,6 +7,7 @@
 import { Buffer } from "node:buffer";
 import { Duplex } from "node:stream";
 import { scheduler } from "../scheduler.ts";
+import { type Reservation, UNRESERVED_BYTES } from "../service/byte_budget.ts";
 import {
   type ByteStream,
   type Connection,
@@ -24,6 +25,7 @@ export class ConnectionSocket extends Duplex implements Connection {
   #options: Omit<ConnectionOptions, "handle"> | null = null;
   /** The bytes since the last message or pause. */
   #unpausedBytes = 0;
+  #reservation: Reservation | undefined;
   #space = new Uint8Array(SPACE_BYTES);
 
   /** @param received Bytes that were read from the connection and belong to the new protocol. */
@@ -40,6 +42,8 @@ export class ConnectionSocket extends Duplex implements Connection {
 
   /** Notes that a message has arrived whole. */
   onMessage(): void {
+    this.#reservation?.end();
+    this.#reservation = undefined;
     this.heldBytes = this.#unpausedBytes = 0;
     this.deadlineMs = Infinity;
   }
@@ -63,6 +67,12 @@ export class ConnectionSocket extends Duplex implements Connection {
   }
 
   override _read(): void {
+    if (this.heldBytes > UNRESERVED_BYTES) this.#reservation ??= this.#options?.budget?.reserve();
+    if (this.#reservation === undefined) this.#receive();
+    else this.#reservation.ready.then(() => this.#receive()).catch((error) => this.destroy(error));
+  }
+
+  #receive(): void {
     this.#stream.read(this.#space).then((sizeBytes) => {
       if (sizeBytes === null) return this.push(null);
       // The readers keep parts of what they get.
@@ -103,6 +113,7 @@ export class ConnectionSocket extends Duplex implements Connection {
   }
 
   override _destroy(error: Error | null, onDone: Done): void {
+    this.#reservation?.end();
     end(this.#stream);
     onDone(error);
   }

@@ -8,6 +8,7 @@ import { ApiError } from "@raftkv/core/api";
 import { failureResponse } from "../http/error_response.ts";
 import { cancelBody, type HttpResponse } from "../http/message.ts";
 import { scheduler } from "../scheduler.ts";
+import { type Reservation, UNRESERVED_BYTES } from "../service/byte_budget.ts";
 import {
   type ByteStream,
   type Connection,
@@ -31,6 +32,7 @@ export class Http1Connection implements Connection {
   #begunMs: number | null = null;
   /** A read that began while a response was sent. */
   #early: Promise<number | null> | null = null;
+  #reservation: Reservation | undefined;
   #isClosing = false;
   /** Whether the connection is between two requests. */
   #isIdle = true;
@@ -53,12 +55,15 @@ export class Http1Connection implements Connection {
    * protocol, and returns that request.
    */
   async serve(): Promise<Http1Request | null> {
-    const { handle, limits, clock } = this.#options;
+    const { limits, clock, budget } = this.#options;
     // All that a usual request waits for is awaited here, since each async function costs it time.
     for (let next: Http1Request | null = null;;) {
       for (let readBytes = 0; next === null;) {
         if (!this.#awaitsMore()) return null;
         if (this.#parser.takeExpectation()) await writeAll(this.#stream, CONTINUE);
+        if (this.heldBytes > UNRESERVED_BYTES) {
+          await (this.#reservation ??= budget?.reserve())?.ready;
+        }
         const sizeBytes = await (this.#early ?? this.#stream.read(this.#parser.space()));
         this.#early = null;
         if ((readBytes += sizeBytes ?? 0) > SLICE_BYTES) {
@@ -70,6 +75,8 @@ export class Http1Connection implements Connection {
         next = sizeBytes === null ? this.#parser.cutOff() : this.#parser.next();
         if (sizeBytes === null && next === null) return null;
       }
+      this.#reservation?.end();
+      this.#reservation = undefined;
       this.#begunMs = null;
       this.heldBytes = 0;
       this.#isIdle = false;
@@ -78,8 +85,9 @@ export class Http1Connection implements Connection {
         await this.#write();
         return next;
       }
-      const sent = this.#send(next, await handle(next));
-      if (!(typeof sent === "boolean" ? sent : await sent)) break;
+      if (!await this.#respond(next)) break;
+      // V8 keeps the request in this suspended function for as long as the connection is idle.
+      next.body = NO_BYTES;
       // Reads and writes that need not wait would keep the event loop from all other work.
       if (++this.#requests % IN_A_ROW_MAX === 0) await scheduler.pause("prompt");
       next = this.#parser.next();
@@ -116,6 +124,7 @@ export class Http1Connection implements Connection {
   }
 
   terminate(): void {
+    this.#reservation?.end();
     end(this.#stream);
   }
 
@@ -138,6 +147,13 @@ export class Http1Connection implements Connection {
     this.deadlineMs = this.#begunMs +
       (arriving === "head" ? limits.headersMsMax : limits.requestMsMax);
     return true;
+  }
+
+  /** Handles a request, apart from `serve`, which would keep the response while the connection is idle. */
+  #respond(request: Http1Request): Promise<boolean> {
+    return Promise.resolve(this.#options.handle(request)).then((response) =>
+      this.#send(request, response)
+    );
   }
 
   /**
@@ -230,6 +246,7 @@ const IN_A_ROW_MAX = 32;
 /** Most bytes of a request that are parsed outside the scheduler. */
 const SLICE_BYTES = 32_768;
 
+const NO_BYTES = new Uint8Array();
 const DISCARDED = new Uint8Array(65_536);
 const CLOSING = { isHead: false, takesChunks: true, keepsAlive: false };
 const CONTINUE = new TextEncoder().encode("HTTP/1.1 100 Continue\r\n\r\n");

@@ -14,6 +14,8 @@ import { Http1Input } from "./http1_input.ts";
 
 /** A request, and how its response is to be sent. */
 export interface Http1Request extends HttpRequest {
+  /** The connection empties it after the response. */
+  body: Uint8Array;
   /** Whether the response is sent without its body. */
   readonly isHead: boolean;
   /** Whether the client understands a response in chunks; one of HTTP/1.0 does not. */

@@ -10,7 +10,7 @@ import { ApiError } from "@raftkv/core/api";
 import { ByteSlab, ByteWriter } from "@raftkv/core/codec";
 import { cancelBody, type HttpRequest, type HttpResponse } from "../http/message.ts";
 import { targetFailure, targetOf } from "../http/request_target.ts";
-import type { ConnectionOptions } from "./connection.ts";
+import { type ConnectionOptions, heldBytesMaxOf } from "./connection.ts";
 import { asciiQueryOf } from "./http1_parser.ts";
 import { ERROR, FLAG, FRAME, PAYLOAD_BYTES_MAX } from "./http2_frames.ts";
 import type { RequestHead } from "./http2_headers.ts";
@@ -73,7 +73,9 @@ export class Http2Stream {
       return this.#arrive(new ApiError("body_too_large"));
     }
     // A client may repeat a request that is refused so.
-    if (this.#host.heldBytes > HELD_BYTES_MAX) return this.reset(ERROR.refusedStream);
+    if (this.#host.heldBytes > heldBytesMaxOf(this.#host.budget) / 2) {
+      return this.reset(ERROR.refusedStream);
+    }
     this.#body ??= new ByteWriter(bodies.keep(bodies.reserve(part.length)));
     this.#body.raw(part);
     this.#hold(this.#heldBytes + part.length);
@@ -253,8 +255,6 @@ export class Http2Stream {
   }
 }
 
-/** Most bytes that the streams of one connection hold. */
-const HELD_BYTES_MAX = 134_217_728;
 /** Bodies wait while a write has this size. */
 const WRITE_BYTES = 131_072;
 const NO_BYTES = new Uint8Array();

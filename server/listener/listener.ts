@@ -51,6 +51,7 @@ class PortListener implements Listener {
     const { headersMsMax, requestMsMax, answerMsMax, idleMsMax } = limits;
     this.#connections = new Connections(
       Math.min(headersMsMax, requestMsMax, answerMsMax, idleMsMax),
+      options.budget,
     );
     this.#webSockets = new WebSocketServer(options);
     this.#accepting = this.#acceptAll();
@@ -136,7 +137,7 @@ class PortListener implements Listener {
     { stream, isSecure, clientFailure, peerFailure }: Accepted,
     address: string,
   ): Promise<void> {
-    const { limits } = this.#options;
+    const { limits, budget } = this.#options;
     const handle: HttpHandler = (request) => {
       if (clientFailure !== null && !PROBES.has(request.path)) {
         return failureResponse(clientFailure);
@@ -146,7 +147,7 @@ class PortListener implements Listener {
       return this.#options.handle(request);
     };
     const { onReceived } = this.#connections;
-    const options = { handle, limits, onReceived, clock: this.#connections };
+    const options = { handle, limits, budget, onReceived, clock: this.#connections };
     const connection = new Http1Connection(stream, options);
     this.#connections.add(connection);
     let isHandedOver = false;

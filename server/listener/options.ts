@@ -10,6 +10,7 @@ import type { HttpHandler, HttpRequest } from "../http/message.ts";
 import type { Origins } from "./origin_policy.ts";
 import type { ClientSocket } from "./client_socket.ts";
 import type { Credentials } from "../auth/credentials.ts";
+import type { ByteBudget } from "../service/byte_budget.ts";
 
 export { LISTENER_LIMITS, type ListenerLimits } from "../config/connection_limits.ts";
 
@@ -44,6 +45,8 @@ export interface ListenerOptions {
   /** The web pages that may open WebSockets besides the node's own; none if not given. */
   readonly origins?: Origins;
   readonly limits: ListenerLimits;
+  /** The budget in which large requests wait for room. */
+  readonly budget?: ByteBudget;
   /** The certificates of TLS, if the node has any. */
   readonly credentials?: Credentials;
   /** The directory whose files the process must still be able to open, however many clients come. */

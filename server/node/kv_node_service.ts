@@ -98,7 +98,11 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
         }),
     });
     const { machine, host, onInternalError: onError } = options;
-    this.#writes = new WriteQueue({ ...options, copies: machine.copies });
+    this.#writes = new WriteQueue({
+      ...options,
+      copies: machine.copies,
+      budgetBytes: this.budget.sizeBytes,
+    });
     const directory = host?.config.dataDirectory ?? null;
     this.guard = new Guard(machine, host?.credentials ?? new Credentials({ secret: null }), {
       dateMs: () => majorityDateMs(options.replica, { ownMs: Date.now(), nowMs: options.nowMs }),

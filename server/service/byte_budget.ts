@@ -1,26 +1,50 @@
 /**
- * Bounds the memory of the large requests and responses that a node works on. The listener bounds those
- * that clients are still sending or reading.
+ * Bounds the memory of the large requests and responses that a node works on. The other bounds of bytes
+ * in flight follow from the size of this budget, which the manual calls the allowance.
  *
  * @module
  */
 
+import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
 
 /** A request up to this size takes no budget, and is parsed at once. A head may be as large. */
 export const SMALL_REQUEST_BYTES = 16_384;
 
+/** The budget of a node with plenty of memory. */
+export const BUDGET_BYTES_MAX = 268_435_456;
+
+/** A connection reads this much of a request without a reservation. */
+export const UNRESERVED_BYTES = 65_536;
+
+/** Room for a request that is still arriving. */
+export interface Reservation {
+  /** Resolves when the rest may be read, or the reservation has ended. */
+  readonly ready: Promise<void>;
+  /** Gives the room back, or stops waiting for it. Further calls do nothing. */
+  readonly end: () => void;
+}
+
 /** The bytes in work on all interfaces of a node. */
 export class ByteBudget {
+  /** The size of the whole budget. */
+  readonly sizeBytes: number;
   #leftBytes: number;
+  /** The functions that grant the waiting reservations, oldest first. */
+  readonly #waiting = new Set<() => void>();
 
-  constructor(sizeBytes = 268_435_456) {
-    this.#leftBytes = sizeBytes;
+  constructor(sizeBytes: number = BUDGET_BYTES_MAX) {
+    this.sizeBytes = this.#leftBytes = sizeBytes;
+  }
+
+  /** Takes bytes that are in memory already, even if fewer are left. */
+  take(sizeBytes: number): void {
+    this.#leftBytes -= sizeBytes;
   }
 
   /** Takes bytes if so many are left, and returns whether it did. */
   maybeTake(sizeBytes: number): boolean {
-    if (sizeBytes > this.#leftBytes) return false;
+    if (sizeBytes > Math.max(0, this.#leftBytes)) return false;
     this.#leftBytes -= sizeBytes;
     return true;
   }
@@ -28,6 +52,31 @@ export class ByteBudget {
   /** Gives bytes back. */
   release(sizeBytes: number): void {
     this.#leftBytes += sizeBytes;
+    if (this.#waiting.size > 0) this.#grant();
+  }
+
+  /**
+   * Reserves room for the largest request, as soon as half of the budget is free. The other half is for
+   * work that cannot wait. A reservation lapses, so that a slow client does not keep others waiting.
+   */
+  reserve(): Reservation {
+    const { promise: ready, resolve } = Promise.withResolvers<void>();
+    let lapse: ReturnType<typeof setTimeout> | null = null;
+    const grant = () => {
+      this.take(LIMITS.requestBytesMax);
+      lapse = setTimeout(end, RESERVATION_MS);
+      resolve();
+    };
+    const end = () => {
+      if (this.#waiting.delete(grant)) resolve();
+      if (lapse === null) return;
+      clearTimeout(lapse);
+      lapse = null;
+      this.release(LIMITS.requestBytesMax);
+    };
+    this.#waiting.add(grant);
+    this.#grant();
+    return { ready, end };
   }
 
   /**
@@ -45,4 +94,14 @@ export class ByteBudget {
       this.release(sizeBytes);
     }
   }
+
+  #grant(): void {
+    for (const grant of this.#waiting) {
+      if (this.#leftBytes < this.sizeBytes / 2) return;
+      this.#waiting.delete(grant);
+      grant();
+    }
+  }
 }
+
+const RESERVATION_MS = 1_000;

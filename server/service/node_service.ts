@@ -53,6 +53,8 @@ export interface NodeServiceOptions<Result> {
 export interface ServiceHost {
   readonly config: NodeConfig;
   readonly credentials: Credentials;
+  /** The budget that the service shares with the listener. */
+  readonly budget: ByteBudget;
   readonly monitor: Monitor;
   /** The entries that were in the log at the start. To be called before the node runs. */
   readonly recovered: () => readonly StoredEntry[];
@@ -83,7 +85,7 @@ export abstract class NodeService<Result> implements
     | "memory"
     | "monitor"
   > {
-  readonly budget: ByteBudget = new ByteBudget();
+  readonly budget: ByteBudget;
   readonly #options: NodeServiceOptions<Result>;
   readonly #pending = new PendingMap<RequestId, Callbacks<Success<Result>>>();
   #requests = 0;
@@ -92,6 +94,7 @@ export abstract class NodeService<Result> implements
 
   constructor(options: NodeServiceOptions<Result>) {
     this.#options = options;
+    this.budget = options.host?.budget ?? new ByteBudget();
   }
 
   /** Answers an HTTP request. */

@@ -31,6 +31,8 @@ export interface WriteQueueOptions {
   readonly replica: { readonly term: number; readonly leaderId: string | null };
   readonly copies: Pick<CommandCopies<unknown>, "hashOf" | "isCopy">;
   readonly nowMs: () => number;
+  /** The size of the node's budget. The queue leaves a quarter of it to other work. */
+  readonly budgetBytes?: number;
 }
 
 interface Place extends QueuedWrite {
@@ -66,7 +68,8 @@ export class WriteQueue {
   /** Proposes a write now or later, or rejects it as `overloaded`. */
   add(write: QueuedWrite): void {
     const { payload, client = write } = write;
-    if (this.#waiting.length >= WRITES_MAX || this.#waitingBytes + payload.length > BYTES_MAX) {
+    const bytesMax = Math.min(BYTES_MAX, 0.75 * (this.#options.budgetBytes ?? Infinity));
+    if (this.#waiting.length >= WRITES_MAX || this.#waitingBytes + payload.length > bytesMax) {
       return write.reject(new ApiError("overloaded"));
     }
     const hash = this.#options.copies.hashOf(payload);

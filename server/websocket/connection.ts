@@ -22,7 +22,7 @@ import {
 } from "../operations/service_call.ts";
 import type { Operation } from "../operations/operation.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
-import { type Frame, Incoming } from "./incoming.ts";
+import { budgetBytesOf, type Frame, Incoming } from "./incoming.ts";
 import type { WebSocketLimits } from "./limits.ts";
 import { OPERATIONS } from "./operations.ts";
 import { Outgoing } from "./outgoing.ts";
@@ -197,6 +197,7 @@ export class Connection {
     const request = new PendingRequest(this, route, { id, sizeBytes, caller });
     this.#pending.add(id);
     this.#pendingBytes += sizeBytes;
+    service.budget.take(budgetBytesOf(sizeBytes));
     const reject = (thrown: unknown) => request.reject(thrown);
     const resolve = () => {
       try {
@@ -262,6 +263,7 @@ export class Connection {
   #removePending(id: number, sizeBytes: number): void {
     this.#pending.delete(id);
     this.#pendingBytes -= sizeBytes;
+    this.#options.service.budget.release(budgetBytesOf(sizeBytes));
     this.#resume();
   }
 

@@ -58,7 +58,7 @@ export class Incoming {
 
   /** Adds a frame if the node has memory for it, and returns whether it did. */
   maybePush(text: string): boolean {
-    const budgetBytes = budgetBytesOf(text);
+    const budgetBytes = budgetBytesOf(text.length);
     if (!this.#options.budget.maybeTake(budgetBytes)) return false;
     this.#budgetBytes += budgetBytes;
     this.#waitingUnits += text.length + FRAME_UNITS;
@@ -110,8 +110,8 @@ export class Incoming {
       // The message has ended the connection.
       if (this.#steps === null) return;
       this.#waitingUnits -= text.length + FRAME_UNITS;
-      this.#budgetBytes -= budgetBytesOf(text);
-      this.#options.budget.release(budgetBytesOf(text));
+      this.#budgetBytes -= budgetBytesOf(text.length);
+      this.#options.budget.release(budgetBytesOf(text.length));
       if (this.#waiting.length > 0) yield;
     }
   }
@@ -135,6 +135,7 @@ export class Incoming {
   }
 }
 
-function budgetBytesOf({ length }: string): number {
-  return length > SMALL_REQUEST_BYTES ? length : 0;
+/** Returns the bytes that a frame or message of this size takes from the budget. */
+export function budgetBytesOf(sizeBytes: number): number {
+  return sizeBytes > SMALL_REQUEST_BYTES ? sizeBytes : 0;
 }

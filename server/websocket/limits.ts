@@ -27,12 +27,6 @@ export interface WebSocketLimits {
   readonly unreadMsMax: number;
 }
 
-/**
- * Most bytes that all clients together may leave unread before slow clients are refused: dozens of
- * clients within their own limits could otherwise take gigabytes.
- */
-export const ALL_UNREAD_BYTES_MAX = 268_435_456;
-
 /** The default limits. */
 export const WEBSOCKET_LIMITS: WebSocketLimits = {
   messageBytesMax: LIMITS.requestBytesMax,

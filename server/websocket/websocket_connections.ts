@@ -7,7 +7,7 @@
 import type { KvService } from "../service/kv_service.ts";
 import { type ClientSocket, SUBPROTOCOL } from "../listener/client_socket.ts";
 import { Connection } from "./connection.ts";
-import { ALL_UNREAD_BYTES_MAX, WEBSOCKET_LIMITS, type WebSocketLimits } from "./limits.ts";
+import { WEBSOCKET_LIMITS, type WebSocketLimits } from "./limits.ts";
 import { WatchHub } from "./watch_hub.ts";
 import { ANONYMOUS, type Caller } from "@raftkv/core/kv";
 
@@ -17,7 +17,7 @@ export interface WebSocketConnectionsOptions {
   readonly onInternalError: (thrown: unknown) => void;
   /** The limits of one client. */
   readonly limits?: WebSocketLimits;
-  /** Most bytes that all clients together may leave unread. */
+  /** Most bytes that all clients together may leave unread before slow ones are refused. */
   readonly allUnreadBytesMax?: number;
 }
 
@@ -39,7 +39,7 @@ export class WebSocketConnections {
     this.#service = service;
     this.#options = options;
     this.#limits = options.limits ?? WEBSOCKET_LIMITS;
-    this.#allUnreadBytesMax = options.allUnreadBytesMax ?? ALL_UNREAD_BYTES_MAX;
+    this.#allUnreadBytesMax = options.allUnreadBytesMax ?? service.budget.sizeBytes;
     this.#hub = new WatchHub(service.events);
   }
 

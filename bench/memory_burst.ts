@@ -1,0 +1,66 @@
+/**
+ * A burst of large writes and reads, as a load of the memory benchmark.
+ *
+ * @module
+ */
+
+import { setTimeout } from "node:timers/promises";
+import type { Cluster } from "../tests/process/cluster.ts";
+import { connect } from "../tests/server/ws_client.ts";
+
+/** A client with one connection. */
+interface Client {
+  /** Writes a value, or reads it if none is given. Returns the code of a failure. */
+  ask(value?: string): Promise<string | undefined>;
+}
+
+type Open = (url: string, opened: AsyncDisposableStack) => Client | Promise<Client>;
+
+const CLIENTS = 256;
+const ATTEMPTS_MAX = 30;
+
+/** Has all clients write one key of 1 MB at the leader at once, and then read it. */
+export async function burst(cluster: Cluster, open: Open): Promise<void> {
+  const { url } = await cluster.leader();
+  await using opened = new AsyncDisposableStack();
+  const clients = await Promise.all(Array.from({ length: CLIENTS }, () => open(url, opened)));
+  let repeats = 0;
+  for (const value of ["v".repeat(1_000_000), undefined]) {
+    await Promise.all(clients.map(async (client) => {
+      for (let attempt = 1, failure; (failure = await client.ask(value)) !== undefined; attempt++) {
+        if (attempt === ATTEMPTS_MAX) throw new Error(`Cannot finish the burst: ${failure}`);
+        repeats++;
+        await setTimeout(attempt * 1_000 * Math.random());
+      }
+    }));
+  }
+  console.log(`${2 * CLIENTS} requests took ${repeats} further attempts`);
+}
+
+/** Opens a client of HTTP/1.1. */
+export const overHttp1: Open = (url, opened) =>
+  overHttp(url, opened.use(Deno.createHttpClient({ http2: false })));
+
+/** Opens a client of HTTP/2. */
+export const overHttp2: Open = (url, opened) =>
+  overHttp(url, opened.use(Deno.createHttpClient({ http1: false })));
+
+/** Opens a client with a WebSocket. */
+export const overWebSocket: Open = async (url, opened) => {
+  const socket = opened.use(await connect(url));
+  return {
+    ask: async (value) =>
+      (await socket.ask({ op: value === undefined ? "get" : "put", key: "large", value })).error
+        ?.code,
+  };
+};
+
+function overHttp(url: string, client: Deno.HttpClient): Client {
+  return {
+    ask: (value) => {
+      const init = value === undefined ? {} : { method: "PUT", body: JSON.stringify({ value }) };
+      return fetch(`${url}/v1/kv/large`, { ...init, client }).then((response) => response.json())
+        .then(({ error }) => error?.code, String);
+    },
+  };
+}
