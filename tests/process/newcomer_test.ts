@@ -17,7 +17,7 @@ const REVISIONS = String.raw`"createRevision":\d+,"modRevision":\d+,"version":1`
 const NODE = String
   .raw`\{"id":"n\d","url":"http://[\d.:]+","reachable":true,"role":"(leader|follower)",` +
   String.raw`"term":\d+,"leaderId":"n\d","lastIndex":\d+,"commitIndex":\d+,"appliedIndex":\d+,` +
-  String.raw`"snapshotIndex":0,"revision":\d+\}`;
+  String.raw`"snapshotIndex":0,"revision":\d+(,"clusterVersionMax":3,"clockSkewMs":-?\d+)?\}`;
 
 const CURL_LINES: Lines = [
   [
@@ -34,7 +34,7 @@ const CURL_LINES: Lines = [
   ["curl http://localhost:8001/kv", /^{"items":\[\],"cursor":null,"revision":\d+}\n$/],
   [
     "curl http://localhost:8001/cluster/status",
-    new RegExp(`^{"clusterId":"[\\da-f]{32}",.*"nodes":\\[${NODE},${NODE},${NODE}\\]}\\n$`),
+    new RegExp(`^{"clusterId":"[\\da-f]{32}",.*"nodes":\\[${NODE},${NODE},${NODE}\\],.*}\\n$`),
   ],
   [
     "curl http://localhost:8001/cluster/leader",

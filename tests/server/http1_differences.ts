@@ -29,6 +29,7 @@ const STRICTER: readonly Difference[] = [
     "RFC 9112, 6.1: a length excludes a coding, even an empty one",
     "PUT / HTTP/1.1|Host: h|Transfer-Encoding:|Content-Length: 0||",
   ],
+  ["RFC 9112, 6.3: the last coding is chunked", "PUT / HTTP/1.1|Host: h|Transfer-Encoding:||"],
   ["RFC 9112, 6.1: HTTP/1.0 has no chunks", `PUT / HTTP/1.0|${CHUNKED}|0||`],
   [
     "RFC 9112, 6.1: a node knows no coding but chunked",

@@ -122,7 +122,7 @@ rule("methods that exist nowhere get an answer", async ({ listener }) => {
   for (const method of ["TRACE", "PATCH", "PROPFIND"]) {
     assertEquals((await rawExchange(listener.port, head(`${method} /kv/a`))).status, 405, method);
   }
-  assertEquals((await rawExchange(listener.port, head("OPTIONS *"))).status, 404);
+  assertEquals((await rawExchange(listener.port, head("OPTIONS *"))).status, 204);
   assertEquals((await rawExchange(listener.port, "rubbish\r\n\r\n")).status, 400);
 });
 

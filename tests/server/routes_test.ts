@@ -52,6 +52,8 @@ Deno.test("the cluster's status has every member, reachable or not", async () =>
     nodeId: "n1",
     leaderId: "n2",
     term: 7,
+    clusterVersion: 1,
+    memory: { usedBytes: 0, historyBytes: 0, quotaBytes: 2 ** 30, level: "ok" },
     nodes: [
       {
         id: "n1",
