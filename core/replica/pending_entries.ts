@@ -70,17 +70,16 @@ export class PendingEntries {
     return this.#byIndex.entries().flatMap(([at]) => at > index ? [] : this.take(at)!.waiting);
   }
 
-  /** Removes the requests whose deadline has passed, and returns them. */
-  takeExpired(nowMs: number): readonly Origin[] {
-    const expired: Origin[] = [];
-    if (this.#waitingCount === 0) return expired;
-    const isExpired = ({ deadlineMs }: Origin) => deadlineMs <= nowMs;
+  /** Removes the requests that wait no longer, and returns them. Their entries stay. */
+  takeRequests(hasEnded: (origin: Origin) => boolean): readonly Origin[] {
+    const ended: Origin[] = [];
+    if (this.#waitingCount === 0) return ended;
     for (const [, entry] of this.#byIndex.entries()) {
-      if (!entry.waiting.some(isExpired)) continue;
-      for (const origin of entry.waiting) if (isExpired(origin)) expired.push(origin);
-      entry.waiting = entry.waiting.filter((origin) => !isExpired(origin));
+      if (!entry.waiting.some(hasEnded)) continue;
+      for (const origin of entry.waiting) if (hasEnded(origin)) ended.push(origin);
+      entry.waiting = entry.waiting.filter((origin) => !hasEnded(origin));
     }
-    this.#waitingCount -= expired.length;
-    return expired;
+    this.#waitingCount -= ended.length;
+    return ended;
   }
 }

@@ -315,3 +315,11 @@ Deno.test("the queue for a leader is bounded; beyond it a command is refused for
     "overloaded",
   ]);
 });
+
+Deno.test("a leader that stops does not wait for a command of its own", () => {
+  const bench = new ReplicaBench().lead();
+  Object.assign(bench.machine, { maintenance: () => line("due") });
+  bench.wait(200);
+  assertEquals(bench.replica.pendingCount, 1);
+  assertEquals(bench.step({ kind: "stop" }).replica.pendingCount, 0);
+});
