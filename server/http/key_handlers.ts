@@ -12,9 +12,10 @@ import { etagOf, httpHandler, replyExecuted, requestFields, type RouteHandler } 
 import type { HttpRequest, HttpResponse } from "./message.ts";
 import type { KvService } from "../service/kv_service.ts";
 import { ndjsonOf } from "../operations/ndjson.ts";
-import { execute } from "../operations/service_call.ts";
+import { execute, type ServiceResponse } from "../operations/service_call.ts";
 import {
   findCall,
+  type FoundKey,
   get,
   keyResponse,
   range,
@@ -24,27 +25,34 @@ import {
 } from "../operations/read.ts";
 import { acceptsType, replyBytes, replyUnchanged } from "./response.ts";
 import { pacedStream } from "./paced_stream.ts";
-import { scheduler } from "../scheduler.ts";
 
 /** Answers with a key as JSON or as its bytes, or with 304. */
 export const keyHandler: RouteHandler =
   (service, schema, pathFields) => async (request, caller) => {
     const fields = await requestFields(request, schema, pathFields);
-    const { result: found, served } = await execute(service, findCall(get.parse(fields)), caller);
+    const call = findCall(get.parse(fields), (found) => ({ found, form: formOf(request, found) }));
+    const { result: { found, form }, served } = await execute(service, call, caller);
     const { record, revision } = found;
-    const etag = etagOf(record.modRevision);
-    if (failsIfMatch(request, etag)) {
-      throw new ApiError("precondition_failed", `Its revision is ${record.modRevision}.`);
+    if (form === "unchanged") {
+      return replyUnchanged(service, { etag: etagOf(record.modRevision), revision, served });
     }
-    if (isUnchanged(request, etag)) {
-      return replyUnchanged(service, { etag, revision, served });
-    }
-    if (!acceptsType(request, "application/octet-stream")) {
-      if (record.value.length > ENCODED_AT_ONCE_BYTES) await scheduler.pause();
-      return replyExecuted(service, { result: keyResponse(found), served });
-    }
+    if (form !== "bytes") return replyExecuted(service, { result: form, served });
     return replyBytes(service, record.value, { revision, served, headers: rawHeaders(record) });
   };
+
+/**
+ * Chooses the form of a response, and writes its JSON. That is part of the read, which is paced: responses
+ * that waited for a later turn would each hold a copy of the value.
+ */
+function formOf(request: HttpRequest, found: FoundKey): "unchanged" | "bytes" | ServiceResponse {
+  const { record } = found;
+  const etag = etagOf(record.modRevision);
+  if (failsIfMatch(request, etag)) {
+    throw new ApiError("precondition_failed", `Its revision is ${record.modRevision}.`);
+  }
+  if (isUnchanged(request, etag)) return "unchanged";
+  return acceptsType(request, "application/octet-stream") ? "bytes" : keyResponse(found);
+}
 
 /** Answers with a page of a range as JSON, or with the whole range as lines. */
 export const rangeHandler: RouteHandler = (service) => {
@@ -69,7 +77,6 @@ async function lines(
   return replyBytes(service, body, { revision, served, type: LINES });
 }
 
-const ENCODED_AT_ONCE_BYTES = 65_536;
 const LINES = "application/x-ndjson";
 
 function rawHeaders(record: KvRecord): Record<string, string> {

@@ -99,13 +99,15 @@ export const get = operation({
   path: { key },
   query: { revision, ...READ },
   failures: ["invalid_key", "key_not_found", "compacted", "future_revision", ...READ_FAILURES],
-  call: (request) =>
-    readCall(request, toReadKey(request), (reader) => keyResponse(findKey(reader, request))),
+  call: (request) => findCall(request, keyResponse),
 });
 
 /** Creates a read of a key whose response may be other than JSON. */
-export function findCall(request: GetRequest): ReadCall<FoundKey> {
-  return readCall(request, toReadKey(request), (reader) => findKey(reader, request));
+export function findCall<Result>(
+  request: GetRequest,
+  respond: (found: FoundKey) => Result,
+): ReadCall<Result> {
+  return readCall(request, toReadKey(request), (reader) => respond(findKey(reader, request)));
 }
 
 /** Creates the JSON response for a key. */
