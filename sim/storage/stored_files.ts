@@ -67,7 +67,7 @@ export class StoredFiles {
 
   /**
    * Returns the files of which a power cut could take a part of the log or a snapshot. A torn write
-   * after the last batch is neither: on a full disk it stays, and the next batch goes to another file.
+   * or an empty last batch is neither: on a full disk it stays, and the next batch goes to another file.
    */
   async unsyncedLog(): Promise<readonly string[]> {
     const unsynced = this.unsynced();
@@ -75,7 +75,8 @@ export class StoredFiles {
     const { segments } = await inspectDirectory(this.#path, { vfs: this.#vfs });
     return unsynced.filter((name) => {
       const endBytes = segments.find((segment) => segment.name === name)?.content?.endBytes;
-      return endBytes === undefined || this.#vfs.unsyncedFrom(this.#path, name) < endBytes;
+      return endBytes === undefined ||
+        this.#vfs.unsyncedFrom(this.#path, name) < endBytes - EMPTY_BATCH_BYTES;
     });
   }
 
@@ -146,3 +147,6 @@ export class StoredFiles {
     return this.#vfs.readFile(this.#path, name).length;
   }
 }
+
+/** The size of a commit record. A batch is one write, so that of any other begins earlier. */
+const EMPTY_BATCH_BYTES = 36;

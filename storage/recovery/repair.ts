@@ -179,7 +179,9 @@ async function rewriteNewest(
       throw error;
     }
     await file.syncData();
-    const { salt, startBytes, end, header: { sequence, previous } } = scan;
+    const { salt, startBytes, header: { sequence, previous } } = scan;
+    // Nothing proves the empty batch itself durable, so the next segment continues before it.
+    const end = scan.lastBatch?.begin ?? scan.end;
     const active = { name, sequence, previous, file, salt, startBytes, end, isInherited: true };
     return { active, isSplit: false };
   }

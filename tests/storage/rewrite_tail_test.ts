@@ -156,3 +156,36 @@ Deno.test("a start on a full disk uses the reserved space, or fails and changes 
   vfs.capacityBytes = Number.POSITIVE_INFINITY;
   assertEquals((await open(50_000)).recovered.entries.length, 9);
 });
+
+Deno.test("no segment rests on an empty batch whose sync failed on a full disk", async () => {
+  for (let [operations, isAppended] = [0, false]; !isAppended; operations++) {
+    for (const end of ["kill", "crash"] as const) {
+      const vfs = new MemoryVfs();
+      const pause = () => Promise.resolve();
+      const open = () => openStore(PATH, { ...IDENTITY, vfs, pause, reserveBytes: 50_000 });
+      const store = await open();
+      await store.append(batchOf([entryOf(1, 1)], hardStateOf(1, "n1")));
+      vfs.capacityBytes = vfs.usedBytes;
+      await store.append(batchOf([{ ...entryOf(2, 1), payload: new Uint8Array(300_000) }]));
+      vfs.beforeOperation = ({ kind }) => kind === "sync" ? failNextSync(vfs) : undefined;
+      await assertRejects(() => store.append(batchOf([entryOf(3, 1)])), StoreFailedError);
+      vfs.kill();
+      vfs.capacityBytes = 0;
+      const restarted = await open();
+      vfs.capacityBytes = Number.POSITIVE_INFINITY;
+      let left = operations;
+      vfs.beforeOperation = () => {
+        if (left-- === 0) throw new Error("Input/output error");
+      };
+      isAppended = await restarted.append(batchOf([entryOf(4, 1)])).then(() => true, () => false);
+      vfs.beforeOperation = () => {};
+      vfs[end]();
+      await open();
+      vfs.crash();
+      assert(
+        (await open()).recovered.entries.length >= (isAppended ? 4 : 3),
+        `${end} at ${operations}`,
+      );
+    }
+  }
+});
