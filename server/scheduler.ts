@@ -37,7 +37,7 @@ export const BUDGET_MS = 3;
  * The scheduler rests for as long as a slice has overdrawn the budget, up to this time. A write then ends
  * between two long slices, instead of meeting one at each of its polls.
  */
-const REST_MS_MAX = 10;
+const REST_MS_MAX = 25;
 
 /** Runs slices one at a time, those of a lane in the order of their arrival. */
 export class Scheduler {

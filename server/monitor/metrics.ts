@@ -5,6 +5,7 @@
  */
 
 import { cpuUsage } from "node:process";
+import { scheduler } from "../scheduler.ts";
 import type { KvService } from "../service/kv_service.ts";
 import type { HostGauges, Monitor, StoreGauges } from "./monitor.ts";
 import { metric, type Series } from "./prometheus.ts";
@@ -13,9 +14,12 @@ import { metric, type Series } from "./prometheus.ts";
 export async function metricsText(service: KvService): Promise<string> {
   const { monitor } = service;
   const [host, store] = [monitor.host?.(), monitor.store?.()];
+  const peers = await peerMetrics(service);
+  // One answer of the peers ends all scrapes that wait, and each writes thousands of lines.
+  await scheduler.pause();
   return [
     ...consensusMetrics(service),
-    ...await peerMetrics(service),
+    ...peers,
     ...requestMetrics(monitor),
     ...store === undefined ? [] : storeMetrics(service, store),
     ...host === undefined ? [] : await hostMetrics(host, store?.sizeBytes ?? 0),

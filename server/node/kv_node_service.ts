@@ -248,12 +248,15 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
       this.request({ timeoutMs: write.deadlineMs - startMs }, {
         inputOf,
         resolve: (reply) => {
-          if (write.cost < WINDOW_COST || this.isStopping) resolve(reply);
+          const respond = () => {
+            resolve(reply);
+            if (write.cost < 2 * WINDOW_COST || this.isStopping) onEnd();
+            // The other nodes apply it only now. Without a rest, a cheap write would meet two such entries.
+            else setTimeout(onEnd, Math.min(nowMs() - startMs, REST_MS_MAX));
+          };
+          if (write.cost < WINDOW_COST || this.isStopping) respond();
           // The response may be as much work as the entry that this turn has applied.
-          else scheduler.defer(() => resolve(reply), "prompt");
-          if (write.cost < 2 * WINDOW_COST) onEnd();
-          // The other nodes apply it only now. Without a rest, a cheap write would meet two such entries.
-          else setTimeout(onEnd, Math.min(nowMs() - startMs, REST_MS_MAX));
+          else scheduler.defer(respond, "prompt");
         },
         reject: (thrown) => {
           reject(thrown);

@@ -28,6 +28,7 @@ export function* ndjsonOf({ view, range }: NdjsonRange): Generator<Uint8Array> {
     const page: RangePage = view.range({
       ...range,
       ...(after === undefined ? {} : { after }),
+      asViews: true,
       limit: Math.min(SLICE_ITEMS, range.limit - count),
       bytesMax: SLICE_BYTES,
     });

@@ -23,6 +23,10 @@ const UNIT_BYTES = 512;
 const EXPIRING_KEY = 3;
 /** The cost of a key that is only compared. */
 const COMPARED_KEY = 0.25;
+/** The factor for bytes that are returned: the node escapes and encodes them. */
+const RETURNED_TIMES = 3;
+/** The factor for the bytes of a role, which every node decodes to text and audits. */
+const AUTH_TIMES = 8;
 /** The records by which the size of a range is estimated. */
 const SAMPLE_RECORDS = 4;
 
@@ -33,6 +37,7 @@ export function writeCostOf(
   { sizeBytes }: { readonly sizeBytes: number },
 ): number {
   let cost = sizeBytes / UNIT_BYTES;
+  if (command.kind === "auth") cost *= AUTH_TIMES;
   if (command.kind === "commit") cost += txnCost(store, command);
   if (command.kind === "lease_revoke") cost += store.lease(command.lease)?.keys.length ?? 0;
   if (command.kind === "atomic_write") {
@@ -101,5 +106,5 @@ function keyReadCost(store: KvReader, key: Key): number {
 function recordCost(store: KvReader, { start, end }: KeyRange): number {
   const sample = { start, end, asViews: true, limit: SAMPLE_RECORDS, bytesMax: Infinity };
   const sizes = store.range(sample).records.map(({ key, value }) => key.length + value.length);
-  return 1 + Math.max(0, ...sizes) / UNIT_BYTES;
+  return 1 + RETURNED_TIMES * Math.max(0, ...sizes) / UNIT_BYTES;
 }

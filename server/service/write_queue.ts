@@ -61,7 +61,9 @@ export class WriteQueue {
 
   /** Whether a write may be proposed without the queue. */
   passes(cost: number, client: Pipeline | undefined): boolean {
-    return cost <= CHEAP_COST_MAX && (client?.pendingBytes ?? 0) <= CHEAP_BYTES_MAX &&
+    // While others wait, a client passes with a few writes only.
+    const bytesMax = this.#waiting.length === 0 ? CHEAP_BYTES_MAX : CHEAP_BYTES_MAX / 16;
+    return cost <= CHEAP_COST_MAX && (client?.pendingBytes ?? 0) <= bytesMax &&
       !this.#waitingOf.has(client);
   }
 

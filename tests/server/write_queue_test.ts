@@ -88,3 +88,12 @@ Deno.test("at most 64 MiB of writes wait", () => {
   subject.add([...Array(66).keys()], { payload: new Uint8Array(1_048_576) });
   assertEquals(subject.rejected, ["65 overloaded not_applied"]);
 });
+
+Deno.test("a client passes with fewer writes under way while others wait", () => {
+  const subject = new Subject();
+  const passing = () =>
+    [1_000, 100_000].map((pendingBytes) => subject.queue.passes(1, { pendingBytes }));
+  assertEquals(passing(), [true, true]);
+  subject.add([1, 2]);
+  assertEquals(passing(), [true, false]);
+});
