@@ -15,6 +15,7 @@ import { WebSocketConnections } from "../server/websocket/websocket_connections.
 import { Credentials } from "../server/auth/credentials.ts";
 import { Guard } from "../server/auth/guard.ts";
 import { Monitor } from "../server/monitor/monitor.ts";
+import { ByteBudget } from "../server/service/byte_budget.ts";
 
 const COMMITTED: CommandResult = {
   kind: "committed",
@@ -30,6 +31,7 @@ const port = {
   isStopping: false,
   guard: new Guard(new KvStateMachine(), new Credentials({ secret: null })),
   monitor: new Monitor(),
+  budget: new ByteBudget(),
   events: { revision: 0, compactRevision: 0 } as KvService["events"],
   proposeThen: (_command: unknown, _limit: unknown, settle: { resolve(_: CommandResult): void }) =>
     settle.resolve(COMMITTED),
@@ -50,10 +52,11 @@ Deno.bench("a put over HTTP", { group: "put" }, async () => {
 });
 
 let handlers: ClientSocketHandlers | null = null;
+let onSent = (_: string) => {};
 const socket: ClientSocket = {
   bufferedBytes: 0,
   listen: (given) => handlers = given,
-  send: () => {},
+  send: (text) => onSent(text),
   close: () => {},
   terminate: () => {},
   pause: () => {},
@@ -65,12 +68,18 @@ const message = (id: number) =>
 const alone = message(1);
 const batch = `[${Array.from({ length: 100 }, (_, id) => message(id)).join(",")}]`;
 
+/** Sends a frame and waits for its last response, which may come from the scheduler. */
+function exchange(frame: string, lastId: number): Promise<void> {
+  return new Promise((resolve) => {
+    onSent = (text) => void (text.includes(`"id":${lastId},"result"`) && resolve());
+    handlers?.onMessage(frame);
+  });
+}
+
 Deno.bench("a put over a WebSocket", { group: "put", baseline: true }, async () => {
-  handlers?.onMessage(alone);
-  await Promise.resolve();
+  await exchange(alone, 1);
 });
 
 Deno.bench("a hundred puts in one frame", { group: "put" }, async () => {
-  handlers?.onMessage(batch);
-  await Promise.resolve();
+  await exchange(batch, 99);
 });
