@@ -77,7 +77,9 @@ export class WriteQueue {
     const hash = this.#options.copies.hashOf(payload);
     // A copy goes with its original, so that the leader appends the two once.
     const original = hash === null ? undefined : this.#originalOf(payload, hash);
-    const cost = original === undefined ? Math.min(Math.ceil(write.cost), WINDOW_COST) : 0;
+    const cost = original === undefined
+      ? Math.min(Math.ceil(write.cost) + ENTRY_COST, WINDOW_COST)
+      : 0;
     const before = this.#waitingOf.get(client) ?? { count: 0, finish: 0 };
     const finish = Math.max(before.finish, original?.finish ?? this.#virtualTime) + cost;
     this.#waitingOf.set(client, { count: before.count + 1, finish });
@@ -152,6 +154,8 @@ export class WriteQueue {
   }
 }
 
+/** The cost of an entry and its response, whatever it writes. */
+const ENTRY_COST = 16;
 const CHEAP_COST_MAX = 10;
 const CHEAP_BYTES_MAX = 262_144;
 /** A node proposes no further costly write while those without a result cost this much. */
