@@ -16,7 +16,9 @@ export function trimViews(value: unknown): unknown {
   const parts = partsOf(root);
   const whole = new Set<unknown>(parts);
   const views = [...parts].filter((part) => ArrayBuffer.isView(part));
-  for (const { buffer, byteLength } of views) if (byteLength === buffer.byteLength) whole.add(buffer);
+  for (const { buffer, byteLength } of views) {
+    if (byteLength === buffer.byteLength) whole.add(buffer);
+  }
   const copies = new Map<unknown, unknown>();
   for (const view of views) if (!whole.has(view.buffer)) copies.set(view, copyOf(view));
   if (copies.size === 0) return value;

@@ -15,7 +15,13 @@ import type { Operation, OperationFields } from "./operation.ts";
 import type { EndpointPicker, Preference } from "./endpoint_picker.ts";
 import { type RequestOptions, timeoutMsOf } from "../request_options.ts";
 import { RequestScope } from "./request_scope.ts";
-import { type AttemptFailure, attemptLimitMs, decideRetry, lastAttemptLimitMs, outcomeOf } from "./retry.ts";
+import {
+  type AttemptFailure,
+  attemptLimitMs,
+  decideRetry,
+  lastAttemptLimitMs,
+  outcomeOf,
+} from "./retry.ts";
 import type { Timers } from "./timers.ts";
 import type { PendingWatch } from "../watch/watcher.ts";
 import { aborted, type SessionSequence, WriteSession } from "./write_session.ts";
@@ -84,7 +90,10 @@ interface FailedAttempt {
 }
 
 /** Whether a failure says at least as much as an earlier one. A node's reason holds while the node is up. */
-function explainsMore({ endpoint, failure }: FailedAttempt, earlier: FailedAttempt | undefined): boolean {
+function explainsMore(
+  { endpoint, failure }: FailedAttempt,
+  earlier: FailedAttempt | undefined,
+): boolean {
   if (failure.kind === "lost") return false;
   if (earlier?.failure.kind !== "answered" || earlier.failure.code === "timeout") return true;
   return failure.kind === "answered" ? failure.code !== "timeout" : endpoint === earlier.endpoint;
@@ -247,7 +256,9 @@ export class Requester {
     discovery.note(endpoint, result);
     if (result.kind === "failure") {
       const { failure } = result;
-      if (explainsMore({ endpoint, failure }, history.explained)) history.explained = { endpoint, failure };
+      if (explainsMore({ endpoint, failure }, history.explained)) {
+        history.explained = { endpoint, failure };
+      }
       return result;
     }
     const isRead = call.kind === undefined && call.fields["idempotencyKey"] === undefined;

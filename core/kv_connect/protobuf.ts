@@ -182,7 +182,11 @@ function readContent(reader: ByteReader, wireType: number): number | Uint8Array 
 }
 
 /** Returns the value of a field, or null if its content does not fit its type. */
-function valueOf(content: number | Uint8Array | null, type: Field["type"], left: Allowance): unknown {
+function valueOf(
+  content: number | Uint8Array | null,
+  type: Field["type"],
+  left: Allowance,
+): unknown {
   if (typeof content === "number") {
     return type === "bool"
       ? content !== 0

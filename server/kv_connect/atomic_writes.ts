@@ -125,7 +125,9 @@ export class AtomicWrites {
     const sizeBytes = atomicWriteBytes(command);
     if (sizeBytes <= SMALL_BYTES) return await propose(timeoutMs);
     const endMs = performance.now() + timeoutMs;
-    if (!await this.#window.tryAcquire(sizeBytes, timeoutMs * WAIT_SHARE)) throw new ApiError("overloaded");
+    if (!await this.#window.tryAcquire(sizeBytes, timeoutMs * WAIT_SHARE)) {
+      throw new ApiError("overloaded");
+    }
     try {
       await scheduler.pause();
       return await propose(Math.max(1, endMs - performance.now()));

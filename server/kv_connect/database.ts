@@ -168,7 +168,9 @@ function toHex(binary: string): string {
 
 function fromHex(hex: string): string {
   let binary = "";
-  for (let at = 0; at < hex.length; at += 2) binary += String.fromCharCode(parseInt(hex.slice(at, at + 2), 16));
+  for (let at = 0; at < hex.length; at += 2) {
+    binary += String.fromCharCode(parseInt(hex.slice(at, at + 2), 16));
+  }
   return binary;
 }
 

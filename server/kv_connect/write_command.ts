@@ -52,7 +52,9 @@ export function* commandOf(
     for (let at = 0; at < mutations.length && leftBytes >= 0; at++) {
       const mutation = mutations[at]!;
       yield mutation.key?.length ?? 0;
-      const change = yield* mutationOf(keys[at] ??= keyOf(database, mutation), mutation, { isOpaque });
+      const change = yield* mutationOf(keys[at] ??= keyOf(database, mutation), mutation, {
+        isOpaque,
+      });
       changes.push(change);
       leftBytes -= atomicWriteBytes({ checks: [], mutations: [change] });
     }

@@ -17,7 +17,7 @@ export {
   urlOfAddress,
 } from "../config/listen_address.ts";
 export type { HttpHandler, HttpRequest, HttpResponse } from "../http/message.ts";
-export { ByteBudget, SMALL_REQUEST_BYTES } from "../service/byte_budget.ts";
+export { ByteBudget, type Reservation, SMALL_REQUEST_BYTES } from "../service/byte_budget.ts";
 export type { Listener };
 
 /**

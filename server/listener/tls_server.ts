@@ -90,7 +90,7 @@ function lacking(what: string): ApiError {
   return new ApiError(
     "unauthenticated",
     `The connection needs ${what} that is valid and signed by the node's --tls-ca. ` +
- "It must be of X.509 version 3.",
+      "It must be of X.509 version 3.",
   );
 }
 

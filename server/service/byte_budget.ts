@@ -33,6 +33,7 @@ export class ByteBudget {
   /** The functions that grant the waiting reservations, oldest first. */
   readonly #waiting = new Set<() => void>();
 
+  /** Creates a budget of which nothing is taken. */
   constructor(sizeBytes: number = BUDGET_BYTES_MAX) {
     this.sizeBytes = this.#leftBytes = sizeBytes;
   }

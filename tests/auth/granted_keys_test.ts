@@ -6,7 +6,9 @@ import fc from "fast-check";
 import { GrantedKeys } from "../../core/kv/auth/granted_keys.ts";
 import { LeaseTable } from "../../core/kv/leases/lease.ts";
 
-const key = fc.string({ unit: fc.constantFrom(..."\0ab\xfe\xff"), maxLength: 3 }) as fc.Arbitrary<Key>;
+const key = fc.string({ unit: fc.constantFrom(..."\0ab\xfe\xff"), maxLength: 3 }) as fc.Arbitrary<
+  Key
+>;
 
 /** Attaches keys to lease 2, between two leases with a foreign key. */
 function leasesWith(keys: readonly Key[]): LeaseTable {
@@ -20,16 +22,25 @@ function leasesWith(keys: readonly Key[]): LeaseTable {
 
 Deno.test("keys, ranges and leases are granted as the single prefixes grant them", () => {
   const keys = fc.array(key, { maxLength: 6 });
-  fc.assert(fc.property(keys, keys, key, fc.option(key), (prefixes, attached, start, end) => {
-    const has = (key: Key) => prefixes.some((prefix) => key.startsWith(prefix));
-    // A gap begins at the start of the range or at the end of a prefix.
-    const hasGap = prefixes.map(prefixEnd).some((at) => at !== null && at > start && (end === null || at < end) && !has(at));
-    const [granted, leases] = [new GrantedKeys(prefixes), leasesWith(attached)];
-    assertEquals(
-      [granted.has(start), granted.covers({ start, end }), granted.hasAll((from) => leases.keyFrom(2, from))],
-      [has(start), has(start) && !hasGap, attached.every(has)],
-    );
-  }), { numRuns: 3_000 });
+  fc.assert(
+    fc.property(keys, keys, key, fc.option(key), (prefixes, attached, start, end) => {
+      const has = (key: Key) => prefixes.some((prefix) => key.startsWith(prefix));
+      // A gap begins at the start of the range or at the end of a prefix.
+      const hasGap = prefixes.map(prefixEnd).some((at) =>
+        at !== null && at > start && (end === null || at < end) && !has(at)
+      );
+      const [granted, leases] = [new GrantedKeys(prefixes), leasesWith(attached)];
+      assertEquals(
+        [
+          granted.has(start),
+          granted.covers({ start, end }),
+          granted.hasAll((from) => leases.keyFrom(2, from)),
+        ],
+        [has(start), has(start) && !hasGap, attached.every(has)],
+      );
+    }),
+    { numRuns: 3_000 },
+  );
 });
 
 Deno.test("the keys of a lease under one prefix take two searches, however many they are", () => {

@@ -90,7 +90,9 @@ Deno.test("the disks of a write work side by side, between queue and apply", () 
 
 Deno.test("a store near its quota is a warning, and a full one is bad", () => {
   const memory = { usedBytes: 7 * 2 ** 20, historyBytes: 0, quotaBytes: 8 * 2 ** 20 };
-  const healths = (["ok", "high", "full"] as const).map((level) => healthOf({ ...polled([{}]), memory: { ...memory, level } }));
+  const healths = (["ok", "high", "full"] as const).map((level) =>
+    healthOf({ ...polled([{}]), memory: { ...memory, level } })
+  );
   assertEquals(healths.map(({ level }) => level), ["good", "warning", "bad"]);
   assertMatch(healths[1]!.details[0]!, /nearly full, at 7 MiB .* of 8 MiB: delete keys/);
 });

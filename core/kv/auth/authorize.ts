@@ -143,10 +143,12 @@ function isGranted(permission: Permission, grants: Grants, source: AuthSource): 
     case "range":
       return keys.covers(permission.range);
     case "lease":
-      return !keys.isEmpty && keys.hasAll((from) =>
-        source.leaseKeyFrom === undefined
-          ? source.leaseKeys(permission.lease).toSorted().find((key) => key >= from)
-          : source.leaseKeyFrom(permission.lease, from));
+      return !keys.isEmpty &&
+        keys.hasAll((from) =>
+          source.leaseKeyFrom === undefined
+            ? source.leaseKeys(permission.lease).toSorted().find((key) => key >= from)
+            : source.leaseKeyFrom(permission.lease, from)
+        );
   }
 }
 
@@ -159,7 +161,9 @@ function grantsOf(auth: AuthReader, token: AuthToken): Grants {
   let recent = recentGrants.get(auth.generation);
   const known = recent?.get(token);
   if (known !== undefined) return known;
-  if (recent === undefined || recent.size === RECENT_TOKENS_MAX) recentGrants.set(auth.generation, recent = new Map());
+  if (recent === undefined || recent.size === RECENT_TOKENS_MAX) {
+    recentGrants.set(auth.generation, recent = new Map());
+  }
   const roles = token.roles.map((name) => auth.role(name)!);
   const grants = {
     read: new GrantedKeys(roles.flatMap(({ read }) => read)),

@@ -16,8 +16,9 @@ export class GrantedKeys {
       const last = this.#ranges.at(-1);
       if (last?.end === null) break;
       // A prefix that begins inside the range of an earlier one also ends there.
-      if (last === undefined || last.end < start) this.#ranges.push({ start, end: prefixEnd(start) });
-      else if (last.end === start) last.end = prefixEnd(start);
+      if (last === undefined || last.end < start) {
+        this.#ranges.push({ start, end: prefixEnd(start) });
+      } else if (last.end === start) last.end = prefixEnd(start);
     }
   }
 
