@@ -56,9 +56,9 @@ const LONG: Readonly<Record<string, readonly string[]>> = {
 for (const [name, pieces] of Object.entries(LONG)) {
   // One that looks at each byte again for every further one takes minutes.
   Deno.test(`a mebibyte takes time linear in its size: ${name}`, () => {
-    const before = process.cpuUsage();
+    const before = process.threadCpuUsage();
     parsedOf(pieces, { headerBytesMax: 2 * SIZE });
-    const { user, system } = process.cpuUsage(before);
+    const { user, system } = process.threadCpuUsage(before);
     assert(user + system < 5_000_000, `${(user + system) / 1_000} ms`);
   });
 }
