@@ -8,8 +8,8 @@
  */
 
 import type { AppendRequest, LogIndex } from "@raftkv/core/raft";
-import { RaftBench } from "../tests/support/raft_bench.ts";
-import { accepted, append, snapshot } from "../tests/support/raft_messages.ts";
+import { RaftBench } from "../tools/harness/raft_harness.ts";
+import { accepted, append, snapshot } from "../tools/harness/raft_messages.ts";
 
 const payload = new Uint8Array(280);
 

@@ -7,9 +7,9 @@
  */
 
 import { setTimeout as pause } from "node:timers/promises";
-import { Cluster } from "../tests/process/cluster.ts";
-import { rawConnect, writeAll } from "../tests/server/raw_http.ts";
-import type { ServedNode } from "../tests/process/served_node.ts";
+import { Cluster } from "../tools/harness/cluster.ts";
+import { rawConnect, writeAll } from "../tools/harness/raw_http.ts";
+import type { ServedNode } from "../tools/harness/served_node.ts";
 import { closedLoop } from "./compare/wrk.ts";
 
 const CLIENTS = 5_000;

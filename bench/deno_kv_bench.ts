@@ -5,13 +5,13 @@
  * @module
  */
 
-import { openRemote } from "../tests/deno_kv/open.ts";
-import { Cluster } from "../tests/process/cluster.ts";
-import { Program } from "../tests/process/program.ts";
-import { until } from "../tests/process/until.ts";
-import { TemporaryDirectory } from "../tests/support/temporary_directory.ts";
+import { openRemote } from "../tools/harness/open_deno_kv.ts";
+import { Cluster } from "../tools/harness/cluster.ts";
+import { Program } from "../tools/harness/program.ts";
+import { until } from "../tools/harness/until.ts";
+import { TemporaryDirectory } from "../tools/harness/temporary_directory.ts";
 import { spreadOf } from "./compare/statistics.ts";
-import { startProxy } from "../tests/deno_kv/proxy_process.ts";
+import { startProxy } from "../tools/harness/proxy_process.ts";
 
 const ROUNDS = Number(Deno.args[0] ?? 5);
 const ROUND_MS = 1_000;

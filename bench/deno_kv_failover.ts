@@ -10,11 +10,11 @@
 
 import { setTimeout } from "node:timers/promises";
 import { openKv } from "@raftkv/denokv";
-import { openRemote } from "../tests/deno_kv/open.ts";
-import { startProxy } from "../tests/deno_kv/proxy_process.ts";
-import { Cluster } from "../tests/process/cluster.ts";
-import type { ServedNode } from "../tests/process/served_node.ts";
-import { until } from "../tests/process/until.ts";
+import { openRemote } from "../tools/harness/open_deno_kv.ts";
+import { startProxy } from "../tools/harness/proxy_process.ts";
+import { Cluster } from "../tools/harness/cluster.ts";
+import type { ServedNode } from "../tools/harness/served_node.ts";
+import { until } from "../tools/harness/until.ts";
 
 const WRITES_AFTER_KILL = 20;
 /** The time of writes before a kill, in which a restarted node connects to all others. */

@@ -4,8 +4,8 @@
  * @module
  */
 
-import { buildSources, follow } from "../tests/packages/trial.ts";
-import { cellOf, WAYS } from "../tests/packages/ways.ts";
+import { buildSources, follow } from "../tools/harness/install/trial.ts";
+import { cellOf, WAYS } from "../tools/harness/install/ways.ts";
 
 await using sources = await buildSources();
 console.log("| Way | Lines | Size | First answer |\n| --- | --- | --: | --: |");

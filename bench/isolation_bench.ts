@@ -10,7 +10,7 @@
  */
 
 import { parseArgs } from "@std/cli/parse-args";
-import { Cluster } from "../tests/process/cluster.ts";
+import { Cluster } from "../tools/harness/cluster.ts";
 import { allLoads } from "./isolation/loads.ts";
 import { sendFor } from "./isolation/senders.ts";
 import { Store } from "./isolation/store.ts";

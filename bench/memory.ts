@@ -9,8 +9,8 @@ import { setTimeout } from "node:timers/promises";
 import { connect, KvError, put } from "@raftkv/client";
 import { openKv } from "@raftkv/denokv";
 import { allowanceWithin, residentBytesMaxOf } from "@raftkv/server/memory";
-import { Cluster } from "../tests/process/cluster.ts";
-import type { ServedNode } from "../tests/process/served_node.ts";
+import { Cluster } from "../tools/harness/cluster.ts";
+import type { ServedNode } from "../tools/harness/served_node.ts";
 import { burst, overHttp1, overHttp2, overWebSocket } from "./memory_burst.ts";
 
 const MIB = 2 ** 20;

@@ -5,7 +5,7 @@
  */
 
 import { setTimeout } from "node:timers/promises";
-import type { Cluster } from "../tests/process/cluster.ts";
+import type { Cluster } from "../tools/harness/cluster.ts";
 import { connect } from "../tests/server/ws_client.ts";
 
 /** A client with one connection. */

@@ -6,8 +6,8 @@
  */
 
 import { parseArgs } from "@std/cli/parse-args";
-import { Cluster } from "../tests/process/cluster.ts";
-import { isInstalled } from "../tests/process/installed.ts";
+import { Cluster } from "../tools/harness/cluster.ts";
+import { isInstalled } from "../tools/harness/installed.ts";
 import { readFlags, usageError } from "../tools/usage_error.ts";
 import { parseInteger } from "../tools/whole_number.ts";
 import { profileOf, type Purpose, timeByPurpose } from "./compare/cpu_profile.ts";

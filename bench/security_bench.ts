@@ -6,10 +6,10 @@
  */
 
 import { nodeInvocation } from "../cli/program.ts";
-import { Site } from "../tests/auth/site.ts";
-import { Ports } from "../tests/process/ports.ts";
-import { Program } from "../tests/process/program.ts";
-import { MAIN } from "../tests/process/served_node.ts";
+import { Site } from "../tools/harness/site.ts";
+import { Ports } from "../tools/harness/ports.ts";
+import { Program } from "../tools/harness/program.ts";
+import { MAIN } from "../tools/harness/served_node.ts";
 import { keyOf, KEYS, VALUE } from "./compare/load.ts";
 import { spreadOf } from "./compare/statistics.ts";
 import { closedLoop } from "./compare/wrk.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 
-import { until } from "../../tests/process/until.ts";
+import { until } from "../../tools/harness/until.ts";
 import { send } from "./http_call.ts";
 import { openLoop, type OpenLoopResult } from "./open_loop.ts";
 import { Samples } from "./samples.ts";

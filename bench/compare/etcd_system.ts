@@ -4,9 +4,9 @@
  * @module
  */
 
-import { Ports } from "../../tests/process/ports.ts";
-import { Program } from "../../tests/process/program.ts";
-import { until } from "../../tests/process/until.ts";
+import { Ports } from "../../tools/harness/ports.ts";
+import { Program } from "../../tools/harness/program.ts";
+import { until } from "../../tools/harness/until.ts";
 import { encodeBase64 } from "./base64.ts";
 import { GrpcClient, putAllCall, putCall, rangeCall } from "./grpc.ts";
 import { grpcLoop } from "./h2load.ts";

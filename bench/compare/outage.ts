@@ -4,7 +4,7 @@
  * @module
  */
 
-import { until } from "../../tests/process/until.ts";
+import { until } from "../../tools/harness/until.ts";
 import type { System, SystemNode } from "./system.ts";
 
 const ATTEMPT_EVERY_MS = 10;

@@ -5,8 +5,8 @@
  * @module
  */
 
-import { Cluster } from "../../tests/process/cluster.ts";
-import type { ServedNode } from "../../tests/process/served_node.ts";
+import { Cluster } from "../../tools/harness/cluster.ts";
+import type { ServedNode } from "../../tools/harness/served_node.ts";
 import { type HttpCall, send } from "./http_call.ts";
 import { keyOf, KEYS, type Load, type LoadResult, VALUE } from "./load.ts";
 import { socketLoop } from "./socket_loop.ts";

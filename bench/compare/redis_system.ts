@@ -6,9 +6,9 @@
  * @module
  */
 
-import { Ports } from "../../tests/process/ports.ts";
-import { Program } from "../../tests/process/program.ts";
-import { until } from "../../tests/process/until.ts";
+import { Ports } from "../../tools/harness/ports.ts";
+import { Program } from "../../tools/harness/program.ts";
+import { until } from "../../tools/harness/until.ts";
 import type { Load, LoadResult } from "./load.ts";
 import { ask, exchangeOf, RespClient, respLoop, setCommand, waitCommand } from "./resp.ts";
 import type { ByColumn, Pairs, System, SystemNode } from "./system.ts";

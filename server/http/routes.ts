@@ -5,7 +5,7 @@
  */
 
 import * as access from "../operations/auth.ts";
-import { changes, diff, folder, search } from "../operations/browse.ts";
+import { changes, diff, folder, search } from "../operations/browse/browse.ts";
 import {
   health,
   leader,

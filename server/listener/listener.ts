@@ -7,8 +7,8 @@
 import { isOutOfFiles } from "@raftkv/storage";
 import { type ByteStream, Connections, end } from "./connection.ts";
 import { ConnectionSocket } from "./connection_socket.ts";
-import { Http1Connection } from "./http1_connection.ts";
-import { Http2Connection } from "./http2_connection.ts";
+import { Http1Connection } from "./http1/connection.ts";
+import { Http2Connection } from "./http2/connection.ts";
 import { OpenFiles } from "./open_files.ts";
 import { type Listener, type ListenerOptions, PortTakenError } from "./options.ts";
 import { WebSocketServer } from "./websocket_server.ts";

@@ -5,7 +5,7 @@
  */
 
 import { AUTH_OPERATIONS } from "../operations/auth.ts";
-import { changes, diff, folder, search } from "../operations/browse.ts";
+import { changes, diff, folder, search } from "../operations/browse/browse.ts";
 import { leader, status } from "../operations/cluster.ts";
 import {
   leaseGrant,

@@ -6,9 +6,9 @@
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { failure, FakeCluster } from "../client/fake_cluster.ts";
-import { Ports } from "../process/ports.ts";
+import { Ports } from "../../tools/harness/ports.ts";
 import { run as runProgram } from "@raftkv/cli";
-import { until } from "../process/until.ts";
+import { until } from "../../tools/harness/until.ts";
 import { FakeSurroundings, type Given, raftkv, type Ran } from "./fake_surroundings.ts";
 
 type Run = (args: readonly string[], given?: Given) => Promise<Ran>;

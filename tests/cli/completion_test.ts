@@ -6,7 +6,7 @@
 
 import { assert, assertEquals } from "@std/assert";
 import { COMMANDS } from "../../cli/commands.ts";
-import { isInstalled } from "../process/installed.ts";
+import { isInstalled } from "../../tools/harness/installed.ts";
 import { raftkv } from "./fake_surroundings.ts";
 
 /** A shell's own way to say how it would complete a line, one word a line. */

@@ -7,7 +7,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { run } from "@raftkv/cli";
 import { FakeSurroundings } from "./fake_surroundings.ts";
-import { grounded } from "./grounded.ts";
+import { grounded } from "./in_process_node.ts";
 
 /** JSON that JavaScript numbers and objects would change. */
 const ODD: Readonly<Record<string, string>> = {

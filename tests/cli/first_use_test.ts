@@ -3,12 +3,12 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { run } from "@raftkv/cli";
 import { saysRefused } from "../../cli/failures.ts";
-import { Site } from "../auth/site.ts";
-import { Ports } from "../process/ports.ts";
-import { until } from "../process/until.ts";
-import { TemporaryDirectory } from "../support/temporary_directory.ts";
+import { Site } from "../../tools/harness/site.ts";
+import { Ports } from "../../tools/harness/ports.ts";
+import { until } from "../../tools/harness/until.ts";
+import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 import { FakeSurroundings, raftkv } from "./fake_surroundings.ts";
-import { grounded } from "./grounded.ts";
+import { grounded } from "./in_process_node.ts";
 
 Deno.test("every time takes a unit, and counts seconds without one", () =>
   grounded(async ({ command }) => {

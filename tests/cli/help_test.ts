@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { COMMANDS, FOREIGN_NAMES } from "../../cli/commands.ts";
 import { raftkv } from "./fake_surroundings.ts";
-import { understand } from "./understand.ts";
+import { understand } from "./parse.ts";
 
 Deno.test("the help names every command", async () => {
   const { code, stdout } = await raftkv(["--help"]);

@@ -10,7 +10,7 @@ import { connect } from "@raftkv/client";
 import type { NodeId } from "@raftkv/core/raft";
 import { openStore } from "@raftkv/storage";
 import { batchOf, entriesOf } from "../../storage/testing/fixtures.ts";
-import { Ports } from "../process/ports.ts";
+import { Ports } from "../../tools/harness/ports.ts";
 import { FakeSurroundings, type Given, raftkv } from "./fake_surroundings.ts";
 
 const ALONE = ["serve", "--data", ":memory:", "--listen", "127.0.0.1:0"];

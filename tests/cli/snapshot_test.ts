@@ -4,8 +4,8 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { loadNodeConfig, type RunningNode, startNode } from "@raftkv/server";
 import { readIdentity } from "@raftkv/storage";
-import { Ports } from "../process/ports.ts";
-import { until } from "../process/until.ts";
+import { Ports } from "../../tools/harness/ports.ts";
+import { until } from "../../tools/harness/until.ts";
 import { raftkv } from "./fake_surroundings.ts";
 
 const KEYS = 600;

@@ -7,7 +7,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { run } from "@raftkv/cli";
 import { FakeSurroundings, raftkv } from "./fake_surroundings.ts";
-import { grounded } from "./grounded.ts";
+import { grounded } from "./in_process_node.ts";
 
 Deno.test("increment counts between its bounds, and says when it cannot", () =>
   grounded(async ({ command }) => {

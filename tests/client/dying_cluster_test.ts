@@ -6,10 +6,10 @@
  */
 
 import { assertEquals } from "@std/assert";
-import { Cluster } from "../process/cluster.ts";
-import { isInstalled } from "../process/installed.ts";
-import { Program } from "../process/program.ts";
-import { until } from "../process/until.ts";
+import { Cluster } from "../../tools/harness/cluster.ts";
+import { isInstalled } from "../../tools/harness/installed.ts";
+import { Program } from "../../tools/harness/program.ts";
+import { until } from "../../tools/harness/until.ts";
 import { bundle } from "./contract/bundle.ts";
 
 async function outlivedBy(runtime: string, args: readonly string[]): Promise<void> {

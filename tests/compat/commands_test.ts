@@ -1,7 +1,7 @@
 // Today's program accepts the commands of earlier releases, and does the same.
 
 import { assertGreater } from "@std/assert";
-import { understand } from "../cli/understand.ts";
+import { understand } from "../cli/parse.ts";
 import { LoneNode } from "./lone_node.ts";
 import { assertRunsAsNoted, readNotedCommands } from "./noted_commands.ts";
 import { promisedBy, RELEASES } from "./release.ts";

@@ -4,9 +4,9 @@
  * @module
  */
 
-import { Ports } from "../process/ports.ts";
-import { ServedNode } from "../process/served_node.ts";
-import { until } from "../process/until.ts";
+import { Ports } from "../../tools/harness/ports.ts";
+import { ServedNode } from "../../tools/harness/served_node.ts";
+import { until } from "../../tools/harness/until.ts";
 
 /** A cluster of one node, removed with its directory at the end of the test. */
 export class LoneNode implements AsyncDisposable {

@@ -1,10 +1,10 @@
 // A node that is upgraded and gets a new address in the same restart.
 
 import { assertEquals } from "@std/assert";
-import { Cluster } from "../process/cluster.ts";
-import { Ports } from "../process/ports.ts";
-import { MAIN } from "../process/served_node.ts";
-import { until } from "../process/until.ts";
+import { Cluster } from "../../tools/harness/cluster.ts";
+import { Ports } from "../../tools/harness/ports.ts";
+import { MAIN } from "../../tools/harness/served_node.ts";
+import { until } from "../../tools/harness/until.ts";
 import { FIRST_RELEASE, lacksRelease, withRelease } from "./release.ts";
 
 const lacks = lacksRelease(FIRST_RELEASE);

@@ -48,7 +48,7 @@ export function testProgramsOf(release: string): void {
         assert(examples.length > 5);
         const flags = ["--quiet", "--config", CONFIG];
         await deno(directory, ["check", ...flags, ...examples, CASES]);
-        const tests = ["tests/client/contract/doors_test.ts", "tests/embed"];
+        const tests = ["tests/client/contract/transports_test.ts", "tests/server/embed"];
         // A store on disk behaves the same, only slower.
         const most = ["--filter", "/^(?!embedded on disk)/"];
         await deno(directory, ["test", ...flags, "--no-check", "--allow-all", ...most, ...tests]);

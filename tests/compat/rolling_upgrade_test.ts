@@ -2,13 +2,13 @@
 
 import { assertEquals, assertGreater, assertRejects } from "@std/assert";
 import { connect } from "@raftkv/client";
-import { Cluster } from "../process/cluster.ts";
+import { Cluster } from "../../tools/harness/cluster.ts";
 import { contentsOf } from "../process/contents.ts";
-import { MAIN, type ServedNode } from "../process/served_node.ts";
-import { until } from "../process/until.ts";
+import { MAIN, type ServedNode } from "../../tools/harness/served_node.ts";
+import { until } from "../../tools/harness/until.ts";
 import { FIRST_RELEASE, lacksRelease, RELEASES, withRelease } from "./release.ts";
 import { Writers } from "./writers.ts";
-import { openRemote } from "../deno_kv/open.ts";
+import { openRemote } from "../../tools/harness/open_deno_kv.ts";
 
 const SMALL_LOG = ["--snapshot-log-bytes-min", "30000"];
 

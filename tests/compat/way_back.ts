@@ -3,11 +3,11 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { createHash } from "node:crypto";
 import { EXIT } from "../../cli/exit_code.ts";
-import { Cluster } from "../process/cluster.ts";
-import { Ports } from "../process/ports.ts";
-import { MAIN, ServedNode } from "../process/served_node.ts";
-import { until } from "../process/until.ts";
-import { TemporaryDirectory } from "../support/temporary_directory.ts";
+import { Cluster } from "../../tools/harness/cluster.ts";
+import { Ports } from "../../tools/harness/ports.ts";
+import { MAIN, ServedNode } from "../../tools/harness/served_node.ts";
+import { until } from "../../tools/harness/until.ts";
+import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 import { lacksRelease, withRelease } from "./release.ts";
 
 /** Registers a test that gets the program of a release. */

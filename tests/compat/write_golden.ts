@@ -12,9 +12,9 @@
 
 import { assertEquals } from "@std/assert";
 import type { openKv } from "@raftkv/denokv";
-import { Program } from "../process/program.ts";
-import { ServedNode } from "../process/served_node.ts";
-import { until } from "../process/until.ts";
+import { Program } from "../../tools/harness/program.ts";
+import { ServedNode } from "../../tools/harness/served_node.ts";
+import { until } from "../../tools/harness/until.ts";
 import { GOLDEN_PORTS, pack, packFile } from "./golden_set.ts";
 import { ask, note, type Question } from "./noted.ts";
 import { ODD_KEYS, VALUES } from "./odd_content.ts";

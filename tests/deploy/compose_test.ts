@@ -2,8 +2,8 @@
 
 import { assert, assertEquals } from "@std/assert";
 import { validate } from "dockerfile-utils";
-import { TemporaryDirectory } from "../support/temporary_directory.ts";
-import { read } from "./checkout.ts";
+import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { read } from "../../tools/harness/checkout.ts";
 import { readServices } from "./compose_file.ts";
 import { buildImage } from "./image.ts";
 import { runScenario, testInNamespaces } from "./namespaces.ts";

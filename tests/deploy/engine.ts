@@ -7,7 +7,7 @@
  */
 
 import { join } from "node:path";
-import { Program } from "../process/program.ts";
+import { Program } from "../../tools/harness/program.ts";
 import type { Service } from "./compose_file.ts";
 import type { Image } from "./image.ts";
 import { addToNetwork, openNetwork } from "./namespaces.ts";

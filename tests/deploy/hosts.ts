@@ -4,9 +4,9 @@
  * @module
  */
 
-import { Program } from "../process/program.ts";
-import { until } from "../process/until.ts";
-import { CHECKOUT } from "./checkout.ts";
+import { Program } from "../../tools/harness/program.ts";
+import { until } from "../../tools/harness/until.ts";
+import { CHECKOUT } from "../../tools/harness/checkout.ts";
 import { addToNetwork, openNetwork, shell } from "./namespaces.ts";
 
 /** The addresses of the hosts. */

@@ -6,7 +6,7 @@
 
 import { cpSync } from "node:fs";
 import { join, relative } from "node:path";
-import { CHECKOUT } from "./checkout.ts";
+import { CHECKOUT } from "../../tools/harness/checkout.ts";
 import { type Instruction, parseDockerfile, type Stage } from "./dockerfile.ts";
 
 /** The files and settings from which a container starts. */

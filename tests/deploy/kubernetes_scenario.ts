@@ -5,8 +5,8 @@
  */
 
 import { assertEquals, assertMatch } from "@std/assert";
-import { until } from "../process/until.ts";
-import { readBlocks } from "./checkout.ts";
+import { until } from "../../tools/harness/until.ts";
+import { readBlocks } from "../../tools/harness/checkout.ts";
 import { ask } from "./ask.ts";
 import { type Container, Engine } from "./engine.ts";
 import { shell } from "./namespaces.ts";

@@ -6,7 +6,7 @@
 
 import { assert, assertEquals, assertMatch, assertNotMatch, assertRejects } from "@std/assert";
 import { connect } from "@raftkv/client";
-import { until } from "../process/until.ts";
+import { until } from "../../tools/harness/until.ts";
 import { type Answer, ask, type Question } from "./ask.ts";
 import { bootHosts, HOSTS, logOf, operate } from "./hosts.ts";
 

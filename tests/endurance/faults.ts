@@ -5,7 +5,7 @@
  */
 
 import { setTimeout as delay } from "node:timers/promises";
-import type { ServedNode } from "../process/served_node.ts";
+import type { ServedNode } from "../../tools/harness/served_node.ts";
 import type { Draw } from "./draw.ts";
 import type { Site } from "./site/site.ts";
 

@@ -7,7 +7,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { assertEquals } from "@std/assert";
-import type { ServedNode } from "../process/served_node.ts";
+import type { ServedNode } from "../../tools/harness/served_node.ts";
 import { within } from "./deadline.ts";
 import { Draw } from "./draw.ts";
 import { drawVictims, FAULTS } from "./faults.ts";

@@ -7,10 +7,10 @@
 import { fileURLToPath } from "node:url";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { type EmbeddedKv, RaftKV } from "@raftkv/embed";
-import { isInstalled } from "../process/installed.ts";
-import { Ports } from "../process/ports.ts";
-import { Program } from "../process/program.ts";
-import { until } from "../process/until.ts";
+import { isInstalled } from "../../tools/harness/installed.ts";
+import { Ports } from "../../tools/harness/ports.ts";
+import { Program } from "../../tools/harness/program.ts";
+import { until } from "../../tools/harness/until.ts";
 import { BrowserPage } from "../process/browser_page.ts";
 
 const ROOT = new URL("../../", import.meta.url);

@@ -3,9 +3,9 @@
 import { assertEquals } from "@std/assert";
 import { existsSync, rmSync } from "node:fs";
 import project from "../../deno.json" with { type: "json" };
-import { CHECKOUT } from "../deploy/checkout.ts";
-import { Shell } from "../packages/shell.ts";
-import { TemporaryDirectory } from "../support/temporary_directory.ts";
+import { CHECKOUT } from "../../tools/harness/checkout.ts";
+import { Shell } from "../../tools/harness/install/shell.ts";
+import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 
 const ignore = Deno.build.os !== "linux";
 const lacks = ignore ? " (skipped: the stand-in for denort needs Linux)" : "";

@@ -6,7 +6,7 @@ import { startRaftKv } from "../../bench/compare/raftkv_system.ts";
 import { startRedis } from "../../bench/compare/redis_system.ts";
 import { measure } from "../../bench/compare/suite.ts";
 import type { Row } from "../../bench/compare/table.ts";
-import { isInstalled } from "../process/installed.ts";
+import { isInstalled } from "../../tools/harness/installed.ts";
 
 const SYSTEMS = [
   { name: "RaftKV", start: startRaftKv, programs: ["wrk"] },

@@ -1,11 +1,11 @@
 // The time from opening the dashboard to its first picture, over large stores.
 
 import { assertLess } from "@std/assert";
-import { grouped } from "../../dashboard/format.ts";
-import { fill } from "../dashboard/scene.ts";
+import { grouped } from "../../web/dashboard/format.ts";
+import { fill } from "../web/dashboard/scene.ts";
 import { BrowserPage } from "../process/browser_page.ts";
-import { Cluster } from "../process/cluster.ts";
-import { isInstalled } from "../process/installed.ts";
+import { Cluster } from "../../tools/harness/cluster.ts";
+import { isInstalled } from "../../tools/harness/installed.ts";
 
 const hasBrowser = await isInstalled("chromium");
 if (!hasBrowser) console.log("Without chromium, the dashboard is not timed");

@@ -1,9 +1,9 @@
 // Deno's own client against three processes: more kills and more random operations.
 
-import { compareDatabases } from "../deno_kv/differential.ts";
-import { failOver } from "../deno_kv/failovers.ts";
-import { openRemote } from "../deno_kv/open.ts";
-import { Cluster } from "../process/cluster.ts";
+import { compareDatabases } from "../server/kv_connect/differential.ts";
+import { failOver } from "../server/kv_connect/failovers.ts";
+import { openRemote } from "../../tools/harness/open_deno_kv.ts";
+import { Cluster } from "../../tools/harness/cluster.ts";
 
 Deno.test("transfers and counters count once through 45 ends of leaders", () =>
   failOver({ rounds: 15 }));

@@ -5,8 +5,8 @@
  */
 
 import { assertEquals, assertGreater } from "@std/assert";
-import { Cluster } from "../process/cluster.ts";
-import { until } from "../process/until.ts";
+import { Cluster } from "../../tools/harness/cluster.ts";
+import { until } from "../../tools/harness/until.ts";
 
 Deno.test("a node's disk holds a few snapshots and segments, however much was written", async () => {
   await using cluster = await Cluster.start(["--snapshot-log-bytes-min", "4000000"]);

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { compareWithNode } from "../server/http1_differences.ts";
+import { compareWithNode } from "../server/listener/http1_differences.ts";
 
 Deno.test("requests are the same to Node's parser, but for the differences listed", async () => {
   for (let seed = 1; seed <= 100; seed++) await compareWithNode(2_000, seed);

@@ -2,15 +2,15 @@
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { V8_FLAGS } from "../../cli/program.ts";
-import { CHECKOUT, read } from "../deploy/checkout.ts";
-import { Home } from "../packages/home.ts";
-import { LocalJsr } from "../packages/local_jsr.ts";
-import { EMBEDDED } from "../packages/programs.ts";
-import { buildSources, follow, nodesOf } from "../packages/trial.ts";
-import { NPM_CLI, NPM_CLIENT, WAYS } from "../packages/ways.ts";
-import { isInstalled } from "../process/installed.ts";
-import { Ports } from "../process/ports.ts";
-import { until } from "../process/until.ts";
+import { CHECKOUT, read } from "../../tools/harness/checkout.ts";
+import { Home } from "../../tools/harness/install/home.ts";
+import { LocalJsr } from "../../tools/harness/install/local_jsr.ts";
+import { EMBEDDED } from "../../tools/harness/install/programs.ts";
+import { buildSources, follow, nodesOf } from "../../tools/harness/install/trial.ts";
+import { NPM_CLI, NPM_CLIENT, WAYS } from "../../tools/harness/install/ways.ts";
+import { isInstalled } from "../../tools/harness/installed.ts";
+import { Ports } from "../../tools/harness/ports.ts";
+import { until } from "../../tools/harness/until.ts";
 
 const ignore = !(await Promise.all(["npm", "git", "ps"].map(isInstalled))).every(Boolean);
 const lacks = ignore ? " (skipped: npm, git or ps is not installed)" : "";

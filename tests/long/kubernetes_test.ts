@@ -1,11 +1,11 @@
 // deploy/kubernetes.yaml, as far as it can be tried without Kubernetes.
 
 import { parseAllDocuments } from "yaml";
-import { read } from "../deploy/checkout.ts";
+import { read } from "../../tools/harness/checkout.ts";
 import { buildImage } from "../deploy/image.ts";
 import { runScenario, shell, testInNamespaces } from "../deploy/namespaces.ts";
 import { readStatefulSet } from "../deploy/stateful_set.ts";
-import { TemporaryDirectory } from "../support/temporary_directory.ts";
+import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 
 /** Not among the imports of the workspace: with its dependencies it has 32 MB. */
 const MODELS = "npm:kubernetes-models@5.1.0";

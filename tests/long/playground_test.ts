@@ -2,8 +2,8 @@
 
 import { assertLess } from "@std/assert";
 import { BrowserPage } from "../process/browser_page.ts";
-import { Cluster } from "../process/cluster.ts";
-import { isInstalled } from "../process/installed.ts";
+import { Cluster } from "../../tools/harness/cluster.ts";
+import { isInstalled } from "../../tools/harness/installed.ts";
 
 const hasBrowser = await isInstalled("chromium");
 if (!hasBrowser) console.log("Without chromium, the speed of the playground is not measured");

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { Program } from "./program.ts";
+import { Program } from "../../tools/harness/program.ts";
 
 const FLAGS = [
   ...["headless", "no-sandbox", "disable-gpu", "disable-quic", "no-first-run"],

@@ -6,8 +6,8 @@
 
 import { startBrowser } from "./browser.ts";
 import { DevTools } from "./devtools.ts";
-import type { Program } from "./program.ts";
-import { until } from "./until.ts";
+import type { Program } from "../../tools/harness/program.ts";
+import { until } from "../../tools/harness/until.ts";
 
 /** The screen and the preferences of a reader. */
 export interface Screen {

@@ -6,9 +6,9 @@
 
 import { assert } from "@std/assert";
 import type { MembersAnswer, MembersBody } from "@raftkv/client";
-import type { Cluster } from "./cluster.ts";
-import type { ServedNode } from "./served_node.ts";
-import { until } from "./until.ts";
+import type { Cluster } from "../../tools/harness/cluster.ts";
+import type { ServedNode } from "../../tools/harness/served_node.ts";
+import { until } from "../../tools/harness/until.ts";
 
 /** Kinds of membership changes. */
 export type ChurnKind = "add" | "remove the leader" | "replace the leader" | "replace a follower";

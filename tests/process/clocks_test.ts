@@ -10,10 +10,10 @@ import {
 import { describeStatus } from "../../cli/commands/status.ts";
 import { styleOf } from "../../cli/style.ts";
 import { FakeSink } from "../cli/fake_surroundings.ts";
-import { openRemote } from "../deno_kv/open.ts";
-import { Cluster } from "./cluster.ts";
-import type { ServedNode } from "./served_node.ts";
-import { until } from "./until.ts";
+import { openRemote } from "../../tools/harness/open_deno_kv.ts";
+import { Cluster } from "../../tools/harness/cluster.ts";
+import type { ServedNode } from "../../tools/harness/served_node.ts";
+import { until } from "../../tools/harness/until.ts";
 
 const WRONG_CLOCK = ["--preload", new URL("./wrong_clock.ts", import.meta.url).href];
 

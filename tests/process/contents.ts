@@ -5,7 +5,7 @@
  */
 
 import type { KeyValueJson } from "@raftkv/client";
-import type { ServedNode } from "./served_node.ts";
+import type { ServedNode } from "../../tools/harness/served_node.ts";
 
 /** Options for reading. */
 export interface ContentsOptions {

@@ -3,10 +3,10 @@
 import { assert, assertEquals } from "@std/assert";
 import { connect, KvError } from "@raftkv/client";
 import { mountSmallDisk, reasonAgainst } from "../storage/real_disk/facilities.ts";
-import { Ports } from "./ports.ts";
-import { MAIN } from "./served_node.ts";
-import { Program } from "./program.ts";
-import { until } from "./until.ts";
+import { Ports } from "../../tools/harness/ports.ts";
+import { MAIN } from "../../tools/harness/served_node.ts";
+import { Program } from "../../tools/harness/program.ts";
+import { until } from "../../tools/harness/until.ts";
 
 const noMount = await reasonAgainst(() => mountSmallDisk(64));
 

@@ -5,7 +5,7 @@
  */
 
 import { assertEquals, assertLess } from "@std/assert";
-import { Cluster } from "./cluster.ts";
+import { Cluster } from "../../tools/harness/cluster.ts";
 import { contentsOf } from "./contents.ts";
 import { Load } from "./load.ts";
 

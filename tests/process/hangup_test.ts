@@ -6,10 +6,10 @@
 
 import { assertEquals } from "@std/assert";
 import { nodeInvocation } from "../../cli/program.ts";
-import { Ports } from "./ports.ts";
-import { Program } from "./program.ts";
-import { MAIN } from "./served_node.ts";
-import { until } from "./until.ts";
+import { Ports } from "../../tools/harness/ports.ts";
+import { Program } from "../../tools/harness/program.ts";
+import { MAIN } from "../../tools/harness/served_node.ts";
+import { until } from "../../tools/harness/until.ts";
 
 /** Ways to start a node: the signal trap, and the permissions of the node. */
 const STARTS = [

@@ -7,10 +7,10 @@
 
 import { assertEquals } from "@std/assert";
 import { COMMANDS } from "../../cli/commands.ts";
-import { Cluster } from "./cluster.ts";
-import { Program } from "./program.ts";
-import { MAIN } from "./served_node.ts";
-import { until } from "./until.ts";
+import { Cluster } from "../../tools/harness/cluster.ts";
+import { Program } from "../../tools/harness/program.ts";
+import { MAIN } from "../../tools/harness/served_node.ts";
+import { until } from "../../tools/harness/until.ts";
 
 /** Lines that start nodes or change the membership: help_nodes_test.ts runs each of them. */
 const OF_NODES =

@@ -7,11 +7,11 @@
 
 import { assertEquals, assertMatch } from "@std/assert";
 import { COMMANDS } from "../../cli/commands.ts";
-import { Cluster } from "./cluster.ts";
-import { Ports } from "./ports.ts";
-import { Program } from "./program.ts";
-import { MAIN } from "./served_node.ts";
-import { until } from "./until.ts";
+import { Cluster } from "../../tools/harness/cluster.ts";
+import { Ports } from "../../tools/harness/ports.ts";
+import { Program } from "../../tools/harness/program.ts";
+import { MAIN } from "../../tools/harness/served_node.ts";
+import { until } from "../../tools/harness/until.ts";
 
 const LINES: readonly string[] = COMMANDS.flatMap(({ examples }) =>
   examples.map(({ line }) => line)

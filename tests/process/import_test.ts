@@ -5,7 +5,7 @@
  */
 
 import { assert, assertEquals } from "@std/assert";
-import { Cluster } from "./cluster.ts";
+import { Cluster } from "../../tools/harness/cluster.ts";
 import { raftkv } from "./raftkv.ts";
 
 /** Returns names and versions of the installed packages; null on a machine without dpkg. */

@@ -8,12 +8,12 @@
 import { assertEquals } from "@std/assert";
 import type { KeyValueJson } from "@raftkv/client";
 import { changeMembers, CHURN_KINDS, type ChurnKind } from "./churn.ts";
-import { Cluster } from "./cluster.ts";
+import { Cluster } from "../../tools/harness/cluster.ts";
 import { contentsOf } from "./contents.ts";
 import { flipByteIn, type FlippedByte } from "./flipped_byte.ts";
 import { Load } from "./load.ts";
-import type { ServedNode } from "./served_node.ts";
-import { until } from "./until.ts";
+import type { ServedNode } from "../../tools/harness/served_node.ts";
+import { until } from "../../tools/harness/until.ts";
 
 /** Options of the rounds. */
 export interface KillOptions {

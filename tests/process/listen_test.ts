@@ -3,8 +3,8 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { nodeInvocation } from "../../cli/program.ts";
 import { succeeds } from "../storage/real_disk/facilities.ts";
-import { TemporaryDirectory } from "../support/temporary_directory.ts";
-import { MAIN } from "./served_node.ts";
+import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { MAIN } from "../../tools/harness/served_node.ts";
 
 /** A new network, and processes that end with the first of them. */
 const CONTAINED = ["--net", "--pid", "--fork", "--kill-child", "sh", "-ec"];

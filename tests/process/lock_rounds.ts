@@ -8,9 +8,9 @@
 import { fileURLToPath } from "node:url";
 import { assert } from "@std/assert";
 import { connect } from "@raftkv/client";
-import { Cluster } from "./cluster.ts";
-import { Program } from "./program.ts";
-import { until } from "./until.ts";
+import { Cluster } from "../../tools/harness/cluster.ts";
+import { Program } from "../../tools/harness/program.ts";
+import { until } from "../../tools/harness/until.ts";
 
 /** Options of the rounds. */
 export interface LockRoundsOptions {

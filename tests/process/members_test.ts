@@ -7,12 +7,12 @@
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { remove, replace, untilVotes } from "./churn.ts";
-import { Cluster } from "./cluster.ts";
+import { Cluster } from "../../tools/harness/cluster.ts";
 import { contentsOf } from "./contents.ts";
 import { Load } from "./load.ts";
 import { curl, wordsOf } from "./prompt.ts";
 import { raftkv } from "./raftkv.ts";
-import { until } from "./until.ts";
+import { until } from "../../tools/harness/until.ts";
 
 Deno.test("every member is replaced by another while clients write, and no write fails", async () => {
   await using cluster = await Cluster.start();

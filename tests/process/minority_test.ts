@@ -7,8 +7,8 @@
 
 import { assertEquals, assertLess } from "@std/assert";
 import type { FailureBody } from "@raftkv/core/api";
-import { Cluster } from "./cluster.ts";
-import type { ServedNode } from "./served_node.ts";
+import { Cluster } from "../../tools/harness/cluster.ts";
+import type { ServedNode } from "../../tools/harness/served_node.ts";
 
 const TIMEOUT_MS = 400;
 /** Additional time for a busy machine, so that a request without an end fails the test. */

@@ -1,15 +1,15 @@
 /**
  * The commands of the introduction, character for character except for the ports, and their output.
- * tests/documents runs the commands of all documents.
+ * tests/docs runs the commands of all documents.
  *
  * @module
  */
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { Cluster } from "./cluster.ts";
+import { Cluster } from "../../tools/harness/cluster.ts";
 import { curl, wordsOf } from "./prompt.ts";
 import { raftkv } from "./raftkv.ts";
-import type { ServedNode } from "./served_node.ts";
+import type { ServedNode } from "../../tools/harness/served_node.ts";
 
 type Lines = readonly (readonly [line: string, prints: RegExp])[];
 

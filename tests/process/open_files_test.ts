@@ -2,11 +2,11 @@
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { nodeInvocation } from "../../cli/program.ts";
-import { rawConnect } from "../server/raw_http.ts";
-import { TemporaryDirectory } from "../support/temporary_directory.ts";
-import { Program } from "./program.ts";
-import { MAIN } from "./served_node.ts";
-import { until } from "./until.ts";
+import { rawConnect } from "../../tools/harness/raw_http.ts";
+import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { Program } from "../../tools/harness/program.ts";
+import { MAIN } from "../../tools/harness/served_node.ts";
+import { until } from "../../tools/harness/until.ts";
 
 function serve(dataDir: string, data: string): Program {
   const flags = ["serve", "--listen", "127.0.0.1:0", "--data", data];

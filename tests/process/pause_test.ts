@@ -5,10 +5,10 @@
  */
 
 import { assertEquals, assertNotEquals } from "@std/assert";
-import { Cluster } from "./cluster.ts";
+import { Cluster } from "../../tools/harness/cluster.ts";
 import { contentsOf } from "./contents.ts";
 import { Load } from "./load.ts";
-import { until } from "./until.ts";
+import { until } from "../../tools/harness/until.ts";
 
 Deno.test("a paused leader is replaced, and answers no linearizable read from its past", async () => {
   await using cluster = await Cluster.start();

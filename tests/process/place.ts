@@ -5,12 +5,12 @@
  */
 
 import { assert } from "@std/assert";
-import { Ports } from "./ports.ts";
-import { Program } from "./program.ts";
-import { MAIN } from "./served_node.ts";
+import { Ports } from "../../tools/harness/ports.ts";
+import { Program } from "../../tools/harness/program.ts";
+import { MAIN } from "../../tools/harness/served_node.ts";
 import { task } from "./raftkv.ts";
 import { signalTo } from "./signal.ts";
-import { until } from "./until.ts";
+import { until } from "../../tools/harness/until.ts";
 
 /** Settings in which a test's cluster differs from the others. */
 interface Setting {

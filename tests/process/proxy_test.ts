@@ -6,11 +6,11 @@
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { nodeInvocation } from "../../cli/program.ts";
-import { Ports } from "./ports.ts";
-import { Program } from "./program.ts";
+import { Ports } from "../../tools/harness/ports.ts";
+import { Program } from "../../tools/harness/program.ts";
 import { task } from "./raftkv.ts";
-import { MAIN } from "./served_node.ts";
-import { until } from "./until.ts";
+import { MAIN } from "../../tools/harness/served_node.ts";
+import { until } from "../../tools/harness/until.ts";
 
 /** A proxy that refuses every request with a response of its own. */
 class Proxy implements AsyncDisposable {

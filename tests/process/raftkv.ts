@@ -5,7 +5,7 @@
  */
 
 import { fileURLToPath } from "node:url";
-import { Program } from "./program.ts";
+import { Program } from "../../tools/harness/program.ts";
 
 const CHECKOUT = new URL("../../", import.meta.url);
 

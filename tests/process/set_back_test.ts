@@ -8,9 +8,9 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { copy } from "@std/fs/copy";
 import { EXIT } from "../../cli/exit_code.ts";
-import { Cluster } from "./cluster.ts";
-import { Ports } from "./ports.ts";
-import { ServedNode } from "./served_node.ts";
+import { Cluster } from "../../tools/harness/cluster.ts";
+import { Ports } from "../../tools/harness/ports.ts";
+import { ServedNode } from "../../tools/harness/served_node.ts";
 
 Deno.test("a member that comes back with an older directory ends, and says that it must be replaced", async () => {
   await using cluster = await Cluster.start();

@@ -5,10 +5,10 @@
  */
 
 import { assertEquals } from "@std/assert";
-import { Cluster } from "./cluster.ts";
+import { Cluster } from "../../tools/harness/cluster.ts";
 import { contentsOf } from "./contents.ts";
 import { Load } from "./load.ts";
-import { until } from "./until.ts";
+import { until } from "../../tools/harness/until.ts";
 
 /** A log size that a node never reaches, so that it takes no snapshot of its own. */
 const NEVER = ["--snapshot-log-bytes-min", "1000000000000"];

@@ -7,10 +7,10 @@ import { LIMITS } from "@raftkv/core";
 import type { FailureCode } from "@raftkv/core/api";
 import { type Route, ROUTES as ALL_ROUTES } from "../../server/http/routes.ts";
 import { READ_FAILURES } from "../../server/operations/read.ts";
-import type { Call } from "./model/deeds.ts";
+import type { Call } from "./model/actions.ts";
 import { type Fault, faultsOf } from "./model/faults.ts";
 import { callOf } from "./model/http.ts";
-import { FIRST, someDeeds } from "./model/some_deed.ts";
+import { FIRST, someDeeds } from "./model/random_action.ts";
 import { Subject } from "./model/subject.ts";
 
 /** Right requests of the routes that the model does not know. */
@@ -25,7 +25,7 @@ const OTHERS: Readonly<Record<string, string | null>> = {
   "get /health": null,
 };
 
-/** The model has no tokens and roles; tests/auth has the wrong requests of their routes. */
+/** The model has no tokens and roles; tests/server/auth has the wrong requests of their routes. */
 const ROUTES = ALL_ROUTES.filter(({ tag }) => tag !== "Access");
 
 /** A right request of a route. */
@@ -136,7 +136,7 @@ async function overfill(subject: Subject): Promise<void> {
   await write("POST", "/v1/txn", '{"success":[{"delete":{"prefix":"f"}}]}');
 }
 
-/** Asks the routes of tests/server/browse_test.ts for a compacted and a future revision. */
+/** Asks the routes of tests/server/operations/browse_test.ts for a compacted and a future revision. */
 async function browseBeyondHistory(subject: Subject): Promise<void> {
   const calls = [rightCall(routeOf("PUT", "/v1/key")), rightCall(routeOf("POST", "/v1/compact"))];
   for (const name of ["folder", "search", "changes", "diff"]) {
@@ -176,7 +176,7 @@ Deno.test("each route fails in every way of its own that the document names", as
   assertEquals(named.filter((each) => !seen.has(each)), []);
 });
 
-/** Errors that a single node never returns; tests/server/consistent_reads_test.ts covers them. */
+/** Errors that a single node never returns; tests/server/service/consistent_reads_test.ts covers them. */
 const OF_OTHER_TESTS: readonly FailureCode[] = READ_FAILURES;
 
 function nameOf({ method, path }: Route): string {

@@ -3,7 +3,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { ApiError } from "@raftkv/core/api";
 import { ByteBudget, SMALL_REQUEST_BYTES } from "../../server/service/byte_budget.ts";
-import { Site } from "../auth/site.ts";
+import { Site } from "../../tools/harness/site.ts";
 import { appUnderTest } from "./app_under_test.ts";
 import { connect, resultOf } from "./ws_client.ts";
 

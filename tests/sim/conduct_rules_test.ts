@@ -21,7 +21,7 @@ import {
   timeoutNow,
   vote,
   voteRequest,
-} from "../support/raft_messages.ts";
+} from "../../tools/harness/raft_messages.ts";
 
 const { electionTimeoutMsMax, electionTimeoutMsMin } = DEFAULT_TIMING;
 

@@ -23,7 +23,7 @@ import {
   timeoutNow,
   vote,
   voteRequest,
-} from "../support/raft_messages.ts";
+} from "../../tools/harness/raft_messages.ts";
 
 const { electionTimeoutMsMin } = DEFAULT_TIMING;
 

@@ -1,5 +1,5 @@
 // The simulator computes without the functions in which engines differ.
-// tests/playground/browser_test.ts compares the digests of seeds between Deno and a browser.
+// tests/web/playground/browser_test.ts compares the digests of seeds between Deno and a browser.
 
 import { assertAlmostEquals } from "@std/assert";
 import { exponentialOf, logarithmOf } from "../../sim/clock/chance.ts";

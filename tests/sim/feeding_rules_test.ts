@@ -19,7 +19,7 @@ import {
   members,
   rejected,
   snapshot,
-} from "../support/raft_messages.ts";
+} from "../../tools/harness/raft_messages.ts";
 
 const { electionTimeoutMsMin } = DEFAULT_TIMING;
 

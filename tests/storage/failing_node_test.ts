@@ -3,9 +3,9 @@
 import { fileURLToPath } from "node:url";
 import { assert, assertEquals } from "@std/assert";
 import { connect } from "@raftkv/client";
-import { Ports } from "../process/ports.ts";
-import { Program } from "../process/program.ts";
-import { until } from "../process/until.ts";
+import { Ports } from "../../tools/harness/ports.ts";
+import { Program } from "../../tools/harness/program.ts";
+import { until } from "../../tools/harness/until.ts";
 import { reasonAgainst, useStrace } from "./real_disk/facilities.ts";
 
 const MAIN = fileURLToPath(new URL("../../cli/main.ts", import.meta.url));

@@ -12,7 +12,7 @@ function changed(path: string, fields: object): Map<string, string> {
 }
 
 Deno.test("a package is released after those that it imports, however the workspace lists them", () => {
-  const workspace = ["./cli", "./links", "./server", "./storage", "./core"];
+  const workspace = ["./cli", "./tools/links", "./server", "./storage", "./core"];
   const folders = planRelease(changed("deno.json", { workspace })).map(({ folder }) => folder);
   assertEquals(folders, ["core/", "storage/", "server/", "cli/", ""]);
 });

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type Member, sourceFileOf } from "./source_file.ts";
+import { type Member, ROOT, sourceFileOf } from "./source_file.ts";
 
 /** Packages that each member may import after `@raftkv/`; an entry admits its sub-paths too. */
 const MAY_IMPORT: Readonly<Record<Member, readonly string[]>> = {
@@ -15,10 +15,10 @@ const MAY_IMPORT: Readonly<Record<Member, readonly string[]>> = {
   server: ["core", "storage", "transport"],
   cli: ["server", "client", "denokv", "storage", "core"],
   sim: ["core", "storage", "transport/frame", "transport/links"],
-  playground: ["core", "sim"],
-  denokv: ["client", "core"],
-  embed: ["server", "client", "denokv", "core"],
-  dashboard: ["core/api"],
+  "web/playground": ["core", "sim"],
+  "client/denokv": ["client", "core"],
+  "server/embed": ["server", "client", "denokv", "core"],
+  "web/dashboard": ["core/api"],
 };
 
 /** Members that run in any JavaScript runtime, hence take no package and no `node:` module. */
@@ -56,7 +56,7 @@ interface Import {
 function objection({ path, member, specifier }: Import): string | null {
   if (specifier.startsWith(".")) {
     const target = new URL(specifier, `file:///${path}`).pathname;
-    return target.startsWith(`/${member}/`)
+    return sourceFileOf(ROOT + target.slice(1)).member === member
       ? null
       : `A relative import stays inside its member: write @raftkv/…, not "${specifier}"`;
   }
@@ -66,7 +66,7 @@ function objection({ path, member, specifier }: Import): string | null {
       : null;
   }
   const wanted = specifier.slice("@raftkv/".length);
-  if (wanted === member || wanted.startsWith(`${member}/`)) {
+  if (wanted.split("/")[0] === member.split("/").at(-1)) {
     return `Inside ${member}, import by a relative path: "${specifier}"`;
   }
   const allowed = MAY_IMPORT[member];

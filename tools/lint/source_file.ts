@@ -6,8 +6,10 @@
  */
 import { fileURLToPath } from "node:url";
 
-/** The folders of production code. */
+/** The folders of production code. A nested member precedes the one around it. */
 export const MEMBERS = [
+  "client/denokv",
+  "server/embed",
   "core",
   "storage",
   "transport",
@@ -15,10 +17,8 @@ export const MEMBERS = [
   "server",
   "cli",
   "sim",
-  "denokv",
-  "embed",
-  "dashboard",
-  "playground",
+  "web/dashboard",
+  "web/playground",
 ] as const;
 
 /** A folder of production code with rules of its own. */
@@ -44,8 +44,9 @@ export function sourceFileOf(filename: string): SourceFile {
   return { path, member };
 }
 
-/** Whether the file is code that others read and run, not a test or a linked package. */
+/** Whether the file is code that others read and run, not a test, a harness or a linked package. */
 export function isProduction(place: SourceFile): boolean {
+  if (/^tools\/(?:harness|links)\//.test(place.path)) return false;
   return place.member !== null || place.path === "mod.ts" || place.path.startsWith("tools/");
 }
 

@@ -21,7 +21,7 @@ export async function buildClient(folder: string): Promise<object> {
 /** Writes the files of `@raftkv/denokv`, and returns its own fields of `package.json`. */
 export async function buildDenoKv(folder: string): Promise<object> {
   const description = "The interface of Deno KV on RaftKV, a replicated key-value store";
-  return { description, ...await buildLibrary("denokv", folder) };
+  return { description, ...await buildLibrary("client/denokv", folder) };
 }
 
 async function buildLibrary(member: string, folder: string): Promise<object> {

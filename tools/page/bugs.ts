@@ -4,7 +4,7 @@
  * @module
  */
 
-import { BUGS } from "../../playground/scenarios/bugs.ts";
+import { BUGS } from "../../web/playground/scenarios/bugs.ts";
 import { FAMILIES } from "../mutants/families.ts";
 import type { Edit } from "../mutants/mutant.ts";
 import { functionsOf } from "./source_function.ts";
@@ -40,7 +40,7 @@ export async function addBugs(root: string): Promise<void> {
         `${original.code.replace(original.name, copy).replace(anchor, () => replacement)}\n`;
     }
     const up = "../".repeat(file.split("/").length - 1);
-    const head = `import { bugSwitch } from "${up}playground/run/bug_switch.ts";\n`;
+    const head = `import { bugSwitch } from "${up}web/playground/run/bug_switch.ts";\n`;
     await Deno.writeTextFile(`${root}/${file}`, head + source);
   }
 }

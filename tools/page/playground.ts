@@ -12,21 +12,21 @@ import { readRuleBook } from "./rule_book.ts";
 
 /** The modules that take the place of the runtime's in a browser. */
 const BROWSER_MODULES = {
-  "node:crypto": new URL("../../playground/browser/crypto.ts", import.meta.url),
-  "node:timers": new URL("../../playground/browser/timers.ts", import.meta.url),
-  "node:zlib": new URL("../../playground/browser/zlib.ts", import.meta.url),
+  "node:crypto": new URL("../../web/playground/browser/crypto.ts", import.meta.url),
+  "node:timers": new URL("../../web/playground/browser/timers.ts", import.meta.url),
+  "node:zlib": new URL("../../web/playground/browser/zlib.ts", import.meta.url),
 };
 
-const MEMBERS = ["./core", "./storage", "./transport", "./sim", "./playground"];
+const MEMBERS = ["./core", "./storage", "./transport", "./sim", "./web/playground"];
 
 /** Builds the files of the playground. `index.html` expects the others in the folder `playground`. */
 export async function buildPlayground(): Promise<PageFiles> {
   return {
-    "index.html": await Deno.readTextFile(new URL("playground/index.html", ROOT)),
-    "icon.svg": await Deno.readTextFile(new URL("playground/icon.svg", ROOT)),
-    "style.css": await deno([...BUNDLE, "playground/style/main.css"]),
+    "index.html": await Deno.readTextFile(new URL("web/playground/index.html", ROOT)),
+    "icon.svg": await Deno.readTextFile(new URL("web/playground/icon.svg", ROOT)),
+    "style.css": await deno([...BUNDLE, "web/playground/style/main.css"]),
     "rules.json": JSON.stringify(readRuleBook()),
-    ...await bundleWithBugs("playground/main.tsx"),
+    ...await bundleWithBugs("web/playground/main.tsx"),
   };
 }
 

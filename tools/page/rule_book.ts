@@ -9,7 +9,7 @@ import {
   RULE_FUNCTIONS,
   type RuleBook,
   type RuleText,
-} from "../../playground/rules.ts";
+} from "../../web/playground/rules.ts";
 import type { Edit } from "../mutants/mutant.ts";
 import { parseRules, RULES_PATH } from "../tidy/rules.ts";
 import { BUG_EDITS } from "./bugs.ts";

@@ -1,12 +1,12 @@
 import { assert, assertEquals } from "@std/assert";
 import { startBrowser } from "../../process/browser.ts";
-import { Cluster } from "../../process/cluster.ts";
-import { isInstalled } from "../../process/installed.ts";
-import type { ServedNode } from "../../process/served_node.ts";
+import { Cluster } from "../../../tools/harness/cluster.ts";
+import { isInstalled } from "../../../tools/harness/installed.ts";
+import type { ServedNode } from "../../../tools/harness/served_node.ts";
 import { bundle } from "./bundle.ts";
 import { CASES } from "./cases.ts";
 import { type Errand, runEverywhere } from "./everywhere.ts";
-import { Hearing } from "./hearing.ts";
+import { Hearing } from "./results_server.ts";
 
 const EVERYWHERE = new URL("./everywhere.ts", import.meta.url);
 

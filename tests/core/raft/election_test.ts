@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { RaftBench } from "../../support/raft_bench.ts";
+import { RaftBench } from "../../../tools/harness/raft_harness.ts";
 import {
   accepted,
   append,
@@ -14,7 +14,7 @@ import {
   timeoutNow,
   vote,
   voteRequest,
-} from "../../support/raft_messages.ts";
+} from "../../../tools/harness/raft_messages.ts";
 import type { NodeId, RaftMessage, Term } from "@raftkv/core/raft";
 
 /** A node in term 3 with a log of three entries, the last one of term 2. */

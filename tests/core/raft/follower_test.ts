@@ -1,8 +1,8 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { InvariantViolation } from "@raftkv/core";
 import { CommitForgottenError, LogSetBackError } from "@raftkv/core/raft";
-import { RaftBench } from "../../support/raft_bench.ts";
-import { append, heartbeat, type Pair } from "../../support/raft_messages.ts";
+import { RaftBench } from "../../../tools/harness/raft_harness.ts";
+import { append, heartbeat, type Pair } from "../../../tools/harness/raft_messages.ts";
 
 /** A follower in term 3 with this log. */
 function follower(log: readonly number[]): RaftBench {

@@ -1,6 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import type { NodeId } from "@raftkv/core/raft";
-import { type BenchOptions, RaftBench } from "../../support/raft_bench.ts";
+import { type BenchOptions, RaftBench } from "../../../tools/harness/raft_harness.ts";
 import {
   accepted,
   heartbeat,
@@ -9,7 +9,7 @@ import {
   preVoteRequest,
   timeoutNow,
   voteRequest,
-} from "../../support/raft_messages.ts";
+} from "../../../tools/harness/raft_messages.ts";
 
 const n2 = "n2" as NodeId;
 /** Leases of 900 ms: an election timeout of 1,000 without what clocks may run apart in it. */

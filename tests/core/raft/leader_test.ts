@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import type { NodeId } from "@raftkv/core/raft";
-import { type BenchOptions, RaftBench } from "../../support/raft_bench.ts";
+import { type BenchOptions, RaftBench } from "../../../tools/harness/raft_harness.ts";
 import {
   accepted,
   append,
@@ -9,7 +9,7 @@ import {
   heartbeatAnswer,
   rejected,
   snapshot,
-} from "../../support/raft_messages.ts";
+} from "../../../tools/harness/raft_messages.ts";
 
 const payload = new Uint8Array(8);
 

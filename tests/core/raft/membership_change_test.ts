@@ -12,7 +12,7 @@ import {
   type MembershipChange,
   type NodeId,
 } from "@raftkv/core/raft";
-import { RaftBench } from "../../support/raft_bench.ts";
+import { RaftBench } from "../../../tools/harness/raft_harness.ts";
 import {
   accepted,
   append,
@@ -24,7 +24,7 @@ import {
   rejected,
   snapshot,
   vote,
-} from "../../support/raft_messages.ts";
+} from "../../../tools/harness/raft_messages.ts";
 
 const id = (name: string) => name as NodeId;
 const newcomer = (name: string) => ({

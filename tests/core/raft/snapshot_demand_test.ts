@@ -3,7 +3,7 @@
 
 import { assertEquals } from "@std/assert";
 import { DEFAULT_TIMING, type LogIndex } from "@raftkv/core/raft";
-import { RaftBench } from "../../support/raft_bench.ts";
+import { RaftBench } from "../../../tools/harness/raft_harness.ts";
 import {
   accepted,
   append,
@@ -12,7 +12,7 @@ import {
   heartbeatAnswer,
   rejected,
   snapshot,
-} from "../../support/raft_messages.ts";
+} from "../../../tools/harness/raft_messages.ts";
 
 /** Whether a snapshot at `index` would help anyone. */
 function isNeeded({ node }: RaftBench, index: number): boolean {

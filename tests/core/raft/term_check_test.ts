@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import type { RaftMessage } from "@raftkv/core/raft";
-import { RaftBench } from "../../support/raft_bench.ts";
+import { RaftBench } from "../../../tools/harness/raft_harness.ts";
 import {
   accepted,
   append,
@@ -12,7 +12,7 @@ import {
   rejected,
   snapshot,
   vote,
-} from "../../support/raft_messages.ts";
+} from "../../../tools/harness/raft_messages.ts";
 
 const LATER = 9;
 

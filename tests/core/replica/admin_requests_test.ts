@@ -21,8 +21,8 @@ import {
   heartbeat,
   members,
   snapshot,
-} from "../../support/raft_messages.ts";
-import { ReplicaBench } from "../../support/replica_bench.ts";
+} from "../../../tools/harness/raft_messages.ts";
+import { ReplicaBench } from "../../support/replica_harness.ts";
 
 const n2 = "n2" as NodeId;
 const n3 = "n3" as NodeId;

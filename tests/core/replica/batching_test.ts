@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import type { AppendRequest } from "@raftkv/core/raft";
-import { accepted } from "../../support/raft_messages.ts";
-import { ReplicaBench } from "../../support/replica_bench.ts";
+import { accepted } from "../../../tools/harness/raft_messages.ts";
+import { ReplicaBench } from "../../support/replica_harness.ts";
 
 /** A leader whose disk is at work on a first command. */
 function writing(): ReplicaBench {

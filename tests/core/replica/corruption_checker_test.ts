@@ -4,8 +4,8 @@ import { assertEquals } from "@std/assert";
 import type { Entry, LogIndex, NodeId } from "@raftkv/core/raft";
 import { Cluster } from "@raftkv/sim";
 import { JournalMachine, line } from "../../support/journal_machine.ts";
-import { append, heartbeat, snapshot } from "../../support/raft_messages.ts";
-import { ReplicaBench } from "../../support/replica_bench.ts";
+import { append, heartbeat, snapshot } from "../../../tools/harness/raft_messages.ts";
+import { ReplicaBench } from "../../support/replica_harness.ts";
 
 /** A machine that hears one word wrong. */
 class HardOfHearing extends JournalMachine {

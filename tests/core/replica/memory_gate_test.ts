@@ -3,7 +3,7 @@
 import { assertEquals } from "@std/assert";
 import type { Admission, MemoryLimit } from "@raftkv/core/replica";
 import { line } from "../../support/journal_machine.ts";
-import { ReplicaBench } from "../../support/replica_bench.ts";
+import { ReplicaBench } from "../../support/replica_harness.ts";
 
 /** A leader of three. Each byte of a command takes one of its 10, and only n2 knows reports. */
 function leaderWith(store: { usedBytes: number }): ReplicaBench {

@@ -3,8 +3,8 @@ import type { LogIndex, NodeId, ReadProof } from "@raftkv/core/raft";
 import { pcg32 } from "@raftkv/core";
 import { ReplicaOutput } from "../../../core/replica/output.ts";
 import { ReadIndexRequests } from "../../../core/replica/read_index_requests.ts";
-import { append, heartbeat, heartbeatAnswer } from "../../support/raft_messages.ts";
-import { ReplicaBench } from "../../support/replica_bench.ts";
+import { append, heartbeat, heartbeatAnswer } from "../../../tools/harness/raft_messages.ts";
+import { ReplicaBench } from "../../support/replica_harness.ts";
 
 const n2 = "n2" as NodeId;
 

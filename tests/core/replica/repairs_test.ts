@@ -8,8 +8,8 @@ import type {
   StoredEntry,
   Term,
 } from "@raftkv/core/raft";
-import { ReplicaBench } from "../../support/replica_bench.ts";
-import { append, entries, position, snapshot } from "../../support/raft_messages.ts";
+import { ReplicaBench } from "../../support/replica_harness.ts";
+import { append, entries, position, snapshot } from "../../../tools/harness/raft_messages.ts";
 
 const n2 = "n2" as NodeId;
 const n3 = "n3" as NodeId;

@@ -1,7 +1,7 @@
 // What a node does whose disk has no room but for what frees some.
 
 import { assertEquals } from "@std/assert";
-import { ReplicaBench } from "../../support/replica_bench.ts";
+import { ReplicaBench } from "../../support/replica_harness.ts";
 import { line } from "../../support/journal_machine.ts";
 import type { ForwardResponse, NodeId, Term } from "@raftkv/core/raft";
 

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import type { Input } from "@raftkv/core/replica";
-import { ReplicaBench } from "../../support/replica_bench.ts";
-import { snapshot } from "../../support/raft_messages.ts";
+import { ReplicaBench } from "../../support/replica_harness.ts";
+import { snapshot } from "../../../tools/harness/raft_messages.ts";
 
 /** A replica that leads, alone, with nothing due. */
 function alone(): ReplicaBench {

@@ -1,8 +1,8 @@
 import { assert, assertEquals } from "@std/assert";
 import type { LogIndex, NodeId, Term } from "@raftkv/core/raft";
 import { line } from "../../support/journal_machine.ts";
-import { accepted } from "../../support/raft_messages.ts";
-import { ReplicaBench } from "../../support/replica_bench.ts";
+import { accepted } from "../../../tools/harness/raft_messages.ts";
+import { ReplicaBench } from "../../support/replica_harness.ts";
 
 const n2 = "n2" as NodeId;
 const n3 = "n3" as NodeId;

@@ -6,9 +6,9 @@
 
 import { pathToFileURL } from "node:url";
 import { assert } from "@std/assert";
-import { Program } from "../../process/program.ts";
+import { Program } from "../../../tools/harness/program.ts";
 import type { Finished } from "../../process/raftkv.ts";
-import { ServedNode } from "../../process/served_node.ts";
+import { ServedNode } from "../../../tools/harness/served_node.ts";
 
 /** The address and the origin of a node. */
 export interface NodePlan {

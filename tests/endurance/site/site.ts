@@ -8,9 +8,9 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { assert } from "@std/assert";
 import { parseReport } from "../../../cli/cluster/node_report.ts";
-import { Ports } from "../../process/ports.ts";
-import type { ServedNode } from "../../process/served_node.ts";
-import { until } from "../../process/until.ts";
+import { Ports } from "../../../tools/harness/ports.ts";
+import type { ServedNode } from "../../../tools/harness/served_node.ts";
+import { until } from "../../../tools/harness/until.ts";
 import type { Journal } from "../journal.ts";
 import { ElectionJudge } from "../judges/election_judge.ts";
 import { isAlarming } from "../judges/failures.ts";

@@ -1,6 +1,6 @@
 // What the interface answers to a request, worked out with the naive store.
 
-import type { Deed, Once, Tag } from "./deeds.ts";
+import type { Deed, Once, Tag } from "./actions.ts";
 import {
   type Compare,
   Failure,

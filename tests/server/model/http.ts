@@ -7,7 +7,7 @@ import {
   type Once,
   type RouteKind,
   txnJson,
-} from "./deeds.ts";
+} from "./actions.ts";
 import type { ModelApi } from "./api.ts";
 import type { Range } from "./values.ts";
 

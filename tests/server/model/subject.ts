@@ -5,7 +5,7 @@ import { FAILURES } from "@raftkv/core/api";
 import { appUnderTest } from "../app_under_test.ts";
 import { isFailureCode } from "../failure_codes.ts";
 import { eventsJson, type Expected, itemJson, ModelApi, type Single } from "./api.ts";
-import type { Call, Deed } from "./deeds.ts";
+import type { Call, Deed } from "./actions.ts";
 import type { Fault } from "./faults.ts";
 import { callOf, targetOf } from "./http.ts";
 import { Failure, type Version } from "./store.ts";

@@ -41,7 +41,7 @@ import {
   PATH,
 } from "../workload.ts";
 import { UnsyncedDisk } from "./legal_disks.ts";
-import { lifeOf } from "./lives.ts";
+import { lifeOf } from "./workloads.ts";
 import { type DiskView, RecordedDisk } from "./recorded_disk.ts";
 import { recordLife } from "./recording.ts";
 

@@ -7,7 +7,7 @@
 import { assertEquals } from "@std/assert";
 import { type Storage, StorageFullError } from "@raftkv/core";
 import { differenceFrom, EMPTY, type Model, openOn } from "../workload.ts";
-import type { Event } from "./lives.ts";
+import type { Event } from "./workloads.ts";
 import { type DiskRecord, RecordedDisk } from "./recorded_disk.ts";
 
 /** The recorded operations of a workload. */

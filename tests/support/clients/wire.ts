@@ -6,7 +6,7 @@
  */
 import type { Random } from "@raftkv/core";
 import type { Timers } from "@raftkv/client";
-import { Front, type World } from "./front.ts";
+import { Front, type World } from "./http_adapter.ts";
 
 /** Turns of the event loop that streams and promises need between two moments of virtual time. */
 const TURNS = 4;

@@ -14,9 +14,9 @@ import {
   type WorkloadKind,
   type WorkloadOptions,
 } from "@raftkv/sim";
-import { Chronicle } from "./chronicle.ts";
-import type { World } from "./front.ts";
-import { judge } from "./judge.ts";
+import { Chronicle } from "./history.ts";
+import type { World } from "./http_adapter.ts";
+import { judge } from "./checker.ts";
 import { follow, lock, Notes, type Program, write } from "./programs.ts";
 import { Wire } from "./wire.ts";
 

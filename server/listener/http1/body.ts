@@ -1,0 +1,97 @@
+/**
+ * Collects the body of an HTTP/1.1 request that does not arrive with its head (RFC 9112, sections 6 and 7).
+ *
+ * @module
+ */
+
+import { LIMITS } from "@raftkv/core";
+import { ApiError } from "@raftkv/core/api";
+import { malformed, parseHeaders } from "./headers.ts";
+import type { Http1Input } from "./input.ts";
+
+/** A body of a known length, or one in chunks. It takes memory for what has arrived, not for what is announced. */
+export class Http1Body {
+  readonly #isChunked: boolean;
+  #next: "chunk size" | "data" | "data end" | "trailers";
+  #bytes = new Uint8Array(FIRST_BYTES);
+  #sizeBytes = 0;
+  /** Bytes until the end of the body or chunk. */
+  #left = 0;
+  #extensionBytes = 0;
+
+  /**
+   * @param sizeBytes The length of the body; null if it comes in chunks.
+   * @throws {ApiError} if the body exceeds the limit
+   */
+  constructor(sizeBytes: number | null) {
+    this.#isChunked = sizeBytes === null;
+    this.#next = this.#isChunked ? "chunk size" : "data";
+    this.#announce(sizeBytes ?? 0);
+  }
+
+  /** The bytes that have arrived. */
+  get sizeBytes(): number {
+    return this.#sizeBytes;
+  }
+
+  /**
+   * Takes what has arrived, and returns the body once it is complete, else null.
+   *
+   * @throws {ApiError} if the body exceeds the limit or is not in chunks as announced
+   */
+  read(input: Http1Input): Uint8Array | null {
+    for (;;) {
+      if (this.#next === "data") {
+        this.#append(input.takeBytes(this.#left));
+        if (this.#left > 0) return null;
+        if (!this.#isChunked) break;
+        this.#next = "data end";
+      }
+      const isLast = this.#next === "trailers";
+      const text = input.takeText(isLast ? "empty line" : "line end", TEXT_BYTES_MAX);
+      if (text === null) return null;
+      if (isLast) {
+        // The node reads no trailers, but they must be headers, and change nothing about the length.
+        parseHeaders(`Transfer-Encoding: chunked\r\n${text.slice(0, -2)}`);
+        break;
+      }
+      if (this.#next === "chunk size") this.#readSize(text);
+      else if (text === "\r\n") this.#next = "chunk size";
+      else throw malformed("A chunk is longer than it says.");
+    }
+    return this.#bytes.subarray(0, this.#sizeBytes);
+  }
+
+  #readSize(line: string): void {
+    const [, digits, extensions = ""] = CHUNK_SIZE.exec(line) ?? [];
+    if (digits === undefined) throw malformed("The size of a chunk is not a hexadecimal number.");
+    this.#extensionBytes += extensions.length;
+    if (this.#extensionBytes > TEXT_BYTES_MAX) throw new ApiError("headers_too_large");
+    this.#announce(parseInt(digits, 16));
+    this.#next = this.#left === 0 ? "trailers" : "data";
+  }
+
+  #announce(sizeBytes: number): void {
+    if (this.#sizeBytes + sizeBytes > LIMITS.requestBytesMax) throw new ApiError("body_too_large");
+    this.#left = sizeBytes;
+  }
+
+  #append(bytes: Uint8Array): void {
+    const sizeBytes = this.#sizeBytes + bytes.length;
+    if (sizeBytes > this.#bytes.length) {
+      const larger = new Uint8Array(Math.max(sizeBytes, 2 * this.#bytes.length));
+      larger.set(this.#bytes.subarray(0, this.#sizeBytes));
+      this.#bytes = larger;
+    }
+    this.#bytes.set(bytes, this.#sizeBytes);
+    this.#sizeBytes = sizeBytes;
+    this.#left -= bytes.length;
+  }
+}
+
+/** A size and its extensions (RFC 9112, section 7.1.1), which mean nothing to this node. */
+const CHUNK_SIZE = /^([\da-f]+)([ \t]*;[\t\x20-\x7e\x80-\xff]*)?\r\n$/i;
+
+const FIRST_BYTES = 16_384;
+/** Most bytes of the extensions of all chunks, and of the trailers. */
+const TEXT_BYTES_MAX = 16_384;

@@ -1,0 +1,252 @@
+/**
+ * Serves HTTP/1.1 on one connection.
+ *
+ * @module
+ */
+
+import { ApiError } from "@raftkv/core/api";
+import { failureResponse } from "../../http/error_response.ts";
+import { cancelBody, type HttpResponse } from "../../http/message.ts";
+import { scheduler } from "../../scheduler.ts";
+import { type Reservation, UNRESERVED_BYTES } from "../../service/byte_budget.ts";
+import {
+  type ByteStream,
+  type Connection,
+  type ConnectionOptions,
+  end,
+  writeAll,
+} from "../connection.ts";
+import { Http1Parser, type Http1Request } from "./parser.ts";
+import { chunkOf, LAST_CHUNK, ResponseWriter } from "./response.ts";
+
+/**
+ * Serves the requests of one connection, one after the other. The responses to those that came in one read
+ * leave in one write. While a client does not take its responses, no further request of it is handled.
+ */
+export class Http1Connection implements Connection {
+  readonly #stream: ByteStream;
+  readonly #options: ConnectionOptions;
+  readonly #parser: Http1Parser;
+  readonly #writer = new ResponseWriter();
+  /** The time at which the arriving request began to arrive. */
+  #begunMs: number | null = null;
+  /** A read that began while a response was sent. */
+  #early: Promise<number | null> | null = null;
+  #reservation: Reservation | undefined;
+  #isClosing = false;
+  /** Whether the connection is between two requests. */
+  #isIdle = true;
+  #requests = 0;
+  waitingSinceMs: number;
+  heldBytes = 0;
+  deadlineMs: number;
+
+  constructor(stream: ByteStream, options: ConnectionOptions) {
+    const { limits, clock } = options;
+    this.#stream = stream;
+    this.#options = options;
+    this.#parser = new Http1Parser(limits);
+    this.waitingSinceMs = clock.nowMs;
+    this.deadlineMs = clock.nowMs + limits.headersMsMax;
+  }
+
+  /**
+   * Serves until one side closes the connection, and returns null, or until a request asks for another
+   * protocol, and returns that request.
+   */
+  async serve(): Promise<Http1Request | null> {
+    const { limits, clock, budget } = this.#options;
+    // All that a usual request waits for is awaited here, since each async function costs it time.
+    for (let next: Http1Request | null = null;;) {
+      for (let readBytes = 0; next === null;) {
+        if (!this.#awaitsMore()) return null;
+        if (this.#parser.takeExpectation()) await writeAll(this.#stream, CONTINUE);
+        if (this.heldBytes > UNRESERVED_BYTES) {
+          await (this.#reservation ??= budget?.reserve())?.ready;
+        }
+        const sizeBytes = await (this.#early ?? this.#stream.read(this.#parser.space()));
+        this.#early = null;
+        if ((readBytes += sizeBytes ?? 0) > SLICE_BYTES) {
+          this.#options.onReceived?.(readBytes);
+          readBytes = 0;
+          if (scheduler.isSpent) await scheduler.pause();
+        }
+        this.#parser.received(sizeBytes ?? 0);
+        next = sizeBytes === null ? this.#parser.cutOff() : this.#parser.next();
+        if (sizeBytes === null && next === null) return null;
+      }
+      this.#reservation?.end();
+      this.#reservation = undefined;
+      this.#begunMs = null;
+      this.heldBytes = 0;
+      this.#isIdle = false;
+      this.waitingSinceMs = this.deadlineMs = Infinity;
+      if (next.protocol !== "http/1.1") {
+        await this.#write();
+        return next;
+      }
+      if (!await this.#respond(next)) break;
+      // V8 keeps the request in this suspended function for as long as the connection is idle.
+      next.body = NO_BYTES;
+      // Reads and writes that need not wait would keep the event loop from all other work.
+      if (++this.#requests % IN_A_ROW_MAX === 0) await scheduler.pause("prompt");
+      next = this.#parser.next();
+      if (next !== null && !this.#writer.isFull) continue;
+      await this.#write();
+      if (next !== null) await scheduler.pause("prompt");
+      this.waitingSinceMs = clock.nowMs;
+      this.deadlineMs = clock.nowMs + limits.idleMsMax;
+    }
+    await this.#write();
+    await this.#discardRest();
+    return null;
+  }
+
+  /** Sends the reason for which the node does not speak the protocol that the last request asks for. */
+  async refuse(failure: ApiError): Promise<void> {
+    const { dateText } = this.#options.clock;
+    const response = failureResponse(failure);
+    // The only protocol that the node refuses here (RFC 6455, section 4.4).
+    response.headers["sec-websocket-version"] = "13";
+    this.#writer.add(response, { ...CLOSING, dateText });
+    await this.#write();
+    await this.#discardRest();
+  }
+
+  /** Returns the bytes after the last request. */
+  rest(): Uint8Array {
+    return this.#parser.rest();
+  }
+
+  close(): void {
+    this.#isClosing = true;
+    if (this.#isIdle) this.terminate();
+  }
+
+  terminate(): void {
+    this.#reservation?.end();
+    end(this.#stream);
+  }
+
+  expire(): void {
+    if (this.#begunMs === null) return this.terminate();
+    this.#begunMs = null;
+    const { dateText } = this.#options.clock;
+    this.#writer.add(failureResponse(new ApiError("request_timeout")), { ...CLOSING, dateText });
+    void this.#write().catch(() => {}).finally(() => this.terminate());
+  }
+
+  /** Sets the time limit for the next bytes. Returns whether the connection wants any. */
+  #awaitsMore(): boolean {
+    const { limits, clock } = this.#options;
+    const { arriving } = this.#parser;
+    this.#isIdle = arriving === null;
+    if (arriving === null) return !this.#isClosing;
+    this.heldBytes = this.#parser.heldBytes;
+    this.#begunMs ??= clock.nowMs;
+    this.deadlineMs = this.#begunMs +
+      (arriving === "head" ? limits.headersMsMax : limits.requestMsMax);
+    return true;
+  }
+
+  /** Handles a request, apart from `serve`, which would keep the response while the connection is idle. */
+  #respond(request: Http1Request): Promise<boolean> {
+    return Promise.resolve(this.#options.handle(request)).then((response) =>
+      this.#send(request, response)
+    );
+  }
+
+  /**
+   * Adds a response to the writer; a stream is sent, and takes a promise. Returns whether the connection
+   * may serve further requests.
+   */
+  #send(request: Http1Request, response: HttpResponse): boolean | Promise<boolean> {
+    const { isHead, takesChunks } = request;
+    const { body, isEndless = true } = response;
+    const isStream = body instanceof ReadableStream;
+    // Without chunks, the end of the connection is the end of the stream.
+    const keepsAlive = request.keepsAlive && (takesChunks || !isStream) && !this.#isClosing;
+    const { dateText } = this.#options.clock;
+    this.#writer.add(response, { isHead, takesChunks, keepsAlive, dateText });
+    if (isHead) cancelBody(response);
+    if (!isStream || isHead) return keepsAlive;
+    return this.#sendStream(body, { takesChunks, isEndless }).then((isWhole) =>
+      isWhole && keepsAlive
+    );
+  }
+
+  /** Sends a stream no faster than the client reads it. Returns whether the client was there to its end. */
+  async #sendStream(
+    body: ReadableStream<Uint8Array>,
+    { takesChunks, isEndless }: { readonly takesChunks: boolean; readonly isEndless: boolean },
+  ): Promise<boolean> {
+    const reader = body.getReader();
+    let isLeft = false;
+    const onLeft = () => {
+      isLeft = true;
+      reader.cancel().catch(() => {});
+    };
+    // Only a read tells that the client has left while there is nothing to send.
+    this.#early ??= this.#stream.read(this.#parser.space());
+    // A client that has closed only its own half still takes a body that ends (RFC 9112, section 9.6).
+    this.#early.then((sizeBytes) => sizeBytes === null && isEndless && onLeft(), onLeft);
+    try {
+      await this.#write();
+      for (;;) {
+        const { done, value } = await reader.read();
+        if (isLeft) return false;
+        if (done) break;
+        // An empty chunk would be the last.
+        if (value.length === 0) continue;
+        this.#writer.addBytes(takesChunks ? chunkOf(value) : value);
+        await this.#write();
+      }
+      if (takesChunks) this.#writer.addBytes(LAST_CHUNK);
+      return true;
+    } catch {
+      // Without the last chunk, the client does not take the body for complete.
+      reader.cancel().catch(() => {});
+      this.terminate();
+      return false;
+    }
+  }
+
+  /** Writes all that the writer holds. A client that does not take it in time is disconnected. */
+  async #write(): Promise<void> {
+    const { clock, limits } = this.#options;
+    for (const bytes of this.#writer.take()) {
+      this.deadlineMs = clock.nowMs + limits.answerMsMax;
+      this.heldBytes = bytes.length;
+      const written = await this.#stream.write(bytes);
+      if (written < bytes.length) await writeAll(this.#stream, bytes.subarray(written));
+      this.heldBytes = 0;
+      this.deadlineMs = Infinity;
+    }
+  }
+
+  /**
+   * Ends the connection when the client has, too: to close it with bytes unread would destroy the response
+   * on its way (RFC 9112, section 9.6).
+   */
+  async #discardRest(): Promise<void> {
+    const { clock, limits } = this.#options;
+    this.deadlineMs = clock.nowMs + limits.headersMsMax;
+    this.#isIdle = true;
+    this.waitingSinceMs = clock.nowMs;
+    await this.#stream.closeWrite();
+    while (await (this.#early ?? this.#stream.read(DISCARDED)) !== null) {
+      this.#early = null;
+      await scheduler.pause();
+    }
+  }
+}
+
+/** Most requests of one connection in one turn of the event loop. */
+const IN_A_ROW_MAX = 32;
+/** Most bytes of a request that are parsed outside the scheduler. */
+const SLICE_BYTES = 32_768;
+
+const NO_BYTES = new Uint8Array();
+const DISCARDED = new Uint8Array(65_536);
+const CLOSING = { isHead: false, takesChunks: true, keepsAlive: false };
+const CONTINUE = new TextEncoder().encode("HTTP/1.1 100 Continue\r\n\r\n");

@@ -1,0 +1,96 @@
+/**
+ * Holds the bytes of an HTTP/1.1 connection from their arrival until they are parsed.
+ *
+ * @module
+ */
+
+import { Buffer } from "node:buffer";
+import { ApiError } from "@raftkv/core/api";
+import { malformed } from "./headers.ts";
+
+/** The received bytes that are still to be parsed. */
+export class Http1Input {
+  /** Holds them from `#at` to `#end`. */
+  #buffer = Buffer.alloc(0);
+  #at = 0;
+  #end = 0;
+  /** Bytes of an arriving text that were searched for its end: none is searched twice. */
+  #searchedBytes = 0;
+
+  /** Number of bytes that are still to be parsed. */
+  get sizeBytes(): number {
+    return this.#end - this.#at;
+  }
+
+  /**
+   * Returns space for the next bytes of the connection. It overwrites those that were taken.
+   *
+   * @param bufferBytes The size of the buffer, unless it still holds bytes.
+   */
+  space(bufferBytes: number): Uint8Array {
+    if (this.sizeBytes === 0) {
+      this.#at = this.#end = 0;
+      if (this.#buffer.length !== bufferBytes) this.#buffer = Buffer.alloc(bufferBytes);
+    } else if (this.#end === this.#buffer.length) {
+      const from = this.#buffer;
+      if (this.#at === 0) this.#buffer = Buffer.alloc(2 * from.length);
+      from.copy(this.#buffer, 0, this.#at, this.#end);
+      this.#end -= this.#at;
+      this.#at = 0;
+    }
+    return this.#end === 0 ? this.#buffer : this.#buffer.subarray(this.#end);
+  }
+
+  /** Takes note of how many bytes were written into the space. */
+  received(sizeBytes: number): void {
+    this.#end += sizeBytes;
+  }
+
+  /** Takes as many bytes as there are, up to a limit. They are valid until the next call of `space`. */
+  takeBytes(bytesMax: number): Uint8Array {
+    const { buffer, byteOffset } = this.#buffer;
+    const sizeBytes = Math.min(this.sizeBytes, bytesMax);
+    this.#at += sizeBytes;
+    // No Buffer, whose `slice` would copy nothing.
+    return new Uint8Array(buffer, byteOffset + this.#at - sizeBytes, sizeBytes);
+  }
+
+  /**
+   * Takes a line, or all lines up to the first empty one, with their ends; null if they have not arrived.
+   *
+   * @throws {ApiError} if a line ends without a carriage return, or the text is too long
+   */
+  takeText(until: "line end" | "empty line", bytesMax: number): string | null {
+    const buffer = this.#buffer;
+    const from = this.#at;
+    if (from === this.#end) return null;
+    const to = Math.min(this.#end, from + bytesMax);
+    if (until === "empty line" && this.#searchedBytes === 0 && buffer[from] !== CARRIAGE_RETURN) {
+      // Most heads are small and arrive whole: the runtime finds their end faster than the loop.
+      const text = buffer.toString("latin1", from, Math.min(to, from + SMALL_HEAD_BYTES));
+      const size = text.indexOf("\r\n\r\n") + 4;
+      if (size >= 4) {
+        this.#at += size;
+        return text.slice(0, size);
+      }
+    }
+    for (let at = from + this.#searchedBytes; at < to; at++) {
+      if (buffer[at] !== LINE_FEED) continue;
+      if (at === from || buffer[at - 1] !== CARRIAGE_RETURN) {
+        throw malformed("A line ends without a carriage return.");
+      }
+      const isEmpty = at - 1 === from || buffer[at - 2] === LINE_FEED;
+      if (!isEmpty && until === "empty line") continue;
+      this.#at = at + 1;
+      this.#searchedBytes = 0;
+      return buffer.toString("latin1", from, this.#at);
+    }
+    if (to === from + bytesMax) throw new ApiError("headers_too_large");
+    this.#searchedBytes = to - from;
+    return null;
+  }
+}
+
+const CARRIAGE_RETURN = 0x0d;
+const LINE_FEED = 0x0a;
+const SMALL_HEAD_BYTES = 1_024;

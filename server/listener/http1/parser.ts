@@ -1,0 +1,217 @@
+/**
+ * Parses the requests of one HTTP/1.1 connection (RFC 9112).
+ *
+ * @module
+ */
+
+import { LIMITS } from "@raftkv/core";
+import { ApiError } from "@raftkv/core/api";
+import type { HttpRequest } from "../../http/message.ts";
+import { targetFailure, targetOf } from "../../http/request_target.ts";
+import { Http1Body } from "./body.ts";
+import { type HeaderFields, isAuthority, malformed, parseHeaders } from "./headers.ts";
+import { Http1Input } from "./input.ts";
+
+/** A request, and how its response is to be sent. */
+export interface Http1Request extends HttpRequest {
+  /** The connection empties it after the response. */
+  body: Uint8Array;
+  /** Whether the response is sent without its body. */
+  readonly isHead: boolean;
+  /** Whether the client understands a response in chunks; one of HTTP/1.0 does not. */
+  readonly takesChunks: boolean;
+  /** Whether the connection may serve another request after this one. */
+  readonly keepsAlive: boolean;
+  /** The protocol that the client wants to speak from now on. */
+  readonly protocol: "http/1.1" | "websocket" | "h2";
+}
+
+/** A request whose body may still be arriving. */
+type Head = { -readonly [Field in keyof Http1Request]: Http1Request[Field] };
+
+/** Splits the bytes of a connection into requests. */
+export class Http1Parser {
+  readonly #headerBytesMax: number;
+  readonly #input = new Http1Input();
+  #head: Head | null = null;
+  /** The part of the body that has arrived, if it did not arrive with the head. */
+  #body: Http1Body | null = null;
+  #expectsContinue = false;
+  /** The headers of the last request as text, since most clients repeat them; null before the first. */
+  #lines: string | null = null;
+  #fields = parseHeaders("");
+
+  constructor({ headerBytesMax }: { readonly headerBytesMax: number }) {
+    this.#headerBytesMax = headerBytesMax;
+  }
+
+  /** The part of a request that is arriving; null between two requests. */
+  get arriving(): "head" | "body" | null {
+    if (this.#head !== null) return "body";
+    return this.#input.sizeBytes === 0 ? null : "head";
+  }
+
+  /** The bytes that an arriving request has so far. */
+  get heldBytes(): number {
+    const headBytes = this.#head === null ? 0 : this.#lines!.length + this.#head.query.length;
+    return headBytes + this.#input.sizeBytes + (this.#body?.sizeBytes ?? 0);
+  }
+
+  /** Whether the client waits for `100 Continue` before it sends the body; true once for each request. */
+  takeExpectation(): boolean {
+    const isWaiting = this.#head !== null && this.#expectsContinue;
+    this.#expectsContinue = false;
+    return isWaiting;
+  }
+
+  /** Returns space for the next bytes of the connection. It overwrites the bodies of earlier requests. */
+  space(): Uint8Array {
+    return this.#input.space(this.#body === null ? BUFFER_BYTES : BODY_BUFFER_BYTES);
+  }
+
+  /** Takes note of how many bytes were written into the space. */
+  received(sizeBytes: number): void {
+    this.#input.received(sizeBytes);
+  }
+
+  /** Returns the next request, or null if it has not arrived whole. */
+  next(): Http1Request | null {
+    try {
+      this.#head ??= this.#takeHead();
+      const body = this.#head === null ? null : this.#takeBody();
+      if (body === null) return null;
+      const request = this.#head!;
+      request.body = body;
+      this.#head = this.#body = null;
+      return request;
+    } catch (thrown) {
+      if (thrown instanceof ApiError) return this.#refused(thrown);
+      throw thrown;
+    }
+  }
+
+  /** Returns a request that the end of the connection has cut off, with its failure. */
+  cutOff(): Http1Request | null {
+    if (this.arriving === null) return null;
+    return this.#refused(new ApiError("invalid_body", "The request ended early."));
+  }
+
+  /** Returns the bytes after the last request, and parses them no more. */
+  rest(): Uint8Array {
+    return this.#input.takeBytes(Infinity);
+  }
+
+  #takeHead(): Head | null {
+    let text = this.#input.takeText("empty line", this.#headerBytesMax);
+    // Some clients send an empty line after a body.
+    while (text === "\r\n") text = this.#input.takeText("empty line", this.#headerBytesMax);
+    if (text === null) return null;
+    if (text === HTTP2_PREFACE && this.#lines === null) return { ...NO_HEAD, protocol: "h2" };
+    const lineEnd = text.indexOf("\r\n");
+    const line = REQUEST_LINE.exec(text.slice(0, lineEnd));
+    if (line === null) throw malformed("The request line is not METHOD TARGET HTTP/1.1.");
+    const lines = text.slice(lineEnd + 2, -2);
+    if (lines !== this.#lines) {
+      this.#fields = parseHeaders(lines);
+      this.#lines = lines;
+    }
+    const head = headOf(line, this.#fields);
+    // A client of HTTP/1.0 would take the 100 for the response, and one whose body has begun does not wait.
+    this.#expectsContinue = this.#fields.expectsContinue && head.takesChunks &&
+      this.#input.sizeBytes === 0;
+    return head;
+  }
+
+  #takeBody(): Uint8Array | null {
+    if (this.#body === null) {
+      const { bodyBytes } = this.#fields;
+      if (bodyBytes === 0) return NO_BYTES;
+      if (bodyBytes !== null) {
+        if (bodyBytes > LIMITS.requestBytesMax) throw new ApiError("body_too_large");
+        // Most bodies arrive with their head, and are read where they are.
+        if (bodyBytes <= this.#input.sizeBytes) return this.#input.takeBytes(bodyBytes);
+      }
+      this.#body = new Http1Body(bodyBytes);
+    }
+    return this.#body.read(this.#input);
+  }
+
+  /** Returns the request with its failure. Where the next one would begin is unknown. */
+  #refused(failure: ApiError): Http1Request {
+    const head = this.#head ?? NO_HEAD;
+    this.#head = this.#body = null;
+    this.rest();
+    return { ...head, failure, keepsAlive: false };
+  }
+}
+
+/**
+ * Converts request line and headers.
+ *
+ * @throws {ApiError} if they do not go together
+ */
+function headOf([, name = "", target = "", minor]: RegExpExecArray, fields: HeaderFields): Head {
+  const isOld = minor === "0";
+  if (!isOld && !fields.headers.has("host")) throw malformed("The Host header is missing.");
+  if (isOld && fields.bodyBytes === null) throw malformed("HTTP/1.0 has no Transfer-Encoding.");
+  const { path, query } = targetOf(target);
+  const isHead = name === "HEAD";
+  return {
+    method: isHead ? "GET" : name,
+    path,
+    query: asciiQueryOf(query),
+    headers: target.startsWith("/") ? fields.headers : headersFor(target, name, fields.headers),
+    body: NO_BYTES,
+    failure: targetFailure(path),
+    address: "",
+    isHead,
+    takesChunks: !isOld,
+    keepsAlive: fields.keepsAlive ?? !isOld,
+    protocol: name === "GET" && !isOld && fields.isUpgrade ? "websocket" : "http/1.1",
+  };
+}
+
+/** Percent-encodes the bytes of a query that are not ASCII: some clients send UTF-8 as it is. */
+export function asciiQueryOf(query: string): string {
+  return query === ""
+    ? ""
+    : query.replace(NOT_ASCII, (byte) => `%${byte.charCodeAt(0).toString(16)}`);
+}
+
+/** Returns the headers of a request whose target is not a path (RFC 9112, section 3.2). */
+function headersFor(
+  target: string,
+  method: string,
+  headers: HeaderFields["headers"],
+): HeaderFields["headers"] {
+  if (target === "*" && method === "OPTIONS") return headers;
+  const [, authority] = /^https?:\/\/([^:/?][^/?]*)/i.exec(target) ?? [];
+  if (authority === undefined || !isAuthority(authority)) {
+    throw malformed("The target is neither a path nor the URL of one.");
+  }
+  // The target overrides the header.
+  return new Map([...headers, ["host", authority]]);
+}
+
+/**
+ * Method, target and minor version. The target has no fragment. A CONNECT asks for no path, and other
+ * servers see no request in what follows it.
+ */
+const REQUEST_LINE = /^(?!CONNECT )([\w!#$%&'*+.^`|~-]+) ([!"$-~\x80-\xff]+) HTTP\/1\.(\d)$/;
+
+const NOT_ASCII = /[\x80-\xff]/g;
+
+const NO_BYTES = new Uint8Array();
+
+const NO_HEAD: Head = {
+  ...{ method: "", path: "/", query: "", headers: new Map(), body: NO_BYTES, failure: null },
+  ...{ isHead: false, takesChunks: true, keepsAlive: false, protocol: "http/1.1" },
+};
+
+/** The beginning of a connection that speaks HTTP/2 without TLS (RFC 9113, section 3.4). */
+const HTTP2_PREFACE = "PRI * HTTP/2.0\r\n\r\n";
+
+/** Holds most requests whole. */
+const BUFFER_BYTES = 4_096;
+/** The size of the buffer while a large body arrives. */
+const BODY_BUFFER_BYTES = 65_536;

@@ -1,0 +1,128 @@
+/**
+ * Writes the responses of an HTTP/1.1 connection.
+ *
+ * @module
+ */
+
+import { Buffer } from "node:buffer";
+import { STATUS_TEXT, type StatusCode } from "@std/http/status";
+import type { HttpResponse } from "../../http/message.ts";
+
+/** Properties of a response that its request and its connection decide. */
+export interface ResponseOptions {
+  /** Whether the body is left out. */
+  readonly isHead: boolean;
+  /** Whether the client understands a body in chunks. */
+  readonly takesChunks: boolean;
+  /** Whether the connection stays open. */
+  readonly keepsAlive: boolean;
+  /** The Date header. */
+  readonly dateText: string;
+}
+
+/** The responses of a connection that are to be written together. */
+export class ResponseWriter {
+  /** Text is joined before it is encoded: a small response is one string. */
+  #text = "";
+  #parts: Uint8Array[] = [];
+
+  /** Whether it holds so much that further responses are not worth waiting for. */
+  get isFull(): boolean {
+    return this.#parts.reduce((sum, { length }) => sum + length, this.#text.length) >
+      JOINED_BYTES_MAX;
+  }
+
+  /** Adds status line, headers and body; a stream's body is to follow. */
+  add(
+    { status, headers, body }: HttpResponse,
+    { isHead, takesChunks, keepsAlive, dateText }: ResponseOptions,
+  ): void {
+    let head = headOf(status, headers) + `date: ${dateText}\r\n`;
+    if (!keepsAlive) head += "connection: close\r\n";
+    else if (!takesChunks) head += "connection: keep-alive\r\n";
+    if (body instanceof ReadableStream) {
+      if (takesChunks) head += "transfer-encoding: chunked\r\n";
+      this.#text += `${head}\r\n`;
+    } else if (typeof body === "string") {
+      this.#text += `${head}content-length: ${Buffer.byteLength(body)}\r\n\r\n${
+        isHead ? "" : body
+      }`;
+    } else {
+      // A 204 and a 304 have no body whose length could be told.
+      const length = status === 204 || status === 304
+        ? ""
+        : `content-length: ${body?.length ?? 0}\r\n`;
+      this.#text += `${head}${length}\r\n`;
+      if (body !== null && !isHead) this.addBytes(body);
+    }
+  }
+
+  /** Adds bytes as they are. */
+  addBytes(bytes: Uint8Array): void {
+    this.#flushText();
+    this.#parts.push(bytes);
+  }
+
+  /** Returns all that was added since the last call. Small parts are joined, so that one write takes them. */
+  take(): readonly Uint8Array[] {
+    this.#flushText();
+    const parts = this.#parts;
+    this.#parts = [];
+    const sizeBytes = parts.reduce((sum, { length }) => sum + length, 0);
+    return parts.length > 1 && sizeBytes <= JOINED_BYTES_MAX ? [Buffer.concat(parts)] : parts;
+  }
+
+  #flushText(): void {
+    if (this.#text !== "") this.#parts.push(Buffer.from(this.#text));
+    this.#text = "";
+  }
+}
+
+/** A header of the last response, and that response's head up to it. */
+interface SentHeader {
+  readonly name: string;
+  readonly value: string;
+  readonly head: string;
+}
+
+/** Most responses begin as the one before them, on whatever connection. */
+const last = { status: 0, headers: [] as SentHeader[] };
+
+/** Returns the status line and the headers. */
+function headOf(status: number, headers: HttpResponse["headers"]): string {
+  let isSame = status === last.status;
+  last.status = 0;
+  let head = `HTTP/1.1 ${status} ${STATUS_TEXT[status as StatusCode]}\r\n`;
+  let at = 0;
+  for (const name in headers) {
+    const value = headers[name] ?? "";
+    const sent = last.headers[at];
+    isSame &&= sent?.name === name && sent.value === value;
+    if (isSame) head = sent!.head;
+    else {
+      // Otherwise a value could end the head and begin another response.
+      if (NOT_IN_A_VALUE.test(value)) {
+        throw new TypeError(`Cannot send the header ${name}: ${value}`);
+      }
+      // `join` makes one string, where `+` makes a tree that each response would walk again.
+      head = [head, name, ": ", value, "\r\n"].join("");
+      last.headers[at] = { name, value, head };
+    }
+    at++;
+  }
+  if (last.headers.length > at) last.headers.length = at;
+  last.status = status;
+  return head;
+}
+
+/** Frames a part of a body in chunks (RFC 9112, section 7.1). */
+export function chunkOf(bytes: Uint8Array): Uint8Array {
+  return Buffer.concat([Buffer.from(`${bytes.length.toString(16)}\r\n`), bytes, LINE_END]);
+}
+
+/** The end of a body in chunks. */
+export const LAST_CHUNK: Uint8Array = Buffer.from("0\r\n\r\n");
+
+const JOINED_BYTES_MAX = 65_536;
+const LINE_END = Buffer.from("\r\n");
+const NOT_IN_A_VALUE = /[^\t\x20-\x7e\x80-\xff]/;

@@ -1,0 +1,294 @@
+/**
+ * Serves HTTP/2 on one connection (RFC 9113), without push and priorities.
+ *
+ * @module
+ */
+
+import { Buffer } from "node:buffer";
+import { DecodeError } from "@raftkv/core/codec";
+import { scheduler } from "../../scheduler.ts";
+import { type ByteStream, type Connection, type ConnectionOptions, end } from "../connection.ts";
+import { HpackDecoder } from "./hpack.ts";
+import {
+  ERROR,
+  FLAG,
+  FRAME,
+  type Frame,
+  FrameReader,
+  Http2Error,
+  PAYLOAD_BYTES_MAX,
+  u32At,
+} from "./frames.ts";
+import { requestHeadOf } from "./headers.ts";
+import { Http2Output } from "./output.ts";
+import { Http2Stream, type StreamHost } from "./stream.ts";
+import { Semaphore } from "../semaphore.ts";
+
+/** Hands each frame to its stream, and bounds the work that one client causes. */
+export class Http2Connection implements Connection {
+  readonly #socket: ByteStream;
+  readonly #host: StreamHost;
+  readonly #output: Http2Output;
+  readonly #hpack = new HpackDecoder();
+  readonly #streams = new Map<number, Http2Stream>();
+  /** The requests that wait for their handler. */
+  readonly #waiting = new Set<Http2Stream>();
+  /** The number of handlers at work. One whose client has reset its stream still counts. */
+  #handling = 0;
+  #lastId = 0;
+  #reader: FrameReader | null = null;
+  /** The bytes of bodies that the connection's window has not got back. */
+  #receivedBytes = 0;
+  #state: "open" | "closing" | "ended" = "open";
+  /** Null once the socket is closed. */
+  #linger: ReturnType<typeof setTimeout> | undefined | null;
+  waitingSinceMs: number;
+
+  constructor(socket: ByteStream, options: ConnectionOptions) {
+    const { clock } = options;
+    this.#socket = socket;
+    this.#output = new Http2Output(socket, { clock, onWritten: () => this.#pump() });
+    this.#host = {
+      ...options,
+      output: this.#output,
+      blocked: new Set(),
+      largeResponses: new Semaphore(LARGE_RESPONSES_MAX),
+      heldBytes: 0,
+      onRequest: (stream) => this.#waiting.add(stream),
+      onClosed: (stream) => this.#onClosed(stream),
+    };
+    this.waitingSinceMs = clock.nowMs;
+  }
+
+  get heldBytes(): number {
+    return this.#host.heldBytes + this.#output.sizeBytes + (this.#reader?.heldBytes ?? 0);
+  }
+
+  get deadlineMs(): number {
+    const { idleMsMax, answerMsMax } = this.#host.limits;
+    let firstMs = Math.min(
+      this.waitingSinceMs + idleMsMax,
+      this.#output.writingSinceMs + answerMsMax,
+    );
+    for (const { deadlineMs } of this.#streams.values()) firstMs = Math.min(firstMs, deadlineMs);
+    return firstMs;
+  }
+
+  /**
+   * Serves until the connection ends.
+   *
+   * @param received The bytes after the part of the preface that looks like HTTP/1.1.
+   */
+  async serve(received: Uint8Array): Promise<void> {
+    const { headerBytesMax } = this.#host.limits;
+    // Headers somewhat beyond the limit still get their 431.
+    const reader = this.#reader = new FrameReader(received, 4 * headerBytesMax);
+    this.#output.frame({ type: FRAME.settings, flags: 0, streamId: 0 }, OWN_SETTINGS);
+    this.#output.control({ type: FRAME.windowUpdate, streamId: 0 }, [WINDOW_BYTES]);
+    try {
+      for (let workBytes = 0;;) {
+        if (this.#state !== "ended") this.#readFrames(reader);
+        // A client that does not read must not be able to ask for more.
+        if (this.#output.sizeBytes > UNREAD_BYTES_MAX) await this.#output.flushed;
+        const isEnded = this.#state === "ended";
+        const sizeBytes = await this.#socket.read(isEnded ? DISCARDED : reader.space());
+        if (sizeBytes === null) return;
+        if (!isEnded) reader.received(sizeBytes);
+        // Reads that need not wait would keep the event loop from all other work.
+        workBytes += Math.max(sizeBytes, TURN_BYTES / 32);
+        if (workBytes < TURN_BYTES) continue;
+        workBytes = 0;
+        await scheduler.pause("prompt");
+      }
+    } finally {
+      this.terminate();
+    }
+  }
+
+  expire(): void {
+    const { clock: { nowMs }, limits, blocked } = this.#host;
+    if (this.#output.writingSinceMs + limits.answerMsMax < nowMs) return this.terminate();
+    if (this.#streams.size === 0) return this.close();
+    for (const stream of this.#streams.values()) {
+      if (stream.deadlineMs >= nowMs) continue;
+      // Without room on the connection, no other response could leave either.
+      if (blocked.has(stream) && this.#output.windowBytes === 0) return this.terminate();
+      stream.expire();
+    }
+    this.#dispatch();
+  }
+
+  close(): void {
+    if (this.#state !== "open") return;
+    this.#goAway(ERROR.none);
+  }
+
+  terminate(): void {
+    this.#state = "ended";
+    clearTimeout(this.#linger ?? undefined);
+    this.#linger = null;
+    end(this.#socket);
+    for (const stream of this.#streams.values()) stream.close();
+  }
+
+  #readFrames(reader: FrameReader): void {
+    try {
+      for (let frame = reader.next(); frame !== null; frame = reader.next()) this.#onFrame(frame);
+    } catch (error) {
+      if (!(error instanceof Http2Error || error instanceof DecodeError)) throw error;
+      this.#goAway(error instanceof Http2Error ? error.code : ERROR.compression);
+      for (const stream of this.#streams.values()) stream.close();
+    }
+    this.#pump();
+    this.#dispatch();
+  }
+
+  #onFrame(frame: Frame): void {
+    const { type, flags, streamId, payload } = frame;
+    switch (type) {
+      case FRAME.headers:
+        return this.#onHeaders(frame);
+      case FRAME.data:
+        return this.#onData(frame);
+      case FRAME.reset:
+        return this.#streamOf(streamId)?.close();
+      case FRAME.windowUpdate:
+        return this.#onWindowUpdate(streamId, u32At(payload, 0) & WINDOW_BYTES_MAX);
+      case FRAME.settings:
+        return (flags & FLAG.ack) === 0 ? this.#onSettings(payload) : undefined;
+      case FRAME.ping:
+        return (flags & FLAG.ack) === 0
+          ? this.#output.frame({ type, flags: FLAG.ack, streamId }, payload)
+          : this.#output.onPong();
+    }
+  }
+
+  #onHeaders({ flags, streamId: id, payload }: Frame): void {
+    const fields = this.#hpack.decode(payload);
+    const isLast = (flags & FLAG.endStream) !== 0;
+    if (id <= this.#lastId) {
+      // Trailers.
+      const stream = this.#streams.get(id);
+      return isLast ? stream?.onEnd() : stream?.reset(ERROR.protocol);
+    }
+    this.#lastId = id;
+    const head = requestHeadOf(fields, this.#host.limits.headerBytesMax);
+    if (head === null || this.#state !== "open" || this.#streams.size >= STREAMS_MAX) {
+      const code = head === null ? ERROR.protocol : ERROR.refusedStream;
+      return this.#output.control({ type: FRAME.reset, streamId: id }, [code]);
+    }
+    const stream = new Http2Stream(this.#host, { id, head });
+    this.#streams.set(id, stream);
+    this.waitingSinceMs = Infinity;
+    if (isLast) stream.onEnd();
+  }
+
+  #onData({ flags, streamId, payload, sizeBytes }: Frame): void {
+    const stream = this.#streamOf(streamId);
+    stream?.onData(payload);
+    this.#host.onReceived?.(sizeBytes);
+    if ((flags & FLAG.endStream) !== 0) stream?.onEnd();
+    this.#receivedBytes += sizeBytes;
+    if (this.#receivedBytes < WINDOW_BYTES / 2) return;
+    this.#output.control({ type: FRAME.windowUpdate, streamId: 0 }, [this.#receivedBytes]);
+    this.#receivedBytes = 0;
+  }
+
+  #onWindowUpdate(streamId: number, sizeBytes: number): void {
+    if (sizeBytes === 0) throw new Http2Error(ERROR.protocol);
+    const output = this.#output;
+    const stream = this.#streamOf(streamId);
+    if (streamId === 0) output.windowBytes += sizeBytes;
+    if (output.windowBytes > WINDOW_BYTES_MAX) throw new Http2Error(ERROR.flowControl);
+    if (output.windowBytes >= 4 * RESERVED_BYTES) output.reservedBytes = RESERVED_BYTES;
+    if (stream === undefined) return;
+    stream.creditBytes += sizeBytes;
+    if (output.streamWindowBytes + stream.creditBytes > WINDOW_BYTES_MAX) {
+      stream.reset(ERROR.flowControl);
+    }
+  }
+
+  #onSettings(payload: Uint8Array): void {
+    for (let at = 0; at < payload.length; at += 6) {
+      const [name, value] = [u32At(payload, at) >>> 16, u32At(payload, at + 2)];
+      const isInvalid = (name === SETTING.enablePush && value > 1) ||
+        (name === SETTING.maxFrameSize && (value < PAYLOAD_BYTES_MAX || value >= 2 ** 24));
+      if (isInvalid) throw new Http2Error(ERROR.protocol);
+      if (name !== SETTING.initialWindowSize) continue;
+      if (value > WINDOW_BYTES_MAX) throw new Http2Error(ERROR.flowControl);
+      this.#output.streamWindowBytes = value;
+    }
+    this.#output.frame({ type: FRAME.settings, flags: FLAG.ack, streamId: 0 }, new Uint8Array());
+  }
+
+  /** Returns an open stream. Frames for a closed one may have been on their way, and are ignored. */
+  #streamOf(id: number): Http2Stream | undefined {
+    if (id > this.#lastId) throw new Http2Error(ERROR.protocol);
+    return this.#streams.get(id);
+  }
+
+  #dispatch(): void {
+    for (const stream of this.#waiting) {
+      if (this.#handling >= HANDLERS_MAX) return;
+      this.#waiting.delete(stream);
+      this.#handling++;
+      stream.respond().then(this.#onResponded);
+    }
+  }
+
+  readonly #onResponded = (): void => {
+    this.#handling--;
+    if (this.#waiting.size > 0) this.#dispatch();
+  };
+
+  #pump(): void {
+    for (const stream of this.#host.blocked) stream.pump();
+  }
+
+  #onClosed(stream: Http2Stream): void {
+    this.#streams.delete(stream.id);
+    this.#waiting.delete(stream);
+    if (this.#streams.size > 0) return;
+    this.waitingSinceMs = this.#host.clock.nowMs;
+    if (this.#state === "closing") void this.#end();
+  }
+
+  #goAway(code: number): void {
+    this.#output.control({ type: FRAME.goAway, streamId: 0 }, [this.#lastId, code]);
+    if (this.#state === "ended") return;
+    this.#state = "closing";
+    if (this.#streams.size === 0) void this.#end();
+  }
+
+  /** Gives the client a moment to leave first: to close with bytes unread would destroy the last response. */
+  async #end(): Promise<void> {
+    this.#state = "ended";
+    await this.#output.flushed;
+    if (this.#linger === null) return;
+    this.#linger = setTimeout(() => this.terminate(), LINGER_MS);
+    await this.#socket.closeWrite().catch(() => {});
+  }
+}
+
+/** Most open streams. Each watch of Deno KV holds one. */
+const STREAMS_MAX = 4_096;
+/** Most requests that are handled, or whose response is unsent, at a time. Further ones wait. */
+const HANDLERS_MAX = 128;
+const LARGE_RESPONSES_MAX = 4;
+/** At most a quarter of a window, since clients renew it when half is used. */
+const RESERVED_BYTES = 1_048_576;
+/** The window of the connection and of each stream. Limits on bodies bound the memory, not this. */
+const WINDOW_BYTES = 67_108_864;
+const WINDOW_BYTES_MAX = 0x7fff_ffff;
+const UNREAD_BYTES_MAX = 524_288;
+/** Most bytes of one connection in one turn of the event loop. */
+const TURN_BYTES = 32_768;
+const LINGER_MS = 500;
+const DISCARDED = new Uint8Array(PAYLOAD_BYTES_MAX);
+
+const SETTING = { enablePush: 2, maxConcurrentStreams: 3, initialWindowSize: 4, maxFrameSize: 5 };
+const OWN_SETTINGS = Buffer.alloc(12);
+OWN_SETTINGS.writeUInt16BE(SETTING.maxConcurrentStreams, 0);
+OWN_SETTINGS.writeUInt32BE(STREAMS_MAX, 2);
+OWN_SETTINGS.writeUInt16BE(SETTING.initialWindowSize, 6);
+OWN_SETTINGS.writeUInt32BE(WINDOW_BYTES, 8);

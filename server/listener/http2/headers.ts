@@ -1,0 +1,61 @@
+/**
+ * Checks the header fields of an HTTP/2 request (RFC 9113, sections 8.2 and 8.3).
+ *
+ * @module
+ */
+
+import { LIMITS } from "@raftkv/core";
+import { ApiError } from "@raftkv/core/api";
+import type { Field } from "./hpack.ts";
+import { isAuthority, malformed } from "../http1/headers.ts";
+
+/** The fields of a request by name, and its failure if HTTP/1.1 would refuse it, too. */
+export interface RequestHead {
+  readonly headers: ReadonlyMap<string, string>;
+  readonly failure: ApiError | null;
+  /** The size of the names and values. */
+  readonly sizeBytes: number;
+}
+
+/** Returns the head of a request, or null if HTTP/2 forbids it. */
+export function requestHeadOf(fields: readonly Field[], sizeBytesMax: number): RequestHead | null {
+  const headers = new Map<string, string>();
+  let sizeBytes = 0;
+  let isPastPseudo = false;
+  for (const { name, value, isValid } of fields) {
+    sizeBytes += name.length + value.length;
+    if (sizeBytes > sizeBytesMax) {
+      return { headers, sizeBytes, failure: new ApiError("headers_too_large") };
+    }
+    const before = headers.get(name);
+    const isPseudo = name.startsWith(":");
+    const isAllowed = isPseudo
+      ? !isPastPseudo && before === undefined && PSEUDO.has(name)
+      : !OF_CONNECTIONS.has(name) && (name !== "te" || value === "trailers");
+    if (!isValid || !isAllowed) return null;
+    isPastPseudo ||= !isPseudo;
+    headers.set(name, before === undefined ? value : `${before}, ${value}`);
+  }
+  const isWhole = headers.has(":method") && headers.has(":scheme") &&
+    /^[/*][^ \t]*$/.test(headers.get(":path") ?? "");
+  const length = headers.get("content-length") ?? "0";
+  if (!isWhole || !/^\d+$/.test(length)) return null;
+  const host = headers.get(":authority") ?? headers.get("host");
+  if (host !== undefined) headers.set("host", host);
+  return { headers, sizeBytes, failure: failureOf(host, Number(length)) };
+}
+
+function failureOf(host: string | undefined, bodyBytes: number): ApiError | null {
+  if (bodyBytes > LIMITS.requestBytesMax) return new ApiError("body_too_large");
+  if (host === undefined) return malformed("The Host header is missing.");
+  return isAuthority(host) ? null : malformed("The Host header is not a host and port.");
+}
+
+const PSEUDO: ReadonlySet<string> = new Set([":method", ":scheme", ":authority", ":path"]);
+const OF_CONNECTIONS: ReadonlySet<string> = new Set([
+  "connection",
+  "keep-alive",
+  "proxy-connection",
+  "transfer-encoding",
+  "upgrade",
+]);

@@ -1,0 +1,122 @@
+/**
+ * Sends the frames of an HTTP/2 connection. Those of one turn leave in one write.
+ *
+ * @module
+ */
+
+import { ByteWriter } from "@raftkv/core/codec";
+import type { HttpResponse } from "../../http/message.ts";
+import { type ByteStream, type Clock, end, writeAll } from "../connection.ts";
+import { writeHeaderBlock } from "./hpack.ts";
+import { FLAG, FRAME, type Frame, PAYLOAD_BYTES_MAX } from "./frames.ts";
+
+type FrameHead = Pick<Frame, "type" | "flags" | "streamId">;
+
+/** The frames on their way to a client. */
+export class Http2Output {
+  readonly #socket: ByteStream;
+  readonly #clock: Clock;
+  readonly #onWritten: () => void;
+  #filling = new ByteWriter(KEPT_BYTES);
+  #spare = new ByteWriter(KEPT_BYTES);
+  /** The callbacks of the next ping, and of those that are on their way, oldest first. */
+  #unpinged: (() => void)[] = [];
+  readonly #pinged: (readonly (() => void)[])[] = [];
+  /** Ends when all frames are written; null if they are. */
+  flushed: Promise<void> | null = null;
+  /** The time at which the present write began; infinite between two. */
+  writingSinceMs = Infinity;
+  /** The bytes of bodies that the client allows on the connection (section 6.9). */
+  windowBytes = 65_535;
+  /** The same for a new stream. */
+  streamWindowBytes = 65_535;
+  /** The part of the connection's window that streamed responses leave to others: a watch may never be read. */
+  reservedBytes = 0;
+
+  constructor(
+    socket: ByteStream,
+    { clock, onWritten }: { readonly clock: Clock; readonly onWritten: () => void },
+  ) {
+    this.#socket = socket;
+    this.#clock = clock;
+    this.#onWritten = onWritten;
+  }
+
+  /** The size of the frames that wait for the next write. */
+  get sizeBytes(): number {
+    return this.#filling.sizeBytes;
+  }
+
+  /** Sends a frame. */
+  frame({ type, flags, streamId }: FrameHead, payload: Uint8Array): void {
+    const writer = this.#filling;
+    writeU32(writer, payload.length << 8 | type);
+    writer.u8(flags);
+    writeU32(writer, streamId);
+    writer.raw(payload);
+    this.flushed ??= this.#flush();
+  }
+
+  /** Sends a frame whose payload is integers of 32 bits. */
+  control(head: Omit<FrameHead, "flags">, words: readonly number[]): void {
+    scratch.clear();
+    for (const word of words) writeU32(scratch, word);
+    this.frame({ ...head, flags: 0 }, scratch.peek(0));
+  }
+
+  /** Sends the head of a response. */
+  head(
+    streamId: number,
+    head: Omit<HttpResponse, "body">,
+    { isLast }: { readonly isLast: boolean },
+  ): void {
+    scratch.clear();
+    writeHeaderBlock(scratch, head);
+    for (let at = 0; at < scratch.sizeBytes; at += PAYLOAD_BYTES_MAX) {
+      const rest = scratch.peek(at);
+      const fits = rest.length <= PAYLOAD_BYTES_MAX;
+      const type = at === 0 ? FRAME.headers : FRAME.continuation;
+      const flags = (at === 0 && isLast ? FLAG.endStream : 0) | (fits ? FLAG.endHeaders : 0);
+      this.frame({ type, flags, streamId }, fits ? rest : rest.subarray(0, PAYLOAD_BYTES_MAX));
+    }
+  }
+
+  /** Calls back when the client has read the frames of this turn: it answers a ping that follows them. */
+  confirm(onRead: () => void): void {
+    this.#unpinged.push(onRead);
+  }
+
+  /** Takes the answer to the oldest ping. */
+  onPong(): void {
+    for (const onRead of this.#pinged.shift() ?? []) onRead();
+  }
+
+  async #flush(): Promise<void> {
+    // The other responses of a batch follow in the same round of microtasks.
+    await null;
+    while (this.sizeBytes > 0) {
+      if (this.#unpinged.length > 0) {
+        this.control({ type: FRAME.ping, streamId: 0 }, [0, 0]);
+        this.#pinged.push(this.#unpinged);
+        this.#unpinged = [];
+      }
+      const leaving = this.#filling;
+      this.#filling = this.#spare;
+      this.writingSinceMs = this.#clock.nowMs;
+      await writeAll(this.#socket, leaving.peek(0)).catch(() => end(this.#socket));
+      this.writingSinceMs = Infinity;
+      this.#spare = leaving.sizeBytes > KEPT_BYTES ? new ByteWriter(KEPT_BYTES) : leaving;
+      this.#spare.clear();
+      this.#onWritten();
+    }
+    this.flushed = null;
+  }
+}
+
+function writeU32(writer: ByteWriter, value: number): void {
+  for (let shift = 24; shift >= 0; shift -= 8) writer.u8(value >>> shift & 255);
+}
+
+/** The size of each of the two buffers of an idle connection. */
+const KEPT_BYTES = 16_384;
+const scratch = new ByteWriter(1_024);

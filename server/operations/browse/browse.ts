@@ -1,0 +1,137 @@
+/**
+ * Operations for people who look through the store: folders, search, changes and differences.
+ *
+ * @module
+ */
+
+import { LIMITS } from "@raftkv/core";
+import { ApiError } from "@raftkv/core/api";
+import {
+  type Key,
+  KEY_FIRST,
+  keyFromBytes,
+  type KvRecord,
+  STORED_KEY_BYTES_MAX,
+} from "@raftkv/core/kv";
+import { readChanges, readDiff } from "./changes.ts";
+import { readFolder } from "./folder.ts";
+import { Scan } from "./scan.ts";
+import { searchKeys } from "./search.ts";
+import { itemJson, keyJson } from "../../json/kv_json.ts";
+import { bound, callOf, flag, integer, revision, rule, text } from "../fields.ts";
+import { RANGE, rangeOf } from "../keys.ts";
+import { operation } from "../operation.ts";
+import {
+  limit,
+  READ,
+  READ_FAILURES,
+  readableRevision,
+  readCall,
+  type ReadFields,
+  toRead,
+} from "../read.ts";
+import type { ReadCall } from "../service_call.ts";
+
+const SCAN = { prefix: RANGE.prefix, revision, limit, ...READ };
+const failures = ["compacted", "future_revision", ...READ_FAILURES] as const;
+// A page may end at a key of Deno KV, which can be longer than a bound.
+const startAfter = text.transform((value) => new TextEncoder().encode(value)).refine(
+  ({ length }) => length <= STORED_KEY_BYTES_MAX,
+  rule("is not longer than any key"),
+).transform((bytes) => keyFromBytes(bytes)).optional().meta({
+  description: "The `next` of the previous page.",
+});
+const part = bound.refine((bytes) => bytes !== "", rule("has at least one character"));
+
+/** Lists a folder. */
+export const folder = operation({
+  name: "folder",
+  summary: "Lists the keys and folders directly below a prefix, with the number of keys in each.",
+  query: {
+    ...SCAN,
+    startAfter,
+    delimiter: part.optional().meta({ description: "The end of a folder's name; by default `/`." }),
+  },
+  failures,
+  call: ({ startAfter: after, delimiter = "/" as Key, ...request }) =>
+    scanCall(request, async (scan, scope) => {
+      const page = await readFolder(scan, { ...scope, after, delimiter });
+      const folders = [...page.folders].map(([prefix, count]) =>
+        `{"prefix":${keyJson(prefix)},"count":${count}}`
+      );
+      return `{"folders":[${folders}],"count":${page.count},${pageFields(page, scope)}}`;
+    }),
+});
+
+/** Searches keys and values. */
+export const search = operation({
+  name: "search",
+  summary: "Lists the keys below a prefix whose rest, or value, contains a text.",
+  query: {
+    ...SCAN,
+    startAfter,
+    contains: part.meta({ description: "The text to find, compared by bytes." }),
+    values: flag.optional().meta({ description: "Whether to search the values too." }),
+  },
+  failures,
+  call: ({ startAfter: after, contains, values = false, ...request }) =>
+    scanCall(request, async (scan, scope) => {
+      const page = await searchKeys(scan, { ...scope, after, contains, values });
+      return `{${pageFields(page, scope)}}`;
+    }),
+});
+
+/** Lists the latest revisions. */
+export const changes = operation({
+  name: "changes",
+  summary: "Lists the revisions that changed keys below a prefix, newest first.",
+  query: SCAN,
+  failures,
+  call: (request) =>
+    scanCall(
+      request,
+      async (scan, { revision: to, limit }) =>
+        JSON.stringify(await readChanges(scan, rangeOf(request), { to, limit })),
+    ),
+});
+
+/** Compares two revisions. */
+export const diff = operation({
+  name: "diff",
+  summary: "Lists the keys below a prefix that differ between `from` and `revision`.",
+  query: { ...SCAN, from: integer(1).meta({ description: "The earlier revision." }) },
+  failures,
+  call: (request) =>
+    scanCall(request, async (scan, { revision: to, limit }) => {
+      const from = readableRevision(scan.view, request.from);
+      if (from > to) throw new ApiError("invalid_argument", `Revision ${from} is after ${to}.`);
+      return JSON.stringify(await readDiff(scan, rangeOf(request), { from, to, limit }));
+    }),
+});
+
+/** The fields of every scan, with their defaults. */
+interface Scope {
+  readonly prefix: Key;
+  readonly revision: number;
+  readonly limit: number;
+}
+
+function scanCall(
+  request: ReadFields & { readonly [Name in keyof Scope]?: Scope[Name] | undefined },
+  respond: (scan: Scan, scope: Scope) => Promise<string>,
+): ReadCall {
+  const { prefix = KEY_FIRST, limit = LIMITS.listItemsDefault } = request;
+  return readCall(request, toRead(rangeOf({ prefix })), async (reader, { service }) => {
+    const revision = readableRevision(reader, request.revision);
+    const scan = new Scan(reader, service.events, callOf(request));
+    return { json: await respond(scan, { prefix, revision, limit }), revision };
+  });
+}
+
+function pageFields(
+  { records, next }: { readonly records: readonly KvRecord[]; readonly next: Key | null },
+  { revision }: Scope,
+): string {
+  const items = records.map((record) => itemJson(record, { keysOnly: true }));
+  return `"items":[${items}],"next":${next === null ? null : keyJson(next)},"revision":${revision}`;
+}

@@ -1,0 +1,84 @@
+/**
+ * Differences between revisions. They cost as much as the changes in between, whatever the size of
+ * the store.
+ *
+ * @module
+ */
+
+import {
+  type ChangeJson,
+  type ChangesAnswer,
+  CompactedFailure,
+  type DiffAnswer,
+} from "@raftkv/core/api";
+import type { Key, KeyRange, KvReader } from "@raftkv/core/kv";
+import { keyText } from "../../json/kv_json.ts";
+import { keyOf } from "../watch_message.ts";
+import type { Scan } from "./scan.ts";
+
+/** Two readable revisions, the earlier one first. */
+interface Interval {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** The most keys that a list of revisions names for each. */
+const KEYS_PER_REVISION = 5;
+
+/** Counts the keys that differ between two revisions, and returns `limit` of them in order. */
+export async function readDiff(
+  scan: Scan,
+  range: KeyRange,
+  { from, to, limit }: Interval & { readonly limit: number },
+): Promise<DiffAnswer> {
+  const { view } = scan;
+  const keys: Key[] = [];
+  let count = 0;
+  for await (const { revision, events } of scan.revisions(range, { from, to })) {
+    for (const event of events) {
+      // Exactly one event stands for each key, so that no set of keys is needed: the one that wrote
+      // its last version, or else the one that ended its first.
+      const last = view.get(keyOf(event), to);
+      const counts = last === undefined
+        ? event.before !== null && event.before.modRevision <= from
+        : last.modRevision === revision;
+      if (counts && ++count <= limit) keys.push(keyOf(event));
+    }
+  }
+  const changes = keys.sort().map((key) => changeOf(view, key, { from, to }));
+  return { changes, count, revision: to };
+}
+
+/** Returns the last `limit` revisions up to `to` that changed the range. */
+export async function readChanges(
+  scan: Scan,
+  range: KeyRange,
+  { to, limit }: { readonly to: number; readonly limit: number },
+): Promise<ChangesAnswer> {
+  const { view } = scan;
+  const revisions: DiffAnswer[] = [];
+  const kept = { from: view.compactRevision, to };
+  try {
+    for await (const { revision, events } of scan.revisions(range, kept)) {
+      if (revisions.length === limit) return { revisions, next: revision, revision: to };
+      const changes = events.slice(0, KEYS_PER_REVISION).map((event) => ({
+        key: keyText(keyOf(event)),
+        before: event.before?.modRevision ?? 0,
+        after: event.kind === "put" ? revision : 0,
+      }));
+      revisions.push({ changes, count: events.length, revision });
+    }
+  } catch (error) {
+    // The list ends where the history ends by now.
+    if (!(error instanceof CompactedFailure)) throw error;
+  }
+  return { revisions, next: null, revision: to };
+}
+
+function changeOf(view: KvReader, key: Key, { from, to }: Interval): ChangeJson {
+  return {
+    key: keyText(key),
+    before: view.get(key, from)?.modRevision ?? 0,
+    after: view.get(key, to)?.modRevision ?? 0,
+  };
+}

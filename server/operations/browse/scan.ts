@@ -1,0 +1,86 @@
+/**
+ * Long reads of keys and of their history, in slices between which the node does its other work.
+ *
+ * @module
+ */
+
+import { ApiError, CompactedFailure } from "@raftkv/core/api";
+import type {
+  Key,
+  KeyRange,
+  KvEvent,
+  KvReader,
+  KvRecord,
+  RangeRequest,
+  WatchSource,
+} from "@raftkv/core/kv";
+import { isIn } from "../watch_message.ts";
+import { scheduler } from "../../scheduler.ts";
+
+const PAGE_EVENTS = 256;
+const PAGE_BYTES = 131_072;
+
+/** One long read. Its methods fail with `timeout` once its time is over. */
+export class Scan {
+  /** The store at the start of the scan. */
+  readonly view: KvReader;
+  readonly #history: WatchSource;
+  readonly #deadlineMs: number;
+
+  constructor(
+    reader: KvReader,
+    history: WatchSource,
+    { timeoutMs }: { readonly timeoutMs: number },
+  ) {
+    this.view = reader.view();
+    this.#history = history;
+    this.#deadlineMs = performance.now() + timeoutMs;
+  }
+
+  /** Yields all records of a range, at most `limit` at a time. */
+  async *pages(range: Omit<RangeRequest, "bytesMax">): AsyncGenerator<readonly KvRecord[]> {
+    for (let after: Key | null | undefined = range.after; after !== null;) {
+      await this.#maybePause();
+      const position = after === undefined ? {} : { after };
+      const page = this.view.range({ ...range, ...position, bytesMax: PAGE_BYTES });
+      yield page.records;
+      after = page.next;
+    }
+  }
+
+  /**
+   * Yields the revisions after `from` and up to `to` that changed a key of the range, newest first.
+   *
+   * @throws {ApiError} `compacted`, if the store discards one of them before the scan reaches it
+   */
+  async *revisions(
+    range: KeyRange,
+    { from, to }: { readonly from: number; readonly to: number },
+  ): AsyncGenerator<{ readonly revision: number; readonly events: readonly KvEvent[] }> {
+    const isWanted = (key: Key) => isIn(range, key);
+    for (let revision = to; revision > from; revision--) {
+      await this.#maybePause();
+      const events: KvEvent[] = [];
+      this.#requireKept(revision);
+      for (const event of Iterator.from(this.#history.eventsAt(revision, isWanted))) {
+        if (events.push(event) % PAGE_EVENTS !== 0) continue;
+        await this.#maybePause();
+        this.#requireKept(revision);
+      }
+      if (events.length > 0) yield { revision, events };
+    }
+  }
+
+  #requireKept(revision: number): void {
+    const { compactRevision } = this.#history;
+    if (revision <= compactRevision) throw new CompactedFailure(compactRevision);
+  }
+
+  async #maybePause(): Promise<void> {
+    if (performance.now() > this.#deadlineMs) {
+      const message = "The scan did not end in time: use a longer prefix or timeout.";
+      throw new ApiError("timeout", message, "not_applied");
+    }
+    if (scheduler.isSpent) await scheduler.pause();
+  }
+}

@@ -1,0 +1,62 @@
+// A client sends the bytes that a view shows, and no others of its buffer.
+
+import { assert, assertEquals, assertStrictEquals } from "@std/assert";
+import { Buffer } from "node:buffer";
+import { decodeValue, encodeValue } from "../../../client/denokv/value_codec.ts";
+import { Site } from "../../../tools/harness/site.ts";
+
+const { buffer: POOL } = new TextEncoder().encode("password--shown-password");
+const VIEW = new Uint8Array(POOL, 8, 8);
+
+/** Returns a value as a reader gets it, after a check of the stored bytes. */
+function stored<Value>(value: Value): Value {
+  const { data, encoding } = encodeValue(value);
+  assert(!Buffer.from(data).includes("password"), Deno.inspect(value));
+  return decodeValue(data, encoding) as Value;
+}
+
+Deno.test("no kind of view brings its pool along, wherever it is in a value", () => {
+  const types = [
+    ...[Int8Array, Uint8Array, Uint8ClampedArray, Int16Array, Uint16Array, Int32Array, Uint32Array],
+    ...[Float16Array, Float32Array, Float64Array, BigInt64Array, BigUint64Array],
+  ];
+  for (const view of types.map((type) => Reflect.construct(type, [POOL, 8, 1]))) {
+    const values = [
+      view,
+      [{ deep: [view] }],
+      new Map([[1, view]]),
+      new Map([[view, 1]]),
+      new Set([view]),
+    ];
+    for (const value of values) assertEquals(stored(value), value);
+  }
+  assertEquals(stored(new DataView(POOL, 8, 8)).buffer, VIEW.slice().buffer);
+  assertEquals(stored(new Error("Failed", { cause: VIEW })).cause, VIEW);
+  assertEquals<unknown>(
+    stored({
+      get made() {
+        return Buffer.from(POOL, 8, 8);
+      },
+    }),
+    { made: VIEW },
+  );
+});
+
+Deno.test("a value keeps its circles, and the buffers that it holds as a whole", () => {
+  const own = new Uint8Array(4);
+  const value = { first: VIEW, second: VIEW, own, part: own.subarray(1), self: {} };
+  const read = stored(Object.assign(value, { self: value }));
+  assertStrictEquals(value.first, VIEW);
+  assertStrictEquals(read.first, read.second);
+  assertStrictEquals(read.self, read);
+  assertStrictEquals(read.part.buffer, read.own.buffer);
+});
+
+Deno.test("the client of the store writes only the bytes of a view", async () => {
+  await using site = new Site();
+  const kv = site.connect(await site.start({ data: ":memory:" }));
+  await kv.put("bytes", Buffer.from(POOL, 8, 8));
+  await kv.put("nested", { image: Buffer.from(POOL, 8, 8) });
+  assertEquals((await kv.get("bytes"))?.value, VIEW.toBase64());
+  assertEquals((await kv.get("nested"))?.value, { image: { type: "Buffer", data: [...VIEW] } });
+});

@@ -1,0 +1,224 @@
+// The client with the interface of Deno.Kv, beside the built-in one.
+
+/// <reference lib="deno.unstable" />
+
+import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import fc from "fast-check";
+import { decodeKey, encodeKey } from "@raftkv/denokv/key";
+import { KvError, KvU64, openKv, RaftKV } from "../../../mod.ts";
+import { Site } from "../../../tools/harness/site.ts";
+import { until } from "../../../tools/harness/until.ts";
+import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { compareDatabases, KEY_PART } from "../../server/kv_connect/differential.ts";
+import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
+import { contentOf, fillWithSamples } from "./samples.ts";
+
+const PATIENT = { timeoutMs: 60_000 };
+
+Deno.test("random operations get the answers and cursors of the local database", async () => {
+  for (const seed of [1, 2]) {
+    using reference = await Deno.openKv(":memory:");
+    await using subject = await RaftKV.openKv(PATIENT);
+    const seen = await compareDatabases({ reference, subject }, { seed, steps: 200 });
+    assert(Object.values(seen).every((count) => count > 0));
+  }
+});
+
+Deno.test("a key is decoded as it was encoded, and a damaged one is refused", () => {
+  fc.assert(fc.property(fc.array(KEY_PART), (key) => assertEquals(decodeKey(encodeKey(key)), key)));
+  for (const bytes of ["\x02a", "\x21\0", "\x1d", "\x7f"]) {
+    assertThrows(() => decodeKey(bytes), TypeError);
+  }
+});
+
+const LONG = "x".repeat(2_047);
+const MISTAKES: readonly ((kv: Deno.Kv) => unknown)[] = [
+  (kv) => kv.get([]),
+  (kv) => kv.get([LONG]),
+  (kv) => kv.get([LONG.slice(1)]),
+  (kv) => kv.get([null as never]),
+  (kv) => kv.get([kv.commitVersionstamp()]),
+  (kv) => kv.set([], 1),
+  (kv) => kv.set([LONG], 1),
+  (kv) => kv.set([kv.commitVersionstamp()], 1),
+  (kv) => kv.set(["a"], Symbol.iterator),
+  (kv) => kv.set(["a"], 1, { expireIn: -1 }),
+  (kv) => kv.set(["a"], 1, { expireIn: 2 ** 53 }),
+  (kv) => kv.list({ start: ["a"] } as never),
+  (kv) => kv.list({ prefix: [], start: [1], end: [2] }),
+  (kv) => kv.list({ prefix: [] }).cursor,
+  (kv) => kv.list({ prefix: [] }, { limit: 0 }),
+  (kv) => kv.list({ prefix: [] }, { batchSize: 1.5 }),
+  (kv) => kv.list({ prefix: [] }, { batchSize: 1_001 }).next(),
+  (kv) => kv.list({ prefix: [] }, { cursor: "AA" }).next(),
+  (kv) => kv.list({ prefix: [], start: [1] }, { cursor: "AA==" }).next(),
+  (kv) => kv.list({ prefix: ["a"], start: ["a"] }).next(),
+  (kv) => kv.list({ prefix: ["a"], end: ["b"] }).next(),
+  (kv) => kv.atomic(),
+  (kv) => kv.atomic().mutate({ type: "add" } as never),
+  (kv) => kv.atomic().mutate({ type: "sum", key: [1] } as never),
+  (kv) => kv.atomic().mutate({ type: "delete", key: [1], value: 1 } as never),
+  (kv) => kv.atomic().mutate(...Array(1_001).fill({ type: "delete", key: [1] })).commit(),
+  (kv) => kv.atomic().check(...Array(101).fill({ key: [1], versionstamp: null })).commit(),
+  (kv) => kv.atomic().check({ key: [1], versionstamp: "1" }).commit(),
+  (kv) => kv.atomic().set([1], "text").sum([1], 1n).commit(),
+  (kv) => kv.watch(Array(11).fill([1])),
+];
+
+Deno.test("a mistake throws or rejects as in the local database, with its class and text", async () => {
+  using reference = await Deno.openKv(":memory:");
+  await using subject = await RaftKV.openKv(PATIENT);
+  for (const mistake of MISTAKES) {
+    const resultOn = (kv: Deno.Kv) => {
+      try {
+        return Promise.resolve(mistake(kv)).catch((error) => `rejects ${error}`);
+      } catch (error) {
+        return `throws ${error}`;
+      }
+    };
+    assertEquals(await resultOn(subject), await resultOn(reference), `${mistake}`);
+  }
+  assertEquals(await subject.count({ prefix: [] }), 0);
+});
+
+Deno.test("each client reads the keys and values that the other has written", async () => {
+  using local = await Deno.openKv(":memory:");
+  await fillWithSamples(local);
+  await using twin = await RaftKV.openKv({ ...PATIENT, listen: "127.0.0.1:0", database: "app" });
+  using builtIn = await openRemote(`${twin.node.url}/deno/app`);
+  for (const [writer, reader] of [[twin, builtIn], [builtIn, twin]] as const) {
+    await twin.deletePrefix([]);
+    await fillWithSamples(writer);
+    assertEquals(await contentOf(reader), await contentOf(local));
+  }
+});
+
+Deno.test("a key ends with the versionstamp of its write", async () => {
+  await using kv = await RaftKV.openKv(PATIENT);
+  const { versionstamp } = await kv.set(["log", kv.commitVersionstamp()], 1);
+  const keys = await Array.fromAsync(kv.keys({ prefix: [] }));
+  assertEquals(keys, [{ key: ["log", versionstamp], versionstamp }]);
+});
+
+Deno.test("values have up to 1 MiB, and queues are refused", async () => {
+  await using kv = await RaftKV.openKv(PATIENT);
+  await kv.set(["large"], new Uint8Array(2 ** 20));
+  await assertRejects(() => kv.set(["large"], new Uint8Array(2 ** 20 + 1)), TypeError, "too large");
+  assertEquals((await kv.get<Uint8Array>(["large"])).value?.length, 2 ** 20);
+  await assertRejects(() => kv.enqueue(1), TypeError, "Queues are not supported");
+  await assertRejects(() => kv.listenQueue(() => {}), TypeError, "Queues are not supported");
+  assertThrows(() => kv.atomic().enqueue(1), TypeError, "Queues are not supported");
+});
+
+Deno.test("an object of the runtime is refused, not stored as an empty one", async () => {
+  await using kv = await RaftKV.openKv(PATIENT);
+  const key = await crypto.subtle.generateKey({ name: "AES-GCM", length: 128 }, true, ["encrypt"]);
+  for (const value of [key, { files: [new File([], "a")] }, new Map([[1, new Blob()]])]) {
+    await assertRejects(() => kv.set([1], value), TypeError, "Convert it to bytes");
+  }
+  assert((await kv.set([1], [{}])).ok);
+});
+
+Deno.test("deletePrefix deletes any number of keys, but one write at most 4,096", async () => {
+  await using kv = await RaftKV.openKv(PATIENT);
+  for (let batch = 0; batch < 5; batch++) {
+    const write = kv.atomic().set(["a"], 0).set(["ab", 1], 0);
+    for (let index = 0; index < 820; index++) write.set(["a", batch, index], 0);
+    await write.commit();
+  }
+  await assertRejects(() => kv.atomic().deletePrefix(["a"]).commit(), TypeError, "4,096");
+  assertEquals(await kv.count({ prefix: ["a"] }), 4_100);
+  assertEquals(await kv.count({ start: ["a", 1], end: ["a", 2, 5] }), 825);
+  await kv.deletePrefix(["a"]);
+  assertEquals(await Array.fromAsync(kv.keys({ prefix: [] }), ({ key }) => key), [["a"], [
+    "ab",
+    1,
+  ]]);
+});
+
+Deno.test("a check compares versionstamps by its relation", async () => {
+  await using kv = await RaftKV.openKv(PATIENT);
+  const [same, later] = [await kv.set(["a"], 1), await kv.set(["b"], 1)];
+  const holding = async (versionstamp: string | null) => {
+    const relations = [];
+    for (const relation of ["=", "!=", "<", ">"] as const) {
+      const { ok } = await kv.atomic().check({ key: ["a"], relation, versionstamp }).commit();
+      if (ok) relations.push(relation);
+    }
+    return relations;
+  };
+  assertEquals(await holding(null), ["!=", ">"]);
+  assertEquals(await holding(same.versionstamp), ["="]);
+  assertEquals(await holding(later.versionstamp), ["!=", "<"]);
+});
+
+Deno.test("a key tells when it expires, and then does", async () => {
+  await using kv = await RaftKV.openKv(PATIENT);
+  const startMs = Date.now();
+  await kv.atomic().set([1], 0, { expireIn: 3.6e6 }).set([2], 0).set([3], 0, { expireIn: 0 })
+    .commit();
+  const setMs = Number(await kv.expiresAt([1])) - 3.6e6;
+  assert(setMs >= startMs && setMs <= Date.now() + 1_000, `${setMs - startMs}`);
+  assertEquals([await kv.expiresAt([2]), await kv.expiresAt([4])], [null, null]);
+  await until("the key to expire", async () => await kv.count({ prefix: [] }) === 2);
+});
+
+Deno.test("a watch yields the state and its changes, and ends with a cancel or the database", async () => {
+  await using kv = await RaftKV.openKv(PATIENT);
+  const [reader, other] = [kv.watch([["a"], ["b"]]).getReader(), kv.watch([["c"]]).getReader()];
+  const missing = (name: string) => ({ key: [name], value: null, versionstamp: null });
+  assertEquals((await reader.read()).value, [missing("a"), missing("b")]);
+  const { versionstamp } = await kv.set(["b"], 1n);
+  assertEquals((await reader.read()).value, [missing("a"), {
+    key: ["b"],
+    value: 1n,
+    versionstamp,
+  }]);
+  await other.read();
+  await other.cancel();
+  await kv.close();
+  assert((await reader.read()).done);
+});
+
+Deno.test("close finishes the current write, refuses the next, and frees the directory", async () => {
+  using directory = new TemporaryDirectory();
+  const options = { ...PATIENT, directory: directory.path };
+  const kv = await RaftKV.openKv(options);
+  await Promise.all([kv.set(["a"], 1), kv.close()]);
+  assertEquals((await assertRejects(() => kv.set(["a"], 2), Error)).name, "BadResource");
+  await using again = await RaftKV.openKv(options);
+  assertEquals((await again.get(["a"])).value, 1);
+});
+
+Deno.test("a write whose response is lost counts once", async () => {
+  await using store = await RaftKV.open();
+  let writes = 0;
+  await using kv = await openKv({
+    ...PATIENT,
+    endpoints: [store.node.url],
+    fetch: async (url, init) => {
+      const response = await store.node.fetch(new Request(url, init));
+      if (url.includes("atomic_write") && ++writes < 3) throw new TypeError("Connection reset");
+      return response;
+    },
+  });
+  assert((await kv.atomic().check({ key: [1], versionstamp: null }).sum([1], 1n).commit()).ok);
+  assert(writes >= 3);
+  assertEquals((await kv.get([1])).value, new KvU64(1n));
+});
+
+Deno.test("token and certificates work, and wrong options are refused", async () => {
+  await using site = new Site();
+  const { url } = await site.start({ ...site.closed, ...site.tls });
+  const options = { ...PATIENT, endpoints: [url], tls: site.certificates("client") };
+  await using kv = await openKv({ ...options, token: site.root });
+  assert((await kv.set(["a"], 1)).ok);
+  await using stranger = await openKv(options);
+  for (
+    const request of [() => stranger.get(["a"]), () => stranger.watch([["a"]]).getReader().read()]
+  ) {
+    assertEquals((await assertRejects(request, KvError)).code, "unauthenticated");
+  }
+  await assertRejects(() => openKv({ ...options, database: ".." }), TypeError, 'database ".."');
+  await assertRejects(() => openKv(url as never), TypeError, "Expected { endpoints");
+});

@@ -1,0 +1,162 @@
+/**
+ * Expectations for the blocks: their output and the keys they write, which of them run forever, and
+ * which run elsewhere. A program that is not listed here prints nothing. Every block ends with
+ * success.
+ *
+ * @module
+ */
+
+/** Expectations for a TypeScript program. */
+export interface ExpectedProgram {
+  /** The document that contains it. */
+  readonly document: string;
+  /** Text that occurs in no other block of the document. */
+  readonly has: string;
+  /** Its whole output, until it is ended if it runs forever; nothing by default. */
+  readonly prints?: RegExp;
+  /** A key that it writes. */
+  readonly leaves?: string;
+  /** Whether it runs forever: it is ended once it meets the other expectations. */
+  readonly isEndless?: true;
+}
+
+/** Programs with visible effects. */
+export const PROGRAMS: readonly ExpectedProgram[] = [
+  { document: "README.md", has: "lock.token", prints: /^postgres\.internal\n\d+\n$/ },
+  { document: "docs/index.md", has: 'kv.get("db.host")', prints: /^postgres\.internal\n$/ },
+  {
+    document: "docs/index.md",
+    has: "lock.held()",
+    prints: /^mine, with token \d+\ntrue\n$/,
+    leaves: "invoices/last",
+  },
+  { document: "docs/guides/client.md", has: "kv.update(", leaves: "pool" },
+  { document: "docs/guides/client.md", has: "ifUnchanged", prints: /^mine\n$/ },
+  {
+    document: "docs/guides/client.md",
+    has: "rawJson(",
+    prints: /^\{"id":1285704473650888702,"logo":"none"\}\n$/,
+    leaves: "account/copy",
+  },
+  { document: "docs/guides/client.md", has: "maxItems", prints: /^(config\/\w+ .+\n)*$/ },
+  {
+    document: "docs/guides/client.md",
+    has: "EventPlace",
+    prints: /^reset \d+\n$/,
+    isEndless: true,
+  },
+  {
+    document: "docs/guides/configuration.md",
+    has: "kv.watch(",
+    prints: /^\d+ Map\(1\) \{ "config\/version" => 4 \}\n$/,
+    isEndless: true,
+  },
+  { document: "docs/guides/configuration.md", has: "kv.collection(", leaves: "tenants/acme" },
+  {
+    document: "docs/guides/configuration.md",
+    has: "another client was faster",
+    leaves: "config/db",
+  },
+  { document: "docs/guides/lock.md", has: "lock.held()", leaves: "invoices/last" },
+  {
+    document: "docs/guides/election.md",
+    has: "kv.elect(",
+    leaves: "cron/last-run",
+    isEndless: true,
+  },
+  {
+    document: "docs/guides/services.md",
+    has: "kv.watch<",
+    prints: /^reset\n$/,
+    isEndless: true,
+  },
+  {
+    document: "docs/guides/other-languages.md",
+    has: "import uuid",
+    prints: /^postgres\.internal\n\d+\n$/,
+    leaves: "db.host",
+  },
+  {
+    document: "docs/guides/other-languages.md",
+    has: "package main",
+    prints: /^postgres\.internal <nil>\n$/,
+    leaves: "db.host",
+  },
+  { document: "docs/guides/deno-kv-client.md", has: "kv.count(", prints: /^1\n$/ },
+  { document: "docs/guides/state-machine.md", has: "openMachine", prints: /^70\n130\n$/ },
+  { document: "mod.ts", has: "RaftKV.open()", prints: /^RaftKV\n$/ },
+  {
+    document: "mod.ts",
+    has: "lock.token",
+    prints: /^no earlier holder has as great a token as \d+\n$/,
+  },
+  {
+    document: "server/mod.ts",
+    has: "startNode",
+    prints: /^http:\/\/127\.0\.0\.1:\d+\n$/,
+  },
+  { document: "client/mod.ts", has: "kv.get(", leaves: "db.host" },
+  { document: "client/http/raw_json.ts", has: "account.raw", leaves: "copy" },
+  { document: "client/txn/txn.ts", has: "claimed.succeeded", leaves: "jobs/7/owner" },
+  { document: "server/embed/mod.ts", has: "RaftKV.open()", prints: /^RaftKV\n$/ },
+];
+
+/** Expectations for commands. */
+export interface ExpectedCommand {
+  /** The beginning of the commands. */
+  readonly begins: string;
+  /** Output after which they are ended, if they run forever. */
+  readonly endlessUntil?: RegExp;
+  /** The file that runs them instead or covers their subject, and a text in it that proves it. */
+  readonly elsewhere?: { readonly file: string; readonly says: string };
+}
+
+/** Commands that run forever, or cannot run beside the others. */
+export const COMMANDS: readonly ExpectedCommand[] = [
+  { begins: "curl -N 'http", endlessUntil: /^event: bookmark\nid: \d+\n/ },
+  { begins: "curl -N -H", endlessUntil: /^\{"type":"bookmark",/ },
+  {
+    begins: "deno eval '",
+    endlessUntil: /^\{"type":"hello",.*\n\{"id":1,"result":\{"key":"name",/,
+  },
+  // It listens on fixed ports.
+  {
+    begins: "deno task cluster",
+    elsewhere: {
+      file: "tests/process/place.ts",
+      says: "task(args, { isGroupLeader: true })",
+    },
+  },
+  // It runs this test.
+  {
+    begins: "deno task test",
+    elsewhere: { file: ".ci/run", says: "npx --yes deno@2.9.6 task --quiet test" },
+  },
+  // The test machines have no Docker: the tests named here do the same steps.
+  {
+    begins: "docker ",
+    elsewhere: { file: "tests/deploy/scenario.ts", says: "A scenario for `compose.yaml`" },
+  },
+  // They access the registry, or start a cluster on fixed ports.
+  {
+    begins: "deno install -g -A -n raftkv jsr:@raftkv/cli/main",
+    elsewhere: {
+      file: "tests/tools/packages/cli_test.ts",
+      says: "deno install -g -A -n raftkv jsr:@raftkv/cli/main",
+    },
+  },
+  {
+    begins: "deno run -A jsr:@raftkv/cli/main",
+    elsewhere: {
+      file: "tests/tools/packages/cli_test.ts",
+      says: "deno run --quiet -A ${name} version",
+    },
+  },
+  {
+    begins: "deno run --no-prompt --allow-net",
+    elsewhere: {
+      file: "tests/tools/packages/cli_test.ts",
+      says: "describeMissingRuntime(complaint",
+    },
+  },
+];

@@ -1,0 +1,130 @@
+// Tokens on several nodes, across restarts and releases.
+
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import { KvError } from "@raftkv/client";
+import { JoinRefusedError } from "@raftkv/server";
+import { FIRST_RELEASE, lacksRelease, withRelease } from "../../compat/release.ts";
+import { Cluster } from "../../../tools/harness/cluster.ts";
+import { Ports } from "../../../tools/harness/ports.ts";
+import { MAIN, type ServedNode } from "../../../tools/harness/served_node.ts";
+import { until } from "../../../tools/harness/until.ts";
+import { outcomeOf, Site } from "../../../tools/harness/site.ts";
+
+function membersOn({ numbers }: Ports) {
+  const members = numbers.slice(0, 3).map((port, at) => ({
+    id: `n${at + 1}`,
+    listen: `127.0.0.1:${port}`,
+  }));
+  const cluster = members.map(({ id, listen }) => `${id}=http://${listen}`).join(",");
+  return members.map((member) => ({ ...member, cluster }));
+}
+
+Deno.test("every node knows a token, and its revocation, as soon as that is acknowledged", async () => {
+  using ports = new Ports();
+  await using site = new Site();
+  // The root token of one member closes all.
+  const nodes = await Promise.all(
+    membersOn(ports).map((flags, at) => site.start({ ...flags, ...at === 0 ? site.closed : {} })),
+  );
+  const root = site.connect(nodes[0]!, { token: site.root });
+  const stranger = site.connect(nodes[2]!);
+  await until(
+    "the cluster to close",
+    async () => await outcomeOf(stranger.get("a")) === "unauthenticated",
+  );
+  for (let round = 0; round < 10; round++) {
+    const { token } = await root.auth.createToken("t", { roles: ["root"] });
+    const headers = { authorization: `Bearer ${token}` };
+    const statuses = () =>
+      Promise.all(
+        nodes.flatMap((node) =>
+          ["GET", "DELETE"].map(async (method) =>
+            (await node.fetch(new Request(`${node.url}/kv?prefix=a`, { method, headers }))).status
+          )
+        ),
+      );
+    assertEquals(await statuses(), Array(6).fill(200));
+    await root.auth.revokeToken("t");
+    assertEquals(await statuses(), Array(6).fill(401));
+  }
+});
+
+Deno.test("a node that restarts without a leader does not show its snapshot from before the tokens", async () => {
+  using ports = new Ports();
+  await using site = new Site();
+  const members = membersOn(ports);
+  const nodes = await Promise.all(members.map((flags) => site.start(flags)));
+  const first = nodes[0]!;
+  const kv = site.connect(first);
+  await kv.put("a", "secret");
+  await kv.get("a");
+  assert((await first.fetch(new Request(`${first.url}/v1/snapshot`, { method: "POST" }))).ok);
+  const { token } = await kv.auth.createToken("t", { roles: ["root"] });
+  const root = site.connect(first, { token });
+  await root.auth.configure({ enabled: true });
+  await root.get("a");
+  for (const node of nodes) await node.close();
+  const alone = await site.start(members[0]);
+  const stale = async () =>
+    (await alone.fetch(new Request(`${alone.url}/kv/a?consistency=stale&timeout=100`))).status;
+  assertEquals(await stale(), 503);
+  assertEquals((await root.status()).leaderId, null);
+  await site.start(members[1]);
+  assertEquals((await root.get("a"))?.value, "secret");
+  assertEquals(await stale(), 401);
+});
+
+Deno.test("a node joins a closed cluster by its secret, and by nothing else", async () => {
+  await using site = new Site();
+  const tls = { ...site.tls, "tls-mode": "mutual" };
+  const first = await site.start({ ...tls, ...site.closed });
+  const options = { tls: site.certificates("client"), token: site.root };
+  const { token } = await site.connect(first, options).auth.createToken("t", { roles: ["root"] });
+  const joining = { ...tls, join: first.url, data: site.path("new") };
+  const other = site.files.write("other", "the secret of another cluster");
+  await assertRejects(
+    () => site.start({ ...joining, "secret-file": other }),
+    JoinRefusedError,
+    "secret",
+  );
+  const second = await site.start(joining);
+  assertEquals(await outcomeOf(site.connect(second, { ...options, token }).put("a", 1)), "ok");
+});
+
+const lacks = lacksRelease(FIRST_RELEASE);
+
+Deno.test({
+  name: `tokens wait for the last member's upgrade, and an old release stays out then${
+    lacks === null ? "" : ` (skipped: ${lacks})`
+  }`,
+  ignore: lacks !== null,
+  fn: () =>
+    withRelease(FIRST_RELEASE, async ({ main: old }) => {
+      await using cluster = await Cluster.start([], { main: old });
+      const [first, second, last] = cluster.nodes as [ServedNode, ServedNode, ServedNode];
+      const restart = async (main: string, node = last) => {
+        await node.stop();
+        node.main = main;
+        node.start(main === MAIN ? ["--cluster-version-max", "2"] : []);
+      };
+      for (const node of [first, second]) {
+        await restart(MAIN, node);
+        await cluster.settled();
+      }
+      const { auth } = first.client;
+      await assertRejects(
+        () => auth.putRole("r", {}, { timeoutMs: 1_000 }),
+        KvError,
+        `Not so: ${last.id}.`,
+      );
+      await first.client.put("a", 1, { requestId: "q" });
+      assertEquals((await last.client.get("a"))?.value, 1);
+      await restart(MAIN);
+      await cluster.settled();
+      await auth.putRole("r", {});
+      await cluster.settled();
+      await restart(old);
+      await until("the old release to be refused", () =>
+        JSON.stringify(first.heard).includes("protocol_unsupported"));
+    }),
+});

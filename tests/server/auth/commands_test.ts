@@ -1,0 +1,171 @@
+// The commands about tokens, roles, the audit and certificates.
+
+import { assert, assertEquals, assertMatch, assertNotEquals } from "@std/assert";
+import { AuditLog } from "../../../server/auth/audit_log.ts";
+import { raftkv } from "../../cli/fake_surroundings.ts";
+import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { Site } from "../../../tools/harness/site.ts";
+
+/** A prompt with variables. */
+class Shell {
+  readonly env: Record<string, string> = {};
+
+  async ok(line: string): Promise<string> {
+    const { code, stdout, stderr } = await raftkv(line.split(" "), this);
+    assertEquals(code, 0, `${line}: ${stderr}`);
+    return stdout.trim();
+  }
+
+  async fails(line: string, reason: RegExp): Promise<void> {
+    const { code, stderr } = await raftkv(line.split(" "), this);
+    assertMatch(`${code} ${stderr}`, reason);
+  }
+}
+
+Deno.test("one line closes a cluster, and its backup is closed by the same tokens", async () => {
+  await using site = new Site();
+  const shell = new Shell();
+  shell.env.RAFTKV_ENDPOINTS = (await site.start()).url;
+  const root = await shell.ok("auth enable");
+  await shell.fails("get a", /^1 .*needs a bearer token.*RAFTKV_TOKEN/);
+  shell.env.RAFTKV_TOKEN = root;
+  await shell.ok("role put shop --readwrite shop/ --read config/");
+  const asShop = `--token-file ${
+    site.files.write("t", await shell.ok("token create shop-1 --role shop --ttl 90d"))
+  }`;
+  await shell.ok(`put shop/open yes ${asShop}`);
+  assertMatch(await shell.ok("token list"), /root +root +never\nshop-1 +shop +20\d\d-/);
+  assertMatch(await shell.ok("role list"), /root +\* +\* .*\nshop +config\/ shop\/ +shop\/ +-/);
+
+  await shell.ok(`snapshot save ${site.path("backup")}`);
+  assert(!site.read("backup").includes(root));
+  await shell.ok(
+    `snapshot restore ${site.path("backup")} --data ${
+      site.path("restored")
+    } --id n1 --cluster n1=http://127.0.0.1:1`,
+  );
+  shell.env.RAFTKV_ENDPOINTS = (await site.start({ data: site.path("restored") })).url;
+  assertEquals(await shell.ok(`get --raw shop/open ${asShop}`), "yes");
+  await shell.fails(`put config/a 1 ${asShop}`, /may not write the key "config\/a"/);
+  await shell.ok("token revoke shop-1");
+  await shell.fails(`get shop/open ${asShop}`, /was revoked/);
+  await shell.ok("auth disable");
+  assertMatch(await shell.ok(`auth status ${asShop}`), /not required/);
+});
+
+Deno.test("a forgotten prefix grants nothing", async () => {
+  for (const flag of ["--read", "--write=", "--read a/*"]) {
+    await new Shell().fails(`role put r ${flag}`, /^2 /);
+  }
+});
+
+Deno.test("the program of a lock has the fencing token, and raftkv in it the access token", async () => {
+  await using site = new Site();
+  const env = { RAFTKV_ENDPOINTS: (await site.start(site.closed)).url, RAFTKV_TOKEN: site.root };
+  const { code } = await raftkv(["lock", "l", "--", "program"], {
+    env,
+    runProgram: async (_, { env: given }) => {
+      assertMatch(given.RAFTKV_TOKEN ?? "", /^\d+$/);
+      return (await raftkv(["put", "a", "1"], { env: { ...env, ...given } })).code;
+    },
+  });
+  assertEquals(code, 0);
+});
+
+Deno.test("the audit has each change once, also after a restart, and no value or secret", async () => {
+  await using site = new Site();
+  const { node, token } = await site.withTenant();
+  const shell = new Shell();
+  Object.assign(shell.env, { RAFTKV_ENDPOINTS: node.url, RAFTKV_TOKEN: site.root });
+  await shell.ok("put early canary");
+  await shell.ok("audit enable");
+  await site.connect(node, { token }).put("own/a", "canary", { requestId: "q-1" });
+  await shell.ok("token create t --role root");
+  await shell.ok(`snapshot save ${site.path("backup")}`);
+  await node.close();
+  shell.env.RAFTKV_ENDPOINTS = (await site.start(site.closed)).url;
+  assertMatch(await shell.ok("audit key own/a"), /at 20\S+Z by tenant from 127\.0\.0\.1$/);
+  assertMatch(await shell.ok("audit key early"), /while the audit was off/);
+  await shell.ok("del early");
+  const log = await shell.ok("audit log");
+  const lines = log.split("\n").map((line) => JSON.parse(line));
+  assertEquals(lines.map(({ action }) => action), [
+    "settings",
+    "put",
+    "create_token",
+    "backup",
+    "delete",
+  ]);
+  assertEquals([lines[1].token, lines[1].key, lines[1].requestId], ["tenant", "own/a", "q-1"]);
+  assert(!/canary|rkv_|hash/.test(log), log);
+});
+
+Deno.test("the audit log keeps two files, begins a line after a torn one, and reports a failure once", async () => {
+  using files = new TemporaryDirectory();
+  const errors: unknown[] = [];
+  const written = async (directory: string, actions: string) => {
+    const log = new AuditLog({
+      directory,
+      onError: (error) => errors.push(error),
+      fileBytesMax: 150,
+    });
+    for (const action of actions) {
+      log.add({ timeMs: 0, token: "", address: "", requestId: "" }, { action });
+      await log.flush();
+    }
+    return (await new Response(ReadableStream.from(log.read())).text()).replace(
+      /^\{.*"action":"(.)".*\n/gm,
+      "$1",
+    );
+  };
+  files.write("audit.log", "torn");
+  assertEquals(await written(files.path, "a"), "torn\na");
+  assertEquals(await written(files.path, "bcde"), "cde");
+  assertEquals([await written(`${files.path}/none`, "ab"), errors.length], ["", 1]);
+});
+
+Deno.test("certs keeps what exists, renews on request, and writes nothing for a wrong line", async () => {
+  using files = new TemporaryDirectory();
+  const shell = new Shell();
+  const certs = `certs ${files.path}`;
+  for (
+    const wrong of [
+      "n1",
+      "n1=a:8001",
+      "n1=https://a",
+      "../x=a",
+      "ca=a",
+      "a=a a=b",
+      "n1=10.0.0.256",
+      "--days 0",
+      "--renew",
+    ]
+  ) {
+    await shell.fails(`${certs} ${wrong}`, /^2 /);
+  }
+  assertEquals([...Deno.readDirSync(files.path)], []);
+  const read = (...names: string[]) =>
+    names.map((name) => Deno.readTextFileSync(`${files.path}/${name}`));
+  await shell.ok(certs);
+  const [lasting, own] = [read("ca.key", "secret", "root.token"), read("n1.key")];
+  assertMatch(await shell.ok(certs), /^kept/);
+  await shell.fails(`${certs} n1=fd00::1`, /other hosts.*--renew/);
+  await shell.ok(`${certs} n1=fd00::1 --renew`);
+  assertMatch(await shell.ok(`${certs} n1=fd00::1%eth0`), /^kept/);
+  assertEquals(read("ca.key", "secret", "root.token"), lasting);
+  assertNotEquals(read("n1.key"), own);
+  assertEquals(Deno.statSync(`${files.path}/n1.key`).mode! & 0o077, 0);
+});
+
+Deno.test("the command line takes an authority and a client certificate, and says which it lacks", async () => {
+  await using site = new Site();
+  const { url } = await site.start({ ...site.tls, "tls-mode": "mutual" });
+  const shell = new Shell();
+  shell.env.RAFTKV_ENDPOINTS = new URL(url).host;
+  await shell.fails("put a 1", /use https/);
+  shell.env.RAFTKV_CACERT = site.path("ca.crt");
+  await shell.fails("put a 1", /give --client-cert and --client-key/);
+  await shell.ok(
+    `put a 1 --client-cert ${site.path("client.crt")} --client-key ${site.path("client.key")}`,
+  );
+});

@@ -1,0 +1,26 @@
+import { assertEquals } from "@std/assert";
+import type { NodeId } from "@raftkv/core/raft";
+import { majorityDateMs } from "../../../server/auth/majority_date.ts";
+import { members } from "../../../tools/harness/raft_messages.ts";
+
+/** The date of n1, whose peers reported their clocks 500 ms ago, when its own showed 50,000. */
+function dateOf(peersMs: readonly number[], ownMs = 50_500): number {
+  const reports = new Map(
+    peersMs.map((
+      timeMs,
+      at,
+    ) => [`n${at + 2}` as NodeId, { timeMs, receivedMs: 0, skewMs: timeMs - 50_000 }]),
+  );
+  return majorityDateMs({ configuration: members(3), reports }, { ownMs, nowMs: () => 500 });
+}
+
+Deno.test("a node keeps its own date unless a quorum contradicts it on one side", () => {
+  for (const peersMs of [[], [10_000], [90_000], [10_000, 90_000], [50_900, 90_000]]) {
+    assertEquals(dateOf(peersMs), 50_500);
+  }
+  assertEquals([dateOf([80_000, 90_000]), dateOf([10_000, 20_000])], [80_500, 20_500]);
+});
+
+Deno.test("a clock that was corrected since the reports is not corrected twice", () => {
+  assertEquals(dateOf([20_000, 20_000], 20_500), 20_500);
+});

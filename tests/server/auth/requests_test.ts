@@ -1,0 +1,241 @@
+// Tokens at the interfaces of a real node.
+
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { RIGHTS } from "@raftkv/core/api";
+import { VOUCHED } from "@raftkv/core/kv";
+import { hashOf } from "../../../server/auth/tokens.ts";
+import { type Route, ROUTES } from "../../../server/http/routes.ts";
+import { assertAccessible } from "../../process/accessibility.ts";
+import { BrowserPage } from "../../process/browser_page.ts";
+import { isInstalled } from "../../../tools/harness/installed.ts";
+import { until } from "../../../tools/harness/until.ts";
+import { outcomeOf, Site } from "../../../tools/harness/site.ts";
+
+const BODIES: Readonly<Record<string, object>> = {
+  put: { value: 1 },
+  putByQuery: { value: 1 },
+  txn: { failure: [{ txn: { success: [{ get: { key: "secret" } }] } }] },
+  increment: { key: "secret" },
+  leaseGrant: { ttl: 60 },
+  compact: { revision: 1 },
+  changeMembers: { remove: ["n9"] },
+  createToken: { name: "x", roles: [] },
+};
+
+const QUERIES: Readonly<Record<string, string>> = { search: "&contains=s", diff: "&from=1" };
+
+/** Sends a valid request about the key `secret`; returns the status, and the body of a failure. */
+async function ask(url: string, { method, path, schema }: Route, token?: string): Promise<string> {
+  const query = schema.locations.get("key") === "query"
+    ? "?key=secret"
+    : schema.locations.has("prefix")
+    ? `?prefix=secret${QUERIES[schema.name] ?? ""}`
+    : "";
+  const response = await fetch(
+    url + path.replace("{key}", "secret").replace(/\{\w+\}/, "7") + query,
+    {
+      method,
+      headers: token === undefined ? {} : { authorization: `Bearer ${token}` },
+      body: schema.hasBody ? JSON.stringify(BODIES[schema.name] ?? {}) : null,
+    },
+  );
+  assertEquals(response.headers.has("www-authenticate"), response.status === 401);
+  return `${response.status} ${
+    response.ok ? await response.body?.cancel() : await response.text()
+  }`;
+}
+
+async function namesServed(
+  url: string,
+  token: string | undefined,
+  refusal: RegExp,
+): Promise<string[]> {
+  const names: string[] = [];
+  for (const route of ROUTES) {
+    if (!refusal.test(await ask(url, route, token))) names.push(route.schema.name);
+  }
+  return names.sort();
+}
+
+const PUBLIC = ["health", "livez", "readyz"];
+const OF_ANY_TOKEN = [...PUBLIC, "auth", "leader", "members", "node", "openSession", "status"];
+
+Deno.test("every route but the probes needs a token, and what the store keeps of one is none", async () => {
+  await using site = new Site();
+  const { node, token } = await site.withTenant();
+  for (const wrong of [undefined, "rkv_wrong", hashOf(token), VOUCHED.root, site.read("secret")]) {
+    assertEquals(await namesServed(node.url, wrong, /^401/), PUBLIC);
+  }
+  assertEquals((await namesServed(node.url, site.root, /^40[13]/)).length, ROUTES.length);
+});
+
+Deno.test("each right opens its routes and no others", async () => {
+  await using site = new Site();
+  const { node, root, token } = await site.withTenant();
+  const opened = {
+    members: ["changeMembers", "moveLeader"],
+    snapshots: ["snapshot", "takeSnapshot"],
+    compaction: ["compact"],
+    tokens: [
+      "configureAuth",
+      "roles",
+      "putRole",
+      "deleteRole",
+      "tokens",
+      "createToken",
+      "revokeToken",
+    ],
+    metrics: ["metrics", "samples"],
+    audit: ["auditLog", "lastChange"],
+  };
+  for (const right of RIGHTS) {
+    await root.auth.putRole("own", { rights: [right] });
+    assertEquals(
+      await namesServed(node.url, token, /^403/),
+      [...OF_ANY_TOKEN, ...opened[right]].sort(),
+    );
+  }
+});
+
+Deno.test("no response tells a caller without a right whether a key exists", async () => {
+  await using site = new Site();
+  const { node, root, token } = await site.withTenant();
+  const answers = () =>
+    Promise.all(
+      [undefined, token].flatMap((each) => ROUTES.map((route) => ask(node.url, route, each))),
+    );
+  const without = await answers();
+  await root.put("secret", 1);
+  assertEquals(await answers(), without);
+  assertMatch(await ask(node.url, ROUTES[0]!, token), /may not read the key \\"secret\\"/);
+  assertEquals((await root.get("secret"))?.version, 1);
+});
+
+for (const [way, options] of [["WebSockets", {}], ["HTTP", { webSocket: false }]] as const) {
+  Deno.test(`a client does what its role allows, and no more, over ${way}`, async () => {
+    await using site = new Site();
+    const { node, root, token } = await site.withTenant();
+    const kv = site.connect(node, { token, ...options });
+    const lease = await root.lease({ ttl: 600 });
+    await root.put("secret", 1, { lease });
+    await kv.put("own/a", 1, { lease: await kv.lease({ ttl: 600 }) });
+    assertEquals((await Array.fromAsync(kv.list({ prefix: "own/" }))).length, 1);
+    const refused = [
+      kv.get("secret"),
+      kv.put("own", 1),
+      kv.listPage({ start: "own/" }),
+      kv.put("own/b", 1, { lease }),
+      kv.leaseTime(lease.id),
+      kv.adoptLease(lease.id),
+      kv.lock("l"),
+      kv.watch({ key: "secret", revision: 1 }).next(),
+    ];
+    assertEquals(await Promise.all(refused.map(outcomeOf)), refused.map(() => "permission_denied"));
+    assertEquals(await outcomeOf(site.connect(node, options).get("own/a")), "unauthenticated");
+    await root.auth.putRole("own", { read: ["raftkv/locks/l/"], write: ["raftkv/locks/l/"] });
+    await using lock = await kv.lock("l");
+    assert(lock.token > 0);
+  });
+
+  Deno.test(`a watch ends with its right, and gets no later event, over ${way}`, async () => {
+    await using site = new Site();
+    const { node, root, token } = await site.withTenant();
+    const kv = site.connect(node, { token, ...options });
+    const ends = {
+      permission_denied: () => root.auth.putRole("own", { read: ["own/other"] }),
+      unauthenticated: () => root.auth.revokeToken("tenant"),
+    };
+    for (const [code, end] of Object.entries(ends)) {
+      await root.auth.putRole("own", { read: ["own/"] });
+      const { revision } = await root.put("own/a", "before");
+      const events = kv.watch({ prefix: "own/", revision });
+      assertEquals((await events.next()).value?.revision, revision);
+      await Promise.all([end(), root.put("own/a", "after")]);
+      assertEquals(await outcomeOf(events.next()), code);
+    }
+  });
+}
+
+Deno.test("a watch ends when its token expires, or the file of the root token changes", async () => {
+  await using site = new Site();
+  const { node, root } = await site.withTenant();
+  const { token } = await root.auth.createToken("short", { roles: ["own"], ttl: 1 });
+  const ends = [site.connect(node, { token }), root].map((kv) =>
+    outcomeOf(kv.watch({ prefix: "own/" }).next())
+  );
+  site.files.write("root.token", "another-root-token-than-before");
+  assertEquals(await Promise.all(ends), ["unauthenticated", "unauthenticated"]);
+  assertEquals(await site.connect(node, { token: site.root }).get("a"), null);
+});
+
+Deno.test("wrong requests about tokens and roles change nothing", async () => {
+  await using site = new Site();
+  const { root: { auth } } = await site.withTenant();
+  const state = () => Promise.all([auth.roles(), auth.tokens(), auth.status()]);
+  const before = await state();
+  const wrong = {
+    invalid_argument: [
+      () => auth.putRole("root", {}),
+      () => auth.deleteRole("root"),
+      () => auth.putRole("a b", {}),
+      () => auth.createToken(VOUCHED.root, { roles: [] }),
+      () => auth.createToken("t", { roles: [VOUCHED.member] }),
+      () => auth.configure({ enabled: false }),
+    ],
+    invalid_body: [
+      () => auth.putRole("own", { read: Array(65).fill("a") }),
+      () => auth.putRole("own", { read: ["a".repeat(2_049)] }),
+      () => auth.putRole("own", { read: "a" as never }),
+      () => auth.putRole("own", { rights: ["all" as never] }),
+      () => auth.createToken("t", { roles: [], ttl: 0 }),
+      () => auth.configure({ audit: "yes" as never }),
+    ],
+    role_not_found: [
+      () => auth.deleteRole("none"),
+      () => auth.createToken("t", { roles: ["none"] }),
+    ],
+    token_not_found: [() => auth.revokeToken("none")],
+    token_exists: [() => auth.createToken("tenant", { roles: ["root"] })],
+    key_not_found: [() => auth.lastChange("none")],
+  };
+  for (const [code, requests] of Object.entries(wrong)) {
+    for (const request of requests) assertEquals(await outcomeOf(request()), code, `${request}`);
+  }
+  assertEquals(await state(), before);
+});
+
+Deno.test("an open node ignores the token of a proxy, and does not lock everybody out", async () => {
+  await using site = new Site();
+  const kv = site.connect(await site.start(), { token: "of-a-proxy", webSocket: false });
+  assertEquals(await outcomeOf(kv.auth.configure({ enabled: true })), "permission_denied");
+  assertEquals(await outcomeOf(kv.put("a", 1)), "ok");
+});
+
+const noBrowser = await isInstalled("chromium") ? "" : " (skipped: chromium is not installed)";
+
+Deno.test({
+  name: `the page asks for a token, and offers only what that allows${noBrowser}`,
+  ignore: noBrowser !== "",
+  fn: async () => {
+    await using site = new Site();
+    const { node, root, token } = await site.withTenant();
+    await root.put("own/a", 1);
+    await using page = await BrowserPage.open(`${node.url}/`);
+    await page.fill("Token", token);
+    await assertAccessible(page);
+    await page.click("Sign in");
+    await page.shows("#nodes", /leader/);
+    assertEquals(await page.offers("Add member"), false);
+    assertEquals(await page.evaluate(`document.querySelector("#charts")`), null);
+    for (const name of ["Keys", "own/", "a", "Edit", "Cancel"]) await page.click(name);
+    await root.auth.putRole("own", { read: ["own/"], rights: ["audit"] });
+    await root.auth.configure({ audit: true });
+    await root.put("own/a", 2);
+    await page.shows("#key", /Written by \S+ at 127\.0\.0\.1/);
+    for (const name of ["Edit", "Delete", "New key"]) {
+      await until(`${name} to go`, async () => !await page.offers(name));
+    }
+    await root.auth.revokeToken("tenant");
+    await page.shows("main", /^This cluster requires a token[^]*was revoked[^]*Sign in$/);
+  },
+});

@@ -1,0 +1,168 @@
+import { assert, assertEquals } from "@std/assert";
+import { Validator } from "@seriousme/openapi-schema-validator";
+import { type FailureCode, FAILURES } from "@raftkv/core/api";
+import serverPackage from "../../../server/deno.json" with { type: "json" };
+import { createRouter } from "../../../server/http/app.ts";
+import { ANSWERS } from "../../../server/openapi/answers.ts";
+import { failuresOf, type OpenApiDocument } from "../../../server/openapi/document.ts";
+import { ROUTES } from "../../../server/http/routes.ts";
+import { OPERATIONS } from "../../../server/websocket/operations.ts";
+import { appUnderTest } from "../app_under_test.ts";
+import { isFailureCode } from "../failure_codes.ts";
+import { FakeService } from "../fake_service.ts";
+
+const { request } = appUnderTest();
+const DOCUMENT: OpenApiDocument = await (await request("/openapi.json")).json();
+
+/** Failures of no route, which no route documents. */
+const OF_NO_ROUTE: readonly FailureCode[] = [
+  "tls_required",
+  "route_not_found",
+  "method_not_allowed",
+  "headers_too_large",
+  "request_timeout",
+];
+/** Paths that are themselves the document, or no request with an answer. */
+const NOT_DOCUMENTED = ["/openapi.json", "/reference", "/"];
+
+Deno.test("the document is valid OpenAPI 3.1", async () => {
+  const result = await new Validator().validate({ ...structuredClone(DOCUMENT) });
+  assertEquals([result.valid, result.errors], [true, undefined]);
+  assertEquals(DOCUMENT.openapi, "3.1.1");
+  assertEquals(DOCUMENT.info.version, serverPackage.version);
+});
+
+Deno.test("every reference of the document leads somewhere, and every name is used once", () => {
+  const text = JSON.stringify(DOCUMENT);
+  for (const [, kind, name] of text.matchAll(/"#\/components\/(\w+)\/([^"]+)"/g)) {
+    const components: Readonly<Record<string, object>> = DOCUMENT.components;
+    assert(Object.hasOwn(components[kind ?? ""] ?? {}, name ?? ""), `${kind}/${name}`);
+  }
+  assert(!text.includes("$defs") && !text.includes("__schema"));
+  const ids = [...text.matchAll(/"operationId":"(\w+)"/g)].map(([, id]) => id);
+  assertEquals(ids.length, new Set(ids).size);
+});
+
+Deno.test("the document has every route that is served, with its methods, and no other", async () => {
+  const { paths } = createRouter(new FakeService(), { onInternalError: () => {} });
+  const served = paths
+    .filter((path) => !/^\/(ui\/|playground)/.test(path) && !NOT_DOCUMENTED.includes(path))
+    .sort();
+  const documented = new Map(
+    Object.entries(DOCUMENT.paths).map(([path, methods]) => [
+      path.replace("{key}", "*").replace(/\{\w+\}/, ":id"),
+      Object.keys(methods),
+    ]),
+  );
+  assertEquals([...documented.keys()].sort(), served);
+  for (const [path, methods] of documented) {
+    const { headers } = await request(path.replace(/[*]|:id/, "1"), { method: "OPTIONS" });
+    const allowed = headers.get("allow")?.toLowerCase().split(", ") ?? [];
+    assertEquals(methods.sort(), allowed.filter((method) => !/head|options/.test(method)));
+  }
+});
+
+Deno.test("the document has every failure, under the status of the failure table", () => {
+  assertEquals<unknown>(DOCUMENT["x-failures"], FAILURES);
+  const ofRoutes = new Set(ROUTES.flatMap(failuresOf));
+  const all = Object.keys(FAILURES).filter(isFailureCode);
+  assertEquals(all.filter((code) => !ofRoutes.has(code)), OF_NO_ROUTE);
+  for (const route of ROUTES) {
+    const responses = DOCUMENT.paths[route.path]?.[route.method]?.responses ?? {};
+    for (const code of failuresOf(route)) {
+      const { description } = responses[FAILURES[code].status] ?? {};
+      assert(description?.includes(`\`${code}\`: ${FAILURES[code].meaning}`), code);
+    }
+  }
+});
+
+Deno.test("each answer is of the schema that the document shows", async () => {
+  const { service, request } = appUnderTest();
+  const seen = new Set<string>();
+  const hold = async (name: string, route: string, body?: unknown) => {
+    const [method = "", path = ""] = route.split(" ");
+    const text = body === undefined ? null : JSON.stringify(body);
+    const answer = await request(path, { method, body: text });
+    assertEquals(answer.status, 200, `${route}: ${await answer.clone().text()}`);
+    const { error } = ANSWERS[name]!.safeParse(await answer.json());
+    assertEquals(error?.issues, undefined, name);
+    seen.add(name);
+  };
+  await hold("put", "PUT /v1/kv/a?prevKv=true", { value: [1] });
+  await hold("put", "PUT /v1/kv/a?prevKv=true&ttl=9", { value: "AA==", encoding: "base64" });
+  await hold("put", "PUT /kv/b", { value: "x" });
+  await hold("get", "GET /v1/kv/a");
+  await hold("get", "GET /kv/b");
+  await hold("range", "GET /v1/kv");
+  await hold("range", "GET /v1/kv?limit=1&keysOnly=true");
+  await hold("range", "GET /v1/kv?countOnly=true");
+  await hold("range", "GET /kv?limit=1");
+  for (const name of ["folder", "changes", "node"]) await hold(name, `GET /v1/${name}`);
+  await hold("search", "GET /v1/search?contains=a");
+  await hold("diff", "GET /v1/diff?from=1");
+  await hold("samples", "GET /v1/node/samples");
+  await hold("increment", "POST /v1/increment", { key: "n", delta: -3 });
+  const success = [
+    { put: { key: "a", value: 1, prevKv: true, ttl: 3 } },
+    { get: { key: "a" } },
+    { get: { key: "none" } },
+    { range: { prefix: "" } },
+    { range: { prefix: "", keysOnly: true, countOnly: true } },
+    { increment: { key: "n" } },
+    { delete: { prefix: "b", prevKv: true } },
+    { txn: { success: [{ delete: { key: "x" } }] } },
+  ];
+  await hold("txn", "POST /v1/txn", { success });
+  await hold("delete", "DELETE /v1/kv/a?prevKv=true");
+  await hold("delete", "DELETE /kv/none");
+  await hold("deleteRange", "DELETE /v1/kv?prefix=n&prevKv=true");
+  await hold("leaseGrant", "POST /v1/leases", { ttl: 9, lease: 70 });
+  await hold("leases", "GET /v1/leases");
+  await hold("leaseTimeToLive", "GET /v1/leases/70");
+  await hold("leaseKeepAlive", "POST /v1/leases/70/keepalive");
+  await hold("leaseRevoke", "DELETE /v1/leases/70");
+  await hold("openSession", "POST /sessions");
+  await hold("compact", "POST /v1/compact", { revision: 2 });
+  await hold("takeSnapshot", "POST /v1/snapshot");
+  await hold("status", "GET /cluster/status");
+  await hold("leader", "GET /cluster/leader");
+  await hold("members", "GET /cluster/members");
+  await hold("changeMembers", "POST /cluster/members", { remove: ["n3"] });
+  await hold("moveLeader", "POST /cluster/leader", {});
+  await hold("configureAuth", "POST /v1/auth", { audit: true });
+  await hold("auth", "GET /v1/auth");
+  await hold("putRole", "PUT /v1/roles/r", { read: ["a"], rights: ["audit"] });
+  await hold("roles", "GET /v1/roles");
+  await hold("createToken", "POST /v1/tokens", { name: "t", roles: ["r"], ttl: 9 });
+  await hold("tokens", "GET /v1/tokens");
+  await hold("revokeToken", "DELETE /v1/tokens/t");
+  await hold("deleteRole", "DELETE /v1/roles/r");
+  await hold("put", "PUT /kv/b", { value: "x" });
+  await hold("lastChange", "GET /v1/audit/key?key=b");
+  await hold("livez", "GET /livez");
+  await hold("readyz", "GET /readyz");
+  await hold("health", "GET /health");
+  assertEquals([...seen].sort(), Object.keys(ANSWERS).sort());
+  assert([...OPERATIONS.keys()].every((name) => seen.has(name)));
+  assertEquals(service.isStopping, false);
+});
+
+Deno.test("the reference shows every route, type and failure, and asks for nothing from elsewhere", async () => {
+  const answer = await request("/reference");
+  assertEquals(answer.headers.get("content-type"), "text/html; charset=utf-8");
+  assert(answer.headers.get("content-security-policy")?.startsWith("default-src 'none'"));
+  const html = await answer.text();
+  for (const methods of Object.values(DOCUMENT.paths)) {
+    for (const { operationId } of Object.values(methods)) {
+      assert(html.includes(`id="${operationId}"`));
+    }
+  }
+  for (const name of Object.keys(DOCUMENT.components.schemas)) {
+    assert(html.includes(`id="${name}"`));
+  }
+  for (const code of Object.keys(FAILURES)) assert(html.includes(`id="${code}"`));
+  for (const [, target] of html.matchAll(/href="#([^"]+)"/g)) {
+    assert(html.includes(`id="${target}"`), target);
+  }
+  assert(!/<script|<link|<img|\bsrc=|url\(|https?:\/\//.test(html));
+});

@@ -1,0 +1,71 @@
+// Transfers and counters by Deno's own client, with a book of what it was told.
+
+import { assert, assertEquals } from "@std/assert";
+import { until } from "../../../tools/harness/until.ts";
+
+const ACCOUNTS = 8;
+
+/** Writes until it is audited. Each write has a receipt of its own, which counts its executions. */
+export class Bank {
+  readonly #kv: Deno.Kv;
+  /** The answer to each write: whether it was applied, or null after an error. */
+  readonly #told: (boolean | null)[] = [];
+  readonly #workers: Promise<void>[];
+  #isOpen = true;
+  readonly errors: string[] = [];
+
+  constructor(kv: Deno.Kv) {
+    this.#kv = kv;
+    this.#workers = Array.from({ length: 8 }, (_, worker) => this.#work(worker % 2 === 0));
+  }
+
+  /** Waits for further writes. */
+  async progress(): Promise<void> {
+    const goal = this.#told.length + 50;
+    await until("further writes", () => this.#told.length >= goal);
+  }
+
+  /** Stops, and fails if money is lost, or a write was applied otherwise than its answer says. */
+  async audit(): Promise<void> {
+    this.#isOpen = false;
+    await Promise.all(this.#workers);
+    const balances = await Array.fromAsync(this.#kv.list<number>({ prefix: ["account"] }));
+    assertEquals([balances.length > 0, balances.reduce((sum, { value }) => sum + value, 0)], [
+      true,
+      0,
+    ]);
+    const receipts = this.#kv.list<Deno.KvU64>({ prefix: ["receipt"] }, { batchSize: 500 });
+    const counts = new Map(
+      await Array.fromAsync(receipts, ({ key, value }) => [key[1], Number(value.value)] as const),
+    );
+    for (const [id, told] of this.#told.entries()) {
+      const count = counts.get(id) ?? 0;
+      assert(
+        told === null ? count <= 1 : count === Number(told),
+        `Write ${id} was told ${told} and applied ${count} times`,
+      );
+    }
+  }
+
+  async #work(transfers: boolean): Promise<void> {
+    while (this.#isOpen) {
+      const id = this.#told.push(null) - 1;
+      try {
+        const atomic = this.#kv.atomic().sum(["receipt", id], 1n);
+        if (transfers) {
+          const [from, to] = await this.#kv.getMany<[number, number]>([["account", id % ACCOUNTS], [
+            "account",
+            (id + 3) % ACCOUNTS,
+          ]]);
+          atomic.check(from, to).set(from.key, (from.value ?? 0) - id).set(
+            to.key,
+            (to.value ?? 0) + id,
+          );
+        }
+        this.#told[id] = (await atomic.commit()).ok;
+      } catch (error) {
+        this.errors.push(`${error}`);
+      }
+    }
+  }
+}

@@ -1,0 +1,17 @@
+// The cluster answers as Deno's local database does.
+
+import { assert } from "@std/assert";
+import { Site } from "../../../tools/harness/site.ts";
+import { compareDatabases } from "./differential.ts";
+import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
+
+Deno.test("random operations get the answers of Deno's local database", async () => {
+  await using site = new Site();
+  const { url } = await site.start({ data: ":memory:" });
+  for (let seed = 1; seed <= 4; seed++) {
+    using reference = await Deno.openKv(":memory:");
+    using subject = await openRemote(`${url}/deno/seed${seed}`);
+    const seen = await compareDatabases({ reference, subject }, { seed, steps: 400 });
+    assert(Object.values(seen).every((count) => count > 10), JSON.stringify(seen));
+  }
+});

@@ -1,0 +1,50 @@
+// Much data on one connection harms neither its other requests nor the node.
+
+import { assert, assertEquals } from "@std/assert";
+import { SNAPSHOT_READ, WATCH } from "@raftkv/core/kv-connect";
+import { scheduler } from "../../../server/scheduler.ts";
+import { Site } from "../../../tools/harness/site.ts";
+import { spendBudget } from "../../support/spent_budget.ts";
+import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
+
+const LARGE = new Uint8Array(60_000);
+
+Deno.test("watches that nobody reads leave room for writes and lists", async () => {
+  await using site = new Site();
+  using kv = await openRemote((await site.start({ data: ":memory:" })).url);
+  const readers = Array.from({ length: 4 }, () => kv.watch([["large"]]).getReader());
+  await Promise.all(readers.map((reader) => reader.read()));
+  for (let round = 0; round < 50; round++) {
+    await kv.atomic().set(["large"], LARGE).set([round], LARGE).commit();
+  }
+  const lists = await Promise.all(
+    Array.from({ length: 6 }, () => Array.fromAsync(kv.list({ prefix: [] }))),
+  );
+  assertEquals(lists.map(({ length }) => length), Array(6).fill(51));
+  await Promise.all(readers.map((reader) => reader.cancel()));
+});
+
+Deno.test("watches share the encoding of a large value, and many reads of it take several slices", async () => {
+  await using site = new Site();
+  const node = await site.start({ data: ":memory:" });
+  await site.connect(node).put("deno/app/true", LARGE);
+  const post = (path: string, body: Uint8Array) =>
+    node.fetch(
+      new Request(`${node.url}/deno/app/${path}`, { method: "POST", body: body as BodyInit }),
+    );
+  const [first, second] = await Promise.all([1, 2].map(async () => {
+    for await (
+      const part of (await post("watch", WATCH.encode({ keys: [{ key: "\x27" }] }))).body!
+    ) if (part.length > LARGE.length) return part;
+  }));
+  assert(first !== undefined && first === second);
+  const read = SNAPSHOT_READ.encode({ ranges: [{ end: "\xff", limit: 1 }] });
+  using _ = spendBudget();
+  let inSlice = 0;
+  const counts = await Promise.all(Array.from({ length: 100 }, async () => {
+    await post("snapshot_read", read);
+    scheduler.defer(() => inSlice = 0, "prompt");
+    return ++inSlice;
+  }));
+  assert(Math.max(...counts) <= 12, counts.join());
+});

@@ -1,0 +1,102 @@
+// No write of an unchanged client counts twice.
+
+import { assertEquals, assertRejects } from "@std/assert";
+import { LIMITS } from "@raftkv/core";
+import { SessionPool } from "../../../server/kv_connect/session_pool.ts";
+import { Site } from "../../../tools/harness/site.ts";
+import { failOver } from "./failovers.ts";
+import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
+import { startProxy } from "../../../tools/harness/proxy_process.ts";
+
+Deno.test("transfers and counters count once while leaders are killed and stopped", () =>
+  failOver({ rounds: 1 }));
+
+/** Passes connections on to a port, and breaks one in place of passing a response on when `breaks` says so. */
+async function relay(
+  listener: Deno.Listener,
+  port: number,
+  breaks: () => Promise<boolean>,
+): Promise<void> {
+  for await (const client of listener) {
+    const node = await Deno.connect({ hostname: "127.0.0.1", port });
+    const checked = new TransformStream({
+      transform: async (bytes, controller) =>
+        await breaks() ? controller.error() : controller.enqueue(bytes),
+    });
+    void Promise.allSettled([
+      client.readable.pipeTo(node.writable),
+      node.readable.pipeThrough(checked).pipeTo(client.writable),
+    ]);
+  }
+}
+
+for (const way of ["node", "proxy"]) {
+  Deno.test(`a sum or a checked write whose response from a ${way} is lost fails, and a plain set repeats`, async () => {
+    await using site = new Site();
+    const node = await site.start({ data: ":memory:" });
+    const store = site.connect(node);
+    await using proxy = way === "proxy" ? await startProxy([node.url]) : null;
+    const versionOf = async (name: string) => (await store.get(`deno/default/'${name}'`))?.version;
+    const unbroken = ["sum", "checked", "plain"];
+    using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+    void relay(
+      listener,
+      Number(new URL((proxy ?? node).url).port),
+      async () => await versionOf(`${unbroken[0]}`) === 1 && unbroken.shift() !== undefined,
+    );
+    using kv = await openRemote(`http://127.0.0.1:${listener.addr.port}`);
+    await assertRejects(() => kv.atomic().sum(["sum"], 1n).commit());
+    await assertRejects(() =>
+      kv.atomic().check({ key: ["checked"], versionstamp: null }).set(["checked"], 1).commit()
+    );
+    await kv.set(["plain"], 1);
+    assertEquals(await Promise.all(["sum", "checked", "plain"].map(versionOf)), [1, 1, 2]);
+  });
+}
+
+Deno.test("a write that is refused after the head of its response fails, too", async () => {
+  await using site = new Site();
+  using kv = await openRemote((await site.start()).url);
+  await kv.set(["first"], 1);
+  // Each fits the missing key, and neither what the other leaves.
+  const sums = (key: number) =>
+    [1, 1n].map((value) =>
+      kv.atomic().mutate({ type: "sum", key: [key], value: value as never }).commit()
+    );
+  const results = await Promise.allSettled(
+    Array.from({ length: 30 }, (_, key) => sums(key)).flat(),
+  );
+  const errors = results.flatMap((result) =>
+    result.status === "rejected" ? `${result.reason}` : []
+  );
+  assertEquals(
+    [errors.length, errors.some((error) => /disabled/.test(error))],
+    [30, true],
+    errors[0],
+  );
+});
+
+Deno.test("a node whose session the store has dropped opens another", async () => {
+  await using site = new Site();
+  const node = await site.start({ data: ":memory:" });
+  using kv = await openRemote(node.url);
+  await kv.atomic().sum(["n"], 1n).commit();
+  await Promise.all(
+    Array.from(
+      { length: LIMITS.sessionsMax },
+      () => node.fetch(new Request(`${node.url}/sessions`, { method: "POST" })),
+    ),
+  );
+  await kv.atomic().sum(["n"], 1n).commit();
+  assertEquals((await kv.get(["n"])).value, new Deno.KvU64(2n));
+});
+
+Deno.test("no sequence makes the store drop the result of one that is still in use", async () => {
+  let opened = 0;
+  const pool = new SessionPool(() => Promise.resolve(++opened));
+  const slow = await pool.acquire();
+  for (let count = 1; count < LIMITS.sessionAnswersMax; count++) pool.release(await pool.acquire());
+  assertEquals(await pool.acquire(), { session: 2, sequence: 1 });
+  pool.release(slow);
+  assertEquals(await pool.acquire(), { session: 1, sequence: LIMITS.sessionAnswersMax + 1 });
+});

@@ -1,0 +1,116 @@
+// One connection over a stream that never has to wait.
+
+import { assert, assertEquals } from "@std/assert";
+import type { HttpHandler } from "../../../server/http/message.ts";
+import { type ByteStream, Connections } from "../../../server/listener/connection.ts";
+import { Http1Connection } from "../../../server/listener/http1/connection.ts";
+import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
+import { scheduler } from "../../../server/scheduler.ts";
+import { until } from "../../../tools/harness/until.ts";
+import { ok } from "../../../tools/harness/raw_http.ts";
+
+const request = (line: string) => `${line} HTTP/1.1\r\nHost: h\r\n\r\n`;
+
+/** Returns what a connection writes after these reads. */
+async function writesAfter(reads: string[], handle: HttpHandler): Promise<readonly string[]> {
+  const writes: string[] = [];
+  const stream: ByteStream = {
+    read: (space) =>
+      Promise.resolve(new TextEncoder().encodeInto(reads.shift() ?? "", space).written || null),
+    write: (bytes) => Promise.resolve(writes.push(new TextDecoder().decode(bytes)) && bytes.length),
+    closeWrite: () => Promise.resolve(),
+    close: () => {},
+  };
+  const clock = { nowMs: 0, dateText: "today" };
+  await new Http1Connection(stream, { handle, limits: LISTENER_LIMITS, clock }).serve();
+  return writes;
+}
+
+Deno.test("the requests of one read are answered in order, in one write", async () => {
+  const reads = [["PUT /a", "GET /b", "PUT /c"].map(request).join(""), request("GET /d")];
+  const writes = await writesAfter(reads, ({ path }) => Promise.resolve(ok(`<${path}>`)));
+  assertEquals(writes.map((text) => text.match(/<.*?>/g)?.join("")), ["</a></b></c>", "</d>"]);
+});
+
+Deno.test("a client that never has to wait lets other work run", async () => {
+  let handled = 0;
+  let handledBefore = Infinity;
+  scheduler.defer(() => handledBefore = handled, "prompt");
+  await writesAfter(Array(200).fill(request("GET /")), () => ok(`${handled++}`));
+  assert(handledBefore <= 32, `${handledBefore}`);
+});
+
+Deno.test("no response has a header of the one before it", async () => {
+  const all = [{ a: "1", b: "1" }, { a: "2" }, { a: "2", b: "1" }, { b: "1" }, {}];
+  const left: Partial<Record<string, string>>[] = [...all];
+  const writes = await writesAfter(
+    all.map(() => request("GET /")),
+    () => ({ status: 200, headers: left.shift() as Record<string, string>, body: "" }),
+  );
+  const headersIn = (text: string) =>
+    [...text.matchAll(/^(\w): (\d)/gm)].map((all) => all.slice(1));
+  assertEquals(writes.map(headersIn), all.map(Object.entries));
+});
+
+Deno.test("of clients that leave 256 MiB unread, those that have done so longest are let go", async () => {
+  const connections = new Connections(4);
+  const ended = new Set<number>();
+  for (const order of [2, 0, 3, 1]) {
+    connections.add({
+      ...{ waitingSinceMs: Infinity, heldBytes: 100 * 2 ** 20, deadlineMs: 1e12 + order },
+      ...{ expire: () => {}, close: () => {}, terminate: () => void ended.add(order) },
+    });
+  }
+  await until("a client to be let go", () => ended.size > 0);
+  assertEquals(ended, new Set([0, 1]));
+  await connections.close(0);
+});
+
+Deno.test("a pause of the process does not count against the limits of its clients", async () => {
+  const limitMs = 40;
+  const connections = new Connections(limitMs);
+  const ticked = Promise.withResolvers<void>();
+  const idle = { waitingSinceMs: 0, heldBytes: 0, close: () => {}, terminate: () => {} };
+  let isExpired = false;
+  connections.add({
+    ...idle,
+    deadlineMs: connections.nowMs + limitMs,
+    expire: () => isExpired = true,
+  });
+  connections.add({ ...idle, deadlineMs: -1, expire: ticked.resolve });
+  // Stops the event loop as SIGSTOP would.
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2 * limitMs);
+  await ticked.promise;
+  assertEquals(isExpired, false);
+  await until("the limit to end the connection", () => isExpired);
+  await connections.close(0);
+});
+
+Deno.test("clients that are due together are let go in several turns", async () => {
+  const connections = new Connections(4);
+  const expired = new Set<number>();
+  const inFirstTurn = Promise.withResolvers<number>();
+  for (let client = 0; client < 20; client++) {
+    const expire = () =>
+      expired.add(client) && queueMicrotask(() => inFirstTurn.resolve(expired.size));
+    connections.add({
+      waitingSinceMs: 0,
+      heldBytes: 0,
+      deadlineMs: -1,
+      expire,
+      close() {},
+      terminate() {},
+    });
+  }
+  assertEquals(await inFirstTurn.promise, 2);
+  await until("all to be let go", () => expired.size === 20);
+  await connections.close(0);
+});
+
+Deno.test("a pipeline of large responses lets other work run after each", async () => {
+  let handled = 0;
+  let handledBefore = Infinity;
+  scheduler.defer(() => handledBefore = handled, "prompt");
+  await writesAfter([request("GET /").repeat(5)], () => ok(`${handled++}`.repeat(70_000)));
+  assertEquals([handledBefore, handled], [1, 5]);
+});

@@ -1,0 +1,209 @@
+// The rules of one HTTP/2 connection, and its bounds against floods.
+
+import { assert, assertEquals, assertThrows } from "@std/assert";
+import { DecodeError } from "@raftkv/core/codec";
+import fc from "fast-check";
+import { Buffer } from "node:buffer";
+import { connect } from "node:http2";
+import { json } from "node:stream/consumers";
+import { setImmediate } from "node:timers/promises";
+import type { HttpHandler } from "../../../server/http/message.ts";
+import { HpackDecoder } from "../../../server/listener/http2/hpack.ts";
+import { Http2Connection } from "../../../server/listener/http2/connection.ts";
+import { ERROR, FLAG, FRAME } from "../../../server/listener/http2/frames.ts";
+import { listen } from "../../../server/listener/listener.ts";
+import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
+import { ok } from "../../../tools/harness/raw_http.ts";
+import { END_HEADERS, END_STREAM, fieldsOf, frame, PREFACE } from "./raw_http2.ts";
+
+const WHOLE = END_HEADERS | END_STREAM;
+const get = (stream: number, more: number[] = []) =>
+  frame(FRAME.headers, WHOLE, stream, [...fieldsOf("GET", "/"), ...more]);
+const literal = (
+  name: string,
+  value: string,
+) => [0, name.length, ...Buffer.from(name), value.length, ...Buffer.from(value)];
+const times = (count: number, make: (stream: number) => number[]) =>
+  Array.from({ length: count }, (_, at) => make(2 * at + 1)).flat();
+const echo: HttpHandler = ({ body, failure }) => ok(failure?.code ?? body.join());
+
+/** Returns the frames that a connection sends after its greeting, when it reads these parts in a turn each. */
+async function answersTo(parts: number[][], handle = echo): Promise<string[]> {
+  const writes: Uint8Array[] = [];
+  const socket = {
+    read: async (space: Uint8Array) => {
+      await setImmediate();
+      const part = parts.shift();
+      if (part === undefined) return null;
+      if (part.length > space.length) parts.unshift(part.slice(space.length));
+      space.set(part.slice(0, space.length));
+      return Math.min(part.length, space.length);
+    },
+    write: (bytes: Uint8Array) => Promise.resolve(writes.push(bytes.slice()) && bytes.length),
+    closeWrite: () => Promise.resolve(),
+    close: () => {},
+  };
+  const options = { handle, limits: LISTENER_LIMITS, clock: { nowMs: 0, dateText: "today" } };
+  await new Http2Connection(socket, options).serve(Uint8Array.from(PREFACE.slice(18)));
+  const frames: string[] = [];
+  for (let rest = Buffer.concat(writes); rest.length > 0;) {
+    const payload = rest.subarray(9, 9 + rest.readUIntBE(0, 3));
+    const name = Object.keys(FRAME)[rest[3]!]!;
+    const code = Object.entries(ERROR).find(([, code]) => code === payload.at(-1))?.[0];
+    frames.push(
+      name === "data" ? `data ${payload}` : /reset|goAway/.test(name) ? `${name} ${code}` : name,
+    );
+    rest = rest.subarray(9 + payload.length);
+  }
+  return frames.slice(3);
+}
+
+const BEGUN = frame(FRAME.headers, END_HEADERS, 1, fieldsOf("PUT", "/", "2"));
+const UNENDED = frame(FRAME.headers, 0, 1, fieldsOf("PUT", "/"));
+
+const RULES: Readonly<Record<string, readonly [number[], string]>> = {
+  "a frame has at most 16 KiB": [
+    frame(FRAME.data, 0, 1, Array(16_385).fill(0)),
+    "goAway frameSize",
+  ],
+  "a ping has eight bytes": [frame(FRAME.ping, 0, 0, [1]), "goAway frameSize"],
+  "a client's stream is odd": [get(2), "goAway protocol"],
+  "a body follows headers": [frame(FRAME.data, 0, 1, [1]), "goAway protocol"],
+  "padding fits its frame": [
+    [...BEGUN, ...frame(FRAME.data, FLAG.padded, 1, [2, 0])],
+    "goAway protocol",
+  ],
+  "nothing interrupts headers": [[...UNENDED, ...get(3)], "goAway protocol"],
+  "headers end": [
+    [...UNENDED, ...times(400, () => frame(FRAME.continuation, 0, 1, []))],
+    "goAway enhanceYourCalm",
+  ],
+  "an index is in the table": [get(1, [0xbe]), "goAway compression"],
+  "a window has 31 bits": [
+    frame(FRAME.windowUpdate, 0, 0, [127, 255, 255, 255]),
+    "goAway flowControl",
+  ],
+  "a body has its length": [[...BEGUN, ...frame(FRAME.data, END_STREAM, 1, [1])], "reset protocol"],
+  "a value has no line end": [get(1, literal("a", "b\r\nc: d")), "reset protocol"],
+  "a name is in lower case": [get(1, literal("Host", "x")), "reset protocol"],
+  "there is one path": [get(1, literal(":path", "/other")), "reset protocol"],
+  "there are no chunks": [get(1, literal("transfer-encoding", "chunked")), "reset protocol"],
+  "headers count as they are decoded": [
+    get(1, [0x40, ...literal("a", "b".repeat(100)).slice(1), ...Array(9_000).fill(0xbe)]),
+    "headers,data headers_too_large",
+  ],
+  "at most 4,096 streams are open": [
+    times(4_097, (id) => frame(FRAME.headers, END_HEADERS, id, fieldsOf("PUT", "/"))),
+    "reset refusedStream",
+  ],
+};
+
+Deno.test("a client that breaks a rule of HTTP/2 is told which", async () => {
+  for (const [rule, [bytes, answer]] of Object.entries(RULES)) {
+    assertEquals((await answersTo([bytes])).join(), answer, rule);
+  }
+});
+
+/** A request with a continuation, padding, a frame of an unknown type and trailers. */
+const ELABORATE = [
+  ...UNENDED,
+  ...frame(FRAME.continuation, END_HEADERS, 1, literal("a", "b")),
+  ...frame(FRAME.data, FLAG.padded, 1, [2, 7, 0, 0]),
+  ...frame(99, 0, 0, [1]),
+  ...frame(FRAME.data, 0, 1, [8]),
+  ...frame(FRAME.headers, WHOLE | FLAG.priority, 1, [0, 0, 0, 0, 1, ...literal("c", "d")]),
+];
+
+Deno.test("a request is the same in any pieces, and no damage to it throws", async () => {
+  assertEquals(await answersTo(ELABORATE.map((byte) => [byte])), ["headers", "data 7,8"]);
+  const damages = fc.sample(fc.tuple(fc.nat(ELABORATE.length - 1), fc.nat(255)), {
+    seed: 1,
+    numRuns: 1_500,
+  });
+  const answers = new Set<string>();
+  for (const [at, byte] of damages) {
+    answers.add((await answersTo([ELABORATE.with(at, byte)])).join());
+  }
+  assert(answers.has("goAway compression") && !answers.has("reset internal"));
+});
+
+Deno.test("a client that resets its streams does not get more handlers for it", async () => {
+  let handled = 0;
+  const parts = Array.from(
+    { length: 300 },
+    (_, at) => [get(2 * at + 1), frame(FRAME.reset, 0, 2 * at + 1, [0, 0, 0, 8])],
+  ).flat();
+  await answersTo(parts, () => new Promise(() => handled++));
+  assertEquals(handled, 128);
+  assertEquals((await answersTo([times(300, get)])).length, 600);
+});
+
+Deno.test("four large responses are made at a time, and the next when one has left", async () => {
+  let made = 0;
+  const closed = frame(FRAME.settings, 0, 0, [0, 4, 0, 0, 0, 0]);
+  const parts = [closed, times(9, get), frame(FRAME.windowUpdate, 0, 1, [0, 0, 0, 1])];
+  const answers = await answersTo(
+    parts,
+    ({ awaitRoom }) => awaitRoom!().then(() => ok(`${made++}`)),
+  );
+  assertEquals(answers, ["settings", ...Array(4).fill("headers"), "data 0", "headers"]);
+});
+
+Deno.test("a response keeps to the window of its stream", async () => {
+  const parts = [
+    frame(FRAME.settings, 0, 0, [0, 4, 0, 0, 0, 2]),
+    get(1),
+    frame(FRAME.windowUpdate, 0, 1, [0, 0, 0, 1]),
+  ];
+  assertEquals(await answersTo(parts, () => ok("abcde")), [
+    "settings",
+    "headers",
+    "data ab",
+    "data c",
+  ]);
+});
+
+Deno.test("a handler that sends its head first goes on only when the client has answered a ping", async () => {
+  const handle: HttpHandler = ({ sendHead }) =>
+    sendHead!({ status: 200, headers: {} }).then(() => ok("done"));
+  assertEquals(await answersTo([get(1), [], []], handle), ["headers", "ping"]);
+  const pong = frame(FRAME.ping, FLAG.ack, 0, Array(8).fill(0));
+  assertEquals(await answersTo([get(1), get(3), pong], handle), [
+    "headers",
+    "ping",
+    "headers",
+    "ping",
+    "data done",
+  ]);
+});
+
+Deno.test("a Huffman code ends with at most seven ones, and the table stays within 4 KiB", () => {
+  assertEquals(new HpackDecoder().decode(Uint8Array.of(4, 0x81, 0x1f))[0]?.value, "a");
+  for (const hex of ["048118", "04821fff", "0484ffffffff", "3fe21f", "8220"]) {
+    assertThrows(() => new HpackDecoder().decode(Uint8Array.fromHex(hex)), DecodeError);
+  }
+});
+
+Deno.test("random headers arrive as nghttp2 has compressed them", async () => {
+  const handle: HttpHandler = ({ headers }) =>
+    ok(JSON.stringify([...headers].filter(([name]) => name.startsWith("x-"))));
+  const listener = listen({
+    host: "127.0.0.1",
+    port: 0,
+    handle,
+    limits: LISTENER_LIMITS,
+    onPeerSocket() {},
+    onClientSocket() {},
+  });
+  const session = connect(`http://127.0.0.1:${listener.port}`);
+  // Frequent letters make the code shorter than the text, so that it is used.
+  const values = fc.sample(fc.string(), { seed: 1, numRuns: 100 }).map((text) =>
+    `e${text}${"e".repeat(60)}`
+  );
+  const fields = fc.dictionary(fc.constantFrom("x-a", "x-b", "x-c"), fc.constantFrom(...values));
+  for (const headers of fc.sample(fields, { seed: 1, numRuns: 300 })) {
+    assertEquals(await json(session.request({ ...headers })), Object.entries(headers));
+  }
+  await new Promise<void>((resolve) => session.close(resolve));
+  await listener.close();
+});

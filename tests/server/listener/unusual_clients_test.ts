@@ -1,0 +1,130 @@
+// Clients that reset, half-close, stall or send what few others do.
+
+import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { Buffer } from "node:buffer";
+import { Connections } from "../../../server/listener/connection.ts";
+import { listen } from "../../../server/listener/listener.ts";
+import { LISTENER_LIMITS, type ListenerOptions } from "../../../server/listener/options.ts";
+import { leaseRevoke } from "../../../server/operations/leases.ts";
+import { outcomeOf, Site } from "../../../tools/harness/site.ts";
+import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
+import { until } from "../../../tools/harness/until.ts";
+import {
+  head,
+  ok,
+  rawConnect,
+  rawExchange,
+  readAnswer,
+  writeAll,
+} from "../../../tools/harness/raw_http.ts";
+import { END_HEADERS, END_STREAM, fieldsOf, frame, HEADERS, PREFACE } from "./raw_http2.ts";
+import { RawSocket } from "../websocket/raw_socket.ts";
+
+function open(options: Partial<ListenerOptions>) {
+  const listener = listen({
+    ...{ host: "127.0.0.1", port: 0, limits: LISTENER_LIMITS, handle: () => ok("") },
+    ...{ onPeerSocket: () => {}, onClientSocket: () => {}, ...options },
+  });
+  return Object.assign(listener, { [Symbol.asyncDispose]: () => listener.close() });
+}
+
+const portOf = ({ url }: { readonly url: string }) => Number(new URL(url).port);
+
+Deno.test("a client that has gone before it is accepted is no reason to refuse others", async () => {
+  const { listen: original } = Deno;
+  using restore = new DisposableStack();
+  restore.defer(() => void (Deno.listen = original));
+  // No call of the runtime resets a connection.
+  Deno.listen = ((options: Deno.TcpListenOptions) => {
+    const port = original(options);
+    const accept = port.accept.bind(port);
+    let resets = 3;
+    port.accept = () => resets-- > 0 ? Promise.reject(new Deno.errors.NotConnected()) : accept();
+    return port;
+  }) as typeof original;
+  const reasons: string[] = [];
+  await using listener = open({ onRefusing: (reason) => reasons.push(reason) });
+  assertEquals([(await rawExchange(listener.port, head("GET /"))).status, reasons], [200, []]);
+});
+
+Deno.test("UTF-8 in a query means the same in both versions of HTTP", async () => {
+  const queries: string[] = [];
+  await using listener = open({ handle: ({ query }) => ok(`${queries.push(query)}`) });
+  await rawExchange(listener.port, head("GET /?key=\xc3\xa9"));
+  using connection = await rawConnect(listener.port);
+  const fields = Buffer.from(fieldsOf("GET", "/?key=__"));
+  fields.write("é", fields.indexOf("__"));
+  await writeAll(
+    connection,
+    Uint8Array.of(...PREFACE, ...frame(HEADERS, END_HEADERS | END_STREAM, 1, [...fields])),
+  );
+  await until("both requests", () => queries.length === 2);
+  assertEquals(queries, ["key=%c3%a9", "key=%c3%a9"]);
+});
+
+Deno.test("a half-close ends a watch, but not a list", async () => {
+  await using site = new Site();
+  const node = await site.start({ data: ":memory:" });
+  await site.connect(node).put("a", 1);
+  const ask = async (path: string) => {
+    using connection = await rawConnect(portOf(node));
+    await writeAll(connection, Buffer.from(head(`GET ${path}`, ["Accept: application/x-ndjson"])));
+    await connection.closeWrite();
+    return await readAnswer(connection);
+  };
+  assertStringIncludes((await ask("/v1/kv")).text, '"count":1');
+  assertEquals((await ask("/v1/watch?key=a")).status, 200);
+});
+
+Deno.test("OPTIONS * is answered, and an offer of h2c is ignored", async () => {
+  await using site = new Site();
+  const port = portOf(await site.start({ data: ":memory:" }));
+  assertEquals((await rawExchange(port, head("OPTIONS *"))).status, 204);
+  const offer = head("GET /livez", ["Connection: Upgrade", "Upgrade: h2c"]);
+  assertEquals((await rawExchange(port, offer)).status, 200);
+});
+
+Deno.test("a client that lacks TLS or a certificate learns what it needs", async () => {
+  await using site = new Site();
+  const node = await site.start({ ...site.tls, "tls-mode": "mutual", data: ":memory:" });
+  const url = `http://127.0.0.1:${portOf(node)}`;
+  using http2 = Deno.createHttpClient({ http1: false });
+  const probe = await fetch(`${url}/livez`, { client: http2 });
+  await probe.text();
+  assertEquals(probe.status, 200);
+  await assertRejects(() => openRemote(url), Error, "tls_required");
+  using client = Deno.createHttpClient({ caCerts: [site.read("ca.crt")] });
+  assertStringIncludes(await (await fetch(`${node.url}/kv`, { client })).text(), "version 3");
+});
+
+Deno.test("an object is the id of no lease", async () => {
+  const parsed = Promise.try(() => leaseRevoke.parseCall({ lease: { toString: 1 } }));
+  assertEquals(await outcomeOf(parsed), "lease_not_found");
+});
+
+Deno.test("a WebSocket whose message stays unfinished is let go, and no other", async () => {
+  await using listener = open({
+    limits: { ...LISTENER_LIMITS, requestMsMax: 1_000, closeMsMax: 1 },
+  });
+  const url = `http://127.0.0.1:${listener.port}`;
+  using whole = await RawSocket.open(url);
+  await whole.send("a".repeat(40_000));
+  for (let pongs = 0; pongs < 200; pongs++) await whole.frame(0x8a, new Uint8Array(125));
+  using unfinished = await RawSocket.open(url);
+  await unfinished.frame(0x01, new Uint8Array(40_000));
+  await until("a client to be let go", () => listener.connections < 2);
+  assertEquals([await unfinished.closeCode(), listener.connections], [null, 1]);
+});
+
+Deno.test("the memory of arriving bodies is checked between two ticks, too", async () => {
+  const connections = new Connections(60_000);
+  let ended = 0;
+  connections.add({
+    ...{ waitingSinceMs: 0, heldBytes: 257 * 2 ** 20, deadlineMs: 1e12 },
+    ...{ expire: () => {}, close: () => {}, terminate: () => void ended++ },
+  });
+  connections.onReceived(16 * 2 ** 20);
+  const endedAtOnce = ended;
+  await connections.close(0);
+  assertEquals(endedAtOnce, 1);
+});

@@ -1,0 +1,179 @@
+/**
+ * Members that come back under other URLs, told so by the settings of their start alone: real nodes
+ * over real files and sockets, in one process.
+ *
+ * @module
+ */
+
+import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { copy } from "@std/fs/copy";
+import type { MembersAnswer } from "@raftkv/core/api";
+import {
+  loadNodeConfig,
+  type NodeEvent,
+  type RunningNode,
+  RunsTwiceError,
+  startNode,
+} from "@raftkv/server";
+import { Ports } from "../../../tools/harness/ports.ts";
+import { until } from "../../../tools/harness/until.ts";
+
+const IDS = ["n1", "n2", "n3"] as const;
+type Id = typeof IDS[number];
+
+/** Three members, each with a directory that it keeps wherever it goes. */
+class Movers implements AsyncDisposable {
+  readonly events: NodeEvent[] = [];
+  readonly #root = Deno.makeTempDirSync({ prefix: "raftkv_" });
+  readonly #ports = new Ports();
+  readonly #running = new Map<string, RunningNode>();
+
+  /** The URL of a member at first, or after it has moved. */
+  url(id: Id, isMoved = false): string {
+    return `http://127.0.0.1:${this.#ports.numbers[Number(id[1]) + (isMoved ? 3 : 0)]}`;
+  }
+
+  list({ moved }: { readonly moved: readonly Id[] }): string {
+    return IDS.map((id) => `${id}=${this.url(id, moved.includes(id))}`).join(",");
+  }
+
+  /** Starts a cluster of three, and waits until all have met and hold each other in their logs. */
+  async begin(): Promise<void> {
+    const cluster = this.list({ moved: [] });
+    for (const id of IDS) await this.start(id, this.url(id), { id, cluster });
+    await this.settled({ moved: [] });
+    await until("all to have met", async () => {
+      const { members } = await membersAt(this.url("n1"));
+      return members.every(({ incarnation }) => incarnation !== undefined);
+    });
+  }
+
+  async start(
+    id: Id | "copy",
+    url: string,
+    flags: Readonly<Record<string, string>>,
+  ): Promise<void> {
+    const config = loadNodeConfig({
+      flags: {
+        ...{ listen: new URL(url).host, data: `${this.#root}/${id}` },
+        ...{ "heartbeat-ms": "50", "election-timeout-ms-min": "300" },
+        ...{ "election-timeout-ms-max": "600", ...flags },
+      },
+      env: {},
+      file: null,
+    });
+    const node = await startNode(config, { onEvent: (event) => void this.events.push(event) });
+    this.#running.set(id, node);
+  }
+
+  /** Copies a member's directory to that of nobody yet, as cloning its machine does. */
+  async copy(from: Id, to: string): Promise<void> {
+    await copy(`${this.#root}/${from}`, `${this.#root}/${to}`);
+  }
+
+  async stop(...ids: readonly string[]): Promise<void> {
+    await Promise.all(ids.map((id) => this.#running.get(id)?.close()));
+    for (const id of ids) this.#running.delete(id);
+  }
+
+  /** Waits until every member knows where each of them is, and takes a write. */
+  async settled({ moved }: { readonly moved: readonly Id[] }): Promise<void> {
+    const places = IDS.map((id) => this.url(id, moved.includes(id)));
+    for (const url of places) {
+      await until(`the members to be known at ${url}`, async () => {
+        const { members } = await membersAt(url);
+        return members.map((member) => member.url).join() === places.join();
+      });
+      await until("a write", () => put(url, "k"));
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.stop(...this.#running.keys());
+    this.#ports[Symbol.dispose]();
+    await Deno.remove(this.#root, { recursive: true });
+  }
+}
+
+async function membersAt(url: string): Promise<MembersAnswer> {
+  const response = await fetch(`${url}/cluster/members?timeout=1s`);
+  const body = await response.json();
+  if (!response.ok) throw new Error(body.error.code);
+  return body;
+}
+
+async function put(url: string, key: string): Promise<boolean> {
+  const init = { method: "PUT", body: '{"value":1}' };
+  const response = await fetch(`${url}/kv/${key}?timeout=1s`, init);
+  await response.body?.cancel();
+  return response.ok;
+}
+
+Deno.test("a member with a new URL connects to the others, though its id is the greatest", async () => {
+  await using cluster = new Movers();
+  await cluster.begin();
+  await cluster.stop("n3");
+  const url = cluster.url("n3", true);
+  await cluster.start("n3", url, { advertise: url });
+  await cluster.settled({ moved: ["n3"] });
+});
+
+Deno.test("a majority with new URLs finds the member that stayed, and each other through it", async () => {
+  await using cluster = new Movers();
+  await cluster.begin();
+  await cluster.stop("n2", "n3");
+  for (const id of ["n2", "n3"] as const) {
+    const url = cluster.url(id, true);
+    await cluster.start(id, url, { advertise: url });
+  }
+  await cluster.settled({ moved: ["n2", "n3"] });
+});
+
+Deno.test("members that all have new URLs find each other by a corrected list", async () => {
+  await using nodes = new Movers();
+  await nodes.begin();
+  await nodes.stop(...IDS);
+  const cluster = nodes.list({ moved: IDS });
+  for (const id of IDS) await nodes.start(id, nodes.url(id, true), { id, cluster });
+  await nodes.settled({ moved: IDS });
+});
+
+Deno.test("members that all have new URLs find each other by the URL of one of them", async () => {
+  await using nodes = new Movers();
+  await nodes.begin();
+  await nodes.stop(...IDS);
+  const join = nodes.url("n2", true);
+  for (const id of IDS) {
+    const url = nodes.url(id, true);
+    await nodes.start(id, url, { advertise: url, join });
+  }
+  await nodes.settled({ moved: IDS });
+});
+
+Deno.test("a copy of a node that starts under another URL ends while the original runs", async () => {
+  await using cluster = new Movers();
+  await cluster.begin();
+  await cluster.stop("n3");
+  await cluster.copy("n3", "copy");
+  await cluster.start("n3", cluster.url("n3"), {});
+  const advertise = cluster.url("n3", true);
+  const copied = cluster.start("copy", advertise, { advertise });
+  const { message } = await assertRejects(() => copied, RunsTwiceError);
+  assertStringIncludes(message, cluster.url("n3"));
+  await cluster.settled({ moved: [] });
+});
+
+Deno.test("an outdated list does not undo a later change of an operator", async () => {
+  await using nodes = new Movers();
+  await nodes.begin();
+  const cluster = nodes.list({ moved: [] });
+  await nodes.stop("n3");
+  const url = nodes.url("n3", true);
+  await nodes.start("n3", url, { advertise: url });
+  await nodes.settled({ moved: ["n3"] });
+  await nodes.stop("n3");
+  // Its unit has the old list still; only where it listens was changed.
+  await nodes.start("n3", url, { id: "n3", cluster });
+  await nodes.settled({ moved: ["n3"] });
+  assertEquals(nodes.events.filter(({ kind }) => kind === "internal_error"), []);
+});

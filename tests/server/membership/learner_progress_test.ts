@@ -1,0 +1,32 @@
+// The report that a new member has become a voter.
+
+import { assertEquals } from "@std/assert";
+import type { Replica } from "@raftkv/core/replica";
+import { LearnerProgressReporter } from "../../../server/membership/learner_progress.ts";
+
+const STRANGER = { voters: ["n1"], learners: [] as string[], candidates: [] };
+const LEARNER = { ...STRANGER, learners: ["n2"] };
+const VOTER = { ...STRANGER, voters: ["n1", "n2"] };
+
+/** Returns what n2 reports when it sees these configurations, the first at its start. */
+function reportsOf(configurations: readonly typeof STRANGER[]): string[] {
+  const kinds: string[] = [];
+  const replica = { id: "n2", configuration: STRANGER };
+  const reporter = new LearnerProgressReporter({
+    replica: replica as unknown as Replica<unknown>,
+    statuses: () => Promise.resolve([]),
+    signal: AbortSignal.abort(),
+    onEvent: ({ kind }) => kinds.push(kind),
+  });
+  for (const configuration of configurations) {
+    replica.configuration = configuration;
+    reporter.update();
+  }
+  return kinds;
+}
+
+Deno.test("a new member reports its vote once, even if it never saw itself as a learner", () => {
+  assertEquals(reportsOf([STRANGER, LEARNER, VOTER, VOTER]), ["votes"]);
+  assertEquals(reportsOf([STRANGER, VOTER, VOTER]), ["votes"]);
+  assertEquals(reportsOf([VOTER, VOTER]), []);
+});

@@ -1,0 +1,20 @@
+import { assertNotMatch, assertStringIncludes } from "@std/assert";
+import { ApiError } from "@raftkv/core/api";
+import { metricsText } from "../../../server/monitor/metrics.ts";
+import { FakeService } from "../fake_service.ts";
+import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+
+Deno.test("a node that can ask neither peers nor disk serves its other metrics", async () => {
+  using directory = new TemporaryDirectory();
+  const service = new FakeService();
+  service.clusterStatus = () => Promise.reject(new ApiError("overloaded"));
+  service.monitor.host = () => ({
+    ...{ connections: 1, connectionsMax: 2, pendingRequests: 3, snapshotLogBytesMin: 4 },
+    dataDirectory: `${directory.path}/absent`,
+    certificateExpiresMs: 5_000,
+  });
+  const text = await metricsText(service);
+  assertStringIncludes(text, "\nraftkv_server_proposals_pending 3\n");
+  assertStringIncludes(text, "\nraftkv_tls_certificate_expiry_timestamp_seconds 5\n");
+  assertNotMatch(text, /^raftkv_(disk_used_bytes|network_active_peers)/m);
+});

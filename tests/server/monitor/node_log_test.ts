@@ -1,0 +1,64 @@
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { NodeLog } from "../../../cli/cluster/node_log.ts";
+import { LEVELS, type NodeReport } from "../../../cli/cluster/node_report.ts";
+import type { Invocation } from "../../../cli/command.ts";
+import { rowsOf } from "../../docs/tables.ts";
+import { PAGE } from "./deployed.ts";
+
+const APPLIED: NodeReport = { event: "applied", requestId: "a", index: 3, revision: 2 };
+const LOST: NodeReport = { event: "leader_lost", leader: "n2", term: 7 };
+
+async function linesOf(
+  reports: readonly NodeReport[],
+  { level = "debug", keepsTime = false }: { level?: NodeLog["level"]; keepsTime?: boolean } = {},
+): Promise<readonly string[]> {
+  const lines: string[] = [];
+  const output = { result: ({ text }: { text: string }) => lines.push(text) };
+  const invocation = { output, flags: new Set(), context: { stdout: { keepsTime } } };
+  const log = Object.assign(new NodeLog(invocation as unknown as Invocation), {
+    node: "n1",
+    level,
+  });
+  for (const report of reports) log.print(report);
+  await log.flush();
+  return lines;
+}
+
+Deno.test("a line has time, level and node, and no time where the journal adds one", async () => {
+  assertMatch(
+    `${await linesOf([APPLIED])}`,
+    /^[\dT:.-]{23}Z DEBUG n1 applied requestId=a index=3 revision=2$/,
+  );
+  assertEquals(await linesOf([LOST], { keepsTime: true }), [
+    "WARN  n1 lost its leader n2 in term 7",
+  ]);
+});
+
+Deno.test("a level prints its own lines and the more severe ones", async () => {
+  const levels = ["debug", "info", "warn", "error"] as const;
+  for (const [at, level] of levels.entries()) {
+    const lines = await linesOf([APPLIED, { event: "stopped" }, LOST, { event: "short_of_room" }], {
+      level,
+    });
+    assertEquals(lines.map((line) => line.split(" ")[1]?.toLowerCase()), levels.slice(at));
+  }
+});
+
+Deno.test("a slow reader loses debug lines only", async () => {
+  const lines = await linesOf([...Array(10_100).fill(APPLIED), LOST]);
+  assertEquals(lines.length, 10_001);
+  assertMatch(lines.at(-1)!, /WARN/);
+});
+
+Deno.test("the page gives each event its level", () => {
+  const rows = rowsOf(PAGE).filter((row) => row.length === 4);
+  assert(rows.length > 0);
+  for (const [, event = "", level] of rows) {
+    assertEquals(Reflect.get(LEVELS, event.slice(1, -1)), level, event);
+  }
+});
+
+Deno.test("an event takes one line, whatever it quotes", async () => {
+  const lines = await linesOf([{ event: "failed", message: "a\r\nb\x1bc" }], { keepsTime: true });
+  assertEquals(lines, ["ERROR n1 failed: a b c"]);
+});

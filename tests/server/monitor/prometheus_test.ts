@@ -1,0 +1,77 @@
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { Histogram } from "../../../server/monitor/prometheus.ts";
+import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { deployed, QUERIES, RULES } from "./deployed.ts";
+import { lacksPromtool as ignore, promtool } from "./promtool.ts";
+
+/** For each alert: a series, its values in a sound cluster, and values that raise the alert. */
+const CASES: Readonly<Record<string, readonly [string, string, string]>> = {
+  RaftKVNodeDown: ['up{job="raftkv"}', "1+0", "0+0"],
+  RaftKVClusterDown: ['up{job="raftkv-2"}', "1+0", "0+0"],
+  RaftKVNoLeader: ["raftkv_server_has_leader", "1+0", "0+0"],
+  RaftKVPeerUnreachable: ['raftkv_network_active_peers{peer="n2"}', "1+0", "0+0"],
+  RaftKVPeerBehind: ['raftkv_network_peer_lag_entries{peer="n2"}', "100+0", "9000+0"],
+  RaftKVFrequentElections: ["raftkv_server_leader_changes_seen_total", "9+0", "0+1"],
+  RaftKVRequestsFailing: ['raftkv_server_requests_total{route="put",code="503"}', "0+1", "0+50"],
+  RaftKVSlowDisk: ['raftkv_disk_wal_fsync_duration_seconds_bucket{le="0.128"}', "0+100", "0+90"],
+  RaftKVDiskFull: ["raftkv_disk_full", "0+0", "1+0"],
+  RaftKVMemoryHigh: ['raftkv_memory_used_bytes{part="records"}', "70+0", "85+0"],
+  RaftKVMemoryFull: ["raftkv_memory_full", "0+0", "1+0"],
+  RaftKVManyConnections: ["raftkv_network_connections", "70+0", "90+0"],
+  RaftKVCertificateExpiring: ["raftkv_tls_certificate_expiry_timestamp_seconds", "2e6+0", "1e6+0"],
+  RaftKVTokensOff: ["raftkv_auth_enabled", "1+0", "0+0"],
+  RaftKVClockSkew: ['raftkv_network_peer_clock_skew_seconds{peer="n2"}', "0+0", "-5+0"],
+};
+
+const BACKGROUND = [
+  ["raftkv_memory_quota_bytes", "100+0"],
+  ['raftkv_memory_used_bytes{part="history"}', "15+0"],
+  ["raftkv_server_is_leader", "1+0"],
+  ["raftkv_network_connections_max", "100+0"],
+  ['raftkv_server_requests_total{route="put",code="200"}', "0+1000"],
+  ['raftkv_server_requests_total{route="/readyz",code="503"}', "0+1000"],
+  ['raftkv_disk_wal_fsync_duration_seconds_bucket{le="0.512"}', "0+100"],
+  ['raftkv_disk_wal_fsync_duration_seconds_bucket{le="+Inf"}', "0+100"],
+];
+
+Deno.test("each alert fires on its fault, and none in a sound cluster", { ignore }, async () => {
+  using directory = new TemporaryDirectory();
+  const alerts = RULES.map(({ alert }) => alert);
+  assertEquals(alerts, Object.keys(CASES));
+  const tests = [false, true].map((isFaulty) => ({
+    interval: "1m",
+    input_series: [
+      ...BACKGROUND,
+      ...Object.values(CASES).map(([series, sound, faulty]) => [series, isFaulty ? faulty : sound]),
+    ].map(([series, values]) => ({ series, values: `${values}x20` })),
+    promql_expr_test: [{
+      expr: 'group by (alertname) (ALERTS{alertstate="firing"})',
+      eval_time: "20m",
+      exp_samples: isFaulty
+        ? alerts.map((name) => ({ labels: `{alertname="${name}"}`, value: 1 }))
+        : [],
+    }],
+  }));
+  const suite = { rule_files: [directory.write("alerts.yml", deployed("alerts.yml"))], tests };
+  await promtool(["test", "rules", directory.write("test.yml", JSON.stringify(suite))]);
+});
+
+Deno.test("Prometheus accepts the scrape config and the board's queries", { ignore }, async () => {
+  using directory = new TemporaryDirectory();
+  for (const name of ["prometheus.yml", "alerts.yml"]) directory.write(name, deployed(name));
+  for (const name of ["ca.crt", "prometheus.token"]) directory.write(name, "");
+  await promtool(["check", "config", `${directory.path}/prometheus.yml`]);
+  const rules = QUERIES.map((expr, at) => ({ record: `query_${at}`, expr }));
+  const board = JSON.stringify({ groups: [{ name: "board", rules }] });
+  await promtool(["check", "rules", directory.write("board.yml", board)]);
+});
+
+Deno.test("a bucket counts the durations up to and including its bound, in seconds", () => {
+  const histogram = new Histogram();
+  for (const durationMs of [1, 2, 9_997]) histogram.observe(durationMs);
+  const text = histogram.text("h", {});
+  for (const [le, count] of [[0.0005, 0], [0.001, 1], [8.192, 2], ["+Inf", 3]]) {
+    assertStringIncludes(text, `h_bucket{le="${le}"} ${count}\n`);
+  }
+  assertStringIncludes(text, "h_sum 10\nh_count 3\n");
+});

@@ -1,0 +1,35 @@
+// The events and samples that a node keeps in memory.
+
+import { assertEquals } from "@std/assert";
+import type { NodeId } from "@raftkv/core/raft";
+import { ANONYMOUS } from "@raftkv/core/kv";
+import { Monitor } from "../../../server/monitor/monitor.ts";
+
+Deno.test("a node keeps 100 events, without errors and without repeated failures of a link", () => {
+  const { recentEvents } = new Monitor();
+  const peer = "n2" as NodeId;
+  recentEvents.add({ kind: "peer_down", peer, reason: "closed" }, 1);
+  recentEvents.add({ kind: "peer_down", peer, reason: "refused" }, 2);
+  recentEvents.add({ kind: "internal_error", error: "secret" }, 3);
+  assertEquals(recentEvents.all, [{ kind: "peer_down", peer, reason: "closed", timeMs: 1 }]);
+  for (let timeMs = 4; timeMs < 104; timeMs++) recentEvents.add({ kind: "peer_up", peer }, timeMs);
+  assertEquals([recentEvents.all.length, recentEvents.all[0]?.timeMs], [100, 4]);
+});
+
+Deno.test("samples cover five minutes, and leave out requests that observe the node", () => {
+  const monitor = new Monitor();
+  const { sampler } = monitor;
+  sampler.onTime(0, 1);
+  for (const path of ["/v1/kv", "/cluster/status", "/v1/node"]) {
+    const route = monitor.route("GET", path);
+    route.end(route.begin(ANONYMOUS), 200);
+  }
+  for (const ms of [1, 3]) monitor.fsync.observe(ms);
+  for (const nowMs of [1_000, 2_000, 4_000]) sampler.onTime(nowMs, 11);
+  const figures = sampler.samplesAt(4_500).map((
+    each,
+  ) => [each.ageMs, each.revisionsPerSecond, each.requestsPerSecond, each.fsyncMs]);
+  assertEquals(figures, [[2_500, 5, 0.5, 2], [500, 0, 0, null]]);
+  for (let nowMs = 6_000; nowMs <= 900_000; nowMs += 2_000) sampler.onTime(nowMs, 11);
+  assertEquals(sampler.samplesAt(900_000).length, 150);
+});

@@ -1,0 +1,76 @@
+import { assertEquals } from "@std/assert";
+import type { NodeId, Term } from "@raftkv/core/raft";
+import { positionOf } from "../../../storage/testing/fixtures.ts";
+import {
+  explainRefusal,
+  type NodeEvent,
+  type ObservedState,
+  ReplicaObserver,
+} from "../../../server/node/node_events.ts";
+
+const INTACT = { isWhole: true, isStateLost: false, lost: [] };
+const LOST = [positionOf(2, 1), positionOf(3, 1)];
+
+/** Returns the events of each of these changes of a replica. */
+function eventsOf(changes: readonly object[]): readonly NodeEvent[][] {
+  let events: NodeEvent[] = [];
+  const observer = new ReplicaObserver((event) => void events.push(event));
+  const state = { leaderId: null, term: 0, damage: INTACT, isShortOfRoom: false };
+  return changes.map((change) => {
+    events = [];
+    observer.onTurn(Object.assign(state, change) as unknown as ObservedState);
+    return events;
+  });
+}
+
+Deno.test("a node reports each leader once, and the loss of one", () => {
+  const [first, second] = ["n1", "n2"] as NodeId[];
+  const changes = [
+    { term: 1 },
+    { leaderId: first },
+    {},
+    { term: 2 },
+    { leaderId: second },
+    { leaderId: null, term: 3 },
+    { term: 4 },
+  ];
+  assertEquals(eventsOf(changes), [
+    [],
+    [{ kind: "leader_elected", leaderId: first!, term: 1 as Term }],
+    [],
+    [{ kind: "leader_elected", leaderId: first!, term: 2 as Term }],
+    [{ kind: "leader_elected", leaderId: second!, term: 2 as Term }],
+    [{ kind: "leader_lost", leaderId: second!, term: 3 as Term }],
+    [],
+  ]);
+});
+
+Deno.test("a node reports damage once, and its repair", () => {
+  const changes = [
+    {},
+    { damage: { isWhole: false, isStateLost: false, lost: LOST } },
+    { damage: { isWhole: false, isStateLost: false, lost: LOST.slice(1) } },
+    { damage: INTACT },
+  ];
+  assertEquals(eventsOf(changes), [
+    [],
+    [{ kind: "damaged", lostEntries: 2, isStateLost: false }],
+    [],
+    [{ kind: "repaired" }],
+  ]);
+});
+
+Deno.test("a node reports a full disk once, and free space on it", () => {
+  const changes = [false, true, true, false].map((isShortOfRoom) => ({ isShortOfRoom }));
+  assertEquals(eventsOf(changes), [[], [{ kind: "short_of_room" }], [], [{ kind: "has_room" }]]);
+});
+
+Deno.test("the reason of a refused connection says what to do", () => {
+  for (const by of ["Peer refused", "Refused the peer"]) {
+    const text = explainRefusal(`${by}: bad_proof`);
+    assertEquals(text, `${by}: bad_proof (the secrets differ: give all members the same one)`);
+  }
+  for (const reason of ["Connection closed (1005)", "Peer refused: superseded", "bad_proof"]) {
+    assertEquals(explainRefusal(reason), reason);
+  }
+});

@@ -1,0 +1,132 @@
+// The quota and the history of a node, as its settings and its clients see them.
+
+import {
+  assert,
+  assertEquals,
+  assertLessOrEqual,
+  assertRejects,
+  assertStringIncludes,
+} from "@std/assert";
+import { KvError } from "@raftkv/client";
+import { openKv } from "@raftkv/denokv";
+import { type EmbeddedKv, RaftKV } from "@raftkv/embed";
+import { planCluster } from "../../../cli/cluster/plan.ts";
+import { fitToMemory, loadNodeConfig } from "../../../server/config/config.ts";
+import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
+import { until } from "../../../tools/harness/until.ts";
+import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { connect } from "../ws_client.ts";
+
+const MIB = 2 ** 20;
+const VALUE = "v".repeat(16_000);
+const SMALL = { listen: "127.0.0.1:0", settings: { "quota-bytes": MIB } };
+
+/** Sends twice the quota at once. Returns the number of stored keys. */
+async function fill(kv: EmbeddedKv): Promise<number> {
+  const puts = Array.from({ length: 130 }, (_, at) => kv.put(`fill/${at}`, VALUE));
+  const ends = await Promise.allSettled(puts);
+  for (const end of ends) {
+    if (end.status === "fulfilled") continue;
+    assertEquals([end.reason.code, end.reason.outcome], ["quota_exceeded", "not_applied"]);
+  }
+  return ends.filter(({ status }) => status === "fulfilled").length;
+}
+
+async function send(kv: EmbeddedKv, path: string, init?: RequestInit): Promise<[number, string]> {
+  const response = await fetch(`${kv.node.url}${path}`, init);
+  return [response.status, await response.text()];
+}
+
+Deno.test("the default quota fits memory and heap, and a small one shortens the log", () => {
+  const fitted = (memoryMiB: number, heapMiB: number, flags = {}) => {
+    const config = loadNodeConfig({ flags, env: {}, file: null });
+    const { quotaBytes, snapshotLogBytesMin } = fitToMemory(config, {
+      memoryBytes: memoryMiB * MIB,
+      heapBytes: heapMiB * MIB,
+    });
+    return [quotaBytes! / MIB, snapshotLogBytesMin / MIB];
+  };
+  assertEquals(fitted(1_024, 4_096), [134, 33.5]);
+  assertEquals(fitted(65_536, 4_096), [1_322, 64]);
+  assertEquals(fitted(65_536, 54), [8, 8]);
+  assertEquals(fitted(65_536, 4_096, { "memory-bytes": "512MiB" }), [16, 8]);
+  assertEquals(
+    fitted(512, 54, { "quota-bytes": `${99 * MIB}`, "snapshot-log-bytes-min": `${80 * MIB}` }),
+    [99, 80],
+  );
+});
+
+Deno.test("the nodes of a local cluster share the memory", () => {
+  assertEquals(planCluster({}, 3_000).nodes[0]!.args.slice(-2), ["--memory-bytes", "1000"]);
+});
+
+Deno.test("concurrent writes stop at the quota, after a warning, and go on after a delete", async () => {
+  const events: string[] = [];
+  await using kv = await RaftKV.open({ ...SMALL, onEvent: ({ kind }) => events.push(kind) });
+  await kv.put("large", "v".repeat(0.85 * MIB));
+  assertEquals((await kv.status()).memory?.level, "high");
+  const stored = await fill(kv);
+  assertLessOrEqual((await kv.status()).memory!.usedBytes, MIB);
+  assertEquals(events.filter((kind) => kind.startsWith("memory")), ["memory_high", "memory_full"]);
+  const [, metrics] = await send(kv, "/metrics");
+  assertStringIncludes(metrics, "raftkv_memory_full 1\n");
+  assertStringIncludes(metrics, `raftkv_mvcc_keys ${stored + 1}\n`);
+  await kv.delete("large");
+  await kv.put("again", "v".repeat(0.85 * MIB));
+});
+
+Deno.test("a full store says so on every interface, and serves all that does not grow it", async () => {
+  await using kv = await RaftKV.open(SMALL);
+  const named = { method: "PUT", body: '{"value":1}', headers: { "idempotency-key": "first" } };
+  assertEquals((await send(kv, "/v1/kv/named", named))[0], 200);
+  const grant = { method: "POST", body: '{"ttl":600}' };
+  const lease = JSON.parse((await send(kv, "/v1/leases", grant))[1]).lease;
+  await fill(kv);
+  assertEquals((await send(kv, "/v1/kv/a", { method: "PUT", body: '{"value":1}' }))[0], 507);
+  assertEquals((await send(kv, "/v1/leases", grant))[0], 507);
+  await using socket = await connect(kv.node.url);
+  assertEquals((await socket.ask({ op: "put", key: "a", value: 1 })).error.code, "quota_exceeded");
+  using builtIn = await openRemote(kv.node.url);
+  using own = await openKv({ endpoints: [kv.node.url] });
+  for (const database of [builtIn, own]) {
+    await assertRejects(() => database.set(["a"], 1), Error, "memory quota");
+    await assertRejects(() => database.atomic().sum(["a"], 1n).commit(), Error, "memory quota");
+    await database.delete(["a"]);
+  }
+  assertEquals((await send(kv, "/v1/kv/named", named))[0], 200);
+  assertEquals((await send(kv, `/v1/leases/${lease}/keepalive`, { method: "POST" }))[0], 200);
+  assertEquals((await kv.get("named"))?.version, 1);
+});
+
+Deno.test("history never fills a store", async () => {
+  await using kv = await RaftKV.open(SMALL);
+  await kv.put("large", "v".repeat(0.8 * MIB));
+  await Promise.all(Array.from({ length: 200 }, () => kv.put("hot", VALUE)));
+  assertLessOrEqual((await kv.status()).memory!.usedBytes, MIB + 2 * VALUE.length);
+});
+
+Deno.test("a store above its quota opens, and grows again under a larger one", async () => {
+  using directory = new TemporaryDirectory();
+  const open = (bytes: number) =>
+    RaftKV.open({ directory: directory.path, settings: { "quota-bytes": bytes } });
+  {
+    await using kv = await open(4 * MIB);
+    assertEquals(await fill(kv), 130);
+  }
+  {
+    await using kv = await open(MIB);
+    assert(await kv.get("fill/129"));
+    await assertRejects(() => kv.put("a", 1), KvError, "memory quota");
+    await kv.delete("fill/0");
+  }
+  await using kv = await open(4 * MIB);
+  await kv.put("a", 1);
+});
+
+Deno.test("the settings of the history decide when it is compacted", async () => {
+  for (const settings of [{ "history-revisions-max": 2 }, { "history-bytes-max": 40_000 }]) {
+    await using kv = await RaftKV.open({ settings });
+    for (let at = 0; at < 10; at++) await kv.put("hot", VALUE);
+    await until("a compaction", async () => (await kv.status()).memory!.historyBytes <= 40_000);
+  }
+});

@@ -1,0 +1,263 @@
+/**
+ * The event loop of a node: the order of messages and writes, and failures of the disk.
+ */
+
+import { assert, assertEquals } from "@std/assert";
+import { pcg32, type Storage, StorageFullError, type Transport } from "@raftkv/core";
+import { decodeMessage } from "@raftkv/core/codec";
+import {
+  configurationOf,
+  DEFAULT_FLOW_CONTROL,
+  DEFAULT_TIMING,
+  type LogIndex,
+  type Message,
+  type NodeId,
+  type PersistBatch,
+  POSITION_ZERO,
+  type Term,
+} from "@raftkv/core/raft";
+import { Replica, type Reply, StateDivergedError } from "@raftkv/core/replica";
+import { ReplicaLoop } from "../../../server/node/replica_loop.ts";
+import { JournalMachine, line } from "../../support/journal_machine.ts";
+import { BUDGET_MS } from "../../../server/scheduler.ts";
+
+const recovered = {
+  hardState: { term: 0 as Term, votedFor: null },
+  snapshot: null,
+  base: POSITION_ZERO,
+  entries: [],
+};
+
+/** A disk whose writes end when the test says so. */
+class HeldDisk {
+  readonly batches: PersistBatch[] = [];
+  #ends: PromiseWithResolvers<void>[] = [];
+  #waiting: { count: number; resolve: () => void } | null = null;
+
+  append(batch: PersistBatch): Promise<void> {
+    this.batches.push(batch);
+    const end = Promise.withResolvers<void>();
+    this.#ends.push(end);
+    if (this.#waiting !== null && this.batches.length >= this.#waiting.count) {
+      this.#waiting.resolve();
+    }
+    return end.promise;
+  }
+
+  /** Resolves once `count` writes have been asked for. */
+  asked(count: number): Promise<void> {
+    if (this.batches.length >= count) return Promise.resolve();
+    return new Promise((resolve) => this.#waiting = { count, resolve });
+  }
+
+  finish(at: number): void {
+    this.#ends[at]!.resolve();
+  }
+
+  fail(at: number, error: Error): void {
+    this.#ends[at]!.reject(error);
+  }
+}
+
+class Harness {
+  readonly disk = new HeldDisk();
+  readonly sent: Message[] = [];
+  readonly replies: Reply<number>[] = [];
+  readonly fatal: unknown[] = [];
+  readonly loop: ReplicaLoop<number>;
+  /** Whether the snapshot that is being written is waited for; null if none is. */
+  isUrgent: (() => boolean) | null = null;
+  #onTurn = () => {};
+
+  constructor(ids: readonly string[], machine = new JournalMachine()) {
+    const unused = () => Promise.reject(new Error("Not part of this test"));
+    const store: Storage = {
+      recovered,
+      append: (batch) => this.disk.append(batch),
+      isShortOfRoom: false,
+      reclaimRoom: unused,
+      compact: unused,
+      saveSnapshot: (_point, _slices, isUrgent = () => false) => {
+        this.isUrgent = isUrgent;
+        return new Promise(() => {});
+      },
+      readSnapshot: unused,
+      stageSnapshot: unused,
+      installSnapshot: unused,
+      close: unused,
+    };
+    const transport: Transport = {
+      setPeers: () => {},
+      send: (_to, bytes) => {
+        this.sent.push(decodeMessage(bytes) as Message);
+        return true;
+      },
+      isUp: () => true,
+      close: () => Promise.resolve(),
+    };
+    const now = () => ({ monotonicMs: performance.now(), wallMs: 0 });
+    const replica = new Replica<number>({
+      id: "n1" as NodeId,
+      initialConfiguration: configurationOf(
+        ids.map((id) => ({ id: id as NodeId, url: `http://${id}` })),
+      ),
+      recovered,
+      timing: DEFAULT_TIMING,
+      windows: DEFAULT_FLOW_CONTROL,
+      random: pcg32(1),
+      now: now(),
+      machine,
+      snapshotLogBytesMin: 1 << 20,
+    });
+    this.loop = new ReplicaLoop({
+      replica,
+      store,
+      transport,
+      now,
+      onReply: (reply) => this.replies.push(reply),
+      onTurn: () => this.#onTurn(),
+      onFatal: (error) => {
+        this.fatal.push(error);
+        this.#onTurn();
+      },
+    });
+  }
+
+  /** Resolves after the turn, or the end of the node, in which `condition` became true. */
+  until(condition: () => boolean): Promise<void> {
+    if (condition()) return Promise.resolve();
+    return new Promise((resolve) => {
+      this.#onTurn = () => {
+        if (condition()) resolve();
+      };
+    });
+  }
+
+  propose(requestId: number, text: string): void {
+    const deadlineMs = performance.now() + 60_000;
+    this.loop.push({ kind: "propose", requestId, payload: line(text), deadlineMs });
+  }
+}
+
+const voteRequest = (term: number) => ({
+  kind: "message" as const,
+  from: "n2" as NodeId,
+  message: {
+    type: "vote_request" as const,
+    term: term as Term,
+    last: POSITION_ZERO,
+    transfer: true,
+  },
+});
+
+Deno.test("a node sends its vote only after the vote is durable", async () => {
+  const harness = new Harness(["n1", "n2", "n3"]);
+  harness.loop.push(voteRequest(3));
+  await harness.disk.asked(1);
+  assertEquals(harness.sent, []);
+  assertEquals(harness.disk.batches[0]!.hardState, { term: 3 as Term, votedFor: "n2" as NodeId });
+  harness.disk.finish(0);
+  await harness.until(() => harness.sent.length === 1);
+  assertEquals(harness.sent[0], { type: "vote_response", term: 3 as Term, granted: true });
+  await harness.loop.stop();
+});
+
+Deno.test("inputs that arrive during a sync are one batch", async () => {
+  const harness = new Harness(["n1"]);
+  harness.loop.push({ kind: "tick" });
+  await harness.disk.asked(1);
+  // Its vote for itself; then it leads, and writes its first entry.
+  harness.disk.finish(0);
+  await harness.disk.asked(2);
+  for (let requestId = 1; requestId <= 50; requestId++) harness.propose(requestId, "x");
+  await harness.until(() => true);
+  harness.disk.finish(1);
+  await harness.disk.asked(3);
+  assertEquals(harness.disk.batches.map(({ entries }) => entries.length), [0, 1, 50]);
+  assertEquals(harness.replies, []);
+  harness.disk.finish(2);
+  await harness.until(() => harness.replies.length === 50);
+  assert(harness.replies.every((reply) => reply.kind === "applied"));
+  await harness.loop.stop();
+});
+
+Deno.test("entries that take long are applied in turns of their own", async () => {
+  const machine = new JournalMachine();
+  const apply = machine.apply.bind(machine);
+  machine.apply = (entry) => {
+    for (const endMs = performance.now() + BUDGET_MS; performance.now() <= endMs;);
+    return apply(entry);
+  };
+  const harness = new Harness(["n1"], machine);
+  harness.loop.push({ kind: "tick" });
+  await harness.disk.asked(1);
+  harness.disk.finish(0);
+  await harness.disk.asked(2);
+  for (const requestId of [1, 2, 3]) harness.propose(requestId, "x");
+  harness.disk.finish(1);
+  await harness.disk.asked(3);
+  harness.disk.finish(2);
+  const counts = new Set<number>();
+  await harness.until(() => counts.add(harness.replies.length).has(3));
+  await harness.loop.stop();
+  assertEquals([...counts], [0, 1, 2, 3]);
+});
+
+Deno.test("a failed write ends the node, and it sends nothing that depends on the write", async () => {
+  const harness = new Harness(["n1", "n2", "n3"]);
+  harness.loop.push(voteRequest(3));
+  await harness.disk.asked(1);
+  harness.disk.fail(0, new Error("EIO"));
+  await harness.until(() => harness.fatal.length + harness.sent.length > 0);
+  harness.loop.push(voteRequest(4));
+  await harness.loop.stop();
+  assertEquals(harness.sent, []);
+  assertEquals(harness.fatal.map(String), ["Error: EIO"]);
+});
+
+Deno.test("a write to a full disk is repeated, and the node acknowledges nothing meanwhile", async () => {
+  const harness = new Harness(["n1", "n2", "n3"]);
+  harness.loop.push(voteRequest(3));
+  await harness.disk.asked(1);
+  harness.disk.fail(0, new StorageFullError("No room"));
+  await harness.disk.asked(2);
+  assertEquals(harness.sent, []);
+  assertEquals(harness.disk.batches[1], harness.disk.batches[0]);
+  harness.disk.finish(1);
+  await harness.until(() => harness.sent.length === 1);
+  assertEquals(harness.fatal, []);
+  await harness.loop.stop();
+});
+
+Deno.test("a node whose state differs from all others reports it to them and ends", async () => {
+  const harness = new Harness(["n1", "n2", "n3"]);
+  for (const peer of ["n2", "n3"] as NodeId[]) harness.loop.push({ kind: "peer_up", peer });
+  for (const from of ["n2", "n3"] as NodeId[]) {
+    const message = {
+      type: "state_hash",
+      index: 0 as LogIndex,
+      hash: "another",
+      asks: false,
+    } as const;
+    harness.loop.push({ kind: "message", from, message });
+  }
+  await harness.until(() => harness.fatal.length > 0);
+  await harness.loop.stop();
+  assert(harness.fatal[0] instanceof StateDivergedError);
+  assertEquals(harness.sent.map(({ type }) => type), ["state_hash", "state_hash"]);
+});
+
+Deno.test("a snapshot is urgent on a full disk, since writes wait for it", async () => {
+  const harness = new Harness(["n1", "n2", "n3"]);
+  const { loop } = harness;
+  loop.push({ kind: "take_snapshot", requestId: 1, deadlineMs: performance.now() + 60_000 });
+  await harness.until(() => harness.isUrgent !== null);
+  assertEquals(harness.isUrgent?.(), false);
+  for (const isShort of [true, false]) {
+    let turns = 0;
+    loop.push({ kind: "disk_room", isShort });
+    await harness.until(() => turns++ > 0);
+    assertEquals(harness.isUrgent?.(), isShort);
+  }
+  void loop.stop();
+});

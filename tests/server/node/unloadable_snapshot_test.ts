@@ -1,0 +1,187 @@
+// Snapshots whose digest matches and whose state does not load, as a faulty writer would leave them.
+
+import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { type CommandResult, KvStateMachine } from "@raftkv/core/kv";
+import { defineStateMachine } from "@raftkv/embed";
+import { loadNodeConfig, type NodeEvent, type RunningNode, startMachine } from "@raftkv/server";
+import {
+  DirectoryUnusableError,
+  openStore,
+  readIdentity,
+  UnsupportedFormatError,
+} from "@raftkv/storage";
+import { KvNodeService } from "../../../server/node/kv_node_service.ts";
+import { startReplicated } from "../../../server/node/start_node.ts";
+import { Site } from "../../../tools/harness/site.ts";
+import { raftkv } from "../../cli/fake_surroundings.ts";
+import { joined } from "../../core/kv/apply.ts";
+import { Ports } from "../../../tools/harness/ports.ts";
+import { until } from "../../../tools/harness/until.ts";
+
+const withoutEnd = (state: Uint8Array) => state.subarray(0, -1);
+
+Deno.test("a node whose newest snapshot does not load starts from the older one", async () => {
+  await using site = new Site();
+  await writeTwoSnapshots(site);
+  await rewriteNewest(site.path("n1"), withoutEnd);
+  const before = snapshotsIn(site.path("n1"));
+  const { code, stdout } = await raftkv(["wal", "verify", site.path("n1")]);
+  assertEquals(code, 5);
+  assertStringIncludes(stdout, "Snapshot ends early");
+
+  const client = site.connect(await site.start());
+  for (const key of ["a", "b"]) assertEquals((await client.get(key))?.value, key);
+  assertStringIncludes(errorsOf(site.events), `Cannot load "${before.at(-1)}"`);
+  assertEquals(snapshotsIn(site.path("n1")), before);
+});
+
+Deno.test("a snapshot of a later release is refused, and is no damage", async () => {
+  await using site = new Site();
+  await writeTwoSnapshots(site);
+  await rewriteNewest(site.path("n1"), (state) => state.with(4, 99));
+  const before = snapshotsIn(site.path("n1"));
+  await assertRejects(() => site.start(), UnsupportedFormatError, "Its format is 99");
+  assertEquals(snapshotsIn(site.path("n1")), before);
+  const { stdout } = await raftkv(["wal", "verify", site.path("n1")]);
+  assert(stdout.includes("later release") && !/damaged/i.test(stdout), stdout);
+});
+
+Deno.test("a node keeps no snapshot that would not load, and serves on", async () => {
+  await using site = new Site();
+  let isFaulty = true;
+  const machine = new KvStateMachine();
+  const snapshot = machine.snapshot.bind(machine);
+  machine.snapshot = () => [...snapshot()].slice(0, isFaulty ? -1 : undefined);
+  const node = await startWith(site, machine);
+  await using _ = { [Symbol.asyncDispose]: () => node.close() };
+  const client = site.connect(node);
+  await client.put("a", 1);
+  assertEquals(await takeSnapshot(node), 500);
+  assertStringIncludes(errorsOf(site.events), "Snapshot ends early");
+  assertEquals(snapshotsIn(site.path("n1")), []);
+
+  const { code, stderr } = await raftkv([
+    "snapshot",
+    "save",
+    site.path("snapshot"),
+    "--node",
+    node.url,
+  ]);
+  assertEquals([code, snapshotsIn(site.files.path)], [5, []], stderr);
+
+  await client.put("a", 2);
+  isFaulty = false;
+  assertEquals(await takeSnapshot(node), 200);
+});
+
+Deno.test("a node without a snapshot that loads gets one from its leader", async () => {
+  using ports = new Ports();
+  await using site = new Site();
+  const leader = await site.start();
+  await putAndSave(site, leader);
+  const flags = {
+    data: site.path("n2"),
+    listen: `127.0.0.1:${ports.numbers[0]}`,
+    join: leader.url,
+  };
+  const follower = await site.start(flags);
+  await until("a second voter", () => site.events.some(({ kind }) => kind === "votes"));
+  await follower.close();
+
+  await rewriteNewest(flags.data, withoutEnd);
+  const again = site.connect(await site.start(flags));
+  for (const key of ["a", "b"]) assertEquals((await again.get(key))?.value, key);
+  assert(site.events.some((event) => event.kind === "damaged" && event.isStateLost));
+});
+
+Deno.test("a node that receives a snapshot that does not load asks for a later one", async () => {
+  await using site = new Site();
+  const machine = new KvStateMachine();
+  const snapshot = machine.snapshot.bind(machine);
+  machine.snapshot = () => [...snapshot()].slice(0, -1);
+  // The leader of an earlier release does not check its snapshots.
+  machine.verifier = () => ({ push: () => {}, finish: () => {} });
+  const leader = await startWith(site, machine);
+  await using _ = { [Symbol.asyncDispose]: () => leader.close() };
+  await putAndSave(site, leader);
+  machine.snapshot = snapshot;
+  const follower = await site.start({ data: site.path("n2"), join: leader.url });
+  assertEquals((await site.connect(follower).get("b"))?.value, "b");
+  assertStringIncludes(errorsOf(site.events), "Cannot install a snapshot");
+});
+
+Deno.test("the snapshots of another state machine are sound, and not for the store", async () => {
+  await using site = new Site();
+  await writeTwoSnapshots(site);
+  const counter = defineStateMachine({
+    initial: () => 0,
+    apply: (state: number) => ({ state: state + 1, result: null }),
+    query: (state: number) => state,
+  });
+  const refusal = [DirectoryUnusableError, "another state machine"] as const;
+  await assertRejects(() => startMachine(counter.create(), configOf(site)), ...refusal);
+  await rewriteNewest(site.path("n1"), () => joined([...counter.create().snapshot()]));
+  await assertRejects(() => site.start(), ...refusal);
+  const { code, stdout } = await raftkv(["wal", "verify", site.path("n1")]);
+  assertEquals(code, 0);
+  assertStringIncludes(stdout, "Only its digest is checked");
+});
+
+function configOf(site: Site) {
+  const flags = {
+    listen: "127.0.0.1:0",
+    data: site.path("n1"),
+    "secret-file": site.path("secret"),
+  };
+  return loadNodeConfig({ flags, env: {}, file: null });
+}
+
+function startWith(site: Site, machine: KvStateMachine): Promise<RunningNode> {
+  return startReplicated<CommandResult, KvNodeService>(
+    { machine, createService: (given) => new KvNodeService({ ...given, machine }) },
+    configOf(site),
+    { onEvent: (event) => site.events.push(event) },
+  );
+}
+
+async function takeSnapshot(node: RunningNode): Promise<number> {
+  const response = await fetch(`${node.url}/v1/snapshot?timeout=60s`, { method: "POST" });
+  await response.text();
+  return response.status;
+}
+
+async function putAndSave(site: Site, node: RunningNode): Promise<void> {
+  await using client = site.connect(node);
+  for (const key of ["a", "b"]) {
+    await client.put(key, key);
+    assertEquals(await takeSnapshot(node), 200);
+  }
+}
+
+async function writeTwoSnapshots(site: Site): Promise<void> {
+  const node = await site.start();
+  await putAndSave(site, node);
+  await node.close();
+}
+
+/** Changes the state in the newest snapshot, and gives it the digest that matches. */
+async function rewriteNewest(
+  path: string,
+  change: (state: Uint8Array) => Uint8Array,
+): Promise<void> {
+  const store = await openStore(path, (await readIdentity(path))!);
+  const meta = store.recovered.snapshot!;
+  const state = await store.readSnapshot(meta.last.index, 0, meta.sizeBytes);
+  await store.saveSnapshot(meta, [change(state!)]);
+  await store.close();
+}
+
+function snapshotsIn(path: string): string[] {
+  return Array.from(Deno.readDirSync(path), ({ name }) => name).filter((name) =>
+    name.startsWith("snapshot")
+  ).sort();
+}
+
+function errorsOf(events: readonly NodeEvent[]): string {
+  return events.flatMap((event) => event.kind === "internal_error" ? `${event.error}` : []).join();
+}

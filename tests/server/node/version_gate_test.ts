@@ -1,0 +1,50 @@
+// The moment from which a node refuses older releases.
+
+import { assertEquals } from "@std/assert";
+import { encodeCommand, KvStateMachine } from "@raftkv/core/kv";
+import { type NodeId, POSITION_ZERO } from "@raftkv/core/raft";
+import type { StateMachine } from "@raftkv/core/replica";
+import { VersionGate } from "../../../server/node/version_gate.ts";
+import { batchOf, entryOf } from "../../../storage/testing/fixtures.ts";
+import { JournalMachine } from "../../support/journal_machine.ts";
+
+type Ready = Parameters<VersionGate["onReady"]>[0];
+
+const ENTRY = { ...entryOf(1, 1), payload: encodeCommand({ kind: "set_version", version: 3 }) };
+const NOTHING: Ready = { persist: null, sendNow: [] };
+const WRITTEN: Ready = { ...NOTHING, persist: batchOf([ENTRY]) };
+const RAISED = ["store 3", "links 4"];
+
+function effectsOf(ready: Ready, machine: StateMachine<unknown> = new KvStateMachine()): string[] {
+  const effects: string[] = [];
+  const store = { raiseStateVersion: (version: number) => effects.push(`store ${version}`) };
+  const gate: VersionGate = new VersionGate(
+    { store, machine },
+    () => effects.push(`links ${gate.peerVersionMin}`),
+  );
+  gate.onReady(ready);
+  return effects;
+}
+
+Deno.test("the version rises before its entry is written or sent, and with a snapshot's state", () => {
+  assertEquals(effectsOf(WRITTEN), RAISED);
+  const message = {
+    ...{ type: "append_request", term: ENTRY.term, previous: POSITION_ZERO } as const,
+    ...{ entries: [ENTRY], leaderCommit: POSITION_ZERO.index },
+  };
+  assertEquals(effectsOf({ ...NOTHING, sendNow: [{ to: "n2" as NodeId, message }] }), RAISED);
+  const machine = new KvStateMachine();
+  machine.apply(ENTRY);
+  assertEquals(effectsOf(NOTHING, machine), RAISED);
+});
+
+Deno.test("other commands, and the same bytes for another machine, raise nothing", () => {
+  const payload = encodeCommand({ kind: "maintain", compactRevision: 3 });
+  assertEquals(effectsOf({ ...NOTHING, persist: batchOf([{ ...ENTRY, payload }]) }), []);
+  assertEquals(effectsOf(WRITTEN, new JournalMachine()), []);
+});
+
+Deno.test("a node that restarts refuses older peers before it has applied its log", () => {
+  const parts = { store: { stateVersion: 3 }, machine: new KvStateMachine() };
+  assertEquals(new VersionGate(parts, () => {}).peerVersionMin, 4);
+});

@@ -1,0 +1,172 @@
+// Folders, search, changes and differences, compared with what plain lists say.
+
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import fc from "fast-check";
+import { ApiError, type KeyValueJson } from "@raftkv/core/api";
+import { KEY_FIRST, type KvReader } from "@raftkv/core/kv";
+import { finderOf } from "../../../server/operations/browse/finder.ts";
+import { Scan } from "../../../server/operations/browse/scan.ts";
+import { ANSWERS } from "../../../server/openapi/answers.ts";
+import { appUnderTest, assertFailure } from "../app_under_test.ts";
+
+type Query = Readonly<Record<string, string | number | boolean>>;
+type Write = readonly [key: string, value: string | null];
+
+const text = (minLength: number, maxLength: number) =>
+  fc.string({ unit: fc.constantFrom("a", "/", "0", "é"), minLength, maxLength });
+const writes = fc.array(fc.tuple(text(1, 3), fc.option(text(0, 2), { freq: 3 })), {
+  minLength: 30,
+});
+const revisions = fc.integer({ min: 1, max: 31 });
+const scopes = fc.record({ prefix: text(0, 1), revision: revisions });
+const RUNS = { numRuns: 40 };
+
+/** Makes a revision of each write. Null deletes all keys with that prefix. */
+async function storeAfter(all: readonly Write[]) {
+  const app = appUnderTest();
+  for (const [key, value] of all) {
+    const success = [value === null ? { delete: { prefix: key } } : { put: { key, value } }];
+    await app.request("/v1/txn", { method: "POST", body: JSON.stringify({ success }) });
+  }
+  const get = async (name: string, query: Query) => {
+    const fields = new URLSearchParams(query as Record<string, string>);
+    const answer = await (await app.request(`/v1/${name}?${fields}`)).json();
+    ANSWERS[name]?.parse(answer);
+    return answer;
+  };
+  const list = async (query: Query): Promise<KeyValueJson[]> => (await get("kv", query)).items;
+  const pages = async (name: string, query: Query, position = "startAfter") => {
+    const found = [await get(name, { ...query, limit: 2 })];
+    while (found.at(-1).next !== null) {
+      found.push(await get(name, { ...query, limit: 2, [position]: found.at(-1).next }));
+    }
+    return found;
+  };
+  return { ...app, get, list, pages };
+}
+
+Deno.test("the pages of a folder have each key or its folder once, with exact counts at any revision", () =>
+  fc.assert(
+    fc.asyncProperty(writes, scopes, text(1, 2), async (all, scope, delimiter) => {
+      const store = await storeAfter(all);
+      const keys = await store.list({ ...scope, keysOnly: true });
+      const groups = Map.groupBy(keys, ({ key }) => {
+        const [name, ...rest] = key.slice(scope.prefix.length).split(delimiter);
+        return rest.length === 0 ? null : scope.prefix + name + delimiter;
+      });
+      const pages = await store.pages("folder", { ...scope, delimiter });
+      assertEquals(pages.flatMap(({ items }) => items), groups.get(null) ?? []);
+      groups.delete(null);
+      const folders = [...groups].map(([prefix, { length }]) => ({ prefix, count: length }));
+      assertEquals(pages.flatMap(({ folders }) => folders), folders);
+      for (const { count } of pages) assertEquals(count, keys.length);
+    }),
+    RUNS,
+  ));
+
+Deno.test("a search finds the keys, and on request the values, that contain a text", () =>
+  fc.assert(
+    fc.asyncProperty(writes, scopes, text(1, 2), async (all, scope, contains) => {
+      const store = await storeAfter(all);
+      for (const values of [false, true]) {
+        const expected = (await store.list(scope)).filter(({ key, value }) =>
+          key.includes(contains, scope.prefix.length) || (values && `${value}`.includes(contains))
+        );
+        const pages = await store.pages("search", { ...scope, contains, values });
+        const found = pages.flatMap(({ items }) => items);
+        assertEquals(found, expected.map(({ value: _, ...rest }) => rest));
+      }
+    }),
+    RUNS,
+  ));
+
+Deno.test("a search finds a text that overlaps its own partial matches", () => {
+  const word = (maxLength: number) =>
+    fc.string({ unit: fc.constantFrom("a", "b"), minLength: 1, maxLength, size: "max" });
+  const bytesOf = (each: string) => new TextEncoder().encode(each);
+  fc.assert(
+    fc.property(
+      word(60),
+      word(8),
+      (value, part) => finderOf(bytesOf(part))(bytesOf(value)) === value.includes(part),
+    ),
+    { examples: [["aabaaabaaaa", "aabaaaa"]] },
+  );
+});
+
+Deno.test("a search ends in time if its text nearly matches everywhere", async () => {
+  const store = await storeAfter([..."abcd"].map((key) => [key, "0".repeat(1_000_000)]));
+  const query = { contains: `${"0".repeat(2_000)}1`, values: true, timeout: 2_000 };
+  assertEquals((await store.get("search", query)).items, []);
+});
+
+Deno.test("a page may follow a key of Deno KV that is longer than other keys", async () => {
+  const store = await storeAfter([["b", ""]]);
+  const startAfter = "a".repeat(3_000);
+  assertEquals((await store.get("folder", { startAfter })).items.length, 1);
+  assertEquals((await store.get("search", { startAfter, contains: "b" })).items.length, 1);
+});
+
+Deno.test("a difference names each key once that two lists disagree on", () =>
+  fc.assert(
+    fc.asyncProperty(writes, scopes, revisions, async (all, { prefix, revision: one }, other) => {
+      const store = await storeAfter(all);
+      const [from, revision] = [Math.min(one, other), Math.max(one, other)];
+      const at = async (revision: number) =>
+        new Map((await store.list({ prefix, revision })).map((kv) => [kv.key, kv.modRevision]));
+      const [first, last] = [await at(from), await at(revision)];
+      const changes = [...new Set([...first.keys(), ...last.keys()])].sort()
+        .map((key) => ({ key, before: first.get(key) ?? 0, after: last.get(key) ?? 0 }))
+        .filter(({ before, after }) => before !== after);
+      const count = changes.length;
+      const query = { prefix, from, revision };
+      assertEquals(await store.get("diff", query), { changes, count, revision });
+      const cut = await store.get("diff", { ...query, limit: 1 });
+      assertEquals([cut.count, cut.changes.length], [count, Math.min(1, count)]);
+    }),
+    RUNS,
+  ));
+
+Deno.test("changes come newest first, as far back as the history goes", async () => {
+  const store = await storeAfter([["a", ""], ["a", ""], ["b", ""], ["a/", ""], ["a", null]]);
+  await store.request("/v1/compact", { method: "POST", body: `{"revision":2}` });
+  const pages = await store.pages("changes", { prefix: "a" }, "revision");
+  const deleted = [{ key: "a", before: 3, after: 0 }, { key: "a/", before: 5, after: 0 }];
+  assertEquals(pages.flatMap(({ revisions }) => revisions), [
+    { revision: 6, count: 2, changes: deleted },
+    { revision: 5, count: 1, changes: [{ key: "a/", before: 0, after: 5 }] },
+    { revision: 3, count: 1, changes: [{ key: "a", before: 2, after: 3 }] },
+  ]);
+});
+
+Deno.test("a scan with a bad field says what is wrong", async () => {
+  const { request } = await storeAfter([["a", ""], ["a", ""]]);
+  await request("/v1/compact", { method: "POST", body: `{"revision":2}` });
+  const messages = {
+    "folder?delimiter=": /delimiter has at least one character/,
+    "search": /contains is missing/,
+    "diff": /from is missing/,
+    "diff?from=3&revision=2": /3 is after 2/,
+  };
+  for (const [path, message] of Object.entries(messages)) {
+    const { error } = await assertFailure(await request(`/v1/${path}`), 400, "invalid_argument");
+    assertMatch(error.message, message);
+  }
+  await assertFailure(await request("/v1/folder?revision=9"), 400, "future_revision");
+  await assertFailure(await request("/v1/diff?from=1"), 410, "compacted", ["compactRevision"]);
+});
+
+Deno.test("a scan lets others work, and ends at its timeout or at a compaction", async () => {
+  const { service } = appUnderTest();
+  const reader = await new Promise<KvReader>((resolve, reject) =>
+    service.readThen({ consistency: "stale" }, { timeoutMs: 1 }, { resolve, reject })
+  );
+  const to = Number.MAX_SAFE_INTEGER;
+  const history = { revision: to, compactRevision: 0, eventsAt: () => [].values() };
+  const endless = (timeoutMs: number) =>
+    new Scan(reader, history, { timeoutMs })
+      .revisions({ start: KEY_FIRST, end: null }, { from: 0, to }).next();
+  assert((await assertRejects(() => endless(1), ApiError)).code === "timeout");
+  setTimeout(() => history.compactRevision = to);
+  assert((await assertRejects(() => endless(60_000), ApiError)).code === "compacted");
+});

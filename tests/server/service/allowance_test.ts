@@ -1,0 +1,113 @@
+// Large requests wait for room in the budget of a node, which follows its memory.
+
+import { assert, assertEquals, assertThrows } from "@std/assert";
+import { loadNodeConfig } from "../../../server/config/config.ts";
+import {
+  allowanceWithin,
+  quotaWithin,
+  residentBytesMaxOf,
+} from "../../../server/config/memory_limits.ts";
+import type { HttpRequest } from "../../../server/http/message.ts";
+import { ByteBudget, type Reservation } from "../../../server/service/byte_budget.ts";
+import { until } from "../../../tools/harness/until.ts";
+import { ok } from "../../../tools/harness/raw_http.ts";
+import { connect, withNode } from "../ws_client.ts";
+
+const MIB = 2 ** 20;
+const VALUE_BYTES = 1_000_000;
+const CLIENTS = 20;
+
+class CountingBudget extends ByteBudget {
+  reservations = 0;
+
+  override reserve(): Reservation {
+    this.reservations++;
+    return super.reserve();
+  }
+}
+
+/** Each returns the failure of a put, if any. */
+const PUTS = {
+  "HTTP/1.1": async (url: string, value: string) => {
+    const init = { method: "PUT", body: JSON.stringify({ value }) };
+    return (await (await fetch(`${url}/v1/kv/a`, init)).json()).error;
+  },
+  "WebSocket": async (url: string, value: string) => {
+    await using client = await connect(url);
+    return (await client.ask({ op: "put", key: "a", value })).error;
+  },
+};
+
+for (const [name, put] of Object.entries(PUTS)) {
+  Deno.test(`${name}: a burst above the budget waits unread, and small writes pass it`, async () => {
+    const budget = new CountingBudget(16 * MIB);
+    await withNode(async ({ url, service }) => {
+      service.budget = budget;
+      const propose = service.proposeThen.bind(service);
+      const held: Parameters<typeof propose>[] = [];
+      service.proposeThen = (...call) => void held.push(call);
+      const puts = Array.from({ length: CLIENTS }, () => put(url, "v".repeat(VALUE_BYTES)));
+      await until(
+        "half of the budget to be in work",
+        () => budget.reservations === CLIENTS && held.length * VALUE_BYTES > budget.sizeBytes / 2,
+      );
+      service.proposeThen = propose;
+      assertEquals(await put(url, "small"), undefined);
+      const readBytes = (held.length + service.proposals.length - 1) * VALUE_BYTES;
+      assert(readBytes <= budget.sizeBytes, `${readBytes} bytes were read`);
+      assert(!budget.maybeTake(budget.sizeBytes / 2), "The writes in work do not count");
+      for (const call of held) propose(...call);
+      assertEquals(new Set(await Promise.all(puts)), new Set([undefined]));
+    }, { listener: { budget } });
+    assertEquals([budget.maybeTake(budget.sizeBytes), budget.maybeTake(1)], [true, false]);
+  });
+}
+
+Deno.test("a reservation lapses for the next, and one that has ended takes nothing", async () => {
+  const budget = new ByteBudget(2 * MIB);
+  const [stalled, left, next] = [budget.reserve(), budget.reserve(), budget.reserve()];
+  left.end();
+  await Promise.all([left.ready, next.ready]);
+  for (const each of [stalled, left, next]) each.end();
+  assertEquals([budget.maybeTake(2 * MIB), budget.maybeTake(1)], [true, false]);
+});
+
+Deno.test("an idle connection keeps no body", async () => {
+  const requests: HttpRequest[] = [];
+  const handle = (request: HttpRequest) => ok(`${requests.push(request)}`);
+  await withNode(async ({ url }) => {
+    await PUTS["HTTP/1.1"](url, "v".repeat(VALUE_BYTES));
+    assertEquals(requests.map(({ body }) => body.length), [0]);
+  }, { listener: { handle } });
+});
+
+Deno.test("a full store and a burst fit into the memory together", () => {
+  for (
+    const [memoryMiB, allowanceMiB] of [[512, 16], [2_048, 64], [6_656, 256], [
+      65_536,
+      256,
+    ]] as const
+  ) {
+    const memoryBytes = memoryMiB * MIB;
+    assertEquals(allowanceWithin(memoryBytes), allowanceMiB * MIB);
+    const quotaBytes = quotaWithin({ memoryBytes, heapBytes: Infinity });
+    assertEquals(residentBytesMaxOf(quotaBytes, allowanceMiB * MIB), memoryBytes);
+  }
+});
+
+Deno.test("the sizes of memory take binary units", () => {
+  const load = (flags: Record<string, string>) => loadNodeConfig({ flags, env: {}, file: null });
+  const config = load({
+    "memory-bytes": "2GiB",
+    "quota-bytes": "64MiB",
+    "history-bytes-max": "1KiB",
+  });
+  assertEquals([config.memoryBytes, config.quotaBytes, config.historyBytesMax], [
+    2 ** 31,
+    2 ** 26,
+    1_024,
+  ]);
+  for (const size of ["64MB", "1.5GiB", "MiB", "-1GiB", "1KiB", "9TiB"]) {
+    assertThrows(() => load({ "quota-bytes": size }), Error, "KiB, MiB, GiB or TiB");
+  }
+});

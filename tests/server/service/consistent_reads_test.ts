@@ -1,0 +1,193 @@
+import { assert, assertEquals } from "@std/assert";
+import { ApiError } from "@raftkv/core/api";
+import { type KvReader, KvStateMachine } from "@raftkv/core/kv";
+import type { ReadProof } from "@raftkv/core/raft";
+import type { ReadMode, ReadTimings } from "@raftkv/core/replica";
+import { MachineFeed } from "../../../server/service/revision_feed.ts";
+import { ConsistentReads } from "../../../server/service/consistent_reads.ts";
+import type {
+  Callbacks,
+  CallOptions,
+  ReadConsistency,
+} from "../../../server/service/kv_service.ts";
+import type { ResponseInfo } from "../../../server/service/response_info.ts";
+import { Log, put } from "../../core/kv/apply.ts";
+
+/** The reads of a node whose leader answers by hand. */
+class Desk {
+  nowMs = 1_000;
+  /** The time that a response takes. */
+  responseMs = 0;
+  isStopping = false;
+  isStateLost = false;
+  readonly asked: { readonly mode: ReadMode; readonly settle: Callbacks<ReadTimings> }[] = [];
+  readonly #machine = new KvStateMachine();
+  readonly #log = new Log();
+  readonly #feed = new MachineFeed(this.#machine);
+  readonly #reads = new ConsistentReads({
+    reader: this.#machine,
+    events: this.#feed,
+    isStopping: () => this.isStopping,
+    isStateLost: () => this.isStateLost,
+    nowMs: () => this.nowMs,
+    readIndex: (mode, _options, settle) => this.asked.push({ mode, settle }),
+  });
+
+  read(freshness: ReadConsistency, options: Partial<CallOptions> = {}) {
+    const end: { revision?: number; served?: ResponseInfo; code?: string } = {};
+    const settled = new Promise<typeof end>((resolve) => {
+      this.#reads.readThen(freshness, { timeoutMs: 50, ...options }, {
+        resolve: ({ revision }: KvReader, served) => {
+          this.nowMs += this.responseMs;
+          resolve(Object.assign(end, { revision, served }));
+        },
+        reject: (thrown) => {
+          assert(thrown instanceof ApiError);
+          resolve(Object.assign(end, { code: thrown.code }));
+        },
+      });
+    });
+    return { end, settled };
+  }
+
+  /** The leader answers the open question, asked now, and the node has come there. */
+  grant(proof: ReadProof = "quorum"): void {
+    const { nowMs } = this;
+    this.asked.shift()!.settle.resolve({ askedAtMs: nowMs, grantedAtMs: nowMs, proof });
+  }
+
+  refuse(code: "no_leader" | "timeout" | "stopping"): void {
+    this.asked.shift()!.settle.reject(new ApiError(code));
+  }
+
+  write(): void {
+    this.#log.commit(this.#machine, put("a", "1"));
+    this.#feed.onTurn();
+  }
+
+  stop(): void {
+    this.isStopping = true;
+    this.#feed.stop();
+  }
+}
+
+const STALE = { consistency: "stale" } as const;
+
+Deno.test("a stale read without a bound sends no request, and its age is unknown at first", () => {
+  const desk = new Desk();
+  assertEquals(desk.read(STALE).end, { revision: 1, served: { consistency: "stale" } });
+  assertEquals(desk.asked, []);
+});
+
+Deno.test("reads wait after a long response, and no longer than their timeout", async () => {
+  const desk = new Desk();
+  desk.responseMs = 60;
+  const reads = [desk.read(STALE), desk.read(STALE), desk.read(STALE)];
+  assertEquals(reads.map(({ end }) => end.revision), [1, undefined, undefined]);
+  const ends = await Promise.all(reads.map(({ settled }) => settled));
+  assertEquals(ends.map(({ code }) => code), [undefined, undefined, "overloaded"]);
+});
+
+Deno.test("a stale read returns the time since the last read index", () => {
+  const desk = new Desk();
+  desk.read({ consistency: "linearizable" });
+  desk.grant();
+  desk.nowMs += 250;
+  assertEquals(desk.read(STALE).end.served, { consistency: "stale", stalenessMs: 250 });
+});
+
+Deno.test("a stale read with a bound is served at once while the state is new enough", () => {
+  const desk = new Desk();
+  const bounded = { ...STALE, maxStalenessMs: 300 };
+  const first = desk.read(bounded);
+  // Nothing is known yet: the leader is asked, and what comes of it is more than was asked for.
+  assertEquals([first.end, desk.asked.map(({ mode }) => mode)], [{}, ["linearizable"]]);
+  desk.grant();
+  assertEquals(first.end.served, { consistency: "linearizable" });
+  desk.nowMs += 300;
+  assertEquals(desk.read(bounded).end.served, { consistency: "stale", stalenessMs: 300 });
+  desk.nowMs += 1;
+  assertEquals([desk.read(bounded).end, desk.asked.length], [{}, 1]);
+});
+
+Deno.test("the age counts from the request to the leader, not from its response", () => {
+  const desk = new Desk();
+  desk.read({ consistency: "linearizable" });
+  const { settle } = desk.asked.shift()!;
+  const askedAtMs = desk.nowMs;
+  desk.nowMs += 400;
+  settle.resolve({ askedAtMs, grantedAtMs: desk.nowMs, proof: "quorum" });
+  assertEquals(desk.read(STALE).end.served?.stalenessMs, 400);
+});
+
+Deno.test("a stale read fails with too_stale without a leader; other errors stay as they are", async () => {
+  for (const code of ["no_leader", "timeout", "stopping"] as const) {
+    const desk = new Desk();
+    const { settled } = desk.read({ ...STALE, maxStalenessMs: 300 });
+    desk.refuse(code);
+    assertEquals((await settled).code, code === "stopping" ? code : "too_stale");
+  }
+});
+
+Deno.test("a node that lost its state refuses stale reads, but not those with a read index", async () => {
+  const desk = new Desk();
+  desk.isStateLost = true;
+  assertEquals((await desk.read(STALE).settled).code, "no_leader");
+  assertEquals((await desk.read({ ...STALE, minRevision: 2 }).settled).code, "no_leader");
+  const bounded = desk.read({ ...STALE, maxStalenessMs: 300 });
+  assertEquals([bounded.end, desk.asked.length], [{}, 1]);
+  desk.isStateLost = false;
+  assertEquals(desk.read(STALE).end.served, { consistency: "stale" });
+});
+
+Deno.test("a lease read returns the consistency that the leader confirmed", () => {
+  for (const [proof, consistency] of [["lease", "lease"], ["quorum", "linearizable"]] as const) {
+    const desk = new Desk();
+    const { end } = desk.read({ consistency: "lease" });
+    assertEquals(desk.asked[0]?.mode, "lease");
+    desk.grant(proof);
+    assertEquals(end.served, { consistency });
+  }
+});
+
+for (const consistency of ["stale", "linearizable"] as const) {
+  Deno.test(`a ${consistency} read waits for its minRevision`, async () => {
+    const desk = new Desk();
+    const { end, settled } = desk.read({ consistency, minRevision: 3 }, { timeoutMs: 60_000 });
+    if (consistency === "linearizable") desk.grant();
+    desk.write();
+    assertEquals(end, {});
+    desk.write();
+    assertEquals((await settled).revision, 3);
+    assertEquals(desk.read({ ...STALE, minRevision: 3 }).end.revision, 3);
+  });
+}
+
+Deno.test("a read fails with revision_not_reached after its time limit", async () => {
+  const desk = new Desk();
+  const { settled } = desk.read({ ...STALE, minRevision: 2 }, { timeoutMs: 1 });
+  assertEquals((await settled).code, "revision_not_reached");
+});
+
+Deno.test("a stopping node ends reads that wait for a revision", async () => {
+  const desk = new Desk();
+  const { settled } = desk.read({ ...STALE, minRevision: 2 }, { timeoutMs: 60_000 });
+  desk.stop();
+  assertEquals((await settled).code, "stopping");
+});
+
+Deno.test("a read returns timings only if they were requested", () => {
+  const desk = new Desk();
+  const { end } = desk.read({ consistency: "linearizable" }, { explain: true });
+  const { settle } = desk.asked.shift()!;
+  desk.nowMs += 1;
+  const askedAtMs = desk.nowMs;
+  desk.nowMs += 5;
+  settle.resolve({ askedAtMs, grantedAtMs: askedAtMs + 2, proof: "quorum" });
+  assertEquals(end.served?.spans, [
+    { name: "queue", ms: 1 },
+    { name: "leader", ms: 2 },
+    { name: "apply", ms: 3 },
+    { name: "total", ms: 6 },
+  ]);
+});

@@ -1,0 +1,99 @@
+import { assertEquals } from "@std/assert";
+import { type QueuedWrite, WINDOW_COST, WriteQueue } from "../../../server/service/write_queue.ts";
+
+/** A queue of numbered writes. Those of one number are copies. */
+class Subject {
+  nowMs = 0;
+  readonly replica = { term: 1, leaderId: "n1" as string | null };
+  readonly proposed: number[] = [];
+  readonly rejected: string[] = [];
+  readonly ends: (() => void)[] = [];
+  readonly queue = new WriteQueue({
+    replica: this.replica,
+    nowMs: () => this.nowMs,
+    copies: { hashOf: ([id]) => id || null, isCopy: () => true },
+  });
+
+  add(ids: readonly number[], write: Partial<QueuedWrite> = {}): void {
+    for (const id of ids) {
+      this.queue.add({
+        ...{ payload: Uint8Array.of(id), cost: WINDOW_COST, client: undefined, deadlineMs: 100 },
+        propose: (onEnd) => {
+          this.proposed.push(id);
+          this.ends.push(onEnd);
+        },
+        reject: ({ code, outcome }) => this.rejected.push(`${id} ${code} ${outcome}`),
+        ...write,
+      });
+    }
+  }
+}
+
+Deno.test("clients share the log by cost, and each keeps its order", () => {
+  const [subject, client] = [new Subject(), { pendingBytes: 0 }];
+  subject.add([1, 2, 3], { client });
+  assertEquals([client, { ...client }, undefined].map((each) => subject.queue.passes(1, each)), [
+    false,
+    true,
+    true,
+  ]);
+  subject.add([4], { client, cost: 1 });
+  subject.add([5]);
+  subject.add([6], { cost: 100 });
+  assertEquals(subject.proposed, [1]);
+  for (const end of subject.ends) end();
+  assertEquals([subject.proposed, subject.queue.passes(1, client)], [[1, 6, 2, 5, 3, 4], true]);
+});
+
+Deno.test("cheap writes of a client with a megabyte of them under way take their turn", () => {
+  assertEquals(new Subject().queue.passes(1, { pendingBytes: 1_000_000 }), false);
+});
+
+Deno.test("a copy is proposed while its original is pending", () => {
+  const subject = new Subject();
+  subject.add([1, 2, 3, 1, 2]);
+  assertEquals(subject.proposed, [1, 1]);
+  subject.ends[0]!();
+  assertEquals(subject.proposed, [1, 1, 2, 2]);
+});
+
+Deno.test("a write that waits too long, or at a node that stops, is never proposed", () => {
+  const subject = new Subject();
+  for (const id of [1, 2, 3, 4]) subject.add([id], { deadlineMs: id });
+  subject.nowMs = 2;
+  subject.queue.advance();
+  [subject.nowMs, subject.replica.leaderId] = [3, null];
+  subject.queue.advance();
+  subject.queue.stop();
+  subject.ends[0]!();
+  assertEquals(subject.proposed, [1]);
+  assertEquals(subject.rejected, [
+    "2 overloaded not_applied",
+    "3 no_leader not_applied",
+    "4 stopping not_applied",
+  ]);
+});
+
+Deno.test("a write that an earlier leader has left unanswered holds up no other", () => {
+  const subject = new Subject();
+  subject.add([1, 2, 3]);
+  subject.replica.term++;
+  subject.queue.advance();
+  subject.ends[0]!();
+  assertEquals(subject.proposed, [1, 2]);
+});
+
+Deno.test("at most 64 MiB of writes wait", () => {
+  const subject = new Subject();
+  subject.add([...Array(66).keys()], { payload: new Uint8Array(1_048_576) });
+  assertEquals(subject.rejected, ["65 overloaded not_applied"]);
+});
+
+Deno.test("a client passes with fewer writes under way while others wait", () => {
+  const subject = new Subject();
+  const passing = () =>
+    [1_000, 100_000].map((pendingBytes) => subject.queue.passes(1, { pendingBytes }));
+  assertEquals(passing(), [true, true]);
+  subject.add([1, 2]);
+  assertEquals(passing(), [true, false]);
+});

@@ -1,0 +1,109 @@
+// Large frames are read by slices: what comes after one keeps its place, and waits within bounds.
+
+import { assert, assertEquals } from "@std/assert";
+import { Incoming, type IncomingOptions } from "../../../server/websocket/incoming.ts";
+import { WEBSOCKET_LIMITS } from "../../../server/websocket/limits.ts";
+import { connect, resultOf, rule } from "../ws_client.ts";
+import { scheduler } from "../../../server/scheduler.ts";
+import { ByteBudget } from "../../../server/service/byte_budget.ts";
+
+const LARGE = `[${"1,".repeat(400_000)}1]`;
+
+/** Frames of which a call within a call for each would be more than fits on a stack. */
+const FLOOD = 10_000;
+
+rule("frames are read in their order, however large one is", async ({ url, service }) => {
+  await using client = await connect(url);
+  client.send(`{"id":1,"op":"put","key":"large","value":${LARGE}}`);
+  client.send('{"id":2,"op":"put","key":"small","value":1}');
+  client.send(`{"id":3,"op":"put","key":"large","value":${LARGE.slice(0, -1)}}`);
+  client.send('{"id":4,"op":"put","key":"small","value":2}');
+  const answers = [await client.next(), await client.next(), await client.next()];
+  const last = await client.next();
+  assertEquals(resultOf(answers[0]!).revision, 2);
+  assertEquals(resultOf(answers[1]!).revision, 3);
+  assertEquals([answers[2]?.id, answers[2]?.error.code], [null, "invalid_json"]);
+  assertEquals(resultOf(last).revision, 4);
+  assertEquals(service.proposals.length, 3);
+});
+
+rule("a request of too many parts is refused under its own id", async ({ url, service }) => {
+  await using client = await connect(url);
+  const many = `[${"{},".repeat(5_000)}{}]`;
+  client.send(
+    `[{"id":1,"op":"txn","success":${many}},{"id":2,"op":"put","key":"a","value":${many}}]`,
+  );
+  const [first, second] = [await client.next(), await client.next()];
+  assertEquals([first?.id, first?.error.code], [1, "too_many_operations"]);
+  assertEquals([second?.id, resultOf(second).key], [2, "a"]);
+  client.send(`{"id":3,"op":"put","key":"a","value":1,"x":${many}}`);
+  const third = await client.next();
+  assertEquals([third?.id, third?.error.code], [3, "invalid_body"]);
+  assertEquals(service.proposals.length, 1);
+});
+
+rule("many large writes at once are each answered, and the socket stays", async ({ url }) => {
+  await using client = await connect(url);
+  const ids = Array.from({ length: 12 }, (_, at) => at + 1);
+  for (const id of ids) client.send(`{"id":${id},"op":"put","key":"a","value":${LARGE}}`);
+  const answered: unknown[] = [];
+  for (const _ of ids) answered.push((await client.next())?.id);
+  assertEquals(answered.toSorted((a, b) => Number(a) - Number(b)), ids);
+}, { limits: { ...WEBSOCKET_LIMITS, requestBytesMax: 4_000_000 } });
+
+rule("a client that sends faster than the node parses is slowed down", async ({ url }) => {
+  await using client = await connect(url);
+  for (let id = 0; id < 8; id++) client.send(`{"id":${id},"op":"put","key":"a","value":${LARGE}}`);
+  for (let id = 0; id < 8; id++) assertEquals((await client.next()).id, id);
+}, { limits: { ...WEBSOCKET_LIMITS, requestBytesMax: 1_000_000 } });
+
+rule("a node without memory for a large frame serves small ones", async ({ url, service }) => {
+  service.budget = new ByteBudget(LARGE.length);
+  await using client = await connect(url);
+  client.send(`{"id":1,"op":"put","key":"a","value":${LARGE}}`);
+  assertEquals((await client.closed).code, 1013);
+  assert(service.budget.maybeTake(LARGE.length));
+  await using next = await connect(url);
+  resultOf(await next.ask({ op: "put", key: "a", value: 1 }));
+});
+
+function incomingWith(options: Partial<IncomingOptions>): Incoming {
+  const handlers = { onMessage: () => {}, onUnreadable: () => {}, onDrained: () => {} };
+  return new Incoming({
+    budget: new ByteBudget(),
+    frameMessagesMax: 1_024,
+    ...handlers,
+    ...options,
+  });
+}
+
+Deno.test("what waits is let go with its client", async () => {
+  const read: unknown[] = [];
+  const budget = new ByteBudget(1_000_000);
+  const incoming = incomingWith({ budget, onMessage: (message) => read.push(message) });
+  for (const frame of ["1", `{"value":${LARGE}}`, "2"]) assert(incoming.maybePush(frame));
+  assert(incoming.waitingUnits > 0);
+  incoming.end();
+  await scheduler.pause();
+  assertEquals([read, incoming.waitingUnits], [[1], 0]);
+  assertEquals([budget.maybeTake(1_000_000), budget.maybeTake(1)], [true, false]);
+});
+
+Deno.test("frames without anything in them count while they wait", () => {
+  const incoming = incomingWith({});
+  incoming.maybePush(`{"value":${LARGE}}`);
+  const before = incoming.waitingUnits;
+  for (let left = 0; left < 100; left++) incoming.maybePush("");
+  assert(incoming.waitingUnits - before >= 100 * 64);
+  incoming.end();
+});
+
+Deno.test("a flood of small frames behind a large one is read to its end", async () => {
+  let count = 0;
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const incoming = incomingWith({ onMessage: () => count++, onDrained: resolve });
+  incoming.maybePush(`{"value":${LARGE}}`);
+  for (let left = 0; left < FLOOD; left++) incoming.maybePush("{}");
+  await promise;
+  assertEquals([count, incoming.waitingUnits], [FLOOD + 1, 0]);
+});

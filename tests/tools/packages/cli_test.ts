@@ -1,0 +1,100 @@
+/**
+ * The command line for users who have Deno and no checkout.
+ *
+ * @module
+ */
+
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { V8_FLAGS } from "../../../cli/program.ts";
+import { describeMissingRuntime } from "../../../tools/compile/missing_runtime.ts";
+import { CLIENT, EMBEDDED } from "../../../tools/harness/install/programs.ts";
+import { LocalJsr } from "../../../tools/harness/install/local_jsr.ts";
+import { Shell } from "../../../tools/harness/install/shell.ts";
+
+const ROOT = new URL("../../../", import.meta.url);
+
+Deno.test("a release on JSR serves as command line, embedded node and client", async () => {
+  await using jsr = new LocalJsr();
+  jsr.addLinks();
+  await releaseInTwoAttempts(jsr);
+  const home = await Deno.makeTempDir({ prefix: "raftkv_home_" });
+  try {
+    // The cache holds only packages from npm.
+    await Deno.mkdir(`${home}/cache`);
+    await Deno.symlink(npmCache(), `${home}/cache/npm`);
+    const env = { JSR_URL: jsr.url, DENO_DIR: `${home}/cache`, DENO_INSTALL_ROOT: home };
+    const shell = new Shell(home, env);
+    const { version } = JSON.parse(await Deno.readTextFile(new URL("cli/deno.json", ROOT)));
+
+    for (const name of ["jsr:@raftkv/cli", "jsr:@raftkv/cli/main"]) {
+      const said = await shell.run(`deno run --quiet -A ${name} version`);
+      assertEquals(said, [0, `raftkv ${version}\n`]);
+    }
+    const [code, said] = await shell.run(
+      `deno install -g -A -n raftkv jsr:@raftkv/cli/main --v8-flags=${V8_FLAGS}`,
+    );
+    assertEquals(code, 0, said);
+    const script = await Deno.readTextFile(`${home}/bin/raftkv`);
+    assert(script.split("jsr:")[0]?.includes(V8_FLAGS), script);
+
+    await Deno.writeTextFile(`${home}/main.ts`, EMBEDDED);
+    assertEquals((await shell.run("deno add jsr:@raftkv/raftkv"))[0], 0);
+    assertEquals(await shell.run("deno run --quiet -A main.ts"), [0, "b\n"]);
+    const { specifiers } = JSON.parse(await Deno.readTextFile(`${home}/deno.lock`));
+    const members = Object.keys(specifiers).filter((name) => /@raftkv\/(?!raftkv)/.test(name));
+    assert(
+      members.length > 4 && members.every((name) => name.endsWith(`@${version}`)),
+      `${members}`,
+    );
+
+    await Deno.writeTextFile(`${home}/client.ts`, CLIENT);
+    assertEquals((await shell.run("deno add jsr:@raftkv/client"))[0], 0);
+    await shell.useCluster("bin/raftkv", async (url) => {
+      assertEquals(await shell.run(`deno run --quiet -A client.ts ${url}`), [0, "b\n"]);
+    });
+  } finally {
+    await Deno.remove(home, { recursive: true });
+  }
+});
+
+Deno.test("the bundle starts a cluster by the line that deno task compile shows, in any folder", async () => {
+  const root = await Deno.makeTempDir({ prefix: "raftkv_bundle_" });
+  try {
+    const folder = `${root}/50% of it, #1`;
+    await Deno.mkdir(folder);
+    const bundle = `${folder}/raftkv.js`;
+    const args = ["bundle", "--quiet", "--output", bundle, "cli/main.ts"];
+    const { success, stderr } = await new Deno.Command(Deno.execPath(), { args, cwd: ROOT })
+      .output();
+    assertEquals([success, new TextDecoder().decode(stderr)], [true, ""]);
+    const complaint = "https://deno.example/release/v2/denort-x.zip";
+    const advice = describeMissingRuntime(complaint, { denoDir: "", bundle }) ?? "";
+    await new Shell(folder).useCluster(advice.split("\n").at(-1)?.trim() ?? "");
+  } finally {
+    await Deno.remove(root, { recursive: true });
+  }
+});
+
+/** A release is dry by default, continues where it broke off, and is never made twice. */
+async function releaseInTwoAttempts(jsr: LocalJsr): Promise<void> {
+  async function expect(flags: string, [code, text]: readonly [number, string]): Promise<void> {
+    // `deno task publish` makes the checks.
+    const [found, said] = await jsr.release(`--no-check ${flags}`);
+    assertEquals(found, code, said);
+    assertStringIncludes(said, text);
+  }
+  await expect("", [0, "Would publish @raftkv/raftkv@"]);
+  assertEquals(jsr.published, []);
+  jsr.refused = "client";
+  await expect("--publish", [1, "Continue with --publish --resume"]);
+  jsr.refused = null;
+  await expect("--publish", [1, "Found @raftkv/core@"]);
+  await expect("--publish --resume", [0, "Published @raftkv/raftkv@"]);
+  await expect("--publish --resume", [1, "This version exists"]);
+  assertEquals(jsr.published, [...new Set(jsr.published)]);
+}
+
+function npmCache(): string {
+  const { stdout } = new Deno.Command(Deno.execPath(), { args: ["info", "--json"] }).outputSync();
+  return JSON.parse(new TextDecoder().decode(stdout)).npmCache;
+}

@@ -1,0 +1,25 @@
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { V8_FLAGS } from "../../../cli/program.ts";
+import project from "../../../deno.json" with { type: "json" };
+import { read } from "../../../tools/harness/checkout.ts";
+import { cellOf, WAYS } from "../../../tools/harness/install/ways.ts";
+
+Deno.test("the manual shows the lines that the long tests run", () => {
+  for (const way of WAYS) assertStringIncludes(read("docs/install.md"), cellOf(way));
+});
+
+Deno.test("tasks, image and manual give nodes the same flags of V8", () => {
+  const { raftkv, install, cluster } = project.tasks;
+  for (
+    const text of [raftkv.command, install.command, read("Dockerfile"), read("docs/install.md")]
+  ) {
+    assertEquals(new Set(text.match(/--max-semi-space[\w=,-]+/g)), new Set([V8_FLAGS]));
+  }
+  // A cluster gives them to its nodes only if it may see that this variable has no others.
+  for (const { command } of [raftkv, cluster]) assertStringIncludes(command, ",DENO_V8_FLAGS");
+});
+
+Deno.test("package.json adds nothing to what Deno installs", () => {
+  assertEquals(project.nodeModulesDir, "none");
+  assertEquals(JSON.parse(read("deno.lock")).workspace.packageJson, undefined);
+});

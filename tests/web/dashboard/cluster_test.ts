@@ -1,0 +1,98 @@
+// What the dashboard concludes from the status of a cluster.
+
+import { assertEquals, assertMatch } from "@std/assert";
+import type { NodeStatusJson } from "@raftkv/core/api";
+import { type Cluster, clusterOf, differenceOf } from "../../../web/dashboard/cluster/cluster.ts";
+import { healthOf } from "../../../web/dashboard/cluster/health.ts";
+import { memberChanges } from "../../../web/dashboard/cluster/member_changes.ts";
+import { writeSteps } from "../../../web/dashboard/cluster/write_steps.ts";
+
+/** Returns a cluster that n1 leads, a second after the previous one. Null is a node that is down. */
+function polled(states: readonly (Partial<NodeStatusJson> | null)[], previous?: Cluster): Cluster {
+  const nodes = states.map((state, at): NodeStatusJson => ({
+    ...{ id: `n${at + 1}`, url: "", reachable: state !== null },
+    ...state && { role: at === 0 ? "leader" : "follower", term: 2, leaderId: "n1", ...state },
+  }));
+  const status = { clusterId: "", nodeId: "n1", leaderId: "n1", term: 2, nodes };
+  return clusterOf({ status, members: null, atMs: (previous?.atMs ?? 0) + 1_000 }, previous);
+}
+
+Deno.test("only voters that follow the leader are spare", () => {
+  const cases: [Parameters<typeof polled>[0], RegExp][] = [
+    [[{}], /^Healthy.*no voter to spare/],
+    [[{}, {}, {}, {}], /^Healthy.*lose 1 node/],
+    [[{}, {}, {}, {}, {}], /^Healthy.*lose 2 nodes/],
+    [[{}, {}, {}, {}, null], /^Degraded.*lose 1 node/],
+    [[{}, {}, { role: "learner" }], /no voter to spare/],
+    [[{}, {}, { leaderId: null }], /^Degraded.*no voter to spare/],
+    [[{}, null, null, { role: "learner" }], /^No quorum: n1 reaches 1 of 3/],
+    [[{}, {}, { role: "candidate", term: 3 }], /^No leader/],
+  ];
+  for (const [states, headline] of cases) assertMatch(healthOf(polled(states)).headline, headline);
+});
+
+Deno.test("a follower is behind if it lacks entries of the last poll, and gets a forecast", () => {
+  const at = (...indexes: number[]) =>
+    indexes.map((index) => ({ commitIndex: index, appliedIndex: index }));
+  const before = polled(at(5_000, 4_990, 1_000, 4_000));
+  assertEquals(healthOf(polled(at(6_000, 5_900, 3_000, 4_500), before)).details, [
+    "n3 is 3,000 entries behind and will catch up in about 3 s.",
+    "n4 is 1,500 entries behind and not gaining: if that lasts, check its disk and network.",
+  ]);
+});
+
+Deno.test("the advice for an absent learner names a change that is offered", () => {
+  assertEquals(healthOf(polled([{}, { role: "learner", reachable: false }])).details, [
+    "n2 does not respond: start it, with --join if it is new, or remove it.",
+  ]);
+});
+
+Deno.test("a longer log than the leader's is marked only on a node that does not follow it", () => {
+  const { members, leader } = polled([{ lastIndex: 5 }, { lastIndex: 3 }, { lastIndex: 6 }, {
+    lastIndex: 6,
+    leaderId: null,
+  }, null]);
+  assertEquals(members.map((each) => differenceOf(each, leader, { field: "lastIndex" })), [
+    0,
+    -2,
+    0,
+    1,
+    0,
+  ]);
+});
+
+Deno.test("no change is offered that would cost the quorum, or that needs a node that is down", () => {
+  const cluster = polled([{}, {}, null, { role: "learner" }]);
+  const offered = cluster.members.map((member) =>
+    memberChanges(cluster, member).map(({ verb }) => verb)
+  );
+  assertEquals(offered, [
+    ["Change URL", "Replace"],
+    ["Make leader", "Change URL", "Replace"],
+    ["Change URL", "Replace", "Remove"],
+    ["Promote", "Change URL", "Remove"],
+  ]);
+});
+
+Deno.test("the disks of a write work side by side, between queue and apply", () => {
+  const timing =
+    `queue;dur=1, fsync;dur=2, quorum;dur=3, peer;desc="n3";dur=3, forward;desc="n2";dur=5, total;dur=6`;
+  assertEquals(writeSteps(timing, "n1", { members: ["n1", "n2", "n3"] }).map(Object.values), [
+    ["Queue", 0, 1],
+    ["Disk of leader n2", 1, 2],
+    ["Disk of peer n1", 1, null],
+    ["Disk of peer n3", 1, 3],
+    ["Quorum: committed", 1, 3],
+    ["Apply, forwarding", 4, 2],
+    ["Total at n1", 0, 6],
+  ]);
+});
+
+Deno.test("a store near its quota is a warning, and a full one is bad", () => {
+  const memory = { usedBytes: 7 * 2 ** 20, historyBytes: 0, quotaBytes: 8 * 2 ** 20 };
+  const healths = (["ok", "high", "full"] as const).map((level) =>
+    healthOf({ ...polled([{}]), memory: { ...memory, level } })
+  );
+  assertEquals(healths.map(({ level }) => level), ["good", "warning", "bad"]);
+  assertMatch(healths[1]!.details[0]!, /nearly full, at 7 MiB .* of 8 MiB: delete keys/);
+});

@@ -1,0 +1,39 @@
+/**
+ * A cluster of processes, and a browser with the dashboard of one of its nodes.
+ *
+ * @module
+ */
+
+import { put } from "@raftkv/client";
+import type { BrowserPage } from "../../process/browser_page.ts";
+import type { Cluster } from "../../../tools/harness/cluster.ts";
+import type { ServedNode } from "../../../tools/harness/served_node.ts";
+
+/** The parts that a step of the browser test works with. */
+export interface Scene {
+  readonly cluster: Cluster;
+  /** The node that serves the page. */
+  readonly node: ServedNode;
+  readonly page: BrowserPage;
+  /** Follows a link within the page. */
+  readonly show: (fragment: string) => Promise<unknown>;
+}
+
+/** Steps by name, in their order. */
+export type Steps = Readonly<Record<string, (scene: Scene) => Promise<void>>>;
+
+/** The expression that holds once a dialog has made its change. */
+export const CLOSED = `!document.querySelector("dialog")`;
+
+/** Writes a multiple of 1,000 keys into 200 folders below `many/`. */
+export async function fill({ client }: ServedNode, keys: number): Promise<void> {
+  const write = (first: number) => {
+    const puts = Array.from({ length: 125 }, (_, at) => first + at).map((number) =>
+      put(`many/${100 + number % 200}/${number}`, number)
+    );
+    return client.txn().then(...puts).commit();
+  };
+  for (let first = 0; first < keys; first += 1_000) {
+    await Promise.all(Array.from({ length: 8 }, (_, at) => write(first + 125 * at)));
+  }
+}

@@ -1,0 +1,169 @@
+/**
+ * Steps of the browser test on the pages of keys, changes and leases.
+ *
+ * @module
+ */
+
+import { assertEquals, assertFalse, assertMatch } from "@std/assert";
+import { put } from "@raftkv/client";
+import { hrefOfKey } from "../../../web/dashboard/route.ts";
+import { assertAccessible } from "../../process/accessibility.ts";
+import { until } from "../../../tools/harness/until.ts";
+import { CLOSED, fill, type Steps } from "./scene.ts";
+
+const MARKUP = `<img src=x onerror="document.title='run'">&a=#+%`;
+
+export const STORE_STEPS: Steps = {
+  async "keys and values that look like markup stay text, and appear live"({ node, page, show }) {
+    await page.click("Keys");
+    await page.shows("#folder", /no keys here/);
+    await node.client.txn().then(put(MARKUP, MARKUP), put("\u202egpj.exe", 1)).commit();
+    await page.shows("#folder", /"\\u202egpj\.exe"/);
+    await page.click(MARKUP);
+    await page.shows("#key pre", /img/);
+    assertEquals(await page.textOf("#key pre"), MARKUP);
+    await page.click("Bytes");
+    await page.shows("#key pre", /^3c 69 6d 67/);
+    await assertAccessible(page);
+    await show("changes?from=1");
+    await page.shows("#diff", /\+ <img/);
+    assertFalse(await page.evaluate(`!!document.querySelector("main img")`));
+  },
+
+  async "folders have exact counts and pages, and the keyboard finds a key"({ node, page, show }) {
+    await fill(node, 1_000);
+    await show("keys?prefix=many/");
+    await page.shows("#folder", /1,000 keys in all\s+100\/\s+5 keys/);
+    await page.click("Next page");
+    await page.shows("#folder", /in all\s+200\/[^]*299\/\s+5 keys\s+First page$/);
+    await page.fill("Text in keys or values", "777");
+    await page.press("Enter");
+    await page.shows("#folder", /1 match\s+277\/777/);
+    for (const key of ["Tab", "Tab", "Enter"] as const) await page.press(key);
+    await page.shows("#key pre", /^777$/);
+    await page.waitFor(`document.activeElement.matches("#key h2")`);
+  },
+
+  async "a new key keeps its digits, and is written once if the response is lost"({ node, page }) {
+    await page.click("New key");
+    await page.fill("Key", "app/id");
+    await page.fill("Value", "[12345678901234567890");
+    await page.click("JSON");
+    await page.click("Save");
+    await page.shows("dialog", /The value is not JSON/);
+    await page.fill("Value", "[12345678901234567890]");
+    await page.evaluate(`{
+      const real = fetch;
+      fetch = async (url, init) => {
+        const response = await real(url, init);
+        if (init.method !== "POST") return response;
+        fetch = real;
+        throw new TypeError("lost");
+      };
+    }`);
+    await page.click("Save");
+    await page.click("Repeat safely");
+    await page.shows("#key pre", /^\[\s+12345678901234567890\s+\]$/);
+    assertEquals((await node.client.get("app/id"))?.version, 1);
+  },
+
+  async "an outcome stays unknown after a refused repeat, and an edit ends the repeats"({ page }) {
+    await page.click("Edit");
+    await page.evaluate(`{
+      const real = fetch;
+      const errors = [{ message: "Late." }, { message: "Refused.", outcome: "not_applied" }];
+      fetch = async (url, init) => init.method === "POST" && errors.length > 0
+        ? Response.json({ error: errors.shift() }, { status: 503 })
+        : real(url, init);
+    }`);
+    await page.click("Save");
+    await page.click("Repeat safely");
+    const [notice] = await page.shows("dialog", /Refused.*/);
+    assertMatch(notice, /\. The change may have taken effect\. Repeat safely/);
+    await page.fill("Value", "2");
+    await page.shows("dialog", /may have taken effect\.\s+Cancel/);
+    await page.click("Cancel");
+    await page.waitFor(CLOSED);
+  },
+
+  async "an edit loses against another, and keeps the text and the lease"({ node, page, show }) {
+    const { client } = node;
+    await client.put("app/mode", "first");
+    await show(hrefOfKey("app/mode"));
+    await page.shows("#key pre", /first/);
+    await page.click("Edit");
+    await page.fill("Value", "mine");
+    await client.put("app/mode", "theirs", { ttl: 3_600 });
+    await page.click("Save");
+    await page.shows("dialog", /− first\s+\+ theirs[^]*Nothing was written/);
+    assertMatch(await page.textOf("dialog"), /Lease: none before, \d+ after/);
+    const theirs = await client.get("app/mode");
+    assertEquals(theirs?.value, "theirs");
+    await assertAccessible(page);
+    await page.click("Let my value replace it");
+    await page.click("Save");
+    await page.shows("#key", /mine[^]*of 60 min/);
+    await page.waitFor(CLOSED);
+    assertEquals((await client.get("app/mode"))?.lease, theirs?.lease);
+  },
+
+  async "a deleted key is still in the past, which is read-only"({ node, page }) {
+    const { modRevision } = (await node.client.get("app/mode"))!;
+    await page.click("Delete");
+    await page.shows("dialog", /Delete app\/mode\?/);
+    await page.click("Delete");
+    await page.shows("main", /1 key in all[^]*does not exist/);
+    await page.fill("Revision", `${modRevision}`);
+    await page.shows("main", /read-only[^]*2 keys in all[^]*mine/);
+    for (const name of ["Edit", "Delete", "New key"]) assertFalse(await page.offers(name));
+    await page.click("Changes since");
+    await page.shows("#diff", /1 key differs\.\s+deleted app\/mode\s+− mine/);
+  },
+
+  async "an undo is one transaction, and fails after a later change"({ node: { client }, page }) {
+    const bytes = new Uint8Array([0, 255]);
+    await client.put("app/a", bytes);
+    const { revision } = await client.txn().then(put("app/a", 1), put("app/b", 2)).commit();
+    await page.shows("#revisions li", /changed\s+app\/a\s+created\s+app\/b/);
+    await page.evaluate(`document.querySelector("#revisions li a").click()`);
+    await page.shows("#diff", /− 00 ff\s+\+ 1/);
+    assertMatch(await page.textOf("#diff"), /Stored as: Bytes before, JSON after/);
+    await assertAccessible(page);
+    const undo = async () => {
+      await page.click("Undo");
+      await page.shows("dialog", /2 keys/);
+      await page.click("Undo");
+    };
+    await undo();
+    await page.waitFor(CLOSED);
+    const undone = { revision: revision + 1 };
+    assertEquals((await client.get("app/a", undone))?.value, bytes.toBase64());
+    assertEquals(await client.get("app/b", undone), null);
+    await undo();
+    await page.shows("dialog", /Nothing was written/);
+    await page.press("Escape");
+    await page.waitFor(CLOSED);
+  },
+
+  async "leases count down while nothing is written, and holders have names"({ node, page }) {
+    await using elected = await node.client.elect("a/b", { value: "worker-3", ttl: 3_600 });
+    await node.client.put("cache", "", { ttl: 100 });
+    await page.click("Leases");
+    await page.shows("#locks", new RegExp(`a/b\\s+election\\s+worker-3\\s+${elected.token}\\s+0`));
+    const left = async () => Number((await page.shows("#lease-list", /cache\s+(\d+) s of 100/))[1]);
+    const first = await left();
+    await assertAccessible(page);
+    await until("the lease to run down", async () => await left() < first);
+  },
+
+  async "a paused page has no timer"({ page }) {
+    await page.evaluate(`{
+      const clear = clearInterval;
+      clearInterval = (timer) => clear(globalThis.cleared = timer);
+    }`);
+    await page.click("Live");
+    await page.shows("#summary", /Updates are paused/);
+    await page.waitFor("cleared");
+    await page.click("Live");
+  },
+};

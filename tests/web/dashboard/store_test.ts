@@ -1,0 +1,76 @@
+// Values, links, locks and prefixes as the dashboard reads them.
+
+import { assertEquals, assertThrows } from "@std/assert";
+import fc from "fast-check";
+import {
+  display,
+  draftOf,
+  type Encoding,
+  parseDraft,
+  valueFields,
+} from "../../../web/dashboard/keys/value.ts";
+import { queuesOf } from "../../../web/dashboard/leases/queues.ts";
+import { coveredParts } from "../../../web/dashboard/permissions.ts";
+import { hrefOfKey, parseRoute } from "../../../web/dashboard/route.ts";
+import { appUnderTest } from "../../server/app_under_test.ts";
+
+const stored = (encoding: Encoding) => (text: string) => ({
+  bytes: new TextEncoder().encode(text),
+  encoding,
+});
+
+Deno.test("a value that is edited without a change is stored as it was", async () => {
+  const { put, request } = appUnderTest();
+  const values = fc.oneof(
+    fc.string({ unit: fc.constantFrom(...'a"\\\r\n\t\0\ufeff\u202e') }).map(stored("text")),
+    fc.json().map((json) => `{"b":${json},"1":1e400,"b":12345678901234567890}`).map(stored("json")),
+    fc.uint8Array({ size: "medium" }).map((bytes) => ({ bytes, encoding: "bytes" as const })),
+  );
+  await fc.assert(fc.asyncProperty(values, async (value) => {
+    const { text, encoding } = draftOf(value);
+    // A text area changes line breaks.
+    await put(
+      "/v1/kv/a",
+      `{${valueFields(parseDraft({ text: text.replace(/\r\n?/g, "\n"), encoding }))}}`,
+    );
+    const response = await request("/v1/kv/a", { headers: { accept: "application/octet-stream" } });
+    assertEquals(await response.bytes(), value.bytes);
+    assertEquals(response.headers.get("raftkv-encoding"), value.encoding);
+  }));
+});
+
+Deno.test("a draft that is not of its encoding is refused", () => {
+  for (const text of ["0", "zz"]) {
+    assertThrows(() => parseDraft({ text, encoding: "bytes" }), SyntaxError, "hexadecimal");
+  }
+  assertThrows(() => parseDraft({ text: `1,"ttl":1`, encoding: "json" }), SyntaxError, "not JSON");
+});
+
+Deno.test("characters that reorder a value are shown as escapes", () => {
+  assertEquals(display(stored("text")("a\n\u202eb")), `a\n"\\u202eb"`);
+  assertEquals(display(stored("json")(`["\u202e"]`)), `[\n  "\\u202e"\n]`);
+});
+
+Deno.test("a link carries any key, and a damaged one opens the first page", () => {
+  fc.assert(fc.property(fc.string({ unit: "binary-ascii", minLength: 1 }), (key) => {
+    assertEquals(parseRoute(new URL(hrefOfKey(key), "http://node.test").hash).key, key);
+  }));
+  assertEquals(parseRoute("#constructor?revision=-1&from=%"), parseRoute(""));
+});
+
+Deno.test("the oldest key of a queue holds the lock", () => {
+  const keys = Object.entries({ "a%2F/1": 9, "a%2F/2": 7, "%/3": 8, stray: 2 }).map((
+    [rest, at],
+  ) => (
+    { key: `raftkv/locks/${rest}`, createRevision: at, modRevision: at, version: 1 }
+  ));
+  assertEquals(queuesOf(keys), [
+    { kind: "lock", name: "a/", holder: keys[1]!, waiting: 1 },
+    { kind: "lock", name: "%", holder: keys[2]!, waiting: 0 },
+  ]);
+});
+
+Deno.test("the prefixes of a token are offered without overlap", () => {
+  assertEquals(coveredParts(["b", "a/x/", "a/"], ""), ["a/", "b"]);
+  assertEquals(coveredParts(["b", "a/"], "a/y/"), ["a/y/"]);
+});

@@ -1,0 +1,172 @@
+// The playground in a real browser, served by a node and as a static folder.
+
+import { assert, assertEquals, assertNotEquals } from "@std/assert";
+import { KV, planOf, runSeed } from "@raftkv/sim";
+import { openLink } from "../../../web/playground/play/link.ts";
+import { LESSONS } from "../../../web/playground/scenarios/lessons.ts";
+import { readModule } from "../../../tools/page/page_module.ts";
+import { serveFolder, writeFolder } from "../../../tools/page/static_folder.ts";
+import { failureLines } from "../../../tools/sim/text.ts";
+import { assertAccessible } from "../../process/accessibility.ts";
+import { BrowserPage } from "../../process/browser_page.ts";
+import { Cluster } from "../../../tools/harness/cluster.ts";
+import { isInstalled } from "../../../tools/harness/installed.ts";
+import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+
+const hasBrowser = await isInstalled("chromium");
+if (!hasBrowser) console.log("Without chromium, the playground is not tested in a browser");
+
+/** Each step continues where the one before it ends. */
+const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
+  "the dashboard's what if plays on a model of the cluster": async (page) => {
+    await page.click("What if n2 stops?");
+    await page.fill("Speed", "16");
+    await page.shows("#guide", /What if n2 stops\?.*No acknowledged write is lost/s);
+    await page.shows("#logs", /n1.*n2\s+down.*n3/s);
+  },
+
+  "a newcomer kills the leader and is told why nothing was lost": async (page) => {
+    await page.goto(await page.evaluate("location.origin"));
+    await page.click("Playground");
+    await page.shows("#headline", /^n1 leads term 1\. 2 more nodes may fail/);
+    await page.fill("Speed", "16");
+    await page.click("Write");
+    await page.shows("#requests", /x=2 at n1: acknowledged/);
+    await page.click("Kill the leader");
+    const [, leader] = await page.shows("#headline", /^(n[2-5]) leads term \d+\. 1 more node/);
+    await page.click("Pause");
+    await page.shows("#events", new RegExp(`${leader} leads term \\d+ with the votes of`));
+    await page.shows(
+      "#verdict",
+      /^No acknowledged write is lost\.\s+x=2 was on .* majority.* So n\d has it/,
+    );
+  },
+
+  "the keyboard steps back, and an action there starts a second future": async (page) => {
+    const [, index] = await page.shows("#position", /event (\d+)/);
+    await page.press("ArrowLeft");
+    await page.shows("#position", new RegExp(`event ${Number(index) - 1} `));
+    await page.click("n2");
+    await page.click("To n3: cut");
+    await page.shows("#timeline", /Future 1.*Future 2.*n2 to n3 is cut/s);
+    await assertAccessible(page);
+  },
+
+  "the address replays to the same digest, in the browser and in Deno": async (page) => {
+    const [, digest] = await page.shows("#position", /digest (\S+)/);
+    await page.waitFor(`location.hash.endsWith("${digest}")`);
+    const link = await page.evaluate<string>("location.href");
+    assertEquals((await openLink(new URL(link).hash)).player.frame.digest, digest);
+    await page.emulate({ width: 390, colorScheme: "dark", isMotionReduced: true });
+    await page.goto(link.replace("/playground#", "/playground/#"));
+    await page.shows("#position", new RegExp(`digest ${digest}`));
+  },
+
+  "nothing plays by itself for a reader who prefers no motion": async (page) => {
+    await follow(page, "#nodes=3");
+    await page.shows("#position", /event 0 /);
+    assert(await page.offers("Play"));
+  },
+
+  "every lesson plays from end to end, and the reader takes over": async (page) => {
+    await page.click("Lessons");
+    await page.click("An election");
+    for (const [number, { title, steps }] of [...LESSONS.values()].entries()) {
+      if (number > 0) await page.click("Next lesson");
+      await page.shows("#guide h2", new RegExp(title));
+      for (const [at, { question, text, rule }] of steps.entries()) {
+        if (question && title === "Figure 8") await assertAccessible(page);
+        await page.click(question?.answer ?? (at === 0 ? "Start" : "Next"));
+        await page.shows(
+          "#step",
+          new RegExp(`^${question ? "Right.*" : ""}${RegExp.escape(text)}\\s+Rule ${rule}`, "s"),
+        );
+      }
+    }
+    await page.click("Rule E-7 and its code");
+    await page.shows("dialog", /A later term.*term_check\.ts:\d+\s+function enterTerm/s);
+    await assertAccessible(page);
+    await page.press("Escape");
+    await page.click("Write");
+    await page.shows("#guide", /You have taken over/);
+  },
+
+  "a rule that is taken out loses a write, and keeps it once it is back": async (page) => {
+    await page.emulate({ width: 768, isMotionReduced: true });
+    await page.click("Take a rule out");
+    await page.click("Sync before you acknowledge");
+    await page.click("Start");
+    await page.shows("#guide", /outbox\.ts.*return true;.*Lost write: x=2.*I19 durable/s);
+    await assertAccessible(page);
+    await page.click("Put the rule back");
+    await page.click("Start");
+    await page.shows("#verdict", /^No acknowledged write is lost/);
+  },
+
+  "the link that the simulator prints comes to its digest, also on the production store": async (
+    page,
+  ) => {
+    const limits = { stormMsMax: 8_000, without: ["coup"] };
+    let onFiles = 1;
+    const savesFiles = (seed: number) =>
+      planOf(seed).segmentBytesMax && planOf(seed).snapshotLogBytesMin < 1_000;
+    while (!savesFiles(onFiles) || planOf(onFiles).size !== 3) onFiles++;
+    for (const seed of [2, 5, 12, onFiles]) {
+      const report = await runSeed(seed, { workload: KV, ...limits });
+      const lines = failureLines({ ...report, violation: { invariant: "", evidence: "" } }, limits);
+      await follow(page, /#\S+$/.exec(lines.at(-1)!)![0]);
+      await page.shows("#position", new RegExp(`digest ${report.digest}`));
+    }
+  },
+
+  "a seed that fails opens at the broken rule": async (page) => {
+    await follow(page, "#seed=18&bug=early-ack");
+    await page.shows("#guide", /Seed 18 fails.*I19/s);
+    await page.click("One event back");
+    await page.shows("#verdict", /^Every invariant holds/);
+  },
+
+  "the logs and the ring shorten the id of a node that has joined alike": async (page) => {
+    const nodes = [{ id: "n-0123456789abcdef", role: "leader", voter: true, up: true }];
+    await follow(page, `#from=${JSON.stringify({ nodes })}`);
+    assertEquals((await page.shows("#logs", /\S+cdef/))[0], "…9abcdef");
+  },
+
+  "markup in a bad link stays text": async (page) => {
+    await follow(page, "#lesson=<img src=x>");
+    await page.shows("main", /Cannot open this link\s+There is no lesson "<img src=x>"/);
+  },
+
+  "any web server can serve the folder, and the page asks no other": async (page) => {
+    using folder = new TemporaryDirectory();
+    await writeFolder(`${folder.path}/raft`, await readModule("playground"));
+    await using server = serveFolder(folder.path, 0);
+    const url = `http://127.0.0.1:${server.addr.port}/raft/`;
+    await page.goto(`${url}#bug=double-vote`);
+    await page.shows("#guide", /election\.ts/);
+    const asked = await page.evaluate<string[]>(
+      `performance.getEntriesByType("resource").map((it) => it.name)`,
+    );
+    assertNotEquals(asked, []);
+    assertEquals(asked.filter((name) => !name.startsWith(url) || name.endsWith("seed.js")), []);
+  },
+};
+
+Deno.test({
+  name: "the playground in a browser",
+  ignore: !hasBrowser,
+  fn: async (test) => {
+    await using cluster = await Cluster.start();
+    await using page = await BrowserPage.open("about:blank");
+    await page.emulate({ width: 1440 });
+    await page.goto(cluster.nodes[0]!.url);
+    for (const [name, step] of Object.entries(STEPS)) {
+      if (!await test.step(name, () => step(page))) break;
+    }
+    assertEquals(page.errors, []);
+  },
+});
+
+async function follow(page: BrowserPage, fragment: string): Promise<void> {
+  await page.evaluate(`location.hash = ${JSON.stringify(fragment)}`);
+}

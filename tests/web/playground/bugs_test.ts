@@ -1,0 +1,36 @@
+// The stories of bugs, on the core as the playground's build changes it.
+
+import { assertEquals, assertNotEquals } from "@std/assert";
+import * as production from "../../../web/playground/run/run.ts";
+import { BUGS, storyOf } from "../../../web/playground/scenarios/bugs.ts";
+import { bundleWithBugs } from "../../../tools/page/playground.ts";
+
+const { "run.js": bundle } = await bundleWithBugs("web/playground/run/run.ts");
+const { Run }: typeof production = await import(
+  `data:text/javascript,${encodeURIComponent(bundle!)}`
+);
+
+for (const name of BUGS.keys()) {
+  Deno.test(`the bug ${name} breaks an invariant and does harm, and its story needs every action`, () => {
+    const story = storyOf(name, { isFixed: false });
+    const { frames } = new Run(story);
+    assertEquals(frames[0]!.violation, null);
+    const { violation, harm } = frames.at(-1)!;
+    assertNotEquals(violation, null);
+    assertNotEquals(harm, null);
+    const step = story.steps[0]!;
+    for (const [at, line] of step.script.entries()) {
+      if (typeof line !== "string") continue;
+      const shorter = { ...story, steps: [{ ...step, script: step.script.toSpliced(at, 1) }] };
+      assertEquals(new Run(shorter).frames.at(-1)!.harm, null, `"${line}" is needless`);
+    }
+  });
+
+  Deno.test(`without the bug ${name} its story runs as on the production core, and does no harm`, () => {
+    const story = storyOf(name, { isFixed: true });
+    const { frames, unmetCount } = new Run(story);
+    const { violation, harm, digest } = frames.at(-1)!;
+    assertEquals([unmetCount, violation, harm], [0, null, null]);
+    assertEquals(digest, new production.Run(story).frames.at(-1)!.digest);
+  });
+}

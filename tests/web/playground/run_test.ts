@@ -1,0 +1,145 @@
+// Runs of the playground: what each action does, lessons, and clusters that the dashboard describes.
+
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { pcg32 } from "@raftkv/core";
+import { type Frame, leaderOf } from "../../../web/playground/record/frame.ts";
+import { headlineOf } from "../../../web/playground/record/verdict.ts";
+import { Run } from "../../../web/playground/run/run.ts";
+import type { Script } from "../../../web/playground/run/scenario.ts";
+import {
+  answered,
+  converged,
+  holds,
+  is,
+  led,
+  node,
+  told,
+} from "../../../web/playground/scenarios/conditions.ts";
+import { LESSONS } from "../../../web/playground/scenarios/lessons.ts";
+import { whatIf } from "../../../web/playground/scenarios/what_if.ts";
+
+function runOf(script: Script): Run {
+  return new Run({
+    title: "",
+    intro: "",
+    setup: led(3),
+    steps: [{ text: "", rule: "C-1", script }],
+  });
+}
+
+/** Asserts that every condition came true and no rule broke. Returns the last frame. */
+function endOf(run: Run): Frame {
+  const end = run.frames.at(-1)!;
+  assertEquals([run.unmetCount, end.violation, end.harm], [0, null, null]);
+  return end;
+}
+
+for (const [name, lesson] of LESSONS) {
+  Deno.test(`the lesson ${name} happens as it is told, and asks for a guess`, () => {
+    endOf(new Run(lesson));
+    assert(lesson.steps.some(({ question }) => question?.choices.includes(question.answer)));
+  });
+}
+
+const EFFECTS: Readonly<Record<string, Script>> = {
+  "an entry is in memory, then on disk, then committed and applied": [
+    "write n1",
+    node("n2", ({ lastIndex, durableIndex }) => lastIndex === 4 && durableIndex === 3),
+    node("n2", ({ durableIndex, commitIndex }) => durableIndex === 4 && commitIndex === 3),
+    node("n2", ({ appliedIndex }) => appliedIndex === 4),
+  ],
+  "a command whose result is null is acknowledged": ["write n2", told("write", 2)],
+  "a kill loses what is not on disk, and the client cannot know": [
+    ...["write n1", "kill n1", "restart n1"],
+    node("n1", ({ lastIndex }) => lastIndex === 3),
+    told("write", 2, { outcome: "unknown" }),
+  ],
+  "a link that is cut one way carries entries and no acknowledgements": [
+    ...["link n2 n1 cut", "link n3 n1 cut", "write n1", holds("n2", 2), is("n1", "follower")],
+    ...["link n2 n1 open", told("write", 2)],
+  ],
+  "a slow link delays one follower and no client": [
+    ...["link n1 n3 slow", "write n1", answered],
+    ...[node("n3", ({ lastIndex }) => lastIndex === 3), converged],
+  ],
+  "a leader whose disk hangs steps down": ["disk n1 hung", "write n1", is("n1", "follower")],
+  "a leader whose disk is full hands over": ["disk n1 full", is("n1", "follower"), converged],
+  "a frozen leader is replaced": [
+    ...["pause n1", node("n2", ({ term }) => term === 2), is("n1", "leader")],
+    ...["resume n1", is("n1", "follower")],
+  ],
+  "a slow clock at the leader and a fast one at a follower end in a pre-vote": [
+    ...["clock n1 0.25", "clock n2 4", is("n2", "pre_candidate")],
+  ],
+};
+
+for (const [effect, script] of Object.entries(EFFECTS)) {
+  Deno.test(effect, () => void endOf(runOf(script)));
+}
+
+Deno.test("a dropped message does not arrive, and the leader sends it again", () => {
+  const { id } = endOf(runOf(["write n1"])).flights.find(({ to }) => to === "n3")!;
+  endOf(
+    runOf([
+      "write n1",
+      `drop ${id}`,
+      answered,
+      node("n3", ({ lastIndex }) => lastIndex === 3),
+      converged,
+    ]),
+  );
+});
+
+Deno.test("no sequence of actions breaks a rule or raises a false alarm", () => {
+  const actions = [
+    ...["write A", "write A", "read A", "stale-read A", "kill A", "restart A", "restart A"],
+    ...["pause A", "resume A", "resume A", "timeout A", "clock A 4", "clock A 0.25", "clock A 1"],
+    ...["disk A hung", "disk A full", "disk A ok", "disk A ok", "isolate A", "link A B cut"],
+    ...["link A B slow", "heal", "heal", "remove A B"],
+  ];
+  for (let seed = 1; seed <= 25; seed++) {
+    const random = pcg32(seed);
+    const below = (count: number) => Math.floor(random() * count);
+    const script = Array.from({ length: 40 }, () => [
+      actions[below(actions.length)]!.replaceAll(/[AB]/g, () => `n${1 + below(4)}`),
+      () => below(12) === 0,
+    ]);
+    const { violation, harm } = runOf(["add n1", ...script.flat()]).frames.at(-1)!;
+    assertEquals([seed, violation, harm], [seed, null, null]);
+  }
+});
+
+function liveRun(stop: string, ...nodes: readonly object[]): Run {
+  const usual = {
+    role: "follower",
+    term: 7,
+    lastIndex: 9_000,
+    commitIndex: 9_000,
+    voter: true,
+    up: true,
+  };
+  return new Run(
+    whatIf(JSON.stringify({ nodes: nodes.map((each) => ({ ...usual, ...each })) }), stop),
+  );
+}
+
+Deno.test("what if: the run begins with the live leader and term, and a node behind cannot win", () => {
+  const run = liveRun("c", { id: "a", lastIndex: 10 }, { id: "b" }, { id: "c", role: "leader" });
+  assertEquals(headlineOf(run.frames[0]!), "c leads term 7. 1 more node may fail.");
+  assertEquals(leaderOf(endOf(run))?.id, "b");
+  assertEquals(endOf(run).requests.at(-1)?.outcome, "ok");
+});
+
+Deno.test("what if: neither a learner nor a stopped node helps to a majority", () => {
+  const others = [{ id: "b" }, { id: "c", up: false, term: null }, { id: "d", voter: false }];
+  const end = liveRun("a", { id: "a", role: "leader" }, ...others).frames.at(-1)!;
+  assertMatch(headlineOf(end), /no node reaches a majority/);
+  assertEquals([end.requests.at(-1)?.outcome, end.violation], ["waiting", null]);
+});
+
+Deno.test("what if: a cluster may have no leader, or one node", () => {
+  const run = liveRun("a", { id: "a" }, { id: "b" }, { id: "c" });
+  assertEquals(leaderOf(run.frames[0]!), undefined);
+  assertEquals(endOf(run).requests.at(-1)?.outcome, "ok");
+  assertEquals(leaderOf(endOf(liveRun("a", { id: "a", role: "leader" }))), undefined);
+});

@@ -1,0 +1,21 @@
+/**
+ * The files and documents that the tests of deployment follow.
+ *
+ * @module
+ */
+
+import { fileURLToPath } from "node:url";
+import { blocksOf } from "../../tests/docs/blocks.ts";
+
+/** The root of the checkout, with a slash at its end. */
+export const CHECKOUT: string = fileURLToPath(new URL("../../", import.meta.url));
+
+/** Reads a file of the checkout. */
+export function read(path: string): string {
+  return Deno.readTextFileSync(CHECKOUT + path);
+}
+
+/** Reads the code blocks of a document, in their order. */
+export function readBlocks(path: string): string[] {
+  return blocksOf(new Map([[path, read(path)]])).map(({ text }) => text);
+}

@@ -1,0 +1,83 @@
+/**
+ * Follows a way to install RaftKV, from an empty home to the first answer.
+ *
+ * @module
+ */
+
+import { assert, assertEquals } from "@std/assert";
+import { V8_FLAGS } from "../../../cli/program.ts";
+import { CHECKOUT } from "../checkout.ts";
+import { Home, type Started } from "./home.ts";
+import { LocalJsr } from "./local_jsr.ts";
+import { Shell } from "./shell.ts";
+import type { Way } from "./ways.ts";
+
+/** A copy of this checkout with its packages built, and a release on a local JSR. */
+export interface Sources extends AsyncDisposable {
+  readonly env: { readonly REPO: string; readonly JSR_URL: string };
+}
+
+/** Builds the sources from the working tree, with what is not committed yet. */
+export async function buildSources(): Promise<Sources> {
+  await using stack = new AsyncDisposableStack();
+  const jsr = stack.use(new LocalJsr());
+  const home = stack.use(new Home({ CHECKOUT }));
+  const REPO = `${home.path}/raftkv`;
+  await home.run(
+    "git init -q raftkv && cd raftkv",
+    'git --work-tree="$CHECKOUT" add -A',
+    "git -c user.name=test -c user.email=test@localhost commit -qm copy && git checkout -q .",
+  );
+  jsr.addLinks();
+  const results = await Promise.all([
+    new Shell(REPO).run("sh -c 'deno task bundle && deno task npm'"),
+    jsr.release("--publish --no-check"),
+  ]);
+  for (const [code, said] of results) assertEquals(code, 0, said);
+  const kept = stack.move();
+  return { env: { REPO, JSR_URL: jsr.url }, [Symbol.asyncDispose]: () => kept.disposeAsync() };
+}
+
+/** Returns the time until a written value was read back, and the size of the home without data. */
+export async function follow(
+  { lines, program }: Way,
+  { env }: Sources,
+): Promise<{ readonly seconds: number; readonly megabytes: number }> {
+  using home = new Home(env);
+  const timeMs = program === undefined
+    ? await timeCluster(home, lines)
+    : await timeProgram(home, { lines, program, env });
+  const kibibytes = parseInt(await home.run("rm -rf ./*data raftkv/data", "du -sk ."));
+  return { seconds: timeMs / 1000, megabytes: kibibytes * 1024 / 1e6 };
+}
+
+/** Returns the command lines of the running nodes of a cluster. */
+export async function nodesOf(home: Home, { program }: Started): Promise<string[]> {
+  const processes = (await home.run("ps -A -ww -o pgid= -o args=")).split("\n");
+  return processes.filter((line) => parseInt(line) === program.pid && line.includes(" serve "));
+}
+
+async function timeCluster(home: Home, lines: readonly string[]): Promise<number> {
+  const startMs = performance.now();
+  await using cluster = await home.startCluster(lines);
+  const [first, , third] = cluster.urls;
+  await (await fetch(`${first}/kv/a`, { method: "PUT", body: '{"value":"b"}' })).text();
+  assertEquals((await (await fetch(`${third}/kv/a`)).json()).value, "b");
+  const timeMs = performance.now() - startMs;
+  const nodes = await nodesOf(home, cluster);
+  assertEquals(nodes.map((line) => line.includes(V8_FLAGS)), [true, true, true], `${nodes}`);
+  return timeMs;
+}
+
+async function timeProgram(
+  home: Home,
+  { lines, program, env }: Required<Omit<Way, "name">> & Pick<Sources, "env">,
+): Promise<number> {
+  using host = new Home(env);
+  await using cluster = await host.startCluster(['deno run -A "$REPO/dist/raftkv.js" cluster']);
+  home.write("main.mjs", program);
+  const startMs = performance.now();
+  const said = await home.run(`${lines.join(" && ")} ${cluster.urls[0]}`);
+  assert(/^b$/m.test(said), said);
+  return performance.now() - startMs;
+}

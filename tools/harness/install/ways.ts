@@ -1,0 +1,60 @@
+/**
+ * The ways to install RaftKV, with the lines that docs/install.md shows.
+ *
+ * @module
+ */
+
+import project from "../../../deno.json" with { type: "json" };
+import { CLIENT, EMBEDDED } from "./programs.ts";
+
+/** One way. `$REPO` is a checkout in which the bundle and the packages for npm are built. */
+export interface Way {
+  readonly name: string;
+  /** Lines of a shell. The last starts a cluster, or runs the program. */
+  readonly lines: readonly string[];
+  /** The text of `main.mjs`. */
+  readonly program?: string;
+}
+
+const packed = (name: string) => `$REPO/dist/npm/raftkv-${name}-${project.version}.tgz`;
+const CLONE = 'git clone "file://$REPO" raftkv';
+
+/** The line that installs the command line by npm. */
+export const NPM_CLI: string = `npm install -g "${packed("cli")}"`;
+/** The line that installs the client by npm. */
+export const NPM_CLIENT: string = `npm install "${packed("client")}"`;
+
+/** All ways that need neither Deno's server nor a container engine. */
+export const WAYS: readonly Way[] = [
+  { name: "clone, Deno", lines: [`${CLONE} && cd raftkv`, "deno task cluster"] },
+  { name: "clone, Node", lines: [`${CLONE} && cd raftkv`, "npx --yes deno task cluster"] },
+  {
+    name: "command from a clone",
+    lines: [`${CLONE} && (cd raftkv && deno task install)`, "raftkv cluster"],
+  },
+  {
+    name: "git URL, command",
+    lines: ['npm install -g --install-links "git+file://$REPO"', "raftkv cluster"],
+  },
+  { name: "git URL, npx", lines: ['npx --yes "git+file://$REPO" cluster'] },
+  { name: "one file", lines: ['cp "$REPO/dist/raftkv.js" .', "deno run -A raftkv.js cluster"] },
+  { name: "npm, command", lines: [NPM_CLI, "raftkv cluster"] },
+  { name: "npx", lines: [`npx --yes "file:${packed("cli")}" cluster`] },
+  { name: "npm, client", lines: [NPM_CLIENT, "node main.mjs"], program: CLIENT },
+  { name: "JSR, command", lines: ["deno run -A jsr:@raftkv/cli/main cluster"] },
+  {
+    name: "JSR, client",
+    lines: ["deno add jsr:@raftkv/client", "deno run -A main.mjs"],
+    program: CLIENT,
+  },
+  {
+    name: "JSR, embedded",
+    lines: ["deno add jsr:@raftkv/raftkv", "deno run -A main.mjs"],
+    program: EMBEDDED,
+  },
+];
+
+/** Returns the lines of a way as a cell of a table. */
+export function cellOf({ lines }: Way): string {
+  return lines.map((line) => `\`${line}\``).join("<br>");
+}
