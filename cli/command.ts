@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { Output } from "./output.ts";
+import type { Output } from "./terminal/output.ts";
 import type { CliContext } from "./context.ts";
 
 /** A flag a command understands. */

@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { SpawnNode } from "./cluster/child.ts";
+import type { SpawnNode } from "./commands/cluster/child.ts";
 
 /** A stream that takes text for people or bytes for programs. */
 export interface Sink {

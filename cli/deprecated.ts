@@ -6,7 +6,7 @@
 export {
   /** @deprecated Renamed to {@linkcode ExitStatus}. */
   type ExitStatus as ChildEnd,
-} from "./cluster/child.ts";
+} from "./commands/cluster/child.ts";
 export {
   /** @deprecated Renamed to {@linkcode CliContext}. */
   type CliContext as Surroundings,

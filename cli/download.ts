@@ -6,7 +6,7 @@
 
 import type { Fetch } from "@raftkv/client";
 import type { Invocation } from "./command.ts";
-import { endpointsOf, timeoutMsOf } from "./connection.ts";
+import { endpointsOf, timeoutMsOf } from "./connect/connection.ts";
 import { EXIT } from "./exit_code.ts";
 import { CommandFailure, reasonOf, UsageError } from "./failures.ts";
 

@@ -5,7 +5,7 @@
  * @module
  */
 
-export type { ExitStatus, NodeProcess, SpawnNode } from "./cluster/child.ts";
+export type { ExitStatus, NodeProcess, SpawnNode } from "./commands/cluster/child.ts";
 export { run } from "./run.ts";
 export { EXIT, type ExitCode } from "./exit_code.ts";
 export {

@@ -4,14 +4,14 @@
  * @module
  */
 
-import { asksForHelp, type ParsedLine, parseLine, splitLine } from "./arguments.ts";
+import { asksForHelp, type ParsedLine, parseLine, splitLine } from "./parse/arguments.ts";
 import type { Command } from "./command.ts";
 import { UsageError } from "./failures.ts";
 import { COMMANDS, FOREIGN_NAMES } from "./commands.ts";
 import { EXIT, type ExitCode } from "./exit_code.ts";
-import { describeCommand, describeProgram, helpWidthOf } from "./help.ts";
-import { Output } from "./output.ts";
-import { closestString } from "./closest_string.ts";
+import { describeCommand, describeProgram, helpWidthOf } from "./terminal/help.ts";
+import { Output } from "./terminal/output.ts";
+import { closestString } from "./parse/closest_string.ts";
 import { type CliContext, OutputClosed } from "./context.ts";
 
 /** Runs the program to its end and returns the exit code; never rejects. */

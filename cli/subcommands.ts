@@ -7,7 +7,7 @@
 import type { Invocation } from "./command.ts";
 import type { ExitCode } from "./exit_code.ts";
 import { UsageError } from "./failures.ts";
-import { closestString } from "./closest_string.ts";
+import { closestString } from "./parse/closest_string.ts";
 
 /** Words that tools use for the same action. */
 const SYNONYMS: readonly (readonly string[])[] = [

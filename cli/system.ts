@@ -5,7 +5,7 @@
  */
 
 import { fstatSync } from "node:fs";
-import { spawnerOf } from "./cluster/child.ts";
+import { spawnerOf } from "./commands/cluster/child.ts";
 import { EXIT } from "./exit_code.ts";
 import { CommandFailure, reasonOf } from "./failures.ts";
 import { type CliContext, OutputClosed, type Sink, type StopReason } from "./context.ts";

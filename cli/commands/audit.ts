@@ -5,7 +5,7 @@
  */
 
 import type { Command, Invocation } from "../command.ts";
-import { connectFor, endpointsOf, transportFor } from "../connection.ts";
+import { connectFor, endpointsOf, transportFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { download } from "../download.ts";
 import { runSubcommand, withArgument } from "../subcommands.ts";

@@ -6,7 +6,7 @@
 
 import { KvError } from "@raftkv/client";
 import type { Command, Invocation } from "../command.ts";
-import { connectFor } from "../connection.ts";
+import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { CommandFailure } from "../failures.ts";
 import { runSubcommand } from "../subcommands.ts";

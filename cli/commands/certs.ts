@@ -6,7 +6,7 @@
 
 import type { Command } from "../command.ts";
 import { EXIT } from "../exit_code.ts";
-import { parseCount } from "../units.ts";
+import { parseCount } from "../parse/units.ts";
 import { UsageError } from "../failures.ts";
 
 /** Writes certificates, a secret and a root token. */
@@ -41,7 +41,7 @@ export const certsCommand: Command = {
         "--renew needs the nodes with their hosts, as in n1=10.0.0.1, or --client",
       );
     }
-    const { parseSubjects, writeCredentials } = await import("../certs/directory.ts");
+    const { parseSubjects, writeCredentials } = await import("./certs/directory.ts");
     const days = parseCount((flags.get("days") ?? "825").replace(/(?<=\d)d$/, ""), "--days", {
       min: 1,
     });

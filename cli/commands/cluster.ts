@@ -6,14 +6,14 @@
 
 import type { LeaderAnswer } from "@raftkv/core/api";
 import { KvError } from "@raftkv/client";
-import { ClusterPrinter, describeCluster } from "../cluster/printer.ts";
-import { type ClusterPlan, planCluster } from "../cluster/plan.ts";
-import { ClusterFailed, Supervisor } from "../cluster/supervisor.ts";
+import { ClusterPrinter, describeCluster } from "./cluster/printer.ts";
+import { type ClusterPlan, planCluster } from "./cluster/plan.ts";
+import { ClusterFailed, Supervisor } from "./cluster/supervisor.ts";
 import type { Command, Invocation } from "../command.ts";
 import { CommandFailure } from "../failures.ts";
-import { connectFor } from "../connection.ts";
-import { nodesBelow } from "../node_directories.ts";
-import { describeSeconds } from "../units.ts";
+import { connectFor } from "../connect/connection.ts";
+import { nodesBelow } from "./cluster/node_directories.ts";
+import { describeSeconds } from "../parse/units.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 
 /** Starts nodes, waits for a leader, and keeps them running until it is stopped. */
@@ -55,7 +55,7 @@ async function cluster(invocation: Invocation): Promise<ExitCode> {
   }, isMemorySet ? undefined : readMemoryLimits().memoryBytes);
   if (nodesBelow(plan.dataDir).length > 0) {
     // Loaded when needed: other commands start faster without the storage.
-    const { checkPlan } = await import("../cluster/existing_members.ts");
+    const { checkPlan } = await import("./cluster/existing_members.ts");
     await checkPlan(plan, output);
   }
   const { nodes } = plan;

@@ -5,9 +5,9 @@
  */
 
 import type { Command, Invocation } from "../command.ts";
-import { connectFor } from "../connection.ts";
+import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { parseCount } from "../units.ts";
+import { parseCount } from "../parse/units.ts";
 
 /** Deletes the history before a revision. */
 export const compactCommand: Command = {

@@ -5,7 +5,7 @@
  */
 
 import type { Command, Invocation } from "../command.ts";
-import { completedCommands, SCRIPTS } from "../completion/scripts.ts";
+import { completedCommands, SCRIPTS } from "./completion/scripts.ts";
 import { EXIT } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
 

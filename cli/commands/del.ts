@@ -6,11 +6,11 @@
 
 import { type Deleted, type Kv, remove, removeAll } from "@raftkv/client";
 import type { Command, Invocation } from "../command.ts";
-import { connectFor } from "../connection.ts";
+import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
-import { counted } from "../units.ts";
-import { printable } from "../printable.ts";
+import { counted } from "../parse/units.ts";
+import { printable } from "../terminal/printable.ts";
 import { notFound } from "./get.ts";
 
 /** Deletes keys; the exit code is 4 if none exists. */

@@ -5,12 +5,12 @@
  */
 
 import type { Kv, StoredEntry } from "@raftkv/client";
-import { answerJson } from "../output.ts";
+import { answerJson } from "../terminal/output.ts";
 import type { Command, Invocation } from "../command.ts";
-import { connectFor } from "../connection.ts";
+import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { printablePair } from "../printable.ts";
-import { parseCount } from "../units.ts";
+import { printablePair } from "../terminal/printable.ts";
+import { parseCount } from "../parse/units.ts";
 
 /** Prints the differences between two revisions. */
 export const diffCommand: Command = {

@@ -6,10 +6,10 @@
 
 import { rawJson } from "@raftkv/client";
 import type { Command, Invocation } from "../command.ts";
-import { connectFor } from "../connection.ts";
+import { connectFor } from "../connect/connection.ts";
 import { EXIT } from "../exit_code.ts";
 import { CommandFailure } from "../failures.ts";
-import { printable, printableValue } from "../printable.ts";
+import { printable, printableValue } from "../terminal/printable.ts";
 import { HOLDING_FLAGS, runWhileHolding } from "./run_while_holding.ts";
 
 /** Runs a program while it is the elected leader, or shows the leader. */

@@ -8,11 +8,11 @@ import type { StoredEntry } from "@raftkv/client";
 import type { Command, Invocation } from "../command.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { writePages } from "./list.ts";
-import { STALE_FLAG } from "../read_options.ts";
-import { DATABASE_FLAG } from "../deno_kv/location.ts";
+import { STALE_FLAG } from "../parse/read_options.ts";
+import { DATABASE_FLAG } from "./deno_kv/location.ts";
 import { CommandFailure, UsageError } from "../failures.ts";
 import { anyAborted, stopSignal } from "../stop_signal.ts";
-import { counted } from "../units.ts";
+import { counted } from "../parse/units.ts";
 
 /** Writes keys and values in the format that `import` reads. */
 export const exportCommand: Command = {
@@ -40,7 +40,7 @@ export const exportCommand: Command = {
   run: async (invocation) => {
     const location = invocation.flags.get("deno-kv");
     if (location === undefined) return await exportPairs(invocation);
-    const { exportDatabase } = await import("../deno_kv/export_database.ts");
+    const { exportDatabase } = await import("./deno_kv/export_database.ts");
     return await exportDatabase(invocation, location);
   },
 };

@@ -6,10 +6,10 @@
 
 import type { Command, Invocation } from "../command.ts";
 import { CommandFailure } from "../failures.ts";
-import { connectFor } from "../connection.ts";
+import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { printable, printablePair } from "../printable.ts";
-import { AT_FLAG, readOptionsOf, STALE_FLAG } from "../read_options.ts";
+import { printable, printablePair } from "../terminal/printable.ts";
+import { AT_FLAG, readOptionsOf, STALE_FLAG } from "../parse/read_options.ts";
 
 /** Reads a key and shows it as `key = value`. */
 export const getCommand: Command = {

@@ -7,11 +7,11 @@
 import type { HealthAnswer } from "@raftkv/core/api";
 import { KvError } from "@raftkv/client";
 import type { Command, Invocation } from "../command.ts";
-import { connectFor, endpointsOf } from "../connection.ts";
+import { connectFor, endpointsOf } from "../connect/connection.ts";
 import { CommandFailure } from "../failures.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { proxyHint } from "../proxies.ts";
-import type { Style } from "../style.ts";
+import { proxyHint } from "../connect/proxies.ts";
+import type { Style } from "../terminal/style.ts";
 
 /** Checks every endpoint separately; fails unless all can serve requests. */
 export const healthCommand: Command = {

@@ -7,15 +7,15 @@
 import { KvError } from "@raftkv/client";
 import { BadLine, CommandFailure, reasonOf, UsageError } from "../failures.ts";
 import type { Command, Invocation } from "../command.ts";
-import { connectFor } from "../connection.ts";
-import { DATABASE_FLAG, isServerUrl, isSqlite } from "../deno_kv/location.ts";
-import { counted, countIn, describeSeconds } from "../units.ts";
+import { connectFor } from "../connect/connection.ts";
+import { DATABASE_FLAG, isServerUrl, isSqlite } from "./deno_kv/location.ts";
+import { counted, countIn, describeSeconds } from "../parse/units.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { type Format, FORMATS } from "../import/formats.ts";
-import { type Input, openInput } from "../import/input.ts";
-import { type ImportFailure, importPairs } from "../importer.ts";
-import { printable, printablePair, shortened } from "../printable.ts";
-import { ProgressBar } from "../progress.ts";
+import { type Format, FORMATS } from "./import/formats.ts";
+import { type Input, openInput } from "./import/input.ts";
+import { type ImportFailure, importPairs } from "./import/importer.ts";
+import { printable, printablePair, shortened } from "../terminal/printable.ts";
+import { ProgressBar } from "../terminal/progress.ts";
 import { stopSignal } from "../stop_signal.ts";
 
 const FORMAT_NAMES = [...FORMATS, "deno-kv"] as const;
@@ -94,7 +94,7 @@ async function importFile(invocation: Invocation): Promise<ExitCode> {
 }
 
 async function importDenoKv(invocation: Invocation, location: string): Promise<ExitCode> {
-  const { importDatabase } = await import("../deno_kv/import_database.ts");
+  const { importDatabase } = await import("./deno_kv/import_database.ts");
   return await importDatabase(invocation, location);
 }
 

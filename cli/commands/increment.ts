@@ -6,10 +6,10 @@
 
 import type { IncrementBounds } from "@raftkv/client";
 import type { Command, Invocation } from "../command.ts";
-import { connectFor } from "../connection.ts";
+import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
-import { printable } from "../printable.ts";
+import { printable } from "../terminal/printable.ts";
 
 /** Adds to a 64-bit counter, within bounds if they are given. */
 export const incrementCommand: Command = {

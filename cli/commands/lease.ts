@@ -5,13 +5,13 @@
  */
 
 import type { Command, Invocation } from "../command.ts";
-import { connectFor } from "../connection.ts";
+import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { CommandFailure, UsageError } from "../failures.ts";
-import { printable } from "../printable.ts";
+import { printable } from "../terminal/printable.ts";
 import { anyAborted, stopSignal } from "../stop_signal.ts";
 import { runSubcommand } from "../subcommands.ts";
-import { parseSeconds } from "../units.ts";
+import { parseSeconds } from "../parse/units.ts";
 
 /** Grants, renews, revokes and shows leases. */
 export const leaseCommand: Command = {

@@ -6,12 +6,12 @@
 
 import type { StoredEntry } from "@raftkv/client";
 import type { Command, Invocation } from "../command.ts";
-import { connectFor } from "../connection.ts";
-import { AT_FLAG, readOptionsOf, STALE_FLAG } from "../read_options.ts";
-import { countIn } from "../units.ts";
-import { answerJson } from "../output.ts";
+import { connectFor } from "../connect/connection.ts";
+import { AT_FLAG, readOptionsOf, STALE_FLAG } from "../parse/read_options.ts";
+import { countIn } from "../parse/units.ts";
+import { answerJson } from "../terminal/output.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { listedPair } from "../printable.ts";
+import { listedPair } from "../terminal/printable.ts";
 
 /** Lists keys and values in the order of the keys' bytes. */
 export const listCommand: Command = {

@@ -57,6 +57,6 @@ export const memberCommand: Command = {
   run: async (invocation) =>
     await runSubcommand(invocation, {
       command: "member",
-      verbs: { ...await import("../member/subcommands.ts") },
+      verbs: { ...await import("./member/subcommands.ts") },
     }),
 };

@@ -5,7 +5,7 @@
  */
 
 import type { Command, Invocation } from "../command.ts";
-import { connectFor } from "../connection.ts";
+import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 
 /** Transfers the leadership to another voter. */

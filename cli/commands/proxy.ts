@@ -32,7 +32,7 @@ export const proxyCommand: Command = {
     },
   ],
   run: async (invocation) => {
-    const { runProxy } = await import("../proxy/run_proxy.ts");
+    const { runProxy } = await import("./proxy/run_proxy.ts");
     return await runProxy(invocation, invocation.flags.get("listen") ?? LISTEN_DEFAULT);
   },
 };

@@ -7,12 +7,12 @@
 import { type PutOptions, rawJson, type RawValue } from "@raftkv/client";
 import { CommandFailure, reasonOf, UsageError } from "../failures.ts";
 import type { Command, Invocation } from "../command.ts";
-import { connectFor } from "../connection.ts";
+import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { readInput } from "../context.ts";
-import { countIn, secondsIn } from "../units.ts";
-import { printable } from "../printable.ts";
-import { decodeText } from "../text_encoding.ts";
+import { countIn, secondsIn } from "../parse/units.ts";
+import { printable } from "../terminal/printable.ts";
+import { decodeText } from "../parse/text_encoding.ts";
 
 /** Sets a key to a text, a JSON value or a file. */
 export const putCommand: Command = {

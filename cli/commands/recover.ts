@@ -44,6 +44,6 @@ export const recoverCommand: Command = {
 };
 
 async function recover(invocation: Invocation): Promise<ExitCode> {
-  const { forceNewCluster } = await import("../recover/force_new_cluster.ts");
+  const { forceNewCluster } = await import("./recover/force_new_cluster.ts");
   return await forceNewCluster(invocation);
 }

@@ -6,12 +6,12 @@
 
 import { type Right, RIGHTS, type RoleJson } from "@raftkv/core/api";
 import type { Command, Invocation } from "../command.ts";
-import { connectFor } from "../connection.ts";
+import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
-import { printable } from "../printable.ts";
+import { printable } from "../terminal/printable.ts";
 import { runSubcommand, withArgument } from "../subcommands.ts";
-import { textTable } from "../table.ts";
+import { textTable } from "../terminal/table.ts";
 
 const OF_PUT = { value: "PREFIX", repeatable: true, verbs: ["put"] } as const;
 

@@ -6,12 +6,12 @@
 
 import type { Claim, ClaimOptions, Kv } from "@raftkv/client";
 import type { Flag, Invocation } from "../command.ts";
-import { connectFor } from "../connection.ts";
-import { durationMsIn, secondsIn } from "../units.ts";
+import { connectFor } from "../connect/connection.ts";
+import { durationMsIn, secondsIn } from "../parse/units.ts";
 import { EXIT } from "../exit_code.ts";
 import { CommandFailure } from "../failures.ts";
 import { anyAborted, stopSignal } from "../stop_signal.ts";
-import { variableToken } from "../credentials.ts";
+import { variableToken } from "../connect/credentials.ts";
 
 /** The flags of `lock` and `elect`. */
 export const HOLDING_FLAGS: readonly Flag[] = [

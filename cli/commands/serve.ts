@@ -5,13 +5,13 @@
  */
 
 import { CommandFailure, reasonOf, UsageError } from "../failures.ts";
-import { reportOf } from "../cluster/node_report.ts";
-import { NodeLog } from "../cluster/node_log.ts";
+import { reportOf } from "./cluster/node_report.ts";
+import { NodeLog } from "./cluster/node_log.ts";
 import { readInput } from "../context.ts";
 import type { Command, Flag, Invocation } from "../command.ts";
 import { BEYOND_RESTART, EXIT, type ExitCode } from "../exit_code.ts";
-import { checkJson } from "../json_check.ts";
-import { decodeText } from "../text_encoding.ts";
+import { checkJson } from "../parse/json_check.ts";
+import { decodeText } from "../parse/text_encoding.ts";
 
 /** Runs a node until it is stopped. */
 export const serveCommand: Command = {

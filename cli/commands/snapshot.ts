@@ -70,12 +70,12 @@ export const snapshotCommand: Command = {
       command: "snapshot",
       verbs: {
         save: async (_, path) =>
-          await (await import("../snapshot/save.ts")).save(invocation, checked(path)),
+          await (await import("./snapshot/save.ts")).save(invocation, checked(path)),
         inspect: async (_, path) =>
-          await (await import("../snapshot/restore.ts")).inspect(invocation, checked(path)),
+          await (await import("./snapshot/restore.ts")).inspect(invocation, checked(path)),
         restore: async (_, path) =>
-          await (await import("../snapshot/restore.ts")).restore(invocation, checked(path)),
-        take: async () => await (await import("../snapshot/take.ts")).take(invocation),
+          await (await import("./snapshot/restore.ts")).restore(invocation, checked(path)),
+        take: async () => await (await import("./snapshot/take.ts")).take(invocation),
       },
     }),
 };

@@ -10,12 +10,12 @@ import {
   describeMemory,
   type NodeStatusJson,
 } from "@raftkv/core/api";
-import { describeSkew } from "../cluster/node_report.ts";
+import { describeSkew } from "./cluster/node_report.ts";
 import type { Command, Invocation } from "../command.ts";
-import { connectFor } from "../connection.ts";
+import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import type { Style } from "../style.ts";
-import { type Column, tableLines } from "../table.ts";
+import type { Style } from "../terminal/style.ts";
+import { type Column, tableLines } from "../terminal/table.ts";
 
 /** Shows role, term and log positions of every node. */
 export const statusCommand: Command = {

@@ -5,12 +5,12 @@
  */
 
 import type { Command, Invocation } from "../command.ts";
-import { connectFor } from "../connection.ts";
+import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
 import { runSubcommand, withArgument } from "../subcommands.ts";
-import { textTable } from "../table.ts";
-import { secondsIn } from "../units.ts";
+import { textTable } from "../terminal/table.ts";
+import { secondsIn } from "../parse/units.ts";
 
 /** Creates, revokes and lists tokens. */
 export const tokenCommand: Command = {

@@ -7,14 +7,14 @@
 import { CommandFailure, reasonOf, UsageError } from "../failures.ts";
 import type { Command, Invocation } from "../command.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { checkJson } from "../json_check.ts";
+import { checkJson } from "../parse/json_check.ts";
 import { jsonParts } from "../json_parts.ts";
 import { readInput } from "../context.ts";
-import { decodeText } from "../text_encoding.ts";
+import { decodeText } from "../parse/text_encoding.ts";
 import { RawValue, type TxnOperation } from "@raftkv/client";
-import { answerJson } from "../output.ts";
-import { connectFor } from "../connection.ts";
-import { printableJsonText } from "../printable.ts";
+import { answerJson } from "../terminal/output.ts";
+import { connectFor } from "../connect/connection.ts";
+import { printableJsonText } from "../terminal/printable.ts";
 
 /** Runs a transaction from a file. */
 export const txnCommand: Command = {

@@ -8,8 +8,8 @@ import type { DirectoryReport, ReadProgress } from "@raftkv/storage/inspect";
 import type { Command, Invocation } from "../command.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
-import { hasLog, nodesBelow } from "../node_directories.ts";
-import { ProgressBar } from "../progress.ts";
+import { hasLog, nodesBelow } from "./cluster/node_directories.ts";
+import { ProgressBar } from "../terminal/progress.ts";
 import { runSubcommand } from "../subcommands.ts";
 import {
   describeItem,
@@ -19,7 +19,7 @@ import {
   describeSnapshot,
   jsonOfItem,
   jsonOfOutlook,
-} from "../wal/dump_lines.ts";
+} from "./wal/dump_lines.ts";
 
 /** Prints the records of a data directory, or checks its files. */
 export const walCommand: Command = {

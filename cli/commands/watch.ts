@@ -5,14 +5,19 @@
  */
 
 import type { WatchEvent, WatchOptions } from "@raftkv/client";
-import { answerJson } from "../output.ts";
+import { answerJson } from "../terminal/output.ts";
 import type { Command, Invocation } from "../command.ts";
-import { connectFor } from "../connection.ts";
+import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
-import { printable, printableJsonText, printablePair, printableValue } from "../printable.ts";
+import {
+  printable,
+  printableJsonText,
+  printablePair,
+  printableValue,
+} from "../terminal/printable.ts";
 import { stopSignal } from "../stop_signal.ts";
-import { counted, countIn } from "../units.ts";
+import { counted, countIn } from "../parse/units.ts";
 
 /** Prints changes of keys until it is stopped. */
 export const watchCommand: Command = {

@@ -1,5 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { parseLine, splitLine } from "../../cli/arguments.ts";
+import { parseLine, splitLine } from "../../cli/parse/arguments.ts";
 import type { Command } from "../../cli/command.ts";
 import { UsageError } from "../../cli/failures.ts";
 

@@ -7,8 +7,12 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { run } from "@raftkv/cli";
 import { PortTakenError } from "@raftkv/server";
-import { describeReport, type NodeReport, parseReport } from "../../cli/cluster/node_report.ts";
-import { planCluster } from "../../cli/cluster/plan.ts";
+import {
+  describeReport,
+  type NodeReport,
+  parseReport,
+} from "../../cli/commands/cluster/node_report.ts";
+import { planCluster } from "../../cli/commands/cluster/plan.ts";
 import { UsageError } from "../../cli/failures.ts";
 import { FakeCluster } from "../client/fake_cluster.ts";
 import { FakeSpawner } from "./fake_process.ts";

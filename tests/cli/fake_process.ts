@@ -4,8 +4,8 @@
  * @module
  */
 
-import type { ExitStatus, NodeProcess, SpawnNode } from "../../cli/cluster/child.ts";
-import type { NodeReport } from "../../cli/cluster/node_report.ts";
+import type { ExitStatus, NodeProcess, SpawnNode } from "../../cli/commands/cluster/child.ts";
+import type { NodeReport } from "../../cli/commands/cluster/node_report.ts";
 
 /** A process whose test speaks for it. */
 export class FakeProcess implements NodeProcess {

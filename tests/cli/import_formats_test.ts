@@ -6,8 +6,8 @@
 
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { BadLine } from "../../cli/failures.ts";
-import type { Format } from "../../cli/import/formats.ts";
-import { openInput } from "../../cli/import/input.ts";
+import type { Format } from "../../cli/commands/import/formats.ts";
+import { openInput } from "../../cli/commands/import/input.ts";
 
 type Content = string | Uint8Array<ArrayBuffer>;
 

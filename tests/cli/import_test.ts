@@ -7,9 +7,13 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { rawJson } from "@raftkv/client";
 import { BadLine } from "../../cli/failures.ts";
-import type { PlacedPair } from "../../cli/import/input.ts";
-import { readLines } from "../../cli/import/lines.ts";
-import { IMPORT_BYTES, IMPORT_CONCURRENCY, importPairs } from "../../cli/importer.ts";
+import type { PlacedPair } from "../../cli/commands/import/input.ts";
+import { readLines } from "../../cli/commands/import/lines.ts";
+import {
+  IMPORT_BYTES,
+  IMPORT_CONCURRENCY,
+  importPairs,
+} from "../../cli/commands/import/importer.ts";
 
 const encoder = new TextEncoder();
 

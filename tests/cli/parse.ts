@@ -5,7 +5,7 @@
  */
 
 import { assert } from "@std/assert";
-import { parseLine, splitLine } from "../../cli/arguments.ts";
+import { parseLine, splitLine } from "../../cli/parse/arguments.ts";
 import { COMMANDS } from "../../cli/commands.ts";
 
 /** @throws if the line is none of the program's */

@@ -1,6 +1,10 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { planCluster } from "../../cli/cluster/plan.ts";
-import { type ClusterEvent, ClusterFailed, Supervisor } from "../../cli/cluster/supervisor.ts";
+import { planCluster } from "../../cli/commands/cluster/plan.ts";
+import {
+  type ClusterEvent,
+  ClusterFailed,
+  Supervisor,
+} from "../../cli/commands/cluster/supervisor.ts";
 import { VirtualTime } from "../client/virtual_time.ts";
 import { type FakeProcess, FakeSpawner } from "./fake_process.ts";
 

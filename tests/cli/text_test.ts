@@ -7,12 +7,12 @@
 import { assert, assertEquals } from "@std/assert";
 import { rawJson, RawValue } from "@raftkv/client";
 import { describeStatus } from "../../cli/commands/status.ts";
-import { parseDurationMs } from "../../cli/units.ts";
-import { printable, printablePair, printableValue } from "../../cli/printable.ts";
-import { progressLine } from "../../cli/progress.ts";
-import { styleOf } from "../../cli/style.ts";
-import { closestString, levenshteinDistance } from "../../cli/closest_string.ts";
-import { tableLines } from "../../cli/table.ts";
+import { parseDurationMs } from "../../cli/parse/units.ts";
+import { printable, printablePair, printableValue } from "../../cli/terminal/printable.ts";
+import { progressLine } from "../../cli/terminal/progress.ts";
+import { styleOf } from "../../cli/terminal/style.ts";
+import { closestString, levenshteinDistance } from "../../cli/parse/closest_string.ts";
+import { tableLines } from "../../cli/terminal/table.ts";
 import { FakeSink } from "./fake_surroundings.ts";
 
 Deno.test("the status of a cluster with millions of entries fits a terminal of 80 columns", () => {

@@ -7,7 +7,7 @@
 
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
-import { parseSubjects, writeCredentials } from "../../cli/certs/directory.ts";
+import { parseSubjects, writeCredentials } from "../../cli/commands/certs/directory.ts";
 import { QUOTA_BYTES } from "./judges/memory_judge.ts";
 import type { RunPlan } from "./main.ts";
 

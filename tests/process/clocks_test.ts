@@ -8,7 +8,7 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { describeStatus } from "../../cli/commands/status.ts";
-import { styleOf } from "../../cli/style.ts";
+import { styleOf } from "../../cli/terminal/style.ts";
 import { FakeSink } from "../cli/fake_surroundings.ts";
 import { openRemote } from "../../tools/harness/open_deno_kv.ts";
 import { Cluster } from "../../tools/harness/cluster.ts";

@@ -5,7 +5,7 @@
  */
 
 import { COMMANDS } from "../../cli/commands.ts";
-import { describeCommand, describeProgram } from "../../cli/help.ts";
+import { describeCommand, describeProgram } from "../../cli/terminal/help.ts";
 
 /** So that 80 columns fit beside the sidebar. */
 const STYLE = `<style>

@@ -6,7 +6,7 @@
 
 import { assertEquals } from "@std/assert";
 import { connect, type ConnectOptions, type Kv, type NodeStatusJson } from "@raftkv/client";
-import { type NodeReport, parseReport } from "../../cli/cluster/node_report.ts";
+import { type NodeReport, parseReport } from "../../cli/commands/cluster/node_report.ts";
 import { EXIT } from "../../cli/exit_code.ts";
 import { nodeInvocation } from "../../cli/program.ts";
 import { Program, type ProgramEnd } from "./program.ts";

@@ -5,7 +5,7 @@
  */
 
 import { KvError } from "@raftkv/client";
-import { LEVELS, parseReport } from "../../../cli/cluster/node_report.ts";
+import { LEVELS, parseReport } from "../../../cli/commands/cluster/node_report.ts";
 
 /** Whether a correct program must expect this failure under faults, contention and compaction. */
 export function isExpected(error: unknown): error is KvError {

@@ -7,7 +7,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { assert } from "@std/assert";
-import { parseReport } from "../../../cli/cluster/node_report.ts";
+import { parseReport } from "../../../cli/commands/cluster/node_report.ts";
 import { Ports } from "../../../tools/harness/ports.ts";
 import type { ServedNode } from "../../../tools/harness/served_node.ts";
 import { until } from "../../../tools/harness/until.ts";

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { NodeLog } from "../../../cli/cluster/node_log.ts";
-import { LEVELS, type NodeReport } from "../../../cli/cluster/node_report.ts";
+import { NodeLog } from "../../../cli/commands/cluster/node_log.ts";
+import { LEVELS, type NodeReport } from "../../../cli/commands/cluster/node_report.ts";
 import type { Invocation } from "../../../cli/command.ts";
 import { rowsOf } from "../../docs/tables.ts";
 import { PAGE } from "./deployed.ts";

@@ -10,7 +10,7 @@ import {
 import { KvError } from "@raftkv/client";
 import { openKv } from "@raftkv/denokv";
 import { type EmbeddedKv, RaftKV } from "@raftkv/embed";
-import { planCluster } from "../../../cli/cluster/plan.ts";
+import { planCluster } from "../../../cli/commands/cluster/plan.ts";
 import { fitToMemory, loadNodeConfig } from "../../../server/config/config.ts";
 import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
 import { until } from "../../../tools/harness/until.ts";

@@ -1,0 +1,126 @@
+/**
+ * The directory of `raftkv certs`.
+ *
+ * @module
+ */
+
+import { randomBytes, X509Certificate } from "node:crypto";
+import { writeFileSync } from "node:fs";
+import { isIP } from "node:net";
+import { join } from "node:path";
+import { existsSync } from "@std/fs/exists";
+import { readCertificates } from "@raftkv/server/credentials";
+import { UsageError } from "../../failures.ts";
+import { authorityName, createAuthority, issue, type KeyPair, type Subject } from "./x509.ts";
+
+/**
+ * Parses the nodes and clients of a command line.
+ *
+ * @throws {UsageError} if a name, a host or the number of days is invalid
+ */
+export function parseSubjects(
+  { nodes, clients, days }: {
+    readonly nodes: readonly string[];
+    readonly clients: readonly string[];
+    readonly days: number;
+  },
+): readonly Subject[] {
+  if (days > 3_650) throw new UsageError(`Cannot read --days: Expected at most 3650: ${days}`);
+  const local = ["n1", "n2", "n3"].map((name) => `${name}=localhost`);
+  const subjects = [
+    ...(nodes.length + clients.length === 0 ? local : nodes).map(parseNode),
+    ...clients.map((name) => ({ name, hosts: [] })),
+  ];
+  const taken = new Set(["ca"]);
+  for (const { name } of subjects) {
+    if (!/^\w[\w.-]{0,63}$/.test(name) || taken.has(name.toLowerCase())) {
+      throw new UsageError(
+        `Cannot read NAME: Expected letters, digits, dots or dashes, once and not ca: "${name}"`,
+      );
+    }
+    taken.add(name.toLowerCase());
+  }
+  return subjects.map((subject) => ({ ...subject, days }));
+}
+
+function parseNode(text: string): Omit<Subject, "days"> {
+  const [, name = "", list = ""] = /^([^=]*)=(.{1,4096})$/.exec(text) ?? [];
+  // A certificate has no place for the zone of an IPv6 address.
+  const hosts = list.split(",").map((host) => host.trim().toLowerCase().replace(/^\[(.*)\]$/, "$1"))
+    .map((host) => isIP(host) === 6 ? host.split("%")[0]! : host);
+  if (
+    hosts.every((host) => isIP(host) !== 0 || /^(?:\*\.)?(?:[\w-]+\.)*(?!\d+$)[\w-]+$/.test(host))
+  ) {
+    return { name, hosts: [...new Set([...hosts, "localhost", "127.0.0.1", "::1"])] };
+  }
+  throw new UsageError(
+    `Cannot read NAME=HOSTS: Expected hosts without scheme and port, as in n1=10.0.0.1: "${text}"`,
+  );
+}
+
+/**
+ * Writes the files that are missing. Returns the names of all.
+ *
+ * @throws {UsageError} if files that exist do not fit; nothing is written then
+ */
+export function writeCredentials(
+  directory: string,
+  { subjects, renews }: { readonly subjects: readonly Subject[]; readonly renews: boolean },
+): Record<"written" | "kept", readonly string[]> {
+  const has = (name: string) => existsSync(join(directory, name));
+  const files = new Map<string, string | null>();
+  const add = (name: string, pair: KeyPair | null) =>
+    files.set(`${name}.key`, pair?.key ?? null).set(`${name}.crt`, pair?.cert ?? null);
+  const isNew = !has("ca.crt") && !has("ca.key");
+  const authority = isNew ? createAuthority() : readPair(directory, "ca");
+  const issuer = `CN=${authorityName(authority.key)}`;
+  if (new X509Certificate(authority.cert).subject !== issuer) {
+    throw new UsageError(
+      `Cannot use ca.crt in "${directory}": Another program has made it, and must issue the certificates`,
+    );
+  }
+  add("ca", isNew ? authority : null);
+  for (const name of ["secret", "root.token"]) {
+    files.set(
+      name,
+      has(name)
+        ? null
+        : `${name === "secret" ? "" : "rkv_"}${randomBytes(32).toString("base64url")}\n`,
+    );
+  }
+  for (const subject of subjects) {
+    const { name } = subject;
+    const keeps = !renews && has(`${name}.crt`);
+    const made = issue(authority.key, subject);
+    if (keeps && namesIn(readPair(directory, name)) !== namesIn(made)) {
+      throw new UsageError(
+        `Cannot keep ${name}.crt: It has other hosts or another authority; give --renew`,
+      );
+    }
+    add(name, keeps ? null : made);
+  }
+  Deno.mkdirSync(directory, { recursive: true });
+  for (const [name, text] of files) if (text !== null) writeWhole(join(directory, name), text);
+  const { written = [], kept = [] } = Object.groupBy(
+    files.keys(),
+    (name) => files.get(name) === null ? "kept" : "written",
+  );
+  return { written, kept };
+}
+
+function namesIn({ cert }: KeyPair): string {
+  const { issuer, subjectAltName } = new X509Certificate(cert);
+  return `${issuer} ${subjectAltName}`;
+}
+
+function readPair(directory: string, name: string): KeyPair {
+  const file = (source: string) => ({ path: join(directory, source), source });
+  return readCertificates({ cert: file(`${name}.crt`), key: file(`${name}.key`), ca: null });
+}
+
+/** Writes a file so that a node never reads a part of it. Only certificates are for all to read. */
+function writeWhole(path: string, text: string): void {
+  const unfinished = `${path}.${crypto.randomUUID()}`;
+  writeFileSync(unfinished, text, { mode: path.endsWith(".crt") ? 0o644 : 0o600, flush: true });
+  Deno.renameSync(unfinished, path);
+}

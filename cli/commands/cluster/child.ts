@@ -1,0 +1,80 @@
+/**
+ * Runs a node in its own process.
+ *
+ * @module
+ */
+
+import { nodeInvocation } from "../../program.ts";
+
+/** The exit status of a process. */
+export interface ExitStatus {
+  /** Its exit code. */
+  readonly code: number;
+  /** The signal that ended it, if one did. */
+  readonly signal: string | null;
+}
+
+/** A running node process. */
+export interface NodeProcess {
+  /** Its standard output, a line at a time. */
+  readonly lines: AsyncIterable<string>;
+  /** Its standard error, a line at a time. */
+  readonly errorLines: AsyncIterable<string>;
+  /** Resolves when it has ended. */
+  readonly ended: Promise<ExitStatus>;
+  /** Asks it to stop. */
+  terminate(): void;
+  /** Ends it at once. */
+  kill(): void;
+}
+
+/** Starts a process that runs `raftkv serve` with `args` and the data in `dataDir`. */
+export type SpawnNode = (node: {
+  readonly dataDir: string;
+  readonly args: readonly string[];
+}) => NodeProcess;
+
+/** Returns a function that starts nodes from a script, or from this binary if it is compiled. */
+export function spawnerOf(script: string): SpawnNode {
+  return ({ dataDir, args }) => {
+    const { executable, args: all } = nodeInvocation(script, { dataDir, args });
+    const child = new Deno.Command(executable, {
+      args: [...all],
+      // Never written to: when this process ends, even by a crash, the node reads the end and
+      // stops.
+      stdin: "piped",
+      stdout: "piped",
+      stderr: "piped",
+    }).spawn();
+    return {
+      lines: linesOf(child.stdout),
+      errorLines: linesOf(child.stderr),
+      ended: child.status.then(async ({ code, signal }) => {
+        await child.stdin.close().catch(() => {});
+        return { code, signal };
+      }),
+      // Not by SIGTERM, which on Windows kills at once.
+      terminate: () => void child.stdin.close().catch(() => {}),
+      kill: () => signalTo(child, "SIGKILL"),
+    };
+  };
+}
+
+async function* linesOf(stream: ReadableStream<Uint8Array>): AsyncGenerator<string> {
+  let rest = "";
+  for await (const text of stream.pipeThrough(new TextDecoderStream())) {
+    const lines = (rest + text).split("\n");
+    rest = lines.pop() ?? "";
+    yield* lines;
+  }
+  if (rest !== "") yield rest;
+}
+
+function signalTo(child: Deno.ChildProcess, signal: Deno.Signal): void {
+  try {
+    child.kill(signal);
+  } catch (error) {
+    // It has ended already.
+    if (!(error instanceof TypeError || error instanceof Deno.errors.NotFound)) throw error;
+  }
+}

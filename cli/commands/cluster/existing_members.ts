@@ -1,0 +1,52 @@
+/**
+ * Compares the plan of a local cluster with the data of an earlier start.
+ *
+ * @module
+ */
+
+import { decodeConfiguration } from "@raftkv/core/codec";
+import type { Configuration } from "@raftkv/core/raft";
+import { dumpDirectory } from "@raftkv/storage/inspect";
+import { UsageError } from "../../failures.ts";
+import { nodesBelow } from "./node_directories.ts";
+import type { Output } from "../../terminal/output.ts";
+import type { ClusterPlan } from "./plan.ts";
+
+/**
+ * Refuses new nodes that are no members: they would form a second cluster. Notes nodes that the
+ * plan leaves out; they may be running by themselves.
+ *
+ * @throws {UsageError} if the plan has such new nodes
+ */
+export async function checkPlan({ nodes, dataDir }: ClusterPlan, output: Output): Promise<void> {
+  const existing = nodesBelow(dataDir);
+  const planned = nodes.map(({ id }) => id);
+  const omitted = existing.filter((id) => !planned.includes(id));
+  if (omitted.length > 0) {
+    await output.note(
+      `not starting ${omitted.join(", ")} of ${dataDir}: a leader needs a majority; see --nodes`,
+    );
+  }
+  const added = planned.filter((id) => !existing.includes(id));
+  const witness = nodes.find(({ id }) => existing.includes(id));
+  if (added.length === 0 || witness === undefined) return;
+  const configurations = await Array.fromAsync(configurationsIn(witness.dataDir));
+  const known = new Set<string>(
+    configurations.flatMap(({ members }) => members.map(({ id }) => id)),
+  );
+  const strangers = added.filter((id) => !known.has(id));
+  if (known.size === 0 || strangers.length === 0) return;
+  throw new UsageError(
+    `Cannot start ${strangers.join(", ")}: ${dataDir} holds a cluster of ${existing.join(", ")}; ` +
+      "choose another --data, or start that cluster and add nodes with raftkv serve --join",
+  );
+}
+
+async function* configurationsIn(path: string): AsyncGenerator<Configuration> {
+  for await (const item of dumpDirectory(path)) {
+    if (item.kind === "snapshot" && item.report.meta !== null) yield item.report.meta.configuration;
+    if (item.kind !== "record" || item.record.kind !== "entry") continue;
+    const { kind, payload } = item.record.entry;
+    if (kind === "configuration") yield decodeConfiguration(payload);
+  }
+}

@@ -1,0 +1,217 @@
+/**
+ * The log lines of a node: as JSON, which a supervisor reads, and as text for people.
+ *
+ * @module
+ */
+
+import type { LogLevel, NodeEvent } from "@raftkv/server";
+import { reasonOf } from "../../failures.ts";
+import { counted } from "../../parse/units.ts";
+import { describeMemory } from "@raftkv/core/api";
+
+/** One log line of a node. */
+export type NodeReport =
+  | {
+    readonly event: "started";
+    readonly url: string;
+    readonly recovered: number;
+    /** The process id of the node. */
+    readonly pid: number;
+  }
+  | { readonly event: "reading"; readonly bytesRead: number; readonly bytesTotal: number }
+  | { readonly event: "damaged"; readonly lostEntries: number; readonly isStateLost: boolean }
+  | { readonly event: "repaired" }
+  | { readonly event: "short_of_room" }
+  | { readonly event: "has_room" }
+  | { readonly event: "joining"; readonly url: string; readonly problem: string }
+  | { readonly event: "joined"; readonly node: string; readonly cluster: string }
+  | {
+    readonly event: "catching_up";
+    readonly appliedIndex: number;
+    readonly commitIndex: number;
+  }
+  | { readonly event: "votes" }
+  | { readonly event: "leader_elected"; readonly leader: string; readonly term: number }
+  | { readonly event: "leader_lost"; readonly leader: string; readonly term: number }
+  | { readonly event: "peer_up"; readonly peer: string }
+  | { readonly event: "peer_down"; readonly peer: string; readonly reason: string }
+  | AsReport<
+    Extract<
+      NodeEvent,
+      { kind: "refusing" | "unprotected" | "reloaded" | "not_reloaded" | "request" | "applied" }
+    >
+  >
+  | AsReport<Extract<NodeEvent, { kind: "clock_skew" | "clocks_agree" | "cluster_version" }>>
+  | AsReport<Extract<NodeEvent, { kind: `memory_${string}` }>>
+  | { readonly event: "internal_error"; readonly message: string }
+  | { readonly event: "failed"; readonly message: string }
+  | { readonly event: "stopped" };
+
+/** An event with all its fields. */
+type AsReport<Event> = Event extends { readonly kind: infer Kind }
+  ? Omit<Event, "kind"> & { readonly event: Kind }
+  : never;
+
+/** Returns the log line of an event. */
+export function reportOf(event: NodeEvent): NodeReport {
+  switch (event.kind) {
+    case "started":
+      return { event: "started", url: event.url, recovered: event.recovered, pid: Deno.pid };
+    case "joined":
+      return { event: "joined", node: event.nodeId, cluster: event.clusterId };
+    case "leader_elected":
+    case "leader_lost":
+      return { event: event.kind, leader: event.leaderId, term: event.term };
+    case "internal_error":
+    case "failed":
+      return { event: event.kind, message: reasonOf(event.error) };
+    default: {
+      const { kind, ...fields } = event;
+      return { event: kind, ...fields } as NodeReport;
+    }
+  }
+}
+
+/** Parses a JSON log line; returns null for any other text. */
+export function parseReport(line: string): NodeReport | null {
+  try {
+    const report = JSON.parse(line);
+    return Object.hasOwn(LEVELS, report?.event) ? report : null;
+  } catch {
+    // Not JSON: for example a line of a debugger.
+    return null;
+  }
+}
+
+/** The level of each event. */
+export const LEVELS: Readonly<Record<NodeReport["event"], LogLevel>> = {
+  request: "debug",
+  applied: "debug",
+  started: "info",
+  reading: "info",
+  repaired: "info",
+  has_room: "info",
+  joined: "info",
+  catching_up: "info",
+  votes: "info",
+  leader_elected: "info",
+  peer_up: "info",
+  reloaded: "info",
+  stopped: "info",
+  cluster_version: "info",
+  clocks_agree: "info",
+  memory_ok: "info",
+  memory_high: "warn",
+  clock_skew: "warn",
+  joining: "warn",
+  leader_lost: "warn",
+  peer_down: "warn",
+  refusing: "warn",
+  unprotected: "warn",
+  not_reloaded: "warn",
+  damaged: "error",
+  short_of_room: "error",
+  memory_full: "error",
+  internal_error: "error",
+  failed: "error",
+};
+
+const MEMORY_LEVELS = { memory_ok: "ok", memory_high: "high", memory_full: "full" } as const;
+
+/** Returns a log line as text. */
+export function describeReport(report: NodeReport): string {
+  switch (report.event) {
+    case "started":
+      return `started on ${report.url} as process ${report.pid}, ` +
+        `with ${counted(report.recovered, "log entry", "log entries")}`;
+    case "reading":
+      return describeReading(report);
+    case "damaged":
+      return report.isStateLost
+        ? "damaged snapshot: votes, and waits for a snapshot from the leader"
+        : `${counted(report.lostEntries, "damaged log entry", "damaged log entries")}: votes, ` +
+          "but cannot lead until other nodes have sent them";
+    case "repaired":
+      return "the damaged data is repaired";
+    case "short_of_room":
+      return "disk full: accepts only writes that free space";
+    case "memory_ok":
+    case "memory_high":
+    case "memory_full":
+      return `the ${describeMemory({ ...report, level: MEMORY_LEVELS[report.event] })}`;
+    case "has_room":
+      return "the disk has space again";
+    case "joining":
+      return `waiting to join the cluster: ${report.url}: ${report.problem}`;
+    case "joined":
+      return `joined cluster ${report.cluster} as ${report.node}, a learner`;
+    case "catching_up":
+      return describeProgress(report);
+    case "votes":
+      return "caught up and became a voter";
+    case "leader_elected":
+      return `${report.leader} leads in term ${report.term}`;
+    case "leader_lost":
+      return `lost its leader ${report.leader} in term ${report.term}`;
+    case "peer_up":
+      return `connected to ${report.peer}`;
+    case "peer_down":
+      return `no connection to ${report.peer}: ${report.reason}`;
+    case "clock_skew":
+      return describeSkew(report);
+    case "clocks_agree":
+      return `the clock of ${report.peer} agrees again`;
+    case "cluster_version":
+      return `the cluster version is ${report.version}`;
+    case "unprotected":
+      return report.lacks === "tokens"
+        ? "whoever reaches this port may do everything; to require tokens, run: raftkv auth enable"
+        : "data and tokens may cross the network unencrypted; for TLS, see: raftkv certs --help";
+    case "reloaded":
+      return `uses the new ${report.what}`;
+    case "not_reloaded":
+      return `keeps the old ${report.what}: ${report.reason}`;
+    case "request":
+    case "applied": {
+      const { event, ...fields } = report;
+      return [event, ...describeFields(fields)].join(" ");
+    }
+    case "refusing":
+      return `cannot accept all connections: ${report.reason}`;
+    case "internal_error":
+      return `continues after an internal error: ${report.message}`;
+    case "failed":
+      return `failed: ${report.message}`;
+    case "stopped":
+      return "stopped";
+  }
+}
+
+/** Returns a warning about the clock of a peer. */
+export function describeSkew(
+  { peer, skewMs }: { readonly peer: string; readonly skewMs: number },
+  observer = "this node",
+): string {
+  const seconds = (Math.abs(skewMs) / 1_000).toLocaleString("en-US", { maximumFractionDigits: 1 });
+  const side = skewMs > 0 ? "ahead of" : "behind";
+  return `the clock of ${peer} is ${seconds} s ${side} that of ${observer}: check NTP on both hosts`;
+}
+
+function describeFields(fields: object): readonly string[] {
+  return Object.entries(fields).filter(([, value]) => value).map((pair) => pair.join("="));
+}
+
+function describeReading(
+  { bytesRead, bytesTotal }: { readonly bytesRead: number; readonly bytesTotal: number },
+): string {
+  const percent = Math.floor(100 * bytesRead / Math.max(1, bytesTotal));
+  return `reading its data: ${percent}% of ${Math.ceil(bytesTotal / 1e6)} MB`;
+}
+
+function describeProgress(
+  { appliedIndex, commitIndex }: Extract<NodeReport, { event: "catching_up" }>,
+): string {
+  const percent = commitIndex === 0 ? 0 : Math.floor(100 * appliedIndex / commitIndex);
+  const [have, all] = [appliedIndex, commitIndex].map((index) => index.toLocaleString("en-US"));
+  return `catching up: ${percent}% (entry ${have} of ${all})`;
+}

@@ -1,0 +1,199 @@
+/**
+ * Starts the nodes of a local cluster, restarts those that crash, and stops them all.
+ *
+ * @module
+ */
+
+import { BEYOND_RESTART, EXIT } from "../../exit_code.ts";
+import type { ExitStatus, NodeProcess, SpawnNode } from "./child.ts";
+import { type NodeReport, parseReport } from "./node_report.ts";
+import type { PlannedNode } from "./plan.ts";
+
+/** An event of a local cluster. */
+export type ClusterEvent =
+  /** A node wrote a log line. */
+  | { readonly kind: "report"; readonly node: string; readonly report: NodeReport }
+  /** A node's process wrote any other line. */
+  | { readonly kind: "stray_line"; readonly node: string; readonly line: string }
+  /** A node's process crashed and will be restarted. */
+  | {
+    readonly kind: "died";
+    readonly node: string;
+    readonly reason: string;
+    readonly restartMs: number;
+  }
+  /** A node's process ended and is not restarted, because it would end again with the same data. */
+  | { readonly kind: "left_down"; readonly node: string; readonly reason: string }
+  | { readonly kind: "restarting"; readonly node: string }
+  /** A node did not stop in time and was killed. */
+  | { readonly kind: "killed"; readonly node: string };
+
+/** Calls back after a delay; returns a function that cancels the timer. */
+export type After = (delayMs: number, callback: () => void) => () => void;
+
+/** The options of a supervisor. */
+export interface SupervisorOptions {
+  readonly nodes: readonly PlannedNode[];
+  readonly spawn: SpawnNode;
+  readonly after: After;
+  readonly onEvent: (event: ClusterEvent) => void;
+}
+
+/** A cluster that cannot run with its settings; a restart would not help. */
+export class ClusterFailed extends Error {
+  override readonly name = "ClusterFailed";
+}
+
+const RESTART_MS_FIRST = 500;
+const RESTART_MS_MAX = 10_000;
+/** After a node has run this long, the restart delay starts again from the shortest. */
+const BACKOFF_RESET_MS = 30_000;
+/** The time that a node has to transfer its leadership and close its files. */
+const STOP_MS_MAX = 10_000;
+
+interface Slot {
+  readonly node: PlannedNode;
+  process: NodeProcess | null;
+  /** Whether it ever started; a node that ends before that has wrong settings. */
+  hasServed: boolean;
+  /** The number of crashes since it last ran for long. */
+  deaths: number;
+  /** The reason of its last failure, as the node reported it. */
+  reason: string | null;
+  /** Cancels the timer of its restart, or of the reset of its restart delay. */
+  cancelTimer: () => void;
+  /** Resolves when its process and its output have ended; it may be restarted after that. */
+  over: Promise<void>;
+}
+
+/** Runs the nodes of a plan until it is stopped. */
+export class Supervisor {
+  /** Resolves when every node has started. */
+  readonly served: Promise<void>;
+  /** Rejects with {@linkcode ClusterFailed} if a node cannot run; never resolves. */
+  readonly failed: Promise<never>;
+  readonly #options: SupervisorOptions;
+  readonly #slots: readonly Slot[];
+  #isStopping = false;
+  #fail: (error: ClusterFailed) => void = () => {};
+  #haveServed: () => void = () => {};
+
+  constructor(options: SupervisorOptions) {
+    this.#options = options;
+    this.#slots = options.nodes.map((node) => ({
+      node,
+      process: null,
+      hasServed: false,
+      deaths: 0,
+      reason: null,
+      cancelTimer: () => {},
+      over: Promise.resolve(),
+    }));
+    this.served = new Promise((resolve) => this.#haveServed = resolve);
+    this.failed = new Promise((_, reject) => this.#fail = reject);
+    // If the cluster is stopped first, nobody waits for this promise.
+    this.failed.catch(() => {});
+  }
+
+  /** Starts every node. */
+  start(): void {
+    for (const slot of this.#slots) this.#spawn(slot);
+  }
+
+  /**
+   * Stops every node; resolves once no process is left.
+   *
+   * @returns Whether each stopped by itself, without being killed.
+   */
+  async stop(): Promise<boolean> {
+    this.#isStopping = true;
+    const stopped = await Promise.all(this.#slots.map((slot) => this.#stopOne(slot)));
+    return stopped.every((byItself) => byItself);
+  }
+
+  async #stopOne(slot: Slot): Promise<boolean> {
+    slot.cancelTimer();
+    const { process } = slot;
+    let isKilled = false;
+    process?.terminate();
+    const cancel = this.#options.after(STOP_MS_MAX, () => {
+      isKilled = true;
+      this.#options.onEvent({ kind: "killed", node: slot.node.id });
+      process?.kill();
+    });
+    await slot.over;
+    cancel();
+    return !isKilled;
+  }
+
+  #spawn(slot: Slot): void {
+    const process = this.#options.spawn(slot.node);
+    slot.process = process;
+    slot.reason = null;
+    slot.over = this.#watch(slot, process);
+  }
+
+  async #watch(slot: Slot, process: NodeProcess): Promise<void> {
+    const [end] = await Promise.all([
+      process.ended,
+      this.#readReports(slot, process.lines),
+      this.#readStray(slot, process.errorLines),
+    ]);
+    slot.process = null;
+    slot.cancelTimer();
+    if (!this.#isStopping) this.#onDeath(slot, end);
+  }
+
+  async #readReports(slot: Slot, lines: AsyncIterable<string>): Promise<void> {
+    for await (const line of lines) {
+      const report = parseReport(line);
+      if (report === null) this.#stray(slot, line);
+      else this.#onReport(slot, report);
+    }
+  }
+
+  async #readStray(slot: Slot, lines: AsyncIterable<string>): Promise<void> {
+    for await (const line of lines) this.#stray(slot, line);
+  }
+
+  #stray(slot: Slot, line: string): void {
+    if (line.trim() === "") return;
+    this.#options.onEvent({ kind: "stray_line", node: slot.node.id, line });
+  }
+
+  #onReport(slot: Slot, report: NodeReport): void {
+    if (report.event === "started") {
+      slot.hasServed = true;
+      if (this.#slots.every((each) => each.hasServed)) this.#haveServed();
+      slot.cancelTimer = this.#options.after(BACKOFF_RESET_MS, () => slot.deaths = 0);
+    }
+    // Reported when the process has ended, together with the consequence.
+    if (report.event === "failed") slot.reason = report.message;
+    else this.#options.onEvent({ kind: "report", node: slot.node.id, report });
+  }
+
+  #onDeath(slot: Slot, end: ExitStatus): void {
+    const { id } = slot.node;
+    const reason = slot.reason ?? describeEnd(end);
+    if (!slot.hasServed || end.code === EXIT.usage) {
+      this.#fail(new ClusterFailed(`Cannot start ${id}: ${reason}`));
+      return;
+    }
+    if (BEYOND_RESTART.includes(end.code)) {
+      this.#options.onEvent({ kind: "left_down", node: id, reason });
+      return;
+    }
+    const restartMs = Math.min(RESTART_MS_MAX, RESTART_MS_FIRST * 2 ** slot.deaths);
+    slot.deaths += 1;
+    this.#options.onEvent({ kind: "died", node: id, reason, restartMs });
+    slot.cancelTimer = this.#options.after(restartMs, () => {
+      this.#options.onEvent({ kind: "restarting", node: id });
+      this.#spawn(slot);
+    });
+  }
+}
+
+/** Describes an exit status in a few words. */
+export function describeEnd({ code, signal }: ExitStatus): string {
+  return signal === null ? `its process ended with code ${code}` : `its process got ${signal}`;
+}

@@ -1,0 +1,103 @@
+/**
+ * Imports a file or a server of Deno KV into a database of the cluster.
+ *
+ * @module
+ */
+
+import type { Invocation } from "../../command.ts";
+import { EXIT, type ExitCode } from "../../exit_code.ts";
+import { UsageError } from "../../failures.ts";
+import { stopSignal } from "../../stop_signal.ts";
+import { counted, countIn, describeSeconds } from "../../parse/units.ts";
+import { clusterPaths, databaseOf } from "./cluster_paths.ts";
+import { copy } from "./copy.ts";
+import { describeKey, type Entry, type Source, type Target } from "./entry.ts";
+import { openFileSource } from "./file_source.ts";
+import { isServerUrl } from "./location.ts";
+import { moveFailure } from "./move_failure.ts";
+import { RemoteDatabase } from "./remote_database.ts";
+import { ServerPaths } from "./server_paths.ts";
+
+const KEYS_SHOWN = 10;
+
+/** Imports the database at a path or URL. */
+export async function importDatabase(invocation: Invocation, location: string): Promise<ExitCode> {
+  const { flags, context, output } = invocation;
+  if (location === "-") {
+    throw new UsageError("Cannot read a Deno KV database from standard input: Name its file");
+  }
+  const [database, isDry, startedMs] = [
+    databaseOf(invocation),
+    flags.has("dry-run"),
+    performance.now(),
+  ];
+  using stop = stopSignal(context);
+  const { signal } = stop;
+  await using cluster = new RemoteDatabase(clusterPaths(invocation, database));
+  const tally = new ImportTally(isDry ? null : cluster, countIn(flags, "skip") ?? 0);
+  await using source: Source & (Disposable | AsyncDisposable) = isServerUrl(location)
+    ? new RemoteDatabase(new ServerPaths(invocation, { url: location, signal }))
+    : await openFileSource(location);
+  try {
+    await copy(source, { target: tally, stderr: context.stderr, signal });
+  } catch (error) {
+    const done = isDry ? 0 : tally.done;
+    throw moveFailure(
+      error,
+      `${counted(done, "key")} done${done > 0 ? `; continue with --skip ${done}` : ""}`,
+    );
+  }
+  const { stored, expired, firstKeys } = tally;
+  const { queued = 0 } = source;
+  const elapsedMs = Math.round(performance.now() - startedMs);
+  const what = `${counted(stored, "key")} in database ${database}`;
+  const summary = [
+    isDry ? `would store ${what}` : `stored ${what} in ${describeSeconds(elapsedMs)}`,
+    ...expired > 0 ? [`skipped ${counted(expired, "expired key")}`] : [],
+    ...queued > 0 ? [`left ${counted(queued, "queue message")} behind`] : [],
+  ].join("; ");
+  await output.result({
+    json: {
+      [isDry ? "count" : "stored"]: stored,
+      expired,
+      queued,
+      database,
+      format: "deno-kv",
+      elapsedMs,
+    },
+    text: [...isDry ? firstKeys : [], summary].join("\n"),
+  });
+  if (isServerUrl(location) && !tally.hasExpiry) {
+    await output.note("the server has told no times of expiry; import its file to keep them");
+  }
+  return EXIT.ok;
+}
+
+/** Passes on the entries that are neither skipped nor expired, and counts them. */
+class ImportTally implements Target {
+  /** The number of entries that are stored, skipped or expired. */
+  done = 0;
+  stored = 0;
+  expired = 0;
+  hasExpiry = false;
+  readonly firstKeys: string[] = [];
+  readonly #target: Target | null;
+  readonly #skip: number;
+
+  /** @param target Null for a dry run. */
+  constructor(target: Target | null, skip: number) {
+    this.#target = target;
+    this.#skip = skip;
+  }
+
+  async store(batch: readonly Entry[]): Promise<void> {
+    const wanted = batch.slice(Math.max(0, this.#skip - this.done));
+    const live = wanted.filter(({ expireAtMs }) => expireAtMs === 0 || expireAtMs > Date.now());
+    if (live.length > 0) await this.#target?.store(live);
+    this.done += batch.length;
+    this.stored += live.length;
+    this.expired += wanted.length - live.length;
+    this.hasExpiry ||= batch.some(({ expireAtMs }) => expireAtMs > 0);
+    this.firstKeys.push(...live.slice(0, KEYS_SHOWN - this.firstKeys.length).map(describeKey));
+  }
+}

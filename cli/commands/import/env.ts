@@ -1,0 +1,78 @@
+/**
+ * `.env` files: a name and a text in each line. Refuses lines that programs read in different ways.
+ *
+ * @module
+ */
+
+import { BadLine } from "../../failures.ts";
+import { LineCounter, type Pair, textValue } from "./pair.ts";
+
+/** A name and the equals sign. */
+const NAME = /(?:export[ \t]+)?([\w.-]+)[ \t]*=[ \t]*/y;
+/** A value in quotes, and the rest of its line. */
+const QUOTED = /(?:"((?:\\[^]|[^"\\])*)"|'([^']*)'|`([^`]*)`)[ \t]*(?:#[^\r\n]*)?(?=\r|\n|$)/y;
+const PLAIN = /[^\r\n]*/y;
+const BETWEEN = /(?:\s|#[^\r\n]*(?:[\r\n]|$))*/y;
+/** Escape sequences between double quotes. */
+const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t" };
+
+/** Whether the first line that is not a comment sets a variable. */
+export function isLikeEnv(text: string): boolean {
+  const start = match(BETWEEN, text, 0)?.[0].length ?? 0;
+  return match(NAME, text, start) !== null;
+}
+
+/**
+ * Reads the pairs of a `.env` file.
+ *
+ * @throws {BadLine} if a line is wrong, or programs read it in different ways
+ */
+export function readEnv(text: string): readonly Pair[] {
+  const pairs: Pair[] = [];
+  const lines = new LineCounter(text);
+  let at = match(BETWEEN, text, 0)?.[0].length ?? 0;
+  while (at < text.length) {
+    const line = lines.lineAt(at);
+    const [start, key = ""] = match(NAME, text, at) ?? [];
+    if (start === undefined) throw new BadLine(line, "The line is not of the form NAME=VALUE");
+    at += start.length;
+    const isQuoted = /["'`]/.test(text.charAt(at));
+    const found = match(isQuoted ? QUOTED : PLAIN, text, at);
+    if (found === null) throw new BadLine(line, "The quote does not end, or something follows it");
+    const value = isQuoted ? unquoted(found, line) : plainValue(found[0], line);
+    pairs.push({ key, value: textValue(value), line });
+    at += found[0].length;
+    at += match(BETWEEN, text, at)?.[0].length ?? 0;
+  }
+  return pairs;
+}
+
+function unquoted([, value, ...asIs]: RegExpExecArray, line: number): string {
+  if (value === undefined) return asIs.join("");
+  checkVariables(value, line);
+  return value.replace(
+    /\\([^])/g,
+    (both, next) => ESCAPES[next] ?? (/["\\$]/.test(next) ? next : both),
+  );
+}
+
+function plainValue(text: string, line: number): string {
+  const value = text.replace(/(?:^|[ \t])#.*/s, "").trimEnd();
+  if (value.includes("#")) {
+    throw new BadLine(line, "A comment may begin within the value: put the value in quotes");
+  }
+  checkVariables(value, line);
+  return value;
+}
+
+/** Refuses references to variables, which only some programs replace. */
+function checkVariables(value: string, line: number): void {
+  const [variable] = /(?<!\\)\$(?:\w+|\{[^}]*\}?)/.exec(value) ?? [];
+  if (variable === undefined) return;
+  throw new BadLine(line, `${variable} may stand for a variable: put the value in single quotes`);
+}
+
+function match(pattern: RegExp, text: string, at: number): RegExpExecArray | null {
+  pattern.lastIndex = at;
+  return pattern.exec(text);
+}

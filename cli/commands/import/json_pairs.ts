@@ -1,0 +1,126 @@
+/**
+ * Reads pairs from JSON objects of RaftKV, etcd and Consul.
+ *
+ * @module
+ */
+
+import { RawValue } from "@raftkv/client";
+import { checkJson } from "../../parse/json_check.ts";
+import { jsonParts } from "../../json_parts.ts";
+import { BadLine } from "../../failures.ts";
+import { bytesValue, type Pair } from "./pair.ts";
+
+/** The program that wrote an object with a key and a value. */
+export type Writer = "raftkv" | "etcd" | "consul";
+
+/** The JSON texts of an object's members, by their names. */
+export type Fields = ReadonlyMap<string, string>;
+
+/**
+ * Reads the members of a JSON object.
+ *
+ * @throws {BadLine} if the text is not an object
+ */
+export function fieldsOf(json: string, line: number): Fields {
+  checkJson(json, line);
+  if (json.trimStart().startsWith("{")) {
+    return new Map(Array.from(jsonParts(json), ({ name, json }) => [name, json]));
+  }
+  throw new BadLine(line, 'The line is not an object of the form {"key": …, "value": …}');
+}
+
+/** The flags that Consul stores with a key, also in the form of other programs. */
+const FLAGS = /^(?:"?\d+(?:\.0*)?"?|null)$/;
+
+/**
+ * Detects the writer of an object by its fields. Only Consul writes flags beside a key, and the
+ * value in base64.
+ */
+export function writerOf(fields: Fields): Writer {
+  const isEtcd = fields.has("create_revision") && fields.has("mod_revision");
+  if (isEtcd && bytesIn(fields.get("key")) !== null) return "etcd";
+  const value = consulField(fields, "value");
+  const isConsul = consulField(fields, "key") !== undefined &&
+    FLAGS.test(consulField(fields, "flags") ?? "") &&
+    (value === "null" || bytesIn(value) !== null);
+  return isConsul ? "consul" : "raftkv";
+}
+
+/**
+ * Converts an object into a pair.
+ *
+ * @throws {BadLine} if it is not an object of this writer
+ */
+export function pairOf(
+  fields: Fields,
+  { writer, line }: { readonly writer: Writer; readonly line: number },
+): Pair {
+  switch (writer) {
+    case "raftkv":
+      return ownPair(fields, line);
+    case "etcd": {
+      const key = bytesIn(fields.get("key"));
+      // It leaves out what is empty.
+      const value = bytesIn(fields.get("value") ?? '""');
+      if (key === null || value === null) throw new BadLine(line, "It is not as etcd writes it");
+      const isLeased = !/^"?0?"?$/.test(fields.get("lease") ?? "");
+      return { key: utf8Key(key, line), value: bytesValue(value), line, isLeased };
+    }
+    case "consul": {
+      const key = textIn(consulField(fields, "key"));
+      const value = consulField(fields, "value");
+      const bytes = value === "null" ? new Uint8Array() : bytesIn(value);
+      if (key === null || bytes === null) throw new BadLine(line, "It is not as Consul writes it");
+      return { key, value: bytesValue(bytes), line };
+    }
+  }
+}
+
+const NAMES = "if the names are the keys, add --format json";
+
+/** The keys in the queues of locks and elections. */
+const CLAIM = /^raftkv\/(?:locks|elections)\//;
+
+function ownPair(fields: Fields, line: number): Pair {
+  const key = textIn(fields.get("key"));
+  const value = fields.get("value");
+  const encoding = fields.get("encoding");
+  if (key === null) throw new BadLine(line, `The field "key" is not there or no text; ${NAMES}`);
+  if (value === undefined) throw new BadLine(line, `The field "value" is not there; ${NAMES}`);
+  if (encoding !== undefined && encoding !== '"base64"') {
+    throw new BadLine(line, 'The field "encoding" is not "base64"');
+  }
+  if (encoding !== undefined && bytesIn(value) === null) {
+    throw new BadLine(line, 'The field "value" is not base64, as "encoding" says');
+  }
+  const isLeased = fields.has("lease") || CLAIM.test(key);
+  return { key, value: new RawValue(value, encoding && "base64"), line, isLeased };
+}
+
+/**
+ * Returns a field of Consul: its command writes lower-case names, its HTTP interface upper-case
+ * ones.
+ */
+function consulField(fields: Fields, name: string): string | undefined {
+  return fields.get(name) ?? fields.get(name.charAt(0).toUpperCase() + name.slice(1));
+}
+
+function textIn(json: string | undefined): string | null {
+  return json?.startsWith('"') === true ? JSON.parse(json) : null;
+}
+
+/** Returns the bytes of a base64 string; null for any other JSON. */
+function bytesIn(json: string | undefined): Uint8Array | null {
+  const text = textIn(json);
+  try {
+    return text === null ? null : Uint8Array.fromBase64(text, { lastChunkHandling: "strict" });
+  } catch {
+    return null;
+  }
+}
+
+function utf8Key(key: Uint8Array, line: number): string {
+  const { json, encoding } = bytesValue(key);
+  if (encoding === undefined) return JSON.parse(json);
+  throw new BadLine(line, `The key is not UTF-8 text: ${json} in base64`);
+}

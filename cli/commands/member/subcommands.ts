@@ -1,0 +1,239 @@
+/**
+ * The subcommands of `raftkv member`.
+ *
+ * @module
+ */
+
+import type { MemberJson, MembersAnswer, MembersBody } from "@raftkv/core/api";
+import type { Style } from "../../terminal/style.ts";
+import { type Column, tableLines } from "../../terminal/table.ts";
+import { KvError } from "@raftkv/client";
+import type { Invocation } from "../../command.ts";
+import { connectFor, endpointsOf, withScheme } from "../../connect/connection.ts";
+import { EXIT, type ExitCode } from "../../exit_code.ts";
+import { UsageError } from "../../failures.ts";
+import { waitForPromotion } from "./wait_for_promotion.ts";
+import { counted } from "../../parse/units.ts";
+
+/** Lists the members. */
+export async function list(invocation: Invocation): Promise<ExitCode> {
+  await wordsOf(invocation, []);
+  await using client = connectFor(invocation);
+  const answer = await client.members();
+  const { output } = invocation;
+  await output.result({ json: answer, text: describeMembers(answer, output.style) });
+  return EXIT.ok;
+}
+
+/** Adds a node. */
+export async function add(invocation: Invocation): Promise<ExitCode> {
+  const { url } = await wordsOf(invocation, ["url"]);
+  const voter = !invocation.flags.has("learner");
+  if (!voter && invocation.flags.has("wait")) {
+    throw new UsageError("Cannot use --wait with --learner: A learner does not vote");
+  }
+  const becomes = voter ? "vote" : "learn";
+  const order = { add: [{ url, voter }] };
+  const isThere = (member: MemberJson) => (member.role === "learner") !== voter;
+  return await takeIn(invocation, { order, url, becomes, isThere });
+}
+
+/** Replaces a member with a new node. */
+export async function replace(invocation: Invocation): Promise<ExitCode> {
+  const { id, url } = await wordsOf(invocation, ["id", "url"]);
+  const order = { replace: [{ id, url }] };
+  const isThere = (member: MemberJson, { members }: MembersAnswer) =>
+    member.replaces === id ||
+    (member.id !== id && member.role === "voter" && !members.some((each) => each.id === id));
+  return await takeIn(invocation, { order, url, becomes: "vote", isThere });
+}
+
+/** Removes a member. */
+export async function remove(invocation: Invocation): Promise<ExitCode> {
+  const { id } = await wordsOf(invocation, ["id"]);
+  const answer = await change(invocation, { remove: [id] });
+  const voters = count(answer);
+  const text = `removed ${id}; ${voters} ${voters === "1 voter" ? "is" : "are"} left`;
+  await invocation.output.result({ json: answer, text });
+  return EXIT.ok;
+}
+
+/** Makes a learner a voter. */
+export async function promote(invocation: Invocation): Promise<ExitCode> {
+  const { id } = await wordsOf(invocation, ["id"]);
+  const answer = invocation.flags.has("wait")
+    ? await waitForPromotion(invocation, { id, order: orderOf(invocation, { promote: [id] }) })
+    : await change(invocation, { promote: [id] });
+  await invocation.output.result({ json: answer, text: `${id} votes; ${count(answer)} in all` });
+  return EXIT.ok;
+}
+
+/** Changes the URL of a member. */
+export async function move(invocation: Invocation): Promise<ExitCode> {
+  const { id, url } = await wordsOf(invocation, ["id", "url"]);
+  const order = { move: [{ id, url }] };
+  const isThere = ({ members }: MembersAnswer) =>
+    members.some((member) => member.id === id && member.url === new URL(url).origin);
+  // The node itself may have announced its URL already.
+  const { answer } = await changeUnless(invocation, { order, isThere });
+  await invocation.output.result({ json: answer, text: `${id} is reached at ${url}` });
+  return EXIT.ok;
+}
+
+async function change(invocation: Invocation, body: MembersBody): Promise<MembersAnswer> {
+  const order = orderOf(invocation, body);
+  await using client = connectFor(invocation);
+  return await client.changeMembers(order);
+}
+
+/**
+ * Makes a change. It also succeeds if the members already are as requested, because a node that
+ * joins or moves requests the same change by itself. With --expected-index such a refusal is an
+ * error.
+ */
+async function changeUnless(
+  invocation: Invocation,
+  { order, isThere }: {
+    readonly order: MembersBody;
+    readonly isThere: (answer: MembersAnswer) => boolean;
+  },
+): Promise<{ readonly answer: MembersAnswer; readonly isNew: boolean }> {
+  try {
+    return { answer: await change(invocation, order), isNew: true };
+  } catch (error) {
+    const mayBeDone = error instanceof KvError && DONE.has(error.code) &&
+      invocation.flags.get("expected-index") === undefined;
+    if (!mayBeDone) throw error;
+    await using client = connectFor(invocation);
+    const answer = await client.members();
+    if (!isThere(answer)) throw error;
+    return { answer, isNew: false };
+  }
+}
+
+/** Refusals that may mean that the change was made already. */
+const DONE: ReadonlySet<string> = new Set([
+  "already_member",
+  "member_not_found",
+  "nothing_to_change",
+]);
+
+/** Adds the expected index of the flags to a change. */
+function orderOf(invocation: Invocation, body: MembersBody): MembersBody {
+  const given = invocation.flags.get("expected-index");
+  const expectedIndex = given === undefined ? undefined : Number(given);
+  if (expectedIndex !== undefined && !/^\d{1,15}$/.test(given ?? "")) {
+    throw new UsageError(`Cannot read --expected-index: Expected a whole number: "${given}"`);
+  }
+  return { ...body, ...expectedIndex === undefined ? {} : { expectedIndex } };
+}
+
+async function takeIn(
+  invocation: Invocation,
+  { order, url, becomes, isThere }: {
+    readonly order: MembersBody;
+    readonly url: string;
+    readonly becomes: "vote" | "learn";
+    /** Whether the member at the URL is as requested. */
+    readonly isThere: (member: MemberJson, answer: MembersAnswer) => boolean;
+  },
+): Promise<ExitCode> {
+  const { output, flags } = invocation;
+  const { answer, isNew } = await changeUnless(invocation, {
+    order,
+    isThere: (answer) => {
+      const found = memberAt(url, answer);
+      return found !== undefined && isThere(found, answer);
+    },
+  });
+  const found = memberAt(url, answer);
+  if (found === undefined) {
+    throw new Error(`Cannot find the new member at ${url}: It has left again`);
+  }
+  const { id, incarnation } = found;
+  if (flags.has("wait") && becomes === "vote") {
+    const after = await waitForPromotion(invocation, { id, order: null });
+    await output.result({ json: { id, ...after }, text: `${id} votes; ${count(after)} in all` });
+    return EXIT.ok;
+  }
+  const [any = "URL"] = endpointsOf(invocation);
+  const until = becomes === "vote" ? "; it becomes a voter when it has caught up" : " as a learner";
+  const state = found.role === "voter" ? " and a voter" : until;
+  const start = `start it with: raftkv serve --join ${any} --listen ${new URL(url).host}`;
+  await output.result({
+    json: { id, ...answer },
+    text:
+      (isNew ? `added ${id} at ${url}${until}` : `${id} at ${url} is already a member${state}`) +
+      (isNew || incarnation === undefined ? `\n${start}` : ""),
+  });
+  return EXIT.ok;
+}
+
+/** Returns the newest member at a URL; it may have started, and even vote, by now. */
+function memberAt(url: string, { members }: MembersAnswer): MemberJson | undefined {
+  const here = members.filter((member) => member.url === new URL(url).origin);
+  return here.find(({ role }) => role === "candidate" || role === "learner") ?? here.at(-1);
+}
+
+function count({ members }: MembersAnswer): string {
+  const voters = members.filter(({ role }) => role === "voter").length;
+  return counted(voters, "voter");
+}
+
+/** Returns the arguments of the subcommand by name. */
+async function wordsOf<Name extends "id" | "url">(
+  invocation: Invocation,
+  names: readonly Name[],
+): Promise<Readonly<Record<Name, string>>> {
+  const [verb = "", ...given] = invocation.positionals;
+  if (given.length !== names.length) {
+    const usage = ["raftkv member", verb, ...names.map((name) => name.toUpperCase())].join(" ");
+    throw new UsageError(`Expected: ${usage}`);
+  }
+  const words = names.map((name, at) => {
+    const word = given[at] ?? "";
+    // Only with a port: a bare word is more likely an id in the wrong place.
+    const isAddress = name === "url" && /:\d+$/.test(word);
+    return [name, isAddress ? withScheme(invocation, word) : word] as const;
+  });
+  for (const [name, word] of words) if (name === "url") await checkUrl(word);
+  return Object.fromEntries(words) as Record<Name, string>;
+}
+
+async function checkUrl(text: string): Promise<void> {
+  // Loaded when needed, because most subcommands do not need the server.
+  const { parseNodeUrl } = await import("@raftkv/server");
+  if (parseNodeUrl(text) !== null) return;
+  throw new UsageError(
+    `Expected a URL that others can dial, as in http://10.0.0.4:8001: "${text}"`,
+  );
+}
+
+const COLUMNS: readonly Column[] = [
+  { title: "MEMBER", align: "left" },
+  { title: "URL", align: "left" },
+  { title: "ROLE", align: "left" },
+];
+
+/** Returns the members as a heading and a table. */
+function describeMembers(answer: MembersAnswer, style: Style): string {
+  const { clusterId, leaderId, index, joint, members } = answer;
+  const leader = leaderId === null ? style.red("no leader") : `leader ${style.bold(leaderId)}`;
+  const state = joint ? `, ${style.yellow("a change is in progress")}` : "";
+  const [titles = "", ...rows] = tableLines(
+    COLUMNS,
+    members.map((member) => [member.id, member.url, describeRole(member)]),
+  );
+  return [
+    `cluster ${clusterId}, ${leader}, members as of entry ${index}${state}`,
+    style.dim(titles),
+    ...rows.map((row, at) => members[at]?.id === leaderId ? style.green(row) : row),
+  ].join("\n");
+}
+
+function describeRole({ role, replaces, incarnation }: MemberJson): string {
+  const place = replaces === undefined ? "" : `, to replace ${replaces}`;
+  // A voter of a new cluster that has not started yet has no incarnation.
+  const absent = incarnation === undefined ? ", not started yet" : "";
+  return role === "candidate" ? `learner, votes once caught up${place}${absent}` : role + absent;
+}

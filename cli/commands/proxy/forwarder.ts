@@ -1,0 +1,195 @@
+/**
+ * Answers requests of KV Connect by sending them to a cluster.
+ *
+ * @module
+ */
+
+import { KvError } from "@raftkv/client";
+import type { DatabaseMetadata, KvConnectClient } from "@raftkv/client/kv-connect";
+import { ApiError, type Outcome } from "@raftkv/core/api";
+import {
+  ATOMIC_WRITE,
+  isRepeatable,
+  lateFailureOf,
+  type MessageCodec,
+  SNAPSHOT_READ,
+} from "@raftkv/core/kv-connect";
+import {
+  ByteBudget,
+  type HttpRequest,
+  type HttpResponse,
+  SMALL_REQUEST_BYTES,
+} from "@raftkv/server/listener";
+import { reasonOf } from "../../failures.ts";
+import type { ClientPool } from "./client_pool.ts";
+import { type Failure, failureResponse, textResponse } from "./failure_response.ts";
+import { parseRoute, type Route } from "./route.ts";
+
+const STOPPING = "The proxy is stopping.";
+/** The size of the large requests that may wait for the cluster. Programs repeat further ones. */
+const PENDING_BYTES_MAX = 33_554_432;
+
+/** The handler of a proxy. */
+export class Forwarder {
+  readonly #clients: ClientPool;
+  readonly #onUnavailable: (reason: string) => void;
+  readonly #pending = new Set<Promise<HttpResponse>>();
+  readonly #budget = new ByteBudget(PENDING_BYTES_MAX);
+  #isClosing = false;
+
+  /** @param onUnavailable Receives the reason of a timeout, and of a failure that the program cannot be told. */
+  constructor(clients: ClientPool, onUnavailable: (reason: string) => void) {
+    this.#clients = clients;
+    this.#onUnavailable = onUnavailable;
+  }
+
+  /** Answers a request; never rejects. */
+  async handle(request: HttpRequest): Promise<HttpResponse> {
+    if (this.#isClosing) return failureResponse(new ApiError("stopping", STOPPING));
+    if (request.path === "/livez") return textResponse(200, "ok\n");
+    const route = parseRoute(request);
+    if (route instanceof ApiError) return failureResponse(route);
+    const forward = () => this.#forward(route, request);
+    const { length } = request.body;
+    const response = length > SMALL_REQUEST_BYTES ? this.#budget.hold(length, forward) : forward();
+    this.#pending.add(response);
+    try {
+      return await response;
+    } catch (error) {
+      const failure = this.#failureOf(error, "not_applied");
+      if (failure.code === "timeout") this.#onUnavailable(failure.message);
+      return failureResponse(failure);
+    } finally {
+      this.#pending.delete(response);
+    }
+  }
+
+  /**
+   * Refuses new requests, waits for the current ones, and ends the watches. A request that takes longer
+   * fails: after a broken connection its program would send it again.
+   */
+  async close(drainMsMax: number): Promise<void> {
+    this.#isClosing = true;
+    const timer = setTimeout(() => this.#clients.close(), drainMsMax);
+    await Promise.allSettled(this.#pending);
+    clearTimeout(timer);
+    await this.#clients.close();
+  }
+
+  async #forward(
+    route: Route,
+    { body, headers, sendHead, awaitRoom }: HttpRequest,
+  ): Promise<HttpResponse> {
+    const { operation, database, token } = route;
+    // Retries may outlast the buffer of the listener.
+    const message = new Uint8Array(body);
+    if (operation === "watch") return success("octet-stream", await this.#watch(route, message));
+    using held = this.#clients.acquire(token);
+    switch (operation) {
+      case "snapshot_read":
+        if (decoded(SNAPSHOT_READ, message)?.ranges?.some(({ limit = 0 }) => limit > 10)) {
+          await awaitRoom?.();
+        }
+        return success("x-protobuf", await held.client.read(database, message));
+      case "atomic_write":
+        return await this.#write(held.client, { database, message, sendHead });
+      case "metadata": {
+        const metadata = await held.client.metadata(database, message);
+        return success(
+          "json",
+          JSON.stringify(redirected(metadata, `http://${headers.get("host")}/deno/${database}`)),
+        );
+      }
+    }
+  }
+
+  /** Forwards a write. One that must not come twice goes on only when the program has the head of its response. */
+  async #write(
+    client: KvConnectClient,
+    { database, message, sendHead }: {
+      readonly database: string;
+      readonly message: Uint8Array;
+      readonly sendHead: HttpRequest["sendHead"];
+    },
+  ): Promise<HttpResponse> {
+    const isHeadFirst = sendHead !== undefined &&
+      !isRepeatable(decoded(ATOMIC_WRITE, message) ?? {});
+    if (isHeadFirst) {
+      await client.dryRun(database, message);
+      await sendHead(success("x-protobuf", null));
+    }
+    try {
+      return success("x-protobuf", await client.write(database, message));
+    } catch (error) {
+      const failure = this.#failureOf(error, "unknown");
+      if (isHeadFirst || failure.code === "timeout") this.#onUnavailable(failure.message);
+      return isHeadFirst
+        ? success("x-protobuf", lateFailureOf(failure.outcome))
+        : failureResponse(failure);
+    }
+  }
+
+  /** Waits for the first frame, so that a refusal of the node becomes the status of the response. */
+  async #watch(route: Route, message: Uint8Array): Promise<ReadableStream<Uint8Array>> {
+    const cancelled = new AbortController();
+    const frames = this.#frames(route, message, cancelled.signal);
+    const first = await frames.next();
+    return new ReadableStream({
+      start: (controller) => first.done ? controller.close() : controller.enqueue(first.value),
+      async pull(controller) {
+        // The program opens a watch that has ended again, and then learns the reason.
+        const frame = await frames.next().then(({ value }) => value, () => undefined);
+        if (cancelled.signal.aborted) return;
+        if (frame === undefined) controller.close();
+        else controller.enqueue(frame);
+      },
+      async cancel() {
+        cancelled.abort();
+        await frames.return(undefined);
+      },
+    });
+  }
+
+  async *#frames(
+    { database, token }: Route,
+    message: Uint8Array,
+    signal: AbortSignal,
+  ): AsyncGenerator<Uint8Array, undefined> {
+    using held = this.#clients.acquire(token);
+    for await (const output of held.client.watch(database, message, { signal })) {
+      const frame = new Uint8Array(4 + output.length);
+      new DataView(frame.buffer).setUint32(0, output.length, true);
+      frame.set(output, 4);
+      yield frame;
+    }
+  }
+
+  /** Returns the failure for an error. `outcome` is that of a request that was interrupted. */
+  #failureOf(error: unknown, outcome: Outcome): Failure {
+    if (error instanceof KvError || error instanceof ApiError) return error;
+    return this.#isClosing
+      ? new ApiError("stopping", STOPPING, outcome)
+      : new ApiError("internal", reasonOf(error), outcome);
+  }
+}
+
+/** Returns a message, or null if it is malformed: the node says why. */
+function decoded<Message>(codec: MessageCodec<Message>, bytes: Uint8Array): Message | null {
+  try {
+    return codec.decode(bytes);
+  } catch {
+    return null;
+  }
+}
+
+function success(subtype: string, body: HttpResponse["body"]): HttpResponse {
+  return { status: 200, headers: { "content-type": `application/${subtype}` }, body };
+}
+
+/** Replaces the absolute URLs of version 1, which would lead the program past the proxy. */
+function redirected(metadata: DatabaseMetadata, url: string): DatabaseMetadata {
+  const endpoints = metadata.endpoints.map((each) =>
+    URL.canParse(each.url) ? { ...each, url } : each
+  );
+  return { ...metadata, endpoints };
+}

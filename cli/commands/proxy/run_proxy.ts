@@ -1,0 +1,88 @@
+/**
+ * Runs a proxy from its flags to its stop.
+ *
+ * @module
+ */
+
+import { KvConnectClient } from "@raftkv/client/kv-connect";
+import { isLoopback, listenPlain, parseListenAddress, urlOfAddress } from "@raftkv/server/listener";
+import { clientTransport } from "../../connect/client_transport.ts";
+import type { Invocation } from "../../command.ts";
+import { endpointsOf } from "../../connect/connection.ts";
+import { credentialsOf } from "../../connect/credentials.ts";
+import { EXIT, type ExitCode } from "../../exit_code.ts";
+import { asUsage, UsageError } from "../../failures.ts";
+import { anyAborted, stopSignal } from "../../stop_signal.ts";
+import { durationMsIn } from "../../parse/units.ts";
+import { ClientPool, type OpenClient } from "./client_pool.ts";
+import { Forwarder } from "./forwarder.ts";
+
+/** Long enough for the restart of a cluster: a write in doubt fails the program after it. */
+const TIMEOUT_MS_DEFAULT = 30_000;
+/** The time for current requests at a stop; container engines kill after ten seconds. */
+const DRAIN_MS_MAX = 5_000;
+const NOTE_PAUSE_MS = 10_000;
+
+/**
+ * Serves at an address until the program is asked to stop.
+ *
+ * @throws {UsageError} if a flag is wrong
+ */
+export async function runProxy(invocation: Invocation, listen: string): Promise<ExitCode> {
+  const { flags, context, output } = invocation;
+  const address = parseListenAddress(listen, "127.0.0.1");
+  if (address === null) {
+    throw new UsageError(`Cannot read --listen: Expected HOST:PORT or a port: "${listen}"`);
+  }
+  if (flags.get("token-file") !== undefined) {
+    throw new UsageError("Cannot use --token-file: Give the program DENO_KV_ACCESS_TOKEN");
+  }
+  const note = throttledNotes(invocation);
+  const open = openerOf(invocation, note);
+  // A wrong endpoint is to fail the command, not each request.
+  await asUsage(() => open(undefined)).close();
+  const forwarder = new Forwarder(new ClientPool(open), note);
+  using stop = stopSignal(context);
+  const listener = listenPlain(address, (request) => forwarder.handle(request));
+  try {
+    context.giveUpPermissions?.();
+    const [url, endpoints] = [urlOfAddress(listener), endpointsOf(invocation)];
+    await output.result({
+      json: { url, endpoints },
+      text: `forwarding ${url} to ${endpoints.join(", ")}`,
+    });
+    if (!isLoopback(address.host)) {
+      await output.note("other machines can reach the databases through this port, without TLS");
+    }
+    await anyAborted(stop.signal);
+  } finally {
+    await forwarder.close(DRAIN_MS_MAX);
+    await listener.close();
+  }
+  return EXIT.ok;
+}
+
+function openerOf(invocation: Invocation, note: (text: string) => void): OpenClient {
+  const endpoints = endpointsOf(invocation);
+  const timeoutMs = durationMsIn(invocation.flags, "timeout") ?? TIMEOUT_MS_DEFAULT;
+  const { tls } = credentialsOf(invocation);
+  return (token) => {
+    const transport = clientTransport({
+      ...{ endpoints, token, tls },
+      env: (name) => invocation.context.env(name),
+      onAllRefused: () => note(`no node is running at ${endpoints.join(", ")}`),
+      onHint: () => {},
+    });
+    return new KvConnectClient({ endpoints, timeoutMs, ...transport });
+  };
+}
+
+function throttledNotes({ output }: Invocation): (text: string) => void {
+  let notedMs = -Infinity;
+  return (text) => {
+    if (performance.now() - notedMs < NOTE_PAUSE_MS) return;
+    notedMs = performance.now();
+    // A closed terminal must not end the proxy.
+    output.note(text).catch(() => {});
+  };
+}

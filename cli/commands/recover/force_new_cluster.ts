@@ -1,0 +1,152 @@
+/**
+ * `raftkv recover --force-new-cluster`: starts a new cluster from one member.
+ *
+ * @module
+ */
+
+import type { Invocation } from "../../command.ts";
+import { CommandFailure, UsageError } from "../../failures.ts";
+import { KvStateMachine } from "@raftkv/core/kv";
+import type { Member, NodeId } from "@raftkv/core/raft";
+import { parseNodeId, parseNodeUrl } from "@raftkv/server";
+import { type DirectoryReport, inspectDirectory } from "@raftkv/storage/inspect";
+import { recoverAsNewCluster } from "@raftkv/storage/rescue";
+import { EXIT, type ExitCode } from "../../exit_code.ts";
+import { describeOutlook, describeOwner } from "../wal/dump_lines.ts";
+import { rebuildFrom, type Rebuilt } from "./rebuild.ts";
+import { counted } from "../../parse/units.ts";
+
+/** Explains the consequences, asks for confirmation, and recovers. */
+export async function forceNewCluster(invocation: Invocation): Promise<ExitCode> {
+  const { flags } = invocation;
+  const settings = settingsOf(invocation);
+  const { directory, id } = settings;
+  const verifier = () => new KvStateMachine().verifier();
+  const found = await inspectDirectory(directory, { verifier });
+  if (found.outlook.kind === "refused") throw found.outlook.error;
+  const explanation = explain(found);
+  if (!flags.has("yes") && !await confirm(invocation, { explanation, word: id })) {
+    throw new CommandFailure("Nothing was changed", { code: "not_agreed", exitCode: EXIT.failed });
+  }
+  const clusterId = crypto.getRandomValues(new Uint8Array(16)).toHex();
+  const nowMs = Date.now();
+  let rebuilt: Rebuilt | null = null;
+  const rescue = await recoverAsNewCluster(directory, {
+    nodeId: id,
+    verifier,
+    rebuild: async (store) => {
+      const { snapshot } = store.recovered;
+      const member = memberFrom(settings, snapshot?.configuration.members ?? []);
+      rebuilt = await rebuildFrom(store, { clusterId, member, nowMs });
+      return rebuilt.initialData;
+    },
+  });
+  await report(invocation, {
+    rebuilt: rebuilt!,
+    before: rescue.before.clusterId,
+    kept: rescue.kept,
+  });
+  return EXIT.ok;
+}
+
+/** Returns the explanation that is shown before the question. */
+function explain(report: DirectoryReport): string {
+  return [
+    describeOwner(report),
+    ...describeOutlook(report.outlook),
+    "",
+    "This member will be the only voter of a new cluster.",
+    "Acknowledged writes that this member has not received are lost: those after the end of its log.",
+    "Writes in its log that were never acknowledged will take effect.",
+    "Never start the other members of the old cluster with their data again: delete the data, and",
+    "add new nodes. If a majority of the members can still start, do not continue: start them instead.",
+    "The old files stay in the directory under other names.",
+  ].join("\n");
+}
+
+interface Settings {
+  readonly directory: string;
+  readonly id: NodeId;
+  readonly url: string | null;
+}
+
+function settingsOf({ flags }: Invocation): Settings {
+  const directory = flags.get("data");
+  const id = parseNodeId(flags.get("id") ?? "");
+  const advertise = flags.get("advertise");
+  const url = advertise === undefined ? null : parseNodeUrl(advertise);
+  if (!flags.has("force-new-cluster")) {
+    throw new UsageError("Missing --force-new-cluster: It is the only way to recover");
+  }
+  if (directory === undefined) {
+    throw new UsageError("Missing --data: The data directory of the member");
+  }
+  if (id === null) throw new UsageError("Missing --id: The id of the member");
+  if (advertise !== undefined && url === null) {
+    throw new UsageError(`Cannot read --advertise: Expected a URL: "${advertise}"`);
+  }
+  return { directory, id, url };
+}
+
+/** Returns the member with the URL in its snapshot, unless `--advertise` gives one. */
+function memberFrom({ id, url }: Settings, known: readonly Member[]): Member {
+  const address = url ?? known.find((member) => member.id === id)?.url;
+  if (address !== undefined) return { id, url: address };
+  throw new UsageError("Missing --advertise: The directory does not contain the URL of the member");
+}
+
+async function report(
+  { output }: Invocation,
+  { rebuilt, before, kept }: {
+    readonly rebuilt: Rebuilt;
+    readonly before: string;
+    readonly kept: readonly string[];
+  },
+): Promise<void> {
+  const { machine, initialData: { identity, entries } } = rebuilt;
+  const trace = entries.at(-1)!;
+  await output.result({
+    json: {
+      clusterIdBefore: before,
+      ...identity,
+      revision: machine.revision,
+      keys: machine.size,
+      trace: { index: trace.index, term: trace.term, timeMs: trace.timeMs },
+      kept,
+    },
+    text: [
+      `node ${identity.nodeId} is the only voter of the new cluster ${identity.clusterId}`,
+      `${counted(machine.size, "key")} at revision ${machine.revision}; recorded in entry ` +
+      `${trace.index} of term ${trace.term}`,
+      "old files, which you can delete when you no longer need them:",
+      ...kept.map((name) => `  ${name}`),
+    ].join("\n"),
+  });
+}
+
+/**
+ * Writes an explanation to standard error, and returns whether the user typed `word` to confirm.
+ *
+ * @throws {UsageError} if standard input is not a terminal
+ */
+async function confirm(
+  { context, output }: Invocation,
+  { explanation, word }: { readonly explanation: string; readonly word: string },
+): Promise<boolean> {
+  const { stderr, stdin, isInteractive } = context;
+  if (!isInteractive || output.isJson) {
+    throw new UsageError("Cannot ask for confirmation without a terminal: Add --yes to continue");
+  }
+  await stderr.write(`${explanation}\n\nType ${word} to continue: `);
+  return await firstLine(stdin) === word;
+}
+
+async function firstLine(stream: ReadableStream<Uint8Array>): Promise<string> {
+  let text = "";
+  for await (const part of stream.pipeThrough(new TextDecoderStream())) {
+    text += part;
+    const end = text.indexOf("\n");
+    if (end >= 0) return text.slice(0, end).trim();
+  }
+  return text.trim();
+}

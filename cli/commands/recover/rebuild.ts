@@ -1,0 +1,105 @@
+/**
+ * Builds the initial data of a new cluster from the data of one member.
+ *
+ * @module
+ */
+
+import { LIMITS, type Storage } from "@raftkv/core";
+import { encodeConfiguration } from "@raftkv/core/codec";
+import { KvStateMachine } from "@raftkv/core/kv";
+import { verifiedSlices } from "@raftkv/core/replica";
+import {
+  configurationOf,
+  type DurableState,
+  type Entry,
+  indexAfter,
+  isCorrupt,
+  isStateLost,
+  type Member,
+  type SnapshotMeta,
+  termAfter,
+} from "@raftkv/core/raft";
+import type { InitialData } from "@raftkv/storage/rescue";
+import { EXIT } from "../../exit_code.ts";
+import { CommandFailure } from "../../failures.ts";
+import { newPoint, REVISION_LEAP } from "../snapshot/new_cluster.ts";
+
+/** The initial data of the new cluster. */
+export interface Rebuilt {
+  /** The data for the storage. */
+  readonly initialData: Omit<InitialData, "sequence">;
+  /** The state in it. */
+  readonly machine: KvStateMachine;
+}
+
+/**
+ * Treats all entries of the member as committed. Some of them may never have been acknowledged, but
+ * without them acknowledged writes could be lost.
+ */
+export async function rebuildFrom(
+  store: Storage,
+  { clusterId, member, nowMs }: {
+    readonly clusterId: string;
+    readonly member: Member;
+    readonly nowMs: number;
+  },
+): Promise<Rebuilt> {
+  const { snapshot, base, entries, hardState } = store.recovered;
+  checkWhole(store.recovered);
+  const machine = new KvStateMachine();
+  if (snapshot !== null) await restore(machine, { store, snapshot });
+  const from = snapshot?.last ?? base;
+  for (const entry of entries) {
+    if (entry.index > from.index && entry.kind === "command") machine.apply(entry);
+  }
+  machine.bumpRevision(REVISION_LEAP);
+  const { index, term } = entries.at(-1) ?? from;
+  const point = newPoint(
+    { last: { index, term }, configuration: configurationOf([member]) },
+    [member],
+  );
+  const trace: Entry = {
+    index: indexAfter(point.last.index),
+    term: termAfter(hardState.term),
+    kind: "configuration",
+    timeMs: nowMs,
+    payload: encodeConfiguration(point.configuration),
+  };
+  const identity = { clusterId, nodeId: member.id };
+  return {
+    machine,
+    initialData: {
+      identity,
+      point,
+      entries: [trace],
+      stateVersion: machine.version,
+      slices: verifiedSlices(machine.snapshot(), machine),
+    },
+  };
+}
+
+/** Refuses a log with damaged entries: no other member can send them any more. */
+function checkWhole(recovered: DurableState): void {
+  const covered = recovered.snapshot?.last.index ?? 0;
+  const lost = recovered.entries.find((entry) => isCorrupt(entry) && entry.index > covered);
+  if (lost === undefined && !isStateLost(recovered)) return;
+  const what = lost === undefined
+    ? `It has no intact snapshot up to its log, which begins after entry ${recovered.base.index}`
+    : `Entry ${lost.index} is damaged, and later entries depend on it`;
+  const options = { code: "damaged", exitCode: EXIT.damaged };
+  throw new CommandFailure(`Cannot recover from this member: ${what}`, options);
+}
+
+async function restore(
+  machine: KvStateMachine,
+  { store, snapshot }: { readonly store: Storage; readonly snapshot: SnapshotMeta },
+): Promise<void> {
+  const restorer = machine.restorer();
+  for (let offset = 0; offset < snapshot.sizeBytes;) {
+    const slice = await store.readSnapshot(snapshot.last.index, offset, LIMITS.snapshotChunkBytes);
+    if (slice === null || slice.length === 0) break;
+    restorer.push(slice);
+    offset += slice.length;
+  }
+  restorer.finish();
+}

@@ -1,0 +1,89 @@
+/**
+ * Log entries as JSON and as lines of text.
+ *
+ * @module
+ */
+
+import { bytesOf, decodeConfiguration, DecodeError } from "@raftkv/core/codec";
+import { ANONYMOUS, decodeCommand, splitCaller } from "@raftkv/core/kv";
+import type { Entry } from "@raftkv/core/raft";
+import { printable } from "../../terminal/printable.ts";
+
+/** Returns the decoded content of an entry, or its bytes if they cannot be decoded. */
+export function contentOf({ kind, payload }: Entry): Plain {
+  if (kind === "noop") return null;
+  try {
+    if (kind !== "command") return toJson(decodeConfiguration(payload));
+    const { caller, encoded } = splitCaller(payload);
+    return toJson({ ...decodeCommand(encoded), caller: caller === ANONYMOUS ? undefined : caller });
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    return { undecodable: error.reason, base64: payload.toBase64() };
+  }
+}
+
+/** An entry as one line. */
+export function describeEntry(entry: Entry): string {
+  const { index, term, kind, timeMs } = entry;
+  const content = kind === "noop" ? "" : ` ${describeContent(contentOf(entry))}`;
+  return `entry ${index}  term ${term}  ${new Date(timeMs).toISOString()}  ${kind}${content}`;
+}
+
+const VALUE_CHARACTERS_MAX = 60;
+
+/** Nested content in one line: the names of fields in front of all but the first. */
+function describeContent(content: Plain): string {
+  if (typeof content === "string") return quote(content);
+  if (content === null || typeof content !== "object") return String(content);
+  if (Array.isArray(content)) return `[${content.map(describeContent).join("; ")}]`;
+  const { kind, ...fields } = content;
+  const rest = Object.entries(fields).map(([name, field]) => `${name}=${describeField(field)}`);
+  return [...(typeof kind === "string" ? [kind] : []), ...rest].join(" ");
+}
+
+function describeField(field: Plain): string {
+  const isNested = field !== null && typeof field === "object" && !Array.isArray(field);
+  return isNested ? `{${describeContent(field)}}` : describeContent(field);
+}
+
+function quote(text: string): string {
+  if (/^[\w./:@-]{1,60}$/.test(text)) return text;
+  const start = printable(JSON.stringify(text.slice(0, VALUE_CHARACTERS_MAX)));
+  return text.length <= VALUE_CHARACTERS_MAX ? start : `${start}… (${text.length} characters)`;
+}
+
+/** JSON, as it is made here. */
+export type Plain = null | boolean | number | string | Plain[] | { [name: string]: Plain };
+
+/**
+ * A decoded command as JSON. Byte strings (keys) become text; bytes become text, or base64 in an
+ * object if they are not UTF-8.
+ */
+function toJson(value: unknown): Plain {
+  if (value === null || typeof value === "number" || typeof value === "boolean") return value;
+  if (typeof value === "string") return textOfByteString(value);
+  if (typeof value === "bigint") return value.toString();
+  if (value instanceof Uint8Array) return plainOfBytes(value);
+  if (Array.isArray(value)) return value.map(toJson);
+  if (typeof value !== "object") return null;
+  const fields = Object.entries(value).filter(([, field]) => field !== undefined);
+  return Object.fromEntries(fields.map(([name, field]) => [name, toJson(field)]));
+}
+
+/** Names and words of the program are ASCII, so reading them as bytes changes nothing. */
+function textOfByteString(text: string): Plain {
+  for (let at = 0; at < text.length; at++) {
+    if (text.charCodeAt(at) > 0xff) return text;
+  }
+  return plainOfBytes(bytesOf(text));
+}
+
+function plainOfBytes(bytes: Uint8Array): Plain {
+  try {
+    return decoder.decode(bytes);
+  } catch {
+    return { base64: bytes.toBase64() };
+  }
+}
+
+const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });

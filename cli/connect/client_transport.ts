@@ -1,0 +1,157 @@
+/**
+ * The transport of a command's client. It finds out why nodes cannot be reached.
+ *
+ * It connects to this machine directly: the runtime would send these requests through the proxy in
+ * `HTTP_PROXY`, which cannot reach the loopback address of this machine.
+ *
+ * @module
+ */
+
+import { ApiError } from "@raftkv/core/api";
+import type { ConnectOptions } from "@raftkv/client";
+import { type DirectWay, directWay, isLoopback } from "@raftkv/server/direct";
+import { saysRefused } from "../failures.ts";
+import { proxyHint, type ReadVariable } from "./proxies.ts";
+import type { ClientCredentials } from "./credentials.ts";
+
+/** The nodes of a client, and the callbacks that report problems. */
+export interface TransportHost extends ClientCredentials {
+  readonly endpoints: readonly string[];
+  /** Reads a variable of the environment. */
+  readonly env: ReadVariable;
+  /** Called once if all endpoints refuse connections. */
+  readonly onAllRefused: () => void;
+  /** Called with a possible reason of the next failure; empty if none is known. */
+  readonly onHint: (hint: string) => void;
+}
+
+/** Returns the options of the client that connect it to the nodes. */
+export function clientTransport(
+  host: TransportHost,
+): Required<Pick<ConnectOptions, "fetch" | "webSocket" | "onClose" | "token">> {
+  const connections = new DirectConnections(host.tls);
+  const { token } = host;
+  const authorization = token === undefined ? {} : { authorization: `Bearer ${token}` };
+  const refusing = new Set<string>();
+  const untrusted = new Set<string>();
+  let hasAnswer = false;
+  let isSettled = false;
+  const refused = (url: string) => {
+    refusing.add(new URL(url).origin);
+    if (isSettled || !host.endpoints.every((each) => refusing.has(originOf(each)))) return;
+    isSettled = true;
+    host.onAllRefused();
+  };
+  return {
+    token,
+    fetch: async (url, init) => {
+      const hint = proxyHint(url, host.env);
+      host.onHint(hint);
+      try {
+        const headers = { ...authorization, ...init.headers };
+        const response = await fetch(url, { ...init, headers, ...connections.to(url) });
+        isSettled = hasAnswer = true;
+        if (!response.headers.has("raftkv-node")) return response;
+        host.onHint("");
+        const endpoint = host.endpoints.find((each) => isBelow(url, each));
+        const isRefused = response.status >= 400 && response.status < 500;
+        if (endpoint === undefined || !isRefused || await isNode(endpoint, connections)) {
+          return response;
+        }
+        await response.body?.cancel();
+        return wrongPath(endpoint);
+      } catch (error) {
+        if (hint === "" && isRefusal(error)) refused(url);
+        host.onHint(tlsHint(error) || hint);
+        const reason = TLS_FAILURE.exec(causeOf(error))?.[0];
+        // A command that has reached a node keeps trying: certificates may be changing.
+        if (reason === undefined || hasAnswer) throw error;
+        untrusted.add(originOf(url));
+        if (!host.endpoints.every((each) => untrusted.has(originOf(each)))) throw error;
+        host.onHint("");
+        const advice = tlsHint(error) || "check the URL, or renew it with raftkv certs --renew";
+        return finalFailure(`Cannot connect to ${originOf(url)}: ${reason}; ${advice}`);
+      }
+    },
+    webSocket: (url, protocol) =>
+      new WebSocket(url, { protocols: [protocol], ...connections.to(url) }),
+    onClose: () => Promise.resolve(connections.close()),
+  };
+}
+
+/** Connections to this machine that use no proxy, and those with the certificates of the command. */
+export class DirectConnections {
+  readonly #ways = new Map<string, DirectWay>();
+  readonly #tls: ClientCredentials["tls"];
+
+  constructor(tls: ClientCredentials["tls"]) {
+    this.#tls = tls;
+  }
+
+  /** Returns the options with which `fetch` or a WebSocket connects to a URL. */
+  to(url: string): Pick<DirectWay, "client"> {
+    const { origin, hostname, protocol } = new URL(url);
+    if (!isLoopback(hostname) && protocol !== "https:" && protocol !== "wss:") return {};
+    const way = this.#ways.get(origin) ?? directWay(url, this.#tls);
+    this.#ways.set(origin, way);
+    return way;
+  }
+
+  close(): void {
+    for (const way of this.#ways.values()) way[Symbol.dispose]();
+  }
+}
+
+/** Whether a URL belongs to an endpoint with a path: a proxy may serve a node under one. */
+function isBelow(url: string, endpoint: string): boolean {
+  const base = URL.parse(endpoint);
+  return base !== null && base.pathname !== "/" &&
+    url.startsWith(base.href.replace(/(?<!\/)\/*$/, "/"));
+}
+
+/** Whether a node responds below the endpoint's path. */
+async function isNode(endpoint: string, connections: DirectConnections): Promise<boolean> {
+  const url = `${endpoint.replace(/(?<!\/)\/*$/, "")}/health`;
+  const response = await fetch(url, connections.to(url));
+  await response.body?.cancel();
+  return response.status !== 404;
+}
+
+/** Returns the failure of a request whose endpoint has a wrong path, which a node cannot know. */
+function wrongPath(endpoint: string): Response {
+  const { origin, pathname } = new URL(endpoint);
+  return finalFailure(
+    `Cannot use endpoint "${endpoint}": ${pathname} is a path of the node, not its address; ` +
+      `give ${origin}`,
+  );
+}
+
+/** Returns a response that ends the client's retries. */
+function finalFailure(reason: string): Response {
+  const { code, message, retryable, outcome } = new ApiError("invalid_argument", reason);
+  return Response.json({ error: { code, message, retryable, outcome } }, { status: 400 });
+}
+
+function originOf(url: string): string {
+  return URL.parse(url)?.origin ?? url;
+}
+
+/** Failures of a handshake that a retry would meet again. */
+const TLS_FAILURE =
+  /invalid peer certificate: .*|received corrupt message of type InvalidContentType/;
+
+function causeOf(error: unknown): string {
+  return error instanceof Error ? String(error.cause ?? error) : "";
+}
+
+function tlsHint(error: unknown): string {
+  const reason = causeOf(error);
+  if (/UnknownIssuer|BadSignature/.test(reason)) {
+    return "name the authority of the node with --cacert";
+  }
+  return /InvalidContentType/.test(reason) ? "the node has no TLS; use http" : "";
+}
+
+function isRefusal(error: unknown): boolean {
+  return saysRefused(causeOf(error));
+}

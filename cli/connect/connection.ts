@@ -1,0 +1,108 @@
+/**
+ * Connects a command to the nodes that its flags name.
+ *
+ * @module
+ */
+
+import { connect, type ConnectOptions, type Kv } from "@raftkv/client";
+import { clientTransport } from "./client_transport.ts";
+import type { Invocation } from "../command.ts";
+import { asUsage } from "../failures.ts";
+import { describeSeconds, durationMsIn } from "../parse/units.ts";
+import { credentialsOf, hasCertificates } from "./credentials.ts";
+
+/** The addresses of `raftkv cluster`. */
+const ENDPOINTS_DEFAULT: readonly string[] = ["localhost:8001", "localhost:8002", "localhost:8003"];
+
+/** Shorter than the client's default, because a person waits. */
+const TIMEOUT_MS_DEFAULT = 5_000;
+
+/**
+ * Returns the URLs of `--endpoints` and `--node`, else of `RAFTKV_ENDPOINTS`, else of a cluster on
+ * this machine. A URL without a scheme, such as `localhost:8001`, gets `http`, or with certificates
+ * `https`.
+ */
+export function endpointsOf(invocation: Invocation): readonly string[] {
+  const { flags, context } = invocation;
+  const given = [...flags.all("endpoints"), ...flags.all("node")];
+  const fromEnv = context.env("RAFTKV_ENDPOINTS") ?? "";
+  const lists = given.length > 0 ? given : [fromEnv];
+  const urls = lists.flatMap((list) => list.split(",")).map((url) => url.trim())
+    .filter((url) => url !== "");
+  return (urls.length > 0 ? urls : ENDPOINTS_DEFAULT).map((url) => withScheme(invocation, url));
+}
+
+/** Returns an address as a URL: `http` if it has no scheme, or with certificates `https`. */
+export function withScheme(invocation: Invocation, address: string): string {
+  if (address.includes("://")) return address;
+  return `${hasCertificates(invocation) ? "https" : "http"}://${address}`;
+}
+
+/**
+ * Returns the time limit of a request.
+ *
+ * @throws {UsageError} if `--timeout` is not a duration
+ */
+export function timeoutMsOf({ flags }: Invocation): number {
+  return durationMsIn(flags, "timeout") ?? TIMEOUT_MS_DEFAULT;
+}
+
+/**
+ * Opens a client for one command. A long command (`isLong`) also uses other members of the cluster,
+ * in case the given nodes fail while it runs.
+ *
+ * @throws {UsageError} if an endpoint is not a URL
+ */
+export function connectFor(invocation: Invocation, options: ClientOptions = {}): Kv {
+  return asUsage(() => connect(connectOptionsOf(invocation, options)));
+}
+
+/** The choices of a command that override its flags. */
+interface ClientOptions {
+  readonly token?: string | undefined;
+  readonly isLong?: boolean;
+  readonly endpoints?: readonly string[];
+}
+
+/** Returns the options of a command's client. */
+export function connectOptionsOf(
+  invocation: Invocation,
+  { isLong = false, endpoints = endpointsOf(invocation), token }: ClientOptions,
+): ConnectOptions {
+  return {
+    endpoints,
+    timeoutMs: timeoutMsOf(invocation),
+    discover: isLong,
+    ...transportFor(invocation, {
+      endpoints,
+      onAllRefused: () => void noteRefusal(invocation, endpoints),
+    }),
+    ...token === undefined ? {} : { token },
+  };
+}
+
+/** Returns the transport of a client, or of other requests; the caller must close it. */
+export function transportFor(
+  invocation: Invocation,
+  { endpoints, onAllRefused = () => {} }: {
+    readonly endpoints: readonly string[];
+    readonly onAllRefused?: () => void;
+  },
+): ReturnType<typeof clientTransport> {
+  const { output, context } = invocation;
+  return clientTransport({
+    ...credentialsOf(invocation),
+    endpoints,
+    env: (name) => context.env(name),
+    onAllRefused,
+    onHint: (hint) => output.explain(hint),
+  });
+}
+
+/** Tells a person early that no node is running, while the client still tries to connect. */
+async function noteRefusal(invocation: Invocation, endpoints: readonly string[]): Promise<void> {
+  await invocation.output.note(
+    `no node is running at ${endpoints.join(", ")}: start some with raftkv cluster; ` +
+      `retrying for ${describeSeconds(timeoutMsOf(invocation))}`,
+  );
+}

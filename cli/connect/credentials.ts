@@ -1,0 +1,69 @@
+/**
+ * The token and the certificates that the flags and variables of a command name.
+ *
+ * @module
+ */
+
+import type { TlsOptions } from "@raftkv/client";
+import { readCertificates, readChain, readToken } from "@raftkv/server/credentials";
+import type { Invocation } from "../command.ts";
+import { reasonOf, UsageError } from "../failures.ts";
+
+/** The credentials of a command. */
+export interface ClientCredentials {
+  readonly token?: string | undefined;
+  readonly tls?: TlsOptions | undefined;
+}
+
+/**
+ * Reads the credentials.
+ *
+ * @throws {UsageError} if a file cannot be used
+ */
+export function credentialsOf(invocation: Invocation): ClientCredentials {
+  try {
+    return { token: tokenOf(invocation), tls: tlsOf(invocation) };
+  } catch (error) {
+    throw new UsageError(reasonOf(error));
+  }
+}
+
+/** Whether a command has certificates, so that an endpoint without a scheme means `https`. */
+export function hasCertificates(invocation: Invocation): boolean {
+  return (fileOf(invocation, "cacert") ?? fileOf(invocation, "client-cert")) !== null;
+}
+
+/**
+ * Returns the token in the environment, or an empty text. For the program of `raftkv lock`, RAFTKV_TOKEN
+ * is the fencing token, and the access token has moved to another variable.
+ */
+export function variableToken({ context }: Invocation): string {
+  const given = context.env("RAFTKV_TOKEN")?.trim() ?? "";
+  return /^\d{0,15}$/.test(given) ? context.env("RAFTKV_ACCESS_TOKEN") ?? "" : given;
+}
+
+function tokenOf(invocation: Invocation): string | undefined {
+  const given = variableToken(invocation);
+  if (given !== "" && invocation.flags.get("token-file") === undefined) return given;
+  const file = fileOf(invocation, "token-file");
+  return file === null ? undefined : readToken(file);
+}
+
+function tlsOf(invocation: Invocation): TlsOptions | undefined {
+  const [ca = null, cert = null, key = null] = ["cacert", "client-cert", "client-key"].map((name) =>
+    fileOf(invocation, name)
+  );
+  if (cert !== null && key !== null) return readCertificates({ ca, cert, key });
+  if (cert !== key) {
+    throw new UsageError("A client certificate needs both --client-cert and --client-key");
+  }
+  return ca === null ? undefined : { ca: readChain(ca) };
+}
+
+function fileOf({ flags, context }: Invocation, name: string) {
+  const flag = flags.get(name);
+  if (flag !== undefined) return { path: flag, source: `--${name}` };
+  const source = `RAFTKV_${name.replace("-", "_").toUpperCase()}`;
+  const path = context.env(source) ?? "";
+  return path === "" ? null : { path, source };
+}

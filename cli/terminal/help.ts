@@ -1,0 +1,122 @@
+/**
+ * Help texts, made from the descriptions of the commands.
+ *
+ * @module
+ */
+
+import { COMMON_FLAGS } from "../parse/arguments.ts";
+import { type Command, type Flag, summaryOf } from "../command.ts";
+import { COMMAND_GROUPS } from "../commands.ts";
+import type { Sink } from "../context.ts";
+
+/** Returns the width of help texts: 80 characters, or that of a narrower terminal. */
+export function helpWidthOf({ isTerminal, columns }: Sink): number {
+  return isTerminal ? Math.min(COLUMNS, columns) : COLUMNS;
+}
+
+/** Returns the text of `raftkv --help`. */
+export function describeProgram(
+  commands: readonly Command[],
+  width: number = COLUMNS,
+): string {
+  return [
+    ...wrapped("RaftKV: a strongly consistent, replicated key-value store", width),
+    "",
+    ...wrapped("Usage: raftkv COMMAND [ARGUMENTS] [FLAGS]", width),
+    "",
+    ...Object.entries(COMMAND_GROUPS).flatMap(([title, group]) => [
+      `${title}:`,
+      ...columns(
+        commands.filter((each) => group.includes(each)).map((
+          { name, usage, summary },
+        ) => [`${name} ${usage}`.trim(), summary]),
+        width,
+      ),
+      "",
+    ]),
+    "Flags of every command:",
+    ...flagLines(COMMON_FLAGS, width),
+    "",
+    "Exit codes:",
+    ...columns(EXIT_CODES.map((meaning, code) => [`${code}`, meaning]), width),
+    "",
+    ...wrapped("Run raftkv COMMAND --help for details and examples.", width),
+  ].join("\n");
+}
+
+const EXIT_CODES: readonly string[] = [
+  "success",
+  "failed, without effect",
+  "wrong usage or configuration",
+  "outcome unknown: a write may have been applied",
+  "no such key, lease, member, role or token",
+  "a file is damaged",
+  "the state of the node differs from that of the other nodes",
+  "the node lost acknowledged data and must be replaced",
+  "the node was removed from the cluster, or lost its volume",
+];
+
+/** Returns the text of `raftkv COMMAND --help`. */
+export async function describeCommand(command: Command, width: number = COLUMNS): Promise<string> {
+  const flags = await command.flags();
+  const own = flags.length === 0 ? [] : ["Flags:", ...flagLines(flags, width), ""];
+  const examples = command.examples.map(({ line, meaning }): [string, string] => [line, meaning]);
+  return [
+    ...wrapped(command.summary, width),
+    "",
+    ...wrapped(
+      `Usage: ${["raftkv", command.name, command.usage].join(" ").trimEnd()} [FLAGS]`,
+      width,
+    ),
+    "",
+    ...command.details.flatMap((paragraph) => [...wrapped(paragraph, width), ""]),
+    ...own,
+    "Flags of every command:",
+    ...flagLines(COMMON_FLAGS, width),
+    "",
+    examples.length === 1 ? "Example:" : "Examples:",
+    ...examples.flatMap((
+      [line, meaning],
+    ) => [...wrapped(meaning, width - 4).map((part) => `  # ${part}`), `  ${line}`]),
+  ].join("\n");
+}
+
+function flagLines(flags: readonly Flag[], width: number): readonly string[] {
+  return columns(
+    flags.map((flag) => [
+      flag.value === undefined ? `--${flag.name}` : `--${flag.name} ${flag.value}`,
+      summaryOf(flag),
+    ]),
+    width,
+  );
+}
+
+function columns(rows: readonly (readonly [string, string])[], width: number): readonly string[] {
+  const leftWidth = Math.min(
+    Math.floor(width * LEFT_SHARE),
+    Math.max(...rows.map(([left]) => left.length)),
+  );
+  const indent = " ".repeat(leftWidth + 4);
+  return rows.flatMap(([left, right]) => {
+    const [first = "", ...rest] = wrapped(right, width - indent.length);
+    const others = rest.map((line) => indent + line);
+    if (left.length <= leftWidth) return [`  ${left.padEnd(leftWidth)}  ${first}`, ...others];
+    // An entry that is too long for its column gets its own lines.
+    return [...wrapped(left, width - 2).map((line) => `  ${line}`), indent + first, ...others];
+  });
+}
+
+const COLUMNS = 80;
+const LEFT_SHARE = 0.4;
+
+/** Breaks a text between words into lines of at most `columns` characters. */
+function wrapped(text: string, columns: number): readonly string[] {
+  const lines: string[] = [];
+  for (const word of text.split(" ")) {
+    const last = lines.at(-1);
+    const joined = `${last} ${word}`;
+    if (last === undefined || joined.length > columns) lines.push(word);
+    else lines[lines.length - 1] = joined;
+  }
+  return lines;
+}

@@ -1,0 +1,156 @@
+/**
+ * The output of a command: text for people or JSON for programs, never both.
+ *
+ * @module
+ */
+
+import { KvError, RawValue } from "@raftkv/client";
+import { CommandFailure, reasonOf, saysRefused, UsageError } from "../failures.ts";
+import { EXIT, type ExitCode } from "../exit_code.ts";
+import { type Style, styleOf } from "./style.ts";
+import type { CliContext } from "../context.ts";
+
+/** Writes results to standard output and failures to standard error. */
+export class Output {
+  /** Whether to write JSON. */
+  readonly isJson: boolean;
+  /**
+   * The command whose help to read after a usage error; undefined for that of the whole program.
+   */
+  command: string | undefined;
+  /** The style of text on standard output. */
+  readonly style: Style;
+  readonly #context: CliContext;
+  /** A possible reason why the last request failed; empty if none is known. */
+  #explanation = "";
+
+  constructor(context: CliContext, { isJson }: { readonly isJson: boolean }) {
+    this.#context = context;
+    this.isJson = isJson;
+    this.style = styleOf(context.stdout, context);
+  }
+
+  /** Writes a result as JSON or as text. */
+  async result({ json, text }: { readonly json: unknown; readonly text: string }): Promise<void> {
+    await this.write(this.isJson ? answerJson(json) : text);
+  }
+
+  /** Writes lines unchanged. */
+  async write(lines: string): Promise<void> {
+    await this.#context.stdout.write(`${lines}\n`);
+  }
+
+  /** Writes a note for a person, while the command continues. */
+  async note(text: string): Promise<void> {
+    if (this.isJson) return;
+    const { stderr } = this.#context;
+    await stderr.write(`${styleOf(stderr, this.#context).yellow("note")}: ${text}\n`);
+  }
+
+  /** Sets the possible reason why the next request may fail; empty if none is known. */
+  explain(explanation: string): void {
+    this.#explanation = explanation;
+  }
+
+  /** Writes in one line why the command failed, and returns its exit code. */
+  async fail(error: unknown): Promise<ExitCode> {
+    const { stderr } = this.#context;
+    const { exitCode, hint: usual, ...report } = reportOf(error);
+    const hint = error instanceof UsageError
+      ? `see raftkv ${this.command === undefined ? "" : `${this.command} `}--help`
+      : error instanceof KvError && this.#explanation !== ""
+      ? this.#explanation
+      : usual;
+    if (this.isJson) {
+      const error = this.#explanation === "" ? report : { ...report, hint };
+      await stderr.write(`${JSON.stringify({ error })}\n`);
+    } else {
+      const { red } = styleOf(stderr, this.#context);
+      await stderr.write(`${red("error")}: ${report.message}${hint === "" ? "" : ` (${hint})`}\n`);
+    }
+    return exitCode;
+  }
+}
+
+interface Report {
+  readonly code: string;
+  readonly message: string;
+  readonly retryable: boolean;
+  readonly outcome: "not_applied" | "unknown";
+  readonly exitCode: ExitCode;
+  /** Advice that is added in parentheses. */
+  readonly hint: string;
+}
+
+function reportOf(error: unknown): Report {
+  const message = reasonOf(error);
+  const certain = { message, retryable: false, outcome: "not_applied", hint: "" } as const;
+  if (error instanceof KvError) return reportOfRequest(error);
+  if (error instanceof UsageError) return { ...certain, code: "usage", exitCode: EXIT.usage };
+  if (error instanceof CommandFailure) {
+    const outcome = error.exitCode === EXIT.unknown ? "unknown" : "not_applied";
+    return { ...certain, outcome, code: error.code, exitCode: error.exitCode };
+  }
+  if (error instanceof Error && error.name === "LostLogError") {
+    return { ...certain, code: "lost", exitCode: EXIT.lost };
+  }
+  if (error instanceof Error && DAMAGE.has(error.name)) {
+    return { ...certain, code: "damaged", exitCode: EXIT.damaged };
+  }
+  return { ...certain, code: "failed", exitCode: EXIT.failed };
+}
+
+/** Errors of damaged files, by name: most commands never load the modules of their classes. */
+const DAMAGE: ReadonlySet<string> = new Set([
+  "BackupDamagedError",
+  "CorruptLogError",
+  "DecodeError",
+  "UnsupportedFormatError",
+]);
+
+/** Failures of requests for something that does not exist. */
+const MISSING: ReadonlySet<string> = new Set([
+  "key_not_found",
+  "lease_not_found",
+  "member_not_found",
+  "role_not_found",
+  "token_not_found",
+]);
+
+function reportOfRequest({ code, message, retryable, outcome }: KvError): Report {
+  const report = { code, message, retryable, outcome };
+  if (outcome === "unknown") {
+    return { ...report, exitCode: EXIT.unknown, hint: "the write may have been applied" };
+  }
+  if (code === "unauthenticated") {
+    const hint = /certificate/.test(message)
+      ? "give --client-cert and --client-key"
+      : "set RAFTKV_TOKEN, or give --token-file";
+    return { ...report, exitCode: EXIT.failed, hint };
+  }
+  if (code === "tls_required") {
+    return { ...report, exitCode: EXIT.failed, hint: "name its authority with --cacert" };
+  }
+  const isRefused = code === "timeout" && saysRefused(message);
+  return {
+    ...report,
+    exitCode: MISSING.has(code) ? EXIT.notFound : EXIT.failed,
+    hint: isRefused ? "no node is running there; start some with raftkv cluster" : "",
+  };
+}
+
+/**
+ * Returns the JSON text of a result in one line, with exact values. `JSON.stringify` would write
+ * 12345678901234567890 as 12345678901234567000.
+ */
+export function answerJson(answer: unknown): string {
+  if (Array.isArray(answer)) return `[${answer.map(answerJson)}]`;
+  if (typeof answer !== "object" || answer === null) return JSON.stringify(answer) ?? "null";
+  const raw = "raw" in answer && answer.raw instanceof RawValue ? answer.raw.json : undefined;
+  const fields = Object.entries(answer).flatMap(([name, field]) =>
+    field === undefined
+      ? []
+      : `${JSON.stringify(name)}:${name === "value" && raw !== undefined ? raw : answerJson(field)}`
+  );
+  return `{${fields}}`;
+}

@@ -1,0 +1,72 @@
+/**
+ * Shows the progress of a long command in one line of a terminal.
+ *
+ * @module
+ */
+
+import type { Sink } from "../context.ts";
+
+/** The progress of a command. */
+export interface Progress {
+  readonly count: number;
+  /** The noun of the count; keys if not given. */
+  readonly unit?: string;
+  readonly bytes: number;
+  /** Undefined if it is not known, as for standard input. */
+  readonly bytesTotal: number | undefined;
+  readonly elapsedMs: number;
+}
+
+const BAR_WIDTH = 24;
+const REPAINT_MS = 100;
+
+/** Returns the line, shorter than `columns`. */
+export function progressLine(progress: Progress, columns: number): string {
+  const { count, unit = "keys", elapsedMs } = progress;
+  const perSecond = elapsedMs > 0 ? Math.round(count / (elapsedMs / 1_000)) : 0;
+  const numbers = `${count.toLocaleString("en-US")} ${unit}, ${
+    perSecond.toLocaleString("en-US")
+  }/s`;
+  return `${bar(progress)}${numbers}`.slice(0, Math.max(0, columns - 1));
+}
+
+function bar({ bytes, bytesTotal }: Progress): string {
+  if (bytesTotal === undefined || bytesTotal === 0) return "";
+  const share = Math.min(1, bytes / bytesTotal);
+  const filled = Math.round(share * BAR_WIDTH);
+  const percent = `${Math.floor(share * 100)}`.padStart(3);
+  return `[${"#".repeat(filled)}${"-".repeat(BAR_WIDTH - filled)}] ${percent}%  `;
+}
+
+/**
+ * Writes progress to a terminal, each time over the last line. Does nothing if it is not a
+ * terminal.
+ */
+export class ProgressBar {
+  readonly #sink: Sink;
+  #paintedMs = -Infinity;
+  #painting: Promise<void> = Promise.resolve();
+
+  constructor(sink: Sink) {
+    this.#sink = sink;
+  }
+
+  /** Writes the line if the last one is old enough; does not wait for it. */
+  paint(progress: Progress): void {
+    if (!this.#sink.isTerminal || progress.elapsedMs - this.#paintedMs < REPAINT_MS) return;
+    this.#paintedMs = progress.elapsedMs;
+    this.#write(progressLine(progress, this.#sink.columns));
+  }
+
+  /** Removes the line. */
+  async clear(): Promise<void> {
+    if (this.#paintedMs >= 0) this.#write("");
+    await this.#painting;
+  }
+
+  #write(line: string): void {
+    this.#painting = this.#painting.then(() => this.#sink.write(`\r\x1b[K${line}`))
+      // A closed terminal must not end the command.
+      .catch(() => {});
+  }
+}
