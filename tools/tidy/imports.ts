@@ -18,7 +18,7 @@ const REFERENCES: readonly RegExp[] = [
 ];
 
 const TEST_ENTRY = /^(?:tests|bench)\/.*_(?:test|bench)\.ts$|^examples\/.*\.ts$/;
-const TEST_FILE = /^(?:tests|bench|examples)\//;
+const TEST_FILE = /^(?:tests|bench|examples|tools\/harness)\//;
 
 /** Finds circles among files. */
 export function circles(tree: Tree): Problem[] {
