@@ -8,7 +8,7 @@ import { CommandFailure, reasonOf, UsageError } from "../failures.ts";
 import type { Command, Invocation } from "../command.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { checkJson } from "../parse/json_check.ts";
-import { jsonParts } from "../json_parts.ts";
+import { jsonParts } from "@raftkv/core/api/json-scanner";
 import { readInput } from "../context.ts";
 import { decodeText } from "../parse/text_encoding.ts";
 import { RawValue, type TxnOperation } from "@raftkv/client";

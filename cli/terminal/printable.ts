@@ -6,7 +6,7 @@
 
 import type { RawValue } from "@raftkv/client";
 import type { Sink } from "../context.ts";
-import { readableJson } from "../json_parts.ts";
+import { jsonTokens } from "@raftkv/core/api/json-scanner";
 import { printable, printableJson, printableJsonText } from "@raftkv/core/api/printable";
 
 export { printable, printableJson, printableJsonText };
@@ -18,6 +18,14 @@ export function printableValue({ json, encoding }: Pick<RawValue, "json" | "enco
   if (encoding === "base64") return `base64:${text}`;
   // Half a surrogate pair would be shown as another character.
   return text.isWellFormed() ? printable(text) : printableJsonText(json);
+}
+
+/** Returns the same JSON in one line and with the fewest escapes. */
+function readableJson(json: string): string {
+  return Array.from(
+    jsonTokens(json),
+    (token) => token.startsWith('"') ? JSON.stringify(JSON.parse(token)) : token,
+  ).join("");
 }
 
 /** Returns `key = value`. */

@@ -5,6 +5,7 @@
  * @module
  */
 
+import { endOfString, endOfValue, jsonTokens, skipSpace } from "@raftkv/core/api/json-scanner";
 import type { KeyValueJson } from "@raftkv/core/api";
 
 /**
@@ -180,9 +181,9 @@ export function numbersIn(json: string): ReadonlyMap<unknown, string> {
   const numbers = new Map<unknown, string>();
   // Most texts have no such number.
   if (!/[\d.]{16}|\d[eE]|-0/.test(json)) return numbers;
-  for (const [token] of json.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"?|-?\d[\d.eE+-]*/g)) {
+  for (const token of jsonTokens(json)) {
     const number = Number(token);
-    if (token.startsWith('"') || number === 0) continue;
+    if (Number.isNaN(number) || number === 0) continue;
     const isKept = token.replace(/\D/g, "").length <= DIGITS_KEPT && Number.isFinite(number);
     const text = isKept ? `${number}` : token;
     numbers.set(number, (numbers.get(number) ?? text) === text ? text : AMBIGUOUS);
@@ -200,12 +201,12 @@ function read(text: string, take: (raw: RawValue, holder: object) => unknown): u
     const name = text.slice(at, end);
     at = end;
     if (name !== '"value"' && !(name.includes("\\") && JSON.parse(name) === "value")) continue;
-    while (/\s/.test(text.charAt(at))) at += 1;
+    at = skipSpace(text, at);
     if (text[at] !== ":") continue;
-    const start = at + 1;
+    const start = skipSpace(text, at + 1);
     at = endOfValue(text, start);
     // Replaces the value with its index, so that `JSON.parse` can read the rest.
-    rest += text.slice(done, start) + (values.push(text.slice(start, at).trim()) - 1);
+    rest += text.slice(done, start) + (values.push(text.slice(start, at)) - 1);
     done = at;
   }
   if (values.length === 0) return JSON.parse(text);
@@ -214,34 +215,4 @@ function read(text: string, take: (raw: RawValue, holder: object) => unknown): u
     const encoding = this.encoding === "base64" ? "base64" : undefined;
     return take(new RawValue(values[part] ?? "", encoding), this);
   });
-}
-
-/** Returns the position after the string that begins at `at`. */
-function endOfString(text: string, at: number): number {
-  for (let end = text.indexOf('"', at + 1); end >= 0; end = text.indexOf('"', end + 1)) {
-    let escapes = 0;
-    while (text[end - 1 - escapes] === "\\") escapes += 1;
-    if (escapes % 2 === 0) return end + 1;
-  }
-  return text.length;
-}
-
-/**
- * Returns the position after the value that begins at `at`; any position if it is not valid JSON.
- */
-function endOfValue(text: string, at: number): number {
-  let [end, depth] = [at, 0];
-  do {
-    const marks = depth > 0 ? /["{}[\]]/g : /["{}[\],]/g;
-    marks.lastIndex = end;
-    if (!marks.test(text)) return text.length;
-    end = marks.lastIndex;
-    const mark = text.charAt(end - 1);
-    if (mark === '"') end = endOfString(text, end - 1);
-    else if (mark === "{" || mark === "[") depth += 1;
-    // A number, or a literal such as true, ends before the next token.
-    else if (depth === 0) return end - 1;
-    else depth -= 1;
-  } while (depth > 0);
-  return end;
 }

@@ -6,7 +6,7 @@
 
 import { RawValue } from "@raftkv/client";
 import { checkJson } from "../../parse/json_check.ts";
-import { jsonParts } from "../../json_parts.ts";
+import { jsonParts } from "@raftkv/core/api/json-scanner";
 import { BadLine } from "../../failures.ts";
 import { bytesValue, type Pair } from "./pair.ts";
 

@@ -7,7 +7,7 @@
 
 import { RawValue } from "@raftkv/client";
 import { checkJson } from "../../parse/json_check.ts";
-import { jsonEnd, jsonParts, skipSpace } from "../../json_parts.ts";
+import { endOfValue, jsonParts, skipSpace } from "@raftkv/core/api/json-scanner";
 import { type Fields, fieldsOf, pairOf, type Writer, writerOf } from "./json_pairs.ts";
 import { BadLine } from "../../failures.ts";
 import { LineCounter, type Pair } from "./pair.ts";
@@ -78,7 +78,7 @@ function writerOfAll([first]: readonly Item[], { json }: Item): Writer {
 function* textsIn(text: string): Generator<Item> {
   const lines = new LineCounter(text);
   for (let at = skipSpace(text, 0); at < text.length;) {
-    const end = jsonEnd(text, at);
+    const end = endOfValue(text, at);
     const [json, line] = [text.slice(at, end), lines.lineAt(at)];
     checkJson(json, line);
     yield { json, line };

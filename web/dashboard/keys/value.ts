@@ -4,6 +4,7 @@
  * @module
  */
 
+import { jsonTokens } from "@raftkv/core/api/json-scanner";
 import { printable, printableJson, printableJsonText } from "@raftkv/core/api/printable";
 
 /** The names of the encodings. */
@@ -83,11 +84,11 @@ function jsonErrorOf(text: string): string | null {
 function indent(json: string): string {
   let depth = 0;
   const newLine = (step: number) => `\n${"  ".repeat(Math.min(depth += step, INDENT_LEVELS_MAX))}`;
-  return json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"?|\{\}|\[\]|[{}[\],:]|\s+/g, (token) => {
+  return Array.from(jsonTokens(json), (token) => {
     if (token === "{" || token === "[") return token + newLine(1);
     if (token === "}" || token === "]") return newLine(-1) + token;
-    return token === "," ? token + newLine(0) : token === ":" ? ": " : token.trim();
-  });
+    return token === "," ? token + newLine(0) : token === ":" ? ": " : token;
+  }).join("");
 }
 
 const INDENT_LEVELS_MAX = 16;

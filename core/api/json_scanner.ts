@@ -1,0 +1,77 @@
+/**
+ * Finds the tokens and values in JSON text without parsing them. `JSON.parse` would lose digits of
+ * large numbers, the order of members and the spelling of strings. The scanner does not validate.
+ *
+ * @module
+ */
+
+/** A member of an object, or an element of an array. */
+export interface JsonPart {
+  /** The name of a member; empty for an element. */
+  readonly name: string;
+  /** The JSON text of its value. */
+  readonly json: string;
+  /** The position of that text. */
+  readonly at: number;
+}
+
+/** Splits an object or an array into its parts. The text must be valid JSON. */
+export function* jsonParts(text: string): Generator<JsonPart> {
+  const start = skipSpace(text, 0);
+  let at = skipSpace(text, start + 1);
+  while (at < text.length && !"]}".includes(text.charAt(at))) {
+    let name = "";
+    if (text[start] === "{") {
+      const end = endOfString(text, at);
+      name = JSON.parse(text.slice(at, end));
+      at = skipSpace(text, skipSpace(text, end) + 1);
+    }
+    const end = endOfValue(text, at);
+    yield { name, json: text.slice(at, end), at };
+    at = skipSpace(text, end);
+    if (text[at] === ",") at = skipSpace(text, at + 1);
+  }
+}
+
+/** Yields the strings, numbers, literals and punctuation marks. `{}` and `[]` are one token each. */
+export function* jsonTokens(text: string): Generator<string> {
+  for (let at = skipSpace(text, 0); at < text.length;) {
+    const isEmpty = text.startsWith("{}", at) || text.startsWith("[]", at);
+    const end = !isEmpty && "{}[],:".includes(text.charAt(at)) ? at + 1 : endOfValue(text, at);
+    yield text.slice(at, end);
+    at = skipSpace(text, end);
+  }
+}
+
+/** Returns the position after the value that begins at `at`, or the end of an incomplete text. */
+export function endOfValue(text: string, at: number): number {
+  let [end, depth] = [at, 0];
+  do {
+    const character = text.charAt(end);
+    if (character === '"') end = endOfString(text, end);
+    else if (character === "{" || character === "[") [end, depth] = [end + 1, depth + 1];
+    else if (character === "}" || character === "]") [end, depth] = [end + 1, depth - 1];
+    else end = search(depth > 0 ? /["{}[\]]/g : /[\s,\]}]/g, text, end + 1);
+  } while (depth > 0 && end < text.length);
+  return end;
+}
+
+/** Returns the position after the string that begins at `at`, or the end of an incomplete text. */
+export function endOfString(text: string, at: number): number {
+  for (let end = text.indexOf('"', at + 1); end >= 0; end = text.indexOf('"', end + 1)) {
+    let escapes = 0;
+    while (text[end - 1 - escapes] === "\\") escapes += 1;
+    if (escapes % 2 === 0) return end + 1;
+  }
+  return text.length;
+}
+
+/** Returns the position of the first character from `at` on that is not white space. */
+export function skipSpace(text: string, at: number): number {
+  return search(/\S/g, text, at);
+}
+
+function search(character: RegExp, text: string, at: number): number {
+  character.lastIndex = at;
+  return character.test(text) ? character.lastIndex - 1 : text.length;
+}
