@@ -24,14 +24,9 @@ export async function step(
   Deno.exit(code);
 }
 
-/**
- * Creates a directory that is removed when the task ends, also if a step fails.
- *
- * @param name Its name if that is free, so that what Deno caches by path serves the next run.
- */
-export function scratchDirectory(name?: string): string {
-  const fresh = Deno.makeTempDirSync({ prefix: "raftkv_build_" });
-  const path = name === undefined ? fresh : replaceIfFree(fresh, resolve(fresh, "..", name));
+/** Creates a directory that is removed when the task ends, also if a step fails. */
+export function scratchDirectory(): string {
+  const path = Deno.realPathSync(Deno.makeTempDirSync({ prefix: "raftkv_build_" }));
   addEventListener("unload", () => Deno.removeSync(path, { recursive: true }));
   return path;
 }
@@ -39,14 +34,4 @@ export function scratchDirectory(name?: string): string {
 /** Resolves a path from the directory in which the task was called. */
 export function fromCaller(path: string): string {
   return resolve(Deno.env.get("INIT_CWD") ?? ".", path);
-}
-
-function replaceIfFree(fresh: string, wanted: string): string {
-  try {
-    Deno.mkdirSync(wanted, { mode: 0o700 });
-  } catch {
-    return fresh;
-  }
-  Deno.removeSync(fresh);
-  return wanted;
 }

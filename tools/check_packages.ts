@@ -6,6 +6,7 @@
  * @module
  */
 import { cpSync } from "node:fs";
+import { basename } from "node:path";
 import { pathToFileURL } from "node:url";
 import { scratchDirectory } from "./build_step.ts";
 import { planRelease } from "./release/plan.ts";
@@ -25,7 +26,7 @@ switch (Deno.args[0]) {
     break;
   case "publish":
     await publish(root, [""]);
-    await publish(copyMembers(), memberFolders());
+    await publish(copyMembers(), memberFolders().map((folder) => `${basename(folder)}/`));
     break;
   default:
     throw new TypeError(`Cannot sweep: "${Deno.args[0]}" is not doc, examples or publish`);
@@ -45,15 +46,20 @@ function memberFolders(): string[] {
 }
 
 /**
- * Copies the members under a root that is no package. There one run checks them all, where a run
- * for each would check the types of all that it imports again.
+ * Copies the packages under a root that is no package. There one run checks them all, where a run
+ * for each would check the types of all that it imports again. They lie side by side, because such
+ * a run takes the types of a nested package for those of the outer one.
  */
 function copyMembers(): URL {
-  const copy = pathToFileURL(`${Deno.realPathSync(scratchDirectory("raftkv_publish"))}/`);
+  const copy = pathToFileURL(`${scratchDirectory()}/`);
   const config = JSON.parse(tree.get("deno.json") ?? "");
   for (const field of ["name", "version", "exports", "publish"]) delete config[field];
   for (const path of [...config.workspace, "deno.lock", ".gitignore", "LICENSE"]) {
     cpSync(new URL(path, root), new URL(path, copy), { recursive: true });
+  }
+  for (const folder of memberFolders()) {
+    Deno.renameSync(new URL(folder, copy), new URL(basename(folder), copy));
+    config.workspace[config.workspace.indexOf(`./${folder.slice(0, -1)}`)] = basename(folder);
   }
   Deno.writeTextFileSync(new URL("deno.json", copy), JSON.stringify(config));
   return copy;

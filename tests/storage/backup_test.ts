@@ -22,7 +22,7 @@ import {
   encodeBackup,
 } from "@raftkv/storage/backup";
 import { MemoryVfs } from "@raftkv/storage/memory";
-import { createDataDirectory } from "@raftkv/storage/plant";
+import { createDataDirectory } from "@raftkv/storage/create";
 import {
   asOfVersion,
   batchOf,

@@ -14,7 +14,7 @@ import {
 } from "@raftkv/storage";
 import { inspectDirectory } from "@raftkv/storage/inspect";
 import type { MemoryVfs } from "@raftkv/storage/memory";
-import { type InitialData, recoverAsNewCluster } from "@raftkv/storage/rescue";
+import { type InitialData, recoverAsNewCluster } from "@raftkv/storage/recover";
 import {
   batchOf,
   entriesOf,

@@ -17,6 +17,12 @@ Deno.test("a package is released after those that it imports, however the worksp
   assertEquals(folders, ["core/", "storage/", "server/", "cli/", ""]);
 });
 
+Deno.test("a nested package is released after the one around it", () => {
+  const workspace = ["./server", "./server/embed", "./client/denokv", "./client"];
+  const folders = planRelease(changed("deno.json", { workspace })).map(({ folder }) => folder);
+  assertEquals(folders, ["server/", "client/", "client/denokv/", "server/embed/", ""]);
+});
+
 Deno.test("all packages have one version, and are pinned to it", () => {
   assert(planRelease(TREE).length >= 9);
   for (const path of ["core/deno.json", "package.json"]) {

@@ -4,6 +4,7 @@
  * @module
  */
 
+import { dirname } from "node:path";
 import type { Tree } from "../tidy/tree.ts";
 
 /** A package for JSR. */
@@ -46,8 +47,11 @@ export function planRelease(tree: Tree): Package[] {
   return [...ordered, { name: root.name, version: root.version, folder: "" }];
 }
 
+/** Returns the packages that a member imports. A member inside its folder is no part of it. */
 function importsOf(tree: Tree, folder: string): string[] {
-  return [...tree].filter(([path]) => path.startsWith(folder) && path.endsWith(".ts"))
+  const memberOf = (path: string): string =>
+    path === "." || tree.has(`${path}/deno.json`) ? `${path}/` : memberOf(dirname(path));
+  return [...tree].filter(([path]) => path.endsWith(".ts") && memberOf(path) === folder)
     .flatMap(([, text]) => [...text.matchAll(/^(?! *\/?\*).*(?:from |import\()"(@raftkv\/\w+)/gm)])
     .map(([, name = ""]) => name).sort();
 }

@@ -1,5 +1,5 @@
 /**
- * The packages of the workspace and of `links/`, from their `deno.json` files: the file of each
+ * The packages of the workspace and of `tools/links/`, from their `deno.json` files: the file of each
  * name, and the entry points of the program.
  *
  * @module

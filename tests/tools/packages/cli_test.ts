@@ -25,6 +25,12 @@ Deno.test("a release on JSR serves as command line, embedded node and client", a
     const env = { JSR_URL: jsr.url, DENO_DIR: `${home}/cache`, DENO_INSTALL_ROOT: home };
     const shell = new Shell(home, env);
     const { version } = JSON.parse(await Deno.readTextFile(new URL("cli/deno.json", ROOT)));
+    for (const name of jsr.published) {
+      const { manifest } = await (await fetch(`${jsr.url}@raftkv/${name}/${version}_meta.json`))
+        .json();
+      const packages = Object.keys(manifest).filter((path) => path.endsWith("/deno.json"));
+      assertEquals(packages, ["/deno.json"], `${name} contains another package`);
+    }
 
     for (const name of ["jsr:@raftkv/cli", "jsr:@raftkv/cli/main"]) {
       const said = await shell.run(`deno run --quiet -A ${name} version`);
