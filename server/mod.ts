@@ -32,7 +32,7 @@ export {
 export { LISTENER_LIMITS, type ListenerLimits } from "./config/connection_limits.ts";
 export { PortTakenError } from "./listener/options.ts";
 export { JoinRefusedError } from "./membership/join.ts";
-export type { NodeEvent } from "./node/node_events.ts";
+export type { NodeEvent } from "./monitor/node_events.ts";
 export { NotAMemberError } from "./membership/not_a_member_error.ts";
 export type { RunningNode } from "./node/running_node.ts";
 export { RunsTwiceError } from "./membership/runs_twice.ts";

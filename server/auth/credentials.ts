@@ -13,7 +13,7 @@ import {
   readToken,
 } from "../config/credential_files.ts";
 import type { SecurityConfig, TlsMode } from "../config/security.ts";
-import type { NodeEvent } from "../node/node_events.ts";
+import type { NodeEvent } from "../monitor/node_events.ts";
 import { hashOf, memberTokenOf } from "./tokens.ts";
 
 /** The content of the files. */

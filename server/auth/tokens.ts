@@ -28,3 +28,8 @@ export function memberTokenOf(secret = ""): string {
 export function bearerIn(header: string | undefined): string | undefined {
   return header === undefined ? undefined : /^bearer +(\S+)$/i.exec(header)?.[1];
 }
+
+/** Returns an id that is fit for logs, or an empty one. */
+export function requestIdOf(given: unknown): string {
+  return typeof given === "string" && /^[!-~]{1,128}$/.test(given) ? given : "";
+}

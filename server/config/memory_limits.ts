@@ -6,7 +6,6 @@
 
 import process from "node:process";
 import { getHeapStatistics } from "node:v8";
-import { BUDGET_BYTES_MAX } from "../service/byte_budget.ts";
 
 /** The limits of a process. */
 export interface MemoryLimits {
@@ -78,3 +77,6 @@ export function residentBytesMaxOf(storeBytes: number, allowanceBytes = 0): numb
   const burstBytes = allowanceBytes === 0 ? 0 : GARBAGE_BYTES + ALLOWANCE_TIMES * allowanceBytes;
   return BASE_BYTES + MEMORY_TIMES * storeBytes + burstBytes;
 }
+
+/** The budget of a node with plenty of memory. */
+export const BUDGET_BYTES_MAX = 268_435_456;

@@ -4,15 +4,15 @@
  * @module
  */
 
-import { failureOf } from "./error_response.ts";
+import { failureOf } from "../operations/error_response.ts";
 import type { KvService } from "../service/kv_service.ts";
 import type { Operation } from "../operations/operation.ts";
-import { serveOpenApi } from "../openapi/routes_openapi.ts";
-import { servePage } from "../page/routes_page.ts";
+import { serveOpenApi } from "./reference_routes.ts";
+import { servePage } from "./page_routes.ts";
 import { type CallerHandler, callerOf, httpHandler, type PathFields } from "./handler.ts";
-import type { HttpHandler, HttpRequest, HttpResponse } from "./message.ts";
+import type { HttpHandler, HttpRequest, HttpResponse } from "../listener/message.ts";
 import { replyFailure } from "./response.ts";
-import { keyFields, leaseFields, nameFields } from "./request_target.ts";
+import { keyFields, leaseFields, nameFields } from "../listener/request_target.ts";
 import { Router } from "./router.ts";
 import { ROUTES } from "./routes.ts";
 import type { RouteMonitor } from "../monitor/route_monitor.ts";

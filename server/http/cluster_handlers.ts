@@ -11,13 +11,13 @@ import { requestFields, type RouteHandler } from "./handler.ts";
 import { snapshot } from "../operations/cluster.ts";
 import { TIMEOUT_MS_DEFAULT } from "../operations/fields.ts";
 import { reply, replyBytes } from "./response.ts";
-import { metricsText } from "../monitor/metrics.ts";
+import { metricsText } from "../service/metrics.ts";
 import { auditLog, TO_AUDIT } from "../operations/auth.ts";
 import { readCall } from "../operations/read.ts";
 import { execute } from "../operations/service_call.ts";
 import type { TimeLimit } from "../service/kv_service.ts";
-import { failureOf } from "./error_response.ts";
-import type { HttpResponse } from "./message.ts";
+import { failureOf } from "../operations/error_response.ts";
+import type { HttpResponse } from "../listener/message.ts";
 import { pacedStream } from "./paced_stream.ts";
 
 /** Says whether this node can serve, also by the status code, which load balancers look at. */

@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { HttpRequest } from "./message.ts";
+import type { HttpRequest } from "../listener/message.ts";
 
 /** Whether a request has an `If-Match` that this strong entity tag does not satisfy. */
 export function failsIfMatch({ headers }: HttpRequest, etag: string): boolean {

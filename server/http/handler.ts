@@ -7,18 +7,18 @@
 
 import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
-import { REPLAYED } from "./error_response.ts";
+import { REPLAYED } from "../operations/error_response.ts";
 import type { KvService } from "../service/kv_service.ts";
 import { fieldsOf, type JsonFields, JsonInput } from "../json/json_input.ts";
 import { execute, type Executed } from "../operations/service_call.ts";
 import type { Operation, RequestSchema } from "../operations/operation.ts";
 import { parseQuery } from "./query.ts";
 import { reply } from "./response.ts";
-import { textOfBody } from "./request_body.ts";
-import type { HttpRequest, HttpResponse } from "./message.ts";
+import { textOfBody } from "../json/request_body.ts";
+import type { HttpRequest, HttpResponse } from "../listener/message.ts";
 import { finishText } from "../json/chunked_text.ts";
 import type { Caller } from "@raftkv/core/kv";
-import { bearerIn } from "../auth/tokens.ts";
+import { bearerIn, requestIdOf } from "../auth/tokens.ts";
 import { scheduler } from "../scheduler.ts";
 
 /**
@@ -52,11 +52,6 @@ export function callerOf(
     address,
     requestId: requestIdOf(headers.get("x-request-id") ?? headers.get("idempotency-key")),
   };
-}
-
-/** Returns an id that is fit for logs, or an empty one. */
-export function requestIdOf(given: unknown): string {
-  return typeof given === "string" && /^[!-~]{1,128}$/.test(given) ? given : "";
 }
 
 /** Creates the handler of an operation. */

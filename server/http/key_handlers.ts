@@ -9,7 +9,7 @@ import type { Caller, KvRecord } from "@raftkv/core/kv";
 import { ApiError } from "@raftkv/core/api";
 import { failsIfMatch, isUnchanged } from "./entity_tags.ts";
 import { etagOf, httpHandler, replyExecuted, requestFields, type RouteHandler } from "./handler.ts";
-import type { HttpRequest, HttpResponse } from "./message.ts";
+import type { HttpRequest, HttpResponse } from "../listener/message.ts";
 import type { KvService } from "../service/kv_service.ts";
 import { ndjsonOf } from "../operations/ndjson.ts";
 import { execute, type ServiceResponse } from "../operations/service_call.ts";

@@ -5,9 +5,9 @@
  */
 
 import { accepts } from "@std/http/negotiation";
-import { failureReply } from "./error_response.ts";
+import { failureReply } from "../operations/error_response.ts";
 import type { ApiError } from "@raftkv/core/api";
-import type { HttpRequest, HttpResponse } from "./message.ts";
+import type { HttpRequest, HttpResponse } from "../listener/message.ts";
 import type { KvService } from "../service/kv_service.ts";
 import { type ResponseInfo, serverTiming } from "../service/response_info.ts";
 

@@ -7,7 +7,7 @@
 import { type Context, Hono } from "hono";
 import { ApiError } from "@raftkv/core/api";
 import type { KvService } from "../service/kv_service.ts";
-import type { HttpHandler, HttpRequest, HttpResponse } from "./message.ts";
+import type { HttpHandler, HttpRequest, HttpResponse } from "../listener/message.ts";
 import { replyEmpty, replyFailure } from "./response.ts";
 
 /**

@@ -9,7 +9,7 @@ import type { Caller, KvReader, KvStateMachine, Permission } from "@raftkv/core/
 import { execute } from "../operations/service_call.ts";
 import type { KvService } from "../service/kv_service.ts";
 import type { Database } from "./database.ts";
-import type { HttpRequest } from "../http/message.ts";
+import type { HttpRequest } from "../listener/message.ts";
 import type { Pace } from "./pace.ts";
 
 /** The node that serves the databases. */

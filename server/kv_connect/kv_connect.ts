@@ -18,9 +18,9 @@ import {
   WATCH,
 } from "@raftkv/core/kv-connect";
 import type * as z from "zod";
-import { failureOf } from "../http/error_response.ts";
+import { failureOf } from "../operations/error_response.ts";
 import { observed } from "../http/app.ts";
-import type { HttpRequest, HttpResponse } from "../http/message.ts";
+import type { HttpRequest, HttpResponse } from "../listener/message.ts";
 import { parseQuery } from "../http/query.ts";
 import { acceptsType, replyBytes, replyFailure } from "../http/response.ts";
 import type { Router } from "../http/router.ts";

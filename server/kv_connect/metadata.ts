@@ -7,8 +7,8 @@
 
 import { ApiError } from "@raftkv/core/api";
 import { bearerIn } from "../auth/tokens.ts";
-import type { HttpRequest } from "../http/message.ts";
-import { textOfBody } from "../http/request_body.ts";
+import type { HttpRequest } from "../listener/message.ts";
+import { textOfBody } from "../json/request_body.ts";
 import { execute } from "../operations/service_call.ts";
 import type { DatabaseCall } from "./call.ts";
 

@@ -5,9 +5,10 @@
  */
 
 import type { ListenerLimits } from "../config/connection_limits.ts";
-import type { HttpHandler } from "../http/message.ts";
+import type { HttpHandler } from "./message.ts";
 import { scheduler } from "../scheduler.ts";
-import { BUDGET_BYTES_MAX, type ByteBudget } from "../service/byte_budget.ts";
+import { BUDGET_BYTES_MAX } from "../config/memory_limits.ts";
+import type { ByteBudget } from "../service/byte_budget.ts";
 
 /** The bytes of a connection; a `Deno.Conn` is one. */
 export interface ByteStream {

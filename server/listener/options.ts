@@ -6,7 +6,7 @@
 
 import type { PeerSocket } from "@raftkv/transport";
 import type { ListenerLimits } from "../config/connection_limits.ts";
-import type { HttpHandler, HttpRequest } from "../http/message.ts";
+import type { HttpHandler, HttpRequest } from "./message.ts";
 import type { Origins } from "./origin_policy.ts";
 import type { ClientSocket } from "./client_socket.ts";
 import type { Credentials } from "../auth/credentials.ts";

@@ -10,8 +10,8 @@
  */
 
 import { ApiError } from "@raftkv/core/api";
-import { failureResponse } from "../http/error_response.ts";
-import type { HttpHandler, HttpRequest, HttpResponse } from "../http/message.ts";
+import { failureResponse } from "../operations/error_response.ts";
+import type { HttpHandler, HttpRequest, HttpResponse } from "./message.ts";
 
 /** The relation of a page to the node that it sends a request to. */
 export type OriginPolicy =

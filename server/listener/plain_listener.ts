@@ -5,7 +5,7 @@
  */
 
 import type { ListenAddress } from "../config/listen_address.ts";
-import type { HttpHandler } from "../http/message.ts";
+import type { HttpHandler } from "./message.ts";
 import { listen } from "./listener.ts";
 import { type Listener, LISTENER_LIMITS } from "./options.ts";
 import { Origins, withCors } from "./origin_policy.ts";
@@ -16,7 +16,7 @@ export {
   parseListenAddress,
   urlOfAddress,
 } from "../config/listen_address.ts";
-export type { HttpHandler, HttpRequest, HttpResponse } from "../http/message.ts";
+export type { HttpHandler, HttpRequest, HttpResponse } from "./message.ts";
 export { ByteBudget, type Reservation, SMALL_REQUEST_BYTES } from "../service/byte_budget.ts";
 export type { Listener };
 

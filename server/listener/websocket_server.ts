@@ -10,7 +10,7 @@ import type { ApiError } from "@raftkv/core/api";
 import { FRAME_BYTES_MAX, PEER_PATH, peerSocketOf } from "@raftkv/transport";
 // @ts-types="./ws.d.ts"
 import { type WebSocket, WebSocketServer as Server } from "ws";
-import type { HttpRequest } from "../http/message.ts";
+import type { HttpRequest } from "./message.ts";
 import { type ClientSocket, SUBPROTOCOL } from "./client_socket.ts";
 import type { ConnectionSocket } from "./connection_socket.ts";
 import type { ListenerOptions } from "./options.ts";

@@ -6,7 +6,7 @@
 
 import { ApiError } from "@raftkv/core/api";
 import { PEER_PATH } from "@raftkv/transport";
-import type { HttpRequest } from "../http/message.ts";
+import type { HttpRequest } from "./message.ts";
 import { forbidden, Origins } from "./origin_policy.ts";
 import { SUBPROTOCOL, WEBSOCKET_PATH } from "./client_socket.ts";
 

@@ -8,7 +8,7 @@ import type { MemberJson, MembersAnswer } from "@raftkv/core/api";
 import type { Member, NodeId } from "@raftkv/core/raft";
 import { setTimeout as delay } from "node:timers/promises";
 import { isDialable } from "../config/cluster_list.ts";
-import type { NodeEvent } from "../node/node_events.ts";
+import type { NodeEvent } from "../monitor/node_events.ts";
 import { type Asker, askMembers, membersIn, type MembersResult } from "./members_client.ts";
 import { removedError } from "./not_a_member_error.ts";
 

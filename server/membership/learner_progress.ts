@@ -7,7 +7,7 @@
 import type { NodeStatus } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
 import { setTimeout as delay } from "node:timers/promises";
-import type { NodeEvent } from "../node/node_events.ts";
+import type { NodeEvent } from "../monitor/node_events.ts";
 
 /** Dependencies of the reporter. */
 export interface LearnerProgressOptions {

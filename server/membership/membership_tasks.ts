@@ -7,7 +7,7 @@
 import type { Transport } from "@raftkv/core";
 import type { Configuration, Member, NodeId, RaftTiming } from "@raftkv/core/raft";
 import type { Input, Replica } from "@raftkv/core/replica";
-import type { NodeEvent } from "../node/node_events.ts";
+import type { NodeEvent } from "../monitor/node_events.ts";
 import type { KvService } from "../service/kv_service.ts";
 import { AdvertisedUrlUpdater } from "./advertised_url.ts";
 import { LearnerProgressReporter } from "./learner_progress.ts";

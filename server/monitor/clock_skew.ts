@@ -6,7 +6,7 @@
 
 import { CLOCK_SKEW_MS_MAX } from "@raftkv/core/api";
 import type { NodeId } from "@raftkv/core/raft";
-import type { NodeEvent } from "../node/node_events.ts";
+import type { NodeEvent } from "./node_events.ts";
 
 /** Reports each change once. */
 export class SkewObserver {

@@ -5,7 +5,7 @@
  */
 
 import type { MemoryJson } from "@raftkv/core/api";
-import type { NodeEvent } from "../node/node_events.ts";
+import type { NodeEvent } from "./node_events.ts";
 
 /** The time for which a level must stay away before a lower one is reported. A store may hover at a limit. */
 const CALM_MS = 10_000;

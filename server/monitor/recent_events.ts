@@ -5,7 +5,7 @@
  */
 
 import type { EventJson } from "@raftkv/core/api";
-import type { NodeEvent } from "../node/node_events.ts";
+import type { NodeEvent } from "./node_events.ts";
 
 const EVENTS_MAX = 100;
 

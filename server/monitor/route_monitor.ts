@@ -14,7 +14,7 @@ import {
   TraceFlags,
 } from "@opentelemetry/api";
 import type { Caller } from "@raftkv/core/kv";
-import type { HttpRequest } from "../http/message.ts";
+import type { HttpRequest } from "../listener/message.ts";
 import { Histogram } from "./prometheus.ts";
 
 /** A request that has begun. */

@@ -18,7 +18,7 @@ import {
 } from "@raftkv/core/kv";
 import type { SnapshotMeta } from "@raftkv/core/raft";
 import { createRouter } from "../http/app.ts";
-import type { HttpHandler, HttpRequest, HttpResponse } from "../http/message.ts";
+import type { HttpHandler, HttpRequest, HttpResponse } from "../listener/message.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
 import { ConsistentReads } from "../service/consistent_reads.ts";
 import type {
@@ -29,23 +29,19 @@ import type {
   StoreView,
   TimeLimit,
 } from "../service/kv_service.ts";
-import {
-  NodeService,
-  type NodeServiceOptions,
-  type ReplicaRequest,
-} from "../service/node_service.ts";
+import { NodeService, type NodeServiceOptions, type ReplicaRequest } from "./node_service.ts";
 import { writeSpans } from "../service/response_info.ts";
 import { MachineFeed } from "../service/revision_feed.ts";
 import { WebSocketConnections } from "../websocket/websocket_connections.ts";
 import { VERSION_EXTENDED, VERSION_REPORTS } from "@raftkv/transport";
 import { AuditLog } from "../auth/audit_log.ts";
-import { AuthTasks } from "../auth/auth_tasks.ts";
+import { AuthTasks } from "./auth_tasks.ts";
 import { Credentials } from "../auth/credentials.ts";
 import { Guard } from "../auth/guard.ts";
 import { majorityDateMs } from "../auth/majority_date.ts";
 import { callerOf } from "../http/handler.ts";
 import { Monitor } from "../monitor/monitor.ts";
-import { logRequests } from "../monitor/request_log.ts";
+import { logRequests } from "./request_log.ts";
 import { KvConnect, withDefaultDatabase } from "../kv_connect/kv_connect.ts";
 import { MemoryObserver } from "../monitor/memory_level.ts";
 import type { MemoryJson } from "@raftkv/core/api";

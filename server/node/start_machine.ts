@@ -7,11 +7,11 @@
 import { ApiError, invariant, LIMITS } from "@raftkv/core";
 import type { StateMachine } from "@raftkv/core/replica";
 import type { NodeConfig } from "../config/config.ts";
-import { failureResponse } from "../http/error_response.ts";
-import type { HttpRequest, HttpResponse } from "../http/message.ts";
+import { failureResponse } from "../operations/error_response.ts";
+import type { HttpRequest, HttpResponse } from "../listener/message.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
 import { healthOf } from "../service/health.ts";
-import { NodeService, type NodeServiceOptions } from "../service/node_service.ts";
+import { NodeService, type NodeServiceOptions } from "./node_service.ts";
 import { stateLostFailure } from "../service/refusals.ts";
 import type { RunningNode } from "./running_node.ts";
 import { type StartOptions, startReplicated } from "./start_node.ts";

@@ -8,7 +8,7 @@ import type { Key, KeyRange, KvEvent } from "@raftkv/core/kv";
 import { itemJson, keyJson } from "../json/kv_json.ts";
 import type { RevisionFeed } from "../service/kv_service.ts";
 import type { ApiError } from "@raftkv/core/api";
-import { failureBody } from "../http/error_response.ts";
+import { failureBody } from "./error_response.ts";
 
 /** The options of a watch. */
 export interface Watch {

@@ -7,12 +7,10 @@
 
 import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
+import { BUDGET_BYTES_MAX } from "../config/memory_limits.ts";
 
 /** A request up to this size takes no budget, and is parsed at once. A head may be as large. */
 export const SMALL_REQUEST_BYTES = 16_384;
-
-/** The budget of a node with plenty of memory. */
-export const BUDGET_BYTES_MAX = 268_435_456;
 
 /** A connection reads this much of a request without a reservation. */
 export const UNRESERVED_BYTES = 65_536;

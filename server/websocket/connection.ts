@@ -9,7 +9,7 @@
 import { Buffer } from "node:buffer";
 import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
-import { failureBody, failureOf, ReplayedFailure } from "../http/error_response.ts";
+import { failureBody, failureOf, ReplayedFailure } from "../operations/error_response.ts";
 import { fieldsOf, type JsonFields } from "../json/json_input.ts";
 import type { KvService } from "../service/kv_service.ts";
 import { type ResponseInfo, servedField } from "../service/response_info.ts";
@@ -29,7 +29,7 @@ import { Outgoing } from "./outgoing.ts";
 import type { WatchHub } from "./watch_hub.ts";
 import { ConnectionWatches } from "./connection_watches.ts";
 import type { Caller } from "@raftkv/core/kv";
-import { requestIdOf } from "../http/handler.ts";
+import { requestIdOf } from "../auth/tokens.ts";
 import { auth, authenticate } from "../operations/auth.ts";
 import { PendingRequest } from "./pending_request.ts";
 

@@ -4,7 +4,7 @@ import { assert, assertEquals } from "@std/assert";
 import type { FailureBody } from "@raftkv/core/api";
 import type { TxnCommand } from "@raftkv/core/kv";
 import { createRouter } from "../../server/http/app.ts";
-import { fetchWith } from "../../server/http/message.ts";
+import { fetchWith } from "../../server/listener/message.ts";
 import { failuresOf } from "../../server/openapi/document.ts";
 import { type Route, ROUTES } from "../../server/http/routes.ts";
 import { FakeService } from "./fake_service.ts";

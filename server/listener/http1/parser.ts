@@ -6,8 +6,8 @@
 
 import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
-import type { HttpRequest } from "../../http/message.ts";
-import { targetFailure, targetOf } from "../../http/request_target.ts";
+import type { HttpRequest } from "../message.ts";
+import { targetFailure, targetOf } from "../request_target.ts";
 import { Http1Body } from "./body.ts";
 import { type HeaderFields, isAuthority, malformed, parseHeaders } from "./headers.ts";
 import { Http1Input } from "./input.ts";

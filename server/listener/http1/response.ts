@@ -6,7 +6,7 @@
 
 import { Buffer } from "node:buffer";
 import { STATUS_TEXT, type StatusCode } from "@std/http/status";
-import type { HttpResponse } from "../../http/message.ts";
+import type { HttpResponse } from "../message.ts";
 
 /** Properties of a response that its request and its connection decide. */
 export interface ResponseOptions {

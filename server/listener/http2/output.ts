@@ -5,7 +5,7 @@
  */
 
 import { ByteWriter } from "@raftkv/core/codec";
-import type { HttpResponse } from "../../http/message.ts";
+import type { HttpResponse } from "../message.ts";
 import { type ByteStream, type Clock, end, writeAll } from "../connection.ts";
 import { writeHeaderBlock } from "./hpack.ts";
 import { FLAG, FRAME, type Frame, PAYLOAD_BYTES_MAX } from "./frames.ts";

@@ -8,7 +8,7 @@ import { createRouter } from "../../../server/http/app.ts";
 import { listen as listenWith } from "../../../server/listener/listener.ts";
 import { type Listener, LISTENER_LIMITS } from "../../../server/listener/options.ts";
 import { FakeService } from "../fake_service.ts";
-import { fetchWith, type HttpHandler } from "../../../server/http/message.ts";
+import { fetchWith, type HttpHandler } from "../../../server/listener/message.ts";
 import { ok } from "../../../tools/harness/raw_http.ts";
 
 const PIECE_BYTES = 65_536;

@@ -1,7 +1,7 @@
 // One connection over a stream that never has to wait.
 
 import { assert, assertEquals } from "@std/assert";
-import type { HttpHandler } from "../../../server/http/message.ts";
+import type { HttpHandler } from "../../../server/listener/message.ts";
 import { type ByteStream, Connections } from "../../../server/listener/connection.ts";
 import { Http1Connection } from "../../../server/listener/http1/connection.ts";
 import { LISTENER_LIMITS } from "../../../server/listener/options.ts";

@@ -4,7 +4,7 @@
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { fileURLToPath } from "node:url";
-import { targetOf } from "../../../server/http/request_target.ts";
+import { targetOf } from "../../../server/listener/request_target.ts";
 import type { Http1Request } from "../../../server/listener/http1/parser.ts";
 import { someMessages } from "./http1_messages.ts";
 import { parsedOf, textOf } from "./http1_parsed.ts";

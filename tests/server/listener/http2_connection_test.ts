@@ -7,7 +7,7 @@ import { Buffer } from "node:buffer";
 import { connect } from "node:http2";
 import { json } from "node:stream/consumers";
 import { setImmediate } from "node:timers/promises";
-import type { HttpHandler } from "../../../server/http/message.ts";
+import type { HttpHandler } from "../../../server/listener/message.ts";
 import { HpackDecoder } from "../../../server/listener/http2/hpack.ts";
 import { Http2Connection } from "../../../server/listener/http2/connection.ts";
 import { ERROR, FLAG, FRAME } from "../../../server/listener/http2/frames.ts";

@@ -3,7 +3,7 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { LIMITS } from "@raftkv/core";
 import { loadNodeConfig, startNode } from "@raftkv/server";
-import type { HttpRequest } from "../../../server/http/message.ts";
+import type { HttpRequest } from "../../../server/listener/message.ts";
 import { listen } from "../../../server/listener/listener.ts";
 import { LISTENER_LIMITS, type ListenerOptions } from "../../../server/listener/options.ts";
 import { until } from "../../../tools/harness/until.ts";

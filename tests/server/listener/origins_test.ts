@@ -2,7 +2,7 @@
 
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { createRouter } from "../../../server/http/app.ts";
-import { fetchWith } from "../../../server/http/message.ts";
+import { fetchWith } from "../../../server/listener/message.ts";
 import { Origins, parseOrigins, withCors } from "../../../server/listener/origin_policy.ts";
 import { upgradeFailure } from "../../../server/listener/websocket_upgrade.ts";
 import { assertFailure } from "../app_under_test.ts";

@@ -7,7 +7,7 @@
 import { assert, assertEquals } from "@std/assert";
 import type { MemberJson } from "@raftkv/core/api";
 import { joinCluster } from "../../../server/membership/join.ts";
-import type { NodeEvent } from "../../../server/node/node_events.ts";
+import type { NodeEvent } from "../../../server/monitor/node_events.ts";
 
 Deno.test("a node joins only when it can connect to all members", async () => {
   const own = "http://127.0.0.1:8004";

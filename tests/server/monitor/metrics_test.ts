@@ -1,6 +1,6 @@
 import { assertNotMatch, assertStringIncludes } from "@std/assert";
 import { ApiError } from "@raftkv/core/api";
-import { metricsText } from "../../../server/monitor/metrics.ts";
+import { metricsText } from "../../../server/service/metrics.ts";
 import { FakeService } from "../fake_service.ts";
 import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
 

@@ -6,7 +6,7 @@ import {
   type NodeEvent,
   type ObservedState,
   ReplicaObserver,
-} from "../../../server/node/node_events.ts";
+} from "../../../server/monitor/node_events.ts";
 
 const INTACT = { isWhole: true, isStateLost: false, lost: [] };
 const LOST = [positionOf(2, 1), positionOf(3, 1)];

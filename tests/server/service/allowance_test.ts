@@ -7,7 +7,7 @@ import {
   quotaWithin,
   residentBytesMaxOf,
 } from "../../../server/config/memory_limits.ts";
-import type { HttpRequest } from "../../../server/http/message.ts";
+import type { HttpRequest } from "../../../server/listener/message.ts";
 import { ByteBudget, type Reservation } from "../../../server/service/byte_budget.ts";
 import { until } from "../../../tools/harness/until.ts";
 import { ok } from "../../../tools/harness/raw_http.ts";

@@ -7,7 +7,7 @@ import { invariant } from "@raftkv/core";
 import type { CommandResult, KvStateMachine } from "@raftkv/core/kv";
 import type { Input } from "@raftkv/core/replica";
 import type { Cluster, RequestEnd, SimulatedNode } from "@raftkv/sim";
-import { fetchWith } from "../../../server/http/message.ts";
+import { fetchWith } from "../../../server/listener/message.ts";
 import { KvNodeService } from "../../../server/node/kv_node_service.ts";
 import { MachineFeed, type StartTimer } from "../../../server/service/revision_feed.ts";
 

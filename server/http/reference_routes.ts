@@ -4,14 +4,14 @@
  * @module
  */
 
-import { requestFields } from "../http/handler.ts";
+import { requestFields } from "./handler.ts";
 import type { KvService } from "../service/kv_service.ts";
 import { requestSchema } from "../operations/operation.ts";
-import type { HttpRequest, HttpResponse } from "../http/message.ts";
-import { reply, replyText } from "../http/response.ts";
-import type { Router } from "../http/router.ts";
-import { type OpenApiDocument, openApiDocument } from "./document.ts";
-import { referencePage } from "./reference_page.ts";
+import type { HttpRequest, HttpResponse } from "../listener/message.ts";
+import { reply, replyText } from "./response.ts";
+import type { Router } from "./router.ts";
+import { type OpenApiDocument, openApiDocument } from "../openapi/document.ts";
+import { referencePage } from "../openapi/reference_page.ts";
 
 /** Serves `/openapi.json` and `/reference`. */
 export function serveOpenApi(router: Router, service: KvService): void {

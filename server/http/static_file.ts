@@ -8,9 +8,9 @@ import { createHash } from "node:crypto";
 import { extname } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { acceptsEncodings } from "@std/http/negotiation";
-import { isUnchanged } from "../http/entity_tags.ts";
-import type { HttpHandler, HttpRequest } from "../http/message.ts";
-import { ACCEPT_LENGTH_MAX, replyBytes } from "../http/response.ts";
+import { isUnchanged } from "./entity_tags.ts";
+import type { HttpHandler, HttpRequest } from "../listener/message.ts";
+import { ACCEPT_LENGTH_MAX, replyBytes } from "./response.ts";
 import type { KvService } from "../service/kv_service.ts";
 
 const CONTENT_TYPES: Readonly<Record<string, string>> = {

@@ -5,7 +5,7 @@
  */
 
 import { ApiError, CompactedFailure, type FailureBody, FAILURES } from "@raftkv/core/api";
-import type { HttpResponse } from "./message.ts";
+import type { HttpResponse } from "../listener/message.ts";
 
 /** A failure as a response. */
 export interface FailureReply {

@@ -10,7 +10,7 @@ import {
   type RequestKey,
   requestKeyOf,
 } from "@raftkv/core/kv";
-import type { NodeEvent } from "../node/node_events.ts";
+import type { NodeEvent } from "../monitor/node_events.ts";
 import type { KvService } from "../service/kv_service.ts";
 
 /** Reports each response of a node, and each command that it applies as the leader. */

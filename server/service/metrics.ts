@@ -6,9 +6,9 @@
 
 import { cpuUsage } from "node:process";
 import { scheduler } from "../scheduler.ts";
-import type { KvService } from "../service/kv_service.ts";
-import type { HostGauges, Monitor, StoreGauges } from "./monitor.ts";
-import { metric, type Series } from "./prometheus.ts";
+import type { KvService } from "./kv_service.ts";
+import type { HostGauges, Monitor, StoreGauges } from "../monitor/monitor.ts";
+import { metric, type Series } from "../monitor/prometheus.ts";
 
 /** Returns all metrics. */
 export async function metricsText(service: KvService): Promise<string> {

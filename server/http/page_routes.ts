@@ -5,10 +5,10 @@
  */
 
 import type { KvService } from "../service/kv_service.ts";
-import { acceptsType, replyEmpty } from "../http/response.ts";
-import type { Router } from "../http/router.ts";
-import { FILES as DASHBOARD } from "./built/dashboard.ts";
-import { FILES as PLAYGROUND } from "./built/playground.ts";
+import { acceptsType, replyEmpty } from "./response.ts";
+import type { Router } from "./router.ts";
+import { FILES as DASHBOARD } from "../page/built/dashboard.ts";
+import { FILES as PLAYGROUND } from "../page/built/playground.ts";
 import { staticFile } from "./static_file.ts";
 
 const INDEX = "index.html";

@@ -16,7 +16,7 @@ import type {
   RequestFailure,
   RequestId,
 } from "@raftkv/core/replica";
-import type { HttpRequest, HttpResponse } from "../http/message.ts";
+import type { HttpRequest, HttpResponse } from "../listener/message.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
 import type {
   Callbacks,
@@ -25,13 +25,13 @@ import type {
   Membership,
   NewLeader,
   TimeLimit,
-} from "./kv_service.ts";
-import { checkMembersFit, membershipFailureOf, transferFailureOf } from "./refusals.ts";
+} from "../service/kv_service.ts";
+import { checkMembersFit, membershipFailureOf, transferFailureOf } from "../service/refusals.ts";
 import type { Credentials } from "../auth/credentials.ts";
 import type { NodeConfig } from "../config/config.ts";
 import type { Monitor } from "../monitor/monitor.ts";
-import type { NodeEvent } from "../node/node_events.ts";
-import { ByteBudget } from "./byte_budget.ts";
+import type { NodeEvent } from "../monitor/node_events.ts";
+import { ByteBudget } from "../service/byte_budget.ts";
 
 /** Dependencies of the service of a node. */
 export interface NodeServiceOptions<Result> {

@@ -7,7 +7,7 @@
 import { ANONYMOUS, type AuthChange, authChangeIn, VOUCHED } from "@raftkv/core/kv";
 import { isLoopback } from "../config/listen_address.ts";
 import type { KvService } from "../service/kv_service.ts";
-import type { ServiceHost } from "../service/node_service.ts";
+import type { ServiceHost } from "./node_service.ts";
 
 /** Holds the guard back after a restart, warns of an open node, and closes the cluster of a root token. */
 export class AuthTasks {
