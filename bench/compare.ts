@@ -15,8 +15,8 @@ import { parseInteger } from "../tools/whole_number.ts";
 
 const HELP = `RaftKV, etcd and Redis side by side: three processes each, on this machine, in one run
 
-Usage: deno task bench [--short] [--alone] [--outages] [--rounds N] [--seconds N] [--kills N]
-                       [--memory N] [--keys N] [--out DIR]
+Usage: deno task bench compare [--short] [--alone] [--outages] [--rounds N] [--seconds N]
+                               [--kills N] [--memory N] [--keys N] [--out DIR]
 
   --short      one round of a second, two kills, no large store: to see that it works
   --alone      leave etcd and Redis out
@@ -31,7 +31,7 @@ Usage: deno task bench [--short] [--alone] [--outages] [--rounds N] [--seconds N
 It needs wrk, and leaves out what is not installed:
 apt-get install wrk etcd-server nghttp2-client redis-server`;
 
-const TASK = "bench";
+const TASK = "bench compare";
 
 const FULL: Scale = { rounds: 5, seconds: 5, kills: 20, memory: 180, keys: 1_000_000 };
 const SHORT: Scale = { rounds: 1, seconds: 1, kills: 2, memory: 1, keys: 0 };

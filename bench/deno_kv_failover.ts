@@ -1,6 +1,6 @@
 /**
  * Measures how long a killed leader pauses a program that increments a counter:
- * `deno task bench:failover [KILLS]`. The pause of a kill is the longest
+ * `deno task bench failover [KILLS]`. The pause of a kill is the longest
  * write from then until twenty more have ended.
  *
  * @module
@@ -22,7 +22,7 @@ const WARM_UP_MS = 1_000;
 
 const kills = Number(Deno.args[0] ?? 20);
 if (!Number.isInteger(kills) || kills < 1) {
-  console.error("Usage: deno task bench:failover [KILLS]");
+  console.error("Usage: deno task bench failover [KILLS]");
   Deno.exit(2);
 }
 

@@ -1,5 +1,5 @@
 /**
- * Prints the table of docs/install.md: `deno task bench:install`.
+ * Prints the table of docs/install.md: `deno task bench install`.
  *
  * @module
  */

@@ -1,6 +1,6 @@
 /**
  * Compares the peak resident memory of three nodes with the rule of docs/memory.md, on Linux:
- * `deno task bench:memory [LOAD...]`. It fails if a node exceeds the rule.
+ * `deno task bench memory [LOAD...]`. It fails if a node exceeds the rule.
  *
  * @module
  */
@@ -84,7 +84,7 @@ function peakBytesOf({ pid }: ServedNode): number {
 }
 
 if (!Deno.args.every((name) => Object.hasOwn(LOADS, name))) {
-  console.error(`Usage: deno task bench:memory [${Object.keys(LOADS).join("] [")}]`);
+  console.error(`Usage: deno task bench memory [${Object.keys(LOADS).join("] [")}]`);
   Deno.exit(2);
 }
 

@@ -4,9 +4,9 @@
  * @module
  */
 
+import { once } from "node:events";
 import { setTimeout } from "node:timers/promises";
 import type { Cluster } from "../tools/harness/cluster.ts";
-import { connect } from "../tests/server/ws_client.ts";
 
 /** A client with one connection. */
 interface Client {
@@ -47,11 +47,19 @@ export const overHttp2: Open = (url, opened) =>
 
 /** Opens a client with a WebSocket. */
 export const overWebSocket: Open = async (url, opened) => {
-  const socket = opened.use(await connect(url));
+  const socket = new WebSocket(`${url}/v1/ws`, "raftkv.v1");
+  opened.defer(() => socket.close());
+  const closed = once(socket, "close").then(() => ({ error: { code: "closed" } }));
+  const receive = () =>
+    Promise.race([closed, once(socket, "message").then(([{ data }]) => JSON.parse(data))]);
+  await receive(); // The hello.
+  let id = 0;
   return {
-    ask: async (value) =>
-      (await socket.ask({ op: value === undefined ? "get" : "put", key: "large", value })).error
-        ?.code,
+    ask: async (value) => {
+      const op = value === undefined ? "get" : "put";
+      socket.send(JSON.stringify({ id: ++id, op, key: "large", value }));
+      return (await receive()).error?.code;
+    },
   };
 };
 

@@ -1,6 +1,6 @@
 /**
  * A profile of a node's CPU time and of a write's latency under HTTP clients:
- * `deno task bench:profile`.
+ * `deno task bench profile`.
  *
  * @module
  */
@@ -16,7 +16,7 @@ import { closedLoop } from "./compare/wrk.ts";
 
 const HELP = `Where the time of a node and of a write goes, under HTTP clients of the leader
 
-Usage: deno task bench:profile [--clients N] [--seconds N] [--gets] [--follower]
+Usage: deno task bench profile [--clients N] [--seconds N] [--gets] [--follower]
 
   --clients N  clients that each wait for their answer (64)
   --seconds N  how long (5)
@@ -25,7 +25,7 @@ Usage: deno task bench:profile [--clients N] [--seconds N] [--gets] [--follower]
 
 It needs wrk (apt-get install wrk). The inspector itself costs time: read the shares.`;
 
-const TASK = "bench:profile";
+const TASK = "bench profile";
 
 const KEYS = 10_000;
 const VALUE = "v".repeat(256);

@@ -1,5 +1,5 @@
 /**
- * Searches all that may happen to three nodes: `deno task explore`.
+ * Searches all that may happen to three nodes: `deno task stress explore`.
  *
  * @module
  */
@@ -8,9 +8,9 @@ import { Explorer, type ExploreReport, INITIAL_STATES, type StartName } from "@r
 import { readFlags, usageError } from "./usage_error.ts";
 import { parseInteger } from "./whole_number.ts";
 
-const TASK = "explore";
+const TASK = "stress explore";
 
-const HELP = `deno task explore [flags]
+const HELP = `deno task stress explore [flags]
 
 --start NAMES   where to begin, comma-separated: ${Object.keys(INITIAL_STATES).join(", ")} (all)
 --depth N       visit all that N events lead to (8)

@@ -1,6 +1,6 @@
 /**
  * Puts known bugs in, one by one, and sees whether each is found by what must find it:
- * `deno task mutants --help`.
+ * `deno task stress mutants --help`.
  *
  * @module
  */
@@ -14,9 +14,9 @@ import { lineOf, markdownOf } from "./mutants/report.ts";
 import { readFlags, usageError } from "./usage_error.ts";
 import { parseInteger } from "./whole_number.ts";
 
-const TASK = "mutants";
+const TASK = "stress mutants";
 
-const HELP = `deno task mutants [flags]
+const HELP = `deno task stress mutants [flags]
 
 --family NAME   only these bugs: ${Object.keys(FAMILIES).join(", ")}
 --row ROW       only the bugs of this row of docs/internals/known-bugs.md, as in E7

@@ -5,7 +5,7 @@
  */
 import { questioningComments } from "./tidy/comments.ts";
 import { deadLinks } from "./tidy/doc_links.ts";
-import { circles, deadFiles } from "./tidy/imports.ts";
+import { circles, deadFiles, importsOfTests } from "./tidy/imports.ts";
 import { fileNames } from "./tidy/names.ts";
 import { longFiles } from "./tidy/sizes.ts";
 import { ruleProblems } from "./tidy/rules.ts";
@@ -18,6 +18,7 @@ const problems = [
   ...longFiles(tree),
   ...deadFiles(tree),
   ...circles(tree),
+  ...importsOfTests(tree),
   ...deadLinks(tree),
   ...bannedWords(tree),
   ...questioningComments(tree),

@@ -2,7 +2,7 @@
 // code and compared with the responses recorded then. A failure means that existing clusters cannot
 // upgrade.
 //
-// `deno task golden COMMIT FOLDER` wrote each set, and its files never change. A release that writes
+// `deno task record files COMMIT FOLDER` wrote each set, and its files never change. A release that writes
 // another format adds a folder of its own, and its name to `GOLDEN_SETS`.
 
 import { fileURLToPath } from "node:url";

@@ -1,5 +1,5 @@
 // Today's nodes respond to programs as earlier releases did: http.ndjson has each request
-// and its response, as recorded by `deno task promise`.
+// and its response, as recorded by `deno task record responses`.
 
 import { assertGreater } from "@std/assert";
 import { LoneNode } from "./lone_node.ts";

@@ -1,6 +1,6 @@
 /**
  * Notes what a release answers to `questions.ts`, and what its program does of `command_lines.ts`:
- * `deno task promise COMMIT`. To be run again, with that release, when there is more to ask; never to
+ * `deno task record responses COMMIT`. To be run again, with that release, when there is more to ask; never to
  * make a test pass.
  *
  * @module
@@ -16,7 +16,7 @@ import { promisedBy, unpackRelease } from "./release.ts";
 
 const [commit = ""] = Deno.args;
 if (commit === "") {
-  console.error("Usage: deno task promise COMMIT");
+  console.error("Usage: deno task record responses COMMIT");
   Deno.exit(2);
 }
 

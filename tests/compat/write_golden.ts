@@ -1,5 +1,5 @@
 /**
- * Writes a golden set: `deno task golden COMMIT FOLDER`. To be run once for each format that a
+ * Writes a golden set: `deno task record files COMMIT FOLDER`. To be run once for each format that a
  * release writes, with that release, into a folder of its own in `tests/storage/golden`.
  *
  * Three members live through puts, deletes, leases, sessions, a compaction, snapshots and the
@@ -23,7 +23,7 @@ import { FIRST_RELEASE, unpackRelease } from "./release.ts";
 
 const [commit = "", folder = ""] = Deno.args;
 if (folder === "") {
-  console.error("Usage: deno task golden COMMIT FOLDER [--large-replies]");
+  console.error("Usage: deno task record files COMMIT FOLDER [--large-replies]");
   Deno.exit(2);
 }
 

@@ -3,7 +3,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { fileURLToPath } from "node:url";
 import { readTree } from "../../tools/tidy/tree.ts";
-import { blocksOf } from "./blocks.ts";
+import { blocksOf } from "../../tools/harness/code_blocks.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 const BLOCKS = blocksOf(readTree(ROOT)).filter(({ document }) => document === "docs/index.md");

@@ -8,7 +8,7 @@ import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/as
 import { readTree } from "../../tools/tidy/tree.ts";
 import { isInstalled } from "../../tools/harness/installed.ts";
 import { understand } from "../cli/parse.ts";
-import { type Block, blocksOf, commandsOf } from "./blocks.ts";
+import { type Block, blocksOf, commandsOf } from "../../tools/harness/code_blocks.ts";
 import { COMMANDS, PROGRAMS } from "./expected.ts";
 import { isFound, RUNNERS } from "./runners.ts";
 import { DocumentsStage } from "./stage.ts";

@@ -19,7 +19,7 @@ Deno.test(
     const bundle = `${CHECKOUT}dist/raftkv.js`;
     if (!existsSync(bundle)) stack.defer(() => rmSync(bundle, { force: true }));
     const [code, said] = await new Shell(CHECKOUT, { DENORT_BIN: "/bin/true" })
-      .run(`deno task archives --target ${Deno.build.target} --output '${output}'`);
+      .run(`deno task build archives --target ${Deno.build.target} --output '${output}'`);
     assertEquals(code, 0, said);
 
     const name = `raftkv-${project.version}-${Deno.build.target}`;

@@ -1,6 +1,6 @@
 /**
  * `kill -9` while the membership changes, in each of its ways. Any number of rounds:
- * `deno task test:kill --churn`.
+ * `deno task stress kill --churn`.
  *
  * @module
  */

@@ -1,6 +1,6 @@
 /**
  * No acknowledged write is lost to `kill -9`, and none is applied twice. A longer run:
- * `deno task test:kill --rounds 10 --writes 20000`.
+ * `deno task stress kill --rounds 10 --writes 20000`.
  *
  * @module
  */

@@ -1,7 +1,7 @@
 import { parseArgs } from "@std/cli/parse-args";
 import { explore } from "./crash_states/explorer.ts";
 
-// More than the gate has time for: `deno task crash-states --states 1000000 --seed 7`.
+// More than the gate has time for: `deno task stress crash-states --states 1000000 --seed 7`.
 const asked = parseArgs(Deno.args, { string: ["states", "seed"] });
 const statesMin = Number(asked.states ?? 20_000);
 const seed = Number(asked.seed ?? 1);

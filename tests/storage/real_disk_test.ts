@@ -1,5 +1,5 @@
 // Real processes on real file systems that fail, fill up and lose unsynced writes. A test that this
-// machine cannot run is skipped with a reason. Longer: `deno task real-disk --kills 500 --cuts
+// machine cannot run is skipped with a reason. Longer: `deno task stress disk --kills 500 --cuts
 // 100`.
 
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";

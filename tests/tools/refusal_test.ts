@@ -11,13 +11,13 @@ const ROOT = new URL("../../", import.meta.url);
 /** By their tasks; what each must not take. */
 const TOOLS = [
   ["sim", "tools/sim.ts", "--seeds=0", "--seed=x"],
-  ["mutants", "tools/mutants.ts", "--jobs=x", "--row=none", "--family=none", "--tenth=10"],
-  ["explore", "tools/explore.ts", "--depth=0", "--start=nowhere"],
-  ["test:kill", "tools/kill_rounds.ts", "--rounds=0", "--writes=20001"],
-  ["test:locks", "tools/lock_rounds.ts", "--rounds=many"],
+  ["stress mutants", "tools/mutants.ts", "--jobs=x", "--row=none", "--family=none", "--tenth=10"],
+  ["stress explore", "tools/explore.ts", "--depth=0", "--start=nowhere"],
+  ["stress kill", "tests/process/stress_kill.ts", "--rounds=0", "--writes=20001"],
+  ["stress locks", "tests/process/stress_locks.ts", "--rounds=many"],
   ["compile", "tools/compile.ts", "--target=nowhere", "--output=", "cli/mod.ts"],
-  ["bench", "bench/compare.ts", "--rounds=0"],
-  ["bench:profile", "bench/profile.ts", "--clients=0"],
+  ["bench compare", "bench/compare.ts", "--rounds=0"],
+  ["bench profile", "bench/profile.ts", "--clients=0"],
 ] as const;
 
 async function run(script: string, flag: string) {

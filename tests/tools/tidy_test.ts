@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { deadLinks } from "../../tools/tidy/doc_links.ts";
-import { circles, deadFiles } from "../../tools/tidy/imports.ts";
+import { circles, deadFiles, importsOfTests } from "../../tools/tidy/imports.ts";
 import { questioningComments } from "../../tools/tidy/comments.ts";
 import { fileNames } from "../../tools/tidy/names.ts";
 import { longFiles } from "../../tools/tidy/sizes.ts";
@@ -139,4 +139,10 @@ Deno.test("a doc comment does not begin with a question word, wherever its first
     "b.ts": "/** Whether it does. */\n// What else?\n/** Says what it does. */",
   });
   assertEquals(pathsOf(questioningComments(tree)), ["a.ts:1", "a.ts:3"]);
+});
+
+Deno.test("only tests import files of tests/", () => {
+  const text = 'import "../tests/a.ts";';
+  const tree = new Map([["tests/a.ts", ""], ["tests/b.ts", text], ["bench/c.ts", text]]);
+  assertEquals(importsOfTests(tree).map(({ path }) => path), ["bench/c.ts"]);
 });

@@ -5,7 +5,7 @@
  */
 
 import { fileURLToPath } from "node:url";
-import { blocksOf } from "../../tests/docs/blocks.ts";
+import { blocksOf } from "./code_blocks.ts";
 
 /** The root of the checkout, with a slash at its end. */
 export const CHECKOUT: string = fileURLToPath(new URL("../../", import.meta.url));

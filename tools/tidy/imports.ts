@@ -59,6 +59,17 @@ export function deadFiles(tree: Tree): Problem[] {
   return problems;
 }
 
+/** Finds files outside `tests/` that import a file of it. */
+export function importsOfTests(tree: Tree): Problem[] {
+  const isTest = (path: string) => path.startsWith("tests/");
+  return [...graphOf(tree)].filter(([path]) => !isTest(path)).flatMap(([path, targets]) =>
+    targets.filter(isTest).map((target) => ({
+      path,
+      message: `Only tests import ${target}: Move shared code to tools/harness/`,
+    }))
+  );
+}
+
 function graphOf(tree: Tree): Graph {
   const exports = exportsOf(tree);
   const graph = new Map<string, readonly string[]>();

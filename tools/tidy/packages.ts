@@ -30,7 +30,8 @@ export function exportsOf(tree: Tree): Exports {
 export function programsOf(tree: Tree): string[] {
   const manifest: Manifest = JSON.parse(tree.get("deno.json") ?? "{}");
   const commands = Object.values(manifest.tasks ?? {}).map((task) => task.command ?? "");
-  const words = [...commands.join(" ").split(/\s+/), ...manifest.lint?.plugins ?? []];
+  commands.push(tree.get("tools/task/subtasks.ts") ?? "");
+  const words = [...commands.join(" ").split(/[\s"]+/), ...manifest.lint?.plugins ?? []];
   return words.map((word) => word.replace(/^\.\//, "")).filter((word) => word.endsWith(".ts"));
 }
 

@@ -1,5 +1,5 @@
 // Any text in the place of any parameter: what is none of its values is refused, with nobody asked.
-// What is wrong by kinds, in every part of every request, is in tests/server/api_model_test.ts.
+// What is wrong by kinds, in every part of every request, is in tests/server/model/api_model_test.ts.
 
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";

@@ -5,7 +5,7 @@ import { REQUEST_PARTS_MAX } from "../../../server/json/json_builder.ts";
 import { ROUTES } from "../../../server/http/routes.ts";
 import { VALUE_DEPTH_MAX } from "../../../server/json/stored_value.ts";
 import { appUnderTest } from "../app_under_test.ts";
-import { isFailureCode } from "../failure_codes.ts";
+import { isFailureCode } from "./failure_codes.ts";
 
 const DOCUMENT = Deno.readTextFileSync(new URL("../../../docs/HTTP.md", import.meta.url));
 

@@ -8,7 +8,7 @@ import { failuresOf, type OpenApiDocument } from "../../../server/openapi/docume
 import { ROUTES } from "../../../server/http/routes.ts";
 import { OPERATIONS } from "../../../server/websocket/operations.ts";
 import { appUnderTest } from "../app_under_test.ts";
-import { isFailureCode } from "../failure_codes.ts";
+import { isFailureCode } from "./failure_codes.ts";
 import { FakeService } from "../fake_service.ts";
 
 const { request } = appUnderTest();

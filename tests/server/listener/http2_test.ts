@@ -7,7 +7,7 @@ import type { HttpRequest } from "../../../server/listener/message.ts";
 import { listen } from "../../../server/listener/listener.ts";
 import { LISTENER_LIMITS, type ListenerOptions } from "../../../server/listener/options.ts";
 import { until } from "../../../tools/harness/until.ts";
-import { CURL, curl, type CurlAnswer, startCurl } from "../curl.ts";
+import { CURL, curl, type CurlAnswer, startCurl } from "./curl.ts";
 import {
   head,
   ok,

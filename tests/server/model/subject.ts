@@ -3,7 +3,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { FAILURES } from "@raftkv/core/api";
 import { appUnderTest } from "../app_under_test.ts";
-import { isFailureCode } from "../failure_codes.ts";
+import { isFailureCode } from "../http/failure_codes.ts";
 import { eventsJson, type Expected, itemJson, ModelApi, type Single } from "./api.ts";
 import type { Call, Deed } from "./actions.ts";
 import type { Fault } from "./faults.ts";

@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { Explorer, INITIAL_STATES, type Mark, type StartName } from "@raftkv/sim/explore";
 
-/** Bounds of each search here; `deno task explore` goes on from there. */
+/** Bounds of each search here; `deno task stress explore` goes on from there. */
 const DEPTHS: Readonly<Record<StartName, number>> = { new: 9, led: 6, torn: 4, back: 5 };
 
 function explorer(start: StartName, depth: number): Explorer {

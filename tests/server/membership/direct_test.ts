@@ -5,8 +5,8 @@
  */
 
 import { assertEquals } from "@std/assert";
-import { askMembers } from "../../server/membership/members_client.ts";
-import { raftkv } from "../cli/fake_surroundings.ts";
+import { askMembers } from "../../../server/membership/members_client.ts";
+import { raftkv } from "../../cli/fake_surroundings.ts";
 
 const TLS_HANDSHAKE = 0x16;
 

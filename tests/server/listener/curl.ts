@@ -4,8 +4,8 @@
  * @module
  */
 
-import { isInstalled } from "../../tools/harness/installed.ts";
-import { Program, type ProgramOptions } from "../../tools/harness/program.ts";
+import { isInstalled } from "../../../tools/harness/installed.ts";
+import { Program, type ProgramOptions } from "../../../tools/harness/program.ts";
 
 /** Whether a test without curl is skipped, and the reason for its name. */
 export const CURL: { readonly isMissing: boolean; readonly reason: string } =

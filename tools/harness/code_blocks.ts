@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { Tree } from "../../tools/tidy/tree.ts";
+import type { Tree } from "../tidy/tree.ts";
 
 /** One block. */
 export interface Block {

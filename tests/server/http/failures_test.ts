@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { ApiError, FAILURES } from "@raftkv/core/api";
 import { isFailureCode } from "./failure_codes.ts";
-import { appUnderTest, assertFailure } from "./app_under_test.ts";
+import { appUnderTest, assertFailure } from "../app_under_test.ts";
 
 const CODES = Object.keys(FAILURES).filter(isFailureCode);
 

@@ -1,16 +1,16 @@
 /**
- * Kills nodes of a real cluster while clients write, as often as asked: `deno task test:kill`.
+ * Kills nodes of a real cluster while clients write, as often as asked: `deno task stress kill`.
  *
  * @module
  */
 import { parseArgs } from "@std/cli/parse-args";
-import { killRounds } from "../tests/process/kill_rounds.ts";
-import { readFlags, usageError } from "./usage_error.ts";
-import { parseInteger } from "./whole_number.ts";
+import { killRounds } from "./kill_rounds.ts";
+import { readFlags, usageError } from "../../tools/usage_error.ts";
+import { parseInteger } from "../../tools/whole_number.ts";
 
-const TASK = "test:kill";
+const TASK = "stress kill";
 
-const HELP = `deno task test:kill [flags]
+const HELP = `deno task stress kill [flags]
 
 --rounds N    how often the leader, and then all three nodes, are killed (10)
 --writes N    writes between two kills, a multiple of the clients (20000)

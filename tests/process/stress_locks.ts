@@ -1,16 +1,16 @@
 /**
- * Kills holders of a lock, leaders and whole clusters, as often as asked: `deno task test:locks`.
+ * Kills holders of a lock, leaders and whole clusters, as often as asked: `deno task stress locks`.
  *
  * @module
  */
 import { parseArgs } from "@std/cli/parse-args";
-import { lockRounds } from "../tests/process/lock_rounds.ts";
-import { readFlags, usageError } from "./usage_error.ts";
-import { parseInteger } from "./whole_number.ts";
+import { lockRounds } from "./lock_rounds.ts";
+import { readFlags, usageError } from "../../tools/usage_error.ts";
+import { parseInteger } from "../../tools/whole_number.ts";
 
-const TASK = "test:locks";
+const TASK = "stress locks";
 
-const HELP = `deno task test:locks [flags]
+const HELP = `deno task stress locks [flags]
 
 --rounds N    how often a holder, the leader or all nodes are killed (200)`;
 

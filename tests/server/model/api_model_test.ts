@@ -5,13 +5,13 @@ import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { LIMITS } from "@raftkv/core";
 import type { FailureCode } from "@raftkv/core/api";
-import { type Route, ROUTES as ALL_ROUTES } from "../../server/http/routes.ts";
-import { READ_FAILURES } from "../../server/operations/read.ts";
-import type { Call } from "./model/actions.ts";
-import { type Fault, faultsOf } from "./model/faults.ts";
-import { callOf } from "./model/http.ts";
-import { FIRST, someDeeds } from "./model/random_action.ts";
-import { Subject } from "./model/subject.ts";
+import { type Route, ROUTES as ALL_ROUTES } from "../../../server/http/routes.ts";
+import { READ_FAILURES } from "../../../server/operations/read.ts";
+import type { Call } from "./actions.ts";
+import { type Fault, faultsOf } from "./faults.ts";
+import { callOf } from "./http.ts";
+import { FIRST, someDeeds } from "./random_action.ts";
+import { Subject } from "./subject.ts";
 
 /** Right requests of the routes that the model does not know. */
 const OTHERS: Readonly<Record<string, string | null>> = {

@@ -1,18 +1,18 @@
 /**
- * Runs every workload against a real cluster under faults: `deno task test:endurance`.
+ * Runs every workload against a real cluster under faults: `deno task stress endurance`.
  *
  * @module
  */
 import { resolve } from "node:path";
 import { parseArgs } from "@std/cli/parse-args";
 import { existsSync } from "@std/fs/exists";
-import { launch } from "../tests/endurance/launch.ts";
-import { readFlags, usageError } from "./usage_error.ts";
-import { parseInteger } from "./whole_number.ts";
+import { launch } from "./launch.ts";
+import { readFlags, usageError } from "../../tools/usage_error.ts";
+import { parseInteger } from "../../tools/whole_number.ts";
 
-const TASK = "test:endurance";
+const TASK = "stress endurance";
 
-const HELP = `deno task test:endurance [flags]
+const HELP = `deno task stress endurance [flags]
 
 --minutes N      begin new rounds for so long (0: one short round)
 --seed N         decides the requests and the faults, but not their timing (1)

@@ -1,0 +1,76 @@
+/**
+ * The subtasks of the tasks that take a name, as in `deno task build bundle`.
+ *
+ * @module
+ */
+
+/** What a subtask does, and the arguments of `deno` that do it, separated by spaces. */
+export type Subtask = readonly [summary: string, command: string];
+
+/** The subtasks by task and name. */
+export const SUBTASKS = {
+  check: {
+    types: ["Check the types of all files", "check -q ."],
+    core: ["Check the types of core/ without Deno's", "check -q core"],
+    snippets: ["Check the types of code in documents", "run -A tools/check_packages.ts examples"],
+    lint: ["Apply Deno's lint rules and our own", "lint -q"],
+    format: ["Check the formatting", "fmt --check"],
+    tidy: ["Find long files, dead files, import cycles and dead links", "run -R tools/tidy.ts"],
+    jsdoc: ["Find exports without a comment or a type", "run -A tools/check_packages.ts doc"],
+    packages: ["Publish all packages as a dry run", "run -A tools/check_packages.ts publish"],
+  },
+  build: {
+    bundle: [
+      "Write dist/raftkv.js, the command line in one file",
+      "bundle -q -o dist/raftkv.js cli/main.ts",
+    ],
+    binary: ["Write dist/raftkv, the command line as a binary", "run -A tools/compile.ts"],
+    archives: ["Write an archive of the binary for each system", "run -A tools/archives.ts"],
+    npm: ["Write the npm packages into dist/npm", "run -A tools/npm.ts"],
+    pages: ["Build the dashboard and the playground that nodes serve", "run -A tools/page.ts"],
+  },
+  stress: {
+    endurance: ["Use every interface at once under faults", "run -A tests/endurance/stress.ts"],
+    kill: ["Kill nodes while clients write", "run -A tests/process/stress_kill.ts"],
+    locks: ["Kill lock holders, leaders and clusters", "run -A tests/process/stress_locks.ts"],
+    disk: [
+      "Kill the store and cut the power of a real disk: --kills 500 --cuts 100",
+      "test -A tests/storage/real_disk_test.ts --",
+    ],
+    "crash-states": [
+      "Recover every disk that a crash may leave: --states 1000000 --seed 7",
+      "test -A tests/storage/crash_states_test.ts --",
+    ],
+    explore: [
+      "Try every order of a few events at three nodes",
+      "run --v8-flags=--max-old-space-size=12000 tools/explore.ts",
+    ],
+    mutants: ["Insert known bugs, and check that the tests find them", "run -A tools/mutants.ts"],
+    long: ["Run tests/long: more kills, seeds and installs", "test -A --unstable-kv tests/long"],
+  },
+  bench: {
+    compare: ["Compare RaftKV with etcd and Redis (the default)", "run -A bench/compare.ts"],
+    profile: ["Show where a leader under load spends its time", "run -A bench/profile.ts"],
+    failover: [
+      "Measure the pause of a Deno KV program when the leader is killed",
+      "run -A --unstable-kv bench/deno_kv_failover.ts",
+    ],
+    isolation: ["Measure waits beside expensive requests", "run -A bench/isolation_bench.ts"],
+    memory: ["Measure the resident memory of three nodes", "run -A bench/memory.ts"],
+    large: [
+      "Measure a store of a million keys",
+      "run -RW --v8-flags=--expose-gc bench/large_store.ts",
+    ],
+    install: ["Measure the size and time of each way to install", "run -A bench/install.ts"],
+  },
+  record: {
+    files: ["Record a release's files: COMMIT FOLDER", "run -A tests/compat/write_golden.ts"],
+    responses: ["Record a release's responses: COMMIT", "run -A tests/compat/write_answers.ts"],
+  },
+} as const satisfies Record<string, Record<string, Subtask>>;
+
+/** The subtasks that a task runs if it is given no name. Other tasks list theirs. */
+export const DEFAULTS: Readonly<Record<string, readonly string[]>> = {
+  check: Object.keys(SUBTASKS.check),
+  bench: ["compare"],
+};
