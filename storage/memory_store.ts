@@ -4,6 +4,7 @@
  * @module
  */
 
+import { concatBytes } from "@raftkv/core/bytes";
 import { createHash } from "node:crypto";
 import { invariant, type Storage } from "@raftkv/core";
 import {
@@ -135,7 +136,7 @@ export class MemoryStore implements Storage {
       await this.#turn(this.#pause);
     }
     await this.#turn();
-    const state = concatenated(chunks);
+    const state = concatBytes(chunks);
     const { last, configuration } = point;
     const meta = { last, configuration, sizeBytes: state.length, digest: hash.digest("hex") };
     this.#keep({ meta, state });
@@ -175,7 +176,7 @@ export class MemoryStore implements Storage {
     const staged = this.#staged;
     this.#staged = null;
     if (staged === null || !isSameSnapshot(staged.meta, meta)) return false;
-    const state = concatenated(staged.chunks);
+    const state = concatBytes(staged.chunks);
     const hash = createHash("sha256");
     await this.#inSlices(state, (slice) => hash.update(slice));
     if (hash.digest("hex") !== meta.digest) return false;
@@ -237,14 +238,4 @@ function recoveredFrom(disk: Disk): DurableState {
 function termIn({ base, entries }: Disk, index: LogIndex): Term | null {
   if (index === base.index) return base.term;
   return entries[index - base.index - 1]?.term ?? null;
-}
-
-function concatenated(chunks: readonly Uint8Array[]): Uint8Array {
-  const whole = new Uint8Array(chunks.reduce((sum, chunk) => sum + chunk.length, 0));
-  let at = 0;
-  for (const chunk of chunks) {
-    whole.set(chunk, at);
-    at += chunk.length;
-  }
-  return whole;
 }

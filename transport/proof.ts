@@ -4,6 +4,7 @@
  * @module
  */
 
+import { concatBytes } from "@raftkv/core/bytes";
 import { encodeIdField, encodeIncarnation, PROOF_BYTES } from "./handshake_frame.ts";
 
 /** The content of the handshake before the proof, which signs all of it. */
@@ -105,7 +106,7 @@ const WITHOUT_SECRET: PeerAuthenticator = {
 /** Encodes a transcript. With parts of fixed size no two transcripts have the same bytes. */
 function encodeTranscript(transcript: Transcript, role: ProofRole): Uint8Array<ArrayBuffer> {
   const { clusterId, acceptorClusterId = clusterId } = transcript;
-  const parts = [
+  return concatBytes([
     PREFIX,
     Uint8Array.of(transcript.versionMin, transcript.versionMax, transcript.version),
     Uint8Array.of(role === "dialer" ? 1 : 2),
@@ -117,12 +118,5 @@ function encodeTranscript(transcript: Transcript, role: ProofRole): Uint8Array<A
     encodeIncarnation(transcript.dialerIncarnation),
     encodeIncarnation(transcript.acceptorIncarnation),
     ...acceptorClusterId === clusterId ? [] : [encodeIdField(acceptorClusterId)],
-  ];
-  const bytes = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
-  let at = 0;
-  for (const part of parts) {
-    bytes.set(part, at);
-    at += part.length;
-  }
-  return bytes;
+  ]);
 }

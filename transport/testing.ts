@@ -4,6 +4,7 @@
  * @module
  */
 
+import { bytesEqual } from "@raftkv/core/bytes";
 import { invariant, LIMITS } from "@raftkv/core";
 import type { Member, NodeId, Transport, TransportEvents } from "@raftkv/core";
 
@@ -143,7 +144,7 @@ function messageRules(rule: Rule): void {
       for (const [index, size] of sizes.entries()) {
         const received = to.log.messages[index];
         invariant(received?.from === from.id, "a message bears its sender");
-        invariant(equalBytes(received.message, pattern(size)), `${size} bytes arrive unaltered`);
+        invariant(bytesEqual(received.message, pattern(size)), `${size} bytes arrive unaltered`);
       }
     }
     await closeAll(a, b);
@@ -161,7 +162,7 @@ function messageRules(rule: Rule): void {
       for (const { log } of [a, b]) {
         await log.until("all messages", () => log.messages.length === count);
         log.messages.forEach(({ message }, i) => {
-          invariant(equalBytes(message, numbered(i)), `message ${i} is in its place`);
+          invariant(bytesEqual(message, numbered(i)), `message ${i} is in its place`);
         });
       }
       await closeAll(a, b);
@@ -175,7 +176,7 @@ function messageRules(rule: Rule): void {
     message.fill(0);
     await b.log.until("the message", () => b.log.messages.length === 1);
     const received = b.log.messages[0]?.message ?? new Uint8Array();
-    invariant(equalBytes(received, pattern(100)), "later changes do not show");
+    invariant(bytesEqual(received, pattern(100)), "later changes do not show");
     await closeAll(a, b);
   });
 
@@ -332,8 +333,4 @@ function pattern(size: number): Uint8Array {
 
 function numbered(i: number): Uint8Array {
   return Uint8Array.of(i & 0xff, i >> 8, 0x55);
-}
-
-function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, at) => byte === b[at]);
 }

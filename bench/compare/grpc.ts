@@ -5,6 +5,7 @@
  * @module
  */
 
+import { concatBytes } from "@raftkv/core/bytes";
 import type { IncomingHttpHeaders } from "node:http";
 import { type ClientHttp2Session, connect, constants } from "node:http2";
 import type { Pairs } from "./system.ts";
@@ -29,23 +30,23 @@ export function rangeCall(key: string): GrpcCall {
 /** A transaction that writes many keys. */
 export function putAllCall(pairs: Pairs): GrpcCall {
   const puts = pairs.map(([key, value]) => field(2, field(2, putRequest(key, value))));
-  return callOf("Txn", joined(puts));
+  return callOf("Txn", concatBytes(puts));
 }
 
 function putRequest(key: string, value: string): Uint8Array {
-  return joined([field(1, textBytes(key)), field(2, textBytes(value))]);
+  return concatBytes([field(1, textBytes(key)), field(2, textBytes(value))]);
 }
 
 /** Returns a call whose frame has one byte for no compression, and the length in four. */
 function callOf(method: string, message: Uint8Array): GrpcCall {
   const length = new Uint8Array(5);
   new DataView(length.buffer).setUint32(1, message.length);
-  return { path: `/etcdserverpb.KV/${method}`, body: joined([length, message]) };
+  return { path: `/etcdserverpb.KV/${method}`, body: concatBytes([length, message]) };
 }
 
 /** A length-delimited field. */
 function field(number: number, content: Uint8Array): Uint8Array {
-  return joined([new Uint8Array([number << 3 | 2, ...varint(content.length)]), content]);
+  return concatBytes([new Uint8Array([number << 3 | 2, ...varint(content.length)]), content]);
 }
 
 function varint(value: number): number[] {
@@ -54,16 +55,6 @@ function varint(value: number): number[] {
 
 function textBytes(text: string): Uint8Array {
   return new TextEncoder().encode(text);
-}
-
-function joined(parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
-  const whole = new Uint8Array(parts.reduce((length, part) => length + part.length, 0));
-  let at = 0;
-  for (const part of parts) {
-    whole.set(part, at);
-    at += part.length;
-  }
-  return whole;
 }
 
 /** A client of one node, whose calls share a connection. */

@@ -5,6 +5,7 @@
  * @module
  */
 
+import { fromHex, toHex } from "@raftkv/core/bytes";
 import {
   type Check,
   type KvValue,
@@ -23,7 +24,6 @@ import type {
   KvMutation,
   KvSetOptions,
 } from "./deno_kv.ts";
-import { fromHex, toHex } from "./hex.ts";
 import { encodeKey } from "./key_codec.ts";
 import { KvU64 } from "./kv_u64.ts";
 import { limited, refusal } from "./refusal.ts";

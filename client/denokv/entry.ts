@@ -4,9 +4,9 @@
  * @module
  */
 
+import { toHex } from "@raftkv/core/bytes";
 import type { KvEntry as EncodedEntry } from "@raftkv/core/kv-connect";
 import type { KvEntry, KvEntryMaybe, KvKey, KvKeyEntry } from "./deno_kv.ts";
-import { toHex } from "./hex.ts";
 import { decodeKey } from "./key_codec.ts";
 import { decodeValue } from "./value_codec.ts";
 

@@ -5,10 +5,10 @@
  * @module
  */
 
+import { fromHex, toHex } from "@raftkv/core/bytes";
 import { bytesOf, toBinaryString } from "@raftkv/core/codec";
 import type { KvKey, KvKeyPart } from "./deno_kv.ts";
 import { refusal } from "./refusal.ts";
-import { fromHex, toHex } from "./hex.ts";
 
 /** The first byte of a part. That of an integer is `zero` plus or minus its length. */
 const TAG = { bytes: 0x01, string: 0x02, zero: 0x14, double: 0x21, false: 0x26, true: 0x27 };

@@ -10,6 +10,7 @@
  * @module
  */
 
+import { toHex } from "../bytes.ts";
 import type { SnapshotChunk, SnapshotMeta, SnapshotPoint } from "../raft/snapshot.ts";
 import type { ByteReader } from "./byte_reader.ts";
 import type { ByteWriter } from "./byte_writer.ts";
@@ -56,8 +57,7 @@ export function writeSnapshotMeta(writer: ByteWriter, meta: SnapshotMeta): void 
 export function readSnapshotMeta(reader: ByteReader): SnapshotMeta {
   const { last, configuration } = readSnapshotPoint(reader);
   const sizeBytes = reader.varint();
-  let digest = "";
-  for (const byte of reader.raw(DIGEST_BYTES)) digest += byte.toString(16).padStart(2, "0");
+  const digest = toHex(String.fromCharCode(...reader.raw(DIGEST_BYTES)));
   return { last, configuration, sizeBytes, digest };
 }
 

@@ -4,6 +4,7 @@
  * @module
  */
 
+import { concatBytes } from "@raftkv/core/bytes";
 import { type Entry, invariant } from "@raftkv/core";
 import { ByteReader, ByteWriter, DecodeError, UnknownFormatError } from "@raftkv/core/codec";
 import type { StateMachine, StateRestorer } from "@raftkv/core/replica";
@@ -202,7 +203,7 @@ function collector(onWhole: (bytes: Uint8Array) => void): StateRestorer {
   const slices: Uint8Array[] = [];
   return {
     push: (slice) => void slices.push(slice.slice()),
-    finish: () => onWhole(concatenated(slices.splice(0))),
+    finish: () => onWhole(concatBytes(slices.splice(0))),
   };
 }
 
@@ -214,16 +215,6 @@ function parsed(bytes: Uint8Array): unknown {
   } catch {
     throw new DecodeError("Bytes are not JSON", 0);
   }
-}
-
-function concatenated(slices: readonly Uint8Array[]): Uint8Array {
-  const all = new Uint8Array(slices.reduce((size, slice) => size + slice.length, 0));
-  let at = 0;
-  for (const slice of slices) {
-    all.set(slice, at);
-    at += slice.length;
-  }
-  return all;
 }
 
 /** FNV-1a with 32 bits: detects accidental differences, not forgeries. */

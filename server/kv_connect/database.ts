@@ -14,6 +14,7 @@
  * @module
  */
 
+import { fromHex, toHex } from "@raftkv/core/bytes";
 import { Buffer, isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
 import { ApiError, isDatabaseName } from "@raftkv/core/api";
@@ -159,21 +160,6 @@ function delimited(type: number, content: string): string {
   return `${String.fromCharCode(type)}${content.replaceAll("\0", "\0\xff")}\0`;
 }
 
-// A key may have thousands of tiny parts, and a typed array for each would cost most of the time.
-function toHex(binary: string): string {
-  let hex = "";
-  for (let at = 0; at < binary.length; at++) hex += HEX[binary.charCodeAt(at)];
-  return hex;
-}
-
-function fromHex(hex: string): string {
-  let binary = "";
-  for (let at = 0; at < hex.length; at += 2) {
-    binary += String.fromCharCode(parseInt(hex.slice(at, at + 2), 16));
-  }
-  return binary;
-}
-
 function tooLong(): ApiError {
   return new ApiError("invalid_key", "A key is larger than 2,048 bytes.");
 }
@@ -187,7 +173,6 @@ const [LONG_NEGATIVE, ZERO, LONG_POSITIVE] = [0x0b, 0x14, 0x1d];
 const DOUBLE_BYTES = 9;
 /** A cursor may follow a key of full length with a versionstamp. */
 const BOUND_BYTES_MAX = REQUEST_MAX.readKeyBytes + 23;
-const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
 const NOT_ASCII = /[\x80-\xff]/;
 const PLAIN = /^[)-~]*$/;
 const PLAIN_STRINGS = /^(?:\/'[)-.0-~]*')+$/;

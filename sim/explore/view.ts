@@ -4,6 +4,7 @@
  * @module
  */
 
+import { bytesEqual } from "@raftkv/core/bytes";
 import type { Entry, HardState, LogIndex, NodeId, Role, Term } from "@raftkv/core/raft";
 import type { ModelNode } from "./model_node.ts";
 
@@ -52,5 +53,5 @@ export function viewOf({ disk, id, node }: ModelNode): View {
 /** Whether two entries are one. */
 export function isSameEntry(a: Entry, b: Entry): boolean {
   return a.index === b.index && a.term === b.term && a.kind === b.kind &&
-    a.payload.length === b.payload.length && a.payload.every((byte, at) => byte === b.payload[at]);
+    bytesEqual(a.payload, b.payload);
 }

@@ -4,11 +4,11 @@
  * @module
  */
 
+import { bytesEqual } from "@raftkv/core/bytes";
 import type { Command, CommandResult, Key, KeyRange, KvRecord } from "@raftkv/core/kv";
 import { keyAfter } from "@raftkv/core/kv";
 import type { ReadProof } from "@raftkv/core/raft";
 import type { Operation } from "./operation.ts";
-import { bytesEqual } from "../storage/bytes_equal.ts";
 
 /** Anything a client asks of the store. */
 export type KvRequest = Command | ReadRequest;

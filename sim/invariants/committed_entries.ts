@@ -4,10 +4,10 @@
  * @module
  */
 
+import { bytesEqual } from "@raftkv/core/bytes";
 import { invariant } from "@raftkv/core";
 import type { Entry, NodeId, PersistBatch } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
-import { bytesEqual } from "../storage/bytes_equal.ts";
 import type { GlobalLog } from "./global_log.ts";
 import type { Rule } from "./rule.ts";
 

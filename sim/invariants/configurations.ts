@@ -6,11 +6,11 @@
  * @module
  */
 
+import { bytesEqual } from "@raftkv/core/bytes";
 import { invariant } from "@raftkv/core";
 import { decodeConfiguration, encodeConfiguration } from "@raftkv/core/codec";
 import type { Configuration, NodeId, PersistBatch } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
-import { bytesEqual } from "../storage/bytes_equal.ts";
 import type { GlobalLog } from "./global_log.ts";
 import type { Rule, Step } from "./rule.ts";
 

@@ -5,6 +5,7 @@
  * @module
  */
 
+import { bytesEqual, concatBytes } from "@raftkv/core/bytes";
 import { invariant, InvariantViolation, pcg32, type Random } from "@raftkv/core";
 import { isJoint, LogSetBackError, type NodeId } from "@raftkv/core/raft";
 import { StateDivergedError, type StateMachine } from "@raftkv/core/replica";
@@ -16,8 +17,6 @@ import { FaultPhase, type FaultState, type World } from "../faults/fault.ts";
 import { FAULT_CLASSES } from "../faults/faults.ts";
 import { CoverageMarks } from "./coverage_marks.ts";
 import { Marks } from "../observe/marks.ts";
-import { bytesEqual } from "../storage/bytes_equal.ts";
-import { concat } from "../storage/disk.ts";
 import { describePlan, type Plan, type PlanLimits, planOf, quotaOf } from "./plan.ts";
 import { SnapshotChecker } from "./snapshot_checker.ts";
 import type { Violation, Workload, WorkloadKind } from "./workload.ts";
@@ -341,7 +340,7 @@ class Run<Result> {
 
 /** The bytes of a node's state. */
 function stateOf(world: World, id: NodeId): Uint8Array {
-  return concat([...world.node(id).capture()?.slices ?? []]);
+  return concatBytes([...world.node(id).capture()?.slices ?? []]);
 }
 
 /** The rule that is broken if a node ends by this error without a cause. */

@@ -5,9 +5,8 @@
  * @module
  */
 
+import { bytesEqual, concatBytes } from "@raftkv/core/bytes";
 import type { StateMachine } from "@raftkv/core/replica";
-import { bytesEqual } from "../storage/bytes_equal.ts";
-import { concat } from "../storage/disk.ts";
 import type { Violation, WorkloadKind } from "./workload.ts";
 
 /** Loads the snapshots of one run. */
@@ -41,7 +40,7 @@ export class SnapshotChecker<Result> {
       }
     } finally {
       // A node that finds a fault by itself stops before the last slice.
-      this.#onTaken(concat([...taken, ...rest]), summary);
+      this.#onTaken(concatBytes([...taken, ...rest]), summary);
     }
   }
 
@@ -65,7 +64,7 @@ export class SnapshotChecker<Result> {
       return broken("every snapshot loads", `fails: ${error}`);
     }
     const loaded = this.#summaryOf(copy);
-    if (loaded === summary && bytesEqual(concat([...copy.snapshot()]), bytes)) return null;
+    if (loaded === summary && bytesEqual(concatBytes([...copy.snapshot()]), bytes)) return null;
     const what = loaded === summary ? "gives a state with another snapshot" : `gives ${loaded}`;
     return broken("a snapshot gives the state that it was taken of", what);
   }

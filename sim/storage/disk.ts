@@ -5,6 +5,7 @@
  * @module
  */
 
+import { concatBytes } from "@raftkv/core/bytes";
 import type { Random } from "@raftkv/core";
 import type {
   DurableState,
@@ -182,7 +183,7 @@ export class SimulatedDisk {
     point: SnapshotPoint,
     slices: Iterable<Uint8Array>,
   ): SnapshotMeta {
-    const bytes = concat([...slices]);
+    const bytes = concatBytes([...slices]);
     const meta = { ...point, sizeBytes: bytes.length, digest: digestOf(bytes) };
     this.#keep({ meta, bytes });
     return meta;
@@ -213,7 +214,7 @@ export class SimulatedDisk {
 
   /** Makes the staged snapshot the node's own, unless its bytes are not what was promised. */
   installSnapshot(meta: SnapshotMeta): boolean {
-    const bytes = concat(this.#staged?.bytes ?? []);
+    const bytes = concatBytes(this.#staged?.bytes ?? []);
     this.#staged = null;
     if (digestOf(bytes) !== meta.digest) return false;
     this.#install({ meta, bytes });
@@ -245,19 +246,6 @@ export class SimulatedDisk {
       .sort((a, b) => a.meta.last.index - b.meta.last.index)
       .slice(-2);
   }
-}
-
-/** Returns the bytes of all parts in one array. */
-export function concat(parts: readonly Uint8Array[]): Uint8Array {
-  const whole = new Uint8Array(
-    parts.reduce((size, part) => size + part.length, 0),
-  );
-  let at = 0;
-  for (const part of parts) {
-    whole.set(part, at);
-    at += part.length;
-  }
-  return whole;
 }
 
 /** FNV-1a: enough to detect damage where no attacker forges bytes. */

@@ -17,6 +17,7 @@
  * @module
  */
 
+import { toHex } from "@raftkv/core/bytes";
 import {
   type ByteReader,
   type ByteWriter,
@@ -98,7 +99,5 @@ function writeDigest(writer: ByteWriter, digest: string): void {
 }
 
 function readDigest(reader: ByteReader): string {
-  let digest = "";
-  for (const byte of reader.raw(DIGEST_BYTES)) digest += byte.toString(16).padStart(2, "0");
-  return digest;
+  return toHex(String.fromCharCode(...reader.raw(DIGEST_BYTES)));
 }

@@ -20,6 +20,7 @@
  * @module
  */
 
+import { concatBytes } from "@raftkv/core/bytes";
 import { createHash } from "node:crypto";
 import { ByteReader, ByteWriter, readSnapshotPoint, writeSnapshotPoint } from "@raftkv/core/codec";
 import type { NodeId, SnapshotPoint } from "@raftkv/core/raft";
@@ -156,7 +157,7 @@ export class BackupReader {
    * @throws {UnsupportedFormatError} if a later release wrote it
    */
   push(bytes: Uint8Array): void {
-    let rest = this.#held.length === 0 ? bytes : concat(this.#held, bytes);
+    let rest = this.#held.length === 0 ? bytes : concatBytes([this.#held, bytes]);
     for (;;) {
       const taken = this.#take(rest);
       if (taken === 0) break;
@@ -247,13 +248,6 @@ function readFields(reader: ByteReader): BackupHeader {
 
 function startsWithMagic(bytes: Uint8Array): boolean {
   return bytes.subarray(0, MAGIC.length).every((byte, at) => byte === MAGIC.charCodeAt(at));
-}
-
-function concat(a: Uint8Array, b: Uint8Array): Uint8Array {
-  const both = new Uint8Array(a.length + b.length);
-  both.set(a);
-  both.set(b, a.length);
-  return both;
 }
 
 const MAGIC = "RaftKVbk";

@@ -5,8 +5,9 @@
  * @module
  */
 
+import { concatBytes } from "@raftkv/core/bytes";
 import { decodeText, utf16Of } from "../../parse/text_encoding.ts";
-import { joinBytes, LINE_BYTES_MAX, readLines } from "./lines.ts";
+import { LINE_BYTES_MAX, readLines } from "./lines.ts";
 import { type Format, readText } from "./formats.ts";
 import { fieldsOf, pairOf, type Writer, writerOf } from "./json_pairs.ts";
 import { BadLine } from "../../failures.ts";
@@ -86,7 +87,7 @@ async function readHead(chunks: AsyncIterator<Uint8Array>): Promise<Uint8Array> 
   while (head.length < LINE_BYTES_MAX && !hasLine(head)) {
     const { done, value } = await chunks.next();
     if (done === true) break;
-    head = joinBytes([head, value]);
+    head = concatBytes([head, value]);
   }
   return head;
 }
@@ -118,7 +119,7 @@ async function readAll(
       );
     }
   }
-  return joinBytes(all);
+  return concatBytes(all);
 }
 
 async function* rest(

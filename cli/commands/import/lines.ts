@@ -4,6 +4,7 @@
  * @module
  */
 
+import { concatBytes } from "@raftkv/core/bytes";
 import { BadLine } from "../../failures.ts";
 import { decodeUtf8 } from "../../parse/text_encoding.ts";
 
@@ -64,18 +65,7 @@ export async function* readLines(stream: AsyncIterable<Uint8Array>): AsyncGenera
 }
 
 function decodeLine([first = NOTHING, ...others]: readonly Uint8Array[], number: number): string {
-  return decodeUtf8(others.length === 0 ? first : joinBytes([first, ...others]), number);
+  return decodeUtf8(others.length === 0 ? first : concatBytes([first, ...others]), number);
 }
 
 const NOTHING = new Uint8Array();
-
-/** Joins pieces of bytes. */
-export function joinBytes(pieces: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
-  const all = new Uint8Array(pieces.reduce((length, piece) => length + piece.length, 0));
-  let at = 0;
-  for (const piece of pieces) {
-    all.set(piece, at);
-    at += piece.length;
-  }
-  return all;
-}

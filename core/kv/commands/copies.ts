@@ -5,6 +5,7 @@
  * @module
  */
 
+import { bytesEqual } from "../../bytes.ts";
 import { ByteReader } from "../../codec/byte_reader.ts";
 import { DecodeError } from "../../codec/decode_error.ts";
 import type { CommandCopies } from "../../replica/state_machine.ts";
@@ -26,7 +27,7 @@ export const KV_COPIES: CommandCopies<CommandResult> = {
 
   isCopy(payload, first) {
     const [a, b] = [splitCaller(payload), splitCaller(first)];
-    return a.caller.credential === b.caller.credential && areEqual(a.encoded, b.encoded);
+    return a.caller.credential === b.caller.credential && bytesEqual(a.encoded, b.encoded);
   },
 
   replayOf: (result) => isCacheable(result) ? { ...result, replayed: true } : result,
@@ -43,12 +44,6 @@ function requestKeyIn(payload: Uint8Array): RequestKey | undefined {
     if (error instanceof DecodeError) return undefined;
     throw error;
   }
-}
-
-function areEqual(a: Uint8Array, b: Uint8Array): boolean {
-  if (a.length !== b.length) return false;
-  for (let at = 0; at < a.length; at++) if (a[at] !== b[at]) return false;
-  return true;
 }
 
 const PRIME = 0x9e37_79b1;
