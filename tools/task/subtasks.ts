@@ -4,7 +4,7 @@
  * @module
  */
 
-/** What a subtask does, and the arguments of `deno` that do it, separated by spaces. */
+/** A summary, and the arguments of `deno`, separated by spaces. */
 export type Subtask = readonly [summary: string, command: string];
 
 /** The subtasks by task and name. */
