@@ -14,3 +14,14 @@ export function spendBudget(): Disposable & { questions: number } {
   });
   return spent;
 }
+
+/** Calls back before each slice that is queued until the result is disposed of. */
+export function onEachSlice(callback: () => void): Disposable {
+  const defer = scheduler.defer.bind(scheduler);
+  scheduler.defer = (slice, lane) =>
+    defer(() => {
+      callback();
+      slice();
+    }, lane);
+  return { [Symbol.dispose]: () => void Reflect.deleteProperty(scheduler, "defer") };
+}

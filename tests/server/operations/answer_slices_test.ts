@@ -1,13 +1,13 @@
 // Answers with much in them are written some in a turn, over HTTP and WebSocket, and are the
 // same as if they had been written at once.
 
-import { setImmediate } from "node:timers";
 import { assert, assertEquals } from "@std/assert";
 import { LIMITS } from "@raftkv/core";
 import type { Key, KvRecord, OperationResult, TxnResponse } from "@raftkv/core/kv";
 import { listAnswer } from "../../../server/json/kv_json.ts";
 import { type ChunkedText, startText, type TextChunks } from "../../../server/json/chunked_text.ts";
 import { deletedAnswer, txnAnswer } from "../../../server/json/txn_json.ts";
+import { onEachSlice, spendBudget } from "../../support/spent_budget.ts";
 import { appUnderTest } from "../app_under_test.ts";
 
 /** Counts the values that are written. */
@@ -114,17 +114,9 @@ Deno.test("others have their turns while a large page is written", async () => {
   const { put, request } = appUnderTest();
   const value = "v".repeat(900_000);
   for (const key of ["a", "b"]) await put(`/v1/kv/${key}`, JSON.stringify({ value }));
-  let turns = 0;
-  let isOver = false;
-  const count = () => {
-    turns++;
-    if (!isOver) setImmediate(count);
-  };
-  const answer = request("/v1/kv").then((response) => {
-    isOver = true;
-    return response;
-  });
-  count();
-  await (await answer).text();
-  assert(turns >= 2, `${turns} turns`);
+  let slices = 0;
+  using _spent = spendBudget();
+  using _counted = onEachSlice(() => slices++);
+  await (await request("/v1/kv")).text();
+  assert(slices >= 2, `${slices} slices`);
 });

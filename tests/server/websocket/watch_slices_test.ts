@@ -1,8 +1,7 @@
-// A revision that changed thousands of keys is told whole, over HTTP and WebSocket, and in no turn of the
-// event loop is more than a few hundred of its events read or written. Counted, not timed, so that it
+// A revision that changed thousands of keys is told whole, over HTTP and WebSocket, and in no slice of the
+// scheduler is more than a few hundred of its events read or written. Counted, not timed, so that it
 // holds on a loaded machine.
 
-import { setImmediate } from "node:timers";
 import { assert, assertEquals } from "@std/assert";
 import { LIMITS } from "@raftkv/core";
 import {
@@ -20,23 +19,24 @@ import { WatchHub } from "../../../server/websocket/watch_hub.ts";
 import { appUnderTest } from "../app_under_test.ts";
 import type { FakeService } from "../fake_service.ts";
 import { scheduler } from "../../../server/scheduler.ts";
+import { onEachSlice } from "../../support/spent_budget.ts";
 
 const KEYS = LIMITS.commitRangeKeysMax;
 const RANGE = { start: "k" as Key, end: prefixEnd("k" as Key) };
-/** A turn may end a slice of reading and begin one of writing. */
-const TURN_EVENTS_MAX = 2 * SLICE_EVENTS;
+/** A slice may end a step of reading and begin one of writing. */
+const SLICE_EVENTS_MAX = 2 * SLICE_EVENTS;
 
 const turn = () => scheduler.pause();
 
-/** Counts the events that are read of revisions, and each look at one of them, in each turn. */
+/** Counts the events that are read of revisions, and each look at one of them, in each slice. */
 class Meter implements Disposable {
-  /** The most events in one turn. */
+  /** The most events in one slice. */
   most = 0;
   /** Revisions that were begun and not read to their end. */
   midway = 0;
   mostMidway = 0;
   #now = 0;
-  #isOver = false;
+  readonly #slices = onEachSlice(() => this.#now = 0);
 
   constructor({ events }: FakeService) {
     const read = events.eventsAt.bind(events);
@@ -48,22 +48,20 @@ class Meter implements Disposable {
       meter.midway--;
       return undefined;
     };
-    const look = () => {
-      this.most = Math.max(this.most, this.#now);
-      this.#now = 0;
-      if (!this.#isOver) setImmediate(look);
-    };
-    look();
   }
 
   [Symbol.dispose](): void {
-    this.#isOver = true;
+    this.#slices[Symbol.dispose]();
+  }
+
+  #count(): void {
+    this.most = Math.max(this.most, ++this.#now);
   }
 
   #metered(event: KvEvent): KvEvent {
-    this.#now++;
+    this.#count();
     const get = () => {
-      this.#now++;
+      this.#count();
       return event.before;
     };
     return Object.create(event, { before: { get } });
@@ -148,7 +146,7 @@ for (const accept of ["text/event-stream", "application/x-ndjson"]) {
     }
     const { events } = JSON.parse(/\{.*"events".*\}/.exec(chunks.join(""))![0]);
     assertEquals([chunks.length, events.length], [2, KEYS]);
-    assert(meter.most <= TURN_EVENTS_MAX, `${meter.most} events in one turn`);
+    assert(meter.most <= SLICE_EVENTS_MAX, `${meter.most} events in one slice`);
   });
 }
 
@@ -177,7 +175,7 @@ Deno.test("watches that are told together are told thousands of deletions whole,
   }
   for (const { told } of sinks) assertEquals(told, [{ revision, count: KEYS }]);
   assertEquals([meter.mostMidway, meter.midway], [1, 0]);
-  assert(meter.most <= TURN_EVENTS_MAX, `${meter.most} events in one turn`);
+  assert(meter.most <= SLICE_EVENTS_MAX, `${meter.most} events in one slice`);
   hub.stop();
 });
 
@@ -202,7 +200,7 @@ Deno.test("ranges that a revision did not touch are looked through some in a tur
   await propose(service, { kind: "commit", operations });
   await until(() => last.told.length > 0);
   await turn();
-  assert(meter.most > 0 && meter.most <= TURN_EVENTS_MAX, `${meter.most} events in one turn`);
+  assert(meter.most > 0 && meter.most <= SLICE_EVENTS_MAX, `${meter.most} events in one slice`);
   hub.stop();
 });
 
@@ -216,7 +214,7 @@ Deno.test("of the watches that are behind, one alone is in the middle of a revis
   await until(() => sinks.every(({ told }) => told.length > 0));
   for (const { told } of sinks) assertEquals(told, [{ revision, count: KEYS }]);
   assertEquals([meter.mostMidway, meter.midway], [1, 0]);
-  assert(meter.most <= TURN_EVENTS_MAX, `${meter.most} events in one turn`);
+  assert(meter.most <= SLICE_EVENTS_MAX, `${meter.most} events in one slice`);
   hub.stop();
 });
 
@@ -244,7 +242,7 @@ Deno.test("a watch whose client falls behind lets go of what it has begun, and i
   }
   await until(() => sink.told.length > 0);
   assertEquals(sink.told, [{ revision, count: KEYS }]);
-  assert(meter.most <= TURN_EVENTS_MAX, `${meter.most} events in one turn`);
+  assert(meter.most <= SLICE_EVENTS_MAX, `${meter.most} events in one slice`);
   hub.stop();
 });
 
