@@ -14,8 +14,11 @@ import {
 } from "./entry.ts";
 import { indexAfter, type LogIndex, type Term } from "./ids.ts";
 
-/** The number of entries in a block. They are few enough that copying them delays nothing. */
+/** The number of entries in a block. */
 const BLOCK_ENTRIES = 256;
+
+/** The largest payload that is copied into a block. A block is built in one step, which must be short. */
+const PACKED_BYTES_MAX = 4_096;
 
 /** The number of entries that stay objects: those that are being sent, written or applied. */
 const RECENT_ENTRIES = 1_024;
@@ -26,9 +29,11 @@ interface Block {
   readonly terms: readonly Term[];
   readonly kinds: readonly EntryKind[];
   readonly times: readonly number[];
-  /** The end of each payload. */
+  /** The end of each payload in `packed`. */
   readonly ends: readonly number[];
-  readonly payloads: Uint8Array;
+  readonly packed: Uint8Array;
+  /** The payloads that are too large to pack, by their place. */
+  readonly large: ReadonlyMap<number, Uint8Array>;
 }
 
 /** Contiguous entries, by their positions from 0 on. All but the last thousand are in blocks. */
@@ -60,7 +65,10 @@ export class EntryList {
   /** Returns the size of the entry at a position; 0 if it is corrupt. */
   sizeBytesAt(position: number): number {
     const block = this.#blockOf(position);
-    if (block !== null) return entrySizeBytes({ payload: rangeIn(block, this.#placeOf(position)) });
+    if (block !== null) {
+      const at = this.#placeOf(position);
+      return entrySizeBytes({ payload: block.large.get(at) ?? rangeIn(block, at) });
+    }
     const entry = this.#recent[position - this.#blockLength];
     return entry === undefined || isCorrupt(entry) ? 0 : entrySizeBytes(entry);
   }
@@ -75,7 +83,7 @@ export class EntryList {
 
   /** Appends an entry. */
   push(entry: StoredEntry): void {
-    this.#recent.push(entry);
+    this.#recent.push(isCorrupt(entry) ? entry : trimmed(entry));
     if (this.#recent.length < RECENT_ENTRIES + BLOCK_ENTRIES) return;
     const oldest = this.#recent.slice(0, BLOCK_ENTRIES);
     // A corrupt entry is to be replaced by a copy.
@@ -86,7 +94,7 @@ export class EntryList {
 
   /** Replaces the corrupt entry at a position by its copy. */
   restore(position: number, entry: Entry): void {
-    this.#recent[position - this.#blockLength] = entry;
+    this.#recent[position - this.#blockLength] = trimmed(entry);
   }
 
   /** Deletes the entries from a position on. */
@@ -131,22 +139,34 @@ export class EntryList {
   }
 }
 
+function isLarge(payload: Uint8Array): boolean {
+  return payload.length > PACKED_BYTES_MAX;
+}
+
+/** Copies a large payload that would keep a much larger buffer alive, such as that of its message. */
+function trimmed(entry: Entry): Entry {
+  const { payload } = entry;
+  const isWasteful = isLarge(payload) && payload.buffer.byteLength > payload.length * 17 / 16;
+  return isWasteful ? { ...entry, payload: new Uint8Array(payload) } : entry;
+}
+
 function blockOf(entries: readonly Entry[]): Block {
-  const payloads = new Uint8Array(entries.reduce((sum, { payload }) => sum + payload.length, 0));
-  const ends: number[] = [];
   let end = 0;
-  for (const { payload } of entries) {
-    payloads.set(payload, end);
-    end += payload.length;
-    ends.push(end);
-  }
+  const ends = entries.map(({ payload }) => end += isLarge(payload) ? 0 : payload.length);
+  const packed = new Uint8Array(end);
+  const large = new Map<number, Uint8Array>();
+  entries.forEach(({ payload }, at) => {
+    if (isLarge(payload)) large.set(at, payload);
+    else packed.set(payload, ends[at]! - payload.length);
+  });
   return {
     first: entries[0]!.index,
     terms: entries.map(({ term }) => term),
     kinds: entries.map(({ kind }) => kind),
     times: entries.map(({ timeMs }) => timeMs),
     ends,
-    payloads,
+    packed,
+    large,
   };
 }
 
@@ -164,7 +184,7 @@ function entryIn(block: Block, at: number): Entry {
     term: block.terms[at]!,
     kind: block.kinds[at]!,
     timeMs: block.times[at]!,
-    payload: block.payloads.subarray(start, start + length),
+    payload: block.large.get(at) ?? block.packed.subarray(start, start + length),
   };
 }
 

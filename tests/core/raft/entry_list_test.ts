@@ -75,3 +75,18 @@ Deno.test("old entries do not keep the messages that they came in", () => {
   assertEquals([...buffers].map(({ byteLength }) => byteLength), [2_560]);
   assert((list.at(1_999) as Entry).payload.buffer.byteLength === 10_000);
 });
+
+Deno.test("a large payload is copied at most once, when it is appended", () => {
+  const list = new EntryList();
+  const whole = new Uint8Array(5_000).fill(1);
+  const part = new Uint8Array(50_000).fill(2).subarray(0, 5_000);
+  const entries = [entryAt(1), entryAt(2, whole), entryAt(3), entryAt(4, part), entryAt(5)];
+  for (const entry of entries) list.push(entry);
+  const payloadAt = (position: number) => (list.at(position) as Entry).payload;
+  const copy = payloadAt(3);
+  assertEquals(copy.buffer.byteLength, 5_000);
+  for (let index = 6; index < 2_000; index++) list.push(entryAt(index));
+  assert(payloadAt(1) === whole && payloadAt(3) === copy);
+  assertEquals(list.slice(0, 5), entries);
+  assertEquals(entries.map((_, at) => list.sizeBytesAt(at)), entries.map(entrySizeBytes));
+});
