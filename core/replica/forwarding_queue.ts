@@ -99,8 +99,8 @@ export class ForwardingQueue<Body> {
   #bytes = 0;
   /** The size of the forwarded bodies by receiver. Those at a deposed leader hold up no others. */
   readonly #inFlightBytes = new Map<NodeId, number>();
-  /** Whether the waiting requests have a leader, and lack only room in the window. */
-  #isWindowFull = false;
+  /** Whether the waiting requests have a leader, and wait only for its earlier work. */
+  #isLeaderBusy = false;
   /** Whether a request may wait that is not from a client of this node. */
   #hasForeign = false;
   #isHolding = false;
@@ -154,7 +154,8 @@ export class ForwardingQueue<Body> {
       readonly start: (request: WaitingRequest<Body>) => "hold" | void;
     },
   ): void {
-    this.#isWindowFull = this.#isHolding = false;
+    this.#isLeaderBusy = node.role === "leader" && !node.isHandingOver;
+    this.#isHolding = false;
     if (this.#waiting.length === 0 || node.isHandingOver) return;
     if (node.role === "leader") {
       for (const request of this.#takeWaiting()) {
@@ -178,14 +179,19 @@ export class ForwardingQueue<Body> {
     this.#forward(leaderId, { term, nowMs });
   }
 
+  /** Keeps the requests waiting until the next `flush`, since this node leads and is writing a batch. */
+  postpone(): void {
+    this.#isLeaderBusy = true;
+  }
+
   /** Forwards as many waiting requests as the window has room for. */
   #forward(to: NodeId, { term, nowMs }: { readonly term: Term; readonly nowMs: number }): void {
     const { output, sender, sizeOf, toMessage } = this.#options;
     let inFlightBytes = this.#inFlightBytes.get(to) ?? 0;
     let count = 0;
     for (const { origin, body } of this.#waiting) {
-      this.#isWindowFull = inFlightBytes > 0 && inFlightBytes + sizeOf(body) > WINDOW_BYTES;
-      if (this.#isWindowFull) break;
+      this.#isLeaderBusy = inFlightBytes > 0 && inFlightBytes + sizeOf(body) > WINDOW_BYTES;
+      if (this.#isLeaderBusy) break;
       count++;
       if (origin.kind !== "client") continue;
       inFlightBytes += sizeOf(body);
@@ -229,7 +235,7 @@ export class ForwardingQueue<Body> {
 
   /** Fails the requests whose deadline has passed. */
   expire(nowMs: number): void {
-    const reason = this.#isWindowFull || this.#isHolding ? "overloaded" : "no_leader";
+    const reason = this.#isLeaderBusy || this.#isHolding ? "overloaded" : "no_leader";
     this.#failWaiting(reason, ({ deadlineMs }) => deadlineMs <= nowMs);
     this.#failForwarded("timeout", ({ origin }) => origin.deadlineMs <= nowMs);
   }

@@ -152,3 +152,15 @@ Deno.test("a window bounds the bytes on their way to each leader", () => {
   queue.expire(500);
   assertEquals(output.take().replies, [{ kind: "failed", requestId: 10, reason: "overloaded" }]);
 });
+
+Deno.test("a request whose time ends on a leader is overloaded, and else has no leader", () => {
+  const { queue, output, flush } = empty();
+  const steps = [() => queue.postpone(), () => flush(FOLLOWER, false), () => flush(LEADER)];
+  const reasons = steps.flatMap((step) => {
+    step();
+    queue.add(client(1), MIB);
+    queue.expire(1_000);
+    return output.take().replies.map((reply) => reply.kind === "failed" && reply.reason);
+  });
+  assertEquals(reasons, ["overloaded", "no_leader", "overloaded"]);
+});
