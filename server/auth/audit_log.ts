@@ -4,9 +4,11 @@
  * @module
  */
 
-import type { AppliedCommand, AuthChange, Author } from "@raftkv/core/kv";
+import { Buffer } from "node:buffer";
+import type { AppliedCommand, AuthChange, Author, Key } from "@raftkv/core/kv";
 import { authorJson, roleJson, tokenJson } from "../json/auth_json.ts";
 import { keyText } from "../json/kv_json.ts";
+import { scheduler } from "../scheduler.ts";
 
 /** The part of a line that says what happened. */
 export interface Action {
@@ -24,6 +26,13 @@ export interface AuditLogOptions {
   readonly fileBytesMax?: number;
 }
 
+/** Lines of one author. Their text is made later, since one command may change thousands of keys. */
+interface PendingLines {
+  readonly author: Author;
+  readonly index: number;
+  readonly actions: Iterable<Action>;
+}
+
 /** Appends in the background and without syncs: after a crash, the node applies its entries again. */
 export class AuditLog {
   readonly #options: AuditLogOptions;
@@ -31,9 +40,9 @@ export class AuditLog {
   readonly #olderPath: string;
   /** The index of the last entry that has lines; null until the files were read. */
   #index: number | null = null;
-  #pending = "";
-  /** The fields of the last author: one command may have thousands of lines. */
-  #last: { readonly author: Author; readonly json: string } | null = null;
+  #pending: PendingLines[] = [];
+  /** About how many bytes the pending lines have. */
+  #pendingBytes = 0;
   #writing: Promise<void> = Promise.resolve();
   /** Whether the file may end within a line. */
   #isTorn = false;
@@ -50,13 +59,11 @@ export class AuditLog {
     if (changed === null || index <= this.#lastIndex()) return;
     this.#index = index;
     const nobody = { ...author, token: "", address: "", requestId: "" };
-    for (const key of changed.expired) this.add(nobody, { action: "expire", key: keyText(key) });
+    this.#addKeys(nobody, changed.expired, { action: "expire" });
     if (result.kind === "refused" || ("replayed" in result && result.replayed)) return;
     const { revision } = result;
-    for (const key of changed.put) this.add(author, { action: "put", key: keyText(key), revision });
-    for (const key of changed.deleted) {
-      this.add(author, { action: "delete", key: keyText(key), revision });
-    }
+    this.#addKeys(author, changed.put, { action: "put", revision });
+    this.#addKeys(author, changed.deleted, { action: "delete", revision });
     if (command.kind === "auth") {
       this.add(author, { action: command.change.kind, ...detailOf(command.change), revision });
     }
@@ -67,14 +74,28 @@ export class AuditLog {
 
   /** Adds a line. */
   add(author: Author, action: Action): void {
-    if (this.#pending.length > FILE_BYTES_MAX) return this.#fail("The disk is too slow");
-    if (this.#pending === "") this.#writing = this.#writing.then(() => this.#write());
-    if (this.#last?.author !== author) {
-      this.#last = { author, json: JSON.stringify(authorJson(author)).slice(1, -1) };
-    }
-    this.#pending += `{${this.#last.json},${
-      JSON.stringify(action).slice(1, -1)
-    },"index":${this.#lastIndex()}}\n`;
+    this.#queue(author, {
+      actions: [action],
+      sizeBytes: LINE_BYTES + JSON.stringify(action).length,
+    });
+  }
+
+  #addKeys(author: Author, keys: readonly Key[], { action, revision }: Action): void {
+    if (keys.length === 0) return;
+    this.#queue(author, {
+      actions: keys.values().map((key) => ({ action, key: keyText(key), revision })),
+      sizeBytes: keys.reduce((sum, key) => sum + LINE_BYTES + key.length, 0),
+    });
+  }
+
+  #queue(
+    author: Author,
+    { actions, sizeBytes }: { readonly actions: Iterable<Action>; readonly sizeBytes: number },
+  ): void {
+    if (this.#pendingBytes > FILE_BYTES_MAX) return this.#fail("The disk is too slow");
+    if (this.#pending.length === 0) this.#writing = this.#writing.then(() => this.#write());
+    this.#pending.push({ author, actions, index: this.#lastIndex() });
+    this.#pendingBytes += sizeBytes;
   }
 
   /** Waits until all lines so far are in the file. */
@@ -93,7 +114,7 @@ export class AuditLog {
     this.#writing = opened.then(() => {}, () => {});
     for (const { file, sizeBytes } of await opened) {
       for (let left = sizeBytes; left > 0;) {
-        const bytes = new Uint8Array(Math.min(left, READ_BYTES));
+        const bytes = new Uint8Array(Math.min(left, PIECE_BYTES));
         const count = await file.read(bytes);
         if (count === null) break;
         left -= count;
@@ -102,11 +123,30 @@ export class AuditLog {
     }
   }
 
+  /** Encodes the pending lines in slices. It stops pausing when new lines pile up meanwhile. */
+  async #takePending(): Promise<Uint8Array> {
+    const pending = this.#pending;
+    [this.#pending, this.#pendingBytes] = [[], 0];
+    const pieces: Uint8Array[] = [];
+    let text = this.#isTorn ? "\n" : "";
+    for (const { author, index, actions } of pending) {
+      const head = JSON.stringify(authorJson(author)).slice(0, -1);
+      for (const action of actions) {
+        text += `${head},${JSON.stringify(action).slice(1, -1)},"index":${index}}\n`;
+        if (text.length < PIECE_BYTES) continue;
+        pieces.push(Buffer.from(text));
+        text = "";
+        if (scheduler.isSpent && this.#pendingBytes < BACKLOG_BYTES) {
+          await scheduler.pause("prompt");
+        }
+      }
+    }
+    return Buffer.concat([...pieces, Buffer.from(text)]);
+  }
+
   async #write(): Promise<void> {
-    const text = (this.#isTorn ? "\n" : "") + this.#pending;
-    this.#pending = "";
     try {
-      await Deno.writeTextFile(this.#path, text, { append: true, mode: 0o600 });
+      await Deno.writeFile(this.#path, await this.#takePending(), { append: true, mode: 0o600 });
       this.#isTorn = this.#hasFailed = false;
       const { size } = await Deno.stat(this.#path);
       if (size >= (this.#options.fileBytesMax ?? FILE_BYTES_MAX)) {
@@ -163,10 +203,13 @@ function open(path: string): Deno.FsFile | null {
 function tailOf(path: string): string {
   using file = open(path);
   if (file === null) return "";
-  const bytes = new Uint8Array(Math.min(READ_BYTES, file.statSync().size));
+  const bytes = new Uint8Array(Math.min(PIECE_BYTES, file.statSync().size));
   file.seekSync(-bytes.length, Deno.SeekMode.End);
   return new TextDecoder().decode(bytes.subarray(0, file.readSync(bytes) ?? 0));
 }
 
 const FILE_BYTES_MAX = 33_554_432;
-const READ_BYTES = 65_536;
+const BACKLOG_BYTES = FILE_BYTES_MAX / 8;
+const PIECE_BYTES = 65_536;
+/** The usual size of a line without its action. */
+const LINE_BYTES = 160;

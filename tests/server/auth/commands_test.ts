@@ -1,6 +1,9 @@
 // The commands about tokens, roles, the audit and certificates.
 
-import { assert, assertEquals, assertMatch, assertNotEquals } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertNotEquals, fail } from "@std/assert";
+import type { Key } from "@raftkv/core/kv";
+import { scheduler } from "../../../server/scheduler.ts";
+import { spendBudget } from "../../support/spent_budget.ts";
 import { AuditLog } from "../../../server/auth/audit_log.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
@@ -122,6 +125,26 @@ Deno.test("the audit log keeps two files, begins a line after a torn one, and re
   assertEquals(await written(files.path, "a"), "torn\na");
   assertEquals(await written(files.path, "bcde"), "cde");
   assertEquals([await written(`${files.path}/none`, "ab"), errors.length], ["", 1]);
+});
+
+Deno.test("the audit log writes the lines of a large command in slices, and in their order", async () => {
+  using files = new TemporaryDirectory();
+  const log = new AuditLog({ directory: files.path, onError: (error) => fail(`${error}`) });
+  const author = { timeMs: 0, token: "", address: "", requestId: "" };
+  const deleted = Array.from({ length: 4_096 }, (_, at) => `${at}`.padEnd(256, "k") as Key);
+  using spent = spendBudget();
+  log.addCommand({
+    index: 1,
+    author,
+    command: { kind: "lease_revoke", lease: 1 },
+    result: { kind: "lease_revoked", lease: 1, deleted: deleted.length, revision: 2 },
+    changed: { put: [], expired: [], deleted },
+  });
+  await scheduler.pause();
+  log.add(author, { action: "put", key: "last" });
+  const lines = (await new Response(ReadableStream.from(log.read())).text()).trim().split("\n");
+  assertEquals(lines.map((line) => JSON.parse(line).key), [...deleted, "last"]);
+  assert(spent.questions >= 16);
 });
 
 Deno.test("certs keeps what exists, renews on request, and writes nothing for a wrong line", async () => {
