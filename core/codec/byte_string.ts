@@ -8,13 +8,17 @@
 // The arguments of a call are on the stack, so long strings are built in pieces.
 const CHUNK_BYTES = 4_096;
 
+/** Used again for the next string of its size, since it takes eight times the memory of the string. */
+let lastUnits: number[] = [];
+
 /** Returns `bytes[start..end)` as a binary string. */
 export function toBinaryString(bytes: Uint8Array, start = 0, end: number = bytes.length): string {
   let text = "";
   for (let from = start; from < end; from += CHUNK_BYTES) {
     const size = Math.min(CHUNK_BYTES, end - from);
     // An array takes a third of the time that `apply` needs for a typed array.
-    const units = new Array<number>(size);
+    if (lastUnits.length !== size) lastUnits = new Array<number>(size);
+    const units = lastUnits;
     for (let i = 0; i < size; i++) units[i] = bytes[from + i]!;
     const chunk = String.fromCharCode.apply(null, units);
     text = from === start ? chunk : text + chunk;
@@ -25,6 +29,13 @@ export function toBinaryString(bytes: Uint8Array, start = 0, end: number = bytes
 /** Returns the bytes of a binary string. */
 export function bytesOf(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length);
-  for (let i = 0; i < text.length; i++) bytes[i] = text.charCodeAt(i);
+  copyBinaryString(text, bytes, 0);
   return bytes;
+}
+
+/** Copies a binary string into `target` at an offset, and returns the offset after it. */
+export function copyBinaryString(text: string, target: Uint8Array, offset: number): number {
+  const { length } = text;
+  for (let i = 0; i < length; i++) target[offset + i] = text.charCodeAt(i);
+  return offset + length;
 }

@@ -4,6 +4,7 @@
  * @module
  */
 
+import { copyBinaryString } from "./byte_string.ts";
 import { utf8SizeBytes, writeUtf8 } from "./utf8.ts";
 
 /**
@@ -127,7 +128,7 @@ export class ByteWriter {
   byteString(text: string): void {
     this.varint(text.length);
     this.#grow(text.length);
-    for (let i = 0; i < text.length; i++) this.#buffer[this.#size++] = text.charCodeAt(i);
+    this.#size = copyBinaryString(text, this.#buffer, this.#size);
   }
 
   /** Returns a view of the bytes from `offset` on, valid until the next write. */

@@ -75,10 +75,7 @@ function end(state: KvState, ended: readonly Lease[]): number {
   const { records, leases } = state;
   const keys = ended.flatMap((lease) => leases.end(lease));
   if (keys.length > 0) state.revision++;
-  for (const key of keys) {
-    const record = records.get(key);
-    records.delete(key);
-    archiveVersion(state, key, record);
-  }
+  for (const key of keys) archiveVersion(state, key, records.get(key));
+  records.deleteAll(keys);
   return keys.length;
 }

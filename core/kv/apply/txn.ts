@@ -281,11 +281,8 @@ class TxnExecution {
     found: readonly StoredRecord[],
     { prevKv }: { readonly prevKv: boolean },
   ): DeleteResult {
-    for (const before of found) {
-      const { key } = before;
-      this.#state.records.delete(key);
-      this.#changes.push({ key, before, lease: NO_LEASE });
-    }
+    this.#state.records.deleteAll(found.map(({ key }) => key));
+    for (const before of found) this.#changes.push({ key: before.key, before, lease: NO_LEASE });
     const deleted = found.length;
     if (!prevKv) return { kind: "delete", deleted };
     const prevKvs: KvRecord[] = [];

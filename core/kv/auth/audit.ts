@@ -49,6 +49,7 @@ export function recordAuthors(
 ): ChangedKeys {
   const changed = { put: [] as Key[], deleted: [] as Key[], expired: [] as Key[] };
   for (let revision = before.entry + 1; revision <= last; revision++) {
+    const gone: Key[] = [];
     for (const key of changes.keysAt(revision)) {
       const kind = revision <= before.command
         ? "expired"
@@ -57,8 +58,9 @@ export function recordAuthors(
         : "put";
       changed[kind].push(key);
       if (kind === "put") authors.set(key, author);
-      else authors.delete(key);
+      else gone.push(key);
     }
+    authors.deleteAll(gone);
   }
   return changed;
 }

@@ -171,7 +171,7 @@ export class LeaseTable implements LeaseReader {
       found.push(key);
       return true;
     });
-    for (const at of places) this.#keys.delete(at);
+    this.#keys.deleteAll(places);
     this.#delete(lease);
     return found;
   }

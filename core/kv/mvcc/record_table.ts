@@ -98,6 +98,11 @@ export class RecordTable extends RecordReader {
     this.#tree.delete(key);
   }
 
+  /** Removes keys, as `delete` does. */
+  deleteAll(keys: readonly Key[]): void {
+    this.#tree.deleteAll(keys);
+  }
+
   /** Returns a view of the current records in constant time. Later writes do not affect it. */
   view(): RecordReader {
     return new RecordReader(this.#tree.view(), this.#arena.view());

@@ -134,6 +134,8 @@ export class Tree<V> implements TreeReader<V> {
     this.#foundIn = null;
     if (found !== null && canSpareOne(found)) {
       removeAt(found, this.#foundAt);
+      this.#foundIn = found;
+      this.#foundAt = Math.max(0, this.#foundAt - 1);
       this.#size--;
       this.#keyBytes -= key.length;
       return true;
@@ -142,6 +144,14 @@ export class Tree<V> implements TreeReader<V> {
     this.#deleteUnder(root, key);
     this.#root = !root.isLeaf && root.slots.length === 1 ? root.slots[0]! : root;
     return this.#size < sizeBefore;
+  }
+
+  /** Deletes keys. It begins with the last, so that a sorted run leaves its leaves without shifting them. */
+  deleteAll(keys: readonly Key[]): void {
+    for (let at = keys.length - 1; at >= 0; at--) {
+      if (this.#foundIn?.keys[this.#foundAt] !== keys[at]) this.get(keys[at]!);
+      this.delete(keys[at]!);
+    }
   }
 
   /** Returns a view of the present map in constant time. Later writes do not affect it. */

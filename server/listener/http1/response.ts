@@ -40,6 +40,8 @@ export class ResponseWriter {
     let head = headOf(status, headers) + `date: ${dateText}\r\n`;
     if (!keepsAlive) head += "connection: close\r\n";
     else if (!takesChunks) head += "connection: keep-alive\r\n";
+    // A long text would be copied once to learn its length, and once more to join the head.
+    if (typeof body === "string" && body.length > JOINED_BYTES_MAX) body = encoder.encode(body);
     if (body instanceof ReadableStream) {
       if (takesChunks) head += "transfer-encoding: chunked\r\n";
       this.#text += `${head}\r\n`;
@@ -124,5 +126,6 @@ export function chunkOf(bytes: Uint8Array): Uint8Array {
 export const LAST_CHUNK: Uint8Array = Buffer.from("0\r\n\r\n");
 
 const JOINED_BYTES_MAX = 65_536;
+const encoder = new TextEncoder();
 const LINE_END = Buffer.from("\r\n");
 const NOT_IN_A_VALUE = /[^\t\x20-\x7e\x80-\xff]/;
