@@ -13,10 +13,6 @@ export interface Flag {
   readonly name: string;
   /** The name of its value in the help; a flag without one is a switch. */
   readonly value?: string;
-  /** Whether it may be given several times. */
-  readonly repeatable?: true;
-  /** The second words it goes with, of a command that has such; any if not given. */
-  readonly verbs?: readonly string[];
   readonly summary: string;
 }
 
@@ -26,19 +22,31 @@ export interface Example {
   readonly meaning: string;
 }
 
-/** One command of the program. */
-export interface Command {
+/** A node in the tree of commands, from which help, completion and the reference are generated. */
+export type Command = ParentCommand | LeafCommand;
+
+interface Described {
   readonly name: string;
   readonly summary: string;
-  /** Its arguments in the help, such as `KEY VALUE`. */
-  readonly usage: string;
-  /** The least and the greatest number of arguments. */
-  readonly arity: readonly [number, number];
-  /** Its own flags. A function, because some of them are in modules that are loaded when needed. */
-  flags(): readonly Flag[] | Promise<readonly Flag[]>;
   /** Paragraphs of the help. */
-  readonly details: readonly string[];
-  readonly examples: readonly Example[];
+  readonly details?: readonly string[];
+}
+
+/** A command that only selects a subcommand, such as `member`. */
+export interface ParentCommand extends Described {
+  readonly subcommands: readonly LeafCommand[];
+}
+
+/** A command that runs, such as `put` or `member add`. */
+export interface LeafCommand extends Described {
+  readonly subcommands?: undefined;
+  /** Its arguments in the help, such as `KEY VALUE`. */
+  readonly usage?: string;
+  /** The minimum and maximum number of arguments; it takes none by default. */
+  readonly arity?: readonly [number, number];
+  /** Its own flags, or a function that loads them. */
+  readonly flags?: readonly Flag[] | (() => Promise<readonly Flag[]>);
+  readonly examples?: readonly Example[];
   /**
    * Handles a wrong command line instead of the program, and resolves to the exit code; returns
    * null to let the program fail.
@@ -47,7 +55,7 @@ export interface Command {
   /**
    * Runs the command; resolves to a code of `EXIT`, or to the exit code of a program that it ran.
    */
-  run(invocation: Invocation): Promise<number>;
+  run(invocation: Invocation, ...positionals: string[]): Promise<number>;
 }
 
 /** A parsed command line, and the output and environment of the program. */
@@ -79,7 +87,39 @@ export interface FlagValues {
   all(name: string): readonly string[];
 }
 
-/** Returns the summary of a flag, after the subcommands that take it. */
-export function summaryOf({ verbs, summary }: Flag): string {
-  return verbs === undefined ? summary : `${verbs.join(", ")}: ${summary}`;
+/** A command with its place in the tree. */
+export interface NamedCommand {
+  /** The words that select it, such as `member add`. */
+  readonly path: string;
+  readonly command: Command;
+}
+
+/** Yields each command, followed by its subcommands. */
+export function* walk(commands: readonly Command[], prefix = ""): Generator<NamedCommand> {
+  for (const command of commands) {
+    const path = prefix + command.name;
+    yield { path, command };
+    yield* walk(command.subcommands ?? [], `${path} `);
+  }
+}
+
+/** Returns the flags of a command, or those of all its subcommands. */
+export async function flagsOf(command: Command): Promise<readonly Flag[]> {
+  if (command.subcommands !== undefined) {
+    return [...new Set((await Promise.all(command.subcommands.map(flagsOf))).flat())];
+  }
+  return typeof command.flags === "function" ? await command.flags() : command.flags ?? [];
+}
+
+/** Returns the examples of a command, or those of all its subcommands. */
+export function examplesOf(command: Command): readonly Example[] {
+  return command.subcommands ? command.subcommands.flatMap(examplesOf) : command.examples ?? [];
+}
+
+/** Returns the path of a command, followed by its arguments or its subcommands. */
+export function usageOf({ path, command }: NamedCommand): string {
+  const rest = command.subcommands
+    ? command.subcommands.map(({ name }) => name).join("|")
+    : command.usage;
+  return rest === undefined ? path : `${path} ${rest}`;
 }

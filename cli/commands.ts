@@ -64,21 +64,3 @@ export const COMMAND_GROUPS: Readonly<Record<string, readonly Command[]>> = {
 
 /** The commands of the program. */
 export const COMMANDS: readonly Command[] = Object.values(COMMAND_GROUPS).flat();
-
-/** Names of commands in other tools, with the name of the command here. */
-export const FOREIGN_NAMES: ReadonlyMap<string, string> = new Map([
-  ["set", "put"],
-  ["delete", "del"],
-  ["remove", "del"],
-  ["rm", "del"],
-  ["keys", "list"],
-  ["ls", "list"],
-  ["scan", "list"],
-  ["incr", "increment"],
-  ["endpoint", "status"],
-  ["user", "token"],
-  ["backup", "snapshot"],
-  ["restore", "snapshot"],
-  ["ping", "health"],
-  ["start", "cluster"],
-]);

@@ -95,7 +95,7 @@ function configOf(sidebar: unknown): unknown {
       nav: [
         { text: "Five minutes", link: "/docs/" },
         { text: "HTTP", link: "/docs/HTTP" },
-        { text: "Command line", link: "/generated/cli" },
+        { text: "Command line", link: "/docs/commands" },
         { text: "TypeScript", link: "/reference/index.html", target: "_self" },
       ],
       sidebar,

@@ -8,34 +8,36 @@ import type { Command, Invocation } from "../command.ts";
 import { connectFor, endpointsOf, transportFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { download } from "../download.ts";
-import { runSubcommand, withArgument } from "../subcommands.ts";
 
 /** Turns the audit on or off, and reads it. */
 export const auditCommand: Command = {
   name: "audit",
   summary: "Record and show who changed what",
-  usage: "enable | disable | log | key KEY",
-  arity: [1, 2],
-  flags: () => [],
   details: [
-    "While the audit is on, every node appends a line of JSON for each change to audit.log in its " +
-    "data directory: time, token, address and key, never a value. log prints these lines, and key " +
-    "the last change of one key.",
+    "While auditing is enabled, every node appends a line of JSON for each change to audit.log in " +
+    "its data directory. The line has the time, token, address and key, but never a value.",
   ],
-  examples: [
-    { line: "raftkv audit enable", meaning: "Record changes from now on" },
-    { line: "raftkv audit log", meaning: "Print the recorded changes" },
-  ],
-  run: (invocation) =>
-    runSubcommand(invocation, {
-      command: "audit",
-      verbs: {
-        enable: () => turn(invocation, true),
-        disable: () => turn(invocation, false),
-        log,
-        key: withArgument("KEY", key),
-      },
-    }),
+  subcommands: [{
+    name: "enable",
+    summary: "Start recording changes",
+    examples: [{ line: "raftkv audit enable", meaning: "Record changes from now on" }],
+    run: (invocation) => turn(invocation, true),
+  }, {
+    name: "disable",
+    summary: "Stop recording changes",
+    run: (invocation) => turn(invocation, false),
+  }, {
+    name: "log",
+    summary: "Print the audit log",
+    examples: [{ line: "raftkv audit log", meaning: "Print the recorded changes" }],
+    run: log,
+  }, {
+    name: "key",
+    summary: "Show who last changed a key",
+    usage: "KEY",
+    arity: [1, 1],
+    run: key,
+  }],
 };
 
 async function turn(invocation: Invocation, audit: boolean): Promise<ExitCode> {

@@ -9,26 +9,34 @@ import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { CommandFailure } from "../failures.ts";
-import { runSubcommand } from "../subcommands.ts";
 
 /** Turns the need for tokens on or off. */
 export const authCommand: Command = {
   name: "auth",
-  summary: "Require tokens, or show whose token you have",
-  usage: "enable | disable | status",
-  arity: [1, 1],
-  flags: () => [],
-  details: [
-    "After enable, every node refuses requests without a valid token. If you have no token yet, " +
-    "it creates the token root, which may do everything, and prints it this once. Give your " +
-    "programs their tokens first (raftkv role, raftkv token), and none of them notices the change.",
-    "disable opens the cluster again, and keeps roles and tokens.",
-  ],
-  examples: [
-    { line: "raftkv auth status", meaning: "Show whether tokens are required, and your own" },
-  ],
-  run: (invocation) =>
-    runSubcommand(invocation, { command: "auth", verbs: { enable, disable, status } }),
+  summary: "Enable, disable or check authentication",
+
+  subcommands: [{
+    name: "enable",
+    summary: "Enable authentication",
+    details: [
+      "Every node then refuses requests without a valid token. If you have no token yet, the " +
+      "command creates the token root, which has all permissions, and prints it once. To avoid " +
+      "an outage, first give your programs their tokens (raftkv role, raftkv token).",
+    ],
+    run: enable,
+  }, {
+    name: "disable",
+    summary: "Disable authentication, but keep roles and tokens",
+    run: disable,
+  }, {
+    name: "status",
+    summary: "Show whether authentication is enabled, and your token",
+    examples: [{
+      line: "raftkv auth status",
+      meaning: "Show whether tokens are required, and your own",
+    }],
+    run: status,
+  }],
 };
 
 async function enable(invocation: Invocation): Promise<ExitCode> {

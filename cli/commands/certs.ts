@@ -15,8 +15,8 @@ export const certsCommand: Command = {
   summary: "Make certificates, a secret and a root token for a cluster",
   usage: "DIR [NAME=HOSTS…]",
   arity: [1, Infinity],
-  flags: () => [
-    { name: "client", value: "NAME", repeatable: true, summary: "also a certificate for a client" },
+  flags: [
+    { name: "client", value: "NAME", summary: "also a certificate for a client" },
     { name: "days", value: "N", summary: "days for which certificates are valid (default 825)" },
     { name: "renew", summary: "replace the certificates of these nodes and clients" },
   ],

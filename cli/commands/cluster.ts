@@ -20,9 +20,7 @@ import { EXIT, type ExitCode } from "../exit_code.ts";
 export const clusterCommand: Command = {
   name: "cluster",
   summary: "Run a cluster of three nodes on this machine",
-  usage: "",
-  arity: [0, 0],
-  flags: () => [
+  flags: [
     { name: "nodes", value: "N", summary: "number of nodes (default 3)" },
     { name: "ports", value: "LIST", summary: "ports to listen on (default 8001,8002,8003)" },
     { name: "data", value: "DIR", summary: "data directory (default ./data)" },

@@ -15,7 +15,6 @@ export const compactCommand: Command = {
   summary: "Delete the history before a revision",
   usage: "REV",
   arity: [1, 1],
-  flags: () => [],
   details: [
     "Revisions before REV can no longer be read or watched. The cluster also compacts by " +
     "itself: it keeps the last hour of history, but not more than 100,000 revisions or 256 MiB.",
@@ -24,8 +23,7 @@ export const compactCommand: Command = {
   run: compact,
 };
 
-async function compact(invocation: Invocation): Promise<ExitCode> {
-  const [text = ""] = invocation.positionals;
+async function compact(invocation: Invocation, text: string): Promise<ExitCode> {
   const revision = parseCount(text, "REV", { min: 1 });
   await using client = connectFor(invocation);
   const answer = await client.compact(revision);

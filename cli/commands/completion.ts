@@ -5,40 +5,48 @@
  */
 
 import type { Command, Invocation } from "../command.ts";
-import { completedCommands, SCRIPTS } from "./completion/scripts.ts";
+import * as scripts from "./completion/scripts.ts";
 import { EXIT } from "../exit_code.ts";
-import { UsageError } from "../failures.ts";
 
 /** Prints the completion script of a shell. */
 export const completionCommand: Command = {
   name: "completion",
   summary: "Print a completion script for a shell",
-  usage: "bash | zsh | fish",
-  arity: [1, 1],
-  flags: () => [],
-  details: [
-    "For bash, add source <(raftkv completion bash) to ~/.bashrc. For zsh, add source <(raftkv " +
-    "completion zsh) to ~/.zshrc, after compinit. For fish, write the script to a file as " +
-    "below.",
-  ],
-  examples: [
-    { line: "raftkv completion bash > raftkv.bash", meaning: "Write the script to a file" },
-    {
+
+  subcommands: [{
+    name: "bash",
+    summary: "Print the script for bash",
+    details: [
+      "Add source <(raftkv completion bash) to ~/.bashrc.",
+    ],
+    examples: [{
+      line: "raftkv completion bash > raftkv.bash",
+      meaning: "Write the script to a file",
+    }],
+    run: (invocation) => print(invocation, "bash"),
+  }, {
+    name: "zsh",
+    summary: "Print the script for zsh",
+    details: [
+      "Add source <(raftkv completion zsh) to ~/.zshrc, after compinit.",
+    ],
+    run: (invocation) => print(invocation, "zsh"),
+  }, {
+    name: "fish",
+    summary: "Print the script for fish",
+    examples: [{
       line: "raftkv completion fish > ~/.config/fish/completions/raftkv.fish",
       meaning: "Enable completion in fish",
-    },
-  ],
-  run: completion,
+    }],
+    run: (invocation) => print(invocation, "fish"),
+  }],
 };
 
-async function completion({ positionals, output, commands }: Invocation): Promise<number> {
-  const [shell = ""] = positionals;
-  const scriptOf = Object.hasOwn(SCRIPTS, shell) ? SCRIPTS[shell] : undefined;
-  if (scriptOf === undefined) {
-    const known = Object.keys(SCRIPTS).join(", ");
-    throw new UsageError(`Unknown shell "${shell}": Expected ${known}`);
-  }
-  const script = scriptOf(await completedCommands(commands));
+async function print(
+  { output, commands }: Invocation,
+  shell: "bash" | "zsh" | "fish",
+): Promise<number> {
+  const script = scripts[shell](await scripts.placesOf(commands));
   await output.result({ json: { shell, script }, text: script.trimEnd() });
   return EXIT.ok;
 }

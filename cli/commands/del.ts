@@ -19,7 +19,7 @@ export const delCommand: Command = {
   summary: "Delete keys",
   usage: "KEY…",
   arity: [1, Infinity],
-  flags: () => [{ name: "prefix", summary: "delete all keys that start with KEY" }],
+  flags: [{ name: "prefix", summary: "delete all keys that start with KEY" }],
   details: [
     "Deletes all keys in one transaction. Exits with code 4 if none of them exists.",
   ],

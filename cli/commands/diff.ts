@@ -18,7 +18,6 @@ export const diffCommand: Command = {
   summary: "Compare two revisions",
   usage: "REV1 REV2 [PREFIX]",
   arity: [2, 3],
-  flags: () => [],
   details: [
     "Prints + for an added key, - for a deleted key, and both for a changed value. Neither " +
     "revision may be compacted. With --json, each key is one line of JSON with its state " +
@@ -31,8 +30,12 @@ export const diffCommand: Command = {
   run: diff,
 };
 
-async function diff(invocation: Invocation): Promise<ExitCode> {
-  const [first = "", second = "", prefix = ""] = invocation.positionals;
+async function diff(
+  invocation: Invocation,
+  first: string,
+  second: string,
+  prefix = "",
+): Promise<ExitCode> {
   const revisions = [
     parseCount(first, "REV1", { min: 1 }),
     parseCount(second, "REV2", { min: 1 }),

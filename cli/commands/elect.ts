@@ -18,7 +18,7 @@ export const electCommand: Command = {
   summary: "Run a program while being the elected leader",
   usage: "NAME [VALUE [-- PROGRAM ARGUMENTS]]",
   arity: [1, Infinity],
-  flags: () => HOLDING_FLAGS,
+  flags: HOLDING_FLAGS,
   details: [
     "With VALUE, waits to be elected, publishes VALUE and runs PROGRAM like raftkv lock, with " +
     "the same variables. With NAME alone, prints the value of the elected leader.",
@@ -30,8 +30,12 @@ export const electCommand: Command = {
   run: elect,
 };
 
-function elect(invocation: Invocation): Promise<number> {
-  const [name = "", value, ...program] = invocation.positionals;
+function elect(
+  invocation: Invocation,
+  name: string,
+  value?: string,
+  ...program: string[]
+): Promise<number> {
   if (value === undefined) return show(invocation, name);
   return runWhileHolding(invocation, {
     claim: (client, options) => client.elect(name, { ...options, value }),

@@ -20,7 +20,7 @@ export const exportCommand: Command = {
   summary: "Write keys and values as NDJSON, or for Deno KV",
   usage: "[PREFIX]",
   arity: [0, 1],
-  flags: () => [STALE_FLAG, {
+  flags: [STALE_FLAG, {
     name: "deno-kv",
     value: "FILE|URL",
     summary: "write a Deno KV database to a new file or a server",

@@ -17,7 +17,7 @@ export const getCommand: Command = {
   summary: "Read a key",
   usage: "KEY",
   arity: [1, 1],
-  flags: () => [
+  flags: [
     { name: "raw", summary: "print only the value, unchanged" },
     AT_FLAG,
     STALE_FLAG,

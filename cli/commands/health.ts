@@ -17,9 +17,6 @@ import type { Style } from "../terminal/style.ts";
 export const healthCommand: Command = {
   name: "health",
   summary: "Check whether each node can serve requests",
-  usage: "",
-  arity: [0, 0],
-  flags: () => [],
   details: [
     "Exits with code 1 unless all nodes respond, can serve requests and belong to the same " +
     "cluster.",

@@ -26,7 +26,7 @@ export const importCommand: Command = {
   summary: "Import keys and values from a file, or from Deno KV",
   usage: "FILE|URL|-",
   arity: [1, 1],
-  flags: () => [
+  flags: [
     { name: "format", value: "NAME", summary: "format of the file, if it is not clear" },
     { name: "dry-run", summary: "read the whole file and show its first keys, but store nothing" },
     { name: "skip", value: "N", summary: "skip the first N keys" },

@@ -17,7 +17,7 @@ export const incrementCommand: Command = {
   summary: "Add to a counter",
   usage: "KEY",
   arity: [1, 1],
-  flags: () => [
+  flags: [
     { name: "by", value: "N", summary: "number to add (default 1); --by -1 subtracts 1" },
     { name: "min", value: "N", summary: "fail if the result would be below N" },
     { name: "max", value: "N", summary: "fail if the result would be above N" },
@@ -33,8 +33,7 @@ export const incrementCommand: Command = {
   run: increment,
 };
 
-async function increment(invocation: Invocation): Promise<ExitCode> {
-  const [key = ""] = invocation.positionals;
+async function increment(invocation: Invocation, key: string): Promise<ExitCode> {
   const bounds: IncrementBounds = {
     ...boundIn(invocation, "by", "delta"),
     ...boundIn(invocation, "min", "min"),

@@ -10,36 +10,51 @@ import { EXIT, type ExitCode } from "../exit_code.ts";
 import { CommandFailure, UsageError } from "../failures.ts";
 import { printable } from "../terminal/printable.ts";
 import { anyAborted, stopSignal } from "../stop_signal.ts";
-import { runSubcommand } from "../subcommands.ts";
 import { parseSeconds } from "../parse/units.ts";
 
 /** Grants, renews, revokes and shows leases. */
 export const leaseCommand: Command = {
   name: "lease",
   summary: "Grant, renew, revoke and show leases",
-  usage: "grant TIME | keep-alive ID | revoke ID | show ID | list",
-  arity: [1, 2],
-  flags: () => [
-    {
-      name: "once",
-      verbs: ["keep-alive"],
-      summary: "renew once and exit, instead of renewing until Ctrl-C",
-    },
-  ],
   details: [
     "A key that is attached to a lease (put KEY VALUE --lease ID) is deleted when the lease " +
     "expires or is revoked.",
   ],
-  examples: [
-    { line: "raftkv lease grant 30", meaning: "Grant a lease of 30 seconds and print its id" },
-    { line: "raftkv lease keep-alive 12", meaning: "Renew the lease until Ctrl-C" },
-    { line: "raftkv lease show 12", meaning: "Show the remaining time of the lease and its keys" },
-  ],
-  run: (invocation) =>
-    runSubcommand(invocation, {
-      command: "lease",
-      verbs: { grant, "keep-alive": keepAlive, revoke, show, list },
-    }),
+  subcommands: [{
+    name: "grant",
+    summary: "Create a lease and print its id",
+    usage: "TIME",
+    arity: [1, 1],
+    examples: [{
+      line: "raftkv lease grant 30",
+      meaning: "Grant a lease of 30 seconds and print its id",
+    }],
+    run: grant,
+  }, {
+    name: "keep-alive",
+    summary: "Keep renewing a lease",
+    usage: "ID",
+    arity: [1, 1],
+    flags: [{ name: "once", summary: "renew once and exit, instead of renewing until Ctrl-C" }],
+    examples: [{ line: "raftkv lease keep-alive 12", meaning: "Renew the lease until Ctrl-C" }],
+    run: keepAlive,
+  }, {
+    name: "revoke",
+    summary: "End a lease and delete its keys",
+    usage: "ID",
+    arity: [1, 1],
+    run: revoke,
+  }, {
+    name: "show",
+    summary: "Show the remaining time and the keys of a lease",
+    usage: "ID",
+    arity: [1, 1],
+    examples: [{
+      line: "raftkv lease show 12",
+      meaning: "Show the remaining time of the lease and its keys",
+    }],
+    run: show,
+  }, { name: "list", summary: "List the ids of all leases", run: list }],
 };
 
 async function grant(invocation: Invocation, text: string): Promise<ExitCode> {

@@ -19,7 +19,7 @@ export const listCommand: Command = {
   summary: "List keys and values",
   usage: "[PREFIX]",
   arity: [0, 1],
-  flags: () => [
+  flags: [
     { name: "limit", value: "N", summary: "list at most N keys (default: all)" },
     AT_FLAG,
     STALE_FLAG,

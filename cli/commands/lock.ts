@@ -14,7 +14,7 @@ export const lockCommand: Command = {
   summary: "Run a program while holding a lock",
   usage: "NAME [-- PROGRAM ARGUMENTS]",
   arity: [1, Infinity],
-  flags: () => HOLDING_FLAGS,
+  flags: HOLDING_FLAGS,
   details: [
     "Waits for the lock, runs PROGRAM and releases the lock. The exit code is that of PROGRAM. " +
     "Without PROGRAM, the lock is held until Ctrl-C.",
@@ -40,8 +40,7 @@ export const lockCommand: Command = {
   run: lock,
 };
 
-function lock(invocation: Invocation): Promise<number> {
-  const [name = "", ...program] = invocation.positionals;
+function lock(invocation: Invocation, name: string, ...program: string[]): Promise<number> {
   return runWhileHolding(invocation, {
     claim: (client, options) => client.lock(name, options),
     program,

@@ -4,59 +4,90 @@
  * @module
  */
 
-import type { Command } from "../command.ts";
-import { runSubcommand } from "../subcommands.ts";
+import type { Command, Flag } from "../command.ts";
+import { add, list, move, promote, remove, replace } from "./member/subcommands.ts";
+
+const WAIT: Flag = {
+  name: "wait",
+  summary: "wait until the member is a voter, or until --timeout",
+};
+const EXPECTED_INDEX: Flag = {
+  name: "expected-index",
+  value: "N",
+  summary: "fail if the members have changed since member list showed this index",
+};
 
 /** Lists, adds, removes, promotes, replaces and moves members. */
 export const memberCommand: Command = {
   name: "member",
   summary: "List and change the members of the cluster",
-  usage: "list|add|remove|promote|replace|move [ID] [URL]",
-  arity: [1, 3],
-  flags: () => [
-    {
-      name: "learner",
-      verbs: ["add"],
-      summary: "keep the new member a learner, without a vote",
-    },
-    {
-      name: "wait",
-      verbs: ["add", "replace", "promote"],
-      summary: "wait until the member is a voter, or until --timeout",
-    },
-    {
-      name: "expected-index",
-      value: "N",
-      verbs: ["add", "remove", "promote", "replace", "move"],
-      summary: "fail if the members have changed since list showed this index",
-    },
-  ],
   details: [
-    "add URL adds a node, remove ID removes a member, promote ID makes a learner a voter, " +
-    "replace ID URL puts a new node in the place of a member, and move ID URL changes the URL " +
-    "of a member.",
-    "Start a new node at its URL with raftkv serve --join, which also adds it if it is no " +
-    "member yet. It starts as a learner and becomes a voter when it has caught up. With " +
-    "replace, the old member is removed at that moment. URL may be that of the old member if " +
-    "its machine lost the disk.",
-    "remove works for every member, including the leader; the node then exits with code 8. A " +
-    "change is refused if too few of the remaining voters respond.",
+    "A change is refused if too few of the remaining voters respond.",
   ],
-  examples: [
-    { line: "raftkv member list", meaning: "Show the members and their roles" },
-    {
+  subcommands: [{
+    name: "list",
+    summary: "List the members",
+    examples: [{ line: "raftkv member list", meaning: "Show the members and their roles" }],
+    run: list,
+  }, {
+    name: "add",
+    summary: "Add a node",
+    usage: "URL",
+    arity: [1, 1],
+    flags: [
+      { name: "learner", summary: "keep the new member a learner, without a vote" },
+      WAIT,
+      EXPECTED_INDEX,
+    ],
+    details: [
+      "Start the new node at URL with raftkv serve --join, which also adds it if it is not a " +
+      "member yet. It starts as a learner and becomes a voter when it has caught up.",
+    ],
+    examples: [{
       line: "raftkv member add http://10.0.0.4:8001 --wait",
       meaning: "Add a fourth node and wait until it votes",
-    },
-    {
+    }],
+    run: add,
+  }, {
+    name: "remove",
+    summary: "Remove a member",
+    usage: "ID",
+    arity: [1, 1],
+    flags: [EXPECTED_INDEX],
+    details: [
+      "Any member can be removed, including the leader. Its node exits with code 8.",
+    ],
+    examples: [{ line: "raftkv member remove n3", meaning: "Remove a member" }],
+    run: remove,
+  }, {
+    name: "promote",
+    summary: "Make a learner a voter",
+    usage: "ID",
+    arity: [1, 1],
+    flags: [WAIT, EXPECTED_INDEX],
+    run: promote,
+  }, {
+    name: "replace",
+    summary: "Replace a member with a new node",
+    usage: "ID URL",
+    arity: [2, 2],
+    flags: [WAIT, EXPECTED_INDEX],
+    details: [
+      "Start the new node at URL with raftkv serve --join. When it has caught up, it becomes a " +
+      "voter and the old member is removed. URL may be that of the old member if its machine " +
+      "lost the disk.",
+    ],
+    examples: [{
       line: "raftkv member replace n2 http://10.0.0.5:8001",
       meaning: "Replace n2 with a new node",
-    },
-    { line: "raftkv member remove n3", meaning: "Remove a member" },
-  ],
-  run: async (invocation) =>
-    await runSubcommand(invocation, {
-      command: "member",
-      verbs: { ...await import("./member/subcommands.ts") },
-    }),
+    }],
+    run: replace,
+  }, {
+    name: "move",
+    summary: "Change the URL of a member",
+    usage: "ID URL",
+    arity: [2, 2],
+    flags: [EXPECTED_INDEX],
+    run: move,
+  }],
 };

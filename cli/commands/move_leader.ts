@@ -14,7 +14,6 @@ export const moveLeaderCommand: Command = {
   summary: "Move the leadership to another voter",
   usage: "[ID]",
   arity: [0, 1],
-  flags: () => [],
   details: [
     "Without ID, the voter with the most of the log becomes the leader. Writes wait during the " +
     "change, usually a few milliseconds, and none is lost. If the member does not become " +
@@ -27,8 +26,7 @@ export const moveLeaderCommand: Command = {
   run: moveLeader,
 };
 
-async function moveLeader(invocation: Invocation): Promise<ExitCode> {
-  const [id] = invocation.positionals;
+async function moveLeader(invocation: Invocation, id?: string): Promise<ExitCode> {
   await using client = connectFor(invocation);
   const leader = await client.moveLeader(id);
   const text = `${leader.id} leads in term ${leader.term}`;

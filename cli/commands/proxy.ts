@@ -12,9 +12,7 @@ const LISTEN_DEFAULT = "127.0.0.1:8000";
 export const proxyCommand: Command = {
   name: "proxy",
   summary: "Forward Deno.openKv(url) to a cluster, with failover",
-  usage: "",
-  arity: [0, 0],
-  flags: () => [
+  flags: [
     { name: "listen", value: "ADDRESS", summary: `address and port (default ${LISTEN_DEFAULT})` },
   ],
   details: [

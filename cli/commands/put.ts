@@ -20,7 +20,7 @@ export const putCommand: Command = {
   summary: "Set a key",
   usage: "KEY VALUE",
   arity: [1, 2],
-  flags: () => [
+  flags: [
     { name: "value-json", summary: "VALUE is JSON, not text" },
     { name: "file", value: "FILE", summary: "store the content of FILE instead of VALUE" },
     {
@@ -56,8 +56,7 @@ export const putCommand: Command = {
   run: put,
 };
 
-async function put(invocation: Invocation): Promise<ExitCode> {
-  const [key = ""] = invocation.positionals;
+async function put(invocation: Invocation, key: string): Promise<ExitCode> {
   const value = await valueOf(invocation);
   await using client = connectFor(invocation);
   const answer = await client.put(key, value, optionsOf(invocation));

@@ -12,8 +12,7 @@ export const recoverCommand: Command = {
   name: "recover",
   summary: "Start a new cluster from one member when the majority is lost",
   usage: "--force-new-cluster",
-  arity: [0, 0],
-  flags: () => [
+  flags: [
     { name: "force-new-cluster", summary: "required: start a new cluster" },
     { name: "data", value: "DIR", summary: "data directory of the member; its node must not run" },
     { name: "id", value: "ID", summary: "id of the member" },

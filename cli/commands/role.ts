@@ -10,40 +10,44 @@ import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
 import { printable } from "../terminal/printable.ts";
-import { runSubcommand, withArgument } from "../subcommands.ts";
 import { textTable } from "../terminal/table.ts";
-
-const OF_PUT = { value: "PREFIX", repeatable: true, verbs: ["put"] } as const;
 
 /** Creates, deletes and lists roles. */
 export const roleCommand: Command = {
   name: "role",
-  summary: "Say which keys tokens may read and write",
-  usage: "put NAME | del NAME | list",
-  arity: [1, 2],
-  flags: () => [
-    { ...OF_PUT, name: "read", summary: "may read the keys with this prefix" },
-    { ...OF_PUT, name: "write", summary: "may write them" },
-    { ...OF_PUT, name: "readwrite", summary: "may do both" },
-    { ...OF_PUT, name: "right", value: "RIGHT", summary: `one of ${RIGHTS.join(", ")}` },
-  ],
+  summary: "Define which keys tokens may read and write",
   details: [
-    "put replaces the whole role; each flag may be repeated. The prefix '*' stands for all keys. " +
-    "The role root may do everything.",
-    "A lock NAME needs --readwrite raftkv/locks/NAME/, and an election raftkv/elections/NAME/.",
+    "The built-in role root has all permissions.",
   ],
-  examples: [
+  subcommands: [
     {
-      line: "raftkv role put shop --readwrite shop/ --read config/",
-      meaning: "Define the role of a program",
+      name: "put",
+      summary: "Create or replace a role",
+      usage: "NAME",
+      arity: [1, 1],
+      flags: [
+        { name: "read", value: "PREFIX", summary: "allow reading keys with this prefix" },
+        { name: "write", value: "PREFIX", summary: "allow writing keys with this prefix" },
+        { name: "readwrite", value: "PREFIX", summary: "allow both" },
+        { name: "right", value: "RIGHT", summary: `one of ${RIGHTS.join(", ")}` },
+      ],
+      details: [
+        "Each flag may be repeated. The prefix '*' matches all keys.",
+        "A lock NAME needs --readwrite raftkv/locks/NAME/, and an election " +
+        "raftkv/elections/NAME/.",
+      ],
+      examples: [{
+        line: "raftkv role put shop --readwrite shop/ --read config/",
+        meaning: "Define the role of a program",
+      }, {
+        line: "raftkv role put backup --right snapshots",
+        meaning: "Define a role for backups",
+      }],
+      run: put,
     },
-    { line: "raftkv role put backup --right snapshots", meaning: "Define a role for backups" },
+    { name: "del", summary: "Delete a role", usage: "NAME", arity: [1, 1], run: del },
+    { name: "list", summary: "List the roles and their permissions", run: list },
   ],
-  run: (invocation) =>
-    runSubcommand(invocation, {
-      command: "role",
-      verbs: { put: withArgument("NAME", put), del: withArgument("NAME", del), list },
-    }),
 };
 
 async function put(invocation: Invocation, name: string): Promise<ExitCode> {

@@ -17,8 +17,6 @@ import { decodeText } from "../parse/text_encoding.ts";
 export const serveCommand: Command = {
   name: "serve",
   summary: "Run one node, alone or as a member of a cluster",
-  usage: "",
-  arity: [0, 0],
   flags: serveFlags,
   details: [
     "Without --cluster and --join, a new node is a store of its own. A node that was started " +

@@ -21,9 +21,6 @@ import { type Column, tableLines } from "../terminal/table.ts";
 export const statusCommand: Command = {
   name: "status",
   summary: "Show role, term and log of every node",
-  usage: "",
-  arity: [0, 0],
-  flags: () => [],
   details: [
     "Prints what the first responding node knows. Use --node to ask a certain one. --json " +
     "prints more fields.",

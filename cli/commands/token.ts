@@ -8,7 +8,6 @@ import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
-import { runSubcommand, withArgument } from "../subcommands.ts";
 import { textTable } from "../terminal/table.ts";
 import { secondsIn } from "../parse/units.ts";
 
@@ -16,39 +15,37 @@ import { secondsIn } from "../parse/units.ts";
 export const tokenCommand: Command = {
   name: "token",
   summary: "Create, revoke and list tokens",
-  usage: "create NAME | revoke NAME | list",
-  arity: [1, 2],
-  flags: () => [
-    {
-      name: "role",
-      value: "ROLE",
-      repeatable: true,
-      verbs: ["create"],
-      summary: "a role of the token; may be repeated",
-    },
-    {
-      name: "ttl",
-      value: "TIME",
-      verbs: ["create"],
-      summary: "time until it expires, such as 8h or 90d (default: never)",
-    },
-  ],
   details: [
-    "create prints the token once; the cluster keeps only its hash. Commands take it from " +
-    "RAFTKV_TOKEN or --token-file. Tokens are required after raftkv auth enable.",
+    "Tokens are required after raftkv auth enable. Commands read the token from RAFTKV_TOKEN or " +
+    "--token-file.",
   ],
-  examples: [
+  subcommands: [
     {
-      line: "raftkv token create ada --role root --ttl 8h",
-      meaning: "Create a token with all rights for a day's work",
+      name: "create",
+      summary: "Create a token",
+      usage: "NAME",
+      arity: [1, 1],
+      flags: [
+        { name: "role", value: "ROLE", summary: "a role of the token; may be repeated" },
+        { name: "ttl", value: "TIME", summary: "lifetime, such as 8h or 90d (default: unlimited)" },
+      ],
+      details: [
+        "The token is printed only once; the cluster stores only its hash.",
+      ],
+      examples: [{
+        line: "raftkv token create ada --role root --ttl 8h",
+        meaning: "Create a token with all rights for a day's work",
+      }],
+      run: create,
     },
-    { line: "raftkv token list", meaning: "Show the names and roles of all tokens" },
+    { name: "revoke", summary: "Revoke a token", usage: "NAME", arity: [1, 1], run: revoke },
+    {
+      name: "list",
+      summary: "List the tokens",
+      examples: [{ line: "raftkv token list", meaning: "Show the names and roles of all tokens" }],
+      run: list,
+    },
   ],
-  run: (invocation) =>
-    runSubcommand(invocation, {
-      command: "token",
-      verbs: { create: withArgument("NAME", create), revoke: withArgument("NAME", revoke), list },
-    }),
 };
 
 async function create(invocation: Invocation, name: string): Promise<ExitCode> {

@@ -22,7 +22,6 @@ export const txnCommand: Command = {
   summary: "Run a transaction",
   usage: "FILE",
   arity: [1, 1],
-  flags: () => [],
   details: [
     'FILE contains JSON: {"compare": […], "success": […], "failure": […]}. Each part may be ' +
     "left out. The file - is standard input.",
@@ -44,8 +43,7 @@ export const txnCommand: Command = {
   run: txn,
 };
 
-async function txn(invocation: Invocation): Promise<ExitCode> {
-  const [path = ""] = invocation.positionals;
+async function txn(invocation: Invocation, path: string): Promise<ExitCode> {
   const fields = await readJsonFile(invocation, path);
   const unknown = [...fields.keys()].find((name) => !BRANCHES.has(name));
   if (unknown !== undefined) {

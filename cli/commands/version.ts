@@ -12,9 +12,6 @@ import meta from "../deno.json" with { type: "json" };
 export const versionCommand: Command = {
   name: "version",
   summary: "Show the version",
-  usage: "",
-  arity: [0, 0],
-  flags: () => [],
   details: [
     "raftkv --version and raftkv -V do the same.",
   ],

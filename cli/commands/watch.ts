@@ -25,7 +25,7 @@ export const watchCommand: Command = {
   summary: "Print changes as they happen",
   usage: "[PREFIX]",
   arity: [0, 1],
-  flags: () => [
+  flags: [
     { name: "key", value: "KEY", summary: "watch only this key" },
     { name: "from", value: "REV", summary: "start with this revision (default: the next one)" },
     { name: "initial", summary: "print the current keys first" },

@@ -5,27 +5,34 @@
  */
 
 import { parseArgs } from "@std/cli/parse-args";
-import type { Command, Flag, FlagValues } from "../command.ts";
+import {
+  type Command,
+  type Flag,
+  flagsOf,
+  type FlagValues,
+  type LeafCommand,
+  type NamedCommand,
+  usageOf,
+} from "../command.ts";
 import { UsageError } from "../failures.ts";
-import { closestString } from "./closest_string.ts";
+import { closestCommand, closestString } from "./closest_string.ts";
 
 /** Flags that every command understands. */
 export const COMMON_FLAGS: readonly Flag[] = [
   {
     name: "endpoints",
     value: "URLS",
-    repeatable: true,
     summary: "URLs of nodes, separated by commas (default: RAFTKV_ENDPOINTS, then localhost, " +
       "ports 8001 to 8003)",
   },
-  { name: "node", value: "URL", repeatable: true, summary: "URL of a single node" },
+  { name: "node", value: "URL", summary: "URL of a single node" },
   { name: "timeout", value: "TIME", summary: "time limit, such as 500ms or 2m (default 5s)" },
   {
     name: "token-file",
     value: "FILE",
     summary: "file with the token (default: RAFTKV_TOKEN, RAFTKV_TOKEN_FILE)",
   },
-  { name: "cacert", value: "FILE", summary: "authority of https nodes (default: RAFTKV_CACERT)" },
+  { name: "cacert", value: "FILE", summary: "CA certificate for https (default: RAFTKV_CACERT)" },
   {
     name: "client-cert",
     value: "FILE",
@@ -44,6 +51,12 @@ export interface SplitLine {
   readonly rest: readonly string[];
 }
 
+/** The command that a line names. */
+export interface FoundCommand extends NamedCommand {
+  /** Present if it is a subcommand. */
+  readonly parent?: Command;
+}
+
 /** The arguments and flags of a command. */
 export interface ParsedLine {
   readonly positionals: readonly string[];
@@ -54,14 +67,14 @@ export interface ParsedLine {
 const VERSION_FLAGS: readonly string[] = ["--version", "-V", "-v"];
 
 /**
- * Finds the name of the command. Only flags that every command has may stand before it.
+ * Finds the name of the command. Only flags that every command has may come before it.
  *
  * @throws {UsageError} for any other flag before the name
  */
 export function splitLine(args: readonly string[]): SplitLine {
   const end = args.indexOf("--");
   const head = end < 0 ? args : args.slice(0, end);
-  const { before: words, unknown } = parse(head, { flags: COMMON_FLAGS, stopEarly: true });
+  const { words, unknown } = parse(head, { flags: COMMON_FLAGS, stopEarly: true });
   if (unknown !== undefined && VERSION_FLAGS.includes(unknown)) {
     return { name: "version", rest: args.toSpliced(args.indexOf(unknown), 1) };
   }
@@ -72,29 +85,77 @@ export function splitLine(args: readonly string[]): SplitLine {
 }
 
 /**
- * Parses the words beside the name of the command.
+ * Finds the command or subcommand that a line names. Flags may come before a subcommand's name.
  *
- * @throws {UsageError} for an unknown flag, a flag without its value or of another subcommand, or a
- *   wrong number of arguments
+ * @throws {UsageError} if there is no such command
  */
-export function parseLine(
-  command: Command,
-  { args, flags }: { readonly args: readonly string[]; readonly flags: readonly Flag[] },
-): ParsedLine {
-  const known = [...COMMON_FLAGS, ...flags];
-  const { values, before, behind, unknown } = parse(args, { flags: known, stopEarly: false });
-  if (unknown !== undefined) throw unknownFlag(unknown, known);
+export async function findCommand(
+  commands: readonly Command[],
+  { name, rest }: SplitLine & { readonly name: string },
+): Promise<FoundCommand> {
+  const command = commandNamed(commands, name);
+  if (command.subcommands === undefined) return { path: name, command };
+  const flags = [...COMMON_FLAGS, ...await flagsOf(command)];
+  const [word] = parse(rest, { flags, stopEarly: false }).words;
+  if (word === undefined) return { path: name, command };
+  const path = `${name} ${word}`;
+  return { path, command: commandNamed(command.subcommands, word, path), parent: command };
+}
+
+function commandNamed(commands: readonly Command[], name: string, path = name): Command {
+  const command = commands.find((each) => each.name === name);
+  if (command !== undefined) return command;
+  const names = commands.map((each) => each.name);
+  const near = closestCommand(name, names);
+  const choices = path === name ? "" : `: Expected ${names.join(", ")}`;
+  throw new UsageError(`Unknown command "${path}"${near ? `; did you mean ${near}?` : choices}`);
+}
+
+/**
+ * Parses the flags and arguments of a command.
+ *
+ * @param args The `rest` of the line.
+ * @throws {UsageError} for an unknown flag, or a flag without its value
+ */
+export async function parseLine(
+  { path, command, parent }: FoundCommand,
+  args: readonly string[],
+): Promise<ParsedLine> {
+  const known = [...COMMON_FLAGS, ...await flagsOf(command)];
+  const { values, words, unknown } = parse(args, { flags: known, stopEarly: false });
+  if (unknown !== undefined) {
+    const [flag] = unknown.split("=");
+    const isOfSibling = parent && (await flagsOf(parent)).some(({ name }) => flag === `--${name}`);
+    throw isOfSibling
+      ? new UsageError(`Flag ${flag} does not apply to ${path}`)
+      : unknownFlag(unknown, known);
+  }
   for (const { name, value } of known) {
     if (value !== undefined && values.all(name).includes("")) {
       throw new UsageError(`Flag --${name} needs a value: ${value}`);
     }
   }
-  const positionals = [...before, ...behind];
-  if (!values.has("help")) {
-    checkArity(command, positionals);
-    checkSubcommand(command, positionals[0] ?? "", flags.filter(isGiven(values)));
+  return { positionals: parent === undefined ? words : words.slice(1), flags: values };
+}
+
+/**
+ * Checks the number of arguments, and returns the command to run.
+ *
+ * @throws {UsageError} if there are too few or too many, or the subcommand is missing
+ */
+export function checkArity(found: FoundCommand, positionals: readonly string[]): LeafCommand {
+  const { command, parent } = found;
+  const tooFew = () => new UsageError(`Too few arguments: raftkv ${usageOf(found)}`);
+  if (command.subcommands !== undefined) throw tooFew();
+  const [min, max] = command.arity ?? [0, 0];
+  // Subcommands take names, ids and paths: an empty one comes from an unset shell variable.
+  if (positionals.length < min || (parent && positionals.slice(0, min).includes(""))) {
+    throw tooFew();
   }
-  return { positionals, flags: values };
+  const extra = positionals[max];
+  if (extra === undefined) return command;
+  const hint = max === 0 ? "" : "; put arguments with spaces in quotes";
+  throw new UsageError(`Unexpected argument "${extra}"${hint}`);
 }
 
 /** Whether the line has `--help` or `-h`, even if it is wrong otherwise. */
@@ -106,10 +167,8 @@ export function asksForHelp(args: readonly string[]): boolean {
 
 interface Parsed {
   readonly values: FlagValues;
-  /** Arguments before `--`; with `stopEarly`, all words from the first argument on. */
-  readonly before: readonly string[];
-  /** All words after `--`. */
-  readonly behind: readonly string[];
+  /** The arguments; with `stopEarly`, all words from the first argument on. */
+  readonly words: readonly string[];
   /** The first unknown flag. */
   readonly unknown: string | undefined;
 }
@@ -138,8 +197,7 @@ function parse(
   );
   return {
     values: flagValues(parsed),
-    before: parsed._.map(unmasked),
-    behind: parsed["--"].map(unmasked),
+    words: [...parsed._, ...parsed["--"]].map(unmasked),
     unknown,
   };
 }
@@ -182,29 +240,4 @@ function unknownFlag(flag: string, known: readonly Flag[]): UsageError {
   const near = closestString(name, known.map((each) => each.name));
   const question = near === undefined ? "" : `; did you mean --${near}?`;
   return new UsageError(`Unknown flag "--${name}"${question}`);
-}
-
-function checkArity(command: Command, positionals: readonly string[]): void {
-  const [least, most] = command.arity;
-  if (positionals.length < least) {
-    throw new UsageError(`Too few arguments: raftkv ${command.name} ${command.usage}`);
-  }
-  const extra = positionals[most];
-  if (extra !== undefined) {
-    throw new UsageError(`Unexpected argument "${extra}"; put arguments with spaces in quotes`);
-  }
-}
-
-function isGiven(values: FlagValues): (flag: Flag) => boolean {
-  return ({ name }) => values.has(name) || values.get(name) !== undefined;
-}
-
-/** Refuses flags that the subcommand would ignore: the user may rely on their effect. */
-function checkSubcommand({ name: command }: Command, word: string, given: readonly Flag[]): void {
-  for (const { name, verbs } of given) {
-    if (verbs === undefined || verbs.includes(word)) continue;
-    throw new UsageError(
-      `Flag --${name} is for ${command} ${verbs.join(" or ")}, not for "${word}"`,
-    );
-  }
 }

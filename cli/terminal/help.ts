@@ -5,7 +5,14 @@
  */
 
 import { COMMON_FLAGS } from "../parse/arguments.ts";
-import { type Command, type Flag, summaryOf } from "../command.ts";
+import {
+  type Command,
+  examplesOf,
+  type Flag,
+  flagsOf,
+  type NamedCommand,
+  usageOf,
+} from "../command.ts";
 import { COMMAND_GROUPS } from "../commands.ts";
 import type { Sink } from "../context.ts";
 
@@ -15,28 +22,16 @@ export function helpWidthOf({ isTerminal, columns }: Sink): number {
 }
 
 /** Returns the text of `raftkv --help`. */
-export function describeProgram(
-  commands: readonly Command[],
-  width: number = COLUMNS,
-): string {
+export function describeProgram(width: number = COLUMNS): string {
   return [
     ...wrapped("RaftKV: a strongly consistent, replicated key-value store", width),
     "",
     ...wrapped("Usage: raftkv COMMAND [ARGUMENTS] [FLAGS]", width),
     "",
-    ...Object.entries(COMMAND_GROUPS).flatMap(([title, group]) => [
-      `${title}:`,
-      ...columns(
-        commands.filter((each) => group.includes(each)).map((
-          { name, usage, summary },
-        ) => [`${name} ${usage}`.trim(), summary]),
-        width,
-      ),
-      "",
-    ]),
-    "Flags of every command:",
-    ...flagLines(COMMON_FLAGS, width),
-    "",
+    ...Object.entries(COMMAND_GROUPS).flatMap(([title, commands]) =>
+      section(title, commandLines(commands, width))
+    ),
+    ...section("Global flags", flagLines(COMMON_FLAGS, width)),
     "Exit codes:",
     ...columns(EXIT_CODES.map((meaning, code) => [`${code}`, meaning]), width),
     "",
@@ -56,36 +51,49 @@ const EXIT_CODES: readonly string[] = [
   "the node was removed from the cluster, or lost its volume",
 ];
 
-/** Returns the text of `raftkv COMMAND --help`. */
-export async function describeCommand(command: Command, width: number = COLUMNS): Promise<string> {
-  const flags = await command.flags();
-  const own = flags.length === 0 ? [] : ["Flags:", ...flagLines(flags, width), ""];
-  const examples = command.examples.map(({ line, meaning }): [string, string] => [line, meaning]);
+/**
+ * Returns the text of `raftkv COMMAND --help`.
+ *
+ * @param options `isBrief`: whether to omit what the help of the program or of a subcommand says.
+ */
+export async function describeCommand(
+  { path, command }: NamedCommand,
+  { width = COLUMNS, isBrief = false } = {},
+): Promise<string> {
+  const { summary, details = [], subcommands } = command;
+  const usage = subcommands ? `${path} COMMAND [ARGUMENTS]` : usageOf({ path, command });
+  const paragraph = (text: string) => [...wrapped(text, width), ""];
+  const examples = examplesOf(command).flatMap(({ line, meaning }) => [
+    ...wrapped(meaning, width - 4).map((part) => `  # ${part}`),
+    `  ${line}`,
+  ]);
   return [
-    ...wrapped(command.summary, width),
-    "",
-    ...wrapped(
-      `Usage: ${["raftkv", command.name, command.usage].join(" ").trimEnd()} [FLAGS]`,
-      width,
-    ),
-    "",
-    ...command.details.flatMap((paragraph) => [...wrapped(paragraph, width), ""]),
-    ...own,
-    "Flags of every command:",
-    ...flagLines(COMMON_FLAGS, width),
-    "",
-    examples.length === 1 ? "Example:" : "Examples:",
-    ...examples.flatMap((
-      [line, meaning],
-    ) => [...wrapped(meaning, width - 4).map((part) => `  # ${part}`), `  ${line}`]),
-  ].join("\n");
+    ...[summary, `Usage: raftkv ${usage} [FLAGS]`, ...details].flatMap(paragraph),
+    ...subcommands
+      ? section("Commands", commandLines(subcommands, width))
+      : section("Flags", flagLines(await flagsOf(command), width)),
+    ...isBrief ? [] : section("Global flags", flagLines(COMMON_FLAGS, width)),
+    ...isBrief && subcommands ? [] : section("Examples", examples),
+    ...!isBrief && subcommands ? paragraph(`Run raftkv ${path} COMMAND --help for details.`) : [],
+  ].join("\n").trimEnd();
+}
+
+function section(title: string, lines: readonly string[]): readonly string[] {
+  return lines.length === 0 ? [] : [`${title}:`, ...lines, ""];
+}
+
+function commandLines(commands: readonly Command[], width: number): readonly string[] {
+  return columns(
+    commands.map((command) => [usageOf({ path: command.name, command }), command.summary]),
+    width,
+  );
 }
 
 function flagLines(flags: readonly Flag[], width: number): readonly string[] {
   return columns(
     flags.map((flag) => [
       flag.value === undefined ? `--${flag.name}` : `--${flag.name} ${flag.value}`,
-      summaryOf(flag),
+      flag.summary,
     ]),
     width,
   );
@@ -94,7 +102,7 @@ function flagLines(flags: readonly Flag[], width: number): readonly string[] {
 function columns(rows: readonly (readonly [string, string])[], width: number): readonly string[] {
   const leftWidth = Math.min(
     Math.floor(width * LEFT_SHARE),
-    Math.max(...rows.map(([left]) => left.length)),
+    Math.max(0, ...rows.map(([left]) => left.length)),
   );
   const indent = " ".repeat(leftWidth + 4);
   return rows.flatMap(([left, right]) => {

@@ -16,6 +16,7 @@ const ASKED: Readonly<Record<string, (script: string, line: string) => readonly 
     `${script}
     COMP_WORDS=(${line.endsWith(" ") ? `${line}""` : line})
     COMP_CWORD=$(( \${#COMP_WORDS[@]} - 1 ))
+    COMP_LINE='${line}' COMP_POINT=${line.length}
     _raftkv; printf '%s\\n' "\${COMPREPLY[@]}"`,
   ],
   fish: (script, line) => ["-c", `${script}\ncomplete -C '${line}'`],
@@ -28,7 +29,7 @@ async function lacking(shell: string): Promise<string> {
 for (const [shell, asked] of Object.entries(ASKED)) {
   const lacks = await lacking(shell);
   Deno.test({
-    name: `${shell} completes commands, second words and flags${lacks}`,
+    name: `${shell} completes commands, subcommands and flags${lacks}`,
     ignore: lacks !== "",
     async fn() {
       const { stdout: script } = await raftkv(["completion", shell]);
@@ -46,6 +47,14 @@ for (const [shell, asked] of Object.entries(ASKED)) {
       assert((await complete("raftkv lease ")).includes("keep-alive"));
       assert((await complete("raftkv put --t")).includes("--ttl"));
       assert(!(await complete("raftkv get --t")).includes("--ttl"));
+      assert((await complete("raftkv --node http://localhost:1 sta")).includes("status"));
+      assert((await complete("raftkv member --wait add --l")).includes("--learner"));
+      assert((await complete("raftkv token --role list cr")).includes("create"));
+      assert(!(await complete("raftkv member list --l")).includes("--learner"));
+      assert(!(await complete("raftkv member remove ")).includes("add"));
+      assert(!(await complete("raftkv role put --t")).includes("--ttl"));
+      assert(!(await complete("raftkv --timeout ")).includes("status"));
+      assert(!(await complete("raftkv lock a -- ls --t")).includes("--ttl"));
     },
   });
 }
@@ -80,7 +89,7 @@ const EDITOR_MS_MAX = 20_000;
 
 const lacksZsh = await lacking("zsh");
 Deno.test({
-  name: `zsh completes commands, second words and flags${lacksZsh}`,
+  name: `zsh completes commands, subcommands and flags${lacksZsh}`,
   ignore: lacksZsh !== "",
   async fn() {
     const { stdout } = await raftkv(["completion", "zsh"]);
@@ -90,6 +99,9 @@ Deno.test({
     const typed: [string, string][] = [
       ...names.map((name): [string, string] => [`raftkv ${beginningOf(name, names)}`, name]),
       ["raftkv lease ke", "lease keep-alive"],
+      ["raftkv --timeout 2s sta", "2s status"],
+      ["raftkv member add --l", "add --learner"],
+      ["raftkv member list --e", "list --endpoints"],
       ["raftkv put --tt", "put --ttl"],
       // A status has no --nodes, so there is one choice alone.
       ["raftkv status --n", "status --node "],

@@ -1,5 +1,7 @@
+import { examplesOf, walk } from "../../cli/command.ts";
+import { CLI_PAGE, cliPage } from "../../tools/docs_site/cli_page.ts";
 import { assert, assertEquals } from "@std/assert";
-import { COMMANDS, FOREIGN_NAMES } from "../../cli/commands.ts";
+import { COMMANDS } from "../../cli/commands.ts";
 import { raftkv } from "./fake_surroundings.ts";
 import { understand } from "./parse.ts";
 
@@ -16,11 +18,14 @@ Deno.test("the help names every command", async () => {
 });
 
 Deno.test("every command has help with an example, under two spellings, whatever else is wrong", async () => {
-  for (const { name, examples } of COMMANDS) {
-    const { code, stdout } = await raftkv([name, "--help", "--bogus"]);
+  for (const { path, command } of walk(COMMANDS)) {
+    const [words, examples] = [path.split(" "), examplesOf(command)];
+    const { code, stdout } = await raftkv([...words, "--help", "--bogus"]);
     assertEquals(code, 0);
-    assert(examples.length > 0 && stdout.includes(examples[0]?.line ?? "?"), name);
-    assertEquals((await raftkv(["help", name])).stdout, stdout);
+    assert(stdout.includes(`Usage: raftkv ${path} `), path);
+    assert(examples.length > 0 || words.length > 1, path);
+    for (const { line } of examples) assert(stdout.includes(line), line);
+    assertEquals((await raftkv(["help", ...words])).stdout, stdout);
     // A line to be pasted is not broken; everything else fits a terminal.
     for (const line of stdout.split("\n")) {
       assert(line.length <= 80 || examples.some((example) => line.includes(example.line)), line);
@@ -28,24 +33,19 @@ Deno.test("every command has help with an example, under two spellings, whatever
   }
 });
 
-Deno.test("a flag of some subcommands names them, and they exist", async () => {
-  for (const { name, usage, flags } of COMMANDS) {
-    for (const { name: flag, verbs } of await flags()) {
-      if (verbs === undefined) continue;
-      for (const verb of verbs) assert(usage.split(/[ |]+/).includes(verb), `${name} ${verb}`);
-      const { stdout } = await raftkv([name, "--help"]);
-      assert(stdout.includes(`${verbs.join(", ")}:`), flag);
-    }
-  }
-  for (const line of ["lease list --once", "snapshot inspect x --data y"]) {
-    const { code, stderr } = await raftkv(line.split(" "));
-    assertEquals([code, / is for /.test(stderr)], [2, true], stderr);
-  }
+Deno.test("the help of a subcommand lists only its own flags", async () => {
+  assert((await raftkv(["member", "add", "--help"])).stdout.includes("--learner"));
+  assert(!(await raftkv(["member", "list", "--help"])).stdout.includes("--learner"));
+});
+
+Deno.test("the command reference is up to date", async () => {
+  const remedy = "Run: deno run -A tools/docs_site/cli_page.ts";
+  assertEquals(await Deno.readTextFile(CLI_PAGE), await cliPage(), remedy);
 });
 
 Deno.test("every example is a line the program understands", async () => {
   for (const command of COMMANDS) {
-    for (const { line, meaning } of command.examples) {
+    for (const { line, meaning } of examplesOf(command)) {
       assert(meaning !== "", line);
       const own = line.split("|").filter((part) => part.trim().startsWith("raftkv "));
       assert(own.length > 0, line);
@@ -74,9 +74,8 @@ Deno.test("an unknown command is wrong usage, with a guess at what was meant", a
 Deno.test("what other tools call a command leads to its name here", async () => {
   const { stderr } = await raftkv(["set", "a", "b"]);
   assertEquals(stderr, 'error: Unknown command "set"; did you mean put? (see raftkv --help)\n');
-  const names = COMMANDS.map(({ name }) => name);
-  for (const [foreign, own] of FOREIGN_NAMES) {
-    assertEquals([names.includes(foreign), names.includes(own)], [false, true], foreign);
+  for (const [foreign, own] of Object.entries({ rm: "del", backup: "snapshot", ping: "health" })) {
+    assert((await raftkv([foreign])).stderr.includes(`did you mean ${own}?`), foreign);
   }
 });
 
@@ -96,8 +95,12 @@ Deno.test("the version is that of the package", async () => {
 
 Deno.test("the help has groups and fits a terminal of 60 columns", async () => {
   assert((await raftkv([])).stdout.includes("\nAccess:\n  auth "));
-  for (const { name, examples } of [{ name: "help", examples: [] }, ...COMMANDS]) {
-    const { stdout } = await raftkv([name, "--help"], { isTerminal: true, columns: 60 });
+  const examples = COMMANDS.flatMap(examplesOf);
+  for (const { path } of [{ path: "help" }, ...walk(COMMANDS)]) {
+    const { stdout } = await raftkv([...path.split(" "), "--help"], {
+      isTerminal: true,
+      columns: 60,
+    });
     for (const line of stdout.split("\n")) {
       assert(line.length <= 60 || examples.some((example) => line.includes(example.line)), line);
     }

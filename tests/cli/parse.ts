@@ -5,7 +5,7 @@
  */
 
 import { assert } from "@std/assert";
-import { parseLine, splitLine } from "../../cli/parse/arguments.ts";
+import { checkArity, findCommand, parseLine, splitLine } from "../../cli/parse/arguments.ts";
 import { COMMANDS } from "../../cli/commands.ts";
 
 /** @throws if the line is none of the program's */
@@ -14,7 +14,9 @@ export async function understand(line: string): Promise<void> {
   const [, ...args] = words.map((word) => word.replace(/^(["'])(.*)\1$/, "$2"));
   const { name, rest } = splitLine(args);
   if (rest.includes("--help")) return;
-  const command = COMMANDS.find((each) => each.name === name);
-  assert(command !== undefined, line);
-  parseLine(command, { args: rest, flags: await command.flags() });
+  assert(name !== undefined, line);
+  const found = await findCommand(COMMANDS, { name, rest });
+  const { positionals } = await parseLine(found, rest);
+  // A line may name a subcommand and its flags without the arguments.
+  if (found.parent === undefined || positionals.length > 0) checkArity(found, positionals);
 }

@@ -6,6 +6,7 @@
  */
 
 import { assertEquals } from "@std/assert";
+import { examplesOf } from "../../cli/command.ts";
 import { COMMANDS } from "../../cli/commands.ts";
 import { Cluster } from "../../tools/harness/cluster.ts";
 import { Program } from "../../tools/harness/program.ts";
@@ -83,7 +84,7 @@ Deno.test("every line of the help does what it says when it is pasted", async ()
   await Deno.mkdir(`${directory}/.config/fish/completions`, { recursive: true });
   await Deno.writeTextFile(`${directory}/bin/raftkv`, BIN, { mode: 0o755 });
   const failed: string[] = [];
-  for (const { line } of COMMANDS.flatMap(({ examples }) => examples)) {
+  for (const { line } of COMMANDS.flatMap(examplesOf)) {
     if (OF_NODES.test(line)) continue;
     const places = await prepare(directory, cluster);
     const pasted = Object.entries(places).reduce(
@@ -114,7 +115,7 @@ Deno.test("every line of the help does what it says when it is pasted", async ()
 Deno.test("each line that is left out here is pasted there", async () => {
   const text = await Deno.readTextFile(new URL("./help_nodes_test.ts", import.meta.url));
   const pasted = [...text.matchAll(/paste\("([^"]+)"/g)].map(([, begins = ""]) => begins);
-  const lines = COMMANDS.flatMap(({ examples }) => examples.map(({ line }) => line));
+  const lines = COMMANDS.flatMap(examplesOf).map(({ line }) => line);
   // The longest matching prefix of a line applies.
   for (const line of lines.filter((each) => OF_NODES.test(each))) {
     const begins = pasted.filter((each) => line.startsWith(each)).toSorted().at(-1);

@@ -6,6 +6,7 @@
  */
 
 import { assertEquals, assertMatch } from "@std/assert";
+import { examplesOf } from "../../cli/command.ts";
 import { COMMANDS } from "../../cli/commands.ts";
 import { Cluster } from "../../tools/harness/cluster.ts";
 import { Ports } from "../../tools/harness/ports.ts";
@@ -13,9 +14,7 @@ import { Program } from "../../tools/harness/program.ts";
 import { MAIN } from "../../tools/harness/served_node.ts";
 import { until } from "../../tools/harness/until.ts";
 
-const LINES: readonly string[] = COMMANDS.flatMap(({ examples }) =>
-  examples.map(({ line }) => line)
-);
+const LINES: readonly string[] = COMMANDS.flatMap(examplesOf).map(({ line }) => line);
 
 /** A reader's shell, in a directory of its own. */
 class Shell implements AsyncDisposable {

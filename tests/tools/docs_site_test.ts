@@ -1,5 +1,4 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { COMMANDS } from "../../cli/commands.ts";
 import { openApiDocument } from "../../server/openapi/document.ts";
 import { GENERATED, GROUPS, pageOf, titleOf } from "../../tools/docs_site/pages.ts";
 
@@ -18,7 +17,7 @@ Deno.test("every guide is a page of the site", () => {
   for (const { name } of guides) assert(PAGES.includes(`docs/guides/${name}`), name);
 });
 
-Deno.test("every route, type and command is on the page that is made of the code", async () => {
+Deno.test("every route and type is on the page that is made of the code", async () => {
   const { paths, components } = await openApiDocument();
   const routes = await GENERATED["generated/openapi.md"]?.() ?? "";
   for (const [path, methods] of Object.entries(paths)) {
@@ -32,10 +31,6 @@ Deno.test("every route, type and command is on the page that is made of the code
   const links = [...routes.matchAll(/href="#(\w+)"/g)].map(([, name = ""]) => name);
   const names = Object.keys(components.schemas).map((name) => name.toLowerCase());
   assertEquals(links.filter((name) => !names.includes(name)), []);
-  const commands = await GENERATED["generated/cli.md"]?.() ?? "";
-  for (const { name, summary } of COMMANDS) {
-    assertStringIncludes(commands, `## ${name}\n\n\`\`\`text\n${summary}\n`);
-  }
 });
 
 Deno.test("links between pages stay, and those to anything else become their text", () => {

@@ -5,7 +5,6 @@
  */
 
 import { openApiDocument } from "../../server/openapi/document.ts";
-import { cliPage } from "./cli_page.ts";
 import { openApiPage } from "./openapi_page.ts";
 
 /** A group of the sidebar. */
@@ -18,7 +17,6 @@ export interface Group {
 /** Documents made from the code, by the paths that they have in the site. */
 export const GENERATED: Readonly<Record<string, () => string | Promise<string>>> = {
   "generated/openapi.md": async () => openApiPage(await openApiDocument()),
-  "generated/cli.md": cliPage,
 };
 
 const INTERNALS = "docs/internals/";
@@ -84,7 +82,7 @@ export const GROUPS: readonly Group[] = [
       "docs/WEBSOCKET.md",
       "docs/deno-kv.md",
       "docs/command-line.md",
-      "generated/cli.md",
+      "docs/commands.md",
       "bench/README.md",
     ],
   },

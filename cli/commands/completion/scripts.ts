@@ -1,113 +1,124 @@
 /**
- * Completion scripts for shells.
+ * Generates completion scripts from the tree of commands. Each script follows the typed words down
+ * the tree, skipping flags and their values, and offers what the command at that place accepts.
  *
  * @module
  */
 
+import { type Command, type Flag, flagsOf, walk } from "../../command.ts";
 import { COMMON_FLAGS } from "../../parse/arguments.ts";
-import { type Command, type Flag, summaryOf } from "../../command.ts";
 
-/** Makes the script of a shell. */
-export type ScriptOf = (commands: readonly CompletedCommand[]) => string;
+/** A place in the tree, and the words that may follow. */
+export interface Place {
+  /** The words that lead here, such as `raftkv member add`. */
+  readonly path: string;
+  readonly subcommands: readonly Command[];
+  readonly flags: readonly Flag[];
+}
 
-/** The shells that are known, and how their scripts are made. */
-export const SCRIPTS: Readonly<Record<string, ScriptOf>> = { bash, zsh, fish };
+/** Returns the places of the program and of all its commands. */
+export async function placesOf(commands: readonly Command[]): Promise<readonly Place[]> {
+  const places = await Array.fromAsync(walk(commands), async ({ path, command }) => ({
+    path: `raftkv ${path}`,
+    subcommands: command.subcommands ?? [],
+    flags: await flagsOf(command),
+  }));
+  return [{ path: "raftkv", subcommands: commands, flags: [] }, ...places];
+}
 
-function bash(commands: readonly CompletedCommand[]): string {
-  const names = commands.map(({ name }) => name).join(" ");
-  const cases = commands.map(({ name, verbs, flags }) => {
-    const words = [...verbs, ...flags.map((flag) => `--${flag.name}`)].join(" ");
-    return `    ${name}) words="${words}" ;;`;
-  });
+/** Returns the script for bash. */
+export function bash(places: readonly Place[]): string {
   return `_raftkv() {
-  local current="\${COMP_WORDS[COMP_CWORD]}" command="" word words
-  for word in "\${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
-    if [[ "$word" != -* ]]; then command="$word"; break; fi
-  done
-  case "$command" in
-    "") words="${names} --help" ;;
-${cases.join("\n")}
-  esac
-  COMPREPLY=($(compgen -W "$words" -- "$current"))
+  local current="\${COMP_WORDS[COMP_CWORD]}" typed
+  # COMP_WORDS would split a URL at its colons. The dot stands in for an empty last word.
+  read -a typed <<< "\${COMP_LINE:0:COMP_POINT}."
+  set -- "\${typed[@]:1:\${#typed[@]}-2}"
+${selectOffers(places, (word) => word)}
+  COMPREPLY=($(compgen -W "\${offers[*]}" -- "$current"))
 }
 complete -o default -F _raftkv raftkv
 `;
 }
 
-function zsh(commands: readonly CompletedCommand[]): string {
-  const named = commands.map(({ name, summary }) => `    ${quoted(`${name}:${summary}`)}`);
-  const cases = commands.map(({ name, verbs, flags }) => {
-    const choice = verbs.length === 0 ? "_files" : `(${verbs.join(" ")})`;
-    const options = [`'2: :${choice}'`, ...flags.map(zshOption), "'*: :_files'"];
-    return `    ${name}) _arguments ${options.join(" ")} ;;`;
-  });
+/** Returns the script for zsh. */
+export function zsh(places: readonly Place[]): string {
   return `#compdef raftkv
 _raftkv() {
-  local -a commands
-  commands=(
-${named.join("\n")}
-  )
-  if (( CURRENT == 2 )); then _describe command commands; return; fi
-  case "$words[2]" in
-${cases.join("\n")}
-  esac
+  local current="$PREFIX"
+  set -- "\${(@)words[2,CURRENT-1]}"
+${selectOffers(places, (word, summary) => quoted(`${word}:${summary}`))}
+  if (( $#offers )); then _describe raftkv offers; else _files; fi
 }
 # In a directory of $fpath this file is the function itself, at the first TAB.
 if [[ "$funcstack[1]" == _raftkv ]]; then _raftkv "$@"; else compdef _raftkv raftkv; fi
 `;
 }
 
-function zshOption(flag: Flag): string {
-  const { name, value, repeatable } = flag;
-  const text = summaryOf(flag).replaceAll(/[[\]:]/g, " ");
-  const argument = value === undefined ? "" : `:${value}:`;
-  return quoted(`${repeatable === true ? "*" : ""}--${name}[${text}]${argument}`);
+/** Returns code for bash and zsh that sets `offers` from the words in `$@` and `$current`. */
+function selectOffers(
+  places: readonly Place[],
+  offer: (word: string, summary: string) => string,
+): string {
+  const list = (items: readonly (Command | Flag)[], dashes = "") =>
+    items.map(({ name, summary }) => offer(dashes + name, summary)).join(" ");
+  const cases = places.map(({ path, subcommands, flags }) =>
+    `    '${path}') offers=(${list(subcommands)}) flags=(${list(flags, "--")}) ;;`
+  );
+  return `  local place=raftkv skip="" word
+  local -a offers flags
+  for word in "$@"; do
+    if [[ -n "$skip" ]]; then skip=""; continue; fi
+    case "$place $word" in
+      *' --') skip=1; break ;;
+      ${
+    flagsWithValues(places).map((pattern) => pattern.replaceAll(" ", "\\ ")).join("|")
+  }) skip=1 ;;
+      ${places.map(({ path }) => quoted(path)).join("|")}) place="$place $word" ;;
+    esac
+  done
+  case "$place" in
+${cases.join("\n")}
+  esac
+  if [[ "$current" == -* ]]; then offers=("\${flags[@]}" ${list(COMMON_FLAGS, "--")}); fi
+  if [[ -n "$skip" ]]; then offers=(); fi`;
 }
 
-function fish(commands: readonly CompletedCommand[]): string {
-  const lines = commands.flatMap(({ name, summary, verbs, flags }) => {
-    const within = `complete -c raftkv -n '__fish_seen_subcommand_from ${name}'`;
-    return [
-      `complete -c raftkv -n __fish_use_subcommand -f -a ${name} -d ${quoted(summary)}`,
-      ...verbs.map((verb) => `${within} -f -a ${verb}`),
-      ...flags.map((flag) =>
-        `${within} -l ${flag.name}${flag.value === undefined ? "" : " -r"} -d ${
-          quoted(summaryOf(flag))
-        }`
-      ),
-    ];
-  });
-  return `${lines.join("\n")}\n`;
+/** Returns the script for fish. */
+export function fish(places: readonly Place[]): string {
+  const option = ({ name, value, summary }: Flag) =>
+    `-l ${name}${value === undefined ? "" : " -r"} -d ${quoted(summary)}`;
+  const offers = places.flatMap(({ path, subcommands, flags }) =>
+    [
+      ...subcommands.map(({ name, summary }) => `-f -a ${name} -d ${quoted(summary)}`),
+      ...flags.map(option),
+    ].map((offer) => `-n '__raftkv_at ${path}' ${offer}`)
+  );
+  return `function __raftkv_at
+  set -l place raftkv
+  set -l skip 0
+  for word in (commandline -opc)[2..-1]
+    if test $skip = 1; set skip 0; continue; end
+    switch "$place $word"
+      case ${flagsWithValues(places).map(quoted).join(" ")}
+        set skip 1
+      case ${places.map(({ path }) => quoted(path)).join(" ")}
+        set place "$place $word"
+    end
+  end
+  test "$place" = "$argv"
+end
+${[...COMMON_FLAGS.map(option), ...offers].map((offer) => `complete -c raftkv ${offer}`).join("\n")}
+`;
 }
 
-/** In single quotes, as every one of these shells reads them. */
+/** Returns patterns such as `raftkv put --ttl` for the flags whose value is the next word. */
+function flagsWithValues(places: readonly Place[]): readonly string[] {
+  return [{ path: "*", flags: COMMON_FLAGS }, ...places].flatMap(({ path, flags }) =>
+    flags.filter(({ value }) => value !== undefined).map(({ name }) => `${path} --${name}`)
+  );
+}
+
+/** Quotes a string in the way that all three shells understand. */
 function quoted(text: string): string {
   return `'${text.replaceAll("'", "'\\''")}'`;
-}
-
-/** A command as a shell completes it. */
-interface CompletedCommand {
-  readonly name: string;
-  readonly summary: string;
-  /** Second words: `save` of `snapshot save`. */
-  readonly verbs: readonly string[];
-  readonly flags: readonly Flag[];
-}
-
-/** Every command with all its flags. */
-export async function completedCommands(
-  commands: readonly Command[],
-): Promise<readonly CompletedCommand[]> {
-  return await Promise.all(commands.map(async ({ name, summary, usage, flags }) => ({
-    name,
-    summary,
-    verbs: verbsIn(usage),
-    flags: [...await flags(), ...COMMON_FLAGS],
-  })));
-}
-
-/** The usage of a command of two words has a choice of them: `grant SECONDS | revoke ID`. */
-function verbsIn(usage: string): readonly string[] {
-  if (!usage.includes("|") && !/^[a-z-]+ /.test(usage)) return [];
-  return usage.split("|").flatMap((choice) => /^[a-z][a-z-]*/.exec(choice.trim())?.[0] ?? []);
 }

@@ -13,11 +13,10 @@ import { connectFor, endpointsOf, withScheme } from "../../connect/connection.ts
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { UsageError } from "../../failures.ts";
 import { waitForPromotion } from "./wait_for_promotion.ts";
-import { counted } from "../../parse/units.ts";
+import { counted, countIn } from "../../parse/units.ts";
 
 /** Lists the members. */
 export async function list(invocation: Invocation): Promise<ExitCode> {
-  await wordsOf(invocation, []);
   await using client = connectFor(invocation);
   const answer = await client.members();
   const { output } = invocation;
@@ -26,8 +25,8 @@ export async function list(invocation: Invocation): Promise<ExitCode> {
 }
 
 /** Adds a node. */
-export async function add(invocation: Invocation): Promise<ExitCode> {
-  const { url } = await wordsOf(invocation, ["url"]);
+export async function add(invocation: Invocation, address: string): Promise<ExitCode> {
+  const url = await parseUrl(invocation, address);
   const voter = !invocation.flags.has("learner");
   if (!voter && invocation.flags.has("wait")) {
     throw new UsageError("Cannot use --wait with --learner: A learner does not vote");
@@ -39,8 +38,11 @@ export async function add(invocation: Invocation): Promise<ExitCode> {
 }
 
 /** Replaces a member with a new node. */
-export async function replace(invocation: Invocation): Promise<ExitCode> {
-  const { id, url } = await wordsOf(invocation, ["id", "url"]);
+export async function replace(
+  invocation: Invocation,
+): Promise<ExitCode> {
+  const [id = "", address = ""] = invocation.positionals;
+  const url = await parseUrl(invocation, address);
   const order = { replace: [{ id, url }] };
   const isThere = (member: MemberJson, { members }: MembersAnswer) =>
     member.replaces === id ||
@@ -49,8 +51,7 @@ export async function replace(invocation: Invocation): Promise<ExitCode> {
 }
 
 /** Removes a member. */
-export async function remove(invocation: Invocation): Promise<ExitCode> {
-  const { id } = await wordsOf(invocation, ["id"]);
+export async function remove(invocation: Invocation, id: string): Promise<ExitCode> {
   const answer = await change(invocation, { remove: [id] });
   const voters = count(answer);
   const text = `removed ${id}; ${voters} ${voters === "1 voter" ? "is" : "are"} left`;
@@ -59,8 +60,7 @@ export async function remove(invocation: Invocation): Promise<ExitCode> {
 }
 
 /** Makes a learner a voter. */
-export async function promote(invocation: Invocation): Promise<ExitCode> {
-  const { id } = await wordsOf(invocation, ["id"]);
+export async function promote(invocation: Invocation, id: string): Promise<ExitCode> {
   const answer = invocation.flags.has("wait")
     ? await waitForPromotion(invocation, { id, order: orderOf(invocation, { promote: [id] }) })
     : await change(invocation, { promote: [id] });
@@ -70,7 +70,8 @@ export async function promote(invocation: Invocation): Promise<ExitCode> {
 
 /** Changes the URL of a member. */
 export async function move(invocation: Invocation): Promise<ExitCode> {
-  const { id, url } = await wordsOf(invocation, ["id", "url"]);
+  const [id = "", address = ""] = invocation.positionals;
+  const url = await parseUrl(invocation, address);
   const order = { move: [{ id, url }] };
   const isThere = ({ members }: MembersAnswer) =>
     members.some((member) => member.id === id && member.url === new URL(url).origin);
@@ -120,11 +121,7 @@ const DONE: ReadonlySet<string> = new Set([
 
 /** Adds the expected index of the flags to a change. */
 function orderOf(invocation: Invocation, body: MembersBody): MembersBody {
-  const given = invocation.flags.get("expected-index");
-  const expectedIndex = given === undefined ? undefined : Number(given);
-  if (expectedIndex !== undefined && !/^\d{1,15}$/.test(given ?? "")) {
-    throw new UsageError(`Cannot read --expected-index: Expected a whole number: "${given}"`);
-  }
+  const expectedIndex = countIn(invocation.flags, "expected-index");
   return { ...body, ...expectedIndex === undefined ? {} : { expectedIndex } };
 }
 
@@ -180,32 +177,14 @@ function count({ members }: MembersAnswer): string {
   return counted(voters, "voter");
 }
 
-/** Returns the arguments of the subcommand by name. */
-async function wordsOf<Name extends "id" | "url">(
-  invocation: Invocation,
-  names: readonly Name[],
-): Promise<Readonly<Record<Name, string>>> {
-  const [verb = "", ...given] = invocation.positionals;
-  if (given.length !== names.length) {
-    const usage = ["raftkv member", verb, ...names.map((name) => name.toUpperCase())].join(" ");
-    throw new UsageError(`Expected: ${usage}`);
-  }
-  const words = names.map((name, at) => {
-    const word = given[at] ?? "";
-    // Only with a port: a bare word is more likely an id in the wrong place.
-    const isAddress = name === "url" && /:\d+$/.test(word);
-    return [name, isAddress ? withScheme(invocation, word) : word] as const;
-  });
-  for (const [name, word] of words) if (name === "url") await checkUrl(word);
-  return Object.fromEntries(words) as Record<Name, string>;
-}
-
-async function checkUrl(text: string): Promise<void> {
+async function parseUrl(invocation: Invocation, address: string): Promise<string> {
+  // Only with a port: a bare word is more likely an id in the wrong place.
+  const url = /:\d+$/.test(address) ? withScheme(invocation, address) : address;
   // Loaded when needed, because most subcommands do not need the server.
   const { parseNodeUrl } = await import("@raftkv/server");
-  if (parseNodeUrl(text) !== null) return;
+  if (parseNodeUrl(url) !== null) return url;
   throw new UsageError(
-    `Expected a URL that others can dial, as in http://10.0.0.4:8001: "${text}"`,
+    `Expected a URL that other nodes can reach, such as http://10.0.0.4:8001: "${url}"`,
   );
 }
 

@@ -10,7 +10,7 @@ import { KvStateMachine } from "@raftkv/core/kv";
 import type { Member, NodeId } from "@raftkv/core/raft";
 import { parseNodeId, parseNodeUrl } from "@raftkv/server";
 import { type DirectoryReport, inspectDirectory } from "@raftkv/storage/inspect";
-import { recoverAsNewCluster } from "@raftkv/storage/rescue";
+import { recoverAsNewCluster } from "@raftkv/storage/recover";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { describeOutlook, describeOwner } from "../wal/dump_lines.ts";
 import { rebuildFrom, type Rebuilt } from "./rebuild.ts";

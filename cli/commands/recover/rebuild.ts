@@ -19,7 +19,7 @@ import {
   type SnapshotMeta,
   termAfter,
 } from "@raftkv/core/raft";
-import type { InitialData } from "@raftkv/storage/rescue";
+import type { InitialData } from "@raftkv/storage/recover";
 import { EXIT } from "../../exit_code.ts";
 import { CommandFailure } from "../../failures.ts";
 import { newPoint, REVISION_LEAP } from "../snapshot/new_cluster.ts";

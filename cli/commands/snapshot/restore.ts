@@ -9,7 +9,7 @@ import { KvStateMachine } from "@raftkv/core/kv";
 import { verifiedSlices } from "@raftkv/core/replica";
 import { parseClusterList, parseNodeId } from "@raftkv/server";
 import type { BackupSummary } from "@raftkv/storage/backup";
-import { createDataDirectory } from "@raftkv/storage/plant";
+import { createDataDirectory } from "@raftkv/storage/create";
 import type { Invocation } from "../../command.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { UsageError } from "../../failures.ts";

@@ -1,0 +1,94 @@
+/**
+ * The subcommands of `raftkv wal`.
+ *
+ * @module
+ */
+
+import { KvStateMachine } from "@raftkv/core/kv";
+import { readFence } from "@raftkv/storage";
+import {
+  type DirectoryReport,
+  dumpDirectory,
+  inspectDirectory,
+  type ReadProgress,
+} from "@raftkv/storage/inspect";
+import type { Invocation } from "../../command.ts";
+import { EXIT, type ExitCode } from "../../exit_code.ts";
+import { UsageError } from "../../failures.ts";
+import { hasLog, nodesBelow } from "../cluster/node_directories.ts";
+import { ProgressBar } from "../../terminal/progress.ts";
+import {
+  describeItem,
+  describeOutlook,
+  describeOwner,
+  describeSegment,
+  describeSnapshot,
+  jsonOfItem,
+  jsonOfOutlook,
+} from "./dump_lines.ts";
+
+const verifier = () => new KvStateMachine().verifier();
+
+/** Prints the records of a data directory. */
+export async function dump({ output }: Invocation, path: string): Promise<ExitCode> {
+  checkIsOfOneNode(path);
+  let isDamaged = false;
+  for await (const item of dumpDirectory(path, { verifier })) {
+    if (item.kind !== "record") isDamaged ||= item.report.condition === "damaged";
+    await output.write(output.isJson ? JSON.stringify(jsonOfItem(item)) : describeItem(item));
+  }
+  return isDamaged ? EXIT.damaged : EXIT.ok;
+}
+
+/** Checks the files of a data directory. */
+export async function verify({ output, context }: Invocation, path: string): Promise<ExitCode> {
+  checkIsOfOneNode(path);
+  const painter = new ProgressBar(context.stderr);
+  const startedMs = performance.now();
+  const onProgress = ({ bytesRead, bytesTotal }: ReadProgress) => {
+    const count = Math.floor(bytesRead / BYTES_PER_MB);
+    const elapsedMs = performance.now() - startedMs;
+    painter.paint({ count, unit: "MB", bytes: bytesRead, bytesTotal, elapsedMs });
+  };
+  const report = await withFence(await inspectDirectory(path, { onProgress, verifier }));
+  await painter.clear();
+  await output.result({
+    json: { ...report, outlook: jsonOfOutlook(report.outlook) },
+    text: describe(report),
+  });
+  return report.isDamaged ? EXIT.damaged : EXIT.ok;
+}
+
+/** Adds that no node starts on a fenced directory, however sound its files are. */
+async function withFence(report: DirectoryReport): Promise<DirectoryReport> {
+  const reason = report.identity && await readFence(report.path, report.identity.clusterId);
+  return reason === null
+    ? report
+    : { ...report, outlook: { kind: "refused", error: new Error(reason) } };
+}
+
+/** Refuses the directory above those of the nodes, which would pass as empty and sound. */
+function checkIsOfOneNode(path: string): void {
+  const below = hasLog(path) ? [] : nodesBelow(path);
+  if (below.length === 0) return;
+  throw new UsageError(
+    `Cannot read "${path}": It holds no node's data; name a directory below it: ${
+      below.join(", ")
+    }`,
+  );
+}
+
+const BYTES_PER_MB = 1_000_000;
+
+function describe(report: DirectoryReport): string {
+  const { segments, snapshots, otherNames, outlook, isDamaged } = report;
+  const isNewer = [...snapshots, ...segments].some(({ condition }) => condition === "newer");
+  return [
+    describeOwner(report),
+    ...snapshots.map(describeSnapshot),
+    ...segments.map(describeSegment),
+    ...otherNames.map((name) => `${name}  not looked at`),
+    ...describeOutlook(outlook),
+    isNewer ? "written by a later release" : isDamaged ? "DAMAGED" : "sound",
+  ].join("\n");
+}
