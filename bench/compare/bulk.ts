@@ -10,7 +10,7 @@ import { send } from "./http_call.ts";
 import { openLoop, type OpenLoopResult } from "./open_loop.ts";
 import { Samples } from "./samples.ts";
 import { memoryOf, type System, type SystemNode } from "./system.ts";
-import type { Goal, Row } from "./table.ts";
+import type { Row } from "./table.ts";
 
 /** Keys and values of one shape. */
 export interface Filling {
@@ -55,39 +55,36 @@ export async function* largeStoreRows(
   }
   const after = await putRate(raftkv, seconds);
   const label = `${keys.toLocaleString("en-US")} keys`;
-  const lessThanEtcd: Goal = { by: "etcd", atMost: 1 };
-  yield memory.row({ work: `Memory of a node, ${label}`, unit: "MiB", goals: [lessThanEtcd] });
-  yield times.row({ work: "The same, by raw bytes", unit: "times", goals: [{ atMost: 2 }] });
+  yield memory.row({ work: `Memory of a node, ${label}`, unit: "MiB" });
+  yield times.row({ work: "Memory relative to the size of the data", unit: "times" });
   yield starts.row({
     work: `Restart after \`kill -9\`, ${label}`,
     unit: "ms",
-    goals: [lessThanEtcd],
   });
-  const ownRow = (work: string, { unit, figure, atMost }: OwnFigure) => {
+  const ownRow = (work: string, { unit, figure }: OwnFigure) => {
     const own = new Samples();
     own.add("RaftKV", figure);
-    return own.row({ work, unit, goals: atMost === undefined ? [] : [{ atMost }] });
+    return own.row({ work, unit });
   };
-  const cost = { unit: "times", figure: before / after, atMost: 1.3 };
-  yield ownRow(`Time for a PUT, ${label} by 10,000`, cost);
+  const cost = { unit: "times", figure: before / after };
+  yield ownRow(`PUT time, ${label} relative to 10,000`, cost);
   onStep("RaftKV: writing during a snapshot");
   const { calm, beside } = await snapshotEffect(raftkv, {
     keys,
     snapshotLogBytesMin: 64 * 1024 * 1024,
     seconds: Math.max(10, seconds),
   });
-  const stall = { unit: "ms", figure: beside.stallMs, atMost: 20 };
+  const stall = { unit: "ms", figure: beside.stallMs };
   yield ownRow("Longest stall during a snapshot", stall);
   yield ownRow("Longest stall without a snapshot", { unit: "ms", figure: calm.stallMs });
-  const slower = { unit: "times", figure: beside.writes.p99Ms / calm.writes.p99Ms, atMost: 2 };
-  yield ownRow("PUT latency p99, snapshot by none", slower);
+  const slower = { unit: "times", figure: beside.writes.p99Ms / calm.writes.p99Ms };
+  yield ownRow("PUT latency p99, slowdown during a snapshot", slower);
 }
 
 /** A figure that only RaftKV has, and its bound. */
 interface OwnFigure {
   readonly unit: string;
   readonly figure: number;
-  readonly atMost?: number;
 }
 
 /** Time for a system to finish what a load left to do, before its memory counts. */

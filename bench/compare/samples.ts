@@ -20,9 +20,9 @@ export class Samples {
   }
 
   /** Returns them as a row, with the cores that load generators used, if any did. */
-  row({ work, unit, goals }: Pick<Row, "work" | "unit" | "goals">, cores = new Samples()): Row {
+  row({ work, unit }: Pick<Row, "work" | "unit">, cores = new Samples()): Row {
     const generatorCores = cores.#each((figures) => spreadOf(figures).median);
-    return { work, unit, figures: this.#each(spreadOf), generatorCores, goals };
+    return { work, unit, figures: this.#each(spreadOf), generatorCores };
   }
 
   #each<T>(summary: (figures: readonly number[]) => T): ByColumn<T> {

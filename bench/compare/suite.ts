@@ -1,5 +1,5 @@
 /**
- * The measurements in their order, and the goals of each.
+ * The measurements in their order.
  *
  * @module
  */
@@ -11,8 +11,8 @@ import { openLoop } from "./open_loop.ts";
 import { failover, handOver } from "./outage.ts";
 import { Samples } from "./samples.ts";
 import { lastWatcher } from "./socket_loop.ts";
-import { type ByColumn, type Column, memoryOf, type System, type SystemName } from "./system.ts";
-import type { Goal, Row } from "./table.ts";
+import { type ByColumn, memoryOf, type System, type SystemName } from "./system.ts";
+import type { Row } from "./table.ts";
 
 /** The amount of measurements. */
 export interface Scale {
@@ -41,7 +41,6 @@ export interface Field {
 
 interface Measurement {
   readonly work: string;
-  readonly goals: readonly Goal[];
 }
 
 /** A load whose rate counts, or its median latency. */
@@ -59,9 +58,6 @@ interface EventMeasurement extends Measurement {
   readonly measure: (system: System, scale: Scale) => Promise<number>;
 }
 
-const atLeast = (bound: number, by: Column): Goal => ({ by, atLeast: bound });
-const atMost = (bound: number, by: Column): Goal => ({ by, atMost: bound });
-
 const PUTS = { operation: "put", inFlight: 1, figure: "rate" } as const;
 
 const LOADS: readonly LoadMeasurement[] = [
@@ -69,30 +65,26 @@ const LOADS: readonly LoadMeasurement[] = [
     ...PUTS,
     work: "PUT throughput, 64 clients",
     clients: 64,
-    goals: [atLeast(2, "etcd"), atLeast(2.5, "etcd, JSON")],
   },
-  { ...PUTS, work: "PUT throughput, 256 clients", clients: 256, goals: [atLeast(2.5, "etcd")] },
-  { ...PUTS, work: "PUT throughput, 512 clients", clients: 512, goals: [] },
+  { ...PUTS, work: "PUT throughput, 256 clients", clients: 256 },
+  { ...PUTS, work: "PUT throughput, 512 clients", clients: 512 },
   {
     ...PUTS,
     work: "PUT throughput, 512 in flight on a connection",
     clients: 1,
     inFlight: 512,
-    goals: [atLeast(4.5, "etcd")],
   },
   {
     ...PUTS,
     work: "PUT latency p50, one client",
     clients: 1,
     figure: "p50Ms",
-    goals: [atMost(0.8, "etcd")],
   },
   {
     ...PUTS,
     work: "GET throughput, 64 clients",
     operation: "get",
     clients: 64,
-    goals: [atLeast(3, "etcd")],
   },
 ];
 
@@ -101,7 +93,6 @@ const WATCHES: EventMeasurement = {
   unit: "ms",
   only: ["RaftKV"],
   measure: async (system) => lastWatcher((await system.leader()).url, 10_000),
-  goals: [{ atMost: 500 }],
 };
 
 const OUTAGES: readonly EventMeasurement[] = [
@@ -109,14 +100,12 @@ const OUTAGES: readonly EventMeasurement[] = [
     work: "PUT latency p99 at 1,000 writes a second",
     unit: "ms",
     measure: p99At1000,
-    goals: [atMost(1, "etcd")],
   },
   {
     work: "Failover: leader killed, next write",
     unit: "ms",
     rounds: ({ kills }) => kills,
     measure: failover,
-    goals: [atMost(0.1, "etcd")],
   },
   {
     work: "Leadership transfer, longest write gap (∞: a write failed)",
@@ -125,7 +114,6 @@ const OUTAGES: readonly EventMeasurement[] = [
     only: ["RaftKV", "etcd"],
     rounds: ({ kills }) => Math.ceil(kills / 4),
     measure: handOver,
-    goals: [{ atMost: 50 }],
   },
 ];
 
@@ -164,7 +152,7 @@ interface Running extends Omit<Field, "starts"> {
 }
 
 async function loadRow({ systems, scale, onStep }: Running, load: LoadMeasurement): Promise<Row> {
-  const { work, figure, goals } = load;
+  const { work, figure } = load;
   const figures = new Samples();
   const cores = new Samples();
   for (let round = 1; round <= scale.rounds; round++) {
@@ -177,12 +165,12 @@ async function loadRow({ systems, scale, onStep }: Running, load: LoadMeasuremen
           return {};
         });
       for (const [column, result] of Object.entries(results)) {
-        figures.add(column as Column, result[figure]);
-        cores.add(column as Column, result.generatorCores);
+        figures.add(column as result[figure]);
+        cores.add(column as result.generatorCores);
       }
     }
   }
-  return figures.row({ work, unit: figure === "rate" ? "1/s" : "ms", goals }, cores);
+  return figures.row({ work, unit: figure === "rate" ? "1/s" : "ms" }, cores);
 }
 
 async function eventRow(
@@ -219,9 +207,9 @@ async function* memoryRows({ starts, scale: { memory: seconds }, onStep }: Field
     await writeSteadily(system, seconds);
     loaded.add(system.name, await memoryOf(system));
   }
-  yield idle.row({ work: "Memory of a node after its start", unit: "MiB", goals: [] });
+  yield idle.row({ work: "Memory of a node after its start", unit: "MiB" });
   const work = `Memory of a node after ${seconds} s of writes to 20,000 keys`;
-  yield loaded.row({ work, unit: "MiB", goals: [atMost(1.2, "etcd")] });
+  yield loaded.row({ work, unit: "MiB" });
 }
 
 function numbers(count: number): number[] {

@@ -15,15 +15,6 @@ export interface Row {
   readonly figures: ByColumn<Spread>;
   /** Medians of the cores that the load generators used; empty if there was no load. */
   readonly generatorCores: ByColumn<number>;
-  readonly goals: readonly Goal[];
-}
-
-/** A bound for RaftKV's median. */
-export interface Goal {
-  /** The column whose median is the unit of the bound; absent if that is the row's. */
-  readonly by?: Column;
-  readonly atLeast?: number;
-  readonly atMost?: number;
 }
 
 /** Returns RaftKV's median divided by that of another column; null if either is absent. */
@@ -32,28 +23,22 @@ export function ratioTo(column: Column, { figures }: Row): number | null {
   return own === undefined || other === undefined ? null : own.median / other.median;
 }
 
-/** Whether a row reaches a goal; null if that was not measured. */
-export function isMet({ by, atLeast = -Infinity, atMost = Infinity }: Goal, row: Row) {
-  const figure = by === undefined ? row.figures.RaftKV?.median ?? null : ratioTo(by, row);
-  return figure === null ? null : figure >= atLeast && figure <= atMost;
-}
-
 const COLUMNS: readonly Column[] = ["RaftKV", "etcd", "etcd, JSON", "Redis"];
 
-/** Formats the medians and goals as Markdown. */
+/** Formats the medians, and RaftKV's ratio to etcd, as Markdown. */
 export function tableOf(rows: readonly Row[]): string {
   const columns = COLUMNS.filter((column) => rows.some(({ figures }) => column in figures));
   const lines = rows.map((row) => [
     row.work,
     row.unit,
     ...columns.map((column) => figure(row.figures[column]?.median)),
-    row.goals.map((goal) => goalText(goal, row)).join("; "),
+    figure(ratioTo("etcd", row) ?? undefined),
   ]);
-  const head = ["load", "unit", ...columns, "goal"];
+  const head = ["Load", "Unit", ...columns, "RaftKV / etcd"];
   const widths = head.map((name, at) =>
     Math.max(name.length, ...lines.map((line) => line[at]!.length))
   );
-  const isFigure = (at: number) => at >= 2 && at < head.length - 1;
+  const isFigure = (at: number) => at >= 2;
   const lineOf = (cells: readonly string[]) => {
     const padded = cells.map((cell, at) =>
       isFigure(at) ? cell.padStart(widths[at]!) : cell.padEnd(widths[at]!)
@@ -64,17 +49,6 @@ export function tableOf(rows: readonly Row[]): string {
     isFigure(at) ? `${"-".repeat(width - 1)}:` : "-".repeat(width)
   );
   return [lineOf(head), lineOf(rule), ...lines.map(lineOf)].join("\n");
-}
-
-/** Formats a goal with its ratio, as in `≥ 2 × etcd: missed (1.2)`. */
-function goalText(goal: Goal, row: Row): string {
-  const { by, atLeast, atMost } = goal;
-  const bound = atLeast === undefined ? `≤ ${atMost}` : `≥ ${atLeast}`;
-  const met = isMet(goal, row);
-  const verdict = met === null ? "not measured" : met ? "met" : "missed";
-  if (by === undefined) return `${bound}: ${verdict}`;
-  const ratio = ratioTo(by, row);
-  return `${bound} × ${by}: ${verdict}${ratio === null ? "" : ` (${figure(ratio)})`}`;
 }
 
 /** Formats a number with three significant digits. */

@@ -2,7 +2,7 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { chartOf } from "../../bench/compare/chart.ts";
 import { Samples } from "../../bench/compare/samples.ts";
 import { quantile, spreadOf } from "../../bench/compare/statistics.ts";
-import { figure, isMet, ratioTo, type Row, tableOf } from "../../bench/compare/table.ts";
+import { figure, ratioTo, type Row, tableOf } from "../../bench/compare/table.ts";
 
 const ROW: Row = {
   work: "PUT",
@@ -12,7 +12,6 @@ const ROW: Row = {
     etcd: { median: 100, min: 90, max: 110 },
   },
   generatorCores: {},
-  goals: [{ by: "etcd", atLeast: 4 }],
 };
 
 Deno.test("A spread is the median with the least and the most", () => {
@@ -27,7 +26,7 @@ Deno.test("Samples become a row with the spread of each column", () => {
   for (const rate of [200, 300, 400]) rates.add("RaftKV", rate);
   rates.add("Redis", 900);
   cores.add("RaftKV", 0.25);
-  assertEquals(rates.row({ work: "PUT", unit: "1/s", goals: [] }, cores), {
+  assertEquals(rates.row({ work: "PUT", unit: "1/s" }, cores), {
     work: "PUT",
     unit: "1/s",
     figures: {
@@ -35,30 +34,23 @@ Deno.test("Samples become a row with the spread of each column", () => {
       Redis: { median: 900, min: 900, max: 900 },
     },
     generatorCores: { RaftKV: 0.25 },
-    goals: [],
   });
 });
 
-Deno.test("A goal is met at its bound and not beyond, and not met by what was not measured", () => {
+Deno.test("A ratio needs the medians of both systems", () => {
   assertEquals(ratioTo("etcd", ROW), 3);
-  assertEquals(isMet({ by: "etcd", atLeast: 4 }, ROW), false);
-  assertEquals(isMet({ by: "etcd", atLeast: 3 }, ROW), true);
-  assertEquals(isMet({ by: "etcd", atMost: 2.9 }, ROW), false);
-  assertEquals(isMet({ by: "Redis", atLeast: 3 }, ROW), null);
-  assertEquals(isMet({ atMost: 300 }, ROW), true);
-  assertEquals(isMet({ atMost: 299 }, ROW), false);
-  assertEquals(isMet({ atMost: 299 }, { ...ROW, figures: {} }), null);
+  assertEquals(ratioTo("Redis", ROW), null);
+  assertEquals(ratioTo("etcd", { ...ROW, figures: {} }), null);
 });
 
-Deno.test("The table has a column for each system measured, and the verdict on each goal", () => {
-  const goals = [{ by: "etcd", atLeast: 4 }, { by: "Redis", atLeast: 1 }, { atMost: 500 }] as const;
-  const rows = [{ ...ROW, goals }, { ...ROW, work: "GET", figures: {}, goals: [] }];
+Deno.test("The table has a column for each system measured, and the ratio to etcd", () => {
+  const rows = [ROW, { ...ROW, work: "GET", figures: {} }];
   assertEquals(
     tableOf(rows).split("\n").map((line) => line.replaceAll(/ +/g, " ")),
     [
-      "| load | unit | RaftKV | etcd | goal |",
+      "| Load | Unit | RaftKV | etcd | RaftKV / etcd |",
       tableOf(rows).split("\n")[1]!,
-      "| PUT | 1/s | 300 | 100 | ≥ 4 × etcd: missed (3); ≥ 1 × Redis: not measured; ≤ 500: met |",
+      "| PUT | 1/s | 300 | 100 | 3 |",
       "| GET | 1/s | | | |",
     ],
   );

@@ -7,7 +7,7 @@ import { rowsOf } from "./tables.ts";
 
 const TREE = readTree(new URL("../../", import.meta.url));
 
-/** Rows of docs/comparison.md in which RaftKV does not say "no", with the name of a test. */
+/** The features that docs/comparison.md lists, with the name of a test. */
 const FEATURES: Readonly<Record<string, string>> = {
   "Survives the loss of a node":
     "acknowledged writes survive kill -9 of the leader and of all nodes while members change, each once",
@@ -113,8 +113,8 @@ function textOf(path: string): string {
 }
 
 Deno.test("every feature that the comparison claims has a test that shows it", () => {
-  const rows = rowsOf(textOf("docs/comparison.md")).filter((cells) => cells.length === 6);
-  const claimed = rows.filter(([, raftkv]) => raftkv !== "no").map(([feature]) => feature);
+  const [, features = ""] = textOf("docs/comparison.md").split("\n## What RaftKV offers\n");
+  const claimed = rowsOf(features).map(([feature]) => feature);
   assertEquals(claimed, Object.keys(FEATURES));
   assertShown(FEATURES);
 });
