@@ -11,7 +11,7 @@ import { openLoop } from "./open_loop.ts";
 import { failover, handOver } from "./outage.ts";
 import { Samples } from "./samples.ts";
 import { lastWatcher } from "./socket_loop.ts";
-import { type ByColumn, memoryOf, type System, type SystemName } from "./system.ts";
+import { type ByColumn, type Column, memoryOf, type System, type SystemName } from "./system.ts";
 import type { Row } from "./table.ts";
 
 /** The amount of measurements. */
@@ -97,7 +97,7 @@ const WATCHES: EventMeasurement = {
 
 const OUTAGES: readonly EventMeasurement[] = [
   {
-    work: "PUT latency p99 at 1,000 writes a second",
+    work: "PUT latency p99 at 1,000 writes per second",
     unit: "ms",
     measure: p99At1000,
   },
@@ -165,8 +165,8 @@ async function loadRow({ systems, scale, onStep }: Running, load: LoadMeasuremen
           return {};
         });
       for (const [column, result] of Object.entries(results)) {
-        figures.add(column as result[figure]);
-        cores.add(column as result.generatorCores);
+        figures.add(column as Column, result[figure]);
+        cores.add(column as Column, result.generatorCores);
       }
     }
   }
