@@ -7,10 +7,11 @@ WORKDIR /volumes/data
 WORKDIR /volumes/secret
 WORKDIR /src
 COPY . .
-RUN ["deno", "bundle", "--quiet", "--output", "raftkv.js", "cli/main.ts"]
+RUN ["deno", "run", "--allow-all", "tools/bundle.ts"]
 
 FROM deno
-COPY --from=build /src/raftkv.js /raftkv.js
+COPY --from=build /src/dist/raftkv.js /raftkv.js
+COPY --from=build /src/dist/licenses.txt /licenses.txt
 # A new volume takes the owner of the directory that it is mounted over.
 COPY --from=build --chown=65532:65532 /volumes /raftkv
 USER 65532:65532

@@ -10,6 +10,7 @@ import { cpSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import project from "../deno.json" with { type: "json" };
 import { fromCaller, ROOT, scratchDirectory, step } from "./build_step.ts";
+import { NOTICES } from "./bundle/notices.ts";
 import { TARGETS } from "./compile/targets.ts";
 import { usageError } from "./usage_error.ts";
 
@@ -60,6 +61,7 @@ for (const target of flags.target.length > 0 ? flags.target : TARGETS) {
   const binary = join(scratch, name, "raftkv");
   cpSync(shared, join(scratch, name), { recursive: true });
   await step(["deno", "run", "-A", "tools/compile.ts", "--target", target, "--output", binary]);
+  cpSync(join(ROOT, "dist", NOTICES), join(scratch, name, NOTICES));
   await step(["tar", "-czf", archive, name], scratch);
   console.log(`Wrote ${archive}`);
 }

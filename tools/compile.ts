@@ -8,14 +8,14 @@
 
 import { parseArgs } from "@std/cli/parse-args";
 import { relative, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
 import { V8_FLAGS } from "../cli/program.ts";
+import { ROOT } from "./build_step.ts";
+import { BUNDLE, writeBundle } from "./bundle.ts";
 import { describeMissingRuntime, PERMISSIONS } from "./compile/missing_runtime.ts";
 import { TARGETS } from "./compile/targets.ts";
 import { usageError } from "./usage_error.ts";
 
 const TASK = "compile";
-const ROOT = fileURLToPath(new URL("../", import.meta.url));
 
 /** Flags that `deno compile` gets as they are. */
 const PASSED = {
@@ -50,9 +50,8 @@ if (flags.help) {
 const caller = Deno.env.get("INIT_CWD") ?? Deno.cwd();
 const target = targetOf(flags.target);
 const output = outputOf(flags.output);
-const bundle = resolve(ROOT, "dist/raftkv.js");
 
-await deno(["bundle", "--quiet", "--output", bundle, "cli/main.ts"], ROOT);
+await writeBundle(BUNDLE);
 await deno([
   "compile",
   "--quiet",
@@ -64,8 +63,8 @@ await deno([
   ...target === undefined ? [] : ["--target", target],
   "--output",
   output,
-  bundle,
-], caller);
+  BUNDLE,
+]);
 const megabytes = (Deno.statSync(output).size / 1e6).toFixed(1);
 console.log(`Wrote ${relative(caller, output)}, ${megabytes} MB`);
 
@@ -83,14 +82,14 @@ function outputOf(text: string | undefined): string {
 }
 
 /** Runs Deno to its end, and ends with it if it fails. */
-async function deno(args: readonly string[], cwd: string): Promise<void> {
-  const options = { args: [...args], cwd, env: { NO_COLOR: "1" } };
+async function deno(args: readonly string[]): Promise<void> {
+  const options = { args: [...args], cwd: caller, env: { NO_COLOR: "1" } };
   const { code, stderr } = await new Deno.Command(Deno.execPath(), options).output();
   const complaint = new TextDecoder().decode(stderr).trim();
   if (code === 0) return;
   const advice = describeMissingRuntime(complaint, {
     denoDir: denoDir(),
-    bundle: relative(caller, bundle),
+    bundle: relative(caller, BUNDLE),
   });
   console.error(advice ?? complaint);
   Deno.exit(code);

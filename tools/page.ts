@@ -5,14 +5,8 @@
  * @module
  */
 
-import { buildDashboard } from "./page/dashboard.ts";
-import { type PageFiles, writeModule } from "./page/page_module.ts";
-import { buildPlayground } from "./page/playground.ts";
-
-const PAGES: ReadonlyMap<string, () => Promise<PageFiles>> = new Map([
-  ["dashboard", buildDashboard],
-  ["playground", buildPlayground],
-]);
+import { PAGES } from "./page/build.ts";
+import { writeModule } from "./page/page_module.ts";
 
 for (const name of Deno.args.length > 0 ? Deno.args : PAGES.keys()) {
   const build = PAGES.get(name);

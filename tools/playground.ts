@@ -6,7 +6,7 @@
 
 import { parseArgs } from "@std/cli/parse-args";
 import { fromCaller, scratchDirectory } from "./build_step.ts";
-import { buildPlayground } from "./page/playground.ts";
+import { buildPlayground } from "./page/build.ts";
 import { serveFolder, writeFolder } from "./page/static_folder.ts";
 import { PLAYGROUND_PORT } from "./sim/text.ts";
 import { readFlags, usageError } from "./usage_error.ts";

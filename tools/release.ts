@@ -5,6 +5,13 @@
  */
 
 import { parseArgs } from "@std/cli/parse-args";
+import { cpSync } from "node:fs";
+import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import project from "../deno.json" with { type: "json" };
+import { scratchDirectory } from "./build_step.ts";
+import { PAGES } from "./page/build.ts";
+import { readModule } from "./page/page_module.ts";
 import { type Package, planRelease } from "./release/plan.ts";
 import { readTree } from "./tidy/tree.ts";
 import { readFlags, usageError } from "./usage_error.ts";
@@ -12,7 +19,8 @@ import { readFlags, usageError } from "./usage_error.ts";
 const ROOT = new URL("../", import.meta.url);
 const HELP = `deno task release [flags]
 
-Checks all packages, and publishes nothing without --publish.
+Checks that the built pages are up to date, runs the tests with the standard library
+from JSR, and checks all packages. Publishes nothing without --publish.
 
 --publish       publish them
 --resume        continue a release that broke off: skip the packages that it has published
@@ -22,6 +30,7 @@ Checks all packages, and publishes nothing without --publish.
 JSR_URL is the URL of the registry, and must be set.
 JSR_TOKEN is a token for it; without one, Deno asks you to sign in.`;
 
+const UNTRACKED = ["coverage", "data", "dist", "node_modules", "pki"];
 const PASSED = ["allow-dirty", "no-check"] as const;
 
 const flags = parseArgs(Deno.args, {
@@ -49,9 +58,13 @@ if (existing !== "" && !flags.resume) {
 }
 
 // A version cannot be taken back, so all packages must pass before the first is published.
-for (const each of flags["no-check"] ? [] : missing) {
-  if (!await publish(each, ["--dry-run", "--quiet"])) {
-    fail(`Cannot release ${labelOf(each)}: Its check failed`);
+if (!flags["no-check"]) {
+  await checkPages();
+  await testWithoutStandIns();
+  for (const each of missing) {
+    if (!await publish(each, ["--dry-run", "--quiet"])) {
+      fail(`Cannot release ${labelOf(each)}: Its check failed`);
+    }
   }
 }
 for (const each of missing) {
@@ -59,6 +72,25 @@ for (const each of missing) {
     fail(`Cannot publish ${labelOf(each)}: Continue with --publish --resume, at the same commit`);
   }
   console.log(`${flags.publish ? "Published" : "Would publish"} ${labelOf(each)}`);
+}
+
+async function checkPages(): Promise<void> {
+  for (const [name, build] of PAGES) {
+    if (isDeepStrictEqual(await readModule(name), await build())) continue;
+    fail(`Cannot release: The built ${name} is out of date; run deno task page, and commit`);
+  }
+}
+
+/** Runs the tests with what users of JSR get: the real `@std`, and no lock file. */
+async function testWithoutStandIns(): Promise<void> {
+  const copy = scratchDirectory();
+  for (const { name } of Deno.readDirSync(ROOT)) {
+    if (!UNTRACKED.includes(name)) cpSync(new URL(name, ROOT), join(copy, name), { recursive: true });
+  }
+  const config = { ...project, links: undefined, lock: false };
+  Deno.writeTextFileSync(join(copy, "deno.json"), JSON.stringify(config));
+  if (await deno(["fmt", "--quiet", "deno.json"], copy) && await deno(["task", "test"], copy)) return;
+  fail("Cannot release: The tests fail with the standard library from JSR");
 }
 
 async function isPublished({ name, version }: Package): Promise<boolean> {
@@ -74,9 +106,14 @@ async function isPublished({ name, version }: Package): Promise<boolean> {
   }
 }
 
-async function publish({ folder }: Package, more: readonly string[]): Promise<boolean> {
+function publish({ folder }: Package, more: readonly string[]): Promise<boolean> {
   const args = ["publish", ...PASSED.flatMap((name) => flags[name] ? [`--${name}`] : []), ...more];
-  const command = new Deno.Command(Deno.execPath(), { args, cwd: new URL(folder, ROOT) });
+  return deno(args, new URL(folder, ROOT));
+}
+
+async function deno(args: string[], cwd: string | URL): Promise<boolean> {
+  // The tests have no use for the token.
+  const command = new Deno.Command(Deno.execPath(), { args, cwd, env: { JSR_TOKEN: "" } });
   return (await command.spawn().status).success;
 }
 

@@ -33,6 +33,7 @@ Deno.test(
       "completions/raftkv.bash",
       "completions/raftkv.fish",
       "getting-started.md",
+      "licenses.txt",
       "raftkv",
     ]);
     assertEquals(await shell.run(`test -x ${name}/raftkv`), [0, ""]);

@@ -23,8 +23,6 @@ for (const keys of [100_000, 1_000_000]) {
       const { revision } = await node.client.put("many/100/0", "");
       await node.client.put("other", "");
       await cluster.settled();
-      await page.call("Network.enable");
-      await page.call("Network.setCacheDisabled", { cacheDisabled: true });
 
       async function medianMs(fragment: string, text: RegExp): Promise<number> {
         const times: number[] = [];

@@ -4,10 +4,10 @@
  * @module
  */
 
-import { startBrowser } from "./browser.ts";
-import { DevTools } from "./devtools.ts";
-import type { Program } from "../../tools/harness/program.ts";
 import { until } from "../../tools/harness/until.ts";
+import { PAGES } from "../../tools/page/build.ts";
+import { type PageFiles, readModule } from "../../tools/page/page_module.ts";
+import { launchBrowser, type Playwright } from "./browser.ts";
 
 /** The screen and the preferences of a reader. */
 export interface Screen {
@@ -17,62 +17,44 @@ export interface Screen {
   readonly isMotionReduced?: boolean;
 }
 
-const KEY_CODES = {
-  Tab: 9,
-  Enter: 13,
-  Escape: 27,
-  " ": 32,
-  End: 35,
-  Home: 36,
-  ArrowLeft: 37,
-  ArrowUp: 38,
-  ArrowRight: 39,
-  ArrowDown: 40,
-} as const;
+/** Far longer than any action takes: a busy machine must not fail a test. */
+const TIMEOUT_MS = 120_000;
+const PAGE_PATH = /^\/$|\/playground$|\/(?:ui|playground)\/\w+\.\w+$/;
+const builds = new Map<string, Promise<PageFiles>>();
 
-/** One page of a browser of its own. */
+/** One page of a browser of its own. It shows the dashboard and playground of the working tree. */
 export class BrowserPage implements AsyncDisposable {
   /** Uncaught errors and violations of the content security policy so far. */
   readonly errors: string[] = [];
-  readonly #browser: Program;
-  readonly #profile: string;
-  readonly #devTools: DevTools;
+  readonly #page: Playwright;
 
-  private constructor(browser: Program, profile: string, devTools: DevTools) {
-    this.#browser = browser;
-    this.#profile = profile;
-    this.#devTools = devTools;
-    devTools.on("Runtime.exceptionThrown", (thrown) => this.errors.push(JSON.stringify(thrown)));
-    devTools.on<{ entry: { source: string; text: string } }>("Log.entryAdded", ({ entry }) => {
-      if (entry.source === "security") this.errors.push(entry.text);
+  private constructor(page: Playwright) {
+    this.#page = page;
+    page.setDefaultTimeout(TIMEOUT_MS);
+    page.on("pageerror", (error: Error) => this.errors.push(`${error.stack}`));
+    page.on("console", (message: Playwright) => {
+      if (/Content Security Policy|Trusted/.test(message.text())) this.errors.push(message.text());
     });
   }
 
   static async open(url: string): Promise<BrowserPage> {
-    const profile = await Deno.makeTempDir();
-    const browser = startBrowser(url, profile);
-    const [document = url] = url.split("#");
-    const address = await until("the browser to show the page", async () => {
-      const [port] = (await Deno.readTextFile(`${profile}/DevToolsActivePort`)).split("\n");
-      const targets: { url: string; webSocketDebuggerUrl: string }[] =
-        await (await fetch(`http://127.0.0.1:${port}/json`)).json();
-      return targets.find((target) => target.url.startsWith(document))?.webSocketDebuggerUrl;
-    });
-    const page = new BrowserPage(browser, profile, await DevTools.connect(address));
-    await Promise.all([page.call("Runtime.enable"), page.call("Log.enable")]);
+    await using stack = new AsyncDisposableStack();
+    const page = new BrowserPage(await stack.use(await launchBrowser()).newPage());
+    await page.#page.route(({ pathname }: URL) => PAGE_PATH.test(pathname), serveFreshFile);
+    await page.#page.goto(url);
+    stack.move();
     return page;
   }
 
   /** Loads a URL as a new document, also if only its fragment differs. */
   async goto(url: string): Promise<void> {
-    await this.call("Page.navigate", { url: "about:blank" });
-    await this.call("Page.navigate", { url });
-    await this.waitFor(`location.href !== "about:blank" && document.readyState === "complete"`);
+    await this.#page.goto("about:blank");
+    await this.#page.goto(url);
   }
 
-  /** The text of an element as it is shown. */
-  async textOf(selector: string): Promise<string> {
-    return await this.evaluate(`document.querySelector(${JSON.stringify(selector)}).innerText`);
+  /** Returns the text of an element as it is shown. */
+  textOf(selector: string): Promise<string> {
+    return this.#page.locator(selector).first().innerText();
   }
 
   /** Waits until the text of an element matches, and returns the match. */
@@ -92,84 +74,73 @@ export class BrowserPage implements AsyncDisposable {
 
   /** Returns whether a visible, enabled control has this text, label or `aria-label`. */
   offers(name: string): Promise<boolean> {
-    return this.evaluate(`${control(name)} !== undefined`);
+    return this.#control(name).isVisible();
   }
 
   /** Waits for the control with this name, and clicks it. */
   click(name: string): Promise<void> {
-    return this.#use(name, "it.click()");
+    return this.#control(name).click();
   }
 
   /** Waits for the field with this name, and replaces its value. */
   fill(name: string, value: string): Promise<void> {
-    return this.#use(
-      name,
-      `it.value = ${JSON.stringify(value)};
-      for (const type of ["input", "change"]) it.dispatchEvent(new Event(type, { bubbles: true }))`,
-    );
+    return this.#control(name).fill(value);
+  }
+
+  /** Waits for the list with this name, and selects a value. */
+  select(name: string, value: string): Promise<void> {
+    return this.#control(name).selectOption(value);
   }
 
   /** Presses and releases a key. */
-  async press(key: keyof typeof KEY_CODES): Promise<void> {
-    const event = { key, windowsVirtualKeyCode: KEY_CODES[key] };
-    const text = key === "Enter" ? "\r" : key === " " ? key : "";
-    await this.call("Input.dispatchKeyEvent", { ...event, type: "keyDown", text });
-    await this.call("Input.dispatchKeyEvent", { ...event, type: "keyUp" });
+  press(key: string): Promise<void> {
+    return this.#page.keyboard.press(key);
   }
 
   /** Shows the page on another screen. */
   async emulate(screen: Screen): Promise<void> {
     const { width, height = 900, colorScheme = "light", isMotionReduced = false } = screen;
-    const metrics = { width, height, deviceScaleFactor: 1, mobile: false };
-    await this.call("Emulation.setDeviceMetricsOverride", metrics);
-    await this.call("Emulation.setEmulatedMedia", {
-      features: [
-        { name: "prefers-color-scheme", value: colorScheme },
-        { name: "prefers-reduced-motion", value: isMotionReduced ? "reduce" : "no-preference" },
-      ],
-    });
-  }
-
-  /** Returns a PNG of the whole page. */
-  async screenshot(): Promise<Uint8Array> {
-    const { data } = await this.call<{ data: string }>("Page.captureScreenshot", {
-      captureBeyondViewport: true,
-    });
-    return Uint8Array.fromBase64(data);
+    await this.#page.setViewportSize({ width, height });
+    const reducedMotion = isMotionReduced ? "reduce" : "no-preference";
+    await this.#page.emulateMedia({ colorScheme, reducedMotion });
   }
 
   /** Evaluates an expression in the page and returns its value; awaits a promise. */
-  async evaluate<T>(expression: string): Promise<T> {
-    const { result, exceptionDetails } = await this.call<{
-      readonly result: { readonly value: T };
-      readonly exceptionDetails?: unknown;
-    }>("Runtime.evaluate", { expression, awaitPromise: true, returnByValue: true });
-    if (exceptionDetails === undefined) return result.value;
-    const shown = expression.slice(0, 100);
-    throw new Error(`Cannot evaluate ${shown}: ${JSON.stringify(exceptionDetails)}`);
+  evaluate<T>(expression: string): Promise<T> {
+    return this.#page.evaluate(expression);
   }
 
-  /** Calls a method of the browser's DevTools protocol. */
-  call<T>(method: string, params: Readonly<Record<string, unknown>> = {}): Promise<T> {
-    return this.#devTools.call(method, params);
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#page.context().browser().close();
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.#browser.kill();
-    await this.#devTools.closed;
-    await Deno.remove(this.#profile, { recursive: true });
-  }
-
-  async #use(name: string, statements: string): Promise<void> {
-    const use = `((it) => { it.focus(); ${statements}; return true; })(${control(name)})`;
-    await until(`the control "${name}"`, () => this.evaluate<boolean>(use));
+  /** Returns the locator of a control. A modal dialog hides the controls behind it. */
+  #control(name: string): Playwright {
+    const page = this.#page;
+    const named = ["button", "link"].reduce(
+      (found, role) => found.or(page.getByRole(role, { name, exact: true })),
+      page.getByLabel(name, { exact: true }).or(page.getByText(name, { exact: true })),
+    );
+    return page.locator("dialog:modal, body:not(:has(dialog:modal))")
+      .locator(":is(a, button, input, select, summary, textarea):not(:disabled):visible")
+      .and(named).first();
   }
 }
 
-/** Returns the expression that finds a control. A modal dialog hides the controls behind it. */
-function control(name: string): string {
-  return `[...(document.querySelector("dialog:modal") ?? document)
-    .querySelectorAll("a, button, input, select, summary, textarea")]
-    .find((it) => it.checkVisibility() && !it.matches(":disabled") &&
-      (it.ariaLabel ?? (it.labels?.[0] ?? it).innerText).trim() === ${JSON.stringify(name)})`;
+/** Replaces a committed file of a page with its fresh build, and keeps the headers of the node. */
+async function serveFreshFile(route: Playwright): Promise<void> {
+  const request = route.request();
+  if (request.method() !== "GET") return await route.continue();
+  // The browser repeats a request that fails here, and reports the failure.
+  const served = await fetch(request.url(), { headers: request.headers(), redirect: "manual" })
+    .then(async (it) => ({ headers: Object.fromEntries(it.headers), text: await it.text() }))
+    .catch(() => null);
+  for (const [page, build] of PAGES) {
+    for (const [name, text] of Object.entries(await readModule(page))) {
+      if (text !== served?.text) continue;
+      const files = await builds.getOrInsertComputed(page, build);
+      return await route.fulfill({ headers: served.headers, body: files[name] });
+    }
+  }
+  await route.continue();
 }

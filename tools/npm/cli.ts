@@ -8,10 +8,10 @@ import { join } from "node:path";
 import { V8_FLAGS } from "../../cli/program.ts";
 import project from "../../package.json" with { type: "json" };
 import { step } from "../build_step.ts";
+import { writeBundle } from "../bundle.ts";
 import { PERMISSIONS } from "../compile/missing_runtime.ts";
 
 const SOURCES = {
-  "raftkv.mjs": new URL("../../cli/main.ts", import.meta.url),
   "launch.mjs": new URL("./launch.ts", import.meta.url),
   "lifeline.mjs": new URL("./lifeline.ts", import.meta.url),
 };
@@ -23,6 +23,7 @@ launch(${JSON.stringify(PERMISSIONS)}, ${JSON.stringify(V8_FLAGS)});
 
 /** Writes the files of the package, and returns its own fields of `package.json`. */
 export async function buildCli(folder: string): Promise<object> {
+  await writeBundle(join(folder, "raftkv.mjs"));
   for (const [name, source] of Object.entries(SOURCES)) {
     await step(["deno", "bundle", "--quiet", "--output", join(folder, name), source.href]);
   }

@@ -5,7 +5,7 @@
  */
 
 import { gunzipSync, gzipSync } from "node:zlib";
-import { deno, ROOT } from "./deno.ts";
+import { ROOT, step } from "../build_step.ts";
 
 /** The text of each file of a page, by its name. */
 export type PageFiles = Readonly<Record<string, string>>;
@@ -27,7 +27,7 @@ export async function writeModule(page: string, files: PageFiles): Promise<void>
     return `"${name}": "${gzip.toString("base64")}",`;
   });
   const text = `/**
- * The ${page}. \`deno task page\` writes this file from \`${page}/\`.
+ * The ${page}. \`deno task page\` generates this file from \`web/${page}/\`. Do not edit it.
  *
  * @module
  */
@@ -36,12 +36,10 @@ export async function writeModule(page: string, files: PageFiles): Promise<void>
 export const FILES: Readonly<Record<string, string>> = {
 ${fields.join("\n")}
 };`;
-  await Deno.writeTextFile(
-    moduleOf(page),
-    await deno(["fmt", "--ext", "ts", "-"], { input: text }),
-  );
+  await Deno.writeTextFile(moduleOf(page), text);
+  await step(["deno", "fmt", moduleOf(page)]);
 }
 
-function moduleOf(page: string): URL {
-  return new URL(`server/page/built/${page}.ts`, ROOT);
+function moduleOf(page: string): string {
+  return `${ROOT}server/page/built/${page}.ts`;
 }

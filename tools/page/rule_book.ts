@@ -13,7 +13,7 @@ import {
 import type { Edit } from "../mutants/mutant.ts";
 import { parseRules, RULES_PATH } from "../tidy/rules.ts";
 import { BUG_EDITS } from "./bugs.ts";
-import { ROOT } from "./deno.ts";
+import { ROOT } from "../build_step.ts";
 import { functionsOf } from "./source_function.ts";
 
 /** Reads them from the documents and the source. */
@@ -57,5 +57,5 @@ function patchOf({ file, anchor, replacement }: Edit): Patch {
 }
 
 function read(path: string): string {
-  return Deno.readTextFileSync(new URL(path, ROOT));
+  return Deno.readTextFileSync(ROOT + path);
 }

@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { startBrowser } from "../../process/browser.ts";
+import { BrowserPage } from "../../process/browser_page.ts";
 import { Cluster } from "../../../tools/harness/cluster.ts";
 import { isInstalled } from "../../../tools/harness/installed.ts";
 import type { ServedNode } from "../../../tools/harness/served_node.ts";
@@ -64,10 +64,7 @@ Deno.test({
   fn: () =>
     withDyingLeader(["--cors-origin", "ORIGIN"], async (errand, hearing) => {
       hearing.serve(await bundle(EVERYWHERE), `await runEverywhere(${JSON.stringify(errand)});`);
-      const profile = await Deno.makeTempDir();
-      const browser = startBrowser(hearing.origin, profile);
+      await using _page = await BrowserPage.open(hearing.origin);
       await hearing.heard(CASES.length);
-      await browser.kill();
-      await Deno.remove(profile, { recursive: true });
     }),
 });

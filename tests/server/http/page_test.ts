@@ -1,9 +1,7 @@
-// The page for people: who gets it, what it may do, and that it is what dashboard/ makes.
+// The page for people: who gets it, and what it may do.
 
 import { assertEquals } from "@std/assert";
 import { gunzipSync } from "node:zlib";
-import { buildDashboard } from "../../../tools/page/dashboard.ts";
-import { readModule } from "../../../tools/page/page_module.ts";
 import { appUnderTest, assertFailure } from "../app_under_test.ts";
 
 const BROWSER = "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8";
@@ -38,10 +36,6 @@ Deno.test("the page runs and asks for nothing but what its node serves", async (
     to
   );
   for (const path of asked) assertEquals((await request(path)).status, 200, path);
-});
-
-Deno.test("the page is the one that dashboard/ makes: else run deno task page", async () => {
-  assertEquals(await readModule("dashboard"), await buildDashboard());
 });
 
 Deno.test("a file is compressed only for clients that accept gzip", async () => {

@@ -6,6 +6,8 @@
 
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { V8_FLAGS } from "../../../cli/program.ts";
+import { writeBundle } from "../../../tools/bundle.ts";
+import { readModule } from "../../../tools/page/page_module.ts";
 import { describeMissingRuntime } from "../../../tools/compile/missing_runtime.ts";
 import { CLIENT, EMBEDDED } from "../../../tools/harness/install/programs.ts";
 import { LocalJsr } from "../../../tools/harness/install/local_jsr.ts";
@@ -63,16 +65,14 @@ Deno.test("a release on JSR serves as command line, embedded node and client", a
   }
 });
 
-Deno.test("the bundle starts a cluster by the line that deno task compile shows, in any folder", async () => {
+Deno.test("the bundle has licence notices, and starts a cluster from any folder", async () => {
   const root = await Deno.makeTempDir({ prefix: "raftkv_bundle_" });
   try {
     const folder = `${root}/50% of it, #1`;
     await Deno.mkdir(folder);
     const bundle = `${folder}/raftkv.js`;
-    const args = ["bundle", "--quiet", "--output", bundle, "cli/main.ts"];
-    const { success, stderr } = await new Deno.Command(Deno.execPath(), { args, cwd: ROOT })
-      .output();
-    assertEquals([success, new TextDecoder().decode(stderr)], [true, ""]);
+    await writeBundle(bundle);
+    await assertNotices(folder);
     const complaint = "https://deno.example/release/v2/denort-x.zip";
     const advice = describeMissingRuntime(complaint, { denoDir: "", bundle }) ?? "";
     await new Shell(folder).useCluster(advice.split("\n").at(-1)?.trim() ?? "");
@@ -80,6 +80,17 @@ Deno.test("the bundle starts a cluster by the line that deno task compile shows,
     await Deno.remove(root, { recursive: true });
   }
 });
+
+/** The bundle and the file beside it have the licences of its packages, and no path of the cache. */
+async function assertNotices(folder: string): Promise<void> {
+  const ofPage = (await readModule("playground"))["licenses.txt"]?.split("\n") ?? [];
+  const holders = ["Yusuke Wada", "Colin McDonnell", "the Deno authors", "Federico Romero"];
+  for (const name of ["raftkv.js", "licenses.txt"]) {
+    const text = await Deno.readTextFile(`${folder}/${name}`);
+    for (const line of [...holders, "Apache License", ...ofPage]) assert(text.includes(line), line);
+    assertEquals(text.match(/\/npm\/.*/)?.[0], undefined);
+  }
+}
 
 /** A release is dry by default, continues where it broke off, and is never made twice. */
 async function releaseInTwoAttempts(jsr: LocalJsr): Promise<void> {

@@ -114,6 +114,7 @@ export const STORE_STEPS: Steps = {
     await page.click("Delete");
     await page.shows("main", /1 key in all[^]*does not exist/);
     await page.fill("Revision", `${modRevision}`);
+    await page.press("Enter");
     await page.shows("main", /read-only[^]*2 keys in all[^]*mine/);
     for (const name of ["Edit", "Delete", "New key"]) assertFalse(await page.offers(name));
     await page.click("Changes since");

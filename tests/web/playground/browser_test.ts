@@ -20,7 +20,7 @@ if (!hasBrowser) console.log("Without chromium, the playground is not tested in 
 const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
   "the dashboard's what if plays on a model of the cluster": async (page) => {
     await page.click("What if n2 stops?");
-    await page.fill("Speed", "16");
+    await page.select("Speed", "16");
     await page.shows("#guide", /What if n2 stops\?.*No acknowledged write is lost/s);
     await page.shows("#logs", /n1.*n2\s+down.*n3/s);
   },
@@ -29,7 +29,7 @@ const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
     await page.goto(await page.evaluate("location.origin"));
     await page.click("Playground");
     await page.shows("#headline", /^n1 leads term 1\. 2 more nodes may fail/);
-    await page.fill("Speed", "16");
+    await page.select("Speed", "16");
     await page.click("Write");
     await page.shows("#requests", /x=2 at n1: acknowledged/);
     await page.click("Kill the leader");

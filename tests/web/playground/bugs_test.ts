@@ -3,7 +3,7 @@
 import { assertEquals, assertNotEquals } from "@std/assert";
 import * as production from "../../../web/playground/run/run.ts";
 import { BUGS, storyOf } from "../../../web/playground/scenarios/bugs.ts";
-import { bundleWithBugs } from "../../../tools/page/playground.ts";
+import { bundleWithBugs } from "../../../tools/page/build.ts";
 
 const { "run.js": bundle } = await bundleWithBugs("web/playground/run/run.ts");
 const { Run }: typeof production = await import(

@@ -1,0 +1,26 @@
+/**
+ * Builds the command line as one file: `deno task bundle`.
+ *
+ * @module
+ */
+
+import { dirname, join } from "node:path";
+import { ROOT } from "./build_step.ts";
+import { bundle } from "./bundle/bundler.ts";
+import { joinNotices, NOTICES } from "./bundle/notices.ts";
+import { readModule } from "./page/page_module.ts";
+
+/** The file that the task writes. */
+export const BUNDLE: string = join(ROOT, "dist/raftkv.js");
+
+/** Writes the command line into a file that ends with its notices, and the notices beside it. */
+export async function writeBundle(path: string): Promise<void> {
+  const program = await bundle(["cli/main.ts"]);
+  const pages = await Promise.all(["dashboard", "playground"].map(readModule));
+  const notices = joinNotices([program.notices, ...pages.flatMap((page) => page[NOTICES] ?? [])]);
+  Deno.mkdirSync(dirname(path), { recursive: true });
+  Deno.writeTextFileSync(path, program.scripts["main.js"] + notices.replaceAll(/^(?=.)/gm, "// "));
+  Deno.writeTextFileSync(join(dirname(path), NOTICES), notices);
+}
+
+if (import.meta.main) await writeBundle(BUNDLE);
