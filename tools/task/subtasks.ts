@@ -22,7 +22,7 @@ export const SUBTASKS = {
   build: {
     bundle: [
       "Write dist/raftkv.js, the command line in one file",
-      "bundle -q -o dist/raftkv.js cli/main.ts",
+      "run -A tools/bundle.ts",
     ],
     binary: ["Write dist/raftkv, the command line as a binary", "run -A tools/compile.ts"],
     archives: ["Write an archive of the binary for each system", "run -A tools/archives.ts"],
