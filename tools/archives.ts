@@ -1,5 +1,5 @@
 /**
- * Builds an archive of the binary for each system, and their checksums: `deno task archives`.
+ * Builds an archive of the binary for each system, and their checksums: `deno task build archives`.
  *
  * @module
  */
@@ -14,8 +14,8 @@ import { NOTICES } from "./bundle/notices.ts";
 import { TARGETS } from "./compile/targets.ts";
 import { usageError } from "./usage_error.ts";
 
-const TASK = "archives";
-const HELP = `deno task archives [flags]
+const TASK = "build archives";
+const HELP = `deno task build archives [flags]
 
 -o, --output FOLDER   where to write the archives and SHA256SUMS (dist/archives)
 --target SYSTEM       only for this system; may be repeated (all):

@@ -1,5 +1,5 @@
 /**
- * Builds the command line as one file: `deno task bundle`.
+ * Builds the command line as one file: `deno task build bundle`.
  *
  * @module
  */

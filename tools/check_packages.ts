@@ -1,5 +1,5 @@
 /**
- * Runs one of Deno's checks over all it concerns: `deno task doc`, `examples` and `publish`. Each
+ * Runs one of Deno's checks over all it concerns: `check jsdoc`, `snippets` and `packages`. Each
  * of them, started in the root without a list, passes over something in silence: `deno doc` takes
  * no folder, `deno check --doc` skips Markdown, `deno publish` sees the root package alone.
  *

@@ -1,5 +1,5 @@
 /**
- * Builds the command line as one binary: `deno task compile`. The input is the bundle: the program
+ * Builds the command line as one binary: `deno task build binary`. The input is the bundle: the program
  * and the modules that it loads. `deno compile cli/main.ts` would include every package of the lock
  * file, ten times as much.
  *
@@ -15,7 +15,7 @@ import { describeMissingRuntime, PERMISSIONS } from "./compile/missing_runtime.t
 import { TARGETS } from "./compile/targets.ts";
 import { usageError } from "./usage_error.ts";
 
-const TASK = "compile";
+const TASK = "build binary";
 
 /** Flags that `deno compile` gets as they are. */
 const PASSED = {
@@ -23,7 +23,7 @@ const PASSED = {
   boolean: ["no-code-cache", "no-terminal", "self-extracting"],
 } as const;
 
-const HELP = `deno task compile [flags]
+const HELP = `deno task build binary [flags]
 
 -o, --output FILE   where to write the binary (dist/raftkv)
 --target SYSTEM     the system that it is for (this one):

@@ -1,5 +1,5 @@
 /**
- * Builds the packages for npm: `deno task npm`. It publishes nothing.
+ * Builds the packages for npm: `deno task build npm`. It publishes nothing.
  *
  * @module
  */
@@ -13,7 +13,7 @@ import { buildCli } from "./npm/cli.ts";
 import { buildClient, buildDenoKv } from "./npm/library.ts";
 import { usageError } from "./usage_error.ts";
 
-const HELP = `deno task npm [flags]
+const HELP = `deno task build npm [flags]
 
 -o, --output FOLDER   where to write the packages (dist/npm)
 --only NAME           cli, client or denokv (all)
@@ -24,7 +24,7 @@ const flags = parseArgs(Deno.args, {
   boolean: ["help", "unpacked"],
   default: { output: join(ROOT, "dist/npm") },
   alias: { output: "o", help: "h" },
-  unknown: (flag) => usageError("npm", `Cannot take ${flag}`),
+  unknown: (flag) => usageError("build npm", `Cannot take ${flag}`),
 });
 
 if (flags.help) {
@@ -35,9 +35,11 @@ if (flags.help) {
 const chosen = Object.entries({ cli: buildCli, client: buildClient, denokv: buildDenoKv })
   .filter(([name]) => name === (flags.only ?? name));
 if (chosen.length === 0) {
-  usageError("npm", `Cannot build "${flags.only}": Expected cli, client or denokv`);
+  usageError("build npm", `Cannot build "${flags.only}": Expected cli, client or denokv`);
 }
-if (flags.output === "") usageError("npm", "Cannot take --output: It needs the name of a folder");
+if (flags.output === "") {
+  usageError("build npm", "Cannot take --output: It needs the name of a folder");
+}
 const output = fromCaller(flags.output);
 Deno.mkdirSync(output, { recursive: true });
 

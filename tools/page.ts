@@ -1,6 +1,6 @@
 /**
  * Builds the pages that every node serves, each into one module of the server: a package from JSR,
- * a bundle and a binary have no files beside the program. `deno task page [NAME...]`.
+ * a bundle and a binary have no files beside the program. `deno task build pages [NAME...]`.
  *
  * @module
  */

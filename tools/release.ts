@@ -77,7 +77,7 @@ for (const each of missing) {
 async function checkPages(): Promise<void> {
   for (const [name, build] of PAGES) {
     if (isDeepStrictEqual(await readModule(name), await build())) continue;
-    fail(`Cannot release: The built ${name} is out of date; run deno task page, and commit`);
+    fail(`Cannot release: The built ${name} is out of date; run deno task build pages, and commit`);
   }
 }
 
@@ -85,11 +85,15 @@ async function checkPages(): Promise<void> {
 async function testWithoutStandIns(): Promise<void> {
   const copy = scratchDirectory();
   for (const { name } of Deno.readDirSync(ROOT)) {
-    if (!UNTRACKED.includes(name)) cpSync(new URL(name, ROOT), join(copy, name), { recursive: true });
+    if (!UNTRACKED.includes(name)) {
+      cpSync(new URL(name, ROOT), join(copy, name), { recursive: true });
+    }
   }
   const config = { ...project, links: undefined, lock: false };
   Deno.writeTextFileSync(join(copy, "deno.json"), JSON.stringify(config));
-  if (await deno(["fmt", "--quiet", "deno.json"], copy) && await deno(["task", "test"], copy)) return;
+  if (await deno(["fmt", "--quiet", "deno.json"], copy) && await deno(["task", "test"], copy)) {
+    return;
+  }
   fail("Cannot release: The tests fail with the standard library from JSR");
 }
 

@@ -1,5 +1,5 @@
 /**
- * Checks that concern several files at once, which no linter sees: `deno task tidy`.
+ * Checks that concern several files at once, which no linter sees: `deno task check tidy`.
  *
  * @module
  */

@@ -28,7 +28,9 @@ export function packageOf(path: string): NpmPackage {
     existsSync(manifest) ? Deno.readTextFileSync(manifest) : "{}",
   );
   // Some packages have further manifests in their subfolders.
-  if (folder.endsWith(join(`${name}`, `${version}`))) return { label: `${name}@${version}`, folder };
+  if (folder.endsWith(join(`${name}`, `${version}`))) {
+    return { label: `${name}@${version}`, folder };
+  }
   if (folder === path) throw new Error("Cannot bundle: A file of the cache is in no package");
   return packageOf(folder);
 }

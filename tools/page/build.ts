@@ -79,7 +79,9 @@ async function bundleScripts(args: readonly string[], cwd: string): Promise<Page
   if (new Set(names.map(unhashed)).size < names.length) {
     throw new Error(`Cannot build the page: Scripts differ only by their hash: ${names}`);
   }
-  const files = names.map((name) => [name, `${scripts[name]}/*! See ${NOTICES} */\n`].map(unhashed));
+  const files = names.map((name) =>
+    [name, `${scripts[name]}/*! See ${NOTICES} */\n`].map(unhashed)
+  );
   return { ...Object.fromEntries(files), [NOTICES]: notices };
 }
 

@@ -27,7 +27,7 @@ export async function writeModule(page: string, files: PageFiles): Promise<void>
     return `"${name}": "${gzip.toString("base64")}",`;
   });
   const text = `/**
- * The ${page}. \`deno task page\` generates this file from \`web/${page}/\`. Do not edit it.
+ * The ${page}. \`deno task build pages\` generates this file from \`web/${page}/\`. Do not edit it.
  *
  * @module
  */

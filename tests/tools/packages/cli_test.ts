@@ -95,7 +95,7 @@ async function assertNotices(folder: string): Promise<void> {
 /** A release is dry by default, continues where it broke off, and is never made twice. */
 async function releaseInTwoAttempts(jsr: LocalJsr): Promise<void> {
   async function expect(flags: string, [code, text]: readonly [number, string]): Promise<void> {
-    // `deno task publish` makes the checks.
+    // `deno task check packages` makes the checks.
     const [found, said] = await jsr.release(`--no-check ${flags}`);
     assertEquals(found, code, said);
     assertStringIncludes(said, text);

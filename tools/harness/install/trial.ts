@@ -30,7 +30,7 @@ export async function buildSources(): Promise<Sources> {
   );
   jsr.addLinks();
   const results = await Promise.all([
-    new Shell(REPO).run("sh -c 'deno task bundle && deno task npm'"),
+    new Shell(REPO).run("sh -c 'deno task build bundle && deno task build npm'"),
     jsr.release("--publish --no-check"),
   ]);
   for (const [code, said] of results) assertEquals(code, 0, said);
