@@ -57,7 +57,7 @@ async function profile(): Promise<number> {
     clients: parseInteger("clients", { text: flags.clients, base: 64, min: 1 }),
     seconds: parseInteger("seconds", { text: flags.seconds, base: 5, min: 1 }),
   }));
-  if (!await isInstalled("wrk")) {
+  if (!isInstalled("wrk")) {
     console.error("Cannot profile: wrk is not installed (apt-get install wrk)");
     return 1;
   }

@@ -12,6 +12,7 @@ import { openStore } from "@raftkv/storage";
 import { batchOf, entriesOf } from "../../storage/testing/fixtures.ts";
 import { Ports } from "../../tools/harness/ports.ts";
 import { FakeSurroundings, type Given, raftkv } from "./fake_surroundings.ts";
+import { needs } from "../support/needs.ts";
 
 const ALONE = ["serve", "--data", ":memory:", "--listen", "127.0.0.1:0"];
 
@@ -46,7 +47,7 @@ Deno.test("a node by itself serves until it is told to stop", async () => {
   }
 });
 
-Deno.test("a node's lines have their time, but where the journal notes it", async () => {
+needs("bash").test("a node's lines have their time, but where the journal notes it", async () => {
   const { surroundings, code } = start([], { keepsTime: true });
   await shown(surroundings, /^INFO {2}n1 (started on)/);
   surroundings.stop("terminate");

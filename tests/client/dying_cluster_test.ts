@@ -7,10 +7,10 @@
 
 import { assertEquals } from "@std/assert";
 import { Cluster } from "../../tools/harness/cluster.ts";
-import { isInstalled } from "../../tools/harness/installed.ts";
 import { Program } from "../../tools/harness/program.ts";
 import { until } from "../../tools/harness/until.ts";
 import { bundle } from "./contract/bundle.ts";
+import { needs } from "../support/needs.ts";
 
 async function outlivedBy(runtime: string, args: readonly string[]): Promise<void> {
   await using cluster = await Cluster.start();
@@ -32,10 +32,7 @@ async function outlivedBy(runtime: string, args: readonly string[]): Promise<voi
 Deno.test("a program in Deno outlives its cluster, and ends when its client is closed", () =>
   outlivedBy(Deno.execPath(), ["run", "--quiet", "--no-prompt", "--allow-net"]));
 
-const noNode = await isInstalled("node") ? "" : " (skipped: node is not installed)";
-
-Deno.test({
-  name: `a program in Node outlives its cluster, and ends when its client is closed${noNode}`,
-  ignore: noNode !== "",
-  fn: () => outlivedBy("node", []),
-});
+needs("node").test(
+  "a program in Node outlives its cluster, and ends when its client is closed",
+  () => outlivedBy("node", []),
+);

@@ -5,16 +5,13 @@ import { Cluster } from "../../tools/harness/cluster.ts";
 import { Ports } from "../../tools/harness/ports.ts";
 import { MAIN } from "../../tools/harness/served_node.ts";
 import { until } from "../../tools/harness/until.ts";
-import { FIRST_RELEASE, lacksRelease, withRelease } from "./release.ts";
+import { FIRST_RELEASE, historyOf, withRelease } from "./release.ts";
+import { needs } from "../support/needs.ts";
 
-const lacks = lacksRelease(FIRST_RELEASE);
-
-Deno.test({
-  name: "a node that moves is found by peers of the first release, though its id is the greatest" +
-    (lacks === null ? "" : ` (skipped: ${lacks})`),
-  ignore: lacks !== null,
-  fn: () => withRelease(FIRST_RELEASE, ({ main }) => move(main)),
-});
+needs(historyOf(FIRST_RELEASE)).test(
+  "a node that moves is found by peers of the first release, though its id is the greatest",
+  () => withRelease(FIRST_RELEASE, ({ main }) => move(main)),
+);
 
 async function move(main: string): Promise<void> {
   await using cluster = await Cluster.start([], { main });

@@ -8,7 +8,8 @@
 import { fileURLToPath } from "node:url";
 import { assert } from "@std/assert";
 import { LoneNode } from "./lone_node.ts";
-import { lacksRelease, withRelease } from "./release.ts";
+import { historyOf, withRelease } from "./release.ts";
+import { needs } from "../support/needs.ts";
 
 const CONFIG = fileURLToPath(new URL("../../deno.json", import.meta.url));
 /** The promises of a client in every runtime. */
@@ -32,14 +33,9 @@ const PROGRAM = `
 
 /** Registers the tests of one release. */
 export function testProgramsOf(release: string): void {
-  const lacks = lacksRelease(release);
-  const ignore = lacks !== null;
-  const suffix = ignore ? ` (skipped: ${lacks})` : "";
-
-  Deno.test({
-    name: `programs that were written for ${release} need no change${suffix}`,
-    ignore,
-    fn: () =>
+  needs(historyOf(release)).test(
+    `programs that were written for ${release} need no change`,
+    () =>
       withRelease(release, async ({ directory }) => {
         // Without this, `@raftkv/client` is the package of this checkout.
         await Deno.remove(`${directory}/deno.json`);
@@ -48,24 +44,23 @@ export function testProgramsOf(release: string): void {
         assert(examples.length > 5);
         const flags = ["--quiet", "--config", CONFIG];
         await deno(directory, ["check", ...flags, ...examples, CASES]);
-        const tests = ["tests/client/contract/transports_test.ts", "tests/server/embed"];
+        const tests = ["tests/client/contract/doors_test.ts", "tests/embed"];
         // A store on disk behaves the same, only slower.
         const most = ["--filter", "/^(?!embedded on disk)/"];
         await deno(directory, ["test", ...flags, "--no-check", "--allow-all", ...most, ...tests]);
       }),
-  });
+  );
 
-  Deno.test({
-    name: `the client of ${release} does all it did at a node of today${suffix}`,
-    ignore,
-    fn: () =>
+  needs(historyOf(release)).test(
+    `the client of ${release} does all it did at a node of today`,
+    () =>
       withRelease(release, async ({ directory }) => {
         await using node = await LoneNode.start();
         await Deno.writeTextFile(`${directory}/program.ts`, PROGRAM);
         const args = ["run", "--quiet", "--no-check", "--allow-all", "program.ts", node.url];
         assert(Number(await deno(directory, args)) > 10);
       }),
-  });
+  );
 }
 
 async function deno(cwd: string, args: readonly string[]): Promise<string> {

@@ -5,6 +5,8 @@
  */
 
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { isInstalled } from "../../tools/harness/installed.ts";
+import type { Need } from "../support/needs.ts";
 
 /** The first release with whose programs, data and peers every later one is compatible. */
 export const FIRST_RELEASE = "6f5ffdb";
@@ -22,17 +24,11 @@ export function promisedBy(commit: string, name: string): URL {
 
 const CHECKOUT: string = fileURLToPath(new URL("../../", import.meta.url));
 
-/** Returns the reason why a release is not available here; null if it is. */
-export function lacksRelease(commit: string): string | null {
-  try {
-    const { success, stderr } = git("cat-file", "-e", `${commit}^{commit}`);
-    if (success) return null;
-    const reason = new TextDecoder().decode(stderr).trim().split("\n")[0];
-    return `The history does not reach back to ${commit}: ${reason}`;
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return "git is not installed";
-    throw error;
-  }
+/** Returns the need for a release in the Git history, which an archive or a shallow clone lacks. */
+export function historyOf(commit: string): Need {
+  if (!isInstalled("git")) return "git";
+  const { success } = git("cat-file", "-e", `${commit}^{commit}`);
+  return { whyMissing: success ? null : `the Git history does not reach back to ${commit}` };
 }
 
 /**

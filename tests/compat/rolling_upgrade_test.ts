@@ -6,20 +6,18 @@ import { Cluster } from "../../tools/harness/cluster.ts";
 import { contentsOf } from "../process/contents.ts";
 import { MAIN, type ServedNode } from "../../tools/harness/served_node.ts";
 import { until } from "../../tools/harness/until.ts";
-import { FIRST_RELEASE, lacksRelease, RELEASES, withRelease } from "./release.ts";
+import { FIRST_RELEASE, historyOf, RELEASES, withRelease } from "./release.ts";
 import { Writers } from "./writers.ts";
 import { openRemote } from "../../tools/harness/open_deno_kv.ts";
+import { needs } from "../support/needs.ts";
 
 const SMALL_LOG = ["--snapshot-log-bytes-min", "30000"];
 
 for (const release of RELEASES) {
-  const lacks = lacksRelease(release);
-  Deno.test({
-    name: `nodes of ${release} are upgraded one by one, and no write is lost or done twice` +
-      (lacks === null ? "" : ` (skipped: ${lacks})`),
-    ignore: lacks !== null,
-    fn: () => withRelease(release, ({ main }) => upgrade(main, release)),
-  });
+  needs(historyOf(release)).test(
+    `nodes of ${release} are upgraded one by one, and no write is lost or done twice`,
+    () => withRelease(release, ({ main }) => upgrade(main, release)),
+  );
 }
 
 async function upgrade(main: string, release: string): Promise<void> {

@@ -8,16 +8,15 @@ import { Ports } from "../../tools/harness/ports.ts";
 import { MAIN, ServedNode } from "../../tools/harness/served_node.ts";
 import { until } from "../../tools/harness/until.ts";
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
-import { lacksRelease, withRelease } from "./release.ts";
+import { historyOf, withRelease } from "./release.ts";
+import { needs } from "../support/needs.ts";
 
 /** Registers a test that gets the program of a release. */
 export function testWith(commit: string, name: string, fn: (main: string) => Promise<void>): void {
-  const lacks = lacksRelease(commit);
-  Deno.test({
-    name: `${commit}: ${name}${lacks === null ? "" : ` (skipped: ${lacks})`}`,
-    ignore: lacks !== null,
-    fn: () => withRelease(commit, ({ main }) => fn(main)),
-  });
+  needs(historyOf(commit)).test(
+    `${commit}: ${name}`,
+    () => withRelease(commit, ({ main }) => fn(main)),
+  );
 }
 
 /** A node returns to the release while the upgrade is postponed, and is refused after it. */

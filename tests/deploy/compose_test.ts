@@ -6,8 +6,9 @@ import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 import { read } from "../../tools/harness/checkout.ts";
 import { readServices } from "./compose_file.ts";
 import { buildImage } from "./image.ts";
-import { runScenario, testInNamespaces } from "./namespaces.ts";
+import { NETWORK_NAMESPACES, runScenario } from "./namespaces.ts";
 import type { Stage } from "./scenario.ts";
+import { needs } from "../support/needs.ts";
 
 Deno.test("Dockerfile is one, without a mistake that a linter knows", () => {
   assertEquals(validate(read("Dockerfile")), []);
@@ -28,7 +29,7 @@ Deno.test("the image has the Deno that the tests are run with", () => {
   assert(tests !== undefined);
 });
 
-testInNamespaces("three nodes of the image", async (t) => {
+needs(NETWORK_NAMESPACES).test("three nodes of the image", async (t) => {
   using directory = new TemporaryDirectory();
   // Other users must be able to enter it.
   Deno.chmodSync(directory.path, 0o755);

@@ -7,21 +7,19 @@
 import { fileURLToPath } from "node:url";
 import { assert } from "@std/assert";
 import { succeeds } from "../storage/real_disk/facilities.ts";
+import { type Need, probe } from "../support/needs.ts";
 
 const NAMESPACES = ["--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"];
 
-const isPossible = await succeeds("unshare", [
-  ...[...NAMESPACES, "sh", "-ec"],
-  `ip link add engine type bridge
+/** The need of a test that runs scenarios. */
+export const NETWORK_NAMESPACES: Need = await probe(async () => {
+  const works = await succeeds("unshare", [
+    ...[...NAMESPACES, "sh", "-ec"],
+    `ip link add engine type bridge
   for program in nsenter chroot setpriv flock useradd curl; do command -v $program; done`,
-]);
-
-/** Registers a test that runs scenarios, or says why this machine cannot. */
-export function testInNamespaces(name: string, fn: (t: Deno.TestContext) => Promise<void>): void {
-  const reason =
-    " (skipped: needs root, iproute2, util-linux, useradd, curl and network namespaces)";
-  Deno.test({ name: isPossible ? name : name + reason, ignore: !isPossible, fn });
-}
+  ]);
+  return works ? null : "needs root, iproute2, util-linux, useradd, curl and network namespaces";
+});
 
 /** Runs a module as the first process of new namespaces, with JSON as its first argument. */
 export async function runScenario(module: URL, input: unknown): Promise<void> {

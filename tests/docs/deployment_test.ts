@@ -7,35 +7,29 @@ import { BEYOND_RESTART, EXIT } from "../../cli/exit_code.ts";
 import { CHECKOUT, read, readBlocks } from "../../tools/harness/checkout.ts";
 import { copyContext } from "../deploy/image.ts";
 import type { Manual } from "../deploy/manual_scenario.ts";
-import { runScenario, shell, testInNamespaces } from "../deploy/namespaces.ts";
-import { succeeds } from "../storage/real_disk/facilities.ts";
+import { NETWORK_NAMESPACES, runScenario, shell } from "../deploy/namespaces.ts";
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { needs } from "../support/needs.ts";
 
 const UNIT = read("deploy/raftkv.service");
-const hasSystemd = await succeeds("systemd-analyze", ["--version"]);
 
 Deno.test("the unit restarts a node after those exit codes after which that helps", () => {
   const [, codes = ""] = /^RestartPreventExitStatus=(.*)$/m.exec(UNIT) ?? [];
   assertEquals(codes.split(" ").map(Number), [EXIT.usage, ...BEYOND_RESTART]);
 });
 
-Deno.test({
-  name: "systemd finds no fault in the unit" +
-    (hasSystemd ? "" : " (skipped: systemd-analyze is not installed)"),
-  ignore: !hasSystemd,
-  fn: async () => {
-    using directory = new TemporaryDirectory();
-    // The program must exist.
-    const unit = UNIT.replace("/usr/local/bin/raftkv", `"${CHECKOUT}deploy/raftkv"`);
-    const output = await shell(
-      `systemd-analyze verify "${directory.write("raftkv.service", unit)}"`,
-    );
-    // It only warns of an unknown setting, and also of faults in the machine's own units.
-    assertEquals(output.split("\n").filter((line) => line.includes("raftkv")), []);
-  },
+needs("systemd-analyze").test("systemd finds no fault in the unit", async () => {
+  using directory = new TemporaryDirectory();
+  // The program must exist.
+  const unit = UNIT.replace("/usr/local/bin/raftkv", `"${CHECKOUT}deploy/raftkv"`);
+  const output = await shell(
+    `systemd-analyze verify "${directory.write("raftkv.service", unit)}"`,
+  );
+  // It only warns of an unknown setting, and also of faults in the machine's own units.
+  assertEquals(output.split("\n").filter((line) => line.includes("raftkv")), []);
 });
 
-testInNamespaces(
+needs(NETWORK_NAMESPACES).test(
   "the manual's cluster starts closed, and changes all credentials under load",
   async () => {
     using directory = new TemporaryDirectory();

@@ -6,12 +6,12 @@
 
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { readTree } from "../../tools/tidy/tree.ts";
-import { isInstalled } from "../../tools/harness/installed.ts";
 import { understand } from "../cli/parse.ts";
 import { type Block, blocksOf, commandsOf } from "../../tools/harness/code_blocks.ts";
 import { COMMANDS, PROGRAMS } from "./expected.ts";
-import { isFound, RUNNERS } from "./runners.ts";
+import { RUNNERS } from "./runners.ts";
 import { DocumentsStage } from "./stage.ts";
+import { needs } from "../support/needs.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 const TREE = readTree(ROOT);
@@ -54,27 +54,18 @@ Deno.test("what a sentence says of raftkv, the program knows", async () => {
   assertEquals(wrong, []);
 });
 
-const lacks = await isInstalled("curl") ? "" : " (skipped: curl is not installed)";
-
-Deno.test("every block of the documents does what is said of it", async (t) => {
+needs("bash", "curl").test("every block of the documents does what is said of it", async (t) => {
   await using stage = await DocumentsStage.open();
   for (const block of of("ts")) await t.step(block.place, () => runProgram(stage, block));
   for (const language of ["python", "go"] as const) {
     const runner = RUNNERS[language];
-    const isThere = await isFound(runner.program);
-    const missing = isThere ? "" : ` (skipped: ${runner.program} is not installed)`;
     for (const block of of(language)) {
-      const name = `${block.place}${missing}`;
-      await t.step({ name, ignore: !isThere, fn: () => runProgram(stage, block) });
+      await needs(runner.program).step(t, block.place, () => runProgram(stage, block));
     }
   }
   for (const { place, text } of of("sh")) {
     for (const command of commandsOf(text)) {
-      await t.step({
-        name: `${place} ${command.split("\n")[0]}${lacks}`,
-        ignore: lacks !== "" && command.startsWith("curl"),
-        fn: () => runCommand(stage, command),
-      });
+      await t.step(`${place} ${command.split("\n")[0]}`, () => runCommand(stage, command));
     }
   }
 });

@@ -23,9 +23,3 @@ export const RUNNERS: Readonly<Record<"python" | "go", Runner>> = {
     line: 'GOCACHE="$PWD/go" GO111MODULE=off GOFLAGS= go run example.go',
   },
 };
-
-/** Whether a program is on the path of the shell. */
-export async function isFound(program: string): Promise<boolean> {
-  const args = ["-c", `command -v ${program}`];
-  return (await new Deno.Command("sh", { args, stdout: "null" }).output()).success;
-}

@@ -7,11 +7,11 @@
 import { fileURLToPath } from "node:url";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { type EmbeddedKv, RaftKV } from "@raftkv/embed";
-import { isInstalled } from "../../tools/harness/installed.ts";
 import { Ports } from "../../tools/harness/ports.ts";
 import { Program } from "../../tools/harness/program.ts";
 import { until } from "../../tools/harness/until.ts";
 import { BrowserPage } from "../process/browser_page.ts";
+import { needs } from "../support/needs.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 
@@ -164,12 +164,9 @@ Deno.test("a page of feature flags is told of changes, and goes on by the id of 
   await reader.cancel();
 });
 
-const noChromium = await isInstalled("chromium") ? "" : " (skipped: chromium is not installed)";
-
-Deno.test({
-  name: `a page of feature flags shows in a browser what is written, without a reload${noChromium}`,
-  ignore: noChromium !== "",
-  async fn() {
+needs("chromium").test(
+  "a page of feature flags shows in a browser what is written, without a reload",
+  async () => {
     await using stage = await Stage.open();
     await stage.kv.put("flags/dark-mode", "on");
     const program = stage.start("feature_flags", { env: { PORT: "0" } });
@@ -184,4 +181,4 @@ Deno.test({
     await stage.kv.delete("flags/dark-mode");
     await shown("beta: true");
   },
-});
+);

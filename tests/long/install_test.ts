@@ -8,19 +8,16 @@ import { LocalJsr } from "../../tools/harness/install/local_jsr.ts";
 import { EMBEDDED } from "../../tools/harness/install/programs.ts";
 import { buildSources, follow, nodesOf } from "../../tools/harness/install/trial.ts";
 import { NPM_CLI, NPM_CLIENT, WAYS } from "../../tools/harness/install/ways.ts";
-import { isInstalled } from "../../tools/harness/installed.ts";
 import { Ports } from "../../tools/harness/ports.ts";
 import { until } from "../../tools/harness/until.ts";
+import { needs } from "../support/needs.ts";
 
-const ignore = !(await Promise.all(["npm", "git", "ps"].map(isInstalled))).every(Boolean);
-const lacks = ignore ? " (skipped: npm, git or ps is not installed)" : "";
-
-Deno.test(`every way leads to an answer${lacks}`, { ignore }, async (t) => {
+needs("npm", "git", "ps").test("every way leads to an answer", async (t) => {
   await using sources = await buildSources();
   for (const way of WAYS) await t.step(way.name, async () => void await follow(way, sources));
 });
 
-Deno.test(`the packages for npm keep their promises${lacks}`, { ignore }, async (t) => {
+needs("npm", "git", "ps").test("the packages for npm keep their promises", async (t) => {
   await using sources = await buildSources();
   using home = new Home(sources.env);
   await home.run(`${NPM_CLI} --ignore-scripts`);
@@ -55,7 +52,7 @@ Deno.test(`the packages for npm keep their promises${lacks}`, { ignore }, async 
   }
 });
 
-Deno.test(`a linked clone serves as a library without JSR${lacks}`, { ignore }, async () => {
+needs("npm", "git", "ps").test("a linked clone serves as a library without JSR", async () => {
   await using empty = new LocalJsr();
   using home = new Home({ REPO: CHECKOUT, JSR_URL: empty.url });
   const line = 'deno link "$REPO" "$REPO"/links/std-*';

@@ -3,9 +3,10 @@
 import { parseAllDocuments } from "yaml";
 import { read } from "../../tools/harness/checkout.ts";
 import { buildImage } from "../deploy/image.ts";
-import { runScenario, shell, testInNamespaces } from "../deploy/namespaces.ts";
+import { NETWORK_NAMESPACES, runScenario, shell } from "../deploy/namespaces.ts";
 import { readStatefulSet } from "../deploy/stateful_set.ts";
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { needs } from "../support/needs.ts";
 
 /** Not among the imports of the workspace: with its dependencies it has 32 MB. */
 const MODELS = "npm:kubernetes-models@5.1.0";
@@ -22,7 +23,7 @@ Deno.test("all objects fit the types and schemas of Kubernetes", async () => {
   await shell(`"${Deno.execPath()}" run --quiet --check --allow-read objects.ts`, directory.path);
 });
 
-testInNamespaces(
+needs(NETWORK_NAMESPACES).test(
   "the pods start closed, get ready, and replace one that lost its volume",
   async () => {
     using directory = new TemporaryDirectory();

@@ -2,20 +2,18 @@
 
 import { assert, assertEquals } from "@std/assert";
 import { connect, KvError } from "@raftkv/client";
-import { mountSmallDisk, reasonAgainst } from "../storage/real_disk/facilities.ts";
+import { facility, mountSmallDisk } from "../storage/real_disk/facilities.ts";
 import { Ports } from "../../tools/harness/ports.ts";
 import { MAIN } from "../../tools/harness/served_node.ts";
 import { Program } from "../../tools/harness/program.ts";
 import { until } from "../../tools/harness/until.ts";
+import { needs } from "../support/needs.ts";
 
-const noMount = await reasonAgainst(() => mountSmallDisk(64));
+const SMALL_DISK = await facility(() => mountSmallDisk(64));
 
-Deno.test({
-  name:
-    "a full disk is answered with 507, reads and deletes go on, and writes do when there is room" +
-    (noMount === null ? "" : ` (skipped: ${noMount})`),
-  ignore: noMount !== null,
-  fn: async () => {
+needs(SMALL_DISK).test(
+  "a full disk is answered with 507, reads and deletes go on, and writes do when there is room",
+  async () => {
     await using disk = await mountSmallDisk(16 * 1_024);
     using ports = new Ports();
     const address = `127.0.0.1:${ports.numbers[0]}`;
@@ -74,7 +72,7 @@ Deno.test({
     }
     assert(!next.hasEnded);
   },
-});
+);
 
 /** A write that failed with an error response. */
 class Refused extends Error {

@@ -10,6 +10,7 @@ import { Ports } from "../../tools/harness/ports.ts";
 import { Program } from "../../tools/harness/program.ts";
 import { MAIN } from "../../tools/harness/served_node.ts";
 import { until } from "../../tools/harness/until.ts";
+import { needs } from "../support/needs.ts";
 
 /** Ways to start a node: the signal trap, and the permissions of the node. */
 const STARTS = [
@@ -20,24 +21,30 @@ const STARTS = [
 ];
 
 for (const { name, trap, mayAll, stays } of STARTS) {
-  Deno.test(`a node started ${name} ${stays ? "outlives" : "ends with"} its terminal`, async () => {
-    using ports = new Ports();
-    const host = `127.0.0.1:${ports.numbers[0]}`;
-    const serve = ["serve", "--listen", host, "--data", ":memory:"];
-    const { executable, args } = mayAll
-      ? { executable: Deno.execPath(), args: ["run", "--quiet", "--allow-all", MAIN, ...serve] }
-      : nodeInvocation(MAIN, { dataDir: ".", args: serve });
-    const line = [executable, ...args].map((word) => `'${word}'`).join(" ");
-    await using node = new Program("bash", ["-c", `${trap}exec ${line}`]);
-    await until("it to lead", () => node.stdout.includes("leads in term"));
-    node.signal("SIGHUP");
-    if (stays) {
-      for (let request = 0; request < 20; request++) {
-        const response = await fetch(`http://${host}/kv/k`, { method: "PUT", body: '{"value":1}' });
-        assertEquals((await response.json()).revision > request, true);
+  needs("bash").test(
+    `a node started ${name} ${stays ? "outlives" : "ends with"} its terminal`,
+    async () => {
+      using ports = new Ports();
+      const host = `127.0.0.1:${ports.numbers[0]}`;
+      const serve = ["serve", "--listen", host, "--data", ":memory:"];
+      const { executable, args } = mayAll
+        ? { executable: Deno.execPath(), args: ["run", "--quiet", "--allow-all", MAIN, ...serve] }
+        : nodeInvocation(MAIN, { dataDir: ".", args: serve });
+      const line = [executable, ...args].map((word) => `'${word}'`).join(" ");
+      await using node = new Program("bash", ["-c", `${trap}exec ${line}`]);
+      await until("it to lead", () => node.stdout.includes("leads in term"));
+      node.signal("SIGHUP");
+      if (stays) {
+        for (let request = 0; request < 20; request++) {
+          const response = await fetch(`http://${host}/kv/k`, {
+            method: "PUT",
+            body: '{"value":1}',
+          });
+          assertEquals((await response.json()).revision > request, true);
+        }
+        node.signal("SIGTERM");
       }
-      node.signal("SIGTERM");
-    }
-    assertEquals([(await node.ended).code, node.stderr], [0, ""]);
-  });
+      assertEquals([(await node.ended).code, node.stderr], [0, ""]);
+    },
+  );
 }

@@ -12,6 +12,7 @@ import { Cluster } from "../../tools/harness/cluster.ts";
 import { Program } from "../../tools/harness/program.ts";
 import { MAIN } from "../../tools/harness/served_node.ts";
 import { until } from "../../tools/harness/until.ts";
+import { needs } from "../support/needs.ts";
 
 /** Lines that start nodes or change the membership: help_nodes_test.ts runs each of them. */
 const OF_NODES =
@@ -77,7 +78,7 @@ async function interruptOnceHeard(program: Program, cluster: Cluster): Promise<v
   program.signal("SIGINT");
 }
 
-Deno.test("every line of the help does what it says when it is pasted", async () => {
+needs("bash").test("every line of the help does what it says when it is pasted", async () => {
   await using cluster = await Cluster.start();
   const directory = await Deno.makeTempDir();
   await Deno.mkdir(`${directory}/bin`);
@@ -112,7 +113,7 @@ Deno.test("every line of the help does what it says when it is pasted", async ()
   assertEquals(failed, []);
 });
 
-Deno.test("each line that is left out here is pasted there", async () => {
+needs("bash").test("each line that is left out here is pasted there", async () => {
   const text = await Deno.readTextFile(new URL("./help_nodes_test.ts", import.meta.url));
   const pasted = [...text.matchAll(/paste\("([^"]+)"/g)].map(([, begins = ""]) => begins);
   const lines = COMMANDS.flatMap(examplesOf).map(({ line }) => line);

@@ -13,6 +13,7 @@ import { Ports } from "../../tools/harness/ports.ts";
 import { Program } from "../../tools/harness/program.ts";
 import { MAIN } from "../../tools/harness/served_node.ts";
 import { until } from "../../tools/harness/until.ts";
+import { needs } from "../support/needs.ts";
 
 const LINES: readonly string[] = COMMANDS.flatMap(examplesOf).map(({ line }) => line);
 
@@ -66,43 +67,46 @@ async function done(program: Program, prints: RegExp): Promise<void> {
   assertMatch(program.stdout, prints);
 }
 
-Deno.test("clusters and nodes begin by the lines of the help, and a member goes on alone", async () => {
-  await using shell = new Shell();
-  const listOf = (first: number, count: number) =>
-    shell.ports.numbers.slice(first, first + count).join(",");
-  const three = shell.paste("raftkv cluster", {
-    " cluster": ` cluster --ports ${listOf(0, 3)} --data ${shell.directory}/three`,
-  });
-  const five = shell.paste("raftkv cluster --ports", {
-    "9001,9002,9003,9004,9005": listOf(3, 5),
-    "/tmp/five": `${shell.directory}/five`,
-  });
-  for (const cluster of [three, five]) {
-    await said(cluster, /Ctrl-C stops the cluster/);
-    await interrupted(cluster);
-  }
-  await done(
-    shell.paste("raftkv recover", {
-      "/var/lib/raftkv": "three/n2",
-      // Answers the prompt in place of a person.
-      "--id n2": "--id n2 --yes",
-    }),
-    /n2/,
-  );
-  const alone = shell.paste("raftkv serve --listen", { "127.0.0.1:8001": shell.host(0) });
-  await said(alone, /leads in term 1/);
-  await interrupted(alone);
-  const one = shell.paste("raftkv serve --id n1", {
-    "10.0.0.1:8001": shell.host(0),
-    "10.0.0.2:8001": shell.host(1),
-    "10.0.0.3:8001": shell.host(2),
-    "/var/lib/raftkv": "one",
-  });
-  await said(one, /no connection to n3/);
-  await interrupted(one);
-});
+needs("bash").test(
+  "clusters and nodes begin by the lines of the help, and a member goes on alone",
+  async () => {
+    await using shell = new Shell();
+    const listOf = (first: number, count: number) =>
+      shell.ports.numbers.slice(first, first + count).join(",");
+    const three = shell.paste("raftkv cluster", {
+      " cluster": ` cluster --ports ${listOf(0, 3)} --data ${shell.directory}/three`,
+    });
+    const five = shell.paste("raftkv cluster --ports", {
+      "9001,9002,9003,9004,9005": listOf(3, 5),
+      "/tmp/five": `${shell.directory}/five`,
+    });
+    for (const cluster of [three, five]) {
+      await said(cluster, /Ctrl-C stops the cluster/);
+      await interrupted(cluster);
+    }
+    await done(
+      shell.paste("raftkv recover", {
+        "/var/lib/raftkv": "three/n2",
+        // Answers the prompt in place of a person.
+        "--id n2": "--id n2 --yes",
+      }),
+      /n2/,
+    );
+    const alone = shell.paste("raftkv serve --listen", { "127.0.0.1:8001": shell.host(0) });
+    await said(alone, /leads in term 1/);
+    await interrupted(alone);
+    const one = shell.paste("raftkv serve --id n1", {
+      "10.0.0.1:8001": shell.host(0),
+      "10.0.0.2:8001": shell.host(1),
+      "10.0.0.3:8001": shell.host(2),
+      "/var/lib/raftkv": "one",
+    });
+    await said(one, /no connection to n3/);
+    await interrupted(one);
+  },
+);
 
-Deno.test("members come and go by the lines of the help", async () => {
+needs("bash").test("members come and go by the lines of the help", async () => {
   await using cluster = await Cluster.start();
   await using shell = new Shell();
   const [first = ""] = cluster.urls;
@@ -135,7 +139,7 @@ Deno.test("members come and go by the lines of the help", async () => {
   await done(shell.paste("raftkv member list", nodes), /learner, votes once caught up/);
 });
 
-Deno.test("a backup is restored by the line of the help", async () => {
+needs("bash").test("a backup is restored by the line of the help", async () => {
   await using cluster = await Cluster.start();
   await using shell = new Shell();
   const [first = ""] = cluster.urls;

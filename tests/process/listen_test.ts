@@ -2,15 +2,14 @@
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { nodeInvocation } from "../../cli/program.ts";
-import { succeeds } from "../storage/real_disk/facilities.ts";
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 import { MAIN } from "../../tools/harness/served_node.ts";
+import { needs } from "../support/needs.ts";
+import { NETWORK_NAMESPACES } from "../deploy/namespaces.ts";
 
 /** A new network, and processes that end with the first of them. */
 const CONTAINED = ["--net", "--pid", "--fork", "--kill-child", "sh", "-ec"];
 const NETWORK = "ip link set lo up; ip address add 10.1.2.3/32 dev lo";
-
-const isPossible = await succeeds("unshare", [...CONTAINED, `${NETWORK}; curl --version`]);
 
 /** Opens the page of a node, and then writes as the page does. */
 const SCRIPT = `${NETWORK}
@@ -32,11 +31,9 @@ const ADDRESSES = {
 };
 
 for (const [listen, page] of Object.entries(ADDRESSES)) {
-  Deno.test({
-    name: `the page of a node that listens on ${listen} can read and write` +
-      (isPossible ? "" : " (skipped: needs root, iproute2, util-linux, curl and namespaces)"),
-    ignore: !isPossible,
-    fn: async () => {
+  needs(NETWORK_NAMESPACES).test(
+    `the page of a node that listens on ${listen} can read and write`,
+    async () => {
       using directory = new TemporaryDirectory();
       const { executable, args } = nodeInvocation(MAIN, {
         dataDir: directory.path,
@@ -54,5 +51,5 @@ for (const [listen, page] of Object.entries(ADDRESSES)) {
       const warnings = new TextDecoder().decode(stderr).match(/WARN .*raftkv (auth enable|certs)/g);
       assertEquals(warnings?.length, listen.startsWith("10.") ? 2 : undefined);
     },
-  });
+  );
 }

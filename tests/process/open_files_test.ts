@@ -7,6 +7,7 @@ import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 import { Program } from "../../tools/harness/program.ts";
 import { MAIN } from "../../tools/harness/served_node.ts";
 import { until } from "../../tools/harness/until.ts";
+import { needs } from "../support/needs.ts";
 
 function serve(dataDir: string, data: string): Program {
   const flags = ["serve", "--listen", "127.0.0.1:0", "--data", data];
@@ -27,20 +28,23 @@ async function assertServes(port: number): Promise<void> {
   assertEquals(snapshot.status, 200, await snapshot.text());
 }
 
-Deno.test("a node with 256 open files serves while 1,000 clients stay, and after they left", async () => {
-  using directory = new TemporaryDirectory();
-  await using node = serve(directory.path, `${directory.path}/n1`);
-  const port = await portOf(node);
-  {
-    using clients = new DisposableStack();
-    for (let count = 0; count < 1_000; count++) clients.use(await rawConnect(port));
+needs("bash").test(
+  "a node with 256 open files serves while 1,000 clients stay, and after they left",
+  async () => {
+    using directory = new TemporaryDirectory();
+    await using node = serve(directory.path, `${directory.path}/n1`);
+    const port = await portOf(node);
+    {
+      using clients = new DisposableStack();
+      for (let count = 0; count < 1_000; count++) clients.use(await rawConnect(port));
+      await assertServes(port);
+    }
     await assertServes(port);
-  }
-  await assertServes(port);
-  assertStringIncludes(node.stdout, "the limit of open files (ulimit -n) allows no more");
-});
+    assertStringIncludes(node.stdout, "the limit of open files (ulimit -n) allows no more");
+  },
+);
 
-Deno.test("a node reports an error of accept, and goes on", async () => {
+needs("bash").test("a node reports an error of accept, and goes on", async () => {
   using directory = new TemporaryDirectory();
   // Without a directory, the node keeps no descriptors free.
   await using node = serve(directory.path, ":memory:");

@@ -6,17 +6,15 @@ import { connect } from "@raftkv/client";
 import { Ports } from "../../tools/harness/ports.ts";
 import { Program } from "../../tools/harness/program.ts";
 import { until } from "../../tools/harness/until.ts";
-import { reasonAgainst, useStrace } from "./real_disk/facilities.ts";
+import { facility, useStrace } from "./real_disk/facilities.ts";
+import { needs } from "../support/needs.ts";
 
 const MAIN = fileURLToPath(new URL("../../cli/main.ts", import.meta.url));
-const noStrace = await reasonAgainst(useStrace);
+const STRACE = await facility(useStrace);
 
-Deno.test({
-  name:
-    "a node whose disk fails to sync says so in one line and ends, and keeps what it acknowledged" +
-    (noStrace === null ? "" : ` (skipped: ${noStrace})`),
-  ignore: noStrace !== null,
-  fn: async () => {
+needs(STRACE).test(
+  "a node whose disk fails to sync says so in one line and ends, and keeps what it acknowledged",
+  async () => {
     const dataDir = await Deno.makeTempDir();
     using ports = new Ports();
     const address = `127.0.0.1:${ports.numbers[0]}`;
@@ -45,7 +43,7 @@ Deno.test({
     for (const n of acknowledged) assertEquals((await client.get(`key-${n}`))?.value, n);
     await Deno.remove(dataDir, { recursive: true });
   },
-});
+);
 
 const INJECTION = [
   ...["-f", "-qq", "-o", "/dev/null", "-e", "trace=fdatasync"],

@@ -2,12 +2,10 @@
 
 import { assert, assertEquals } from "@std/assert";
 import { isOutOfSpace } from "../../storage/vfs/deno_vfs.ts";
+import { LINUX, needs } from "../support/needs.ts";
 
-Deno.test(
+needs(LINUX).test(
   "a full disk, a full quota and a file that may not grow are want of room; nothing else is",
-  {
-    ignore: Deno.build.os !== "linux",
-  },
   () => {
     const texts = [
       "No space left on device (os error 28)",

@@ -9,23 +9,19 @@ import { pcg32, type Random } from "@raftkv/core/random";
 import { openStore } from "@raftkv/storage";
 import { entriesOf } from "../../storage/testing/fixtures.ts";
 import { DEATH_KINDS } from "./real_disk/dying_vfs.ts";
-import {
-  mountForgetfulDisk,
-  mountSmallDisk,
-  reasonAgainst,
-  useStrace,
-} from "./real_disk/facilities.ts";
+import { facility, mountForgetfulDisk, mountSmallDisk, useStrace } from "./real_disk/facilities.ts";
 import { Writer } from "./real_disk/writer_process.ts";
 import { IDENTITY } from "./workload.ts";
+import { needs } from "../support/needs.ts";
 
 const asked = parseArgs(Deno.args, { string: ["kills", "cuts"] });
 const KILLS = Number(asked.kills ?? 14);
 const CUTS = Number(asked.cuts ?? 8);
 const BATCHES = 25;
 
-const noForgetfulDisk = await reasonAgainst(mountForgetfulDisk);
-const noStrace = await reasonAgainst(useStrace);
-const noSmallDisk = await reasonAgainst(() => mountSmallDisk(48));
+const FORGETFUL_DISK = await facility(mountForgetfulDisk);
+const STRACE = await facility(useStrace);
+const SMALL_DISK = await facility(() => mountSmallDisk(48));
 
 Deno.test("kill -9 at any operation loses nothing that was acknowledged", async () => {
   const path = await Deno.makeTempDir();
@@ -69,8 +65,7 @@ Deno.test("of two processes on one directory the second one ends, and the first 
   await Deno.remove(path, { recursive: true });
 });
 
-test(
-  noForgetfulDisk,
+needs(FORGETFUL_DISK).test(
   "power cuts that forget what was not synced lose nothing that was acknowledged",
   async () => {
     await using disk = await mountForgetfulDisk();
@@ -84,8 +79,7 @@ test(
   },
 );
 
-test(
-  noForgetfulDisk,
+needs(FORGETFUL_DISK).test(
   "after a sync that fails the next process loses nothing that was acknowledged, nor does a later power cut",
   async () => {
     await using disk = await mountForgetfulDisk();
@@ -107,24 +101,26 @@ test(
   },
 );
 
-test(noForgetfulDisk, "the power cuts of these tests do lose what was not synced", async () => {
-  await using disk = await mountForgetfulDisk();
-  const synced = await Deno.open(`${disk.path}/synced`, { create: true, write: true });
-  synced.writeSync(Uint8Array.of(1, 2, 3));
-  await synced.syncData();
-  const directory = await Deno.open(disk.path);
-  await directory.sync();
-  synced.writeSync(Uint8Array.of(4));
-  await Deno.writeFile(`${disk.path}/unsynced`, Uint8Array.of(1));
-  synced.close();
-  directory.close();
-  disk.cutPower();
-  assertEquals(Array.from(Deno.readDirSync(disk.path), ({ name }) => name), ["synced"]);
-  assertEquals(await Deno.readFile(`${disk.path}/synced`), Uint8Array.of(1, 2, 3));
-});
+needs(FORGETFUL_DISK).test(
+  "the power cuts of these tests do lose what was not synced",
+  async () => {
+    await using disk = await mountForgetfulDisk();
+    const synced = await Deno.open(`${disk.path}/synced`, { create: true, write: true });
+    synced.writeSync(Uint8Array.of(1, 2, 3));
+    await synced.syncData();
+    const directory = await Deno.open(disk.path);
+    await directory.sync();
+    synced.writeSync(Uint8Array.of(4));
+    await Deno.writeFile(`${disk.path}/unsynced`, Uint8Array.of(1));
+    synced.close();
+    directory.close();
+    disk.cutPower();
+    assertEquals(Array.from(Deno.readDirSync(disk.path), ({ name }) => name), ["synced"]);
+    assertEquals(await Deno.readFile(`${disk.path}/synced`), Uint8Array.of(1, 2, 3));
+  },
+);
 
-test(
-  noStrace,
+needs(STRACE).test(
   "a sync that fails ends all promises with one clear line, and nothing promised is lost",
   async () => {
     for (const number of [1, 2, 9, 40]) {
@@ -152,8 +148,7 @@ test(
   },
 );
 
-test(
-  noSmallDisk,
+needs(SMALL_DISK).test(
   "a full disk refuses writes and loses none, and the store goes on when there is room",
   async () => {
     await using disk = await mountSmallDisk(48);
@@ -212,10 +207,4 @@ async function checkDirectory(path: string, promised: number): Promise<void> {
   const last = base.index + entries.length;
   assertEquals(entries, entriesOf(1, { first: base.index + 1, last }));
   assert(last >= promised, `${last} of ${promised} entries are left`);
-}
-
-/** Registers a test, or skips it with the reason why this machine cannot run it. */
-function test(reason: string | null, name: string, fn: () => Promise<void>): void {
-  const suffix = reason === null ? "" : ` (skipped: ${reason})`;
-  Deno.test({ name: name + suffix, ignore: reason !== null, fn });
 }

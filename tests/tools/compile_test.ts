@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { existsSync } from "node:fs";
 import { describeMissingRuntime } from "../../tools/compile/missing_runtime.ts";
+import { LINUX, needs } from "../support/needs.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 
@@ -38,11 +39,10 @@ Deno.test("the document starts the bundle as the task says", async () => {
  */
 const RUNTIME = "/bin/true";
 
-Deno.test({
-  name: "the binary holds the program and none of the packages that only tests need",
-  // Elsewhere its format is another, and Deno looks closer.
-  ignore: Deno.build.os !== "linux",
-  fn: async () => {
+// Elsewhere its format is another, and Deno looks closer.
+needs(LINUX).test(
+  "the binary holds the program and none of the packages that only tests need",
+  async () => {
     const directory = await Deno.makeTempDir({ prefix: "raftkv_compile_" });
     const bundle = new URL("dist/raftkv.js", ROOT);
     const hadBundle = existsSync(bundle);
@@ -69,4 +69,4 @@ Deno.test({
       if (!hadBundle) await Deno.remove(bundle);
     }
   },
-});
+);

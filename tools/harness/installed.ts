@@ -4,14 +4,12 @@
  * @module
  */
 
-/** Whether a program is installed; it must support `--version`. */
-export async function isInstalled(program: string): Promise<boolean> {
-  try {
-    const args = ["--version"];
-    await new Deno.Command(program, { args, stdout: "null", stderr: "null" }).output();
-    return true;
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return false;
-    throw error;
-  }
+import { existsSync, realpathSync } from "node:fs";
+import { delimiter, resolve } from "node:path";
+
+/** Whether a program is on the PATH. The `node` that Deno gives to tasks, a link to itself, is not. */
+export function isInstalled(program: string): boolean {
+  const path = Deno.env.get("PATH")?.split(delimiter)
+    .map((folder) => resolve(folder, program)).find(existsSync);
+  return path !== undefined && realpathSync(path) !== realpathSync(Deno.execPath());
 }

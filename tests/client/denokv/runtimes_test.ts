@@ -2,13 +2,11 @@
 
 import { assertEquals } from "@std/assert";
 import { RaftKV } from "@raftkv/embed";
-import { isInstalled } from "../../../tools/harness/installed.ts";
 import { Program } from "../../../tools/harness/program.ts";
 import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
 import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
 import { contentOf, fillWithSamples } from "./samples.ts";
-
-const noNode = await isInstalled("node") ? "" : " (skipped: node is not installed)";
+import { needs } from "../../support/needs.ts";
 
 const COPY = `import { KvU64, openKv } from "./denokv.mjs";
   const [url, database] = process.argv.slice(2);
@@ -24,29 +22,32 @@ const COPY = `import { KvU64, openKv } from "./denokv.mjs";
   }
   await Promise.all([from.close(), to.close()]);`;
 
-Deno.test("Node, and Deno without its flag, exchange values with the built-in client", async (t) => {
-  using directory = new TemporaryDirectory();
-  const bundle = [
-    "bundle",
-    "--output",
-    `${directory.path}/denokv.mjs`,
-    import.meta.resolve("../../../client/denokv/mod.ts"),
-  ];
-  await using build = new Program(Deno.execPath(), bundle);
-  assertEquals((await build.ended).code, 0, build.stderr);
-  directory.write("copy.mjs", COPY);
-  await using store = await RaftKV.open({ listen: "127.0.0.1:0" });
-  const { url } = store.node;
-  using original = await openRemote(url);
-  await fillWithSamples(original);
-  const copyWith = async (name: string, [executable = name, ...flags]: string[]) => {
-    const options = { cwd: directory.path, env: { NO_COLOR: "1" } };
-    await using program = new Program(executable, [...flags, "copy.mjs", url, name], options);
-    assertEquals((await program.ended).code, 0, program.stderr);
-    assertEquals(program.stdout, `true ${2n ** 64n - 1n}\nTypeError\nRangeError\nRangeError\n`);
-    using copy = await openRemote(`${url}/deno/${name}`);
-    assertEquals(await contentOf(copy), await contentOf(original));
-  };
-  await t.step("Deno", () => copyWith("deno", [Deno.execPath(), "run", "--allow-net=127.0.0.1"]));
-  await t.step({ name: `Node${noNode}`, ignore: noNode !== "", fn: () => copyWith("node", []) });
-});
+needs("node").test(
+  "Node, and Deno without its flag, exchange values with the built-in client",
+  async (t) => {
+    using directory = new TemporaryDirectory();
+    const bundle = [
+      "bundle",
+      "--output",
+      `${directory.path}/denokv.mjs`,
+      import.meta.resolve("../../../client/denokv/mod.ts"),
+    ];
+    await using build = new Program(Deno.execPath(), bundle);
+    assertEquals((await build.ended).code, 0, build.stderr);
+    directory.write("copy.mjs", COPY);
+    await using store = await RaftKV.open({ listen: "127.0.0.1:0" });
+    const { url } = store.node;
+    using original = await openRemote(url);
+    await fillWithSamples(original);
+    const copyWith = async (name: string, [executable = name, ...flags]: string[]) => {
+      const options = { cwd: directory.path, env: { NO_COLOR: "1" } };
+      await using program = new Program(executable, [...flags, "copy.mjs", url, name], options);
+      assertEquals((await program.ended).code, 0, program.stderr);
+      assertEquals(program.stdout, `true ${2n ** 64n - 1n}\nTypeError\nRangeError\nRangeError\n`);
+      using copy = await openRemote(`${url}/deno/${name}`);
+      assertEquals(await contentOf(copy), await contentOf(original));
+    };
+    await t.step("Deno", () => copyWith("deno", [Deno.execPath(), "run", "--allow-net=127.0.0.1"]));
+    await t.step("Node", () => copyWith("node", []));
+  },
+);

@@ -3,12 +3,13 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { KvError } from "@raftkv/client";
 import { JoinRefusedError } from "@raftkv/server";
-import { FIRST_RELEASE, lacksRelease, withRelease } from "../../compat/release.ts";
+import { FIRST_RELEASE, historyOf, withRelease } from "../../compat/release.ts";
 import { Cluster } from "../../../tools/harness/cluster.ts";
 import { Ports } from "../../../tools/harness/ports.ts";
 import { MAIN, type ServedNode } from "../../../tools/harness/served_node.ts";
 import { until } from "../../../tools/harness/until.ts";
 import { outcomeOf, Site } from "../../../tools/harness/site.ts";
+import { needs } from "../../support/needs.ts";
 
 function membersOn({ numbers }: Ports) {
   const members = numbers.slice(0, 3).map((port, at) => ({
@@ -91,14 +92,9 @@ Deno.test("a node joins a closed cluster by its secret, and by nothing else", as
   assertEquals(await outcomeOf(site.connect(second, { ...options, token }).put("a", 1)), "ok");
 });
 
-const lacks = lacksRelease(FIRST_RELEASE);
-
-Deno.test({
-  name: `tokens wait for the last member's upgrade, and an old release stays out then${
-    lacks === null ? "" : ` (skipped: ${lacks})`
-  }`,
-  ignore: lacks !== null,
-  fn: () =>
+needs(historyOf(FIRST_RELEASE)).test(
+  "tokens wait for the last member's upgrade, and an old release stays out then",
+  () =>
     withRelease(FIRST_RELEASE, async ({ main: old }) => {
       await using cluster = await Cluster.start([], { main: old });
       const [first, second, last] = cluster.nodes as [ServedNode, ServedNode, ServedNode];
@@ -127,4 +123,4 @@ Deno.test({
       await until("the old release to be refused", () =>
         JSON.stringify(first.heard).includes("protocol_unsupported"));
     }),
-});
+);

@@ -7,9 +7,9 @@ import { hashOf } from "../../../server/auth/tokens.ts";
 import { type Route, ROUTES } from "../../../server/http/routes.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
-import { isInstalled } from "../../../tools/harness/installed.ts";
 import { until } from "../../../tools/harness/until.ts";
 import { outcomeOf, Site } from "../../../tools/harness/site.ts";
+import { needs } from "../../support/needs.ts";
 
 const BODIES: Readonly<Record<string, object>> = {
   put: { value: 1 },
@@ -211,31 +211,25 @@ Deno.test("an open node ignores the token of a proxy, and does not lock everybod
   assertEquals(await outcomeOf(kv.put("a", 1)), "ok");
 });
 
-const noBrowser = await isInstalled("chromium") ? "" : " (skipped: chromium is not installed)";
-
-Deno.test({
-  name: `the page asks for a token, and offers only what that allows${noBrowser}`,
-  ignore: noBrowser !== "",
-  fn: async () => {
-    await using site = new Site();
-    const { node, root, token } = await site.withTenant();
-    await root.put("own/a", 1);
-    await using page = await BrowserPage.open(`${node.url}/`);
-    await page.fill("Token", token);
-    await assertAccessible(page);
-    await page.click("Sign in");
-    await page.shows("#nodes", /leader/);
-    assertEquals(await page.offers("Add member"), false);
-    assertEquals(await page.evaluate(`document.querySelector("#charts")`), null);
-    for (const name of ["Keys", "own/", "a", "Edit", "Cancel"]) await page.click(name);
-    await root.auth.putRole("own", { read: ["own/"], rights: ["audit"] });
-    await root.auth.configure({ audit: true });
-    await root.put("own/a", 2);
-    await page.shows("#key", /Written by \S+ at 127\.0\.0\.1/);
-    for (const name of ["Edit", "Delete", "New key"]) {
-      await until(`${name} to go`, async () => !await page.offers(name));
-    }
-    await root.auth.revokeToken("tenant");
-    await page.shows("main", /^This cluster requires a token[^]*was revoked[^]*Sign in$/);
-  },
+needs("chromium").test("the page asks for a token, and offers only what that allows", async () => {
+  await using site = new Site();
+  const { node, root, token } = await site.withTenant();
+  await root.put("own/a", 1);
+  await using page = await BrowserPage.open(`${node.url}/`);
+  await page.fill("Token", token);
+  await assertAccessible(page);
+  await page.click("Sign in");
+  await page.shows("#nodes", /leader/);
+  assertEquals(await page.offers("Add member"), false);
+  assertEquals(await page.evaluate(`document.querySelector("#charts")`), null);
+  for (const name of ["Keys", "own/", "a", "Edit", "Cancel"]) await page.click(name);
+  await root.auth.putRole("own", { read: ["own/"], rights: ["audit"] });
+  await root.auth.configure({ audit: true });
+  await root.put("own/a", 2);
+  await page.shows("#key", /Written by \S+ at 127\.0\.0\.1/);
+  for (const name of ["Edit", "Delete", "New key"]) {
+    await until(`${name} to go`, async () => !await page.offers(name));
+  }
+  await root.auth.revokeToken("tenant");
+  await page.shows("main", /^This cluster requires a token[^]*was revoked[^]*Sign in$/);
 });

@@ -9,11 +9,11 @@ import { issue } from "../../../cli/commands/certs/x509.ts";
 import { Credentials } from "../../../server/auth/credentials.ts";
 import { listen } from "../../../server/listener/listener.ts";
 import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
-import { isInstalled } from "../../../tools/harness/installed.ts";
 import { Program } from "../../../tools/harness/program.ts";
 import { until } from "../../../tools/harness/until.ts";
 import { ok, rawConnect, readAnswer } from "../../../tools/harness/raw_http.ts";
 import { Site } from "../../../tools/harness/site.ts";
+import { needs } from "../../support/needs.ts";
 
 async function statusOf(url: string, { ca = "", ...own }: DialCertificates): Promise<number> {
   using client = Deno.createHttpClient({ caCerts: [ca], ...own });
@@ -161,36 +161,30 @@ Deno.test("a stalled handshake, and a client that reads nothing, are let go", as
   await Promise.all([hasty.close(), patient.close()]);
 });
 
-const noNode = await isInstalled("node") ? "" : " (skipped: node is not installed)";
-
-Deno.test({
-  name: `the client takes certificates and a token in Node${noNode}`,
-  ignore: noNode !== "",
-  fn: async () => {
-    await using site = new Site();
-    const { url } = await site.start({ ...site.tls, ...site.closed, "tls-mode": "mutual" });
-    await using bundler = new Program(Deno.execPath(), [
-      "bundle",
-      "--quiet",
-      "--platform=browser",
-      "-o",
-      site.path("client.mjs"),
-      import.meta.resolve("@raftkv/client"),
-    ]);
-    await bundler.ended;
-    const options = { endpoints: [url], token: site.root, tls: site.certificates("client") };
-    const script = site.files.write(
-      "main.mjs",
-      `import { connect } from "./client.mjs";
+needs("node").test("the client takes certificates and a token in Node", async () => {
+  await using site = new Site();
+  const { url } = await site.start({ ...site.tls, ...site.closed, "tls-mode": "mutual" });
+  await using bundler = new Program(Deno.execPath(), [
+    "bundle",
+    "--quiet",
+    "--platform=browser",
+    "-o",
+    site.path("client.mjs"),
+    import.meta.resolve("@raftkv/client"),
+  ]);
+  await bundler.ended;
+  const options = { endpoints: [url], token: site.root, tls: site.certificates("client") };
+  const script = site.files.write(
+    "main.mjs",
+    `import { connect } from "./client.mjs";
       const kv = connect(${JSON.stringify(options)});
       const { revision } = await kv.put("a", "é");
       for await (const { entry } of kv.watch({ key: "a", revision })) {
         console.log(entry.value);
         await kv.close();
       }`,
-    );
-    await using program = new Program("node", [script]);
-    await program.ended;
-    assertMatch(program.stdout + program.stderr, /^é\n$/);
-  },
+  );
+  await using program = new Program("node", [script]);
+  await program.ended;
+  assertMatch(program.stdout + program.stderr, /^é\n$/);
 });

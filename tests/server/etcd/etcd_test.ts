@@ -10,7 +10,6 @@
 
 import { assert, assertEquals } from "@std/assert";
 import { parseArgs } from "@std/cli/parse-args";
-import { existsSync } from "@std/fs/exists";
 import { pcg32 } from "../../../core/random.ts";
 import { Ports } from "../../../tools/harness/ports.ts";
 import { Program } from "../../../tools/harness/program.ts";
@@ -20,15 +19,10 @@ import type { Answer } from "./answer.ts";
 import { EtcdStore } from "./etcd_store.ts";
 import { RaftKvStore } from "./raftkv_store.ts";
 import { type Step, Steps } from "./step.ts";
+import { needs } from "../../support/needs.ts";
 
 const ETCD = "/usr/bin/etcd";
 const { seed, steps } = parseArgs(Deno.args, { default: { seed: 1, steps: 1_000 } });
-
-function isInstalled(): boolean {
-  if (existsSync(ETCD)) return true;
-  console.log(`Not compared with etcd: there is no ${ETCD} (Debian: apt-get install etcd-server)`);
-  return false;
-}
 
 /** Both stores as processes, new and empty. */
 class Pair implements AsyncDisposable {
@@ -95,10 +89,9 @@ function comparable(step: Step, answer: Answer): Answer {
   return isPast && "revision" in answer ? { ...answer, revision: 0 } : answer;
 }
 
-Deno.test({
-  name: `etcd and RaftKV give the same answers to ${steps} random requests (seed ${seed})`,
-  ignore: !isInstalled(),
-  fn: async () => {
+needs(ETCD).test(
+  `etcd and RaftKV give the same answers to ${steps} random requests (seed ${seed})`,
+  async () => {
     await using pair = new Pair();
     await pair.ready();
     const drawn = new Steps(pcg32(Number(seed)));
@@ -124,7 +117,7 @@ Deno.test({
     }
     if (Number(steps) >= 1_000) assertEverythingSeen(seen);
   },
-});
+);
 
 /** Checks that enough kinds of responses occurred for a meaningful comparison. */
 function assertEverythingSeen(seen: ReadonlyMap<string, number>): void {

@@ -3,6 +3,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { Site } from "../../../tools/harness/site.ts";
 import { Program } from "../../../tools/harness/program.ts";
+import { needs } from "../../support/needs.ts";
 // Brings the package into the cache, from which Node loads it.
 import "@deno/kv";
 
@@ -24,39 +25,45 @@ console.log((await kv.watch([["user"]]).getReader().read()).value[0].value.name)
 await kv.enqueue(1).catch((error) => console.log(error.message));
 process.exit();`;
 
-Deno.test("over TLS and with a token, Node reads what Deno wrote, in each version of the protocol", async () => {
-  await using site = new Site();
-  const node = await site.start({ ...site.tls, ...site.closed });
-  const { auth } = site.connect(node, { token: site.root, tls: { ca: site.read("ca.crt") } });
-  await auth.putRole("app", { read: ["deno/app/"], write: ["deno/app/"] });
-  const { token } = await auth.createToken("app", { roles: ["app"] });
-  const run = async (program: string, args: string[]) => {
-    const env = {
-      DENO_KV_ACCESS_TOKEN: token,
-      DENO_CERT: site.path("ca.crt"),
-      NODE_EXTRA_CA_CERTS: site.path("ca.crt"),
+needs("node").test(
+  "over TLS and with a token, Node reads what Deno wrote, in each version of the protocol",
+  async () => {
+    await using site = new Site();
+    const node = await site.start({ ...site.tls, ...site.closed });
+    const { auth } = site.connect(node, { token: site.root, tls: { ca: site.read("ca.crt") } });
+    await auth.putRole("app", { read: ["deno/app/"], write: ["deno/app/"] });
+    const { token } = await auth.createToken("app", { roles: ["app"] });
+    const run = async (program: string, args: string[]) => {
+      const env = {
+        DENO_KV_ACCESS_TOKEN: token,
+        DENO_CERT: site.path("ca.crt"),
+        NODE_EXTRA_CA_CERTS: site.path("ca.crt"),
+      };
+      await using running = new Program(program, args, { env });
+      await running.ended;
+      return running.stdout + running.stderr;
     };
-    await using running = new Program(program, args, { env });
-    await running.ended;
-    return running.stdout + running.stderr;
-  };
-  const inDeno = (name: string) =>
-    run(Deno.execPath(), [
-      "eval",
-      "--no-config",
-      "--unstable-kv",
-      IN_DENO,
-      `${node.url}/deno/${name}`,
+    const inDeno = (name: string) =>
+      run(Deno.execPath(), [
+        "eval",
+        "--no-config",
+        "--unstable-kv",
+        IN_DENO,
+        `${node.url}/deno/${name}`,
+      ]);
+    assertEquals(await inDeno("app"), "");
+    assertStringIncludes(await inDeno("other"), `may not write the key "deno/other/'user'"`);
+    const printed = await run("node", [
+      "--input-type=module",
+      "--eval",
+      IN_NODE,
+      import.meta.resolve("@deno/kv"),
+      `${node.url}/deno/app`,
     ]);
-  assertEquals(await inDeno("app"), "");
-  assertStringIncludes(await inDeno("other"), `may not write the key "deno/other/'user'"`);
-  const printed = await run("node", [
-    "--input-type=module",
-    "--eval",
-    IN_NODE,
-    import.meta.resolve("@deno/kv"),
-    `${node.url}/deno/app`,
-  ]);
-  assertStringIncludes(printed, "[ 'big' ] 2n\n[ 'user' ] { name: 'Zoë' }\n[ 'visits' ] 3n\nZoë\n");
-  assertStringIncludes(printed, "Queues are not supported");
-});
+    assertStringIncludes(
+      printed,
+      "[ 'big' ] 2n\n[ 'user' ] { name: 'Zoë' }\n[ 'visits' ] 3n\nZoë\n",
+    );
+    assertStringIncludes(printed, "Queues are not supported");
+  },
+);

@@ -4,14 +4,7 @@
  * @module
  */
 
-import { isInstalled } from "../../../tools/harness/installed.ts";
 import { Program, type ProgramOptions } from "../../../tools/harness/program.ts";
-
-/** Whether a test without curl is skipped, and the reason for its name. */
-export const CURL: { readonly isMissing: boolean; readonly reason: string } =
-  await isInstalled("curl")
-    ? { isMissing: false, reason: "" }
-    : { isMissing: true, reason: " (skipped: curl is not installed)" };
 
 /** A response as curl prints it. */
 export interface CurlAnswer {

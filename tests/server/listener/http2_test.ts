@@ -7,7 +7,7 @@ import type { HttpRequest } from "../../../server/listener/message.ts";
 import { listen } from "../../../server/listener/listener.ts";
 import { LISTENER_LIMITS, type ListenerOptions } from "../../../server/listener/options.ts";
 import { until } from "../../../tools/harness/until.ts";
-import { CURL, curl, type CurlAnswer, startCurl } from "./curl.ts";
+import { curl, type CurlAnswer, startCurl } from "./curl.ts";
 import {
   head,
   ok,
@@ -27,6 +27,7 @@ import {
   PREFACE,
   RST_STREAM,
 } from "./raw_http2.ts";
+import { needs } from "../../support/needs.ts";
 
 /** Each with the path last. The store has what those before have written. */
 const REQUESTS: readonly (readonly string[])[] = [
@@ -129,31 +130,27 @@ function comparable({ status, headers, body }: CurlAnswer, port: string) {
 
 const OF_CONNECTIONS = /^(?:date|connection|transfer-encoding)$/;
 
-Deno.test({
-  name: `a node answers over HTTP/2 as over HTTP/1.1${CURL.reason}`,
-  ignore: CURL.isMissing,
-  fn: async () => {
-    const directory = await Deno.makeTempDir({ prefix: "raftkv_" });
-    try {
-      await Deno.writeFile(`${directory}/bytes`, new Uint8Array(1_000_000).map((_, at) => at * at));
-      await Deno.writeFile(`${directory}/large`, new Uint8Array(LIMITS.requestBytesMax + 1));
-      const [first, second] = await Promise.all([
-        answersOver("--http1.1", directory),
-        answersOver("--http2-prior-knowledge", directory),
-      ]);
-      for (const [at, request] of REQUESTS.entries()) {
-        const name = request.join(" ").slice(0, 100);
-        const [expected, answer] = [first.answers[at], second.answers[at]];
-        assertEquals([name, answer?.head], [name, expected?.head]);
-        // The difference between two long texts would take minutes to print.
-        assert(answer?.body === expected?.body, name);
-      }
-      assertEquals(second.watched, first.watched);
-      assertStringIncludes(second.watched[2] ?? "", '"type":"delete"');
-    } finally {
-      await Deno.remove(directory, { recursive: true });
+needs("curl").test("a node answers over HTTP/2 as over HTTP/1.1", async () => {
+  const directory = await Deno.makeTempDir({ prefix: "raftkv_" });
+  try {
+    await Deno.writeFile(`${directory}/bytes`, new Uint8Array(1_000_000).map((_, at) => at * at));
+    await Deno.writeFile(`${directory}/large`, new Uint8Array(LIMITS.requestBytesMax + 1));
+    const [first, second] = await Promise.all([
+      answersOver("--http1.1", directory),
+      answersOver("--http2-prior-knowledge", directory),
+    ]);
+    for (const [at, request] of REQUESTS.entries()) {
+      const name = request.join(" ").slice(0, 100);
+      const [expected, answer] = [first.answers[at], second.answers[at]];
+      assertEquals([name, answer?.head], [name, expected?.head]);
+      // The difference between two long texts would take minutes to print.
+      assert(answer?.body === expected?.body, name);
     }
-  },
+    assertEquals(second.watched, first.watched);
+    assertStringIncludes(second.watched[2] ?? "", '"type":"delete"');
+  } finally {
+    await Deno.remove(directory, { recursive: true });
+  }
 });
 
 const OPTIONS: ListenerOptions = {
@@ -166,11 +163,9 @@ const OPTIONS: ListenerOptions = {
 };
 
 for (const version of ["--http1.1", "--http2-prior-knowledge"]) {
-  Deno.test({
-    name:
-      `a client gets each part of a stream at once, and may leave, with ${version}${CURL.reason}`,
-    ignore: CURL.isMissing,
-    fn: async () => {
+  needs("curl").test(
+    `a client gets each part of a stream at once, and may leave, with ${version}`,
+    async () => {
       const left = Promise.withResolvers<void>();
       const body = new ReadableStream<Uint8Array>({
         start: (controller) => controller.enqueue(new TextEncoder().encode("first\n")),
@@ -185,7 +180,7 @@ for (const version of ["--http1.1", "--http2-prior-knowledge"]) {
       await left.promise;
       await listener.close();
     },
-  });
+  );
 }
 
 Deno.test("a body that the client takes back is not taken for a whole one", async () => {

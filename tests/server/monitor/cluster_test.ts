@@ -4,8 +4,9 @@ import { Cluster } from "../../../tools/harness/cluster.ts";
 import type { ServedNode } from "../../../tools/harness/served_node.ts";
 import { until } from "../../../tools/harness/until.ts";
 import { deployed, PAGE, QUERIES, RULES } from "./deployed.ts";
-import { lacksPromtool, promtool } from "./promtool.ts";
+import { promtool } from "./promtool.ts";
 import { ask, put, scrape } from "./scrape.ts";
+import { needs, slow } from "../../support/needs.ts";
 
 interface Scene {
   readonly cluster: Cluster;
@@ -18,18 +19,18 @@ const PATIENT = ["--election-timeout-ms-min", "2500", "--election-timeout-ms-max
 
 const PUTS = 'raftkv_server_requests_total{method="PUT",route="/v1/kv/{key}",code="200"}';
 
-Deno.test("a cluster shows its state in metrics, probes and logs", async (test) => {
+slow.test("a cluster shows its state in metrics, probes and logs", async (test) => {
   await using cluster = await Cluster.start(["--log-level", "debug", ...PATIENT]);
   const leader = await cluster.leader();
   const follower = cluster.nodes.find((node) => node !== leader)!;
-  const step = (name: string, run: (scene: Scene) => Promise<void>, { ignore = false } = {}) =>
-    test.step({ name, ignore, fn: () => run({ cluster, leader, follower }) });
+  const step = (name: string, run: (scene: Scene) => Promise<void>) =>
+    test.step(name, () => run({ cluster, leader, follower }));
   await step("writes move counters, histograms and gauges", countsWrites);
   await step("watches count while they are open", countsWatches);
   await step("page, board and rules name what a node serves", namesAgree);
-  await step("promtool accepts the metrics", async ({ follower }) => {
+  await needs("promtool").step(test, "promtool accepts the metrics", async () => {
     await promtool(["check", "metrics"], (await ask(follower, "/metrics")).text);
-  }, { ignore: lacksPromtool });
+  });
   await step("the revision or the idempotency key leads to the leader's line", followsWhileOpen);
   const root = await tokenFor(cluster.nodes[0]!, "root");
   await step(

@@ -2,7 +2,8 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { Histogram } from "../../../server/monitor/prometheus.ts";
 import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
 import { deployed, QUERIES, RULES } from "./deployed.ts";
-import { lacksPromtool as ignore, promtool } from "./promtool.ts";
+import { promtool } from "./promtool.ts";
+import { needs } from "../../support/needs.ts";
 
 /** For each alert: a series, its values in a sound cluster, and values that raise the alert. */
 const CASES: Readonly<Record<string, readonly [string, string, string]>> = {
@@ -34,7 +35,7 @@ const BACKGROUND = [
   ['raftkv_disk_wal_fsync_duration_seconds_bucket{le="+Inf"}', "0+100"],
 ];
 
-Deno.test("each alert fires on its fault, and none in a sound cluster", { ignore }, async () => {
+needs("promtool").test("each alert fires on its fault, and none in a sound cluster", async () => {
   using directory = new TemporaryDirectory();
   const alerts = RULES.map(({ alert }) => alert);
   assertEquals(alerts, Object.keys(CASES));
@@ -56,7 +57,7 @@ Deno.test("each alert fires on its fault, and none in a sound cluster", { ignore
   await promtool(["test", "rules", directory.write("test.yml", JSON.stringify(suite))]);
 });
 
-Deno.test("Prometheus accepts the scrape config and the board's queries", { ignore }, async () => {
+needs("promtool").test("Prometheus accepts the scrape config and the board's queries", async () => {
   using directory = new TemporaryDirectory();
   for (const name of ["prometheus.yml", "alerts.yml"]) directory.write(name, deployed(name));
   for (const name of ["ca.crt", "prometheus.token"]) directory.write(name, "");

@@ -5,14 +5,7 @@
  */
 
 import { assertEquals } from "@std/assert";
-import { isInstalled } from "../../../tools/harness/installed.ts";
 import { Program } from "../../../tools/harness/program.ts";
-
-/** Whether the tests that need it are skipped. */
-export const lacksPromtool: boolean = !await isInstalled("promtool");
-if (lacksPromtool) {
-  console.log("Without promtool, metrics, queries and alerts are checked by name only");
-}
 
 /** Runs it, and fails if it finds a fault. */
 export async function promtool(args: readonly string[], stdin?: string): Promise<void> {

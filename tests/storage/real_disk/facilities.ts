@@ -6,21 +6,24 @@
  */
 
 import { fileURLToPath } from "node:url";
+import { type Need, probe } from "../../support/needs.ts";
 
 /** A feature that this machine does not have. */
 export class MissingFacilityError extends Error {
   override readonly name = "MissingFacilityError";
 }
 
-/** Returns the reason why a facility cannot be used, or null. */
-export async function reasonAgainst(use: () => Promise<AsyncDisposable>): Promise<string | null> {
-  try {
-    await using _ = await use();
-    return null;
-  } catch (error) {
-    if (error instanceof MissingFacilityError) return error.message;
-    throw error;
-  }
+/** Tries a facility, and returns it as the need of a test. */
+export function facility(use: () => Promise<AsyncDisposable>): Promise<Need> {
+  return probe(async () => {
+    try {
+      await using _ = await use();
+      return null;
+    } catch (error) {
+      if (error instanceof MissingFacilityError) return error.message;
+      throw error;
+    }
+  });
 }
 
 /** A mounted file system for one test. */

@@ -2,34 +2,32 @@
 
 import { assertEquals } from "@std/assert";
 import { BrowserPage } from "../../process/browser_page.ts";
-import { isInstalled } from "../../../tools/harness/installed.ts";
 import { Place } from "../../process/place.ts";
 import { until } from "../../../tools/harness/until.ts";
+import { needs } from "../../support/needs.ts";
 
-const hasBrowser = await isInstalled("chromium");
-if (!hasBrowser) console.log("Without chromium, a newcomer's first minute is not tested");
-
-Deno.test("a newcomer is told who leads and why, and stops the leader in the playground", {
-  ignore: !hasBrowser,
-}, async () => {
-  await using place = new Place();
-  await place.up();
-  await using page = await BrowserPage.open(`http://localhost:${place.ports()[0]}/`);
-  await page.shows(
-    "main",
-    /^Healthy: (n\d) leads[^]*Why \1 leads[^]*A majority voted for \1 in term \d+: its log/,
-  );
-  await page.emulate({ width: 1440, isMotionReduced: true });
-  // The leader may change at any time on a busy machine.
-  const leader = await until("the link to the playground", () =>
-    page.evaluate<string>(`{
+needs("chromium").test(
+  "a newcomer is told who leads and why, and stops the leader in the playground",
+  async () => {
+    await using place = new Place();
+    await place.up();
+    await using page = await BrowserPage.open(`http://localhost:${place.ports()[0]}/`);
+    await page.shows(
+      "main",
+      /^Healthy: (n\d) leads[^]*Why \1 leads[^]*A majority voted for \1 in term \d+: its log/,
+    );
+    await page.emulate({ width: 1440, isMotionReduced: true });
+    // The leader may change at any time on a busy machine.
+    const leader = await until("the link to the playground", () =>
+      page.evaluate<string>(`{
       const link = document.querySelector("#leader a");
       link.click();
       /^What if I stop (n.) now/.exec(link.text)[1];
     }`));
-  await page.shows("#guide", new RegExp(`What if ${leader} stops`));
-  await page.shows("#headline", new RegExp(`^${leader} leads`));
-  await page.click("Start");
-  await page.shows("#verdict", /^No acknowledged write is lost[^]*majority/);
-  assertEquals(page.errors, []);
-});
+    await page.shows("#guide", new RegExp(`What if ${leader} stops`));
+    await page.shows("#headline", new RegExp(`^${leader} leads`));
+    await page.click("Start");
+    await page.shows("#verdict", /^No acknowledged write is lost[^]*majority/);
+    assertEquals(page.errors, []);
+  },
+);

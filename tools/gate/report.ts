@@ -1,0 +1,43 @@
+/**
+ * Counts the passed, failed and skipped tests in the output of jobs.
+ *
+ * @module
+ */
+
+/** Begins the name of each test of `deno task test:system`. */
+export const SYSTEM_TAG = "[system]";
+
+/** The environment variable that skips those tests if it is 1. */
+export const SKIP_SYSTEM_TESTS = "SKIP_SYSTEM_TESTS";
+
+/** The result of a job. */
+export interface Count {
+  readonly passed: number;
+  readonly failed: number;
+  /** The reason of each skipped test or step. */
+  readonly skipped: readonly string[];
+}
+
+/** The last line of `deno test`. */
+const SUMMARY = /^(?:ok|FAILED) \| (\d+) passed(?: \(\d+ steps?\))? \| (\d+) failed/gm;
+
+/**
+ * Counts a finished job: its tests if it ran some, itself otherwise. A failed job counts at least
+ * one failure, even if its summary has none: a crash after the last test is a failure.
+ */
+export function countOf(output: string, ok: boolean): Count {
+  const [, passed = ok ? 1 : 0, failed = 0] = [...output.matchAll(SUMMARY)].at(-1) ?? [];
+  const skipped = output.split("\n").filter((line) => line.includes(" ... ignored ("))
+    .map((line) => line.split(" (skipped: ")[1]?.split(") ... ")[0] ?? "no reason given");
+  return { passed: Number(passed), failed: Math.max(Number(failed), ok ? 0 : 1), skipped };
+}
+
+/** Returns a line for each reason to skip, and then the total. */
+export function summaryOf(counts: readonly Count[]): string {
+  const reasons = Map.groupBy(counts.flatMap(({ skipped }) => skipped).sort(), (each) => each);
+  const total = (field: "passed" | "failed") => counts.reduce((sum, each) => sum + each[field], 0);
+  return [
+    ...Array.from(reasons, ([reason, { length }]) => `${length} skipped: ${reason}`),
+    `${total("passed")} passed, ${total("failed")} failed`,
+  ].join("\n");
+}
