@@ -6,7 +6,7 @@
  */
 
 import { fileURLToPath } from "node:url";
-import { assert } from "@std/assert";
+import { assert, assertMatch } from "@std/assert";
 import { LoneNode } from "./lone_node.ts";
 import { historyOf, withRelease } from "./release.ts";
 import { needs } from "../support/needs.ts";
@@ -45,9 +45,8 @@ export function testProgramsOf(release: string): void {
         const flags = ["--quiet", "--config", CONFIG];
         await deno(directory, ["check", ...flags, ...examples, CASES]);
         const tests = ["tests/client/contract/doors_test.ts", "tests/embed"];
-        // A store on disk behaves the same, only slower.
-        const most = ["--filter", "/^(?!embedded on disk)/"];
-        await deno(directory, ["test", ...flags, "--no-check", "--allow-all", ...most, ...tests]);
+        const output = await deno(directory, ["test", ...flags, "--no-check", "-A", ...tests]);
+        assertMatch(output, /\| \d{2,} passed/);
       }),
   );
 

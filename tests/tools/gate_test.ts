@@ -1,24 +1,83 @@
 import { assertEquals } from "@std/assert";
-import { countOf } from "../../tools/gate/count.ts";
+import { checkJobs, testJobs } from "../../tools/gate/jobs.ts";
+import { countOf, summaryOf } from "../../tools/gate/report.ts";
+import { Program } from "../../tools/harness/program.ts";
+import { SUBTASKS } from "../../tools/task/subtasks.ts";
+import project from "../../deno.json" with { type: "json" };
 
-Deno.test("a step without tests counts as one", () => {
-  assertEquals(countOf("Checked 12 files", true), { passed: 1, failed: 0 });
-  assertEquals(countOf("error: Type checking failed.", false), { passed: 0, failed: 1 });
+Deno.test("a job without tests counts as one", () => {
+  assertEquals(countOf("Checked 12 files", true), { passed: 1, failed: 0, skipped: [] });
+  assertEquals(countOf("error: Type checking failed.", false), {
+    passed: 0,
+    failed: 1,
+    skipped: [],
+  });
 });
 
-Deno.test("a step with tests counts them", () => {
+Deno.test("a job with tests counts them", () => {
   const output = "running 3 tests\n\nok | 12 passed (4 steps) | 0 failed | 1 ignored (34ms)";
-  assertEquals(countOf(output, true), { passed: 12, failed: 0 });
-  assertEquals(countOf("FAILED | 3 passed | 2 failed (1s)", false), { passed: 3, failed: 2 });
+  assertEquals(countOf(output, true), { passed: 12, failed: 0, skipped: [] });
+  assertEquals(countOf("FAILED | 3 passed | 2 failed (1s)", false), {
+    passed: 3,
+    failed: 2,
+    skipped: [],
+  });
 });
 
-Deno.test("a step that fails after its last test still fails", () => {
+Deno.test("a job that fails after its last test still fails", () => {
   assertEquals(countOf("ok | 5 passed | 0 failed (1s)\nerror: leak", false), {
     passed: 5,
     failed: 1,
+    skipped: [],
   });
 });
 
 Deno.test("no test at all is not a success of tests", () => {
-  assertEquals(countOf("ok | 0 passed | 0 failed (0ms)", true), { passed: 0, failed: 0 });
+  assertEquals(countOf("ok | 0 passed | 0 failed (0ms)", true), {
+    passed: 0,
+    failed: 0,
+    skipped: [],
+  });
+});
+
+const TEST = { test: true, system: false };
+const SYSTEM = { test: false, system: true };
+
+Deno.test("each test file is in one job, and each check in one task", () => {
+  const files = Array.from({ length: 50 }, (_, n) => `tests/${n % 2 ? "sim" : "a/b"}/${n}_test.ts`);
+  const jobs = testJobs([...files, "tests/long/a_test.ts", "tests/a/b/c.ts"], TEST);
+  assertEquals(jobs.flatMap(({ env }) => env?.TEST_FILES?.split(",")).sort(), files.sort());
+  assertEquals(
+    [TEST, SYSTEM].flatMap(checkJobs).map(({ name }) => name).sort(),
+    Object.keys(SUBTASKS.check).map((name) => `check ${name}`).sort(),
+  );
+});
+
+Deno.test("each test runs in one of the two tasks, or is counted with its reason", async () => {
+  const summary = async (selection: typeof TEST) => {
+    const { args, env } = testJobs(["tests/a_test.ts"], selection)[0]!;
+    const TEST_FILES = new URL("./sample_tests.ts", import.meta.url).href;
+    await using job = new Program(Deno.execPath(), args, { env: { ...env, TEST_FILES } });
+    const { code } = await job.ended;
+    return summaryOf([countOf(job.stdout, code === 0)]).split("\n");
+  };
+  assertEquals(await summary(TEST), [
+    "1 skipped: needs more than Deno, run by deno task test:system",
+    "1 skipped: slow, run by deno task test:system",
+    "1 passed, 1 failed",
+  ]);
+  assertEquals(await summary(SYSTEM), [
+    "2 skipped: no-such-program is not installed",
+    "1 passed, 0 failed",
+  ]);
+});
+
+Deno.test("no task limits --allow-run, which Deno refuses while LD_LIBRARY_PATH is set", () => {
+  assertEquals(JSON.stringify([project.tasks, SUBTASKS]).match(/--allow-run=\S+/g), null);
+});
+
+Deno.test("each alias names a subtask", () => {
+  const subtasks: Record<string, object> = SUBTASKS;
+  const aliases = [...JSON.stringify(project.tasks).matchAll(/task -q (\w+) ([\w-]+)/g)];
+  assertEquals(aliases.filter(([, task, name]) => !(name! in subtasks[task!]!)), []);
 });

@@ -5,6 +5,7 @@
  * @module
  */
 
+const root = new URL("../../", import.meta.url);
 for (const path of Deno.env.get("TEST_FILES")!.split(",")) {
-  await import(new URL(`../../${path}`, import.meta.url).href);
+  await import(new URL(path, root).href);
 }

@@ -1,0 +1,11 @@
+// One test of each kind, which gate_test.ts runs and counts.
+
+import { fail } from "@std/assert";
+import { needs, slow } from "../support/needs.ts";
+
+Deno.test("passes", () => {});
+Deno.test("fails", () => fail());
+needs("no-such-program").test("is skipped", () => fail());
+slow.test("skips a step", async (t) => {
+  await needs("no-such-program").step(t, "is skipped", () => fail());
+});
