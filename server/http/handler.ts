@@ -16,7 +16,7 @@ import { parseQuery } from "./query.ts";
 import { reply } from "./response.ts";
 import { textOfBody } from "../json/request_body.ts";
 import type { HttpRequest, HttpResponse } from "../listener/message.ts";
-import { finishText } from "../json/chunked_text.ts";
+import { finishText, finishTextSync } from "../json/chunked_text.ts";
 import type { Caller } from "@raftkv/core/kv";
 import { bearerIn, requestIdOf } from "../auth/tokens.ts";
 import { scheduler } from "../scheduler.ts";
@@ -84,9 +84,15 @@ export function replyExecuted(
   service: KvService,
   executed: Executed,
 ): HttpResponse | Promise<HttpResponse> {
-  const { json } = executed.result;
+  const { json, valueBytes = 0 } = executed.result;
   if (typeof json === "string") return replyWritten(service, json, executed);
-  return finishText(json).then((text) => replyWritten(service, text, executed));
+  // Without room to hold a value and its text until later slices, the node writes it now.
+  const heldBytes = 3 * valueBytes;
+  if (!service.budget.maybeTake(heldBytes)) {
+    return replyWritten(service, finishTextSync(json), executed);
+  }
+  return finishText(json).finally(() => service.budget.release(heldBytes))
+    .then((text) => replyWritten(service, text, executed));
 }
 
 function replyWritten(

@@ -36,6 +36,15 @@ export function finishTextSync(slices: TextChunks): string {
   }
 }
 
+/** Returns a text between two others. */
+export function enclosed(before: string, text: ChunkedText, after: string): ChunkedText {
+  return typeof text === "string" ? before + text + after : enclosedChunks(before, text, after);
+}
+
+function* enclosedChunks(before: string, text: TextChunks, after: string): TextChunks {
+  return before + (yield* text) + after;
+}
+
 /** Joins the texts of all items with commas. */
 export function* joined<Item>(
   items: Iterable<Item>,

@@ -6,11 +6,11 @@
  */
 
 import { type Key, keyToBytes, type KvRecord } from "@raftkv/core/kv";
-import { joined, type TextChunks } from "./chunked_text.ts";
+import { type ChunkedText, enclosed, joined, type TextChunks } from "./chunked_text.ts";
 
 /** A `GetAnswer`. */
-export function getAnswer(record: KvRecord, revision: number): string {
-  return `{${keyValueFields(record)},"revision":${revision}}`;
+export function getAnswer(record: KvRecord, revision: number): ChunkedText {
+  return keyValueJson(record, `,"revision":${revision}`);
 }
 
 /** A `ListAnswer`. */
@@ -29,16 +29,21 @@ export function* listAnswer(
 }
 
 /** A `KeyValueJson`, perhaps without its value. */
-export function itemJson(record: KvRecord, options: { readonly keysOnly: boolean }): string {
-  const { keysOnly } = options;
-  return keysOnly
-    ? `{"key":${keyJson(record.key)},${historyFields(record)}}`
-    : `{${keyValueFields(record)}}`;
+export function itemJson(record: KvRecord, options: { readonly keysOnly: boolean }): ChunkedText {
+  return options.keysOnly ? keyItemJson(record) : keyValueJson(record, "");
 }
 
-/** The fields of a `KeyValueJson`, without the braces around them. */
-function keyValueFields(record: KvRecord): string {
-  return `"key":${keyJson(record.key)},${valueFields(record)},${historyFields(record)}`;
+/** A `KeyValueJson` without its value. */
+export function keyItemJson(record: KvRecord): string {
+  return `{"key":${keyJson(record.key)},${historyFields(record)}}`;
+}
+
+function keyValueJson(record: KvRecord, moreFields: string): ChunkedText {
+  return enclosed(
+    `{"key":${keyJson(record.key)},`,
+    valueFields(record),
+    `,${historyFields(record)}${moreFields}}`,
+  );
 }
 
 function historyFields({ createRevision, modRevision, version, lease }: KvRecord): string {
@@ -51,9 +56,10 @@ export function leaseField(lease: number | undefined): string {
   return lease === undefined ? "" : `,"lease":"${lease}"`;
 }
 
-function valueFields({ value, encoding }: KvRecord): string {
+function valueFields({ value, encoding }: KvRecord): ChunkedText {
   switch (encoding) {
     case "text":
+      if (value.length > 2 * ESCAPED_BYTES) return longTextField(value);
       return `"value":${JSON.stringify(decoder.decode(value))}`;
     case "json":
       return `"value":${decoder.decode(value)}`;
@@ -61,6 +67,22 @@ function valueFields({ value, encoding }: KvRecord): string {
       return `"value":"${value.toBase64()}","encoding":"base64"`;
   }
 }
+
+/** Escapes a long string in pieces, since that takes ten times as long as copying it. */
+function* longTextField(value: Uint8Array): TextChunks {
+  let json = '"value":"';
+  for (let start = 0, end; start < value.length; start = end) {
+    yield;
+    end = start + ESCAPED_BYTES;
+    // A piece ends between two characters.
+    while (((value[end] ?? 0) & 0xc0) === 0x80) end--;
+    json += JSON.stringify(decoder.decode(value.subarray(start, end))).slice(1, -1);
+  }
+  yield;
+  return `${json}"`;
+}
+
+const ESCAPED_BYTES = 65_536;
 
 /** A key as JSON. */
 export function keyJson(key: Key): string {

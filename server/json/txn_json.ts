@@ -7,7 +7,7 @@
 import { unreachable } from "@raftkv/core";
 import type { KvRecord, OperationResult, TxnResponse } from "@raftkv/core/kv";
 import { itemJson, leaseField } from "./kv_json.ts";
-import { type ChunkedText, joined, type TextChunks } from "./chunked_text.ts";
+import { type ChunkedText, enclosed, joined, type TextChunks } from "./chunked_text.ts";
 
 /** The response of `POST /v1/txn`: one element for each operation that was executed. */
 export function* txnAnswer({ succeeded, results, revision }: TxnResponse): TextChunks {
@@ -26,17 +26,20 @@ function* prevKvsField(prevKvs: readonly KvRecord[] | undefined): TextChunks {
 }
 
 /** The field `prevKv` after a comma; empty if not requested. */
-export function prevKvField(prevKv: KvRecord | null | undefined): string {
-  return prevKv === undefined ? "" : `,"prevKv":${recordJson(prevKv)}`;
+export function prevKvField(prevKv: KvRecord | null | undefined): ChunkedText {
+  return prevKv === undefined ? "" : enclosed(',"prevKv":', recordJson(prevKv), "");
 }
 
 function responseJson(result: OperationResult): ChunkedText {
   switch (result.kind) {
     case "get":
-      return `{"get":{"kv":${recordJson(result.record)}}}`;
+      return enclosed('{"get":{"kv":', recordJson(result.record), "}}");
     case "put":
-      return `{"put":{${writtenFields(result)}${leaseField(result.lease)}` +
-        `${prevKvField(result.prevKv)}}}`;
+      return enclosed(
+        `{"put":{${writtenFields(result)}${leaseField(result.lease)}`,
+        prevKvField(result.prevKv),
+        "}}",
+      );
     case "delete":
       return deleteJson(result);
     case "range":
@@ -77,6 +80,6 @@ export function writtenFields(written: {
   return `"createRevision":${createRevision},"modRevision":${modRevision},"version":${version}`;
 }
 
-function recordJson(record: KvRecord | null): string {
+function recordJson(record: KvRecord | null): ChunkedText {
   return record === null ? "null" : itemJson(record, { keysOnly: false });
 }

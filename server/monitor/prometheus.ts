@@ -12,6 +12,7 @@ export type Series = readonly [labels: Labels, value: number | Histogram];
 
 /** The upper bounds of the buckets in milliseconds: etcd's, which double, and three smaller ones. */
 const BOUNDS_MS = Array.from({ length: 17 }, (_, at) => 0.125 * 2 ** at);
+const BOUND_LABELS = [...BOUNDS_MS.map((ms) => `"${ms / 1_000}"`), '"+Inf"'];
 
 /** The number and the sum of durations. */
 export interface Total {
@@ -41,9 +42,8 @@ export class Histogram {
   /** Returns its lines, in seconds. */
   text(name: string, labels: Labels): string {
     let count = 0;
-    const buckets = [...BOUNDS_MS.map((ms) => ms / 1_000), "+Inf"].map((le, at) =>
-      line(`${name}_bucket`, { ...labels, le }, count += this.#counts[at]!)
-    );
+    const start = `${name}_bucket{${[...pairsOf(labels), "le="]}`;
+    const buckets = BOUND_LABELS.map((le, at) => `${start}${le}} ${count += this.#counts[at]!}\n`);
     return buckets.join("") + line(`${name}_sum`, labels, this.#sumMs / 1_000) +
       line(`${name}_count`, labels, count);
   }
@@ -69,9 +69,11 @@ export function metric(
   return `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n${lines.join("")}`;
 }
 
+function pairsOf(labels: Labels): string[] {
+  return Object.entries(labels).map(([label, text]) => `${label}=${JSON.stringify(`${text}`)}`);
+}
+
 function line(name: string, labels: Labels, value: number): string {
-  const pairs = Object.entries(labels).map(([label, text]) =>
-    `${label}=${JSON.stringify(`${text}`)}`
-  );
+  const pairs = pairsOf(labels);
   return `${name}${pairs.length === 0 ? "" : `{${pairs}}`} ${value}\n`;
 }

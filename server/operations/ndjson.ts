@@ -7,6 +7,7 @@
  */
 
 import type { Key, KvReader, RangePage, RangeRequest } from "@raftkv/core/kv";
+import { startText } from "../json/chunked_text.ts";
 import { itemJson } from "../json/kv_json.ts";
 import { scheduler } from "../scheduler.ts";
 
@@ -33,7 +34,11 @@ export function* ndjsonOf({ view, range }: NdjsonRange): Generator<Uint8Array> {
       bytesMax: SLICE_BYTES,
     });
     let text = "";
-    for (const record of page.records) text += `${itemJson(record, { keysOnly })}\n`;
+    for (const record of page.records) {
+      let line = itemJson(record, { keysOnly });
+      for (; typeof line !== "string"; line = startText(line)) yield new Uint8Array();
+      text += `${line}\n`;
+    }
     count += page.records.length;
     after = page.next;
     yield encoder.encode(text);

@@ -113,7 +113,12 @@ export function findCall<Result>(
 /** Creates the JSON response for a key. */
 export function keyResponse({ record, revision }: FoundKey): ServiceResponse {
   const { modRevision } = record;
-  return { json: getAnswer(record, revision), revision, modRevision };
+  return {
+    json: getAnswer(record, revision),
+    valueBytes: record.value.length,
+    revision,
+    modRevision,
+  };
 }
 
 function findKey(reader: KvReader, request: GetRequest): FoundKey {

@@ -34,6 +34,8 @@ import { TIMEOUT_MS_DEFAULT } from "./fields.ts";
 export interface ServiceResponse {
   /** The body over HTTP, and the `result` of a message. A large one is still to be written. */
   readonly json: ChunkedText;
+  /** The size of the value that `json` holds until it is written, if it is that of one key. */
+  readonly valueBytes?: number;
   /** The revision that it reflects; the node's present one if not given. */
   readonly revision?: number;
   /** The `modRevision` of the single key that it is about, for the entity tag. */

@@ -236,8 +236,21 @@ function bounded<T>(item: z.ZodType<T>): z.ZodType<T[]> {
   return z.unknown().transform((given, context) =>
     Array.isArray(given) && given.length > max
       ? refuse(context, `has more than ${max} elements`, { code: "too_many_operations" })
+      : elementCount(given) > 2 * max
+      ? refuse(context, "has too many nested elements", { code: "too_many_operations" })
       : given
   ).pipe(list) as unknown as z.ZodType<T[]>;
+}
+
+/** Counts the elements of an unchecked list and of the transactions in it. */
+function elementCount(list: unknown): number {
+  if (!Array.isArray(list)) return 0;
+  let count = list.length;
+  for (const item of list) {
+    const txn = item?.txn;
+    count += elementCount(txn?.compare) + elementCount(txn?.success) + elementCount(txn?.failure);
+  }
+  return count;
 }
 
 const operations = bounded(operation).meta({

@@ -5,7 +5,9 @@
  */
 
 import type { Key, KeyRange, KvEvent } from "@raftkv/core/kv";
+import { type ChunkedText, enclosed } from "../json/chunked_text.ts";
 import { itemJson, keyJson } from "../json/kv_json.ts";
+import { prevKvField } from "../json/txn_json.ts";
 import type { RevisionFeed } from "../service/kv_service.ts";
 import type { ApiError } from "@raftkv/core/api";
 import { failureBody } from "./error_response.ts";
@@ -36,7 +38,8 @@ export function* eventsMessage(
   let looked = 0;
   let sliceUnits = 0;
   for (const event of events) {
-    for (const part of partsOf(event, of.watch)) {
+    for (const text of partsOf(event, of.watch)) {
+      const part = typeof text === "string" ? text : yield* text;
       json += part === "{" && json !== "" ? ",{" : part;
       sliceUnits += part.length;
       if (sliceUnits < SLICE_UNITS) continue;
@@ -52,16 +55,14 @@ export function* eventsMessage(
  * Returns the text of one event in parts, no two values in one part; nothing if the event is not
  * watched.
  */
-function* partsOf(event: KvEvent, { range, kinds, prevKv }: Watch): Generator<string> {
+function* partsOf(event: KvEvent, { range, kinds, prevKv }: Watch): Generator<ChunkedText> {
   const { kind, before } = event;
   if (!kinds.includes(kind) || !isIn(range, keyOf(event))) return;
   yield "{";
   yield kind === "put"
-    ? `"type":"put","kv":${itemJson(event.record, { keysOnly: false })}`
+    ? enclosed('"type":"put","kv":', itemJson(event.record, { keysOnly: false }), "")
     : `"type":"delete","key":${keyJson(event.key)}`;
-  if (prevKv && event.isBeforeCut !== true) {
-    yield `,"prevKv":${before === null ? "null" : itemJson(before, { keysOnly: false })}`;
-  }
+  if (prevKv && event.isBeforeCut !== true) yield prevKvField(before);
   yield "}";
 }
 

@@ -62,6 +62,7 @@ export class Connection {
   #pendingBytes = 0;
   /** The number of large responses that are being written. */
   #writing = 0;
+  #writingBytes = 0;
   #isEnded = false;
   #isPaused = false;
 
@@ -99,7 +100,7 @@ export class Connection {
 
   /** About how many bytes the client has not read, with the values of responses that are being written. */
   get unreadBytes(): number {
-    return this.#outgoing.unreadBytes + this.#writing * LIMITS.commitAnswerBytesMax;
+    return this.#outgoing.unreadBytes + this.#writingBytes;
   }
 
   /** The size of the unanswered requests. */
@@ -226,15 +227,19 @@ export class Connection {
 
   /** Sends the response to a request. */
   onResponse(request: PendingRequest, response: ServiceResponse, served?: ResponseInfo): void {
-    const { json } = response;
+    const { json, valueBytes = LIMITS.commitAnswerBytesMax } = response;
     if (typeof json === "string") this.#respond(request, json, { response, served });
     // A thousand that end in one turn could take gigabytes while they wait to be written.
     else if (this.#writing >= WRITING_MAX) {
       this.#respond(request, finishTextSync(json), { response, served });
     } else {
       this.#writing++;
+      this.#writingBytes += valueBytes;
       // An unhandled rejection would end the node.
-      finishText(json).finally(() => this.#writing--).then(
+      finishText(json).finally(() => {
+        this.#writing--;
+        this.#writingBytes -= valueBytes;
+      }).then(
         (text) => this.#respond(request, text, { response, served }),
         (thrown) => this.onFailure(request, thrown),
       ).catch((thrown) => this.#options.onInternalError(thrown));
@@ -344,7 +349,7 @@ export class Connection {
   /** Whether the client has so much unread that its requests are refused. */
   #isUnread(): boolean {
     const { limits, isCrowded } = this.#options;
-    const isBehind = this.#outgoing.isBehind || this.#writing > 0;
+    const isBehind = this.#outgoing.isBehind || this.#writingBytes > LIMITS.valueBytesMax;
     return this.unreadBytes > limits.unreadBytesMax / 4 || (isBehind && isCrowded());
   }
 

@@ -4,6 +4,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { ApiError } from "@raftkv/core/api";
 import { ByteBudget, SMALL_REQUEST_BYTES } from "../../server/service/byte_budget.ts";
 import { Site } from "../../tools/harness/site.ts";
+import { spendBudget } from "../support/spent_budget.ts";
 import { appUnderTest } from "./app_under_test.ts";
 import { connect, resultOf } from "./ws_client.ts";
 
@@ -76,6 +77,25 @@ Deno.test("large requests and lists beyond the budget are refused, and small one
   assertEquals(await outcomesOf(put("/v1/kv/a", large)), ["ok"]);
   assertEquals(await outcomesOf(request("/v1/kv"), request("/v1/kv")), ["ok", "overloaded"]);
   assert(service.budget.maybeTake(1_100_000));
+});
+
+Deno.test("a long string is written in slices while the budget holds it, and else at once", async () => {
+  const { service, put, request } = appUnderTest();
+  const value = "v".repeat(600_000);
+  await put("/v1/kv/a", JSON.stringify({ value }));
+  for (const [sizeBytes, isSliced] of [[2_000_000, true], [1_000_000, false]] as const) {
+    service.budget = new ByteBudget(sizeBytes);
+    using spent = spendBudget();
+    assert((await (await request("/v1/kv/a")).json()).value === value);
+    assertEquals([spent.questions > 5, service.budget.maybeTake(sizeBytes)], [isSliced, true]);
+  }
+});
+
+Deno.test("thousands of nested operations are refused before any is validated", async () => {
+  const success = Array(128).fill({ txn: { success: Array(28).fill({}) } });
+  const body = JSON.stringify({ success });
+  const response = await appUnderTest().request("/v1/txn", { method: "POST", body });
+  assertEquals((await response.json()).error.code, "too_many_operations");
 });
 
 Deno.test("a list as lines passes thousands of keys that its revision did not have", async () => {

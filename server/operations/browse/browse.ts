@@ -17,7 +17,7 @@ import { readChanges, readDiff } from "./changes.ts";
 import { readFolder } from "./folder.ts";
 import { Scan } from "./scan.ts";
 import { searchKeys } from "./search.ts";
-import { itemJson, keyJson } from "../../json/kv_json.ts";
+import { keyItemJson, keyJson } from "../../json/kv_json.ts";
 import { bound, callOf, flag, integer, revision, rule, text } from "../fields.ts";
 import { RANGE, rangeOf } from "../keys.ts";
 import { operation } from "../operation.ts";
@@ -132,6 +132,6 @@ function pageFields(
   { records, next }: { readonly records: readonly KvRecord[]; readonly next: Key | null },
   { revision }: Scope,
 ): string {
-  const items = records.map((record) => itemJson(record, { keysOnly: true }));
+  const items = records.map(keyItemJson);
   return `"items":[${items}],"next":${next === null ? null : keyJson(next)},"revision":${revision}`;
 }

@@ -26,6 +26,22 @@ Deno.test("a tree answers as a sorted list does, through growth and decline", ()
   }
 });
 
+Deno.test("deleting a run of keys leaves all others, and leaves a view as it was", () => {
+  const random = pcg32(3);
+  const tree = new Tree<number>();
+  const twin = new Twin();
+  for (let round = 0; round < 20; round++) {
+    for (let i = 0; i < 1_000; i++) writeBoth({ tree, twin, random, keys: 3_000, putShare: 0.9 });
+    const pairs = twin.pairsFrom(KEY_FIRST);
+    const view = round % 2 === 0 ? tree.view() : null;
+    const run = pairs.slice(round * 17, round * 60).map(([each]) => each);
+    tree.deleteAll([...run, ...run.slice(0, 3)]);
+    for (const each of run) twin.pairs.delete(each);
+    assertSame(tree, twin, random);
+    if (view !== null) assert(isSame(pairsOf(view, KEY_FIRST), pairs));
+  }
+});
+
 Deno.test("a view stays as it was taken, whatever is written to the tree later", () => {
   const random = pcg32(7);
   const tree = new Tree<number>();

@@ -4,7 +4,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { LIMITS } from "@raftkv/core";
 import type { Key, KvRecord, OperationResult, TxnResponse } from "@raftkv/core/kv";
-import { listAnswer } from "../../../server/json/kv_json.ts";
+import { getAnswer, listAnswer } from "../../../server/json/kv_json.ts";
 import { type ChunkedText, startText, type TextChunks } from "../../../server/json/chunked_text.ts";
 import { deletedAnswer, txnAnswer } from "../../../server/json/txn_json.ts";
 import { onEachSlice, spendBudget } from "../../support/spent_budget.ts";
@@ -77,6 +77,16 @@ Deno.test("a page, a transaction and a deletion are written some values at a tim
       assertEquals(text.split('"version":1').length - 1, count);
       JSON.parse(text);
     }
+  }
+});
+
+Deno.test("a long string is escaped in pieces, wherever they end", () => {
+  for (let shift = 0; shift < 10; shift++) {
+    const text = "a".repeat(shift) + "\ufeff😀é\n".repeat(30_000);
+    let json = getAnswer({ ...new Pen().record(0, 0), value: new TextEncoder().encode(text) }, 9);
+    let pieces = 0;
+    for (; typeof json !== "string"; pieces++) json = startText(json);
+    assert(pieces >= 5 && JSON.parse(json).value === text);
   }
 });
 

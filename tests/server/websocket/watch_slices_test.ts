@@ -270,7 +270,8 @@ Deno.test("no slice of a message writes two large values", () => {
   const slices = eventsMessage(events, { revision: 9, watch: watchFrom(9) });
   let made = slices.next();
   for (let before = 0; made.done !== true; made = slices.next()) {
-    assertEquals(written, ++before);
+    assert(written <= before + 1);
+    before = written;
   }
   assertEquals(written, 4);
   const told = JSON.parse(made.value!).events;
