@@ -36,12 +36,14 @@ export function finishTextSync(slices: TextChunks): string {
   }
 }
 
+type Ends = readonly [before: string, after: string];
+
 /** Returns a text between two others. */
-export function enclosed(before: string, text: ChunkedText, after: string): ChunkedText {
-  return typeof text === "string" ? before + text + after : enclosedChunks(before, text, after);
+export function enclosed(text: ChunkedText, ends: Ends): ChunkedText {
+  return typeof text === "string" ? ends[0] + text + ends[1] : enclosedChunks(text, ends);
 }
 
-function* enclosedChunks(before: string, text: TextChunks, after: string): TextChunks {
+function* enclosedChunks(text: TextChunks, [before, after]: Ends): TextChunks {
   return before + (yield* text) + after;
 }
 

@@ -39,11 +39,10 @@ export function keyItemJson(record: KvRecord): string {
 }
 
 function keyValueJson(record: KvRecord, moreFields: string): ChunkedText {
-  return enclosed(
+  return enclosed(valueFields(record), [
     `{"key":${keyJson(record.key)},`,
-    valueFields(record),
     `,${historyFields(record)}${moreFields}}`,
-  );
+  ]);
 }
 
 function historyFields({ createRevision, modRevision, version, lease }: KvRecord): string {

@@ -27,19 +27,18 @@ function* prevKvsField(prevKvs: readonly KvRecord[] | undefined): TextChunks {
 
 /** The field `prevKv` after a comma; empty if not requested. */
 export function prevKvField(prevKv: KvRecord | null | undefined): ChunkedText {
-  return prevKv === undefined ? "" : enclosed(',"prevKv":', recordJson(prevKv), "");
+  return prevKv === undefined ? "" : enclosed(recordJson(prevKv), [',"prevKv":', ""]);
 }
 
 function responseJson(result: OperationResult): ChunkedText {
   switch (result.kind) {
     case "get":
-      return enclosed('{"get":{"kv":', recordJson(result.record), "}}");
+      return enclosed(recordJson(result.record), ['{"get":{"kv":', "}}"]);
     case "put":
-      return enclosed(
+      return enclosed(prevKvField(result.prevKv), [
         `{"put":{${writtenFields(result)}${leaseField(result.lease)}`,
-        prevKvField(result.prevKv),
         "}}",
-      );
+      ]);
     case "delete":
       return deleteJson(result);
     case "range":

@@ -60,7 +60,7 @@ function* partsOf(event: KvEvent, { range, kinds, prevKv }: Watch): Generator<Ch
   if (!kinds.includes(kind) || !isIn(range, keyOf(event))) return;
   yield "{";
   yield kind === "put"
-    ? enclosed('"type":"put","kv":', itemJson(event.record, { keysOnly: false }), "")
+    ? enclosed(itemJson(event.record, { keysOnly: false }), ['"type":"put","kv":', ""])
     : `"type":"delete","key":${keyJson(event.key)}`;
   if (prevKv && event.isBeforeCut !== true) yield prevKvField(before);
   yield "}";
