@@ -1,18 +1,18 @@
 /**
- * Prints the table of docs/install.md: `deno task bench install`.
+ * Measures each way of docs/install.md: `deno task bench install`.
  *
  * @module
  */
 
 import { buildSources, follow } from "../tools/harness/install/trial.ts";
-import { cellOf, WAYS } from "../tools/harness/install/ways.ts";
+import { WAYS } from "../tools/harness/install/ways.ts";
 
 await using sources = await buildSources();
-console.log("| Way | Lines | Size | First answer |\n| --- | --- | --: | --: |");
+console.log("| Way | Size | First response |\n| --- | --: | --: |");
 for (const way of WAYS) {
   const { seconds, megabytes } = await follow(way, sources);
   console.log(
-    `| ${way.name} | ${cellOf(way)} | ${megabytes.toFixed(0)} MB | ${seconds.toFixed(1)} s |`,
+    `| ${way.name} | ${megabytes.toFixed(0)} MB | ${seconds.toFixed(1)} s |`,
   );
 }
 const load = Deno.loadavg()[1]?.toFixed(1);

@@ -91,10 +91,11 @@ async function testWithoutStandIns(): Promise<void> {
   }
   const config = { ...project, links: undefined, lock: false };
   Deno.writeTextFileSync(join(copy, "deno.json"), JSON.stringify(config));
-  if (await deno(["fmt", "--quiet", "deno.json"], copy) && await deno(["task", "test"], copy)) {
-    return;
+  await deno(["fmt", "--quiet", "deno.json"], copy);
+  for (const task of ["test", "test:system"]) {
+    if (await deno(["task", task], copy)) continue;
+    fail(`Cannot release: deno task ${task} fails with the standard library from JSR`);
   }
-  fail("Cannot release: The tests fail with the standard library from JSR");
 }
 
 async function isPublished({ name, version }: Package): Promise<boolean> {

@@ -2,7 +2,8 @@
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { V8_FLAGS } from "../../cli/program.ts";
-import { CHECKOUT, read } from "../../tools/harness/checkout.ts";
+import project from "../../deno.json" with { type: "json" };
+import { CHECKOUT, readBlocks } from "../../tools/harness/checkout.ts";
 import { Home } from "../../tools/harness/install/home.ts";
 import { LocalJsr } from "../../tools/harness/install/local_jsr.ts";
 import { EMBEDDED } from "../../tools/harness/install/programs.ts";
@@ -12,7 +13,7 @@ import { Ports } from "../../tools/harness/ports.ts";
 import { until } from "../../tools/harness/until.ts";
 import { needs } from "../support/needs.ts";
 
-needs("npm", "git", "ps").test("every way leads to an answer", async (t) => {
+needs("npm", "git", "ps").test("every way works with Deno alone or Node alone", async (t) => {
   await using sources = await buildSources();
   for (const way of WAYS) await t.step(way.name, async () => void await follow(way, sources));
 });
@@ -22,6 +23,12 @@ needs("npm", "git", "ps").test("the packages for npm keep their promises", async
   using home = new Home(sources.env);
   await home.run(`${NPM_CLI} --ignore-scripts`);
   await t.step("tsc --strict takes the clients in ESM and CommonJS", () => useTypes(home));
+  await t.step("the first program of the manual runs in Node", async () => {
+    await using cluster = await home.startCluster(["raftkv cluster"]);
+    const program = readBlocks("docs/index.md").find((it) => it.startsWith("import"))!;
+    home.write("main.mjs", program.replace("http://localhost:8001", cluster.urls[0]!));
+    assertEquals(await home.run("node main.mjs"), "postgres.internal\n");
+  });
   await t.step("a Deno KV file moves out and in", async () => {
     await using cluster = await home.startCluster(["raftkv cluster"]);
     const lines = ["export --deno-kv a.db", "import a.db --database copy"];
@@ -52,16 +59,41 @@ needs("npm", "git", "ps").test("the packages for npm keep their promises", async
   }
 });
 
-needs("npm", "git", "ps").test("a linked clone serves as a library without JSR", async () => {
-  await using empty = new LocalJsr();
-  using home = new Home({ REPO: CHECKOUT, JSR_URL: empty.url });
-  const line = 'deno link "$REPO" "$REPO"/links/std-*';
-  assertStringIncludes(read("docs/install.md"), line);
-  home.write("deno.json", "{}");
-  home.write("main.ts", EMBEDDED);
-  await home.run(line);
-  assertEquals(await home.run("deno run -A main.ts"), "b\n");
-});
+needs("npm").test(
+  "a linked clone works without JSR, and leaves the project's @std alone",
+  async () => {
+    await using empty = new LocalJsr();
+    using home = new Home({ CHECKOUT, JSR_URL: empty.url });
+    await home.run("mkdir app raftkv", 'cp -R "$CHECKOUT"/* raftkv');
+    home.write("app/deno.json", readBlocks("docs/install.md").find((it) => it.includes("scopes"))!);
+    home.write("app/main.ts", EMBEDDED);
+    assertEquals(await home.run("cd app", "deno run -A main.ts"), "b\n");
+    home.write("app/own.ts", 'import "jsr:@std/http@1/status";');
+    assertStringIncludes(await home.run("cd app", "! deno run own.ts 2>&1"), "package not found");
+  },
+);
+
+needs("npm").test(
+  "a release needs fresh pages, and tests that pass with @std from JSR",
+  async () => {
+    await using jsr = new LocalJsr();
+    jsr.addLinks();
+    using home = new Home({ CHECKOUT, JSR_URL: jsr.url, JSR_TOKEN: "any" });
+    await home.run('mkdir raftkv && cp -R "$CHECKOUT"/* raftkv');
+    const tasks = { ...project.tasks, test: "deno info tools/tidy.ts", "test:system": "exit 1" };
+    home.write("raftkv/deno.json", JSON.stringify({ ...project, tasks }));
+    const release = (first: string) =>
+      home.run("cd raftkv", first, "! deno task release --publish 2>&1");
+    assertStringIncludes(
+      await release("echo >> web/dashboard/icon.svg"),
+      "dashboard is out of date",
+    );
+    const output = await release("deno task build pages");
+    assertStringIncludes(output, `${jsr.url}@std/fs/`);
+    assertStringIncludes(output, "deno task test:system fails");
+    assertEquals(jsr.published, []);
+  },
+);
 
 async function serve(home: Home): Promise<void> {
   using ports = new Ports();

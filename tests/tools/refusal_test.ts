@@ -15,7 +15,7 @@ const TOOLS = [
   ["stress explore", "tools/explore.ts", "--depth=0", "--start=nowhere"],
   ["stress kill", "tests/process/stress_kill.ts", "--rounds=0", "--writes=20001"],
   ["stress locks", "tests/process/stress_locks.ts", "--rounds=many"],
-  ["compile", "tools/compile.ts", "--target=nowhere", "--output=", "cli/mod.ts"],
+  ["build binary", "tools/compile.ts", "--target=nowhere", "--output=", "cli/mod.ts"],
   ["bench compare", "bench/compare.ts", "--rounds=0"],
   ["bench profile", "bench/profile.ts", "--clients=0"],
 ] as const;

@@ -2,10 +2,12 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { V8_FLAGS } from "../../../cli/program.ts";
 import project from "../../../deno.json" with { type: "json" };
 import { read } from "../../../tools/harness/checkout.ts";
-import { cellOf, WAYS } from "../../../tools/harness/install/ways.ts";
+import { WAYS } from "../../../tools/harness/install/ways.ts";
 
 Deno.test("the manual shows the lines that the long tests run", () => {
-  for (const way of WAYS) assertStringIncludes(read("docs/install.md"), cellOf(way));
+  for (const line of WAYS.flatMap(({ lines }) => lines)) {
+    assertStringIncludes(read("docs/install.md"), line);
+  }
 });
 
 Deno.test("tasks, image and manual give nodes the same flags of V8", () => {
@@ -17,6 +19,11 @@ Deno.test("tasks, image and manual give nodes the same flags of V8", () => {
   }
   // A cluster gives them to its nodes only if it may see that this variable has no others.
   for (const { command } of [raftkv, cluster]) assertStringIncludes(command, ",DENO_V8_FLAGS");
+});
+
+Deno.test("npm builds the command with the version of Deno that runs it", () => {
+  const { scripts, peerDependencies } = JSON.parse(read("package.json"));
+  assertStringIncludes(scripts.prepare, ` deno@${peerDependencies.deno} `);
 });
 
 Deno.test("package.json adds nothing to what Deno installs", () => {

@@ -29,7 +29,9 @@ export class Home implements Disposable {
     this.#env = {
       HOME: this.path,
       TMPDIR: this.#directory.path,
-      PATH: `${this.path}/bin:${dirname(Deno.execPath())}:${Deno.env.get("PATH")}`,
+      PATH: `${this.path}/bin:${this.path}/hidden:${dirname(Deno.execPath())}:${
+        Deno.env.get("PATH")
+      }`,
       DENO_DIR: `${this.path}/.cache/deno`,
       DENO_INSTALL_ROOT: this.path,
       DENO_NO_UPDATE_CHECK: "1",
@@ -42,6 +44,15 @@ export class Home implements Disposable {
     };
     // Otherwise npm would look for a project in the directories above.
     Deno.mkdirSync(`${this.path}/node_modules`);
+  }
+
+  /** Makes programs of this machine fail as if they were not installed. */
+  hide(programs: readonly string[]): void {
+    Deno.mkdirSync(`${this.path}/hidden`);
+    for (const name of programs) {
+      const script = `#!/bin/sh\necho "${name}: not found" >&2; exit 127\n`;
+      Deno.writeTextFileSync(`${this.path}/hidden/${name}`, script, { mode: 0o755 });
+    }
   }
 
   write(name: string, text: string): void {

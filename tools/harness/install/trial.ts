@@ -1,5 +1,5 @@
 /**
- * Follows a way to install RaftKV, from an empty home to the first answer.
+ * Follows a way to install RaftKV, from an empty home to the first response.
  *
  * @module
  */
@@ -44,6 +44,7 @@ export async function follow(
   { env }: Sources,
 ): Promise<{ readonly seconds: number; readonly megabytes: number }> {
   using home = new Home(env);
+  home.hide(lines.some((line) => /^np[mx] /.test(line)) ? ["deno"] : ["node", "npm", "npx"]);
   const timeMs = program === undefined
     ? await timeCluster(home, lines)
     : await timeProgram(home, { lines, program, env });

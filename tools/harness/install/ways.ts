@@ -30,7 +30,7 @@ export const WAYS: readonly Way[] = [
   { name: "clone, Node", lines: [`${CLONE} && cd raftkv`, "npx --yes deno task cluster"] },
   {
     name: "command from a clone",
-    lines: [`${CLONE} && (cd raftkv && deno task install)`, "raftkv cluster"],
+    lines: [`${CLONE} && cd raftkv`, "deno task install", "raftkv cluster"],
   },
   {
     name: "git URL, command",
@@ -53,8 +53,3 @@ export const WAYS: readonly Way[] = [
     program: EMBEDDED,
   },
 ];
-
-/** Returns the lines of a way as a cell of a table. */
-export function cellOf({ lines }: Way): string {
-  return lines.map((line) => `\`${line}\``).join("<br>");
-}
