@@ -29,12 +29,16 @@ export function toBinaryString(bytes: Uint8Array, start = 0, end: number = bytes
 /** Returns the bytes of a binary string. */
 export function bytesOf(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length);
-  copyBinaryString(text, bytes, 0);
+  copyBinaryString(text, bytes, { offset: 0 });
   return bytes;
 }
 
 /** Copies a binary string into `target` at an offset, and returns the offset after it. */
-export function copyBinaryString(text: string, target: Uint8Array, offset: number): number {
+export function copyBinaryString(
+  text: string,
+  target: Uint8Array,
+  { offset }: { readonly offset: number },
+): number {
   const { length } = text;
   for (let i = 0; i < length; i++) target[offset + i] = text.charCodeAt(i);
   return offset + length;

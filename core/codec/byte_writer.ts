@@ -128,7 +128,7 @@ export class ByteWriter {
   byteString(text: string): void {
     this.varint(text.length);
     this.#grow(text.length);
-    this.#size = copyBinaryString(text, this.#buffer, this.#size);
+    this.#size = copyBinaryString(text, this.#buffer, { offset: this.#size });
   }
 
   /** Returns a view of the bytes from `offset` on, valid until the next write. */
