@@ -10,10 +10,15 @@
 export const GOLDEN: URL = new URL("../storage/golden/", import.meta.url);
 
 /**
- * The sets. 6f5ffdb wrote `v1`, and 25ac5b1 `v2`. In `large_replies`, snapshots and backup have frames
- * that 25ac5b1 itself cannot read.
+ * The sets. 6f5ffdb wrote `v1`, 25ac5b1 `v2`, and 895fedd `v3`. In `large_replies`, snapshots and
+ * backup have frames that 25ac5b1 itself cannot read.
  */
-export const GOLDEN_SETS: readonly string[] = ["v1/cluster", "v2/cluster", "v2/large_replies"];
+export const GOLDEN_SETS: readonly string[] = [
+  "v1/cluster",
+  "v2/cluster",
+  "v2/large_replies",
+  "v3/cluster",
+];
 
 /**
  * The ports of the members, which are part of their logs. No other test uses them, and the listener

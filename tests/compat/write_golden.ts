@@ -10,6 +10,7 @@
  * @module
  */
 
+import { existsSync } from "node:fs";
 import { assertEquals } from "@std/assert";
 import type { openKv } from "@raftkv/denokv";
 import { Program } from "../../tools/harness/program.ts";
@@ -127,7 +128,9 @@ async function writeWithTokens(): Promise<void> {
   await Deno.writeTextFile(`${folder}/token.txt`, token);
   authorization = { Authorization: `Bearer ${token}` };
   await post("/v1/auth", { enabled: true, audit: true });
-  const then: { openKv: typeof openKv } = await import(new URL("../denokv/mod.ts", main).href);
+  const entry = ["../client/denokv/mod.ts", "../denokv/mod.ts"].map((path) => new URL(path, main))
+    .find((url) => existsSync(url));
+  const then: { openKv: typeof openKv } = await import(entry!.href);
   await using database = await then.openKv({ endpoints: [SECOND], token });
   await writeAccess("snapshot");
   await fillDatabase(database, "snapshot");
