@@ -14,7 +14,8 @@ import { serveStatic } from "hono/deno";
 import { HOME } from "./docs_site/home.ts";
 import { fitIn } from "./docs_site/type_reference.ts";
 import { openApiDocument } from "../server/openapi/document.ts";
-import { GENERATED, GROUPS, pageOf, titleOf } from "./docs_site/pages.ts";
+import { referencePage } from "../server/openapi/reference_page.ts";
+import { GROUPS, pageOf, titleOf } from "./docs_site/pages.ts";
 
 const ROOT = fileURLToPath(new URL("../", import.meta.url));
 const HELP = `The documents as a static site
@@ -60,7 +61,7 @@ async function prepare(directory: string): Promise<void> {
   for (const { text, pages } of GROUPS) {
     const items = [];
     for (const path of pages) {
-      const markdown = await GENERATED[path]?.() ?? await Deno.readTextFile(ROOT + path);
+      const markdown = await Deno.readTextFile(ROOT + path);
       await Deno.mkdir(`${directory}/${path}`.replace(/\/[^/]+$/, ""), { recursive: true });
       await Deno.writeTextFile(`${directory}/${path}`, pageOf(path, markdown));
       items.push({ text: titleOf(markdown), link: `/${path.replace(/(?:index)?\.md$/, "")}` });
@@ -70,10 +71,9 @@ async function prepare(directory: string): Promise<void> {
   await copy(`${ROOT}docs/images`, `${directory}/docs/images`);
   await Deno.writeTextFile(`${directory}/index.md`, HOME);
   await Deno.mkdir(`${directory}/public`);
-  await Deno.writeTextFile(
-    `${directory}/public/openapi.json`,
-    JSON.stringify(await openApiDocument()),
-  );
+  const document = await openApiDocument();
+  await Deno.writeTextFile(`${directory}/public/openapi.json`, JSON.stringify(document));
+  await Deno.writeTextFile(`${directory}/public/openapi.html`, referencePage(document));
   await Deno.mkdir(`${directory}/.vitepress`);
   await Deno.writeTextFile(
     `${directory}/.vitepress/config.mjs`,
@@ -95,6 +95,7 @@ function configOf(sidebar: unknown): unknown {
       nav: [
         { text: "Five minutes", link: "/docs/" },
         { text: "HTTP", link: "/docs/HTTP" },
+        { text: "OpenAPI", link: "/openapi.html", target: "_self" },
         { text: "Command line", link: "/docs/commands" },
         { text: "TypeScript", link: "/reference/index.html", target: "_self" },
       ],

@@ -5,12 +5,11 @@
  */
 
 import { once } from "node:events";
-import { ROUTES } from "../../server/http/routes.ts";
+import { ROUTES, SOCKET_OPERATIONS } from "../../server/operations/routes.ts";
 import { DATABASE_PATHS } from "../../server/kv_connect/kv_connect.ts";
 import { authenticate } from "../../server/operations/auth.ts";
-import { type RequestSchema, requestSchema } from "../../server/operations/operation.ts";
+import { messageSchema, type RequestSchema } from "../../server/operations/operation.ts";
 import { cancel, watch } from "../../server/operations/watch.ts";
-import { OPERATIONS } from "../../server/websocket/operations.ts";
 import { type Case, CASES } from "./cases.ts";
 import { denoKvCases } from "./deno_kv_cases.ts";
 import { fetchSender, type Fields, frameSender, routeSender, type Sender } from "./senders.ts";
@@ -27,8 +26,8 @@ export interface Load {
 }
 
 const MESSAGES: readonly RequestSchema[] = [
-  ...OPERATIONS.values(),
-  ...[watch, cancel, authenticate, requestSchema({ name: "ping", summary: "" })],
+  ...SOCKET_OPERATIONS.values(),
+  ...[watch, cancel, authenticate, messageSchema("ping", {})],
 ];
 const REFUSED = /^invalid_|_too_large$|^too_many_|_not_found$|^unauthenticated$/;
 

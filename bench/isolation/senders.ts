@@ -6,8 +6,8 @@
  */
 
 import { once } from "node:events";
-import type { Route } from "../../server/http/routes.ts";
-import { headerName } from "../../server/operations/operation.ts";
+import type { Route } from "../../server/operations/routes.ts";
+import { headerName } from "@raftkv/core/api";
 import { CLIENTS, type Store, times } from "./store.ts";
 
 /** The fields of a request. */

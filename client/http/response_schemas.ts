@@ -70,7 +70,7 @@ const keyValueFields: Fields<KeyValueJson> = {
 };
 
 /** Checks the response to `PUT /kv/:key`. */
-export const isPutAnswer: Shape<PutAnswer> = shape<PutAnswer>({
+export const isPutAnswer: Shape<PutAnswer> = shape<Omit<PutAnswer, "lease" | "prevKv">>({
   revision: count,
   key: text,
   createRevision: count,
@@ -85,7 +85,7 @@ export const isGetAnswer: Shape<GetAnswer> = shape<GetAnswer>({
 });
 
 /** Checks the response to `DELETE /kv/:key`. */
-export const isDeleteAnswer: Shape<DeleteAnswer> = shape<DeleteAnswer>({
+export const isDeleteAnswer: Shape<DeleteAnswer> = shape<Omit<DeleteAnswer, "prevKv">>({
   revision: count,
   key: text,
   deleted: count,

@@ -6,7 +6,7 @@
 
 import { requestFields } from "./handler.ts";
 import type { KvService } from "../service/kv_service.ts";
-import { requestSchema } from "../operations/operation.ts";
+import { NO_FIELDS } from "../operations/operation.ts";
 import type { HttpRequest, HttpResponse } from "../listener/message.ts";
 import { reply, replyText } from "./response.ts";
 import type { Router } from "./router.ts";
@@ -20,7 +20,7 @@ export function serveOpenApi(router: Router, service: KvService): void {
   let page: string | undefined;
   const serve = (path: string, respond: (document: OpenApiDocument) => HttpResponse) => {
     const GET = async (request: HttpRequest) => {
-      await requestFields(request, NOTHING);
+      await requestFields(request, NO_FIELDS);
       return respond(await (document ??= openApiDocument()));
     };
     router.serve(path, { GET });
@@ -32,5 +32,3 @@ export function serveOpenApi(router: Router, service: KvService): void {
       headers: { "content-security-policy": "default-src 'none'; style-src 'unsafe-inline'" },
     }));
 }
-
-const NOTHING = requestSchema({ name: "document", summary: "Takes nothing." });

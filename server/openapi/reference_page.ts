@@ -4,7 +4,8 @@
  * @module
  */
 
-import type { MediaType, OpenApiDocument, OperationObject, Schema } from "./document.ts";
+import type { MediaType, OpenApiDocument, OperationObject } from "./document.ts";
+import type { Schema } from "./json_schema.ts";
 import { escape, typeText } from "./type_text.ts";
 
 /** Renders the page. */
@@ -29,7 +30,7 @@ export function referencePage(document: OpenApiDocument): string {
 <body>
 <header>
 <h1>${escape(info.title)} <small>${escape(info.version)}</small></h1>
-<p>${prose(info.description)} <a href="/openapi.json">OpenAPI document</a></p>
+<p>${prose(info.description)} <a href="openapi.json">OpenAPI document</a></p>
 <nav>${links.join("")}<a href="#types">Types</a><a href="#failures">Failures</a></nav>
 </header>
 <main>
@@ -59,7 +60,7 @@ function operationHtml({ path, method, operation }: Placed): string {
     prose(description),
   ]);
   const body = requestBody === undefined ? "" : contentHtml("Body", requestBody.content);
-  const answers = Object.entries(responses).filter(([status]) => Number(status) < 400)
+  const successes = Object.entries(responses).filter(([status]) => Number(status) < 400)
     .map(([status, { description, content = {} }]) =>
       contentHtml(`${status}`, content, description === "Done." ? "" : description)
     );
@@ -68,9 +69,9 @@ function operationHtml({ path, method, operation }: Placed): string {
   );
   return `<article id="${operationId}">
 <h3><span class="method ${method}">${method}</span> <code>${escape(path)}</code></h3>
-<p>${prose(summary)}</p>
+<p>${prose(summary)} Permission: <code>${operation["x-permission"]}</code>.</p>
 ${rows.length === 0 ? "" : table(["Parameter", "In", "Form", "Meaning"], rows)}
-${body}${answers.join("")}
+${body}${successes.join("")}
 <p class="failures">Fails with ${failures.join(" ")}</p>
 </article>`;
 }

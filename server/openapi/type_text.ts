@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { Schema } from "./document.ts";
+import type { Schema } from "./json_schema.ts";
 
 /** Options of the rendering. */
 export interface TypeStyle {

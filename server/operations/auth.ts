@@ -28,7 +28,7 @@ import {
   text,
   timeout,
 } from "./fields.ts";
-import { type Operation, operation, requestSchema } from "./operation.ts";
+import { messageSchema, operation, requestSchema } from "./operation.ts";
 import { readCall } from "./read.ts";
 import {
   type CallContext,
@@ -67,27 +67,18 @@ function listOf<T>(item: z.ZodType<T>, max: number) {
 }
 
 /** Returns the settings and the caller's token. */
-export const auth = operation({
-  name: "auth",
-  summary:
-    "Returns whether tokens are required and changes audited, and the token of this request.",
-  query: { timeout },
+export const auth = operation("auth", {
+  fields: { timeout },
   call: (request) => readCall(request, { kind: "token" }, (_, context) => authResponse(context)),
 });
 
 /** Gives a WebSocket its token. */
-export const authenticate = requestSchema({
-  name: "authenticate",
-  summary: "Sets the token of all later messages of this socket.",
-  body: { token: text },
-});
+export const authenticate = messageSchema("authenticate", { token: text });
 
 /** Turns tokens or the audit on or off. */
-export const configureAuth = operation({
-  name: "configureAuth",
-  summary: "Turns the need for tokens, or the audit, on or off for the whole cluster.",
-  query: { timeout },
-  body: {
+export const configureAuth = operation("configureAuth", {
+  fields: {
+    timeout,
     enabled: flag.optional().meta({ description: "Whether requests need a token." }),
     audit: flag.optional().meta({ description: "Whether nodes record who changes what." }),
   },
@@ -123,10 +114,8 @@ export const configureAuth = operation({
 });
 
 /** Lists the roles. */
-export const roles = operation({
-  name: "roles",
-  summary: "Lists the roles.",
-  query: { timeout },
+export const roles = operation("roles", {
+  fields: { timeout },
   call: (request) =>
     readCall(
       request,
@@ -138,12 +127,10 @@ export const roles = operation({
 });
 
 /** Creates or replaces a role. */
-export const putRole = operation({
-  name: "putRole",
-  summary: "Creates or replaces a role.",
-  path: { name },
-  query: { timeout },
-  body: {
+export const putRole = operation("putRole", {
+  fields: {
+    name,
+    timeout,
     read: listOf(bound, PREFIXES_MAX).optional().meta({
       description: "Prefixes of the keys that it may read.",
     }),
@@ -163,20 +150,15 @@ export const putRole = operation({
 });
 
 /** Deletes a role. */
-export const deleteRole = operation({
-  name: "deleteRole",
-  summary: "Deletes a role, and takes it from all tokens.",
-  path: { name },
-  query: { timeout },
+export const deleteRole = operation("deleteRole", {
+  fields: { name, timeout },
   failures: ["role_not_found", "members_outdated"],
   call: (request) => changeCall({ kind: "delete_role", name: changeable(request.name) }, request),
 });
 
 /** Lists the tokens. */
-export const tokens = operation({
-  name: "tokens",
-  summary: "Lists the tokens, without their secrets.",
-  query: { timeout },
+export const tokens = operation("tokens", {
+  fields: { timeout },
   call: (request) =>
     readCall(
       request,
@@ -188,11 +170,9 @@ export const tokens = operation({
 });
 
 /** Creates a token. */
-export const createToken = operation({
-  name: "createToken",
-  summary: "Creates a token, and returns its secret this once.",
-  query: { timeout },
-  body: {
+export const createToken = operation("createToken", {
+  fields: {
+    timeout,
     name,
     roles: listOf(name, ROLES_MAX).meta({ description: "The names of its roles." }),
     ttl: integer(1, TEN_YEARS_SECONDS).optional().meta({
@@ -215,27 +195,18 @@ export const createToken = operation({
 });
 
 /** Revokes a token. */
-export const revokeToken = operation({
-  name: "revokeToken",
-  summary: "Revokes a token. Its watches end.",
-  path: { name },
-  query: { timeout },
+export const revokeToken = operation("revokeToken", {
+  fields: { name, timeout },
   failures: ["token_not_found", "members_outdated"],
   call: (request) => changeCall({ kind: "revoke_token", name: request.name }, request),
 });
 
 /** Streams the audit log. */
-export const auditLog = requestSchema({
-  name: "auditLog",
-  summary: "Streams the audit log of this node, the oldest line first.",
-  query: { timeout },
-});
+export const auditLog = requestSchema("auditLog", { fields: { timeout } });
 
 /** Returns the author of a key. */
-export const lastChange = operation({
-  name: "lastChange",
-  summary: "Returns who made the last change of a key, when and from where.",
-  query: { key, timeout },
+export const lastChange = operation("lastChange", {
+  fields: { key, timeout },
   failures: ["invalid_key", "key_not_found"],
   call: (request) =>
     readCall(request, TO_AUDIT, (reader, { service }) => {
@@ -249,12 +220,6 @@ export const lastChange = operation({
       return jsonResponse(answer);
     }),
 });
-
-/** All operations of this module that have a single response. */
-export const AUTH_OPERATIONS: readonly Operation[] = [
-  ...[auth, configureAuth, roles, putRole, deleteRole],
-  ...[tokens, createToken, revokeToken, lastChange],
-];
 
 function changeCall(change: AuthChange, fields: CallFields, answer: object = {}): ProposeCall {
   return {

@@ -19,10 +19,8 @@ import { operation, requestSchema } from "./operation.ts";
 const STATUS_TIMEOUT_MS_DEFAULT = 1_000;
 
 /** Returns the status of every member. */
-export const status = operation({
-  name: "status",
-  summary: "Returns the status of every member.",
-  query: { timeout },
+export const status = operation("status", {
+  fields: { timeout },
   call: ({ timeout: timeoutMs = STATUS_TIMEOUT_MS_DEFAULT }) => ({
     kind: "node",
     needs: { kind: "token" },
@@ -45,9 +43,8 @@ export const status = operation({
 });
 
 /** Returns the leader. */
-export const leader = operation({
-  name: "leader",
-  summary: "Returns the leader that this node follows; it may be the node itself.",
+export const leader = operation("leader", {
+  fields: {},
   failures: ["no_leader"],
   call: () => ({
     kind: "node",
@@ -63,45 +60,23 @@ export const leader = operation({
 });
 
 /** Returns whether the node can serve. */
-export const health = requestSchema({
-  name: "health",
-  summary:
-    "Returns 200 if the node can serve, else 503 with a `reason`: `no_leader`, `state_lost` " +
-    "(its data was damaged, and it waits for a snapshot), `stopping` or `removed`.",
-});
+export const health = requestSchema("health", { fields: {} });
 
 /** Returns whether the process answers. */
-export const livez = requestSchema({
-  name: "livez",
-  summary: "Returns 200 as long as the node runs, with or without a leader.",
-});
+export const livez = requestSchema("livez", { fields: {} });
 
 /** Returns whether the node should get requests. */
-export const readyz = requestSchema({
-  name: "readyz",
-  summary: "Returns 200 if a linearizable read succeeds on this node, else 503 with a `reason`.",
-});
+export const readyz = requestSchema("readyz", { fields: {} });
 
 /** Returns the metrics. */
-export const metrics = requestSchema({
-  name: "metrics",
-  summary: "Returns the metrics of this node for Prometheus.",
-});
+export const metrics = requestSchema("metrics", { fields: {} });
 
 /** Returns the whole state. */
-export const snapshot = requestSchema({
-  name: "snapshot",
-  summary: "Streams the whole state as a backup file.",
-  query: { timeout },
-});
+export const snapshot = requestSchema("snapshot", { fields: { timeout } });
 
 /** Writes a snapshot to the node's disk. */
-export const takeSnapshot = operation({
-  name: "takeSnapshot",
-  summary:
-    "Writes a snapshot to the disk of this node, and deletes the log that the previous snapshot " +
-    "covers.",
-  query: { timeout },
+export const takeSnapshot = operation("takeSnapshot", {
+  fields: { timeout },
   call: ({ timeout: timeoutMs = TIMEOUT_MS_DEFAULT }) => ({
     kind: "node",
     needs: { kind: "right", right: "snapshots" },

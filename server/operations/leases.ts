@@ -37,12 +37,10 @@ const lease: z.ZodType<number> = z.unknown().transform((given, context) => {
 }).meta({ override: { type: ["string", "integer"], pattern: "^[1-9]\\d{0,15}$" } });
 
 /** Grants a lease. */
-export const leaseGrant = operation({
-  name: "leaseGrant",
-  summary: "Grants a lease.",
-  query: CALL,
-  header: { idempotencyKey },
-  body: {
+export const leaseGrant = operation("leaseGrant", {
+  fields: {
+    ...CALL,
+    idempotencyKey,
     ttl: ttlSeconds.meta({ description: "The time to live, in seconds." }),
     lease: leaseId.optional().meta({
       description: "The id of the lease; by default any free one.",
@@ -68,12 +66,8 @@ export const leaseGrant = operation({
 });
 
 /** Renews a lease for its whole time to live. */
-export const leaseKeepAlive = operation({
-  name: "leaseKeepAlive",
-  summary: "Renews a lease for its whole time to live.",
-  path: { lease },
-  query: CALL,
-  header: { idempotencyKey },
+export const leaseKeepAlive = operation("leaseKeepAlive", {
+  fields: { lease, ...CALL, idempotencyKey },
   failures: [...IDEMPOTENCY_FAILURES, "lease_not_found"],
   call: (request) => {
     const { lease } = request;
@@ -82,12 +76,8 @@ export const leaseKeepAlive = operation({
 });
 
 /** Revokes a lease and deletes its keys. */
-export const leaseRevoke = operation({
-  name: "leaseRevoke",
-  summary: "Revokes a lease and deletes its keys.",
-  path: { lease },
-  query: CALL,
-  header: { idempotencyKey },
+export const leaseRevoke = operation("leaseRevoke", {
+  fields: { lease, ...CALL, idempotencyKey },
   failures: [...IDEMPOTENCY_FAILURES, "lease_not_found"],
   call: (request) => {
     const { lease } = request;
@@ -96,11 +86,8 @@ export const leaseRevoke = operation({
 });
 
 /** Returns the remaining time of a lease, and its keys. */
-export const leaseTimeToLive = operation({
-  name: "leaseTimeToLive",
-  summary: "Returns the remaining time of a lease, and its keys.",
-  path: { lease },
-  query: READ,
+export const leaseTimeToLive = operation("leaseTimeToLive", {
+  fields: { lease, ...READ },
   failures: ["lease_not_found", ...READ_FAILURES],
   call: (request) =>
     readCall(
@@ -120,10 +107,8 @@ export const leaseTimeToLive = operation({
 });
 
 /** Lists leases. */
-export const leases = operation({
-  name: "leases",
-  summary: "Lists the ids of leases in ascending order.",
-  query: {
+export const leases = operation("leases", {
+  fields: {
     after: integer(0).optional().meta({ description: "Only ids greater than this." }),
     limit: integer(1, LIMITS.listItemsMax).optional().meta({
       description: "Most ids, from 1 to 1,000; by default 100.",

@@ -54,10 +54,8 @@ function listOf<T extends z.ZodType>(item: T, description: string) {
 const memberUrl = z.strictObject({ id: member, url }, rule("is an object"));
 
 /** Lists the members. */
-export const members = operation({
-  name: "members",
-  summary: "Lists the members and their roles, with the log index of this configuration.",
-  query: { consistency, timeout },
+export const members = operation("members", {
+  fields: { consistency, timeout },
   call: ({ consistency = "linearizable", timeout: timeoutMs = TIMEOUT_MS_DEFAULT }) => ({
     kind: "read",
     needs: { kind: "token" },
@@ -71,11 +69,9 @@ export const members = operation({
 });
 
 /** Changes the membership. */
-export const changeMembers = operation({
-  name: "changeMembers",
-  summary: "Changes the membership: all given changes in one step, or none of them.",
-  query: { timeout },
-  body: {
+export const changeMembers = operation("changeMembers", {
+  fields: {
+    timeout,
     add: listOf(
       z.strictObject({ url, voter: flag.optional() }, rule("is an object")),
       "Nodes that join as learners. Each becomes a voter once it has caught up, unless `voter` is false.",
@@ -134,11 +130,9 @@ export const changeMembers = operation({
 });
 
 /** Transfers the leadership. */
-export const moveLeader = operation({
-  name: "moveLeader",
-  summary: "Transfers the leadership to a voter, and returns the new leader.",
-  query: { timeout },
-  body: {
+export const moveLeader = operation("moveLeader", {
+  fields: {
+    timeout,
     member: member.optional().meta({
       description: "The new leader; by default the voter with the most log entries.",
     }),

@@ -11,9 +11,8 @@ import { roleJson } from "../json/auth_json.ts";
 import { operation } from "./operation.ts";
 
 /** Describes the node. */
-export const node = operation({
-  name: "node",
-  summary: "Returns the revisions and latest events of this node, and the caller's permissions.",
+export const node = operation("node", {
+  fields: {},
   call: () => ({
     kind: "node",
     needs: { kind: "token" },
@@ -32,9 +31,8 @@ export const node = operation({
 });
 
 /** Returns rates and latencies. */
-export const samples = operation({
-  name: "samples",
-  summary: "Returns the rates and latencies of this node in the last five minutes.",
+export const samples = operation("samples", {
+  fields: {},
   call: () => ({
     kind: "node",
     needs: { kind: "right", right: "metrics" },

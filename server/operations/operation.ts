@@ -5,38 +5,32 @@
  * @module
  */
 
-import { ApiError, type FailureCode } from "@raftkv/core/api";
+import {
+  ApiError,
+  type FailureCode,
+  type FieldLocation,
+  headerName,
+  type OperationName,
+  requestFieldsOf,
+  type RequestOf,
+} from "@raftkv/core/api";
 import * as z from "zod";
 import type { ServiceCall } from "./service_call.ts";
-
-/** The part of an HTTP request that a field is in. In a message all fields are side by side. */
-export type ParameterLocation = "path" | "query" | "header" | "body";
 
 /** Fields by name. */
 export type Fields = Readonly<Record<string, z.ZodType>>;
 
 /** The fields of a request, by their location over HTTP. */
-export interface FieldGroups {
-  /** Fields in the path. */
-  readonly path: Fields;
-  /** Fields in the query. */
-  readonly query: Fields;
-  /** Fields in headers: `ifMatch` is `If-Match`. */
-  readonly header: Fields;
-  /** Fields in the JSON body. */
-  readonly body: Fields;
-}
+export type FieldGroups = Readonly<Record<FieldLocation, Fields>>;
 
 /** The fields of a request, and the rules to read them. */
 export interface RequestSchema<Request = unknown> {
   /** The `op` of a message. */
   readonly name: string;
-  /** Its purpose in one sentence. */
-  readonly summary: string;
   /** Its fields. */
   readonly groups: FieldGroups;
   /** The location of each field over HTTP. */
-  readonly locations: ReadonlyMap<string, ParameterLocation>;
+  readonly locations: ReadonlyMap<string, FieldLocation>;
   /** Its fields in headers, each with the header's name. */
   readonly headers: readonly (readonly [name: string, header: string])[];
   /** Its fields in the query that are `true` or `false`. */
@@ -77,73 +71,85 @@ export interface Operation<Request = unknown> extends RequestSchema<Request> {
 
 type Output<Shape extends Fields> = z.output<z.ZodObject<Shape, z.core.$strict>>;
 
-/** The description of a request from which its schema is made. */
-export interface RequestSchemaSpec<
-  Path extends Fields,
-  Query extends Fields,
-  Header extends Fields,
-  Body extends Fields,
-> {
-  readonly name: string;
-  readonly summary: string;
-  readonly path?: Path;
-  readonly query?: Query;
-  readonly header?: Header;
-  readonly body?: Body;
-  readonly takesBytes?: true;
-  readonly condition?: string;
-  readonly failures?: readonly FailureCode[];
+/** A schema for each field that the table declares for an operation. */
+type FieldsFor<Name extends OperationName> = Fields & Record<keyof RequestOf<Name>, z.ZodType>;
+
+/** The rules by which the node reads the fields that the table declares. */
+interface RequestRules<Own extends Fields>
+  extends Partial<Pick<RequestSchema, "takesBytes" | "condition" | "failures">> {
+  /** The schemas of the fields. A client is told of the first one that fails. */
+  readonly fields: Own;
 }
 
-/** Creates the schema of a request. */
-export function requestSchema<
-  Path extends Fields = None,
-  Query extends Fields = None,
-  Header extends Fields = None,
-  Body extends Fields = None,
->(
-  spec: RequestSchemaSpec<Path, Query, Header, Body>,
-): RequestSchema<Output<Path & Query & Header & Body>> {
-  const { name, summary, path = {}, query = {}, header = {}, body = {} } = spec;
-  const { takesBytes = false, condition = "The request takes no condition.", failures = [] } = spec;
-  const derived = derivedFrom({ path, query, header, body });
+/**
+ * Creates the schema of an operation's request.
+ *
+ * @throws {TypeError} if the table lacks one of the fields
+ */
+export function requestSchema<Name extends OperationName, Own extends FieldsFor<Name>>(
+  name: Name,
+  rules: RequestRules<Own>,
+): RequestSchema<Output<Own>> {
+  const declared = requestFieldsOf(name);
+  const groups = { path: {}, query: {}, header: {}, body: {} };
+  for (const [field, schema] of Object.entries(rules.fields)) {
+    const location = declared.find((each) => each.name === field)?.location;
+    if (location === undefined) {
+      throw new TypeError(`Cannot define ${name}: The table of operations lacks field ${field}`);
+    }
+    Object.assign(groups[location], { [field]: schema });
+  }
+  return schemaOf(name, groups, rules);
+}
+
+/** Implements an operation of the table. */
+export function operation<Name extends OperationName, Own extends FieldsFor<Name>>(
+  name: Name,
+  rules: RequestRules<Own> & { readonly call: (request: Output<Own>) => ServiceCall },
+): Operation<Output<Own>> {
+  const { call } = rules;
+  const schema = requestSchema(name, rules);
+  return { ...schema, call, parseCall: (fields) => call(schema.parse(fields)) };
+}
+
+/** Creates the schema of a message that controls a WebSocket. */
+export function messageSchema<Own extends Fields>(
+  name: string,
+  fields: Own,
+): RequestSchema<Output<Own>> {
+  return schemaOf(name, { path: {}, query: {}, header: {}, body: fields }, { fields });
+}
+
+/** The schema of a request without fields. */
+export const NO_FIELDS: RequestSchema = messageSchema("none", {});
+
+function schemaOf<Own extends Fields>(
+  name: string,
+  groups: FieldGroups,
+  rules: RequestRules<Own>,
+): RequestSchema<Output<Own>> {
+  const { takesBytes = false, condition = "The request takes no condition.", failures = [] } =
+    rules;
+  const derived = derivedFrom(groups);
   // Every message has these fields, which the connection reads.
   const own = {
     id: z.unknown().optional(),
     op: z.unknown().optional(),
     requestId: z.unknown().optional(),
   };
-  const schema = z.strictObject({ ...own, ...path, ...query, ...header, ...body });
+  const schema = z.strictObject({ ...own, ...rules.fields });
   // Compiled at the first request: most nodes never get most kinds.
   let compiled: typeof schema | undefined;
-  const parse = (fields: unknown): Output<Path & Query & Header & Body> => {
+  const parse = (fields: unknown): Output<Own> => {
     const parsed = (compiled ??= z.compile(schema)).safeParse(fields);
     if (!parsed.success) throw failureOfIssue(parsed.error.issues[0], derived.locations);
-    return parsed.data as unknown as Output<Path & Query & Header & Body>;
+    return parsed.data as unknown as Output<Own>;
   };
-  return { name, summary, ...derived, takesBytes, condition, failures, parse };
+  return { name, ...derived, takesBytes, condition, failures, parse };
 }
-
-/** Creates an operation. */
-export function operation<
-  Path extends Fields = None,
-  Query extends Fields = None,
-  Header extends Fields = None,
-  Body extends Fields = None,
->(
-  spec: RequestSchemaSpec<Path, Query, Header, Body> & {
-    readonly call: (request: Output<Path & Query & Header & Body>) => ServiceCall;
-  },
-): Operation<Output<Path & Query & Header & Body>> {
-  const { call } = spec;
-  const schema = requestSchema(spec);
-  return { ...schema, call, parseCall: (fields) => call(schema.parse(fields)) };
-}
-
-type None = Record<never, never>;
 
 /** Returns the same operation with the fields of its path in the query. */
-export function byQuery<Request>(whole: Operation<Request>): Operation<Request> {
+export function byQuery<Schema extends RequestSchema>(whole: Schema): Schema {
   const { path, query, header, body } = whole.groups;
   const groups = { path: {}, query: { ...path, ...query }, header, body };
   return { ...whole, name: `${whole.name}ByQuery`, ...derivedFrom(groups) };
@@ -162,18 +168,12 @@ function derivedFrom(groups: FieldGroups) {
   };
 }
 
-/** Returns the header of a field: `If-Match` for `ifMatch`. */
-export function headerName(field: string): string {
-  const name = field.replace(/[A-Z]/g, (letter) => `-${letter}`);
-  return `${name[0]?.toUpperCase()}${name.slice(1)}`;
-}
-
 function isFlag(schema: z.ZodType | undefined): boolean {
   return schema?.safeParse(true).success === true && !schema.safeParse("true").success;
 }
 
-function locationsOf(groups: FieldGroups): ReadonlyMap<string, ParameterLocation> {
-  const locations = new Map<string, ParameterLocation>();
+function locationsOf(groups: FieldGroups): ReadonlyMap<string, FieldLocation> {
+  const locations = new Map<string, FieldLocation>();
   for (const location of ["path", "query", "header", "body"] as const) {
     for (const name of Object.keys(groups[location])) locations.set(name, location);
   }
@@ -183,7 +183,7 @@ function locationsOf(groups: FieldGroups): ReadonlyMap<string, ParameterLocation
 /** Returns the failure for the first invalid field. */
 function failureOfIssue(
   issue: z.core.$ZodIssue | undefined,
-  locations: ReadonlyMap<string, ParameterLocation>,
+  locations: ReadonlyMap<string, FieldLocation>,
 ): ApiError {
   if (issue === undefined) return new ApiError("invalid_body");
   const [top] = issue.path;
@@ -216,14 +216,14 @@ export function quote(text: string): string {
   return JSON.stringify(text.length > 40 ? `${text.slice(0, 40)}…` : text);
 }
 
-const CODES: Readonly<Record<ParameterLocation, FailureCode>> = {
+const CODES: Readonly<Record<FieldLocation, FailureCode>> = {
   path: "invalid_key",
   query: "invalid_argument",
   header: "invalid_argument",
   body: "invalid_body",
 };
 
-const NOUNS: Readonly<Record<ParameterLocation, string>> = {
+const NOUNS: Readonly<Record<FieldLocation, string>> = {
   path: "parameter",
   query: "parameter",
   header: "header",

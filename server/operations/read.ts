@@ -93,11 +93,8 @@ export interface FoundKey {
 }
 
 /** Reads a key. */
-export const get = operation({
-  name: "get",
-  summary: "Reads a key.",
-  path: { key },
-  query: { revision, ...READ },
+export const get = operation("get", {
+  fields: { key, revision, ...READ },
   failures: ["invalid_key", "key_not_found", "compacted", "future_revision", ...READ_FAILURES],
   call: (request) => findCall(request, keyResponse),
 });
@@ -158,10 +155,8 @@ export const limit = integer(1, LIMITS.listItemsMax).optional().meta({
 });
 
 /** Reads a page of a range. */
-export const range = operation({
-  name: "range",
-  summary: "Reads a page of a range. All pages are of one revision.",
-  query: { ...LISTED, limit },
+export const range = operation("range", {
+  fields: { ...LISTED, limit },
   failures: ["invalid_cursor", "compacted", "future_revision", ...READ_FAILURES],
   call: (request) => {
     const listed = parseList(request, LIMITS.listItemsDefault);
@@ -170,10 +165,8 @@ export const range = operation({
 });
 
 /** Reads a range of any size, for responses that are streamed. */
-export const wholeRange = operation({
-  name: "range",
-  summary: "Reads a range of any size.",
-  query: { ...LISTED, limit: integer(1).optional() },
+export const wholeRange = operation("range", {
+  fields: { ...LISTED, limit: integer(1).optional() },
   call: (request) => range.call(request),
 });
 

@@ -16,12 +16,10 @@ import {
 import { operation } from "./operation.ts";
 
 /** Compacts the history before a revision. */
-export const compact = operation({
-  name: "compact",
-  summary: "Compacts the history: revisions before the given one can no longer be read.",
-  query: CALL,
-  header: { idempotencyKey },
-  body: {
+export const compact = operation("compact", {
+  fields: {
+    ...CALL,
+    idempotencyKey,
     revision: integer(1).meta({ description: "The first revision that can still be read." }),
   },
   failures: [
@@ -45,10 +43,8 @@ export const compact = operation({
 });
 
 /** Opens a session, within which a repeated write takes effect once. */
-export const openSession = operation({
-  name: "openSession",
-  summary: "Opens a session, within which a write takes effect once however often it is sent.",
-  query: { timeout },
+export const openSession = operation("openSession", {
+  fields: { timeout },
   call: ({ timeout: timeoutMs = TIMEOUT_MS_DEFAULT }) => ({
     kind: "propose",
     command: { kind: "open_session" },

@@ -11,14 +11,12 @@ import type { Watch } from "./watch_message.ts";
 import { choice, duration, flag, integer, key, timeout, TIMEOUT_MS_DEFAULT } from "./fields.ts";
 import type { ServiceCall } from "./service_call.ts";
 import { RANGE, rangeOf } from "./keys.ts";
-import { requestSchema } from "./operation.ts";
+import { messageSchema, requestSchema } from "./operation.ts";
 import { toRead } from "./read.ts";
 
 /** Watches keys. */
-export const watch = requestSchema({
-  name: "watch",
-  summary: "Streams every revision that changed a watched key, in order, each once and complete.",
-  query: {
+export const watch = requestSchema("watch", {
+  fields: {
     key: key.optional().meta({ description: "The key to watch, instead of a range." }),
     ...RANGE,
     revision: integer(1).optional().meta({
@@ -37,10 +35,8 @@ export const watch = requestSchema({
 });
 
 /** Cancels a watch. */
-export const cancel = requestSchema({
-  name: "cancel",
-  summary: "Cancels a watch of the same socket.",
-  body: { watch: integer(0).meta({ description: "The id of the message that started it." }) },
+export const cancel = messageSchema("cancel", {
+  watch: integer(0).meta({ description: "The id of the message that started it." }),
 });
 
 /** A valid watch request. */

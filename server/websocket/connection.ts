@@ -24,7 +24,7 @@ import type { Operation } from "../operations/operation.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
 import { budgetBytesOf, type Frame, Incoming } from "./incoming.ts";
 import type { WebSocketLimits } from "./limits.ts";
-import { OPERATIONS } from "./operations.ts";
+import { SOCKET_OPERATIONS } from "../operations/routes.ts";
 import { Outgoing } from "./outgoing.ts";
 import type { WatchHub } from "./watch_hub.ts";
 import { ConnectionWatches } from "./connection_watches.ts";
@@ -157,7 +157,7 @@ export class Connection {
       const fields = fieldsOf(message);
       id = this.#idOf(fields);
       const { op } = fields;
-      const operation = typeof op === "string" ? OPERATIONS.get(op) : undefined;
+      const operation = typeof op === "string" ? SOCKET_OPERATIONS.get(op) : undefined;
       frame.input.checkComplete(message, operation?.failures ?? []);
       switch (op) {
         case "watch":

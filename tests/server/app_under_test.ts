@@ -6,7 +6,7 @@ import type { TxnCommand } from "@raftkv/core/kv";
 import { createRouter } from "../../server/http/app.ts";
 import { fetchWith } from "../../server/listener/message.ts";
 import { failuresOf } from "../../server/openapi/document.ts";
-import { type Route, ROUTES } from "../../server/http/routes.ts";
+import { type Route, ROUTES } from "../../server/operations/routes.ts";
 import { FakeService } from "./fake_service.ts";
 
 export interface AppUnderTest {

@@ -4,20 +4,12 @@
  * @module
  */
 
-import { openApiDocument } from "../../server/openapi/document.ts";
-import { openApiPage } from "./openapi_page.ts";
-
 /** A group of the sidebar. */
 export interface Group {
   readonly text: string;
-  /** Paths of documents from the root of the repository, and of those made for the site. */
+  /** Paths of documents from the root of the repository. */
   readonly pages: readonly string[];
 }
-
-/** Documents made from the code, by the paths that they have in the site. */
-export const GENERATED: Readonly<Record<string, () => string | Promise<string>>> = {
-  "generated/openapi.md": async () => openApiPage(await openApiDocument()),
-};
 
 const INTERNALS = "docs/internals/";
 
@@ -78,7 +70,6 @@ export const GROUPS: readonly Group[] = [
     text: "Reference",
     pages: [
       "docs/HTTP.md",
-      "generated/openapi.md",
       "docs/WEBSOCKET.md",
       "docs/deno-kv.md",
       "docs/command-line.md",

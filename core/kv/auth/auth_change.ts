@@ -13,7 +13,7 @@
  * @module
  */
 
-import { type Right, RIGHTS } from "../../api/auth.ts";
+import { type Right, RIGHTS } from "../../api/operations/access.ts";
 import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";
 import { EnumCodec } from "../../codec/enum_codec.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { RIGHTS } from "../../api/auth.ts";
+import { RIGHTS } from "../../api/operations/access.ts";
 import type { RefusalReason } from "../commands/result.ts";
 import { type Key, KEY_FIRST } from "../records/key.ts";
 import { OVERHEAD_BYTES } from "../memory/overhead.ts";

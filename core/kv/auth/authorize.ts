@@ -5,7 +5,7 @@
  * @module
  */
 
-import type { Right } from "../../api/auth.ts";
+import type { Right } from "../../api/operations/access.ts";
 import type { Command } from "../commands/command.ts";
 import type { Operation, TxnRequest } from "../commands/operation.ts";
 import type { KeyRange } from "../mvcc/range.ts";

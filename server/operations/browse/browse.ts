@@ -44,10 +44,8 @@ const startAfter = text.transform((value) => new TextEncoder().encode(value)).re
 const part = bound.refine((bytes) => bytes !== "", rule("has at least one character"));
 
 /** Lists a folder. */
-export const folder = operation({
-  name: "folder",
-  summary: "Lists the keys and folders directly below a prefix, with the number of keys in each.",
-  query: {
+export const folder = operation("folder", {
+  fields: {
     ...SCAN,
     startAfter,
     delimiter: part.optional().meta({ description: "The end of a folder's name; by default `/`." }),
@@ -64,10 +62,8 @@ export const folder = operation({
 });
 
 /** Searches keys and values. */
-export const search = operation({
-  name: "search",
-  summary: "Lists the keys below a prefix whose rest, or value, contains a text.",
-  query: {
+export const search = operation("search", {
+  fields: {
     ...SCAN,
     startAfter,
     contains: part.meta({ description: "The text to find, compared by bytes." }),
@@ -82,10 +78,8 @@ export const search = operation({
 });
 
 /** Lists the latest revisions. */
-export const changes = operation({
-  name: "changes",
-  summary: "Lists the revisions that changed keys below a prefix, newest first.",
-  query: SCAN,
+export const changes = operation("changes", {
+  fields: SCAN,
   failures,
   call: (request) =>
     scanCall(
@@ -96,10 +90,8 @@ export const changes = operation({
 });
 
 /** Compares two revisions. */
-export const diff = operation({
-  name: "diff",
-  summary: "Lists the keys below a prefix that differ between `from` and `revision`.",
-  query: { ...SCAN, from: integer(1).meta({ description: "The earlier revision." }) },
+export const diff = operation("diff", {
+  fields: { ...SCAN, from: integer(1).meta({ description: "The earlier revision." }) },
   failures,
   call: (request) =>
     scanCall(request, async (scan, { revision: to, limit }) => {

@@ -4,7 +4,7 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { RIGHTS } from "@raftkv/core/api";
 import { VOUCHED } from "@raftkv/core/kv";
 import { hashOf } from "../../../server/auth/tokens.ts";
-import { type Route, ROUTES } from "../../../server/http/routes.ts";
+import { type Route, ROUTES } from "../../../server/operations/routes.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
 import { until } from "../../../tools/harness/until.ts";

@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { ROUTES } from "../../../server/http/routes.ts";
+import { ROUTES } from "../../../server/operations/routes.ts";
 import { type AppUnderTest, appUnderTest, assertFailure } from "../app_under_test.ts";
 
 function write(app: AppUnderTest, path: string, init: RequestInit): Promise<Response> {

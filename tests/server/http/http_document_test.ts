@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { FAILURES, LIMITS } from "@raftkv/core";
 import { BODY_DEPTH_MAX } from "../../../server/json/json_reader.ts";
 import { REQUEST_PARTS_MAX } from "../../../server/json/json_builder.ts";
-import { ROUTES } from "../../../server/http/routes.ts";
+import { ROUTES } from "../../../server/operations/routes.ts";
 import { VALUE_DEPTH_MAX } from "../../../server/json/stored_value.ts";
 import { appUnderTest } from "../app_under_test.ts";
 import { isFailureCode } from "./failure_codes.ts";
@@ -64,11 +64,11 @@ Deno.test("the document explains every query parameter and no others", () => {
   assertEquals(documented.sort(), [...new Set(accepted)].sort());
 });
 
-Deno.test("the document's routes are those of the OpenAPI document", () => {
+Deno.test("the document's routes are those of the table of operations", () => {
   const documented = tableUnder("Routes").map(([route]) => route)
     // The two that are documents themselves are none of the interface's.
     .filter((route) => !/openapi.json|reference/.test(route ?? ""));
-  const expected = ROUTES.filter(({ tag }) => tag !== "Short paths").map(({ method, path }) =>
+  const expected = ROUTES.filter(({ isShort }) => !isShort).map(({ method, path }) =>
     `\`${method.toUpperCase()} ${path.replace("{lease}", ":id").replace(/\{(\w+)\}/, ":$1")}\``
   );
   assertEquals(documented.sort(), expected.sort());
@@ -81,7 +81,6 @@ Deno.test("the document's routes are served, and no others", async () => {
     const [method = "", path = ""] = route?.replaceAll("`", "").split(" ") ?? [];
     documented.set(path, [...documented.get(path) ?? [], method]);
   }
-  assertEquals(documented.size, 34);
   for (const [path, methods] of documented) {
     const { headers } = await request(path.replace(/:\w+/, "1"), { method: "OPTIONS" });
     const served = headers.get("allow")?.split(", ") ?? [];

@@ -2,7 +2,7 @@
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { loadNodeConfig, startNode } from "@raftkv/server";
-import { ROUTES } from "../../../server/http/routes.ts";
+import { ROUTES } from "../../../server/operations/routes.ts";
 import { until } from "../../../tools/harness/until.ts";
 import { head, rawExchange } from "../../../tools/harness/raw_http.ts";
 

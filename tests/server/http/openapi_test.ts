@@ -1,12 +1,11 @@
 import { assert, assertEquals } from "@std/assert";
 import { Validator } from "@seriousme/openapi-schema-validator";
-import { type FailureCode, FAILURES } from "@raftkv/core/api";
+import { type FailureCode, FAILURES, type OperationName, specOf } from "@raftkv/core/api";
 import serverPackage from "../../../server/deno.json" with { type: "json" };
 import { createRouter } from "../../../server/http/app.ts";
-import { ANSWERS } from "../../../server/openapi/answers.ts";
 import { failuresOf, type OpenApiDocument } from "../../../server/openapi/document.ts";
-import { ROUTES } from "../../../server/http/routes.ts";
-import { OPERATIONS } from "../../../server/websocket/operations.ts";
+import { ROUTES } from "../../../server/operations/routes.ts";
+import { assertDeclared } from "../response_schema.ts";
 import { appUnderTest } from "../app_under_test.ts";
 import { isFailureCode } from "./failure_codes.ts";
 import { FakeService } from "../fake_service.ts";
@@ -49,7 +48,9 @@ Deno.test("the document has every route that is served, with its methods, and no
     .filter((path) => !/^\/(ui\/|playground)/.test(path) && !NOT_DOCUMENTED.includes(path))
     .sort();
   const documented = new Map(
-    Object.entries(DOCUMENT.paths).map(([path, methods]) => [
+    Object.entries(DOCUMENT.paths).filter(([path]) => !/^\/(deno|v1\/ws)/.test(path)).map((
+      [path, methods],
+    ) => [
       path.replace("{key}", "*").replace(/\{\w+\}/, ":id"),
       Object.keys(methods),
     ]),
@@ -76,16 +77,15 @@ Deno.test("the document has every failure, under the status of the failure table
   }
 });
 
-Deno.test("each answer is of the schema that the document shows", async () => {
+Deno.test("each response is as the table of operations declares it", async () => {
   const { service, request } = appUnderTest();
   const seen = new Set<string>();
-  const hold = async (name: string, route: string, body?: unknown) => {
+  const hold = async (name: OperationName, route: string, body?: unknown) => {
     const [method = "", path = ""] = route.split(" ");
     const text = body === undefined ? null : JSON.stringify(body);
     const answer = await request(path, { method, body: text });
     assertEquals(answer.status, 200, `${route}: ${await answer.clone().text()}`);
-    const { error } = ANSWERS[name]!.safeParse(await answer.json());
-    assertEquals(error?.issues, undefined, name);
+    assertDeclared(name, await answer.json());
     seen.add(name);
   };
   await hold("put", "PUT /v1/kv/a?prevKv=true", { value: [1] });
@@ -97,7 +97,7 @@ Deno.test("each answer is of the schema that the document shows", async () => {
   await hold("range", "GET /v1/kv?limit=1&keysOnly=true");
   await hold("range", "GET /v1/kv?countOnly=true");
   await hold("range", "GET /kv?limit=1");
-  for (const name of ["folder", "changes", "node"]) await hold(name, `GET /v1/${name}`);
+  for (const name of ["folder", "changes", "node"] as const) await hold(name, `GET /v1/${name}`);
   await hold("search", "GET /v1/search?contains=a");
   await hold("diff", "GET /v1/diff?from=1");
   await hold("samples", "GET /v1/node/samples");
@@ -142,8 +142,8 @@ Deno.test("each answer is of the schema that the document shows", async () => {
   await hold("livez", "GET /livez");
   await hold("readyz", "GET /readyz");
   await hold("health", "GET /health");
-  assertEquals([...seen].sort(), Object.keys(ANSWERS).sort());
-  assert([...OPERATIONS.keys()].every((name) => seen.has(name)));
+  const withJson = ROUTES.map(({ name }) => name).filter((name) => specOf(name).response);
+  assertEquals(seen, new Set(withJson));
   assertEquals(service.isStopping, false);
 });
 

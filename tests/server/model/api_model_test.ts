@@ -5,7 +5,7 @@ import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { LIMITS } from "@raftkv/core";
 import type { FailureCode } from "@raftkv/core/api";
-import { type Route, ROUTES as ALL_ROUTES } from "../../../server/http/routes.ts";
+import { type Route, ROUTES as ALL_ROUTES } from "../../../server/operations/routes.ts";
 import { READ_FAILURES } from "../../../server/operations/read.ts";
 import type { Call } from "./actions.ts";
 import { type Fault, faultsOf } from "./faults.ts";
@@ -26,7 +26,7 @@ const OTHERS: Readonly<Record<string, string | null>> = {
 };
 
 /** The model has no tokens and roles; tests/server/auth has the wrong requests of their routes. */
-const ROUTES = ALL_ROUTES.filter(({ tag }) => tag !== "Access");
+const ROUTES = ALL_ROUTES.filter(({ subject }) => subject !== "Access");
 
 /** A right request of a route. */
 function rightCall({ method, path, schema }: Route): Call {
@@ -168,7 +168,7 @@ Deno.test("each route fails in every way of its own that the document names", as
   await overfill(new Subject(onFailure));
   await browseBeyondHistory(new Subject(onFailure));
   // Short paths ask for the same operations.
-  const own = ROUTES.filter(({ tag }) => tag !== "Cluster" && tag !== "Short paths");
+  const own = ROUTES.filter(({ subject, isShort }) => subject !== "Cluster" && !isShort);
   const named = own.flatMap((route) =>
     route.schema.failures.filter((code) => !OF_OTHER_TESTS.includes(code))
       .map((code) => `${nameOf(route)} ${code}`)

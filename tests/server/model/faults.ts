@@ -2,7 +2,7 @@
 
 import { LIMITS } from "@raftkv/core";
 import { STORED_KEY_BYTES_MAX } from "@raftkv/core/kv";
-import type { Route } from "../../../server/http/routes.ts";
+import type { Route } from "../../../server/operations/routes.ts";
 import type { Call } from "./actions.ts";
 import { TXN_FAULTS } from "./txn_faults.ts";
 

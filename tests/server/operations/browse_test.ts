@@ -6,7 +6,8 @@ import { ApiError, type KeyValueJson } from "@raftkv/core/api";
 import { KEY_FIRST, type KvReader } from "@raftkv/core/kv";
 import { finderOf } from "../../../server/operations/browse/finder.ts";
 import { Scan } from "../../../server/operations/browse/scan.ts";
-import { ANSWERS } from "../../../server/openapi/answers.ts";
+import { type OperationName, OPERATIONS } from "@raftkv/core/api";
+import { assertDeclared } from "../response_schema.ts";
 import { appUnderTest, assertFailure } from "../app_under_test.ts";
 
 type Query = Readonly<Record<string, string | number | boolean>>;
@@ -31,7 +32,7 @@ async function storeAfter(all: readonly Write[]) {
   const get = async (name: string, query: Query) => {
     const fields = new URLSearchParams(query as Record<string, string>);
     const answer = await (await app.request(`/v1/${name}?${fields}`)).json();
-    ANSWERS[name]?.parse(answer);
+    if (name in OPERATIONS) assertDeclared(name as OperationName, answer);
     return answer;
   };
   const list = async (query: Query): Promise<KeyValueJson[]> => (await get("kv", query)).items;

@@ -1,7 +1,7 @@
 // An Idempotency-Key on every route that writes.
 
 import { assertEquals } from "@std/assert";
-import { ROUTES } from "../../../server/http/routes.ts";
+import { ROUTES } from "../../../server/operations/routes.ts";
 import { type AppUnderTest, appUnderTest, assertFailure } from "../app_under_test.ts";
 
 interface Write {

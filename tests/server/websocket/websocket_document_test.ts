@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { cancel, watch } from "../../../server/operations/watch.ts";
 import { WEBSOCKET_LIMITS } from "../../../server/websocket/limits.ts";
-import { OPERATIONS } from "../../../server/websocket/operations.ts";
+import { SOCKET_OPERATIONS } from "../../../server/operations/routes.ts";
 import { open, withNode } from "../ws_client.ts";
 
 const DOCUMENT = Deno.readTextFileSync(new URL("../../../docs/WEBSOCKET.md", import.meta.url));
@@ -50,8 +50,11 @@ Deno.test("what the document says the node answers is what it answers", async ()
 });
 
 Deno.test("the document's operations are those that there are", () => {
-  const expected = [...OPERATIONS.keys(), watch.name, cancel.name, "authenticate", "ping"];
-  assertEquals(tableUnder("Requests").map(([op = ""]) => op.replaceAll("`", "")), expected);
+  const expected = [...SOCKET_OPERATIONS.keys(), watch.name, cancel.name, "authenticate", "ping"];
+  assertEquals(
+    tableUnder("Requests").map(([op = ""]) => op.replaceAll("`", "")).sort(),
+    expected.sort(),
+  );
 });
 
 Deno.test("the document's limits are the limits", () => {

@@ -1,0 +1,143 @@
+/**
+ * The table of operations. The node's routes and WebSocket messages, the OpenAPI document, the
+ * client's requests and checks, and the types of all of them come from it.
+ *
+ * The parts of the table in `operations/` contain only literals, and refer to each other by name.
+ * Deno writes the type declarations of a package without type inference: there a constant inside
+ * the table would become `any`, and a spread would be dropped.
+ *
+ * @module
+ */
+
+import { ACCESS_OPERATIONS, ACCESS_SHAPES, type Right } from "./operations/access.ts";
+import { CLUSTER_OPERATIONS, CLUSTER_SHAPES } from "./operations/cluster.ts";
+import { KEY_OPERATIONS, KEY_SHAPES } from "./operations/keys.ts";
+import { PROTOCOL_OPERATIONS, PROTOCOL_SHAPES } from "./operations/protocols.ts";
+import { STORE_OPERATIONS, STORE_SHAPES } from "./operations/store.ts";
+
+/**
+ * The form of a JSON value.
+ *
+ * - `"string"`, `"integer"`, `"number"`, `"boolean"` and `"null"` are those of JSON Schema.
+ * - `"digits"` is an integer in a string, and `"'put'"` is this very string.
+ * - `"json"` is any JSON. So is `"unknown"`, which has that type in TypeScript.
+ * - `"KeyValue"` is the shape of this name in {@linkcode SHAPES}.
+ * - `"string[]"` is an array, and `"string | null"` is either.
+ * - `{ key: "string", lease: "string?" }` is an object whose `lease` may be absent.
+ * - `{ "...": "Key & Revision" }` is an object with the fields of these shapes.
+ */
+export type Shape = string | { readonly [field: string]: string };
+
+/** A group of operations: a section of the reference. */
+export type Subject =
+  | "Keys"
+  | "Transactions"
+  | "Watches"
+  | "Leases"
+  | "Store"
+  | "Cluster"
+  | "Access"
+  | "WebSocket"
+  | "Deno KV";
+
+/** A row of the table. */
+export interface OperationSpec {
+  /** Its purpose in one sentence. */
+  readonly summary: string;
+  /** Its HTTP method. */
+  readonly method: "GET" | "PUT" | "POST" | "DELETE";
+  /** Its path. A name in braces is a field. */
+  readonly path: string;
+  /** Its group. */
+  readonly subject: Subject;
+  /**
+   * The permission needed if authentication is enabled: none, any valid token, a right, or access
+   * to the keys of the request. With `read or write`, each part of the request needs its own.
+   * `prevKv` and conditions also read.
+   */
+  readonly permission:
+    | "none"
+    | "token"
+    | Right
+    | "read"
+    | "write"
+    | "read and write"
+    | "read or write";
+  /** Whether the node responds without asking others, so that their failures cannot occur. */
+  readonly isLocal?: true;
+  /** Whether a WebSocket does not offer it, although it has a `response`. */
+  readonly isHttpOnly?: true;
+  /** The fields in the query. In a WebSocket message all fields are side by side. */
+  readonly query?: Shape;
+  /** The fields in headers: `ifMatch` is `If-Match`. */
+  readonly header?: Shape;
+  /** The fields in the JSON body. */
+  readonly body?: Shape;
+  /** The message of KV Connect that is the body instead. */
+  readonly protobuf?: string;
+  /** The request headers that are no fields, each with its purpose. */
+  readonly otherHeaders?: Readonly<Record<string, string>>;
+  /** Its JSON response, if it has one. */
+  readonly response?: Shape;
+  /** The other media types of its response, each with its content. */
+  readonly media?: Readonly<Record<string, string>>;
+  /** The statuses besides 200 and those of failures, each with its meaning. */
+  readonly statuses?: Readonly<Record<string, string>>;
+}
+
+/** All operations by name. Each is an {@linkcode OperationSpec}. */
+export const OPERATIONS:
+  & typeof KEY_OPERATIONS
+  & typeof STORE_OPERATIONS
+  & typeof CLUSTER_OPERATIONS
+  & typeof ACCESS_OPERATIONS
+  & typeof PROTOCOL_OPERATIONS = {
+    ...KEY_OPERATIONS,
+    ...STORE_OPERATIONS,
+    ...CLUSTER_OPERATIONS,
+    ...ACCESS_OPERATIONS,
+    ...PROTOCOL_OPERATIONS,
+  };
+
+/** The shapes that have a name. */
+export const SHAPES:
+  & typeof KEY_SHAPES
+  & typeof STORE_SHAPES
+  & typeof CLUSTER_SHAPES
+  & typeof ACCESS_SHAPES
+  & typeof PROTOCOL_SHAPES = {
+    ...KEY_SHAPES,
+    ...STORE_SHAPES,
+    ...CLUSTER_SHAPES,
+    ...ACCESS_SHAPES,
+    ...PROTOCOL_SHAPES,
+  };
+
+/** The name of an operation, which is the `op` of a WebSocket message. */
+export type OperationName = keyof typeof OPERATIONS;
+
+/** The names of all operations. */
+export const OPERATION_NAMES = Object.keys(OPERATIONS) as readonly OperationName[];
+
+/**
+ * The path that takes the `{key}` of a path in the query instead. It serves keys that no path can
+ * carry: clients and proxies resolve a segment `.` or `..`.
+ */
+export const KEY_IN_QUERY_PATH = "/v1/key";
+
+/** Returns the row of an operation. */
+export function specOf(name: OperationName): OperationSpec {
+  return OPERATIONS[name];
+}
+
+/** Whether a WebSocket offers an operation as one message with one response. */
+export function isSocketOperation(name: OperationName): boolean {
+  const { response, isHttpOnly = false } = specOf(name);
+  return response !== undefined && !isHttpOnly;
+}
+
+/** Returns the header of a field: `If-Match` for `ifMatch`. */
+export function headerName(field: string): string {
+  const name = field.replace(/[A-Z]/g, (letter) => `-${letter}`);
+  return `${name[0]?.toUpperCase()}${name.slice(1)}`;
+}

@@ -1,0 +1,296 @@
+/**
+ * The operations on the cluster and its nodes. `../operations.ts` explains the notation.
+ *
+ * @module
+ */
+
+/** The operations on the cluster and its nodes. */
+export const CLUSTER_OPERATIONS = {
+  node: {
+    summary: "Returns the revisions and latest events of this node, and the caller's permissions.",
+    method: "GET",
+    path: "/v1/node",
+    subject: "Cluster",
+    permission: "token",
+    response: {
+      "...": "Revision",
+      /** The first readable revision, or 0 if all are readable. */
+      compactRevision: "integer",
+      /** The node's wall clock, in milliseconds since 1970. */
+      timeMs: "integer",
+      /** The time since the node last applied an entry. */
+      idleMs: "integer",
+      /** The union of the caller's roles; everything if the cluster requires no token. */
+      permissions: "Permissions",
+      /** The latest events since the node started, oldest first. */
+      events: "Event[]",
+    },
+  },
+  samples: {
+    summary: "Returns the rates and latencies of this node in the last five minutes.",
+    method: "GET",
+    path: "/v1/node/samples",
+    subject: "Cluster",
+    permission: "metrics",
+    response: {
+      /** The latest samples, oldest first. */
+      samples: "Sample[]",
+    },
+  },
+  status: {
+    summary: "Returns the status of every member.",
+    method: "GET",
+    path: "/cluster/status",
+    subject: "Cluster",
+    permission: "token",
+    query: "Timed",
+    response: {
+      /** The cluster's id, the same for all its nodes. */
+      clusterId: "string",
+      /** The responding node. */
+      nodeId: "string",
+      /** The leader that it follows, or null if it knows none. */
+      leaderId: "string | null",
+      /** Its current term. */
+      term: "integer",
+      /** All members, including the responding node. */
+      nodes: "NodeStatus[]",
+      /** The version of the data, which decides the releases that can be members. */
+      clusterVersion: "integer?",
+      /** The memory of the responding node's store; nodes of earlier releases leave it out. */
+      memory: "Memory?",
+      /** Whether the responding node's disk is full; left out if it is not. */
+      shortOfRoom: "boolean?",
+    },
+  },
+  leader: {
+    summary: "Returns the leader that this node follows; it may be the node itself.",
+    method: "GET",
+    path: "/cluster/leader",
+    subject: "Cluster",
+    permission: "token",
+    isLocal: true,
+    response: "Leader",
+  },
+  moveLeader: {
+    summary: "Transfers the leadership to a voter, and returns the new leader.",
+    method: "POST",
+    path: "/cluster/leader",
+    subject: "Cluster",
+    permission: "members",
+    query: "Timed",
+    body: {
+      /** The id of the next leader; if not given, the voter with the most of the log. */
+      member: "string?",
+    },
+    response: "Leader",
+  },
+  members: {
+    summary: "Lists the members and their roles, with the log index of this configuration.",
+    method: "GET",
+    path: "/cluster/members",
+    subject: "Cluster",
+    permission: "token",
+    query: { "...": "Timed", consistency: "Consistency?" },
+    response: "Members",
+  },
+  changeMembers: {
+    summary: "Changes the membership: all given changes in one step, or none of them.",
+    method: "POST",
+    path: "/cluster/members",
+    subject: "Cluster",
+    permission: "members",
+    query: "Timed",
+    body: {
+      /** Nodes to add; each starts as a learner. */
+      add: "NewMember[]?",
+      /** Voters to replace, each by a new node as soon as that has caught up. */
+      replace: "MemberUrl[]?",
+      /** Ids of members to remove. */
+      remove: "string[]?",
+      /** Ids of learners that become voters. */
+      promote: "string[]?",
+      /** Members whose URL changes. */
+      move: "MemberUrl[]?",
+      /** Refuses the change unless the current configuration has this log index. */
+      expectedIndex: "integer?",
+    },
+    response: "Members",
+  },
+  health: {
+    summary: "Returns 200 if the node can serve requests, else 503 with a `reason`.",
+    method: "GET",
+    path: "/health",
+    subject: "Cluster",
+    permission: "none",
+    isLocal: true,
+    isHttpOnly: true,
+    response: {
+      /** `ok` if the node can serve requests. */
+      status: "'ok' | 'unavailable'",
+      /** The responding node. */
+      nodeId: "string",
+      /** The cluster it belongs to; nodes of earlier releases leave it out. */
+      clusterId: "string?",
+      /** Its role in its term. */
+      role: "RaftRole",
+      /** The leader that it follows, or null if it knows none. */
+      leaderId: "string | null",
+      /** The reason of `unavailable`. */
+      reason: "string?",
+      /** Whether its disk is full: it may refuse writes. Left out if it is not. */
+      shortOfRoom: "boolean?",
+    },
+    statuses: {
+      "503": "`no_leader`, `state_lost` (it waits for a snapshot), `stopping` or `removed`.",
+    },
+  },
+  livez: {
+    summary: "Returns 200 as long as the node runs, with or without a leader.",
+    method: "GET",
+    path: "/livez",
+    subject: "Cluster",
+    permission: "none",
+    isLocal: true,
+    isHttpOnly: true,
+    response: "Probe",
+  },
+  readyz: {
+    summary: "Returns 200 if a linearizable read succeeds on this node, else 503 with a `reason`.",
+    method: "GET",
+    path: "/readyz",
+    subject: "Cluster",
+    permission: "none",
+    isLocal: true,
+    isHttpOnly: true,
+    response: "Probe",
+    statuses: { "503": "The node should get no requests." },
+  },
+  metrics: {
+    summary: "Returns the metrics of this node for Prometheus.",
+    method: "GET",
+    path: "/metrics",
+    subject: "Cluster",
+    permission: "metrics",
+    media: { "text/plain": "The text format of Prometheus." },
+  },
+} as const;
+
+/** The shapes of these operations. */
+export const CLUSTER_SHAPES = {
+  RaftRole: "'follower' | 'pre_candidate' | 'candidate' | 'leader' | 'learner'",
+  Leader: {
+    /** The leader's id. */
+    id: "string",
+    /** Its base URL. */
+    url: "string",
+    /** The term in which it leads. */
+    term: "integer",
+  },
+  Member: {
+    /** Its id, which is never given to another node. */
+    id: "string",
+    /** Its base URL. */
+    url: "string",
+    /**
+     * `voter`: a full member. `learner`: receives the log and has no vote. `candidate`: a learner
+     * that becomes a voter as soon as it has caught up (not Raft's candidate, which is a `role` in
+     * the status). `leaving`: a voter until the current change is committed.
+     */
+    role: "'voter' | 'candidate' | 'learner' | 'leaving'",
+    /** The member that a `candidate` replaces: it is removed when the candidate becomes a voter. */
+    replaces: "string?",
+    /** The id of its data directory; left out until the node has joined the cluster. */
+    incarnation: "string?",
+  },
+  Members: {
+    /** The cluster's id, the same for all its nodes. */
+    clusterId: "string",
+    /** The leader that the responding node follows, or null if it knows none. */
+    leaderId: "string | null",
+    /** The log index of this configuration. Pass it as `expectedIndex` with a change. */
+    index: "integer",
+    /** Whether the configuration is joint: a change is in progress and needs old and new voters. */
+    joint: "boolean",
+    /** Whether the responding node knows that the configuration is committed. */
+    committed: "boolean",
+    /** All members, in order of their ids. */
+    members: "Member[]",
+  },
+  NewMember: {
+    /** The base URL that it will have. */
+    url: "string",
+    /** Whether it becomes a voter as soon as it has caught up; true if not given. */
+    voter: "boolean?",
+  },
+  MemberUrl: {
+    /** The member's id. */
+    id: "string",
+    /** The base URL of the new node, or of the member from now on. */
+    url: "string",
+  },
+  NodeStatus: {
+    /** The node's id. */
+    id: "string",
+    /** Its base URL. */
+    url: "string",
+    /** Whether it responded in time. If not, the fields below are left out. */
+    reachable: "boolean",
+    /** Its role in its term. */
+    role: "RaftRole?",
+    /** Its current term. */
+    term: "integer?",
+    /** The leader that it follows, or null if it knows none. */
+    leaderId: "string | null?",
+    /** The index of the last entry in its log. */
+    lastIndex: "integer?",
+    /** The index of the last entry that it knows to be committed. */
+    commitIndex: "integer?",
+    /** The index of the last entry that it has applied. */
+    appliedIndex: "integer?",
+    /** The index of the last entry in its snapshot. */
+    snapshotIndex: "integer?",
+    /** The revision of its store. */
+    revision: "integer?",
+    /** The newest cluster version that it agrees to; left out if its release does not say. */
+    clusterVersionMax: "integer?",
+    /** The least by which its clock is ahead of the responding node's; negative if it is behind. */
+    clockSkewMs: "integer?",
+  },
+  Memory: {
+    /** The memory of everything that the store keeps. */
+    usedBytes: "integer",
+    /** The part of it that compaction can free. */
+    historyBytes: "integer",
+    /** The smallest quota of all members. */
+    quotaBytes: "integer",
+    /** `high` from 80% of the quota without the history; `full` while the store refuses to grow. */
+    level: "'ok' | 'high' | 'full'",
+  },
+  Sample: {
+    /** The time since the sample was taken. */
+    ageMs: "integer",
+    /** The revisions that the node applied: the writes of the whole cluster. */
+    revisionsPerSecond: "number",
+    /** The requests that the node answered, without those that only observe it. */
+    requestsPerSecond: "number",
+    /** The mean duration of these requests; null without any. */
+    requestMs: "number | null",
+    /** The mean time to write and sync a batch of the log; null without any. */
+    fsyncMs: "number | null",
+  },
+  Probe: { status: "'ok' | 'unavailable'", reason: "string?" },
+  Event: "NodeEvent | LeaderEvent | PeerUpEvent | PeerDownEvent",
+  NodeEvent: {
+    kind: "'started' | 'votes' | 'damaged' | 'repaired' | 'short_of_room' | 'has_room'",
+    timeMs: "integer",
+  },
+  LeaderEvent: {
+    kind: "'leader_elected' | 'leader_lost'",
+    timeMs: "integer",
+    leaderId: "string",
+    term: "integer",
+  },
+  PeerUpEvent: { kind: "'peer_up'", timeMs: "integer", peer: "string" },
+  PeerDownEvent: { kind: "'peer_down'", timeMs: "integer", peer: "string", reason: "string" },
+} as const;

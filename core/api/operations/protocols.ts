@@ -1,0 +1,82 @@
+/**
+ * The routes of the other protocols: WebSocket, and KV Connect of `Deno.openKv(url)`.
+ * `../operations.ts` explains the notation.
+ *
+ * @module
+ */
+
+/** The routes of the other protocols. Their adapters read the requests themselves. */
+export const PROTOCOL_OPERATIONS = {
+  webSocket: {
+    summary: "Opens a WebSocket. Each of its messages needs the permission of its operation.",
+    method: "GET",
+    path: "/v1/ws",
+    subject: "WebSocket",
+    permission: "none",
+    isLocal: true,
+    otherHeaders: { "Sec-WebSocket-Protocol": "`raftkv.v1`." },
+    statuses: { "101": "The connection is a WebSocket from now on." },
+  },
+  kvConnect: {
+    summary: "Opens a database: the metadata exchange of KV Connect.",
+    method: "POST",
+    path: "/deno/{database}",
+    subject: "Deno KV",
+    permission: "token",
+    isHttpOnly: true,
+    body: { supportedVersions: "integer[]" },
+    response: {
+      version: "integer",
+      databaseId: "string",
+      endpoints: "DatabaseEndpoint[]",
+      token: "string",
+      expiresAt: "string",
+    },
+  },
+  snapshotRead: {
+    summary: "Reads ranges of a database at one revision.",
+    method: "POST",
+    path: "/deno/{database}/snapshot_read",
+    subject: "Deno KV",
+    permission: "read",
+    query: "Timed",
+    protobuf: "SnapshotRead",
+    media: { "application/x-protobuf": "A `SnapshotReadOutput`." },
+  },
+  atomicWrite: {
+    summary: "Applies mutations to a database if all checks hold.",
+    method: "POST",
+    path: "/deno/{database}/atomic_write",
+    subject: "Deno KV",
+    permission: "read or write",
+    query: "Timed",
+    header: "Idempotent",
+    protobuf: "AtomicWrite",
+    media: { "application/x-protobuf": "An `AtomicWriteOutput`." },
+  },
+  dryRun: {
+    summary: "Fails if the write would be refused now, and changes nothing.",
+    method: "POST",
+    path: "/deno/{database}/dry_run",
+    subject: "Deno KV",
+    permission: "read or write",
+    query: "Timed",
+    protobuf: "AtomicWrite",
+    media: { "application/x-protobuf": "An empty message." },
+  },
+  watchKeys: {
+    summary: "Streams the values of keys of a database whenever one of them changes.",
+    method: "POST",
+    path: "/deno/{database}/watch",
+    subject: "Deno KV",
+    permission: "read",
+    query: "Timed",
+    protobuf: "Watch",
+    media: { "application/octet-stream": "Each `WatchOutput`, after its length in four bytes." },
+  },
+} as const;
+
+/** The shapes of these routes. */
+export const PROTOCOL_SHAPES = {
+  DatabaseEndpoint: { url: "string", consistency: "string" },
+} as const;

@@ -1,0 +1,233 @@
+/**
+ * The operations that browse the store, and those on leases, history, sessions and snapshots.
+ * `../operations.ts` explains the notation.
+ *
+ * @module
+ */
+
+/** The operations that browse the store, and those on leases, history, sessions and snapshots. */
+export const STORE_OPERATIONS = {
+  folder: {
+    summary: "Lists the keys and folders directly below a prefix, with the number of keys in each.",
+    method: "GET",
+    path: "/v1/folder",
+    subject: "Keys",
+    permission: "read",
+    query: {
+      "...": "Scan & Continued",
+      /** The end of a folder's name; `/` if not given. */
+      delimiter: "string?",
+    },
+    response: {
+      "...": "ScanPage",
+      /** The folders of this page, in order. */
+      folders: "Folder[]",
+      /** The number of keys with the requested prefix, on all pages and at any depth. */
+      count: "integer",
+    },
+  },
+  search: {
+    summary: "Lists the keys below a prefix whose rest, or value, contains a string.",
+    method: "GET",
+    path: "/v1/search",
+    subject: "Keys",
+    permission: "read",
+    query: {
+      "...": "Scan & Continued",
+      /** The string to find, compared by bytes. */
+      contains: "string",
+      /** Whether to search the values too. */
+      values: "boolean?",
+    },
+    response: "ScanPage",
+  },
+  changes: {
+    summary: "Lists the revisions that changed keys below a prefix, newest first.",
+    method: "GET",
+    path: "/v1/changes",
+    subject: "Keys",
+    permission: "read",
+    query: "Scan",
+    response: {
+      "...": "Revision",
+      /** The difference that each revision made, newest first. */
+      revisions: "Diff[]",
+      /** The `revision` of the next page; null on the last. */
+      next: "integer | null",
+    },
+  },
+  diff: {
+    summary: "Lists the keys below a prefix that differ between `from` and `revision`.",
+    method: "GET",
+    path: "/v1/diff",
+    subject: "Keys",
+    permission: "read",
+    query: {
+      "...": "Scan",
+      /** The earlier revision. */
+      from: "integer",
+    },
+    response: "Diff",
+  },
+  leaseGrant: {
+    summary: "Grants a lease.",
+    method: "POST",
+    path: "/v1/leases",
+    subject: "Leases",
+    permission: "write",
+    query: "Call",
+    header: "Idempotent",
+    body: { ttl: "integer", lease: "digits?" },
+    response: "Lease",
+  },
+  leaseKeepAlive: {
+    summary: "Renews a lease for its whole time to live.",
+    method: "POST",
+    path: "/v1/leases/{lease}/keepalive",
+    subject: "Leases",
+    permission: "write",
+    query: "Call",
+    header: "Idempotent",
+    response: "Lease",
+  },
+  leaseRevoke: {
+    summary: "Revokes a lease and deletes its keys.",
+    method: "DELETE",
+    path: "/v1/leases/{lease}",
+    subject: "Leases",
+    permission: "write",
+    query: "Call",
+    header: "Idempotent",
+    response: { "...": "Revision", lease: "string", deleted: "integer" },
+  },
+  leaseTimeToLive: {
+    summary: "Returns the remaining time of a lease, and its keys.",
+    method: "GET",
+    path: "/v1/leases/{lease}",
+    subject: "Leases",
+    permission: "read",
+    query: "Read",
+    response: {
+      "...": "Lease",
+      /** Seconds that it lives after each renewal. */
+      grantedTtl: "number",
+      /** The keys that are attached to it. */
+      keys: "string[]",
+    },
+  },
+  leases: {
+    summary: "Lists the ids of leases in ascending order.",
+    method: "GET",
+    path: "/v1/leases",
+    subject: "Leases",
+    permission: "read",
+    query: { "...": "Read", after: "digits?", limit: "integer?" },
+    response: { "...": "Revision", leases: "string[]", more: "boolean" },
+  },
+  compact: {
+    summary: "Compacts the history: revisions before the given one can no longer be read.",
+    method: "POST",
+    path: "/v1/compact",
+    subject: "Store",
+    permission: "compaction",
+    query: "Call",
+    header: "Idempotent",
+    body: { revision: "integer" },
+    response: {
+      "...": "Revision",
+      /** The first revision that can still be read. */
+      compactRevision: "integer",
+    },
+  },
+  openSession: {
+    summary: "Opens a session, within which a write takes effect once however often it is sent.",
+    method: "POST",
+    path: "/sessions",
+    subject: "Store",
+    permission: "token",
+    query: "Timed",
+    response: {
+      "...": "Revision",
+      /** The session's id, for `Idempotency-Key: <session>/<sequence>`. */
+      session: "string",
+    },
+  },
+  snapshot: {
+    summary: "Streams the whole state as a backup file.",
+    method: "GET",
+    path: "/v1/snapshot",
+    subject: "Store",
+    permission: "snapshots",
+    query: "Timed",
+    media: { "application/octet-stream": "The backup file." },
+  },
+  takeSnapshot: {
+    summary:
+      "Writes a snapshot to this node's disk, and deletes the log that the previous one covers.",
+    method: "POST",
+    path: "/v1/snapshot",
+    subject: "Store",
+    permission: "snapshots",
+    isHttpOnly: true,
+    query: "Timed",
+    response: {
+      /** The node that stores it. */
+      nodeId: "string",
+      /** The index of the last entry in it. */
+      snapshotIndex: "integer",
+      /** Its size in bytes. */
+      sizeBytes: "integer",
+    },
+  },
+} as const;
+
+/** The shapes of these operations. */
+export const STORE_SHAPES = {
+  Scan: {
+    "...": "Read",
+    /** The prefix of the keys; all keys if not given. */
+    prefix: "string?",
+    /** The revision to read; the current one if not given. */
+    revision: "integer?",
+    /** The most items in the response, from 1 to 1,000; 100 if not given. */
+    limit: "integer?",
+  },
+  Continued: {
+    /** The `next` of the previous page. */
+    startAfter: "string?",
+  },
+  ScanPage: {
+    "...": "Revision",
+    /** The keys of this page, in order. */
+    items: "KeyOnly[]",
+    /** The `startAfter` of the next page; null on the last. */
+    next: "string | null",
+  },
+  Folder: {
+    /** The prefix, with the delimiter. */
+    prefix: "string",
+    /** The number of keys with the prefix, at any depth. */
+    count: "integer",
+  },
+  Change: {
+    "...": "Key",
+    /** Its `modRevision` at the earlier revision; 0 if it did not exist. */
+    before: "integer",
+    /** Its `modRevision` at the later revision; 0 if it did not exist. */
+    after: "integer",
+  },
+  Diff: {
+    "...": "Revision",
+    /** The keys that differ, or as many of them as the limit allows. */
+    changes: "Change[]",
+    /** The number of all keys that differ. */
+    count: "integer",
+  },
+  Lease: {
+    "...": "Revision",
+    /** The lease's id. */
+    lease: "string",
+    /** Seconds until it expires. */
+    ttl: "number",
+  },
+} as const;

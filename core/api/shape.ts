@@ -1,0 +1,144 @@
+/**
+ * Reads the shapes in the table of operations: as values at run time, and as TypeScript types.
+ *
+ * @module
+ */
+
+import { type OperationName, type OPERATIONS, type Shape, SHAPES, specOf } from "./operations.ts";
+
+/** Any JSON value. */
+export type Json =
+  | null
+  | boolean
+  | number
+  | string
+  | readonly Json[]
+  | { readonly [name: string]: Json };
+
+/** The types of the shapes that have no parts. */
+export type PrimitiveTypes = {
+  string: string;
+  digits: string;
+  integer: number;
+  number: number;
+  boolean: boolean;
+  null: null;
+  json: Json;
+  unknown: unknown;
+};
+
+const PRIMITIVE = /^(?:string|digits|integer|number|boolean|null|json|unknown)$/;
+
+/** The outermost level of a shape. */
+export type ParsedShape =
+  | { readonly kind: "primitive"; readonly name: keyof PrimitiveTypes }
+  | { readonly kind: "enum"; readonly values: readonly string[] }
+  | { readonly kind: "named"; readonly name: string; readonly shape: Shape }
+  | { readonly kind: "array"; readonly item: Shape }
+  | { readonly kind: "union"; readonly members: readonly Shape[] }
+  | { readonly kind: "object"; readonly fields: readonly ShapeField[] };
+
+/** A field of an object. */
+export interface ShapeField {
+  /** Its name. */
+  readonly name: string;
+  /** The shape of its value. */
+  readonly shape: Shape;
+  /** Whether it may be absent. */
+  readonly isOptional: boolean;
+}
+
+/** The part of an HTTP request that a field is in. */
+export type FieldLocation = "path" | "query" | "header" | "body";
+
+/** A field of a request. */
+export interface RequestField extends ShapeField {
+  /** Its place over HTTP. */
+  readonly location: FieldLocation;
+}
+
+/**
+ * Parses the outermost level of a shape.
+ *
+ * @throws {TypeError} if it is an unknown name
+ */
+export function parseShape(shape: Shape): ParsedShape {
+  if (typeof shape !== "string") return { kind: "object", fields: fieldsIn(shape) };
+  const members = shape.split(" | ");
+  if (members.every((member) => member.endsWith("'"))) {
+    return { kind: "enum", values: members.map((member) => member.slice(1, -1)) };
+  }
+  if (members.length > 1) return { kind: "union", members };
+  if (shape.endsWith("[]")) return { kind: "array", item: shape.slice(0, -"[]".length) };
+  if (PRIMITIVE.test(shape)) return { kind: "primitive", name: shape as keyof PrimitiveTypes };
+  return { kind: "named", name: shape, shape: shapeNamed(shape) };
+}
+
+/** Returns the fields of an operation's request. */
+export function requestFieldsOf(name: OperationName): readonly RequestField[] {
+  const { path, query = {}, header = {}, body = {} } = specOf(name);
+  const inPath = Array.from(path.matchAll(/\{(\w+)\}/g), ([, field]) => [field, "string"]);
+  const shapes = { path: Object.fromEntries(inPath), query, header, body };
+  return (["path", "query", "header", "body"] as const).flatMap((location) =>
+    fieldsIn(shapes[location]).map((field) => ({ ...field, location }))
+  );
+}
+
+function fieldsIn(shape: Shape): readonly ShapeField[] {
+  if (typeof shape === "string") return shape.split(" & ").map(shapeNamed).flatMap(fieldsIn);
+  return Object.entries(shape).flatMap(([name, value]) => {
+    if (name === "...") return fieldsIn(value);
+    const isOptional = value.endsWith("?");
+    return { name, shape: isOptional ? value.slice(0, -1) : value, isOptional };
+  });
+}
+
+function shapeNamed(name: string): Shape {
+  if (Object.hasOwn(SHAPES, name)) return SHAPES[name as keyof typeof SHAPES];
+  throw new TypeError(`Cannot use shape "${name}": The table has no shape of this name`);
+}
+
+/** The type of the values of a shape. */
+export type TypeOf<S> = S extends `${infer Present}?` ? TypeOf<Present>
+  : S extends `${infer First} | ${infer Rest}` ? TypeOf<First> | TypeOf<Rest>
+  : S extends `${infer Item}[]` ? readonly TypeOf<Item>[]
+  : S extends `'${infer Literal}'` ? Literal
+  : S extends keyof PrimitiveTypes ? PrimitiveTypes[S]
+  : S extends keyof typeof SHAPES ? TypeOf<typeof SHAPES[S]>
+  : S extends object ? ObjectOf<FieldsOf<S>>
+  : never;
+
+/** The fields of an object's shape, with those that it includes. */
+export type FieldsOf<S> = S extends `${infer First} & ${infer Rest}`
+  ? FieldsOf<First> & FieldsOf<Rest>
+  : S extends keyof typeof SHAPES ? FieldsOf<typeof SHAPES[S]>
+  : S extends { "...": infer Included } ? FieldsOf<Included> & Omit<S, "...">
+  : S;
+
+/** The type of an object with these fields. An optional one may also have the type `Absent`. */
+export type ObjectOf<F, Absent = never> = (
+  & { readonly [K in keyof F as F[K] extends `${string}?` ? never : K]: TypeOf<F[K]> }
+  & { readonly [K in keyof F as F[K] extends `${string}?` ? K : never]?: TypeOf<F[K]> | Absent }
+) extends infer Both ? { [K in keyof Both]: Both[K] }
+  : never;
+
+/** A cell of the table; `unknown` if the operation does not have it. */
+export type CellOf<Name extends OperationName, Column extends string> =
+  typeof OPERATIONS[Name] extends Record<Column, infer Cell> ? Cell : unknown;
+
+/** The fields in a path. */
+export type PathFieldsOf<Path> = Path extends `${string}{${infer Field}}${infer Rest}`
+  ? Record<Field, "string"> & PathFieldsOf<Rest>
+  : unknown;
+
+/** The fields of an operation's request. */
+export type RequestOf<Name extends OperationName> = ObjectOf<
+  & PathFieldsOf<CellOf<Name, "path">>
+  & FieldsOf<CellOf<Name, "query">>
+  & FieldsOf<CellOf<Name, "header">>
+  & FieldsOf<CellOf<Name, "body">>,
+  undefined
+>;
+
+/** The JSON response of an operation. */
+export type ResponseOf<Name extends OperationName> = TypeOf<CellOf<Name, "response">>;

@@ -1,0 +1,75 @@
+/**
+ * Joins the table of operations with their implementations.
+ *
+ * @module
+ */
+
+import {
+  isSocketOperation,
+  KEY_IN_QUERY_PATH,
+  OPERATION_NAMES,
+  type OperationName,
+  type OperationSpec,
+  PROTOCOL_OPERATIONS,
+  specOf,
+} from "@raftkv/core/api";
+import * as auth from "./auth.ts";
+import * as browse from "./browse/browse.ts";
+import * as cluster from "./cluster.ts";
+import * as leases from "./leases.ts";
+import * as members from "./members.ts";
+import * as node from "./node.ts";
+import { byQuery, type Operation, type RequestSchema } from "./operation.ts";
+import * as read from "./read.ts";
+import * as store from "./store.ts";
+import * as watch from "./watch.ts";
+import * as write from "./write.ts";
+
+/** One method of one path. */
+export interface Route extends Pick<OperationSpec, "path" | "subject" | "permission"> {
+  readonly name: OperationName;
+  readonly method: Lowercase<OperationSpec["method"]>;
+  /** Whether it is a route of keys without `/v1`. */
+  readonly isShort: boolean;
+  /** The operation, or only its request if the response needs a handler of its own. */
+  readonly schema: RequestSchema | Operation;
+}
+
+type OwnName = Exclude<OperationName, keyof typeof PROTOCOL_OPERATIONS>;
+
+/** Each module exports its operations under their names in the table. */
+const IMPLEMENTATIONS: Readonly<Record<OwnName, Route["schema"]>> = {
+  ...{ ...auth, ...browse, ...cluster, ...leases, ...members },
+  ...{ ...node, ...read, ...store, ...watch, ...write },
+  delete: write.remove,
+};
+
+const OF_TABLE = OPERATION_NAMES.filter((name): name is OwnName => !(name in PROTOCOL_OPERATIONS))
+  .map((name): Route => {
+    const { path, subject, permission } = specOf(name);
+    const method = specOf(name).method.toLowerCase() as Route["method"];
+    const schema = IMPLEMENTATIONS[name];
+    return { name, method, path, subject, permission, isShort: false, schema };
+  });
+
+/** All routes but those of WebSocket and Deno KV. */
+export const ROUTES: readonly Route[] = [
+  ...OF_TABLE,
+  ...OF_TABLE.filter(({ path }) => path === "/v1/kv/{key}").map((route) => (
+    { ...route, path: KEY_IN_QUERY_PATH, schema: byQuery(route.schema) }
+  )),
+  ...OF_TABLE.filter(({ path }) => path.startsWith("/v1/kv")).map((route) => ({
+    ...route,
+    path: route.path.slice("/v1".length),
+    isShort: true,
+    // There a body is JSON whatever its type says, as programs have always sent it.
+    schema: { ...route.schema, takesBytes: false },
+  })),
+];
+
+/** The operations of a WebSocket by the `op` of a message. */
+export const SOCKET_OPERATIONS: ReadonlyMap<string, Operation> = new Map(
+  OF_TABLE.flatMap(({ name, schema }) =>
+    isSocketOperation(name) && "parseCall" in schema ? [[name, schema]] : []
+  ),
+);
