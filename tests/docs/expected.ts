@@ -46,14 +46,14 @@ export const PROGRAMS: readonly ExpectedProgram[] = [
     isEndless: true,
   },
   {
-    document: "docs/guides/configuration.md",
+    document: "docs/guides/live-configuration.md",
     has: "kv.watch(",
     prints: /^\d+ Map\(1\) \{ "config\/version" => 4 \}\n$/,
     isEndless: true,
   },
-  { document: "docs/guides/configuration.md", has: "kv.collection(", leaves: "tenants/acme" },
+  { document: "docs/guides/live-configuration.md", has: "kv.collection(", leaves: "tenants/acme" },
   {
-    document: "docs/guides/configuration.md",
+    document: "docs/guides/live-configuration.md",
     has: "another client was faster",
     leaves: "config/db",
   },

@@ -57,7 +57,7 @@ Deno.test("every known bug that matters is tried, or excused with a reason", () 
 
 Deno.test("every known bug that a mutant or a scenario names is on the list", async () => {
   const page = await sourceOf("docs/internals/known-bugs.md");
-  const listed = [...page.matchAll(/^- \*\*([A-Z]\d+)\*\*/gm)].map(([, row = ""]) => row);
+  const listed = [...page.matchAll(/^- \*\*Bug ([A-Z]\d+)\.\*\*/gm)].map(([, row = ""]) => row);
   const named = ALL.flatMap(({ row }) => row.match(/\b[A-HJ-Z]\d+\b/g) ?? []);
   const scenarios = new URL("../testdata/", import.meta.url);
   for (const { name } of Deno.readDirSync(scenarios)) {

@@ -9,15 +9,15 @@ export const HOME: string = `---
 layout: home
 hero:
   name: RaftKV
-  text: A store that several machines keep together
+  text: A replicated key-value store
   tagline: Strongly consistent keys and values for Deno, with locks, leases, watches and transactions
   actions:
-    - { theme: brand, text: Five minutes, link: /docs/ }
+    - { theme: brand, text: Get started, link: /docs/ }
     - { theme: alt, text: What is guaranteed, link: /docs/guarantees }
 features:
-  - { title: What was acknowledged is there, details: "On the disks of a majority, synced, before you hear of it." }
+  - { title: Durable writes, details: "A write is acknowledged only after a majority has synced it to disk." }
   - { title: Any node takes any request, details: "One address is enough. No redirects, no special client." }
-  - { title: Locks that say what they cannot do, details: "A fencing token with each, and conditions that the store checks itself." }
+  - { title: Locks with fencing tokens, details: "Make a write conditional on still holding the lock." }
   - { title: Read the source, details: "Raft, the log on disk and the state machine, from end to end, in one repository." }
 ---
 `;

@@ -38,7 +38,7 @@ export const GROUPS: readonly Group[] = [
     text: "Guides",
     pages: [
       "docs/guides/client.md",
-      "docs/guides/configuration.md",
+      "docs/guides/live-configuration.md",
       "docs/guides/lock.md",
       "docs/guides/election.md",
       "docs/guides/services.md",
