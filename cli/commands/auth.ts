@@ -46,15 +46,15 @@ async function enable(invocation: Invocation): Promise<ExitCode> {
   if ((await client.auth.status()).token === null) {
     const created = await client.auth.createToken("root", { roles: ["root"] }).catch(explainTaken);
     ({ token } = created);
-    // Before the cluster closes: if the output fails, nobody is locked out.
+    // Before authentication is enabled: if the output fails, nobody is locked out.
     await output.result({ json: created, text: token });
-    await output.note("this is the token root; it is not shown again");
+    await output.note("this is the root token; it is not shown again");
   }
   await using root = connectFor(invocation, { token });
   await root.auth.configure({ enabled: true });
   // Anybody could create tokens until now.
   const names = (await root.auth.tokens()).map(({ name }) => name);
-  const text = `requests need a token now; these exist: ${names.join(", ") || "none"}`;
+  const text = `authentication is enabled; tokens: ${names.join(", ") || "none"}`;
   await (token === undefined
     ? output.result({ json: { enabled: true }, text })
     : output.note(text));
@@ -72,7 +72,7 @@ function explainTaken(error: unknown): never {
 async function disable(invocation: Invocation): Promise<ExitCode> {
   await using client = connectFor(invocation);
   await client.auth.configure({ enabled: false });
-  await invocation.output.result({ json: { enabled: false }, text: "requests need no token now" });
+  await invocation.output.result({ json: { enabled: false }, text: "authentication is disabled" });
   return EXIT.ok;
 }
 

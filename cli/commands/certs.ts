@@ -1,5 +1,5 @@
 /**
- * `raftkv certs`: makes all that a closed cluster needs.
+ * `raftkv certs`: creates the files for TLS and authentication.
  *
  * @module
  */
@@ -12,16 +12,16 @@ import { UsageError } from "../failures.ts";
 /** Writes certificates, a secret and a root token. */
 export const certsCommand: Command = {
   name: "certs",
-  summary: "Make certificates, a secret and a root token for a cluster",
+  summary: "Create certificates, a secret and a root token for a cluster",
   usage: "DIR [NAME=HOSTS…]",
   arity: [1, Infinity],
   flags: [
-    { name: "client", value: "NAME", summary: "also a certificate for a client" },
+    { name: "client", value: "NAME", summary: "also create a client certificate" },
     { name: "days", value: "N", summary: "days for which certificates are valid (default 825)" },
     { name: "renew", summary: "replace the certificates of these nodes and clients" },
   ],
   details: [
-    "DIR gets a certificate authority (ca.crt, ca.key), the secret of the cluster (secret), a root " +
+    "DIR gets a CA (ca.crt, ca.key), the secret of the cluster (secret), a root " +
     "token (root.token), and NAME.crt and NAME.key for each node and client. HOSTS are the names " +
     "and addresses of a node, separated by commas; localhost is always among them. Without a name, " +
     "the nodes are n1, n2 and n3 on this machine.",

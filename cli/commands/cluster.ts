@@ -24,6 +24,11 @@ export const clusterCommand: Command = {
     { name: "nodes", value: "N", summary: "number of nodes (default 3)" },
     { name: "ports", value: "LIST", summary: "ports to listen on (default 8001,8002,8003)" },
     { name: "data", value: "DIR", summary: "data directory (default ./data)" },
+    {
+      name: "cors-origin",
+      value: "ORIGINS",
+      summary: "allow web pages from these origins, such as http://localhost:5173",
+    },
   ],
   details: [
     "Each node is a process with its own data directory inside DIR. A node that crashes is " +
@@ -50,6 +55,7 @@ async function cluster(invocation: Invocation): Promise<ExitCode> {
     nodes: flags.get("nodes"),
     ports: flags.get("ports"),
     data: flags.get("data"),
+    corsOrigins: flags.all("cors-origin"),
   }, isMemorySet ? undefined : readMemoryLimits().memoryBytes);
   if (nodesBelow(plan.dataDir).length > 0) {
     // Loaded when needed: other commands start faster without the storage.

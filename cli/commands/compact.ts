@@ -26,10 +26,10 @@ export const compactCommand: Command = {
 async function compact(invocation: Invocation, text: string): Promise<ExitCode> {
   const revision = parseCount(text, "REV", { min: 1 });
   await using client = connectFor(invocation);
-  const answer = await client.compact(revision);
+  const response = await client.compact(revision);
   await invocation.output.result({
-    json: answer,
-    text: `revisions ${answer.compactRevision} to ${answer.revision} are kept`,
+    json: response,
+    text: `revisions ${response.compactRevision} to ${response.revision} are kept`,
   });
   return EXIT.ok;
 }

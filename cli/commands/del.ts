@@ -35,10 +35,10 @@ async function del(invocation: Invocation): Promise<ExitCode> {
   if (isPrefix && keys.includes("")) throw new UsageError("Cannot use --prefix: It is empty");
   const isOne = keys.length === 1 && !isPrefix;
   await using client = connectFor(invocation);
-  const answer = isOne ? await client.delete(key) : await deleteAll(client, keys, { isPrefix });
-  if (answer.deleted === 0) throw notFound(isPrefix ? `${key}…` : key);
-  const what = isOne ? printable(key) : counted(answer.deleted, "key");
-  await output.result({ json: answer, text: `deleted ${what} at revision ${answer.revision}` });
+  const response = isOne ? await client.delete(key) : await deleteAll(client, keys, { isPrefix });
+  if (response.deleted === 0) throw notFound(isPrefix ? `${key}…` : key);
+  const what = isOne ? printable(key) : counted(response.deleted, "key");
+  await output.result({ json: response, text: `deleted ${what} at revision ${response.revision}` });
   return EXIT.ok;
 }
 

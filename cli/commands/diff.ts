@@ -5,7 +5,7 @@
  */
 
 import type { Kv, StoredEntry } from "@raftkv/client";
-import { answerJson } from "../terminal/output.ts";
+import { responseJson } from "../terminal/output.ts";
 import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
@@ -46,7 +46,7 @@ async function diff(
     const key = (before ?? after)?.key;
     await output.write(
       output.isJson
-        ? answerJson({ key, before: before ?? null, after: after ?? null })
+        ? responseJson({ key, before: before ?? null, after: after ?? null })
         : [lineOf("-", before), lineOf("+", after)].flat().join("\n"),
     );
   }

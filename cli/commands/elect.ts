@@ -15,7 +15,7 @@ import { HOLDING_FLAGS, runWhileHolding } from "./run_while_holding.ts";
 /** Runs a program while it is the elected leader, or shows the leader. */
 export const electCommand: Command = {
   name: "elect",
-  summary: "Run a program while being the elected leader",
+  summary: "Run a program as the elected leader",
   usage: "NAME [VALUE [-- PROGRAM ARGUMENTS]]",
   arity: [1, Infinity],
   flags: HOLDING_FLAGS,
@@ -40,7 +40,8 @@ function elect(
   return runWhileHolding(invocation, {
     claim: (client, options) => client.elect(name, { ...options, value }),
     program,
-    what: `elected for ${printable(name)}`,
+    what: `leadership of ${printable(name)}`,
+    held: `elected for ${printable(name)}`,
   });
 }
 

@@ -23,9 +23,9 @@ export const getCommand: Command = {
     STALE_FLAG,
   ],
   details: [
-    "Prints KEY = VALUE. Text is shown as it is, or as a JSON string if it has control " +
+    "Prints KEY = VALUE. A string is shown as it is, or quoted if it has control " +
     "characters. Other values are shown as JSON, and bytes as base64: and their base64 text.",
-    "--raw prints the value alone and unchanged. Only on a terminal does a line feed follow.",
+    "--raw prints the value alone and unchanged. It adds a newline only on a terminal.",
   ],
   examples: [
     { line: "raftkv get db.host", meaning: "Prints: db.host = postgres.internal" },
@@ -38,14 +38,14 @@ export const getCommand: Command = {
 async function get(invocation: Invocation): Promise<ExitCode> {
   const { positionals: [key = ""], flags, output, context } = invocation;
   await using client = connectFor(invocation);
-  const answer = await client.get(key, readOptionsOf(flags));
-  if (answer === null) throw notFound(key);
+  const response = await client.get(key, readOptionsOf(flags));
+  if (response === null) throw notFound(key);
   if (output.isJson || !flags.has("raw")) {
-    await output.result({ json: answer, text: printablePair(answer) });
+    await output.result({ json: response, text: printablePair(response) });
     return EXIT.ok;
   }
   const { stdout } = context;
-  await stdout.write(answer.bytes);
+  await stdout.write(response.bytes);
   if (stdout.isTerminal) await stdout.write("\n");
   return EXIT.ok;
 }

@@ -11,8 +11,8 @@ import { connectFor } from "../connect/connection.ts";
 import { DATABASE_FLAG, isServerUrl, isSqlite } from "./deno_kv/location.ts";
 import { counted, countIn, describeSeconds } from "../parse/units.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { type Format, FORMATS } from "./import/formats.ts";
-import { type Input, openInput } from "./import/input.ts";
+import { type Format, FORMATS } from "./import/pair.ts";
+import type { Input } from "./import/input.ts";
 import { type ImportFailure, importPairs } from "./import/importer.ts";
 import { printable, printablePair, shortened } from "../terminal/printable.ts";
 import { ProgressBar } from "../terminal/progress.ts";
@@ -27,7 +27,7 @@ export const importCommand: Command = {
   usage: "FILE|URL|-",
   arity: [1, 1],
   flags: [
-    { name: "format", value: "NAME", summary: "format of the file, if it is not clear" },
+    { name: "format", value: "NAME", summary: "format of the file (default: detected)" },
     { name: "dry-run", summary: "read the whole file and show its first keys, but store nothing" },
     { name: "skip", value: "N", summary: "skip the first N keys" },
     DATABASE_FLAG,
@@ -38,7 +38,7 @@ export const importCommand: Command = {
     "mark. docs/guides/moving.md shows how to move from each store.",
     "It also reads the SQLite file of Deno.openKv, and the URL of a Deno KV server, whose token " +
     "is DENO_KV_ACCESS_TOKEN. Their keys go into the database that --database names.",
-    `If the format is not clear, name it with --format: ${FORMAT_NAMES.join(", ")}.`,
+    `If the format is not detected, specify it with --format: ${FORMAT_NAMES.join(", ")}.`,
     "The import stops at the first key that cannot be stored, and at Ctrl-C. All keys before " +
     "it are stored. Continue with --skip, or run the whole import again.",
     "Keys that were attached to a lease are not imported, because nothing would delete them. " +
@@ -82,12 +82,14 @@ async function importFile(invocation: Invocation): Promise<ExitCode> {
     await content.cancel().catch(() => {});
     throw new UsageError(`Cannot use --database: "${path}" is not a Deno KV database`);
   }
+  const { openInput } = await import("./import/input.ts");
   let input: Input;
   try {
     input = await openInput(content, { format, sizeBytes });
   } catch (error) {
     throw failureOf({ before: 0, pair: undefined, error }, { signal });
   }
+  for (const note of input.notes ?? []) await invocation.output.note(note);
   return flags.has("dry-run")
     ? await show(invocation, { input, signal })
     : await store(invocation, { input, skip, signal });
@@ -100,7 +102,7 @@ async function importDenoKv(invocation: Invocation, location: string): Promise<E
 
 async function store(
   invocation: Invocation,
-  { input: { format, pairs, end }, skip, signal }: {
+  { input: { format, notes, pairs, end }, skip, signal }: {
     readonly input: Input;
     readonly skip: number;
     readonly signal: AbortSignal;
@@ -124,7 +126,7 @@ async function store(
   const elapsedMs = Math.round(performance.now() - startedMs);
   const text = `stored ${counted(stored, "pair")} in ${describeSeconds(elapsedMs)}`;
   await invocation.output.result({
-    json: { stored, leased, format, elapsedMs },
+    json: { stored, leased, format, notes, elapsedMs },
     text: `${text}, read as ${format}${skipped(leased)}`,
   });
   return EXIT.ok;
@@ -134,7 +136,10 @@ const KEYS_SHOWN = 10;
 
 async function show(
   { output, context: { stdout } }: Invocation,
-  { input: { format, pairs }, signal }: { readonly input: Input; readonly signal: AbortSignal },
+  { input: { format, notes, pairs }, signal }: {
+    readonly input: Input;
+    readonly signal: AbortSignal;
+  },
 ): Promise<ExitCode> {
   const first: string[] = [];
   let [count, leased] = [0, 0];
@@ -151,7 +156,10 @@ async function show(
   }
   if (count > KEYS_SHOWN) first.push("…");
   const text = `would store ${counted(count, "pair")}, read as ${format}${skipped(leased)}`;
-  await output.result({ json: { count, leased, format }, text: [...first, text].join("\n") });
+  await output.result({
+    json: { count, leased, format, notes },
+    text: [...first, text].join("\n"),
+  });
   return EXIT.ok;
 }
 

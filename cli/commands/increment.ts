@@ -24,7 +24,7 @@ export const incrementCommand: Command = {
   ],
   details: [
     "The counter is a 64-bit integer. A key that does not exist counts as 0. A request that " +
-    "has to be repeated counts once.",
+    "is retried counts once.",
   ],
   examples: [
     { line: "raftkv increment visits", meaning: "Count a visit and print the total" },
@@ -54,5 +54,5 @@ function boundIn(
   const text = flags.get(flag);
   if (text === undefined) return {};
   if (/^-?\d{1,19}$/.test(text)) return { [name]: BigInt(text) };
-  throw new UsageError(`Cannot read --${flag}: Expected a whole number: "${text}"`);
+  throw new UsageError(`Cannot read --${flag}: Expected an integer: "${text}"`);
 }

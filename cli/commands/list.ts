@@ -9,7 +9,7 @@ import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { AT_FLAG, readOptionsOf, STALE_FLAG } from "../parse/read_options.ts";
 import { countIn } from "../parse/units.ts";
-import { answerJson } from "../terminal/output.ts";
+import { responseJson } from "../terminal/output.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { listedPair } from "../terminal/printable.ts";
 
@@ -26,7 +26,7 @@ export const listCommand: Command = {
   ],
   details: [
     "Keys are sorted by their bytes. With --json, each key is one line of JSON that includes " +
-    "its revisions. On a terminal, long values are cut; get, --json and a pipe have all of them.",
+    "its revisions. On a terminal, long values are truncated; get, --json and pipes show them in full.",
     "Keys that change while the list is read may or may not be in it. With --at, it shows " +
     "exactly one revision.",
   ],
@@ -40,7 +40,7 @@ export const listCommand: Command = {
 async function list(invocation: Invocation): Promise<ExitCode> {
   const { isJson } = invocation.output;
   await writePages(invocation, {
-    line: isJson ? answerJson : (item) => listedPair(item, invocation.context.stdout),
+    line: isJson ? responseJson : (item) => listedPair(item, invocation.context.stdout),
     countMax: countIn(invocation.flags, "limit", { min: 1 }),
   });
   return EXIT.ok;

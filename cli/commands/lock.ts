@@ -22,10 +22,11 @@ export const lockCommand: Command = {
     "gets SIGTERM.",
     "If no node responds within --timeout at the start, the command fails. After that it waits " +
     "through outages of the cluster, for as long as --wait allows.",
-    "PROGRAM finds the fencing token of the lock in RAFTKV_TOKEN: a number that is greater for " +
+    "PROGRAM finds the fencing token in RAFTKV_FENCING_TOKEN: a number that is greater for " +
     "each new holder. Systems that PROGRAM writes to should reject a smaller token than they " +
     "have seen, because a program that was paused may not know yet that it lost the lock. " +
-    "RAFTKV_KEY is the key of the lock; its create revision is the token.",
+    "RAFTKV_KEY is the key of the lock; its create revision is the token. RAFTKV_TOKEN " +
+    "has the fencing token, too; an access token moves to RAFTKV_ACCESS_TOKEN.",
   ],
   examples: [
     {
@@ -44,6 +45,7 @@ function lock(invocation: Invocation, name: string, ...program: string[]): Promi
   return runWhileHolding(invocation, {
     claim: (client, options) => client.lock(name, options),
     program,
-    what: `lock ${printable(name)} is held`,
+    what: `lock ${printable(name)}`,
+    held: `lock ${printable(name)} is held`,
   });
 }

@@ -21,7 +21,7 @@ export const putCommand: Command = {
   usage: "KEY VALUE",
   arity: [1, 2],
   flags: [
-    { name: "value-json", summary: "VALUE is JSON, not text" },
+    { name: "value-json", summary: "parse VALUE as JSON" },
     { name: "file", value: "FILE", summary: "store the content of FILE instead of VALUE" },
     {
       name: "ttl",
@@ -41,17 +41,17 @@ export const putCommand: Command = {
     },
   ],
   details: [
-    "VALUE is stored as text, or as JSON with --value-json. The value - reads the text from " +
+    "VALUE is stored as a string, or as JSON with --value-json. A VALUE of - is read from " +
     "standard input. Put -- before a VALUE that starts with a dash.",
-    "--file stores any file: as text if it is UTF-8, otherwise as bytes. get --raw returns it " +
+    "--file stores any file: as a string if it is UTF-8, otherwise as bytes. get --raw returns it " +
     "unchanged.",
   ],
   examples: [
-    { line: 'raftkv put db.host "postgres.internal"', meaning: "Store a text" },
+    { line: 'raftkv put db.host "postgres.internal"', meaning: "Store a string" },
     { line: "raftkv put db.pool '{\"size\": 8}' --value-json", meaning: "Store JSON" },
-    { line: "raftkv put tls.cert - < cert.pem", meaning: "Store a text from standard input" },
+    { line: "raftkv put tls.cert - < cert.pem", meaning: "Store a string from standard input" },
     { line: "raftkv put logo --file logo.png", meaning: "Store a file" },
-    { line: "raftkv put offset -- -5", meaning: "Store a text that starts with a dash" },
+    { line: "raftkv put offset -- -5", meaning: "Store a string that starts with a dash" },
   ],
   run: put,
 };
@@ -59,9 +59,9 @@ export const putCommand: Command = {
 async function put(invocation: Invocation, key: string): Promise<ExitCode> {
   const value = await valueOf(invocation);
   await using client = connectFor(invocation);
-  const answer = await client.put(key, value, optionsOf(invocation));
-  const text = `stored ${printable(key)} at revision ${answer.revision}`;
-  await invocation.output.result({ json: answer, text });
+  const response = await client.put(key, value, optionsOf(invocation));
+  const text = `stored ${printable(key)} at revision ${response.revision}`;
+  await invocation.output.result({ json: response, text });
   return EXIT.ok;
 }
 
@@ -106,7 +106,7 @@ function jsonOf(text: string): RawValue {
   try {
     return rawJson(text);
   } catch {
-    throw new UsageError("Cannot read VALUE: It is not JSON, as --value-json says");
+    throw new UsageError("Cannot read VALUE: It is not JSON, which --value-json requires");
   }
 }
 

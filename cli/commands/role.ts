@@ -62,7 +62,7 @@ async function put(invocation: Invocation, name: string): Promise<ExitCode> {
   };
   await using client = connectFor(invocation);
   await client.auth.putRole(name, role);
-  await output.result({ json: role, text: tableOf([role]) });
+  await output.result({ json: role, text: await tableOf([role]) });
   return EXIT.ok;
 }
 
@@ -76,7 +76,7 @@ async function del(invocation: Invocation, name: string): Promise<ExitCode> {
 async function list(invocation: Invocation): Promise<ExitCode> {
   await using client = connectFor(invocation);
   const roles = await client.auth.roles();
-  await invocation.output.result({ json: roles, text: tableOf(roles) });
+  await invocation.output.result({ json: roles, text: await tableOf(roles) });
   return EXIT.ok;
 }
 
@@ -95,7 +95,7 @@ function parseRight(text: string): Right {
   throw new UsageError(`Cannot read --right: Expected one of ${RIGHTS.join(", ")}: "${text}"`);
 }
 
-function tableOf(roles: readonly RoleJson[]): string {
+function tableOf(roles: readonly RoleJson[]): Promise<string> {
   const cell = (items: readonly string[]) =>
     items.map((item) => item === "" ? "*" : printable(item)).join(" ") || "-";
   return textTable(

@@ -29,8 +29,10 @@ export interface Holding {
   readonly claim: (client: Kv, options: ClaimOptions) => Promise<Claim>;
   /** The program to run, with its arguments; empty to hold it until Ctrl-C. */
   readonly program: readonly string[];
-  /** The text that says that it is held. */
+  /** The name of what is held, such as `lock nightly`. */
   readonly what: string;
+  /** The message once it is held. */
+  readonly held: string;
 }
 
 /**
@@ -46,7 +48,7 @@ export async function runWhileHolding(invocation: Invocation, holding: Holding):
   try {
     const { key, token } = claim;
     if (holding.program.length === 0) {
-      await output.result({ json: { key, token }, text: `${holding.what}, token ${token}` });
+      await output.result({ json: { key, token }, text: `${holding.held}, token ${token}` });
       await anyAborted(stop.signal, claim.signal);
       if (claim.signal.aborted) throw lost(holding.what);
       return EXIT.ok;
@@ -68,7 +70,12 @@ async function runHeld(
   const token = variableToken(invocation);
   const access = token === "" ? {} : { RAFTKV_ACCESS_TOKEN: token };
   const code = await invocation.context.runProgram(holding.program, {
-    env: { RAFTKV_KEY: claim.key, RAFTKV_TOKEN: `${claim.token}`, ...access },
+    env: {
+      RAFTKV_KEY: claim.key,
+      RAFTKV_FENCING_TOKEN: `${claim.token}`,
+      RAFTKV_TOKEN: `${claim.token}`,
+      ...access,
+    },
     signal: AbortSignal.any([claim.signal, stop]),
   });
   if (claim.signal.aborted) throw lost(holding.what);

@@ -10,7 +10,6 @@ import { NodeLog } from "./cluster/node_log.ts";
 import { readInput } from "../context.ts";
 import type { Command, Flag, Invocation } from "../command.ts";
 import { BEYOND_RESTART, EXIT, type ExitCode } from "../exit_code.ts";
-import { checkJson } from "../parse/json_check.ts";
 import { decodeText } from "../parse/text_encoding.ts";
 
 /** Runs a node until it is stopped. */
@@ -19,7 +18,7 @@ export const serveCommand: Command = {
   summary: "Run one node, alone or as a member of a cluster",
   flags: serveFlags,
   details: [
-    "Without --cluster and --join, a new node is a store of its own. A node that was started " +
+    "Without --cluster and --join, a new node forms a single-node cluster. A node that was started " +
     "before continues with the data and the members in its directory; start it with the same " +
     "command again.",
     "--join adds a new node to a running cluster, through any member that you name. The " +
@@ -186,6 +185,7 @@ async function sourcesOf({ flags, context }: Invocation) {
 async function readFile(context: Invocation["context"], path: string): Promise<string> {
   try {
     const text = decodeText(await readInput(context, path));
+    const { checkJson } = await import("../parse/json_check.ts");
     checkJson(text);
     return text;
   } catch (error) {

@@ -22,7 +22,7 @@ export const statusCommand: Command = {
   name: "status",
   summary: "Show role, term and log of every node",
   details: [
-    "Prints what the first responding node knows. Use --node to ask a certain one. --json " +
+    "Prints what the first responding node knows. Use --node to ask a specific one. --json " +
     "prints more fields.",
   ],
   examples: [
@@ -37,9 +37,9 @@ export const statusCommand: Command = {
 
 async function status(invocation: Invocation): Promise<ExitCode> {
   await using client = connectFor(invocation);
-  const answer = await client.status();
+  const response = await client.status();
   const { output } = invocation;
-  await output.result({ json: answer, text: describeStatus(answer, output.style) });
+  await output.result({ json: response, text: describeStatus(response, output.style) });
   return EXIT.ok;
 }
 
@@ -55,17 +55,17 @@ const COLUMNS: readonly Column[] = [
 ];
 
 /** Returns the status as a heading and a table. */
-export function describeStatus(answer: ClusterStatusAnswer, style: Style): string {
-  const { clusterId, nodeId, leaderId, term, nodes } = answer;
+export function describeStatus(response: ClusterStatusAnswer, style: Style): string {
+  const { clusterId, nodeId, leaderId, term, nodes } = response;
   const leader = leaderId === null ? style.red("no leader") : `leader ${style.bold(leaderId)}`;
   const [titles = "", ...rows] = tableLines(COLUMNS, nodes.map(cells));
   return [
     `cluster ${clusterId}, term ${term}, ${leader} (as ${nodeId} sees it)`,
     style.dim(titles),
     ...rows.map((row, index) => paint(row, { node: nodes[index], style })),
-    ...memoryLines(answer).map(style.red),
-    ...skewLines(answer).map(style.red),
-    ...versionLines(answer),
+    ...memoryLines(response).map(style.red),
+    ...skewLines(response).map(style.red),
+    ...versionLines(response),
   ].join("\n");
 }
 

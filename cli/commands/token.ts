@@ -76,7 +76,7 @@ async function list(invocation: Invocation): Promise<ExitCode> {
   ) => [name, roles.join(" ") || "-", expires ?? "never"]);
   await invocation.output.result({
     json: tokens,
-    text: textTable(["TOKEN", "ROLES", "EXPIRES"], rows),
+    text: await textTable(["TOKEN", "ROLES", "EXPIRES"], rows),
   });
   return EXIT.ok;
 }

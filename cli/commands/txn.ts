@@ -7,12 +7,11 @@
 import { CommandFailure, reasonOf, UsageError } from "../failures.ts";
 import type { Command, Invocation } from "../command.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { checkJson } from "../parse/json_check.ts";
 import { jsonParts } from "@raftkv/core/api/json-scanner";
 import { readInput } from "../context.ts";
 import { decodeText } from "../parse/text_encoding.ts";
 import { RawValue, type TxnOperation } from "@raftkv/client";
-import { answerJson } from "../terminal/output.ts";
+import { responseJson } from "../terminal/output.ts";
 import { connectFor } from "../connect/connection.ts";
 import { printableJsonText } from "../terminal/printable.ts";
 
@@ -60,7 +59,7 @@ async function txn(invocation: Invocation, path: string): Promise<ExitCode> {
     .then(...operations("success"))
     .else(...operations("failure"))
     .commit();
-  const lines = result.results.map((each) => printableJsonText(answerJson(each)));
+  const lines = result.results.map((each) => printableJsonText(responseJson(each)));
   const head = `${result.succeeded ? "success" : "failure"} at revision ${result.revision}`;
   await invocation.output.result({ json: result, text: [head, ...lines].join("\n") });
   return EXIT.ok;
@@ -71,7 +70,7 @@ const BRANCHES: ReadonlySet<string> = new Set(["compare", "success", "failure"])
 /** Returns a condition or operation with its exact JSON; its result is the unchanged response. */
 function operationOf(json: string): TxnOperation<unknown> {
   const fields = new RawValue(json) as object as Readonly<Record<string, unknown>>;
-  return { json: fields, read: (answer: unknown) => answer };
+  return { json: fields, read: (response: unknown) => response };
 }
 
 /**
@@ -87,6 +86,7 @@ async function readJsonFile(
   const shown = path === "-" ? "standard input" : path;
   try {
     const text = decodeText(await readInput(context, path));
+    const { checkJson } = await import("../parse/json_check.ts");
     checkJson(text);
     if (text.trimStart().startsWith("{")) {
       return new Map(Array.from(jsonParts(text), ({ name, json }) => [name, json]));

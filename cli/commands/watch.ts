@@ -5,7 +5,7 @@
  */
 
 import type { WatchEvent, WatchOptions } from "@raftkv/client";
-import { answerJson } from "../terminal/output.ts";
+import { responseJson } from "../terminal/output.ts";
 import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
@@ -73,7 +73,7 @@ async function watch(invocation: Invocation): Promise<ExitCode> {
     // A watch waits through any outage. At the start, a wrong address is more likely.
     await client.health({ signal: stop.signal });
     for await (const event of client.watch(options)) {
-      await output.write(output.isJson ? answerJson(event) : describeEvent(event));
+      await output.write(output.isJson ? responseJson(event) : describeEvent(event));
     }
   } catch (error) {
     if (!stop.signal.aborted) throw error;

@@ -34,7 +34,7 @@ export function clientTransport(
   const authorization = token === undefined ? {} : { authorization: `Bearer ${token}` };
   const refusing = new Set<string>();
   const untrusted = new Set<string>();
-  let hasAnswer = false;
+  let hasResponse = false;
   let isSettled = false;
   const refused = (url: string) => {
     refusing.add(new URL(url).origin);
@@ -50,7 +50,7 @@ export function clientTransport(
       try {
         const headers = { ...authorization, ...init.headers };
         const response = await fetch(url, { ...init, headers, ...connections.to(url) });
-        isSettled = hasAnswer = true;
+        isSettled = hasResponse = true;
         if (!response.headers.has("raftkv-node")) return response;
         host.onHint("");
         const endpoint = host.endpoints.find((each) => isBelow(url, each));
@@ -65,7 +65,7 @@ export function clientTransport(
         host.onHint(tlsHint(error) || hint);
         const reason = TLS_FAILURE.exec(causeOf(error))?.[0];
         // A command that has reached a node keeps trying: certificates may be changing.
-        if (reason === undefined || hasAnswer) throw error;
+        if (reason === undefined || hasResponse) throw error;
         untrusted.add(originOf(url));
         if (!host.endpoints.every((each) => untrusted.has(originOf(each)))) throw error;
         host.onHint("");
@@ -147,7 +147,7 @@ function causeOf(error: unknown): string {
 function tlsHint(error: unknown): string {
   const reason = causeOf(error);
   if (/UnknownIssuer|BadSignature/.test(reason)) {
-    return "name the authority of the node with --cacert";
+    return "specify the CA certificate with --cacert";
   }
   return /InvalidContentType/.test(reason) ? "the node has no TLS; use http" : "";
 }

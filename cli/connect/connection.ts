@@ -102,7 +102,7 @@ export function transportFor(
 /** Tells a person early that no node is running, while the client still tries to connect. */
 async function noteRefusal(invocation: Invocation, endpoints: readonly string[]): Promise<void> {
   await invocation.output.note(
-    `no node is running at ${endpoints.join(", ")}: start some with raftkv cluster; ` +
+    `no node is running at ${endpoints.join(", ")}: start a cluster with raftkv cluster; ` +
       `retrying for ${describeSeconds(timeoutMsOf(invocation))}`,
   );
 }

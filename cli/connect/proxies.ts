@@ -21,8 +21,8 @@ export function proxyHint(url: string, env: ReadVariable): string {
   if (found === null) return "";
   // Without the user and password.
   const proxy = URL.parse(found.value.includes("://") ? found.value : `http://${found.value}`);
-  return `asked through the proxy ${proxy?.host ?? "there"} of ${found.name}; ` +
-    `NO_PROXY=${hostname} goes past it`;
+  return `sent through the proxy ${proxy?.host ?? "there"} of ${found.name}; ` +
+    `NO_PROXY=${hostname} bypasses it`;
 }
 
 interface Variable {

@@ -24,7 +24,7 @@ export function decodeText(bytes: Uint8Array): string {
     try {
       return new TextDecoder(utf16, { fatal: true }).decode(bytes);
     } catch {
-      throw new BadLine(1, "The text is cut off, or no UTF-16 as its first bytes say");
+      throw new BadLine(1, "The UTF-16 text is invalid or cut off");
     }
   }
   if (bytes.length > 1 && (bytes[0] === 0) !== (bytes[1] === 0)) {

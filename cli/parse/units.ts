@@ -35,7 +35,9 @@ export function durationMsIn(flags: FlagValues, name: string): number | undefine
   const text = flags.get(name);
   const durationMs = text === undefined ? undefined : parseDurationMs(text);
   if (durationMs !== null) return durationMs;
-  throw new UsageError(`Cannot read --${name}: Expected a time such as 500ms, 5s or 2m: "${text}"`);
+  throw new UsageError(
+    `Cannot read --${name}: Expected a duration such as 500ms, 5s or 2m: "${text}"`,
+  );
 }
 
 /**
@@ -48,7 +50,7 @@ export function parseSeconds(text: string, name: string): number {
   const seconds = Math.round(parseDurationMs(text) ?? NaN) / 1_000;
   if (Number.isInteger(seconds) && seconds > 0) return seconds;
   throw new UsageError(
-    `Cannot read ${name}: Expected a time in whole seconds, such as 30, 5m, 8h or 90d: "${text}"`,
+    `Cannot read ${name}: Expected a duration in whole seconds, such as 30, 5m, 8h or 90d: "${text}"`,
   );
 }
 
@@ -70,7 +72,7 @@ export function secondsIn(flags: FlagValues, name: string): number | undefined {
  */
 export function parseCount(text: string, name: string, { min = 0 } = {}): number {
   if (/^\d{1,15}$/.test(text) && Number(text) >= min) return Number(text);
-  throw new UsageError(`Cannot read ${name}: Expected a whole number from ${min} on: "${text}"`);
+  throw new UsageError(`Cannot read ${name}: Expected an integer of at least ${min}: "${text}"`);
 }
 
 /**

@@ -45,7 +45,7 @@ const EXIT_CODES: readonly string[] = [
   "wrong usage or configuration",
   "outcome unknown: a write may have been applied",
   "no such key, lease, member, role or token",
-  "a file is damaged",
+  "a file is corrupt",
   "the state of the node differs from that of the other nodes",
   "the node lost acknowledged data and must be replaced",
   "the node was removed from the cluster, or lost its volume",

@@ -32,7 +32,7 @@ export class Output {
 
   /** Writes a result as JSON or as text. */
   async result({ json, text }: { readonly json: unknown; readonly text: string }): Promise<void> {
-    await this.write(this.isJson ? answerJson(json) : text);
+    await this.write(this.isJson ? responseJson(json) : text);
   }
 
   /** Writes lines unchanged. */
@@ -124,18 +124,18 @@ function reportOfRequest({ code, message, retryable, outcome }: KvError): Report
   }
   if (code === "unauthenticated") {
     const hint = /certificate/.test(message)
-      ? "give --client-cert and --client-key"
-      : "set RAFTKV_TOKEN, or give --token-file";
+      ? "use --client-cert and --client-key"
+      : "set RAFTKV_TOKEN, or use --token-file";
     return { ...report, exitCode: EXIT.failed, hint };
   }
   if (code === "tls_required") {
-    return { ...report, exitCode: EXIT.failed, hint: "name its authority with --cacert" };
+    return { ...report, exitCode: EXIT.failed, hint: "specify the CA certificate with --cacert" };
   }
   const isRefused = code === "timeout" && saysRefused(message);
   return {
     ...report,
     exitCode: MISSING.has(code) ? EXIT.notFound : EXIT.failed,
-    hint: isRefused ? "no node is running there; start some with raftkv cluster" : "",
+    hint: isRefused ? "no node is running there; start a cluster with raftkv cluster" : "",
   };
 }
 
@@ -143,14 +143,16 @@ function reportOfRequest({ code, message, retryable, outcome }: KvError): Report
  * Returns the JSON text of a result in one line, with exact values. `JSON.stringify` would write
  * 12345678901234567890 as 12345678901234567000.
  */
-export function answerJson(answer: unknown): string {
-  if (Array.isArray(answer)) return `[${answer.map(answerJson)}]`;
-  if (typeof answer !== "object" || answer === null) return JSON.stringify(answer) ?? "null";
-  const raw = "raw" in answer && answer.raw instanceof RawValue ? answer.raw.json : undefined;
-  const fields = Object.entries(answer).flatMap(([name, field]) =>
+export function responseJson(response: unknown): string {
+  if (Array.isArray(response)) return `[${response.map(responseJson)}]`;
+  if (typeof response !== "object" || response === null) return JSON.stringify(response) ?? "null";
+  const raw = "raw" in response && response.raw instanceof RawValue ? response.raw.json : undefined;
+  const fields = Object.entries(response).flatMap(([name, field]) =>
     field === undefined
       ? []
-      : `${JSON.stringify(name)}:${name === "value" && raw !== undefined ? raw : answerJson(field)}`
+      : `${JSON.stringify(name)}:${
+        name === "value" && raw !== undefined ? raw : responseJson(field)
+      }`
   );
   return `{${fields}}`;
 }

@@ -18,21 +18,28 @@ export interface Column {
 export function tableLines(
   columns: readonly Column[],
   rows: readonly (readonly string[])[],
+  { widthOf = (cell: string) => cell.length } = {},
 ): readonly string[] {
   const all = [columns.map((column) => column.title), ...rows];
   const widths = columns.map((_, index) =>
-    Math.max(...all.map((row) => (row[index] ?? "").length))
+    Math.max(...all.map((row) => widthOf(row[index] ?? "")))
   );
   return all.map((row) =>
     columns.map(({ align }, index) => {
       const cell = row[index] ?? "";
-      const width = widths[index] ?? 0;
-      return align === "right" ? cell.padStart(width) : cell.padEnd(width);
+      const padding = " ".repeat((widths[index] ?? 0) - widthOf(cell));
+      return align === "right" ? padding + cell : cell + padding;
     }).join("  ").trimEnd()
   );
 }
 
-/** Aligns rows of text to the left, under their titles. */
-export function textTable(titles: readonly string[], rows: readonly (readonly string[])[]): string {
-  return tableLines(titles.map((title) => ({ title, align: "left" })), rows).join("\n");
+/** Aligns rows to the left, under their titles. Cells may have wide and combining characters. */
+export async function textTable(
+  titles: readonly string[],
+  rows: readonly (readonly string[])[],
+): Promise<string> {
+  const { default: widthOf } = await import("string-width");
+  return tableLines(titles.map((title) => ({ title, align: "left" })), rows, { widthOf }).join(
+    "\n",
+  );
 }

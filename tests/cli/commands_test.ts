@@ -123,7 +123,7 @@ Deno.test("an import that fails says where it stopped and how to continue", () =
     assertEquals([code, stdout], [1, ""]);
     assertEquals(
       stderr,
-      'error: Cannot read line 3: The field "value" is not there; if the names are the keys, add ' +
+      'error: Cannot read line 3: The field "value" is missing; if the names are the keys, add ' +
         "--format json; 1 key done; continue with --skip 1\n",
     );
     assertEquals([...cluster.store.keys()], ["a"]);
@@ -268,7 +268,7 @@ Deno.test("if no node is running, a command says how to start some", async () =>
     ran.stderr,
     /^note: no node is running at \S+: .*; retrying for 0\.1 s\nerror: /,
   );
-  assertMatch(ran.stderr, / \(no node is running there; start some with raftkv cluster\)\n$/);
+  assertMatch(ran.stderr, / \(no node is running there; start a cluster with raftkv cluster\)\n$/);
 });
 
 Deno.test("flags name nodes before the environment does", () =>

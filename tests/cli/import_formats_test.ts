@@ -4,9 +4,10 @@
  * @module
  */
 
+import { raftkv } from "./fake_surroundings.ts";
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { BadLine } from "../../cli/failures.ts";
-import type { Format } from "../../cli/commands/import/formats.ts";
+import type { Format } from "../../cli/commands/import/pair.ts";
 import { openInput } from "../../cli/commands/import/input.ts";
 
 type Content = string | Uint8Array<ArrayBuffer>;
@@ -60,8 +61,8 @@ Deno.test("the names of one object are keys, whatever its values are", async () 
 });
 
 Deno.test("an object that lacks its key or value is no list of names", async () => {
-  await refuses('{"key": "a"}', 1, 'The field "value" is not there');
-  await refuses('{"value": 1}', 1, 'The field "key" is not there');
+  await refuses('{"key": "a"}', 1, 'The field "value" is missing');
+  await refuses('{"value": 1}', 1, 'The field "key" is missing');
   await refuses('{"id": 1, "name": "Ada"}\n{"id": 2, "name": "Alan"}\n', 1, 'The field "key"');
   await refuses('[{"key": "a", "value": 1},\n {"key": 1, "value": 1}]', 2, 'The field "key"');
   await refuses('{"key": "a", "value": "00", "encoding": "hex"}', 1, "encoding");
@@ -69,19 +70,19 @@ Deno.test("an object that lacks its key or value is no list of names", async () 
 });
 
 Deno.test("JSON that is cut off or broken is refused with its line", async () => {
-  await refuses('{"key": "a", "value": 1}\n{"key": "b", "val', 2, "The JSON is cut off");
-  await refuses('[\n  {"key": "a", "value": "lon', 2, "The JSON is cut off");
-  await refuses('\n{\n  "a": 1,\n  "b": nil\n}', 4, "It is not JSON");
+  await refuses('{"key": "a", "value": 1}\n{"key": "b", "val', 2, "Unexpected end of JSON");
+  await refuses('[\n  {"key": "a", "value": "lon', 2, "Unexpected end of JSON");
+  await refuses('\n{\n  "a": 1,\n  "b": nil\n}', 4, "Invalid JSON");
 });
 
 Deno.test("what people write that JSON does not have is named", async () => {
   const slips = {
-    '"a": 1,': "a comma stands behind the last part",
-    '"a": [\n1,]': "a comma stands behind the last part",
-    '"a": 1 // one': "JSON has no comments",
-    '"a": -Infinity': "JSON has no NaN",
-    "'a': 1": "texts and names stand in double quotes",
-    "a: 1": "texts and names stand in double quotes",
+    '"a": 1,': "trailing comma",
+    '"a": [\n1,]': "trailing comma",
+    '"a": 1 // one': "comments are not allowed",
+    '"a": -Infinity': "NaN and Infinity",
+    "'a': 1": "strings and names need double quotes",
+    "a: 1": "strings and names need double quotes",
   };
   for (const [slip, says] of Object.entries(slips)) {
     await refuses(
@@ -105,7 +106,7 @@ Deno.test("etcd's JSON is read from base64, as a whole or one object a line", as
   assertEquals(await read(`{"header":{"cluster_id":1},"kvs":[${kvs}],"count":4}\n`), pairs);
   assertEquals(await read(kvs.join("\n")), pairs);
   assertEquals(await read('{"header":{"cluster_id":1}}'), ["etcd"]);
-  await refuses(`${kvs[0]}\n{"key":"a","value":"b"}`, 2, "It is not as etcd writes it");
+  await refuses(`${kvs[0]}\n{"key":"a","value":"b"}`, 2, "Expected a base64 key and value of etcd");
 });
 
 Deno.test("Consul's export is read from base64, of its command and of its HTTP interface", async () => {
@@ -152,10 +153,10 @@ Deno.test("tables are read with commas, semicolons or tabs, with names above the
 });
 
 Deno.test("a table whose columns are not certain is refused", async () => {
-  await refuses("a,1;2\nb,3;4\n", 1, "More than one of comma, semicolon and tab");
-  await refuses("a,1,x\n", 1, "more than two cells");
-  await refuses("Our settings,\nkey,value\na,1\n", 2, "names the columns");
-  await refuses('a,1\n\nb,"cut off\n', 3, "does not end");
+  await refuses("a,1;2\nb,3;4\n", 1, "delimiter is ambiguous");
+  await refuses("a,1,x\n", 1, "too many cells");
+  await refuses("b,2\nkey,value\na,1\n", 1, "above the header");
+  await refuses('a,1\n\nb,"cut off\n', 3, "closing quote is missing");
   await refuses("a,1\nb\n", 2, "no value");
   await refuses("a,1\n,2\n", 2, "no key");
 });
@@ -181,21 +182,21 @@ PATH=C:\\dir\\
     'LINES="one\\ntwo"',
     'PATH="C:\\\\dir\\\\"',
   ]);
-  await refuses("A=1\nB=a#b\n", 2, "A comment may begin within the value");
-  await refuses("A=1\nB=$HOME/x\n", 2, "$HOME may stand for a variable");
-  await refuses('A=1\nB="\${HOME}/x"\n', 2, "\${HOME} may stand for a variable");
-  await refuses('A="cut\nB=1\n', 1, "The quote does not end");
+  await refuses("A=1\nB=a#b\n", 2, "The # may be a comment or part of the value");
+  await refuses("A=1\nB=$HOME/x\n", 2, "$HOME may refer to a variable");
+  await refuses('A=1\nB="\${HOME}/x"\n', 2, "\${HOME} may refer to a variable");
+  await refuses('A="cut\nB=1\n', 1, "closing quote is missing");
   await refuses("A=1\nwhat is this\n", 2, "NAME=VALUE");
 });
 
-Deno.test("what redis-cli writes is read if keys and values come by turns", async () => {
+Deno.test("what redis-cli writes is read if keys and values alternate", async () => {
   const text = '"motd","l1\\nl2 \\"x\\"","name","Zo\\xc3\\xab","logo","\\x89PNG"\n';
   const pairs = ["redis", 'motd="l1\\nl2 \\"x\\""', 'name="Zoë"', 'logo=base64"iVBORw=="'];
   assertEquals(await read(text, "redis"), pairs);
   await refuses(text, 1, "--format redis");
   await refuses('"a","b","c"\n', 1, "--format redis");
   await refuses('"a","b","c"\n', 1, "The last key has no value", "redis");
-  await refuses('"a",NIL\n', 1, "not a row of texts", "redis");
+  await refuses('"a",NIL\n', 1, "Expected quoted strings", "redis");
 });
 
 Deno.test("etcdctl's plain lines are read only if none can be part of a longer value", async () => {
@@ -246,4 +247,54 @@ Deno.test("a value of a megabyte is read in every format", async () => {
   for (const [text, format] of texts) {
     assertEquals((await read(text, format))[1] === `k=${value}`, true, format);
   }
+});
+
+Deno.test("a CSV value is read whole, under its key", async () => {
+  const values = {
+    'key, value\nk, "one, two"\n': "one, two",
+    '"key" , "value"\r\nk," padded "\r\n': " padded ",
+    "name,key,value\nA label,k,v\n": "v",
+    ",key,value\n0,k,v\n": "v",
+    'k,{"size":8}': '{"size":8}',
+    'k,"""quoted"" word"': '"quoted" word',
+    'k,"a\r\nb"\r\n': "a\r\nb",
+    'k,"a\nkey; value\nb;c "\n': "a\nkey; value\nb;c ",
+    "key;value\nk;1,5\n": "1,5",
+  };
+  for (const [text, value] of Object.entries(values)) {
+    assertEquals(await read(text), ["csv", `k=${JSON.stringify(value)}`], text);
+  }
+  assertEquals(await read("a,1,,\nb,2,,\n"), ["csv", 'a="1"', 'b="2"']);
+});
+
+Deno.test("a line is refused if only a part of its value might be stored", async () => {
+  for (const text of ["key,value\nk,1,2", "key,value,\nk,1,2", "key,value\nk,1,", "a,1\nk,1,"]) {
+    await refuses(text, 2, "too many cells");
+  }
+  await refuses('key,value,note\nk, "one, two"', 2, "quoted cell");
+  await refuses('a,"1\r\n2"\r\n\r\nb,"open\r\nc,"3"', 4, "quoted cell");
+  await refuses("key,value,value\nk,1,2", 1, "Two columns");
+  for (const text of ["A=#00f", "A = #00f", 'A={"b": "c #d"}', "A=b\\ #c"]) {
+    await refuses(text, 1, "put the value in quotes");
+  }
+  assertEquals(await read("A= # unset\nB=1 #one"), ["env", 'A=""', 'B="1"']);
+  await refuses('A="b"#c', 1, "closing quote");
+  await refuses('{"key": "k", "value": 1, "value": 2}', 1, "twice");
+  await refuses('"k","C:\\dir"', 1, "Expected quoted strings", "redis");
+});
+
+Deno.test("a title above a CSV header is skipped with a note", async () => {
+  for (const title of ["Settings", "Settings;", "Export: May, 3"]) {
+    const stdin = `${title}\n\nkey;value\na;1\n`;
+    const { stdout, stderr } = await raftkv(["import", "-", "--dry-run"], { stdin });
+    assertEquals(stdout, "a = 1\nwould store 1 pair, read as csv\n");
+    assertEquals(stderr, "note: skipped line 1, a title above the header\n");
+  }
+});
+
+Deno.test("blank lines in a Redis export and CRLF in etcd's lines are not data", async () => {
+  assertEquals(await read('\n"a","1"\r\n\r\n"b",""\n\n', "redis"), ["redis", 'a="1"', 'b=""']);
+  assertEquals(await read("\n", "redis"), ["redis"]);
+  assertEquals(await read("a\r\n1\r\n", "etcd-simple"), ["etcd-simple", 'a="1"']);
+  assertEquals(await read("a\n1\r\n", "etcd-simple"), ["etcd-simple", 'a="1\\r"']);
 });

@@ -121,7 +121,7 @@ Deno.test("each verb orders what its name says, and says what came of it", async
   assertMatch(await said("add", "http://n6.test:8001", "--learner"), / as a learner\n/);
   assertEquals(
     await said("move", "n1", "http://n7.test:8001"),
-    "n1 is reached at http://n7.test:8001\n",
+    "n1 is now at http://n7.test:8001\n",
   );
   assertEquals(cluster.orders, [
     { add: [{ url: "http://n4.test:8001", voter: true }] },
@@ -157,7 +157,7 @@ Deno.test("what a node has asked for by itself is done, and told as that", async
   assertEquals(await run("member_not_found", "replace", "n2", url), [0, votes]);
   assertEquals(await run("nothing_to_change", "move", "n1", other), [
     0,
-    `n1 is reached at ${other}\n`,
+    `n1 is now at ${other}\n`,
   ]);
   assertMatch((await cluster.run(["member", "remove", "n1"])).stdout, /; 1 voter is left\n$/);
 });

@@ -12,7 +12,7 @@ import { printable, printablePair, printableValue } from "../../cli/terminal/pri
 import { progressLine } from "../../cli/terminal/progress.ts";
 import { styleOf } from "../../cli/terminal/style.ts";
 import { closestString, levenshteinDistance } from "../../cli/parse/closest_string.ts";
-import { tableLines } from "../../cli/terminal/table.ts";
+import { tableLines, textTable } from "../../cli/terminal/table.ts";
 import { FakeSink } from "./fake_surroundings.ts";
 
 Deno.test("the status of a cluster with millions of entries fits a terminal of 80 columns", () => {
@@ -119,4 +119,9 @@ Deno.test("no value steers the reader's terminal, however deep it hides", () => 
     printableValue(rawJson('{"deep":["\u009b31m\u202e"]}')),
     '{"deep":["\\u009b31m\\u202e"]}',
   );
+});
+
+Deno.test("a table aligns wide and combining characters", async () => {
+  const table = await textTable(["A", "B"], [["設定/", "1"], ["e\u0301", "2"]]);
+  assertEquals(table, "A      B\n設定/  1\ne\u0301      2");
 });

@@ -35,7 +35,7 @@ export function parseSubjects(
   for (const { name } of subjects) {
     if (!/^\w[\w.-]{0,63}$/.test(name) || taken.has(name.toLowerCase())) {
       throw new UsageError(
-        `Cannot read NAME: Expected letters, digits, dots or dashes, once and not ca: "${name}"`,
+        `Cannot read NAME: Expected a unique name of letters, digits, dots or dashes, other than ca: "${name}"`,
       );
     }
     taken.add(name.toLowerCase());
@@ -76,7 +76,7 @@ export function writeCredentials(
   const issuer = `CN=${authorityName(authority.key)}`;
   if (new X509Certificate(authority.cert).subject !== issuer) {
     throw new UsageError(
-      `Cannot use ca.crt in "${directory}": Another program has made it, and must issue the certificates`,
+      `Cannot use ca.crt in "${directory}": Another program created this CA, and must issue the certificates`,
     );
   }
   add("ca", isNew ? authority : null);
@@ -94,7 +94,7 @@ export function writeCredentials(
     const made = issue(authority.key, subject);
     if (keeps && namesIn(readPair(directory, name)) !== namesIn(made)) {
       throw new UsageError(
-        `Cannot keep ${name}.crt: It has other hosts or another authority; give --renew`,
+        `Cannot keep ${name}.crt: It has other hosts or another CA; use --renew`,
       );
     }
     add(name, keeps ? null : made);

@@ -165,7 +165,7 @@ export function describeReport(report: NodeReport): string {
       return `the cluster version is ${report.version}`;
     case "unprotected":
       return report.lacks === "tokens"
-        ? "whoever reaches this port may do everything; to require tokens, run: raftkv auth enable"
+        ? "anyone who can reach this port has full access; to enable authentication, run: raftkv auth enable"
         : "data and tokens may cross the network unencrypted; for TLS, see: raftkv certs --help";
     case "reloaded":
       return `uses the new ${report.what}`;

@@ -27,6 +27,7 @@ export interface ClusterFlags {
   readonly nodes?: string | undefined;
   readonly ports?: string | undefined;
   readonly data?: string | undefined;
+  readonly corsOrigins?: readonly string[];
 }
 
 const NODES_DEFAULT = 3;
@@ -54,10 +55,16 @@ export function planCluster(flags: ClusterFlags, memoryBytes?: number): ClusterP
   const share = memoryBytes === undefined
     ? []
     : ["--memory-bytes", `${Math.floor(memoryBytes / members.length)}`];
+  const cors = flags.corsOrigins?.length ? ["--cors-origin", flags.corsOrigins.join(",")] : [];
   const nodes = members.map(({ id, listen, url }) => {
     const data = `${dataDir}/${id}`;
     const own = ["--id", id, "--listen", listen, "--data", data, "--cluster", cluster];
-    return { id, url, dataDir: data, args: ["serve", "--supervised", "--json", ...own, ...share] };
+    return {
+      id,
+      url,
+      dataDir: data,
+      args: ["serve", "--supervised", "--json", ...own, ...share, ...cors],
+    };
   });
   return { nodes, dataDir };
 }

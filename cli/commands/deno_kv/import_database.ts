@@ -68,7 +68,7 @@ export async function importDatabase(invocation: Invocation, location: string): 
     text: [...isDry ? firstKeys : [], summary].join("\n"),
   });
   if (isServerUrl(location) && !tally.hasExpiry) {
-    await output.note("the server has told no times of expiry; import its file to keep them");
+    await output.note("the server does not report expiry times; import its file to keep them");
   }
   return EXIT.ok;
 }

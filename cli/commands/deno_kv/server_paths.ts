@@ -91,7 +91,7 @@ export class ServerPaths implements DataPaths {
         expiresAtMs: Date.parse(expiresAt),
       };
     } catch {
-      throw this.#failure("Its response is not of KV Connect");
+      throw this.#failure("Its response does not follow the KV Connect protocol");
     }
   }
 

@@ -1,86 +1,97 @@
 /**
- * CSV as spreadsheets write it (RFC 4180), with commas, semicolons or tabs: a key and a value in
- * each row. Values are texts.
+ * CSV as spreadsheets write it (RFC 4180), with commas, semicolons or tabs. Each row has a key and a
+ * string value. A row whose value may extend beyond its cell is refused.
  *
  * @module
  */
 
+import { CsvError, parse } from "csv-parse/sync";
 import { BadLine } from "../../failures.ts";
-import { type Pair, textValue } from "./pair.ts";
+import { type Pair, type Pairs, textValue } from "./pair.ts";
 
-/** A row that is not empty. */
-export interface Row {
+interface Row {
   readonly cells: readonly string[];
-  /** The line it begins in. */
+  /** Its text in the file. */
+  readonly raw: string;
+  /** The line in which it begins. */
   readonly line: number;
 }
 
-const DELIMITERS = [",", ";", "\t"] as const;
+/** The rows that are not blank, up to the first syntax error. */
+interface Table {
+  readonly rows: readonly Row[];
+  readonly error?: BadLine;
+}
 
-/** The names of a column of keys, in a first row that says what the columns are. */
-const KEY_NAMES: readonly string[] = ["key", "name"];
+const DELIMITERS = [",", ";", "\t"];
+/** The length of the beginning of a file in which its header is looked for. */
+const HEAD_LENGTH = 4_096;
+const AFTER_QUOTE = "Unexpected text before or after a quoted cell";
 
 /**
  * Reads the pairs of a table.
  *
- * @throws {BadLine} if a row is wrong, or the columns are not clear
+ * @throws {BadLine} if a row is invalid, or the columns are ambiguous
  */
-export function readCsv(text: string): readonly Pair[] {
+export function readCsv(text: string): Pairs {
   // The line that sets the delimiter for Excel.
-  const [mark, told] = /^sep=(.)\r?\n/.exec(text) ?? [""];
-  if (told !== undefined) return pairsOf(rowsIn(`\n${text.slice(mark.length)}`, told));
-  const tables = DELIMITERS.map((delimiter) => rowsOrFault(text, delimiter));
-  const fitting = tables.filter((table) => !(table instanceof BadLine) && isTable(table));
-  const begun = tables.find((table) => !(table instanceof BadLine) && isTable(table.slice(0, 1)));
-  const [table = begun ?? rowsOrFault(text, ","), other] = fitting;
-  if (table instanceof BadLine) throw table;
-  if (other !== undefined) {
-    throw new BadLine(
-      1,
-      "More than one of comma, semicolon and tab could divide it: begin with key,value",
-    );
+  const [mark = "", declared] = /^sep=(.)(?=\r?\n)/.exec(text) ?? [];
+  const tables = (declared === undefined ? DELIMITERS : [declared]).map((delimiter) => {
+    const body = text.slice(mark.length);
+    // Under the header "key, value", spaces around a cell are not part of it.
+    const names = headerIn(body, delimiter)?.raw.replace(/[\r\n]/g, "").split(delimiter) ?? [];
+    return parseTable(body, { delimiter, trim: names.some((name) => name !== name.trim()) });
+  });
+  const isSplit = ({ cells }: Row) => cells.length > 1;
+  const fitting = tables.filter(({ rows, error }) => error === undefined && rows.every(isSplit));
+  if (fitting.filter(({ rows }) => rows.length > 0).length > 1) {
+    throw new BadLine(1, "The delimiter is ambiguous: add a header such as key,value");
   }
-  return pairsOf(table);
+  const { rows, error } = fitting[0] ?? tables.find(({ rows }) => rows.some(isHeader)) ??
+    tables.find(({ rows }) => rows.slice(0, 1).every(isSplit)) ?? tables[0]!;
+  if (error !== undefined) throw error;
+  const start = rows.findIndex(isHeader);
+  return {
+    notes: rows.slice(0, Math.max(0, start)).map(skipTitle),
+    pairs: pairsOf(rows.slice(start + 1), rows[start]),
+  };
 }
 
-/** Whether the first row of a text looks like a table. */
+/** Whether one of the first rows names the columns of keys and values. */
+export function hasCsvHeader(text: string): boolean {
+  return DELIMITERS.some((delimiter) => headerIn(text, delimiter) !== undefined);
+}
+
+/** Whether the first row has a delimiter. */
 export function isLikeCsv(text: string): boolean {
   const [line = ""] = text.trimStart().split("\n", 1);
   return DELIMITERS.some((delimiter) => line.includes(delimiter));
 }
 
-type Table = readonly Row[] | BadLine;
-
-function rowsOrFault(text: string, delimiter: string): Table {
-  try {
-    return rowsIn(text, delimiter);
-  } catch (error) {
-    if (error instanceof BadLine) return error;
-    throw error;
+/** Returns the note about a row above the header; refuses a row that may be a pair. */
+function skipTitle({ cells, line }: Row): string {
+  if (cells.filter((cell) => cell.trim() !== "").length === 1) {
+    return `skipped line ${line}, a title above the header`;
   }
+  throw new BadLine(line, "The row is above the header, but may be data: move or delete it");
 }
 
-function isTable(rows: readonly Row[]): boolean {
-  return rows.every(({ cells }) => cells.length > 1);
-}
-
-function pairsOf(rows: readonly Row[]): readonly Pair[] {
-  const header = rows.findIndex(({ cells }) => columnsOf(cells) !== null);
-  if (header > 0) {
-    throw new BadLine(rows[header]?.line ?? 1, "It names the columns, but rows stand before it");
-  }
-  const names = header === 0 ? rows[0]?.cells ?? [] : [];
-  const columns = columnsOf(names) ?? { key: 0, value: 1 };
-  // After a header "key, value" the spaces are not part of the values.
-  const isSpaced = names.some((name) => name !== name.trim());
-  return rows.slice(header + 1).map(({ cells, line }) => {
-    const [key = "", value] = [cells[columns.key], cells[columns.value]]
-      .map((cell) => isSpaced ? cell?.trim() : cell);
+function pairsOf(rows: readonly Row[], header: Row | undefined): readonly Pair[] {
+  const names = header === undefined ? ["key", "value"] : namesOf(header);
+  const [keyAt = 0, valueAt = 1] = [names.includes("key") ? "key" : "name", "value"].map((name) => {
+    if (names.indexOf(name) === names.lastIndexOf(name)) return names.indexOf(name);
+    throw new BadLine(header?.line ?? 1, `Two columns are named "${name}"`);
+  });
+  // Spreadsheets pad all rows alike. In a single row, a trailing delimiter may be part of the value.
+  const isPadded = rows.length > 1 && new Set(rows.map(({ cells }) => cells.length)).size === 1;
+  return rows.map(({ cells, line }) => {
+    const [key = "", value] = [cells[keyAt], cells[valueAt]];
     if (value === undefined) throw new BadLine(line, "The row has no value");
-    if (header < 0 && cells.slice(2).some((cell) => cell !== "")) {
+    const overflows = cells.some((cell, at) => at > valueAt && cell !== "" && !names[at]);
+    if (overflows || (cells.length > names.length && !isPadded)) {
       throw new BadLine(
         line,
-        "The row has more than two cells: begin with a row that names key and value",
+        "The row has too many cells: quote the value, or name all columns in a header",
       );
     }
     if (key === "") throw new BadLine(line, "The row has no key");
@@ -88,53 +99,49 @@ function pairsOf(rows: readonly Row[]): readonly Pair[] {
   });
 }
 
-/** Returns the positions of the columns; null if the row does not name them. */
-function columnsOf(cells: readonly string[]): { key: number; value: number } | null {
-  const names = cells.map((cell) => cell.trim().toLowerCase());
-  const key = names.findIndex((name) => KEY_NAMES.includes(name));
-  const value = names.indexOf("value");
-  return key < 0 || value < 0 ? null : { key, value };
+function headerIn(text: string, delimiter: string): Row | undefined {
+  return parseTable(text.slice(0, HEAD_LENGTH), { delimiter, trim: true }).rows.find(isHeader);
 }
 
-/** Splits a text into its rows that are not empty. */
-function rowsIn(text: string, delimiter: string): readonly Row[] {
+function isHeader(row: Row): boolean {
+  const names = namesOf(row);
+  return names.includes("value") && (names.includes("key") || names.includes("name"));
+}
+
+function namesOf({ cells }: Row): readonly string[] {
+  return cells.map((cell) => cell.trim().toLowerCase());
+}
+
+function parseTable(text: string, dialect: { delimiter: string; trim: boolean }): Table {
   const rows: Row[] = [];
-  const ends = `${delimiter}\r\n`;
-  let [at, line] = [0, 1];
-  while (at < text.length) {
-    const row = { cells: [] as string[], line };
-    for (;;) {
-      let cell: string;
-      if (text[at] === '"') {
-        const end = closingQuote(text, at);
-        if (end < 0) throw new BadLine(line, "The quote that begins here does not end");
-        cell = text.slice(at + 1, end).replaceAll('""', '"');
-        line += cell.split("\n").length - 1;
-        at = end + 1;
-      } else {
-        const start = at;
-        while (at < text.length && !ends.includes(text[at]!)) at++;
-        cell = text.slice(start, at);
-      }
-      row.cells.push(cell);
-      if (text[at] !== delimiter) break;
-      at += 1;
-    }
-    const end = /\r?\n|\r|$/y;
-    end.lastIndex = at;
-    const found = end.exec(text);
-    if (found === null) throw new BadLine(line, "Something stands behind the end of a quote");
-    at += found[0].length;
-    line += 1;
-    if (row.cells.some((cell) => cell.trim() !== "")) rows.push(row);
+  let line = 1;
+  const onRecord = (parsed: unknown) => {
+    const { record: cells, raw } = parsed as { record: string[]; raw: string };
+    // Relaxed quotes admit 5" and {"a":1}, but also a quoted cell that closes too early.
+    const isMisquoted = (cell: string) =>
+      cell.trimStart().startsWith('"') && !raw.includes(`"${cell.replaceAll('"', '""')}"`);
+    if (cells.some(isMisquoted)) throw new BadLine(line, AFTER_QUOTE);
+    if (cells.some((cell) => cell.trim() !== "")) rows.push({ cells, raw, line });
+    line += raw.match(/\r\n?|\n/g)?.length ?? 0;
+    return null;
+  };
+  try {
+    parse(text, {
+      ...dialect,
+      record_delimiter: ["\r\n", "\n", "\r"],
+      relax_column_count: true,
+      relax_quotes: true,
+      raw: true,
+      on_record: onRecord,
+    });
+    return { rows };
+  } catch (error) {
+    if (error instanceof BadLine) return { rows, error };
+    if (!(error instanceof CsvError)) throw error;
+    const isOpen = error.code === "CSV_QUOTE_NOT_CLOSED";
+    return {
+      rows,
+      error: new BadLine(line, isOpen ? "The closing quote is missing" : AFTER_QUOTE),
+    };
   }
-  return rows;
-}
-
-/** Returns the position of the quote that ends a cell; two quotes stand for one inside it. */
-function closingQuote(text: string, at: number): number {
-  for (let end = text.indexOf('"', at + 1); end >= 0; end = text.indexOf('"', end + 2)) {
-    if (text[end + 1] !== '"') return end;
-  }
-  return -1;
 }

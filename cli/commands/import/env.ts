@@ -10,7 +10,7 @@ import { LineCounter, type Pair, textValue } from "./pair.ts";
 /** A name and the equals sign. */
 const NAME = /(?:export[ \t]+)?([\w.-]+)[ \t]*=[ \t]*/y;
 /** A value in quotes, and the rest of its line. */
-const QUOTED = /(?:"((?:\\[^]|[^"\\])*)"|'([^']*)'|`([^`]*)`)[ \t]*(?:#[^\r\n]*)?(?=\r|\n|$)/y;
+const QUOTED = /(?:"((?:\\[^]|[^"\\])*)"|'([^']*)'|`([^`]*)`)(?:[ \t]+(?:#[^\r\n]*)?)?(?=\r|\n|$)/y;
 const PLAIN = /[^\r\n]*/y;
 const BETWEEN = /(?:\s|#[^\r\n]*(?:[\r\n]|$))*/y;
 /** Escape sequences between double quotes. */
@@ -38,8 +38,10 @@ export function readEnv(text: string): readonly Pair[] {
     at += start.length;
     const isQuoted = /["'`]/.test(text.charAt(at));
     const found = match(isQuoted ? QUOTED : PLAIN, text, at);
-    if (found === null) throw new BadLine(line, "The quote does not end, or something follows it");
-    const value = isQuoted ? unquoted(found, line) : plainValue(found[0], line);
+    if (found === null) throw new BadLine(line, "The closing quote is missing, or text follows it");
+    const value = isQuoted
+      ? unquoted(found, line)
+      : plainValue(start.slice(start.indexOf("=") + 1) + found[0], line);
     pairs.push({ key, value: textValue(value), line });
     at += found[0].length;
     at += match(BETWEEN, text, at)?.[0].length ?? 0;
@@ -56,10 +58,16 @@ function unquoted([, value, ...asIs]: RegExpExecArray, line: number): string {
   );
 }
 
+/** Reads the unquoted text after the equals sign. */
 function plainValue(text: string, line: number): string {
-  const value = text.replace(/(?:^|[ \t])#.*/s, "").trimEnd();
-  if (value.includes("#")) {
-    throw new BadLine(line, "A comment may begin within the value: put the value in quotes");
+  const [comment = ""] = /[ \t]#.*/s.exec(text) ?? [];
+  const value = text.slice(0, text.length - comment.length).trim();
+  // As in `COLOR = #ff0000`, `JSON={"a": "b #c"}` and `A=b\ #c`.
+  const mayContinue = value === ""
+    ? /^.#[^\s#]/.test(comment)
+    : value.endsWith("\\") || ['"', "'"].some((quote) => value.split(quote).length % 2 === 0);
+  if (value.includes("#") || (comment !== "" && mayContinue)) {
+    throw new BadLine(line, "The # may be a comment or part of the value: put the value in quotes");
   }
   checkVariables(value, line);
   return value;
@@ -69,7 +77,7 @@ function plainValue(text: string, line: number): string {
 function checkVariables(value: string, line: number): void {
   const [variable] = /(?<!\\)\$(?:\w+|\{[^}]*\}?)/.exec(value) ?? [];
   if (variable === undefined) return;
-  throw new BadLine(line, `${variable} may stand for a variable: put the value in single quotes`);
+  throw new BadLine(line, `${variable} may refer to a variable: put the value in single quotes`);
 }
 
 function match(pattern: RegExp, text: string, at: number): RegExpExecArray | null {

@@ -6,30 +6,32 @@
  */
 
 import { BadLine } from "../../failures.ts";
-import { type Pair, textValue } from "./pair.ts";
+import { type Pair, type Pairs, textValue } from "./pair.ts";
 
 /**
  * Reads alternating lines of keys and values.
  *
  * @throws {BadLine} if the keys are not in order, as they are when each value is one line
  */
-export function readEtcdSimple(text: string): readonly Pair[] {
-  const lines = text.replace(/\n$/, "").split("\n");
+export function readEtcdSimple(text: string): Pairs {
+  // A carriage return belongs to a value, unless all lines end with one.
+  const lines = text.split(/(?<!\r)\n/.test(text) ? "\n" : "\r\n");
+  if (lines.at(-1) === "") lines.pop();
   const pairs: Pair[] = [];
   let before = new Uint8Array();
-  for (let place = 0; place < lines.length && text !== ""; place += 2) {
+  for (let place = 0; place < lines.length; place += 2) {
     const [key = "", value] = lines.slice(place, place + 2);
     const bytes = new TextEncoder().encode(key);
     if (value === undefined || !isBefore(before, bytes)) {
       throw new BadLine(
         place + 1,
-        "The line is no key that could come here: a value has several lines",
+        "Expected the next key; if a value has several lines, export with -w json",
       );
     }
     pairs.push({ key, value: textValue(value), line: place + 1 });
     before = bytes;
   }
-  return pairs;
+  return { pairs, notes: ["each value is read as one line; for others, export with -w json"] };
 }
 
 function isBefore(a: Uint8Array, b: Uint8Array): boolean {

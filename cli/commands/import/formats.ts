@@ -4,34 +4,17 @@
  * @module
  */
 
-import { isLikeCsv, readCsv } from "./csv.ts";
+import { hasCsvHeader, isLikeCsv, readCsv } from "./csv.ts";
 import { isLikeEnv, readEnv } from "./env.ts";
 import { readEtcdSimple } from "./etcd_simple.ts";
-import type { Writer } from "./json_pairs.ts";
 import { readJson } from "./json_text.ts";
 import { BadLine } from "../../failures.ts";
-import type { Pair } from "./pair.ts";
+import type { Format, Pairs } from "./pair.ts";
 import { isLikeRedis, readRedis } from "./redis.ts";
 
-/** The name of a format. */
-export type Format = Writer | "json" | "etcd-simple" | "redis" | "csv" | "env";
-
-/** The values of `--format`. */
-export const FORMATS: readonly Format[] = [
-  "raftkv",
-  "json",
-  "etcd",
-  "etcd-simple",
-  "consul",
-  "redis",
-  "csv",
-  "env",
-];
-
 /** The pairs of a text, and its format. */
-export interface ReadText {
+export interface ReadText extends Pairs {
   readonly format: Format;
-  readonly pairs: readonly Pair[];
 }
 
 /**
@@ -45,13 +28,13 @@ export function readText(text: string, format?: Format): ReadText {
   const known = format ?? formatOf(text);
   switch (known) {
     case "csv":
-      return { format: known, pairs: readCsv(text) };
+      return { format: known, ...readCsv(text) };
     case "env":
       return { format: known, pairs: readEnv(text) };
     case "redis":
       return { format: known, pairs: readRedis(text) };
     case "etcd-simple":
-      return { format: known, pairs: readEtcdSimple(text) };
+      return { format: known, ...readEtcdSimple(text) };
     default:
       return readJson(text, known);
   }
@@ -64,22 +47,15 @@ function formatOf(text: string): Format {
   if (isLikeRedis(text)) {
     throw new BadLine(
       1,
-      "It is what redis-cli writes, perhaps values without their keys: if both come by turns, add " +
-        "--format redis",
+      "This looks like output of redis-cli: if keys and values alternate, add --format redis",
     );
   }
   if (/^sep=.\r?\n/.test(text)) return "csv";
   if (isLikeEnv(text)) return "env";
+  if (hasCsvHeader(text)) return "csv";
   if (YAML.test(text)) {
-    throw new BadLine(1, "It is YAML, which is not read: make JSON of it, as by yq -o=json");
+    throw new BadLine(1, "YAML is not supported: convert it to JSON with yq -o=json");
   }
   if (isLikeCsv(text)) return "csv";
-  const [begin = ""] = text.trimStart().split("\n", 1);
-  throw new BadLine(
-    1,
-    `No format that can be told begins with ${
-      JSON.stringify(begin.trim().slice(0, 12))
-    }: name it by ` +
-      "--format; of etcdctl, add -w json to its command",
-  );
+  throw new BadLine(1, "Unknown format: specify --format, or export from etcdctl with -w json");
 }

@@ -8,10 +8,10 @@
 import { concatBytes } from "@raftkv/core/bytes";
 import { decodeText, utf16Of } from "../../parse/text_encoding.ts";
 import { LINE_BYTES_MAX, readLines } from "./lines.ts";
-import { type Format, readText } from "./formats.ts";
+import { readText } from "./formats.ts";
 import { fieldsOf, pairOf, type Writer, writerOf } from "./json_pairs.ts";
 import { BadLine } from "../../failures.ts";
-import type { Pair } from "./pair.ts";
+import type { Format, Pair, Pairs } from "./pair.ts";
 
 /** A pair, and its position in the input. */
 export interface PlacedPair {
@@ -21,7 +21,7 @@ export interface PlacedPair {
 }
 
 /** An input with its format. */
-export interface Input {
+export interface Input extends Pick<Pairs, "notes"> {
   readonly format: Format;
   readonly pairs: AsyncIterable<PlacedPair> | Iterable<PlacedPair>;
   /** The position of its end; undefined if it is not known, as for standard input. */
@@ -53,7 +53,7 @@ export async function openInput(
   const text = decodeText(await readAll(head, chunks));
   const read = readText(text, format);
   const pairs = read.pairs.map((pair, index) => ({ pair, place: index + 1 }));
-  return { format: read.format, pairs, end: pairs.length };
+  return { ...read, pairs, end: pairs.length };
 }
 
 async function* pairsIn(
@@ -112,10 +112,7 @@ async function readAll(
     if (length > TEXT_BYTES_MAX) {
       throw new BadLine(
         1,
-        `It is larger than ${
-          TEXT_BYTES_MAX / 1_048_576
-        } MiB: only objects that come one a line may be, ` +
-          "as jq -c writes them",
+        "The file is larger than 256 MiB: write one JSON object per line, as jq -c does",
       );
     }
   }

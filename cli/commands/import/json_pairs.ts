@@ -23,10 +23,17 @@ export type Fields = ReadonlyMap<string, string>;
  */
 export function fieldsOf(json: string, line: number): Fields {
   checkJson(json, line);
-  if (json.trimStart().startsWith("{")) {
-    return new Map(Array.from(jsonParts(json), ({ name, json }) => [name, json]));
+  if (!json.trimStart().startsWith("{")) {
+    throw new BadLine(line, 'The line is not an object of the form {"key": …, "value": …}');
   }
-  throw new BadLine(line, 'The line is not an object of the form {"key": …, "value": …}');
+  const fields = new Map<string, string>();
+  for (const { name, json: value } of jsonParts(json)) {
+    if (fields.has(name) && /^(?:key|value)$/i.test(name)) {
+      throw new BadLine(line, `The field "${name}" occurs twice`);
+    }
+    fields.set(name, value);
+  }
+  return fields;
 }
 
 /** The flags that Consul stores with a key, also in the form of other programs. */
@@ -62,7 +69,9 @@ export function pairOf(
       const key = bytesIn(fields.get("key"));
       // It leaves out what is empty.
       const value = bytesIn(fields.get("value") ?? '""');
-      if (key === null || value === null) throw new BadLine(line, "It is not as etcd writes it");
+      if (key === null || value === null) {
+        throw new BadLine(line, "Expected a base64 key and value of etcd");
+      }
       const isLeased = !/^"?0?"?$/.test(fields.get("lease") ?? "");
       return { key: utf8Key(key, line), value: bytesValue(value), line, isLeased };
     }
@@ -70,7 +79,9 @@ export function pairOf(
       const key = textIn(consulField(fields, "key"));
       const value = consulField(fields, "value");
       const bytes = value === "null" ? new Uint8Array() : bytesIn(value);
-      if (key === null || bytes === null) throw new BadLine(line, "It is not as Consul writes it");
+      if (key === null || bytes === null) {
+        throw new BadLine(line, "Expected a key and a base64 value of Consul");
+      }
       return { key, value: bytesValue(bytes), line };
     }
   }
@@ -85,13 +96,13 @@ function ownPair(fields: Fields, line: number): Pair {
   const key = textIn(fields.get("key"));
   const value = fields.get("value");
   const encoding = fields.get("encoding");
-  if (key === null) throw new BadLine(line, `The field "key" is not there or no text; ${NAMES}`);
-  if (value === undefined) throw new BadLine(line, `The field "value" is not there; ${NAMES}`);
+  if (key === null) throw new BadLine(line, `The field "key" is missing or not a string; ${NAMES}`);
+  if (value === undefined) throw new BadLine(line, `The field "value" is missing; ${NAMES}`);
   if (encoding !== undefined && encoding !== '"base64"') {
     throw new BadLine(line, 'The field "encoding" is not "base64"');
   }
   if (encoding !== undefined && bytesIn(value) === null) {
-    throw new BadLine(line, 'The field "value" is not base64, as "encoding" says');
+    throw new BadLine(line, 'The field "value" is not valid base64');
   }
   const isLeased = fields.has("lease") || CLAIM.test(key);
   return { key, value: new RawValue(value, encoding && "base64"), line, isLeased };

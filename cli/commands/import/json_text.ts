@@ -1,5 +1,5 @@
 /**
- * Whole texts of JSON: an array of objects, one object over many lines, an answer of etcd, or an
+ * Whole texts of JSON: an array of objects, one object over many lines, a response of etcd, or an
  * object whose names are the keys.
  *
  * @module
@@ -54,10 +54,10 @@ export function readJson(text: string, format?: JsonPairs["format"]): JsonPairs 
  * Whether the names of an object are keys; with a field of a pair, it is more likely a wrong pair.
  */
 function areNames(fields: Fields): boolean {
-  return !["key", "Key", "value"].some((name) => fields.has(name)) && !isEtcdAnswer(fields);
+  return !["key", "Key", "value"].some((name) => fields.has(name)) && !isEtcdResponse(fields);
 }
 
-function isEtcdAnswer(fields: Fields): boolean {
+function isEtcdResponse(fields: Fields): boolean {
   return fields.get("header")?.includes('"cluster_id"') === true;
 }
 
@@ -89,7 +89,7 @@ function* textsIn(text: string): Generator<Item> {
 /** Returns the objects of an array or of a response of etcd, otherwise the text itself. */
 function itemsOf(text: Item): readonly Item[] {
   if (text.json.startsWith("[")) return elementsOf(text);
-  if (!isEtcdAnswer(fieldsOf(text.json, text.line))) return [text];
+  if (!isEtcdResponse(fieldsOf(text.json, text.line))) return [text];
   // Without results, etcd leaves out the list.
   const list = [...jsonParts(text.json)].find(({ name }) => name === "kvs");
   const lines = new LineCounter(text.json);

@@ -6,6 +6,28 @@
 
 import { RawValue } from "@raftkv/client";
 
+/** The names of the text formats. */
+export const FORMATS = [
+  "raftkv",
+  "json",
+  "etcd",
+  "etcd-simple",
+  "consul",
+  "redis",
+  "csv",
+  "env",
+] as const;
+
+/** The name of a text format. */
+export type Format = typeof FORMATS[number];
+
+/** The pairs of a file. */
+export interface Pairs {
+  readonly pairs: readonly Pair[];
+  /** Notes for the user on how the file was read. */
+  readonly notes?: readonly string[];
+}
+
 /** A key and value to store. */
 export interface Pair {
   readonly key: string;

@@ -1,14 +1,14 @@
 /**
- * The output of `redis-cli --csv`: texts in quotes, with escapes of its own. Whether they are keys
- * and values by turns, only who asked for them knows.
+ * The output of `redis-cli --csv`: quoted strings with escapes of its own. The output does not
+ * show whether keys and values alternate, so it is read only with `--format`.
  *
  * @module
  */
 
 import { BadLine } from "../../failures.ts";
-import { bytesValue, type Pair } from "./pair.ts";
+import { bytesValue, LineCounter, type Pair } from "./pair.ts";
 
-const TEXT = /"((?:[^"\\\r\n]|\\.)*)"(,|\r?\n|$)/y;
+const TEXT = /"((?:[^"\\\r\n]|\\["\\abnrt]|\\x[\da-fA-F]{2})*)"(?:,|[ \t]*[\r\n]\s*|[ \t]*$)/y;
 const ESCAPED = /\\(?:x([\da-f]{2})|(.))/gi;
 const CONTROLS: Readonly<Record<string, string>> = {
   a: "\x07",
@@ -48,13 +48,15 @@ export function readRedis(text: string): readonly Pair[] {
 
 function textsIn(text: string): readonly { readonly bytes: Uint8Array; readonly line: number }[] {
   const texts = [];
-  let line = 1;
-  for (let at = 0; at < text.length;) {
+  const lines = new LineCounter(text);
+  for (let at = text.length - text.trimStart().length; at < text.length;) {
+    const line = lines.lineAt(at);
     TEXT.lastIndex = at;
-    const [all, escaped = "", end] = TEXT.exec(text) ?? [];
-    if (all === undefined) throw new BadLine(line, "It is not a row of texts in quotes");
+    const [all, escaped = ""] = TEXT.exec(text) ?? [];
+    if (all === undefined) {
+      throw new BadLine(line, "Expected quoted strings, as redis-cli --csv writes them");
+    }
     texts.push({ bytes: bytesOf(escaped), line });
-    if (end !== "," && end !== "") line += 1;
     at += all.length;
   }
   return texts;

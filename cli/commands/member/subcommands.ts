@@ -18,9 +18,9 @@ import { counted, countIn } from "../../parse/units.ts";
 /** Lists the members. */
 export async function list(invocation: Invocation): Promise<ExitCode> {
   await using client = connectFor(invocation);
-  const answer = await client.members();
+  const response = await client.members();
   const { output } = invocation;
-  await output.result({ json: answer, text: describeMembers(answer, output.style) });
+  await output.result({ json: response, text: describeMembers(response, output.style) });
   return EXIT.ok;
 }
 
@@ -52,19 +52,22 @@ export async function replace(
 
 /** Removes a member. */
 export async function remove(invocation: Invocation, id: string): Promise<ExitCode> {
-  const answer = await change(invocation, { remove: [id] });
-  const voters = count(answer);
+  const response = await change(invocation, { remove: [id] });
+  const voters = count(response);
   const text = `removed ${id}; ${voters} ${voters === "1 voter" ? "is" : "are"} left`;
-  await invocation.output.result({ json: answer, text });
+  await invocation.output.result({ json: response, text });
   return EXIT.ok;
 }
 
 /** Makes a learner a voter. */
 export async function promote(invocation: Invocation, id: string): Promise<ExitCode> {
-  const answer = invocation.flags.has("wait")
+  const response = invocation.flags.has("wait")
     ? await waitForPromotion(invocation, { id, order: orderOf(invocation, { promote: [id] }) })
     : await change(invocation, { promote: [id] });
-  await invocation.output.result({ json: answer, text: `${id} votes; ${count(answer)} in all` });
+  await invocation.output.result({
+    json: response,
+    text: `${id} votes; ${count(response)} in all`,
+  });
   return EXIT.ok;
 }
 
@@ -76,8 +79,8 @@ export async function move(invocation: Invocation): Promise<ExitCode> {
   const isThere = ({ members }: MembersAnswer) =>
     members.some((member) => member.id === id && member.url === new URL(url).origin);
   // The node itself may have announced its URL already.
-  const { answer } = await changeUnless(invocation, { order, isThere });
-  await invocation.output.result({ json: answer, text: `${id} is reached at ${url}` });
+  const { response } = await changeUnless(invocation, { order, isThere });
+  await invocation.output.result({ json: response, text: `${id} is now at ${url}` });
   return EXIT.ok;
 }
 
@@ -96,19 +99,19 @@ async function changeUnless(
   invocation: Invocation,
   { order, isThere }: {
     readonly order: MembersBody;
-    readonly isThere: (answer: MembersAnswer) => boolean;
+    readonly isThere: (response: MembersAnswer) => boolean;
   },
-): Promise<{ readonly answer: MembersAnswer; readonly isNew: boolean }> {
+): Promise<{ readonly response: MembersAnswer; readonly isNew: boolean }> {
   try {
-    return { answer: await change(invocation, order), isNew: true };
+    return { response: await change(invocation, order), isNew: true };
   } catch (error) {
     const mayBeDone = error instanceof KvError && DONE.has(error.code) &&
       invocation.flags.get("expected-index") === undefined;
     if (!mayBeDone) throw error;
     await using client = connectFor(invocation);
-    const answer = await client.members();
-    if (!isThere(answer)) throw error;
-    return { answer, isNew: false };
+    const response = await client.members();
+    if (!isThere(response)) throw error;
+    return { response, isNew: false };
   }
 }
 
@@ -132,18 +135,18 @@ async function takeIn(
     readonly url: string;
     readonly becomes: "vote" | "learn";
     /** Whether the member at the URL is as requested. */
-    readonly isThere: (member: MemberJson, answer: MembersAnswer) => boolean;
+    readonly isThere: (member: MemberJson, response: MembersAnswer) => boolean;
   },
 ): Promise<ExitCode> {
   const { output, flags } = invocation;
-  const { answer, isNew } = await changeUnless(invocation, {
+  const { response, isNew } = await changeUnless(invocation, {
     order,
-    isThere: (answer) => {
-      const found = memberAt(url, answer);
-      return found !== undefined && isThere(found, answer);
+    isThere: (response) => {
+      const found = memberAt(url, response);
+      return found !== undefined && isThere(found, response);
     },
   });
-  const found = memberAt(url, answer);
+  const found = memberAt(url, response);
   if (found === undefined) {
     throw new Error(`Cannot find the new member at ${url}: It has left again`);
   }
@@ -158,7 +161,7 @@ async function takeIn(
   const state = found.role === "voter" ? " and a voter" : until;
   const start = `start it with: raftkv serve --join ${any} --listen ${new URL(url).host}`;
   await output.result({
-    json: { id, ...answer },
+    json: { id, ...response },
     text:
       (isNew ? `added ${id} at ${url}${until}` : `${id} at ${url} is already a member${state}`) +
       (isNew || incarnation === undefined ? `\n${start}` : ""),
@@ -195,8 +198,8 @@ const COLUMNS: readonly Column[] = [
 ];
 
 /** Returns the members as a heading and a table. */
-function describeMembers(answer: MembersAnswer, style: Style): string {
-  const { clusterId, leaderId, index, joint, members } = answer;
+function describeMembers(response: MembersAnswer, style: Style): string {
+  const { clusterId, leaderId, index, joint, members } = response;
   const leader = leaderId === null ? style.red("no leader") : `leader ${style.bold(leaderId)}`;
   const state = joint ? `, ${style.yellow("a change is in progress")}` : "";
   const [titles = "", ...rows] = tableLines(

@@ -31,11 +31,11 @@ export async function waitForPromotion(
     shown = line;
   };
   for (;;) {
-    const answer = order === null ? await client.members() : await promoted(client, order);
-    const role = answer.members.find((member) => member.id === id)?.role;
+    const response = order === null ? await client.members() : await promoted(client, order);
+    const role = response.members.find((member) => member.id === id)?.role;
     if (role === "voter") {
       await show("");
-      return answer;
+      return response;
     }
     if (role === undefined) {
       throw new CommandFailure(`${id} is no longer a member`, {

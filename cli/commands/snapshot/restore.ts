@@ -62,7 +62,7 @@ export async function restore(invocation: Invocation, path: string): Promise<Exi
       `restored ${
         counted(machine.size, "key")
       } at revision ${machine.revision} into ${directory}\n` +
-      `as node ${id} of the new cluster ${clusterId} (${ids}); its log goes on at ${index + 1}`,
+      `as node ${id} of the new cluster ${clusterId} (${ids}); its log continues at ${index + 1}`,
   });
   return EXIT.ok;
 }
@@ -92,7 +92,7 @@ function settingsOf({ flags }: Invocation) {
     throw new UsageError(`Cannot read --cluster: ${expected}`);
   }
   if (!members.some((member) => member.id === id)) {
-    throw new UsageError(`Cannot use --cluster: The list lacks this node: "${id}"`);
+    throw new UsageError(`Cannot use --cluster: The list does not include this node: "${id}"`);
   }
   return { directory, id, members, token: flags.get("cluster-name") ?? flags.get("token") ?? "" };
 }

@@ -35,7 +35,7 @@ export async function save(invocation: Invocation, path: string): Promise<ExitCo
     json: { file: path, ...jsonOfBackup(summary) },
     text: `saved revision ${revision} (entry ${last.index} of term ${last.term}, ` +
       `${sizeBytes} bytes) to ${path}\n` +
-      `of cluster ${clusterId}, as ${nodeId} has it\nSHA-256 ${summary.digest}`,
+      `of cluster ${clusterId}, from node ${nodeId}\nSHA-256 ${summary.digest}`,
   });
   return EXIT.ok;
 }

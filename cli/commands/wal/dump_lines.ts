@@ -35,7 +35,7 @@ export function describeItem(item: DumpItem): string {
 export function describeSnapshot(report: SnapshotReport): string {
   const { name, sizeBytes, condition, meta, isDecoded } = report;
   const reason = condition === "sound" && isDecoded === false
-    ? "Only its digest is checked: It is of another state machine"
+    ? "Only its digest is checked: It belongs to another state machine"
     : report.reason;
   const content = meta === null
     ? ""

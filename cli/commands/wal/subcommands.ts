@@ -87,7 +87,7 @@ function describe(report: DirectoryReport): string {
     describeOwner(report),
     ...snapshots.map(describeSnapshot),
     ...segments.map(describeSegment),
-    ...otherNames.map((name) => `${name}  not looked at`),
+    ...otherNames.map((name) => `${name}  not checked`),
     ...describeOutlook(outlook),
     isNewer ? "written by a later release" : isDamaged ? "DAMAGED" : "sound",
   ].join("\n");
