@@ -4,7 +4,6 @@
  * @module
  */
 
-import { fstatSync } from "node:fs";
 import { spawnerOf } from "./commands/cluster/child.ts";
 import { EXIT } from "./exit_code.ts";
 import { CommandFailure, reasonOf } from "./failures.ts";
@@ -48,7 +47,8 @@ function isJournal(): boolean {
   const journal = variable("JOURNAL_STREAM");
   if (journal === undefined) return false;
   try {
-    const { dev, ino } = fstatSync(1);
+    // An import would slow down the start of every command.
+    const { dev, ino } = globalThis.process.getBuiltinModule("node:fs").fstatSync(1);
     return journal === `${dev}:${ino}`;
   } catch {
     // There is no standard output.

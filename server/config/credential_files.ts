@@ -4,9 +4,11 @@
  * @module
  */
 
-import { createPrivateKey, X509Certificate } from "node:crypto";
-import { readFileSync } from "node:fs";
 import { ConfigError } from "./config_sources.ts";
+
+// Loaded on first use: most commands read no credentials, and start faster without these modules.
+const nodeCrypto = () => globalThis.process.getBuiltinModule("node:crypto");
+const nodeFs = () => globalThis.process.getBuiltinModule("node:fs");
 
 /** A file that a setting names. */
 export interface NamedFile {
@@ -69,6 +71,7 @@ export function readToken(file: NamedFile): string {
  * @throws {ConfigError} if one is malformed, or they do not belong together
  */
 export function readCertificates(files: TlsFiles): Certificates {
+  const { createPrivateKey, X509Certificate } = nodeCrypto();
   const cert = readChain(files.cert);
   const key = blocksIn(readText(files.key, "key"), PRIVATE_KEY)[0] ?? "";
   const parsed = parse(
@@ -88,6 +91,7 @@ export function readCertificates(files: TlsFiles): Certificates {
  * @throws {ConfigError} if one is malformed
  */
 export function readChain(file: NamedFile): string {
+  const { X509Certificate } = nodeCrypto();
   const text = readText(file, "certificate");
   const blocks = blocksIn(text, CERTIFICATE);
   const expected = "certificates in PEM";
@@ -108,7 +112,7 @@ function blocksIn(text: string, kind: RegExp): readonly string[] {
 
 function readText({ path, source }: NamedFile, what: string): string {
   try {
-    const bytes = readFileSync(path);
+    const bytes = nodeFs().readFileSync(path);
     // Windows PowerShell writes UTF-16, with a byte order mark.
     const encoding = bytes[0] === 0xff ? "utf-16le" : bytes[0] === 0xfe ? "utf-16be" : "utf-8";
     return new TextDecoder(encoding).decode(bytes);

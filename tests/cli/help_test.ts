@@ -39,7 +39,7 @@ Deno.test("the help of a subcommand lists only its own flags", async () => {
 });
 
 Deno.test("the command reference is up to date", async () => {
-  const remedy = "Run: deno run -A tools/docs_site/cli_page.ts";
+  const remedy = "Run: deno task build reference";
   assertEquals(await Deno.readTextFile(CLI_PAGE), await cliPage(), remedy);
 });
 

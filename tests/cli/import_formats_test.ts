@@ -295,6 +295,6 @@ Deno.test("a title above a CSV header is skipped with a note", async () => {
 Deno.test("blank lines in a Redis export and CRLF in etcd's lines are not data", async () => {
   assertEquals(await read('\n"a","1"\r\n\r\n"b",""\n\n', "redis"), ["redis", 'a="1"', 'b=""']);
   assertEquals(await read("\n", "redis"), ["redis"]);
-  assertEquals(await read("a\r\n1\r\n", "etcd-simple"), ["etcd-simple", 'a="1"']);
+  assertEquals(await read("a\r\n1\n\n", "etcd-simple"), ["etcd-simple", 'a="1"']);
   assertEquals(await read("a\n1\r\n", "etcd-simple"), ["etcd-simple", 'a="1\\r"']);
 });

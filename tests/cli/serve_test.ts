@@ -273,5 +273,5 @@ Deno.test("a configuration is read by its byte-order mark, and a wrong one refus
   const units = Uint16Array.from(text, (each) => each.charCodeAt(0));
   assertMatch(await refusalOf(new Uint8Array(units.buffer)), /Unknown setting: "zoë"/);
   assertMatch(await refusalOf(latin.slice(1)), /Line 2: Byte 5 \(0xEB\) is not UTF-8/);
-  assertMatch(await refusalOf(new TextEncoder().encode('{"id":\n 1,}')), /Line 2: It is not JSON/);
+  assertMatch(await refusalOf(new TextEncoder().encode('{"id":\n 1,}')), /Line 2: Invalid JSON/);
 });

@@ -108,7 +108,8 @@ Deno.test("lock runs a program while the lock is held, and hands on its exit cod
       env,
       runProgram: async (program, { env: variables }) => {
         seen.push(program);
-        const { RAFTKV_TOKEN: token, RAFTKV_KEY: key = "" } = variables;
+        const { RAFTKV_FENCING_TOKEN: token, RAFTKV_KEY: key = "" } = variables;
+        assertEquals(variables["RAFTKV_TOKEN"], token);
         assertEquals(`${(await kv.get(key))?.createRevision}`, token);
         assertEquals((await command("lock nightly --wait 50ms -- never")).code, 1);
         return 7;

@@ -73,8 +73,7 @@ Deno.test("what a proxy keeps from other machines is told with its name and the 
     const line = ["raftkv", ...verb.split(" "), "--node", "http://n1.test:8001", "--timeout", "1s"];
     await using program = task(line, { env: proxy.env });
     assertEquals((await program.ended).code, 1);
-    const hint =
-      `asked through the proxy ${proxy.host} of HTTP_PROXY; NO_PROXY=n1.test goes past it`;
+    const hint = `sent through the proxy ${proxy.host} of HTTP_PROXY; NO_PROXY=n1.test bypasses it`;
     assertStringIncludes(program.stdout + program.stderr, hint);
   }
 });

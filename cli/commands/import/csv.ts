@@ -52,7 +52,9 @@ export function readCsv(text: string): Pairs {
   if (error !== undefined) throw error;
   const start = rows.findIndex(isHeader);
   return {
-    notes: rows.slice(0, Math.max(0, start)).map(skipTitle),
+    notes: start < 0
+      ? ["no header such as key,value: every row is read as data"]
+      : rows.slice(0, start).map(skipTitle),
     pairs: pairsOf(rows.slice(start + 1), rows[start]),
   };
 }

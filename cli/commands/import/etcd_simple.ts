@@ -14,12 +14,13 @@ import { type Pair, type Pairs, textValue } from "./pair.ts";
  * @throws {BadLine} if the keys are not in order, as they are when each value is one line
  */
 export function readEtcdSimple(text: string): Pairs {
-  // A carriage return belongs to a value, unless all lines end with one.
-  const lines = text.split(/(?<!\r)\n/.test(text) ? "\n" : "\r\n");
+  // A carriage return belongs to a value, unless the first key ends with one, too.
+  const lines = text.split(/^[^\n]*\r\n/.test(text) ? /\r?\n/ : "\n");
   if (lines.at(-1) === "") lines.pop();
   const pairs: Pair[] = [];
   let before = new Uint8Array();
-  for (let place = 0; place < lines.length; place += 2) {
+  const last = lines.findLastIndex((line) => line.trim() !== "");
+  for (let place = 0; place <= last; place += 2) {
     const [key = "", value] = lines.slice(place, place + 2);
     const bytes = new TextEncoder().encode(key);
     if (value === undefined || !isBefore(before, bytes)) {

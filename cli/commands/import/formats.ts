@@ -57,5 +57,7 @@ function formatOf(text: string): Format {
     throw new BadLine(1, "YAML is not supported: convert it to JSON with yq -o=json");
   }
   if (isLikeCsv(text)) return "csv";
-  throw new BadLine(1, "Unknown format: specify --format, or export from etcdctl with -w json");
+  const [start] = text.trimStart().slice(0, 12).split(/[\r\n]/);
+  const advice = "specify --format, or export from etcdctl with -w json";
+  throw new BadLine(1, `No known format starts with ${JSON.stringify(start)}: ${advice}`);
 }

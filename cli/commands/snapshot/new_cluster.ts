@@ -15,7 +15,7 @@ import {
 /**
  * The distance between the last index of the state and the first index of the new log. The old
  * cluster may have continued after the state was saved. Session ids are log indexes: without the
- * distance, the new cluster would give the same ids to other clients, and response the late retry of
+ * distance, the new cluster would give the same ids to other clients, and answer the late retry of
  * an old client with the result of a new one.
  */
 const INDEX_LEAP = RESTORED_INDEX_MIN;

@@ -174,7 +174,7 @@ Deno.test("an interrupted import says how to continue", async () => {
   );
   assertMatch(
     await here.raftkv(["import", there.url, "--skip=500"], WITH_TOKEN),
-    /^0 stored 400 keys.*no times of expiry/s,
+    /^0 stored 400 keys.*not report expiry times/s,
   );
   assertEquals(await here.kv.count({ prefix: [] }), 900);
 });
@@ -200,7 +200,7 @@ Deno.test("a source that cannot be read is named with the reason, and nothing is
   assertMatch(await importOf(here.file, "--format=deno-kv"), /^5 .*not a Deno KV database/);
   assertMatch(await here.raftkv(["import", there.url]), /^2 .*Set DENO_KV_ACCESS_TOKEN/);
   assertMatch(await importOf(`${there.url}/other`), /^1 .*401: Wrong token \(check DENO_KV/);
-  assertMatch(await importOf(`${there.url}/page`), /^1 .*not of KV Connect/);
+  assertMatch(await importOf(`${there.url}/page`), /^1 .*KV Connect protocol/);
   assertEquals(await contentOf(here.kv), []);
 });
 

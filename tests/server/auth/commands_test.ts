@@ -187,7 +187,7 @@ Deno.test("the command line takes an authority and a client certificate, and say
   shell.env.RAFTKV_ENDPOINTS = new URL(url).host;
   await shell.fails("put a 1", /use https/);
   shell.env.RAFTKV_CACERT = site.path("ca.crt");
-  await shell.fails("put a 1", /give --client-cert and --client-key/);
+  await shell.fails("put a 1", /use --client-cert and --client-key/);
   await shell.ok(
     `put a 1 --client-cert ${site.path("client.crt")} --client-key ${site.path("client.key")}`,
   );
