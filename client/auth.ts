@@ -13,17 +13,8 @@ import type {
   RoleJson,
   TokenJson,
 } from "@raftkv/core/api";
-import type { OperationFields, OperationName } from "./http/operation.ts";
+import { type Call, callOf } from "./http/operation.ts";
 import type { Requester } from "./http/requester.ts";
-import {
-  isAuthAnswer,
-  isChanged,
-  isLastChange,
-  isNewToken,
-  isRoles,
-  isTokens,
-  type Shape,
-} from "./http/response_schemas.ts";
 import type { RequestOptions } from "./request_options.ts";
 
 /** Options of {@linkcode Auth.createToken}. */
@@ -58,27 +49,19 @@ export interface Auth {
 
 /** Creates these methods. */
 export function authCalls(requester: Requester): Auth {
-  const call = <T>(op: OperationName, shape: Shape<T>, fields: OperationFields = {}) =>
-    ({ op, fields, shape, prefer: "leader" }) as const;
-  const change = async (
-    op: OperationName,
-    fields: OperationFields,
-    options: RequestOptions = {},
-  ) => {
-    await requester.admin(call(op, isChanged, fields), options);
+  const change = async (call: Call<unknown>, options: RequestOptions = {}) => {
+    await requester.admin(call, options);
   };
   return {
-    status: (options = {}) => requester.read(call("auth", isAuthAnswer), options),
-    configure: (settings, options) => change("configureAuth", settings, options),
-    roles: async (options = {}) => (await requester.read(call("roles", isRoles), options)).roles,
-    putRole: (name, role, options) => change("putRole", { ...role, name }, options),
-    deleteRole: (name, options) => change("deleteRole", { name }, options),
-    tokens: async (options = {}) =>
-      (await requester.read(call("tokens", isTokens), options)).tokens,
+    status: (options = {}) => requester.read(callOf("auth", {}), options),
+    configure: (settings, options) => change(callOf("configureAuth", settings), options),
+    roles: async (options = {}) => (await requester.read(callOf("roles", {}), options)).roles,
+    putRole: (name, role, options) => change(callOf("putRole", { ...role, name }), options),
+    deleteRole: (name, options) => change(callOf("deleteRole", { name }), options),
+    tokens: async (options = {}) => (await requester.read(callOf("tokens", {}), options)).tokens,
     createToken: (name, { roles, ttl, ...options }) =>
-      requester.admin(call("createToken", isNewToken, { name, roles, ttl }), options),
-    revokeToken: (name, options) => change("revokeToken", { name }, options),
-    lastChange: (key, options = {}) =>
-      requester.read(call("lastChange", isLastChange, { key }), options),
+      requester.admin(callOf("createToken", { name, roles, ttl }), options),
+    revokeToken: (name, options) => change(callOf("revokeToken", { name }), options),
+    lastChange: (key, options = {}) => requester.read(callOf("lastChange", { key }), options),
   };
 }

@@ -15,6 +15,7 @@ import type {
   MembersAnswer,
   MembersBody,
   PutAnswer,
+  ResponseOf,
 } from "@raftkv/core/api";
 import type { Claim, ClaimOptions } from "./lease/mutex.ts";
 import type { Collection } from "./collection/collection.ts";
@@ -57,32 +58,13 @@ export interface Elected<T = Json> {
 }
 
 /** The remaining time of a lease, and its keys. */
-export interface LeaseTime {
-  /** The lease's id. */
-  readonly lease: string;
-  /** Seconds until it expires. */
-  readonly ttl: number;
-  /** Seconds that it lives after each renewal. */
-  readonly grantedTtl: number;
-  /** The keys that are attached to it. */
-  readonly keys: readonly string[];
-}
+export interface LeaseTime extends Omit<ResponseOf<"leaseTimeToLive">, "revision"> {}
 
 /** The result of {@linkcode Kv.deleteRange}. */
-export interface Deleted {
-  /** The number of deleted keys. */
-  readonly deleted: number;
-  /** The store's revision after it. */
-  readonly revision: number;
-}
+export interface Deleted extends Omit<ResponseOf<"deleteRange">, "prevKvs"> {}
 
 /** The result of {@linkcode Kv.compact}. */
-export interface Compacted {
-  /** The first revision that can still be read. */
-  readonly compactRevision: number;
-  /** The store's revision. */
-  readonly revision: number;
-}
+export interface Compacted extends ResponseOf<"compact"> {}
 
 /**
  * A key-value store: a cluster, or a node in the same process.

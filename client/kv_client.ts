@@ -4,34 +4,29 @@
  * @module
  */
 
-import type { DeleteAnswer, Json, PutAnswer } from "@raftkv/core/api";
-import {
-  isCompactAnswer,
-  isCountAnswer,
-  isDeleteAnswer,
-  isDeleteRangeAnswer,
-  isGetAnswer,
-  isIncrementAnswer,
-  isListAnswer,
-  isPutAnswer,
-  isTxnAnswer,
-  type Shape,
-} from "./http/response_schemas.ts";
+import type {
+  DeleteAnswer,
+  Json,
+  OperationName,
+  PutAnswer,
+  RequestOf,
+  ResponseOf,
+} from "@raftkv/core/api";
+import { hasShape } from "./http/response_checks.ts";
 import { httpSender } from "./http/attempt.ts";
 import { type Claim, claim, type ClaimOptions, type ClaimStore, firstOf } from "./lease/mutex.ts";
-import { clusterCalls } from "./http/cluster_calls.ts";
+import { type Client, type PlainMethods, plainMethods } from "./client.ts";
 import { Collection } from "./collection/collection.ts";
 import { Discovery } from "./http/discovery.ts";
 import { checkKey, KvError, orNull } from "./kv_error.ts";
 import type { Compacted, Deleted, Elected, Found, Kv, LeaseTime, ListPage } from "./kv.ts";
-import { messageText, rawOf, RawValue } from "./http/raw_json.ts";
+import { rawOf } from "./http/raw_json.ts";
 import { EndpointPicker } from "./http/endpoint_picker.ts";
 import type { Lease } from "./lease/lease.ts";
 import { Leases } from "./lease/leases.ts";
-import type { OperationFields, OperationName } from "./http/operation.ts";
+import { callOf } from "./http/operation.ts";
 import {
   conditionFields,
-  conditionsOf,
   type ConnectOptions,
   type ElectOptions,
   type LeaseOptions,
@@ -59,7 +54,6 @@ import {
   type IncrementResult,
   incrementResultOf,
   lifetimeFields,
-  put as putOperation,
   type PutResult,
   type StoredEntry,
 } from "./txn/txn_operation.ts";
@@ -75,13 +69,7 @@ const LOCKS = "raftkv/locks/";
 const ELECTIONS = "raftkv/elections/";
 
 /** Implements {@linkcode Kv} over HTTP and WebSockets. */
-class KvClient implements Kv {
-  declare readonly status: Kv["status"];
-  declare readonly leader: Kv["leader"];
-  declare readonly members: Kv["members"];
-  declare readonly changeMembers: Kv["changeMembers"];
-  declare readonly moveLeader: Kv["moveLeader"];
-  declare readonly health: Kv["health"];
+class KvClient implements Omit<Kv, keyof PlainMethods> {
   readonly auth: Auth;
   readonly #closing = new AbortController();
   readonly #endpoints: EndpointPicker;
@@ -96,7 +84,13 @@ class KvClient implements Kv {
   readonly #timeoutMs: number;
   readonly #random: () => number;
 
-  constructor(options: ConnectOptions) {
+  /** Creates a client with all its methods. */
+  static create(options: ConnectOptions): Client {
+    const client = new KvClient(options);
+    return Object.assign(client, plainMethods(client.#requester));
+  }
+
+  private constructor(options: ConnectOptions) {
     const random = options.random ?? Math.random;
     const timers = options.timers ?? systemTimers;
     const { fetch, webSocket: open, close } = transportOf(options);
@@ -127,7 +121,6 @@ class KvClient implements Kv {
       discovery: this.#discovery,
       timeoutMs: this.#timeoutMs,
     });
-    Object.assign(this, clusterCalls(this.#requester));
     this.auth = authCalls(this.#requester);
     this.#leases = new Leases({ requester: this.#requester, timers, closed });
   }
@@ -140,11 +133,7 @@ class KvClient implements Kv {
     checkKey(key);
     const seen: object = options.ifUnchanged ?? {};
     const fields = valueFields(value, isEntry(seen) ? rawOf(seen) : undefined);
-    if ("encoding" in fields) {
-      const bytes = new RawValue(messageText(fields.value), "base64");
-      return await this.#putBytes(key, bytes, options);
-    }
-    return await this.#write("put", isPutAnswer, {
+    return await this.#write("put", {
       key,
       ...fields,
       ...lifetimeFields(options),
@@ -157,15 +146,15 @@ class KvClient implements Kv {
     options: ReadOptions = {},
   ): Promise<Found<T> | null> {
     checkKey(key);
-    const fields = { key, ...readFields(options) };
-    const found = await orNull("key_not_found", this.#read("get", isGetAnswer, fields, options));
+    const call = callOf("get", { key, ...readFields(options) });
+    const found = await orNull("key_not_found", this.#requester.read(call, options));
     return found as Found<T> | null;
   }
 
   async delete(key: string, options: RemoveOptions = {}): Promise<DeleteAnswer> {
     checkKey(key);
     const fields = { key, ...conditionFields(options) };
-    return await this.#write("delete", isDeleteAnswer, fields, options);
+    return await this.#write("delete", fields, options);
   }
 
   async deleteRange(
@@ -173,7 +162,7 @@ class KvClient implements Kv {
     options: RequestOptions = {},
   ): Promise<Deleted> {
     const fields = { ...selectionFields(selection) };
-    return await this.#write("deleteRange", isDeleteRangeAnswer, fields, options);
+    return await this.#write("deleteRange", fields, options);
   }
 
   async increment(
@@ -181,9 +170,7 @@ class KvClient implements Kv {
     options: IncrementBounds & RequestOptions = {},
   ): Promise<IncrementResult> {
     const fields = { key, ...incrementFields(options) };
-    return incrementResultOf(
-      await this.#write("increment", isIncrementAnswer, fields, options),
-    );
+    return incrementResultOf(await this.#write("increment", fields, options));
   }
 
   async update<T>(
@@ -215,20 +202,20 @@ class KvClient implements Kv {
   async listPage(options: ListPageOptions = {}): Promise<ListPage> {
     const { pageSize, limit = pageSize, cursor, reverse } = options;
     const order = reverse === true ? "desc" : undefined;
-    return await this.#read("range", isListAnswer, {
-      ...selectionFields(options),
-      ...readFields(options),
-      ...{ limit, cursor, order },
-    }, options) as ListPage;
+    const fields = { ...selectionFields(options), ...readFields(options), limit, cursor };
+    const call = callOf("range", { ...fields, order });
+    const check = (body: unknown): body is ListPage => hasShape(body, "Page");
+    return await this.#requester.read({ ...call, check }, options);
   }
 
   async count(options: Selection & ReadOptions = {}): Promise<number> {
     const fields = { ...selectionFields(options), ...readFields(options), countOnly: true };
-    return (await this.#read("range", isCountAnswer, fields, options)).count;
+    const check = (body: unknown) => hasShape(body, "Count");
+    return (await this.#requester.read({ ...callOf("range", fields), check }, options)).count;
   }
 
   txn(): Txn {
-    return new Txn((fields, options) => this.#write("txn", isTxnAnswer, { ...fields }, options), {
+    return new Txn((fields, options) => this.#write("txn", { ...fields }, options), {
       compares: [],
       then: [],
       else: [],
@@ -294,7 +281,7 @@ class KvClient implements Kv {
     revision: number,
     options: RequestOptions = {},
   ): Promise<Compacted> {
-    return await this.#write("compact", isCompactAnswer, { revision }, options);
+    return await this.#write("compact", { revision }, options);
   }
 
   async close(): Promise<void> {
@@ -308,34 +295,12 @@ class KvClient implements Kv {
     return this.close();
   }
 
-  /** Puts bytes by a transaction, because the route of `put` has no field for their encoding. */
-  async #putBytes(key: string, bytes: RawValue, options: PutOptions): Promise<PutAnswer> {
-    const result = await this.txn()
-      .if(...conditionsOf(key, options))
-      .then(putOperation(key, bytes, options))
-      .commit(options);
-    if (!result.succeeded) throw preconditionFailed(key);
-    const [written] = result.results;
-    return { key, ...written, revision: result.revision };
-  }
-
-  #write<T>(
-    op: OperationName,
-    shape: Shape<T>,
-    fields: OperationFields,
+  #write<Name extends OperationName>(
+    op: Name,
+    fields: RequestOf<Name>,
     options: RequestOptions,
-  ): Promise<T> {
-    return this.#requester.write({ op, fields, shape, prefer: "leader" }, options);
-  }
-
-  #read<T>(
-    op: OperationName,
-    shape: Shape<T>,
-    fields: OperationFields,
-    options: ReadOptions,
-  ): Promise<T> {
-    const prefer = options.consistency === "stale" ? "any" : "leader";
-    return this.#requester.read({ op, fields, shape, prefer }, options);
+  ): Promise<ResponseOf<Name>> {
+    return this.#requester.write(callOf(op, fields), options);
   }
 
   #stateOf(selection: Selection, options: ReadOptions): Promise<ListedState> {
@@ -368,8 +333,8 @@ class KvClient implements Kv {
  * @throws {TypeError} if an endpoint is not an http or https URL, or none is given
  * @throws {RangeError} if `timeoutMs` is `NaN`
  */
-export function connect(options: ConnectOptions): Kv {
-  return new KvClient(options);
+export function connect(options: ConnectOptions): Client {
+  return KvClient.create(options);
 }
 
 /** Whether a state of a key is an entry with a value, not the result of a write. */
@@ -384,12 +349,4 @@ function requestOf({ signal }: WatchOptions): RequestOptions {
 /** Returns the prefix of a queue. It is encoded, so that no queue contains the keys of another. */
 function queueOf(kind: string, name: string): string {
   return `${kind}${encodeURIComponent(name)}/`;
-}
-
-function preconditionFailed(key: string): KvError {
-  return new KvError(`Cannot write "${key}": It has changed`, {
-    code: "precondition_failed",
-    retryable: false,
-    outcome: "not_applied",
-  });
 }

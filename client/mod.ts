@@ -14,6 +14,7 @@
  */
 
 export type { Claim, ClaimOptions } from "./lease/mutex.ts";
+export type { Client, OptionsOf } from "./client.ts";
 export type { Collection, EntryStore } from "./collection/collection.ts";
 export * from "./txn/compare.ts";
 export * from "./kv.ts";
@@ -58,16 +59,25 @@ export type {
 export type { Fetch } from "./http/attempt.ts";
 export type { RequestOptions } from "./request_options.ts";
 export type { OpenSocket, SocketLike } from "./socket/socket.ts";
+export type { Auth, TokenOptions } from "./auth.ts";
 export type { Timers } from "./http/timers.ts";
 export type {
   AnswerHeader,
+  AuthAnswer,
+  AuthorJson,
+  AuthSettings,
+  ChangeJson,
+  ChangesAnswer,
   ClusterStatusAnswer,
   DeleteAnswer,
+  DiffAnswer,
   FailureCode,
+  FolderAnswer,
   GetAnswer,
   HealthAnswer,
   Json,
   KeyValueJson,
+  LastChangeAnswer,
   LeaderAnswer,
   ListAnswer,
   MemberJson,
@@ -76,20 +86,17 @@ export type {
   MemberUrlJson,
   MemoryJson,
   NewMemberJson,
+  NewTokenAnswer,
+  NodeAnswer,
   NodeStatusJson,
   Outcome,
   PutAnswer,
-  Role,
-} from "@raftkv/core/api";
-export type { Auth, TokenOptions } from "./auth.ts";
-export type {
-  AuthAnswer,
-  AuthorJson,
-  AuthSettings,
-  LastChangeAnswer,
-  NewTokenAnswer,
   Right,
+  Role,
   RoleBody,
   RoleJson,
+  SamplesAnswer,
+  SearchAnswer,
+  TakenSnapshotAnswer,
   TokenJson,
 } from "@raftkv/core/api";

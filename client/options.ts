@@ -7,9 +7,9 @@
 import type { Json } from "@raftkv/core/api";
 import type { Fetch } from "./http/attempt.ts";
 import type { ClaimOptions } from "./lease/mutex.ts";
-import { type Compare, revisionOf, type Seen, when } from "./txn/compare.ts";
 import type { OperationFields } from "./http/operation.ts";
 import type { RequestOptions } from "./request_options.ts";
+import { revisionOf, type Seen } from "./txn/compare.ts";
 import type { Selection } from "./txn/selection.ts";
 import type { OpenSocket } from "./socket/socket.ts";
 import type { Timers } from "./http/timers.ts";
@@ -88,7 +88,7 @@ export interface WriteCondition {
   /**
    * Writes only if the key has not changed since this entry or result of `get`, `list`, a watch or
    * a write; null if the key must not exist. If the new value was made from the entry, unchanged
-   * context keep their form: bytes stay bytes, and long numbers keep all their digits.
+   * parts keep their form: bytes stay bytes, and long numbers keep all their digits.
    */
   readonly ifUnchanged?: Seen | null;
   /**
@@ -147,14 +147,8 @@ export interface LeaseOptions extends RequestOptions {
 export function conditionFields(condition: WriteCondition): OperationFields {
   const revision = requiredRevision(condition);
   if (revision === undefined) return {};
-  return revision === null ? { ifNoneMatch: "*" } : { ifMatch: revision };
-}
-
-/** Returns the same condition for a transaction. */
-export function conditionsOf(key: string, condition: WriteCondition): Compare[] {
-  const revision = requiredRevision(condition);
-  if (revision === undefined) return [];
-  return [when(key).isUnchanged(revision === null ? null : { modRevision: revision })];
+  // As in a transaction, a missing key has revision 0.
+  return revision === null || revision === 0 ? { ifNoneMatch: "*" } : { ifMatch: revision };
 }
 
 /**

@@ -4,8 +4,9 @@
  * @module
  */
 
-import { isFailureBody, parseJson } from "./response_schemas.ts";
-import { type HttpRequest, httpRequestOf, type Operation } from "./operation.ts";
+import { type OperationName, specOf } from "@raftkv/core/api";
+import { isFailureBody, parseJson } from "./response_checks.ts";
+import { httpRequestOf, isTimed, type Operation } from "./operation.ts";
 import { classifyNetworkError } from "./network_failure.ts";
 import { type RequestScope, TIMED_OUT } from "./request_scope.ts";
 import type { AttemptFailure } from "./retry.ts";
@@ -43,8 +44,6 @@ export type AttemptResult =
 const SERVER_SHARE = 0.9;
 /** The longest timeout that the server accepts. */
 const SERVER_MS_MAX = 60_000;
-/** The media types of the responses of KV Connect. */
-const BINARY_TYPE = /^application\/(?:x-protobuf|octet-stream)/;
 
 /** An operation to send, and the time limit of its response. */
 export interface Attempt {
@@ -62,11 +61,12 @@ export type SendRequest = (endpoint: string, attempt: Attempt) => Promise<Attemp
 /** Sends operations over HTTP. */
 export function httpSender(fetch: Fetch): SendRequest {
   return async (endpoint, { operation, scope, limitMs }) => {
-    const request = httpRequestOf(operation);
-    const url = endpoint + request.path + queryOf(request, limitMs);
+    const { op, fields } = operation;
+    const timeout = isTimed(op) ? `${serverMs(limitMs)}ms` : undefined;
+    const { target, ...init } = httpRequestOf({ ...operation, fields: { ...fields, timeout } });
     try {
       const result = await scope.limit(limitMs, async (signal) => {
-        return await resultOf(await fetch(url, { ...initOf(request), signal }), request);
+        return await resultOf(await fetch(endpoint + target, { ...init, signal }), op);
       });
       if (result === TIMED_OUT) {
         const message = `No response within ${Math.round(limitMs)} ms`;
@@ -80,28 +80,34 @@ export function httpSender(fetch: Fetch): SendRequest {
   };
 }
 
-async function resultOf(
-  response: Response,
-  { accept = [], reply }: HttpRequest,
-): Promise<AttemptResult> {
+/** Reads the response to an operation. */
+export async function resultOf(response: Response, op: OperationName): Promise<AttemptResult> {
+  const { media = {}, statuses = {} } = specOf(op);
   const { headers, ok, status } = response;
   const from = {
     nodeId: headers.get("RaftKV-Node"),
     leaderId: headers.get("RaftKV-Leader"),
     clusterId: headers.get("RaftKV-Cluster"),
   };
-  if (ok && reply !== undefined && BINARY_TYPE.test(headers.get("content-type") ?? "")) {
-    const body = reply === "stream" ? response.body : new Uint8Array(await response.arrayBuffer());
-    return { kind: "success", body, status, from };
+  const type = Object.keys(media).find((each) => headers.get("content-type")?.startsWith(each));
+  if (ok && type !== undefined) {
+    return { kind: "success", body: await contentOf(response, type), status, from };
   }
   const body = parseJson(await response.text());
-  if (body !== undefined && (ok || accept.includes(status))) {
+  if (body !== undefined && (ok || status in statuses)) {
     return { kind: "success", body, status, from };
   }
   const failure: AttemptFailure = isFailureBody(body)
     ? { ...body.error, kind: "answered" }
     : unrecognized(status);
   return { kind: "failure", failure, from };
+}
+
+/** Reads text and single messages whole. Any other content may be large or endless. */
+async function contentOf(response: Response, type: string): Promise<unknown> {
+  if (type === "text/plain") return await response.text();
+  if (type === "application/x-protobuf") return new Uint8Array(await response.arrayBuffer());
+  return response.body;
 }
 
 /** Returns the failure of a response that is not of this API. */
@@ -118,21 +124,4 @@ function noResponse(failure: AttemptFailure): AttemptResult {
 /** Returns the server's part of an attempt's time, in milliseconds. */
 export function serverMs(limitMs: number): number {
   return Math.max(1, Math.min(SERVER_MS_MAX, Math.floor(limitMs * SERVER_SHARE)));
-}
-
-function queryOf(request: HttpRequest, limitMs: number): string {
-  const query = new URLSearchParams(request.query ?? {});
-  if (request.timed === true) query.set("timeout", `${serverMs(limitMs)}ms`);
-  return query.size === 0 ? "" : `?${query}`;
-}
-
-function initOf(request: HttpRequest): RequestInit {
-  const headers: Record<string, string> = { accept: "application/json", ...request.headers };
-  const type = request.reply === undefined ? "application/json" : "application/x-protobuf";
-  if (request.body !== undefined) headers["content-type"] = type;
-  return {
-    method: request.method,
-    headers,
-    ...request.body === undefined ? {} : { body: request.body as BodyInit },
-  };
 }

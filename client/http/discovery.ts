@@ -5,10 +5,10 @@
  * @module
  */
 
-import { isClusterStatus } from "./response_schemas.ts";
+import { hasShape } from "./response_checks.ts";
 import type { AttemptResult, SendRequest } from "./attempt.ts";
 import type { EndpointPicker } from "./endpoint_picker.ts";
-import type { OperationName } from "./operation.ts";
+import { type OperationName, OPERATIONS } from "@raftkv/core/api";
 import { RequestScope } from "./request_scope.ts";
 import type { Timers } from "./timers.ts";
 import { aborted } from "./write_session.ts";
@@ -95,7 +95,7 @@ export class Discovery {
     if (!isLearning || timers.nowMs() - this.#lastMs < intervalMs) return;
     this.#lastMs = timers.nowMs();
     this.#ask(endpoint, "status", (result) => {
-      if (result.kind === "success" && isClusterStatus(result.body)) {
+      if (result.kind === "success" && hasShape(result.body, OPERATIONS.status.response)) {
         endpoints.learnMembers(result.body.nodes, result.body.leaderId);
         this.#tryOthers();
       }

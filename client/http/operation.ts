@@ -1,47 +1,22 @@
 /**
- * The operations of a node with their named fields, and their HTTP requests.
+ * Builds calls and their HTTP requests from the table of operations.
  *
  * @module
  */
 
+import {
+  type FieldLocation,
+  headerName,
+  KEY_IN_QUERY_PATH,
+  type OperationName,
+  requestFieldsOf,
+  type RequestOf,
+  type ResponseOf,
+  specOf,
+} from "@raftkv/core/api";
+import type { Preference } from "./endpoint_picker.ts";
 import { messageText } from "./raw_json.ts";
-
-/** The operations that this client knows. */
-export type OperationName =
-  | "get"
-  | "put"
-  | "delete"
-  | "range"
-  | "deleteRange"
-  | "increment"
-  | "txn"
-  | "compact"
-  | "openSession"
-  | "leaseGrant"
-  | "leaseKeepAlive"
-  | "leaseRevoke"
-  | "leaseTimeToLive"
-  | "leases"
-  | "status"
-  | "leader"
-  | "members"
-  | "changeMembers"
-  | "moveLeader"
-  | "auth"
-  | "configureAuth"
-  | "roles"
-  | "putRole"
-  | "deleteRole"
-  | "tokens"
-  | "createToken"
-  | "revokeToken"
-  | "lastChange"
-  | "kvConnect"
-  | "snapshotRead"
-  | "dryRun"
-  | "atomicWrite"
-  | "watchKeys"
-  | "health";
+import { type Check, hasShape } from "./response_checks.ts";
 
 /** The fields of an operation; undefined ones are not sent. */
 export type OperationFields = Readonly<Record<string, unknown>>;
@@ -56,118 +31,91 @@ export interface Operation {
   readonly message?: Uint8Array;
 }
 
+/** An operation, and the check of its response. */
+export interface Call<T> extends Operation {
+  readonly check: Check<T>;
+  readonly prefer: Preference;
+  /** The kind of a request without a sequence number; a read if not given. */
+  readonly kind?: "idempotent_write" | "admin";
+}
+
+/** Returns the call of an operation that has a JSON response. */
+export function callOf<Name extends OperationName>(
+  op: Name,
+  request: RequestOf<Name>,
+  prefer?: "any",
+): Call<ResponseOf<Name>> {
+  const fields = request as OperationFields;
+  return {
+    op,
+    fields,
+    check: (body): body is ResponseOf<Name> => hasShape(body, specOf(op).response!),
+    prefer: prefer ?? (fields.consistency === "stale" ? "any" : "leader"),
+  };
+}
+
+/** Picks the fields of an operation out of a method's options. */
+export function fieldsIn<Name extends OperationName>(op: Name, options: object): RequestOf<Name> {
+  const fields = Object.entries(options).filter(([name]) => locationsOf(op).has(name));
+  return Object.fromEntries(fields) as RequestOf<Name>;
+}
+
+/** Whether the client tells the node its time limit for an operation. */
+export function isTimed(op: OperationName): boolean {
+  // A status would wait that long for a member that is down.
+  return op !== "status" && locationsOf(op).has("timeout");
+}
+
 /** An HTTP request without its endpoint. */
 export interface HttpRequest {
-  readonly method: "GET" | "PUT" | "POST" | "DELETE";
-  /** The path below the endpoint, with encoded segments. */
-  readonly path: string;
-  readonly query?: Readonly<Record<string, string>>;
-  /** Headers, except those of the body. */
-  readonly headers?: Readonly<Record<string, string>>;
-  /** Whether to send the time limit as `?timeout=`. */
-  readonly timed?: boolean;
-  /** Further statuses of a successful response, beside 2xx. */
-  readonly accept?: readonly number[];
-  /** The body: JSON text, or a message of KV Connect. */
-  readonly body?: string | Uint8Array;
-  /** The form of a successful response; JSON if not given. */
-  readonly reply?: "bytes" | "stream" | undefined;
+  /** The path and the query. */
+  readonly target: string;
+  readonly method: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body?: BodyInit;
 }
 
-interface Route extends Pick<HttpRequest, "reply"> {
-  readonly method: HttpRequest["method"];
-  /** A segment `:name` stands for a field. */
-  readonly path: string;
-  /** Fields in the JSON body; all others are in the query. */
-  readonly body?: readonly string[];
-  /** Whether the route has no time limit. */
-  readonly untimed?: true;
-  /** Further statuses of a successful response, beside 2xx. */
-  readonly accept?: readonly number[];
-}
-
-const ROUTES: Readonly<Record<OperationName, Route>> = {
-  get: { method: "GET", path: "/v1/kv/:key" },
-  put: { method: "PUT", path: "/v1/kv/:key", body: ["value"] },
-  delete: { method: "DELETE", path: "/v1/kv/:key" },
-  range: { method: "GET", path: "/v1/kv" },
-  deleteRange: { method: "DELETE", path: "/v1/kv" },
-  increment: { method: "POST", path: "/v1/increment", body: ["key", "delta", "min", "max"] },
-  txn: { method: "POST", path: "/v1/txn", body: ["compare", "success", "failure"] },
-  compact: { method: "POST", path: "/v1/compact", body: ["revision"] },
-  openSession: { method: "POST", path: "/sessions" },
-  leaseGrant: { method: "POST", path: "/v1/leases", body: ["ttl", "lease"] },
-  leaseKeepAlive: { method: "POST", path: "/v1/leases/:lease/keepalive" },
-  leaseRevoke: { method: "DELETE", path: "/v1/leases/:lease" },
-  leaseTimeToLive: { method: "GET", path: "/v1/leases/:lease" },
-  leases: { method: "GET", path: "/v1/leases" },
-  status: { method: "GET", path: "/cluster/status", untimed: true },
-  leader: { method: "GET", path: "/cluster/leader", untimed: true },
-  members: { method: "GET", path: "/cluster/members" },
-  changeMembers: {
-    method: "POST",
-    path: "/cluster/members",
-    body: ["add", "replace", "remove", "promote", "move", "expectedIndex"],
-  },
-  moveLeader: { method: "POST", path: "/cluster/leader", body: ["member"] },
-  auth: { method: "GET", path: "/v1/auth" },
-  configureAuth: { method: "POST", path: "/v1/auth", body: ["enabled", "audit"] },
-  roles: { method: "GET", path: "/v1/roles" },
-  putRole: { method: "PUT", path: "/v1/roles/:name", body: ["read", "write", "rights"] },
-  deleteRole: { method: "DELETE", path: "/v1/roles/:name" },
-  tokens: { method: "GET", path: "/v1/tokens" },
-  createToken: { method: "POST", path: "/v1/tokens", body: ["name", "roles", "ttl"] },
-  revokeToken: { method: "DELETE", path: "/v1/tokens/:name" },
-  lastChange: { method: "GET", path: "/v1/audit/key" },
-  kvConnect: { method: "POST", path: "/deno/:database", untimed: true },
-  snapshotRead: { method: "POST", path: "/deno/:database/snapshot_read", reply: "bytes" },
-  dryRun: { method: "POST", path: "/deno/:database/dry_run", reply: "bytes" },
-  atomicWrite: { method: "POST", path: "/deno/:database/atomic_write", reply: "bytes" },
-  watchKeys: { method: "POST", path: "/deno/:database/watch", reply: "stream" },
-  health: { method: "GET", path: "/health", untimed: true, accept: [503] },
-};
-
-const HEADERS: Readonly<Record<string, string>> = {
-  ifMatch: "if-match",
-  ifNoneMatch: "if-none-match",
-  idempotencyKey: "idempotency-key",
-  requestId: "x-request-id",
-};
-
-/** Whether the route of an operation has a time limit. */
-export function isTimed(op: OperationName): boolean {
-  return ROUTES[op].untimed !== true;
-}
-
-/** Returns the HTTP request of an operation. */
-export function httpRequestOf({ op, fields, message }: Operation): HttpRequest {
-  const { method, path: pattern, body: inBody = [], accept = [], reply } = ROUTES[op];
-  const headers: Record<string, string> = {};
-  const query: Record<string, string> = {};
-  const body: Record<string, unknown> = {};
-  let path = pattern;
+/**
+ * Returns the HTTP request of an operation.
+ *
+ * @param options `isKeyInQuery` keeps every key out of the path.
+ */
+export function httpRequestOf(
+  { op, fields, message }: Operation,
+  { isKeyInQuery = false } = {},
+): HttpRequest {
+  const spec = specOf(op);
+  const headers: Record<string, string> = { accept: "application/json" };
+  const query = new URLSearchParams();
+  const inBody: Record<string, unknown> = {};
+  let { path } = spec;
   for (const [name, value] of Object.entries(fields)) {
     if (value === undefined) continue;
-    const header = HEADERS[name];
-    if (path.includes(`:${name}`)) {
-      // URL parsers resolve a segment of one or two dots, even if it is encoded.
-      const isStep = value === "." || value === "..";
-      if (isStep) [path, query[name]] = ["/v1/key", value];
-      else path = path.replace(`:${name}`, () => encodeURIComponent(String(value)));
-    } else if (header !== undefined) headers[header] = headerText(value);
-    else if (inBody.includes(name)) body[name] = value;
-    else query[name] = String(value);
+    const location = locationsOf(op).get(name) ?? "query";
+    if (name === "requestId") headers["x-request-id"] = String(value);
+    else if (location === "header") headers[headerName(name).toLowerCase()] = headerText(value);
+    else if (location === "body") inBody[name] = value;
+    else if (location === "query") query.set(name, String(value));
+    // URL parsers resolve a segment of one or two dots, even if it is encoded.
+    else if (value === "." || value === ".." || (isKeyInQuery && name === "key")) {
+      path = KEY_IN_QUERY_PATH;
+      query.set(name, String(value));
+    } else path = path.replace(`{${name}}`, () => encodeURIComponent(String(value)));
   }
-  return {
-    method,
-    path,
-    query,
+  const head = {
+    target: query.size === 0 ? path : `${path}?${query}`,
+    method: spec.method,
     headers,
-    timed: isTimed(op),
-    accept,
-    ...message === undefined ? {} : { body: message, reply },
-    ...inBody.length === 0 ? {} : { body: messageText(body) },
   };
+  if (spec.body === undefined && message === undefined) return head;
+  headers["content-type"] = spec.body === undefined ? "application/x-protobuf" : "application/json";
+  return { ...head, body: message as BodyInit | undefined ?? messageText(inBody) };
+}
+
+const locations: Partial<Record<OperationName, ReadonlyMap<string, FieldLocation>>> = {};
+
+function locationsOf(op: OperationName): ReadonlyMap<string, FieldLocation> {
+  return locations[op] ??= new Map(requestFieldsOf(op).map((each) => [each.name, each.location]));
 }
 
 /** Returns a revision as an entity tag, and other values unchanged. */

@@ -87,6 +87,25 @@ export class RequestScope {
     }
   }
 
+  /** Returns a stream that fails when the caller aborts. Its end disposes of this scope. */
+  adopt(source: ReadableStream<Uint8Array>): ReadableStream<Uint8Array> {
+    const { signal } = this;
+    const reader = source.getReader();
+    const cancel = () => reader.cancel().catch(() => {});
+    if (signal.aborted) void cancel();
+    else signal.addEventListener("abort", cancel, { once: true });
+    void reader.closed.catch(() => {}).then(() => this.dispose());
+    return new ReadableStream({
+      async pull(controller) {
+        const { done, value } = await reader.read();
+        signal.throwIfAborted();
+        if (done) controller.close();
+        else controller.enqueue(value);
+      },
+      cancel,
+    }, { highWaterMark: 0 });
+  }
+
   /** Stops listening to the caller's signals. */
   dispose(): void {
     for (const unlisten of this.#unlisten) unlisten();

@@ -5,14 +5,14 @@
  * @module
  */
 
-import type { Outcome } from "@raftkv/core/api";
-import { isSessionAnswer, type Shape } from "./response_schemas.ts";
+import type { OperationName, Outcome } from "@raftkv/core/api";
+import { isStream } from "./response_checks.ts";
 import { type SendRequest, unrecognized } from "./attempt.ts";
 import type { Discovery } from "./discovery.ts";
 import { copied, RawValue } from "./raw_json.ts";
 import { KvError } from "../kv_error.ts";
-import type { Operation, OperationFields } from "./operation.ts";
-import type { EndpointPicker, Preference } from "./endpoint_picker.ts";
+import { type Call, callOf, type OperationFields } from "./operation.ts";
+import type { EndpointPicker } from "./endpoint_picker.ts";
 import { type RequestOptions, timeoutMsOf } from "../request_options.ts";
 import { RequestScope } from "./request_scope.ts";
 import {
@@ -25,14 +25,6 @@ import {
 import type { Timers } from "./timers.ts";
 import type { PendingWatch } from "../watch/watcher.ts";
 import { aborted, type SessionSequence, WriteSession } from "./write_session.ts";
-
-/** A request, and the shape of its response. */
-export interface Call<T> extends Operation {
-  readonly shape: Shape<T>;
-  readonly prefer: Preference;
-  /** The kind of a request without a sequence number; a read if not given. */
-  readonly kind?: "idempotent_write" | "admin";
-}
 
 /** The options of a {@linkcode Requester}. */
 export interface RequesterContext {
@@ -116,6 +108,13 @@ export class Requester {
     return this.#within(options, (scope) => this.#repeat(scope, named(call, options)));
   }
 
+  /** Opens a stream, which fails when the caller aborts it or the client is closed. */
+  async stream(op: OperationName, options: RequestOptions): Promise<ReadableStream<Uint8Array>> {
+    const body = await this.read({ op, fields: {}, check: isStream, prefer: "any" }, options);
+    const { timers, closed } = this.#context;
+    return new RequestScope(timers, Infinity, [closed, options.signal]).adopt(body);
+  }
+
   /** Sends an administrative request; retries it only while it certainly had no effect. */
   admin<T>(call: Call<T>, options: RequestOptions): Promise<T> {
     return this.#within(
@@ -194,13 +193,7 @@ export class Requester {
   }
 
   async #openSession(scope: RequestScope): Promise<string> {
-    const answer = await this.#repeat(scope, {
-      op: "openSession",
-      fields: {},
-      shape: isSessionAnswer,
-      prefer: "leader",
-    });
-    return answer.session;
+    return (await this.#repeat(scope, callOf("openSession", {}))).session;
   }
 
   /** Sends a request and retries it; one with a session slot is a write. */
@@ -263,7 +256,7 @@ export class Requester {
     }
     const isRead = call.kind === undefined && call.fields["idempotencyKey"] === undefined;
     if (isRead) this.#demandOneCluster("not_applied");
-    if (call.shape(result.body)) {
+    if (call.check(result.body)) {
       this.#revision = Math.max(this.#revision, revisionIn(result.body));
       return { kind: "success", answer: result.body };
     }

@@ -5,12 +5,13 @@
  * @module
  */
 
-import { isDatabaseName } from "@raftkv/core/api";
+import { isDatabaseName, OPERATIONS } from "@raftkv/core/api";
 import { httpSender } from "../http/attempt.ts";
 import { Discovery } from "../http/discovery.ts";
 import { EndpointPicker } from "../http/endpoint_picker.ts";
 import { RequestScope } from "../http/request_scope.ts";
 import { Requester } from "../http/requester.ts";
+import { hasShape, isStream } from "../http/response_checks.ts";
 import { backoffMs } from "../http/retry.ts";
 import { systemTimers, type Timers } from "../http/timers.ts";
 import { transportOf } from "../http/transport.ts";
@@ -67,25 +68,25 @@ export class KvConnectClient implements AsyncDisposable {
   /** Sends the request of a metadata exchange. */
   metadata(database: string, message: Uint8Array): Promise<DatabaseMetadata> {
     const call = { op: "kvConnect", fields: { database }, message, prefer: "any" } as const;
-    return this.#requester.read({ ...call, shape: isMetadata }, {});
+    return this.#requester.read({ ...call, check: isMetadata }, {});
   }
 
   /** Sends a `SnapshotRead`, and returns the `SnapshotReadOutput`. */
   read(database: string, message: Uint8Array): Promise<Uint8Array> {
     const call = { op: "snapshotRead", fields: { database }, message, prefer: "leader" } as const;
-    return this.#requester.read({ ...call, shape: isBytes }, {});
+    return this.#requester.read({ ...call, check: isBytes }, {});
   }
 
   /** Sends an `AtomicWrite` that is not applied, and rejects if it would fail now. */
   async dryRun(database: string, message: Uint8Array): Promise<void> {
     const call = { op: "dryRun", fields: { database }, message, prefer: "leader" } as const;
-    await this.#requester.read({ ...call, shape: isBytes }, {});
+    await this.#requester.read({ ...call, check: isBytes }, {});
   }
 
   /** Sends an `AtomicWrite`, and returns the `AtomicWriteOutput`. */
   write(database: string, message: Uint8Array): Promise<Uint8Array> {
     const call = { op: "atomicWrite", fields: { database }, message, prefer: "leader" } as const;
-    return this.#requester.write({ ...call, shape: isBytes }, {});
+    return this.#requester.write({ ...call, check: isBytes }, {});
   }
 
   /**
@@ -101,7 +102,7 @@ export class KvConnectClient implements AsyncDisposable {
     const scope = new RequestScope(this.#timers, Infinity, [this.#closing.signal, options.signal]);
     const { signal } = scope;
     const open = (limit = {}) =>
-      this.#requester.read({ ...call, shape: isStream }, { signal, ...limit });
+      this.#requester.read({ ...call, check: isStream }, { signal, ...limit });
     try {
       let failures = 0;
       for (let stream = await open();; stream = await open({ timeoutMs: Infinity })) {
@@ -144,14 +145,9 @@ export function checkDatabaseName(name: string): void {
 }
 
 function isMetadata(body: unknown): body is DatabaseMetadata {
-  const endpoints = (body as Partial<DatabaseMetadata> | null)?.endpoints;
-  return Array.isArray(endpoints) && endpoints.every((each) => typeof each?.url === "string");
+  return hasShape(body, OPERATIONS.kvConnect.response);
 }
 
 function isBytes(body: unknown): body is Uint8Array {
   return body instanceof Uint8Array;
-}
-
-function isStream(body: unknown): body is ReadableStream<Uint8Array> {
-  return body instanceof ReadableStream;
 }

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { isLeaseAnswer, isLeasesAnswer, isLeaseTimeAnswer } from "../http/response_schemas.ts";
+import { callOf } from "../http/operation.ts";
 import { orNull } from "../kv_error.ts";
 import type { LeaseTime } from "../kv.ts";
 import { type LeaseTerm, withTimeLeft } from "./keep_alive.ts";
@@ -38,13 +38,7 @@ export class Leases {
   async grantWithoutKeepAlive({ ttl, ...options }: LeaseOptions): Promise<LeaseTerm> {
     const { requester, timers } = this.#context;
     const sentMs = timers.nowMs();
-    const call = {
-      op: "leaseGrant",
-      fields: { ttl },
-      shape: isLeaseAnswer,
-      prefer: "leader",
-    } as const;
-    const { lease } = await requester.write(call, options);
+    const { lease } = await requester.write(callOf("leaseGrant", { ttl }), options);
     return { id: lease, ttl, sentMs };
   }
 
@@ -73,8 +67,7 @@ export class Leases {
   async *ids(options: ReadOptions): AsyncGenerator<string, void, undefined> {
     let after: string | undefined;
     for (;;) {
-      const fields = { after, ...readFields(options) };
-      const call = { op: "leases", fields, shape: isLeasesAnswer, prefer: "leader" } as const;
+      const call = callOf("leases", { after, ...readFields(options) });
       const { leases, more } = await this.#context.requester.read(call, options);
       yield* leases;
       after = leases.at(-1);
@@ -83,13 +76,8 @@ export class Leases {
   }
 
   #time(id: string, options: ReadOptions): Promise<LeaseTime> {
-    const fields = { lease: id, ...readFields(options) };
-    return this.#context.requester.read({
-      op: "leaseTimeToLive",
-      fields,
-      shape: isLeaseTimeAnswer,
-      prefer: "leader",
-    }, options);
+    const call = callOf("leaseTimeToLive", { lease: id, ...readFields(options) });
+    return this.#context.requester.read(call, options);
   }
 
   /** Renews or revokes a lease: both may be applied twice, so they need no session. */
@@ -98,8 +86,7 @@ export class Leases {
     id: string,
     options: RequestOptions,
   ): Promise<unknown> {
-    const call = { op, fields: { lease: id }, shape: isLeaseAnswer, prefer: "leader" } as const;
-    return this.#context.requester.idempotentWrite(call, options);
+    return this.#context.requester.idempotentWrite(callOf(op, { lease: id }), options);
   }
 
   async #leaseOf(term: LeaseTerm, options: RequestOptions): Promise<Lease> {

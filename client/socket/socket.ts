@@ -4,7 +4,8 @@
  * @module
  */
 
-import { parseJson } from "../http/response_schemas.ts";
+import { OPERATIONS } from "@raftkv/core/api";
+import { parseJson } from "../http/response_checks.ts";
 import type { ResponseSource } from "../http/attempt.ts";
 import { messageText } from "../http/raw_json.ts";
 import type { Timers } from "../http/timers.ts";
@@ -59,7 +60,7 @@ export class Socket {
   constructor(endpoint: string, open: OpenSocket, timers: Timers) {
     this.#timers = timers;
     this.#heardMs = timers.nowMs();
-    const socket = open(`${endpoint.replace(/^http/, "ws")}/v1/ws`, PROTOCOL);
+    const socket = open(endpoint.replace(/^http/, "ws") + OPERATIONS.webSocket.path, PROTOCOL);
     this.#socket = socket;
     let resolveOpened: (isOpen: boolean) => void = () => {};
     let resolveClosed: () => void = () => {};

@@ -4,7 +4,8 @@
  * @module
  */
 
-import { isFailure } from "../http/response_schemas.ts";
+import { isSocketOperation } from "@raftkv/core/api";
+import { isFailure } from "../http/response_checks.ts";
 import {
   type Attempt,
   type AttemptResult,
@@ -50,8 +51,9 @@ export class SocketPool {
 
   /** Sends an operation over the endpoint's socket, or over HTTP if there is none. */
   readonly send: SendRequest = async (endpoint, attempt) => {
-    // A node that cannot serve requests responds to this one only over HTTP.
-    if (attempt.operation.op === "health") return await this.#context.fallback(endpoint, attempt);
+    if (!isSocketOperation(attempt.operation.op)) {
+      return await this.#context.fallback(endpoint, attempt);
+    }
     const { scope } = attempt;
     const endMs = scope.elapsedMs + attempt.limitMs;
     const socket = await this.socketOf(endpoint, scope.signal, attempt.limitMs);

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { isFailure, isWatchMessage } from "../http/response_schemas.ts";
+import { isFailure, isWatchMessage } from "../http/response_checks.ts";
 import { unrecognized } from "../http/attempt.ts";
 import type { Socket, SocketMessage } from "./socket.ts";
 import type { SocketPool } from "./socket_pool.ts";

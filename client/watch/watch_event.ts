@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { Json } from "@raftkv/core/api";
+import type { Json, TypeOf } from "@raftkv/core/api";
 import type { Selection } from "../txn/selection.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
 
@@ -115,13 +115,7 @@ export type WatchMessage =
     readonly revision: number;
     readonly events: readonly WatchMessageEvent[];
   }
-  | {
-    readonly type: "bookmark";
-    readonly revision: number;
-    /** The leader that the node follows; null if it has none, absent if the node does not say. */
-    readonly leaderId?: string | null;
-  }
-  | { readonly type: "compacted"; readonly compactRevision: number };
+  | TypeOf<"WatchBookmark | WatchCompacted">;
 
 /** An event in a message. */
 export type WatchMessageEvent =

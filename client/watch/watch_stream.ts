@@ -4,9 +4,10 @@
  * @module
  */
 
-import { isFailureBody, isWatchMessage, parseJson } from "../http/response_schemas.ts";
+import { isFailureBody, isWatchMessage, parseJson } from "../http/response_checks.ts";
 import { type Fetch, unrecognized } from "../http/attempt.ts";
 import { classifyNetworkError } from "../http/network_failure.ts";
+import { httpRequestOf } from "../http/operation.ts";
 import type { AttemptFailure } from "../http/retry.ts";
 import type { WatchMessage } from "./watch_event.ts";
 
@@ -40,7 +41,7 @@ export type OpenWatch = (
 export function httpWatch(fetch: Fetch): OpenWatch {
   return async function* (endpoint, fields, signal) {
     try {
-      const url = `${endpoint}/v1/watch?${new URLSearchParams(fields)}`;
+      const url = endpoint + httpRequestOf({ op: "watch", fields }).target;
       const headers = { accept: "application/x-ndjson" };
       const response = await fetch(url, { headers, signal });
       if (!response.ok || response.body === null) throw await broken(response);

@@ -13,7 +13,7 @@ import {
   startNode,
   type StartOptions,
 } from "@raftkv/server";
-import { connect, type ConnectOptions, type Kv } from "@raftkv/client";
+import { type Client, connect, type ConnectOptions, type Kv } from "@raftkv/client";
 import { checkDatabaseName } from "@raftkv/client/kv-connect";
 import { type DenoKv, openKv } from "@raftkv/denokv";
 import type { DefinedStateMachine } from "./define_state_machine.ts";
@@ -67,7 +67,7 @@ export interface EmbeddedDenoKv extends DenoKv {
 }
 
 /** The type of {@linkcode RaftKV}. */
-export interface Opener {
+export interface Opener<Store = EmbeddedKv> {
   /**
    * Starts a node of the key-value store and resolves when it accepts requests. These wait if an
    * election is still in progress.
@@ -78,7 +78,7 @@ export interface Opener {
    * @throws {IdentityMismatchError} if the directory belongs to another node
    * @throws {CorruptLogError} if the directory is damaged
    */
-  open(options?: OpenOptions): Promise<EmbeddedKv>;
+  open(options?: OpenOptions): Promise<Store>;
 
   /**
    * Starts a node of the key-value store, and returns a database with the interface of `Deno.Kv`.
@@ -110,8 +110,8 @@ export interface Opener {
  * await kv.put("name", "RaftKV");
  * ```
  */
-export const RaftKV: Opener = {
-  async open(options: OpenOptions = {}): Promise<EmbeddedKv> {
+export const RaftKV: Opener<EmbeddedKv & Client> = {
+  async open(options: OpenOptions = {}): Promise<EmbeddedKv & Client> {
     return await withNode(options, connect);
   },
 
@@ -151,10 +151,10 @@ export const RaftKV: Opener = {
 const TIMEOUT_MS_DEFAULT = 5_000;
 
 /** Starts a node, and opens a client that owns it. */
-async function withNode<Client extends object>(
+async function withNode<Store extends object>(
   options: OpenOptions,
-  open: (connection: ConnectOptions) => Client | Promise<Client>,
-): Promise<Client & { readonly node: RunningNode }> {
+  open: (connection: ConnectOptions) => Store | Promise<Store>,
+): Promise<Store & { readonly node: RunningNode }> {
   const { timeoutMs } = options;
   const node = await startNode(configOf(options), startOptionsOf(options));
   try {

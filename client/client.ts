@@ -1,0 +1,104 @@
+/**
+ * The methods of the client that browse the store and operate the cluster. Each is one request.
+ *
+ * @module
+ */
+
+import type {
+  ChangesAnswer,
+  DiffAnswer,
+  FolderAnswer,
+  NodeAnswer,
+  OperationName,
+  RequestOf,
+  SamplesAnswer,
+  SearchAnswer,
+  TakenSnapshotAnswer,
+} from "@raftkv/core/api";
+import { callOf, fieldsIn } from "./http/operation.ts";
+import type { Requester } from "./http/requester.ts";
+import type { Kv } from "./kv.ts";
+import type { RequestOptions } from "./request_options.ts";
+
+/** The fields of an operation, with the options of every request. */
+export type OptionsOf<Name extends OperationName> =
+  & Omit<RequestOf<Name>, "timeout" | "explain" | "idempotencyKey">
+  & RequestOptions;
+
+/**
+ * A {@linkcode Kv} that also browses the store and operates its nodes.
+ *
+ * A method about one node asks any node that responds. To choose the node, connect with its URL
+ * alone and `discover: false`.
+ */
+export interface Client extends Kv {
+  /** Lists the keys and folders directly below a prefix, without values. */
+  folder(options?: OptionsOf<"folder">): Promise<FolderAnswer>;
+
+  /** Lists the keys below a prefix whose rest, or value, contains a string. */
+  search(options: OptionsOf<"search">): Promise<SearchAnswer>;
+
+  /** Lists the revisions that changed keys below a prefix, newest first. */
+  changes(options?: OptionsOf<"changes">): Promise<ChangesAnswer>;
+
+  /** Lists the keys below a prefix that differ between two revisions. */
+  diff(options: OptionsOf<"diff">): Promise<DiffAnswer>;
+
+  /**
+   * Streams the whole state as a backup file. `timeoutMs` limits the wait for its start. The stream
+   * fails if the connection breaks, the signal is aborted or the client is closed.
+   */
+  backup(options?: RequestOptions): Promise<ReadableStream<Uint8Array>>;
+
+  /** Streams the audit log of one node as lines of JSON, like {@linkcode Client.backup}. */
+  auditLog(options?: RequestOptions): Promise<ReadableStream<Uint8Array>>;
+
+  /** Makes one node write a snapshot to its disk, and delete the log that it no longer needs. */
+  takeSnapshot(options?: RequestOptions): Promise<TakenSnapshotAnswer>;
+
+  /** Returns the revisions and latest events of one node, and this client's permissions. */
+  describeNode(options?: RequestOptions): Promise<NodeAnswer>;
+
+  /** Returns the rates and latencies of one node in the last five minutes. */
+  samples(options?: RequestOptions): Promise<SamplesAnswer>;
+
+  /** Returns the metrics of one node in the text format of Prometheus. */
+  metrics(options?: RequestOptions): Promise<string>;
+}
+
+/** The methods that {@linkcode plainMethods} creates. */
+export type PlainMethods =
+  & Omit<Client, keyof Kv>
+  & Pick<Kv, "status" | "leader" | "members" | "changeMembers" | "moveLeader" | "health">;
+
+/** Creates the methods that only send their arguments. */
+export function plainMethods(requester: Requester): PlainMethods {
+  /** Creates a method that reads, and takes the operation's fields among its options. */
+  const read =
+    <Name extends OperationName>(op: Name, prefer?: "any") => (options: RequestOptions = {}) =>
+      requester.read(callOf(op, fieldsIn(op, options), prefer), options);
+  return {
+    folder: read("folder"),
+    search: read("search"),
+    changes: read("changes"),
+    diff: read("diff"),
+    members: read("members"),
+    describeNode: read("node", "any"),
+    samples: read("samples", "any"),
+    status: read("status", "any"),
+    leader: read("leader", "any"),
+    health: read("health", "any"),
+    metrics: (options = {}) =>
+      requester.read(
+        { ...callOf("metrics", {}, "any"), check: (body) => typeof body === "string" },
+        options,
+      ),
+    backup: (options = {}) => requester.stream("snapshot", options),
+    auditLog: (options = {}) => requester.stream("auditLog", options),
+    takeSnapshot: (options = {}) => requester.admin(callOf("takeSnapshot", {}, "any"), options),
+    changeMembers: (change, options = {}) =>
+      requester.admin(callOf("changeMembers", { ...change }), options),
+    moveLeader: (member, options = {}) =>
+      requester.admin(callOf("moveLeader", { member }), options),
+  };
+}
