@@ -80,8 +80,8 @@ export async function orNull<T>(code: KvErrorCode, found: Promise<T>): Promise<T
  * @throws {KvError} `invalid_key` for one that no request can carry
  */
 export function checkKey(key: string): void {
-  if (key === "") throw invalidKey("Cannot address key: It is empty");
-  if (!key.isWellFormed()) throw invalidKey("Cannot address key: It holds half a surrogate pair");
+  if (key === "") throw invalidKey("Invalid key: It is empty");
+  if (!key.isWellFormed()) throw invalidKey("Invalid key: It contains an unpaired surrogate");
 }
 
 function invalidKey(message: string): KvError {

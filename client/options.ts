@@ -158,7 +158,7 @@ function requiredRevision(condition: WriteCondition): number | null | undefined 
   const { ifRevision, ifUnchanged } = condition;
   if (!("ifUnchanged" in condition)) return ifRevision;
   if (ifRevision === undefined) return revisionOf(ifUnchanged as Seen | null);
-  throw new TypeError("Cannot write: ifUnchanged and ifRevision are two conditions");
+  throw new TypeError("Cannot write: Use either ifUnchanged or ifRevision, not both");
 }
 
 /** Returns the fields of a read in a request. */

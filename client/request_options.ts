@@ -30,5 +30,5 @@ export function timeoutMsOf(
   defaultMs: number,
 ): number {
   if (!Number.isNaN(Number(timeoutMs ?? defaultMs))) return timeoutMs ?? defaultMs;
-  throw new RangeError(`Cannot use the time limit: timeoutMs is ${timeoutMs}`);
+  throw new RangeError(`Invalid timeout: timeoutMs is ${timeoutMs}`);
 }

@@ -163,6 +163,6 @@ export class StoreFailedError extends Error {
    */
   constructor(cause: unknown) {
     const reason = cause instanceof Error ? cause.message : String(cause);
-    super(`Cannot go on with the data directory: ${reason}`, { cause });
+    super(`Cannot continue with the data directory: ${reason}`, { cause });
   }
 }

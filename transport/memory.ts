@@ -49,7 +49,7 @@ export class MemoryHub {
    * @throws {RangeError} if the node's transport is open
    */
   open(id: NodeId, events: TransportEvents): Transport {
-    if (this.#nodes.has(id)) throw new RangeError(`Cannot open "${id}": It is open already`);
+    if (this.#nodes.has(id)) throw new RangeError(`Cannot open "${id}": It is already open`);
     const node: Node = { id, events, peers: new Set() };
     this.#nodes.set(id, node);
     return {

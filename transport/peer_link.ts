@@ -215,7 +215,7 @@ export class PeerLink {
     const url = urls[this.#attemptCount++ % urls.length] ?? this.#peer.url;
     this.#setTimer(
       limits.handshakeMsMax,
-      () => this.#fail(`Peer did not answer within ${limits.handshakeMsMax} ms`),
+      () => this.#fail(`Peer did not respond within ${limits.handshakeMsMax} ms`),
     );
     try {
       this.#socket = dial(url.replace(/^http/, "ws") + PEER_PATH);

@@ -127,7 +127,9 @@ class PartReader {
   }
 
   #take(count: number): string {
-    if (count > this.#rest.length) throw new TypeError("Cannot decode the key: It ends in a part");
+    if (count > this.#rest.length) {
+      throw new TypeError("Cannot decode the key: Its last part is truncated");
+    }
     const taken = this.#rest.slice(0, count);
     this.#rest = this.#rest.slice(count);
     return taken;

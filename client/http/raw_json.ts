@@ -166,7 +166,7 @@ export function jsonOf(
 
 function notJson(value: unknown): TypeError {
   const name = typeof value === "object" ? value?.constructor.name : `${String(value)}`;
-  return new TypeError(`Cannot store a value: JSON has no ${name}`);
+  return new TypeError(`Cannot store a value: JSON cannot represent ${name}`);
 }
 
 /** The key of -0, which a map does not distinguish from 0. */

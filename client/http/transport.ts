@@ -27,11 +27,11 @@ export function transportOf(options: ConnectOptions): Transport {
   const token = options.token?.trim();
   if (token !== undefined && !/^[!-~]+$/.test(token)) {
     throw new TypeError(
-      "Cannot use the token: It is empty, or has spaces or characters beyond ASCII",
+      "Cannot use the token: It is empty, or contains spaces or non-ASCII characters",
     );
   }
   if (options.tls !== undefined && options.fetch !== undefined) {
-    throw new TypeError("Cannot use tls: A fetch of your own brings its own certificates");
+    throw new TypeError("Cannot use tls: A custom fetch must configure its own certificates");
   }
   const base = options.tls === undefined ? defaultTransport() : tlsTransport(options.tls);
   // A custom `fetch` must receive all requests.
@@ -72,7 +72,7 @@ interface Runtime {
 function tlsTransport(tls: TlsOptions): Transport {
   for (const [name, text] of Object.entries(tls)) {
     if (text === undefined || `${text}`.includes("-----BEGIN ")) continue;
-    throw new TypeError(`Cannot use tls.${name}: Expected the content of a file in PEM`);
+    throw new TypeError(`Cannot use tls.${name}: Expected the contents of a PEM file`);
   }
   if ((tls.cert === undefined) !== (tls.key === undefined)) {
     throw new TypeError("Cannot use tls: A client certificate needs both cert and key");

@@ -102,7 +102,7 @@ export type FailureCode =
 
 /** Every failure: code, HTTP status, whether a retry may help, and the fate of the write. */
 export const FAILURES: Readonly<Record<FailureCode, FailureRow>> = {
-  invalid_json: row(400, "The body is not JSON."),
+  invalid_json: row(400, "The body is not valid JSON."),
   invalid_body: row(400, "The body is JSON, but not in the form that this route takes."),
   invalid_key: row(400, "The key is empty, longer than 2,048 bytes, or not percent-encoded UTF-8."),
   invalid_argument: row(400, "A query parameter or header is unknown, malformed or out of range."),
@@ -118,7 +118,7 @@ export const FAILURES: Readonly<Record<FailureCode, FailureRow>> = {
     "The transaction would delete or compare more than 4,096 keys by ranges, delete more than 524,288 bytes of keys by ranges, compare more than 4,194,304 bytes of values, or return more than 2,048 keys or 2,097,152 bytes.",
   ),
   future_revision: row(400, "The store has not reached this revision yet."),
-  tls_required: row(400, "This node serves only over TLS: use https."),
+  tls_required: row(400, "This node requires TLS: use https."),
   unauthenticated: row(401, "The request has no valid token, or lacks a client certificate."),
   permission_denied: row(403, "No role of the token allows this request."),
   role_not_found: row(404, "There is no such role."),
@@ -127,7 +127,7 @@ export const FAILURES: Readonly<Record<FailureCode, FailureRow>> = {
   auth_full: row(409, "The cluster would exceed 1,000 roles or 10,000 tokens."),
   members_outdated: retryable(
     409,
-    "The first role, token, audit or Deno KV write needs all members connected and upgraded.",
+    "All members must be upgraded and connected before the cluster first uses roles, tokens, auditing or Deno KV.",
   ),
   forbidden_origin: row(403, "This node accepts no changes from web pages of this origin."),
   key_not_found: row(404, "There is no such key."),
@@ -146,7 +146,7 @@ export const FAILURES: Readonly<Record<FailureCode, FailureRow>> = {
   out_of_range: row(409, "The result of the increment would exceed its bounds or 64 bits."),
   compacted: row(410, "The revision was compacted; `compactRevision` is the first one left."),
   precondition_failed: row(412, "The key does not match If-Match or If-None-Match."),
-  nothing_to_change: row(400, "The members already are as requested."),
+  nothing_to_change: row(400, "The membership already matches the request."),
   change_in_progress: retryable(
     409,
     "Another change is in progress, or the leader was just elected.",
@@ -164,7 +164,7 @@ export const FAILURES: Readonly<Record<FailureCode, FailureRow>> = {
   value_too_large: row(413, "The value is larger than 1,048,576 bytes."),
   unsupported_encoding: row(415, "The body is compressed; send it uncompressed."),
   headers_too_large: row(431, "Request line and headers exceed the node's `--header-bytes-max`."),
-  request_timeout: retryable(408, "The request did not arrive whole in time."),
+  request_timeout: retryable(408, "The complete request was not received in time."),
   overloaded: retryable(429, "Too many writes are waiting; this one was not proposed."),
   no_leader: retryable(503, "No leader was found before the request's timeout."),
   leadership_lost: retryable(
@@ -179,7 +179,10 @@ export const FAILURES: Readonly<Record<FailureCode, FailureRow>> = {
     "The node could not confirm before the request's timeout that its state is as fresh as maxStaleness requires.",
   ),
   revision_not_reached: retryable(503, "The node did not reach minRevision within the timeout."),
-  storage_full: retryable(507, "The leader's disk is full; it accepts writes that free space."),
+  storage_full: retryable(
+    507,
+    "The leader's disk is full; it accepts only writes that free space.",
+  ),
   quota_exceeded: row(
     507,
     "The store has reached its memory quota; delete keys or raise `--quota-bytes`.",

@@ -41,7 +41,7 @@ export class ByteReader {
 
   /** Reads one byte. */
   u8(): number {
-    if (this.#offset >= this.#bytes.length) this.fail("Bytes end early");
+    if (this.#offset >= this.#bytes.length) this.fail("Unexpected end of data");
     return this.#bytes[this.#offset++]!;
   }
 
@@ -101,7 +101,7 @@ export class ByteReader {
   /** Reads a varint that counts items of at least `itemBytesMin` bytes, for which there is room. */
   count(itemBytesMin: number): number {
     const count = this.varint();
-    if (count > this.remainingBytes / itemBytesMin) this.fail("Count passes the end");
+    if (count > this.remainingBytes / itemBytesMin) this.fail("Count exceeds the remaining data");
     return count;
   }
 
@@ -124,7 +124,7 @@ export class ByteReader {
   /** Reads a varint length and that many bytes of UTF-8. */
   text(): string {
     const text = readUtf8(this.bytes());
-    return text ?? this.fail("Text is not UTF-8");
+    return text ?? this.fail("String is not valid UTF-8");
   }
 
   /** Reads a varint length of at most `sizeBytesMax` and a binary string. */
@@ -137,7 +137,7 @@ export class ByteReader {
 
   /** Checks that no bytes are left. */
   end(): void {
-    if (this.#offset !== this.#bytes.length) this.fail("Bytes are left over");
+    if (this.#offset !== this.#bytes.length) this.fail("Unexpected trailing bytes");
   }
 
   /** Throws an error with the current offset. */
@@ -147,7 +147,7 @@ export class ByteReader {
 
   #take(sizeBytes: number): number {
     const at = this.#offset;
-    if (sizeBytes > this.#bytes.length - at) this.fail("Length passes the end");
+    if (sizeBytes > this.#bytes.length - at) this.fail("Length exceeds the remaining data");
     this.#offset = at + sizeBytes;
     return at;
   }

@@ -102,7 +102,7 @@ function checkRoles(roles: number, reader: ByteReader): void {
     reader.fail("Member has no known role");
   }
   if (holds(VOTER) && holds(LEARNER)) reader.fail("Learner has a vote");
-  if (holds(CANDIDATE) && !holds(LEARNER)) reader.fail("Candidate is no learner");
+  if (holds(CANDIDATE) && !holds(LEARNER)) reader.fail("Candidate is not a learner");
   if (holds(REPLACES) && !holds(CANDIDATE)) reader.fail("Member without a role replaces another");
 }
 

@@ -42,7 +42,7 @@ export function writeEntry(writer: ByteWriter, entry: Entry): void {
 export function readEntry(reader: ByteReader): Entry {
   const kind = KINDS.nameOf(reader.u8()) ?? reader.fail("Entry is of an unknown kind");
   const index = readLogIndex(reader);
-  if (index === 0) reader.fail("Entry stands before the log");
+  if (index === 0) reader.fail("Entry precedes the start of the log");
   const term = readTerm(reader);
   if (term === 0) reader.fail("Entry has no term");
   const timeMs = reader.varint();

@@ -135,7 +135,7 @@ function readAppendRequest(reader: ByteReader, term: AppendRequest["term"]): App
   for (let left = reader.count(ENTRY_BYTES_MIN); left > 0; left--) {
     const entry = readEntry(reader);
     if (entry.index !== last.index + 1) reader.fail("Entries leave a gap");
-    if (entry.term < last.term) reader.fail("Terms of entries go back");
+    if (entry.term < last.term) reader.fail("Entry terms decrease");
     entries.push(entry);
     last = entry;
   }

@@ -77,7 +77,9 @@ export function readSnapshotChunk(reader: ByteReader): SnapshotChunk {
   const meta = readSnapshotMeta(reader);
   const offsetBytes = reader.varint();
   const data = reader.bytes();
-  if (offsetBytes + data.length > meta.sizeBytes) reader.fail("Chunk passes its snapshot's end");
+  if (offsetBytes + data.length > meta.sizeBytes) {
+    reader.fail("Chunk extends past the end of its snapshot");
+  }
   if (data.length === 0 && meta.sizeBytes > 0) reader.fail("Chunk is empty");
   return { meta, offsetBytes, data };
 }

@@ -97,7 +97,7 @@ function sizeOfPoint(point: number): number {
 function codePointAt(text: string, at: number): number {
   const point = text.codePointAt(at)!;
   if (point >= 0xd800 && point <= 0xdfff) {
-    throw new RangeError(`Cannot encode text at unit ${at}: Half a surrogate pair`);
+    throw new RangeError(`Cannot encode text at unit ${at}: Unpaired surrogate`);
   }
   return point;
 }

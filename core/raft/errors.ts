@@ -31,7 +31,7 @@ export class StateDivergedError extends Error {
   ) {
     const others = found.heard.entries().map(([peer, hash]) => `${hash} on ${peer}`).toArray();
     super(
-      `Cannot go on with this state: After entry ${found.index} its hash is ${found.own} here, ` +
+      `Cannot continue with this state: After entry ${found.index} its hash is ${found.own} here, ` +
         others.sort().join(", "),
     );
     this.index = found.index;
@@ -53,8 +53,8 @@ export class CommitForgottenError extends StateDivergedError {
   ) {
     super({ index, own: `of term ${term}`, heard: new Map([[leader, `of term ${theirs}`]]) });
     this.message =
-      `Cannot go on with this log: Entry ${index} was committed in term ${term}, but the leader ` +
-      `${leader} has one of term ${theirs} there. Some member was set back to an earlier state, and ` +
+      `Cannot continue with this log: Entry ${index} was committed in term ${term}, but the leader ` +
+      `${leader} has one of term ${theirs} there. Some member was rolled back to an earlier state, and ` +
       "this node may be the only one with entries that were acknowledged since";
   }
 }
@@ -68,7 +68,7 @@ export class LogSetBackError extends InvariantViolation {
   constructor(detail: { readonly to: LogIndex; readonly last: LogIndex }) {
     super("the commit index stays inside the log", detail);
     this.message =
-      "Cannot go on with the data directory: It was set back to an earlier state. The node has " +
+      "Cannot continue with the data directory: It was rolled back to an earlier state. The node has " +
       `acknowledged entry ${detail.to}, but its log ends at ${detail.last}. The node must be replaced`;
   }
 }

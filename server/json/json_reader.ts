@@ -194,7 +194,7 @@ export class JsonReader {
 
   #fail(): never {
     const place = this.#at < this.#text.length ? `at character ${this.#at + 1}` : "at its end";
-    throw new ApiError("invalid_json", `The body is not JSON ${place}.`);
+    throw new ApiError("invalid_json", `The body is not valid JSON ${place}.`);
   }
 }
 

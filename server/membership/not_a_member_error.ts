@@ -45,7 +45,7 @@ export function otherStoreError(nodeId: string): NotAMemberError {
   return new NotAMemberError(
     nodeId,
     "The other members serve another store from other data directories. Keep this directory: it " +
-      `may hold the only copy of its data. To go on with these data, run ${RECOVER} on it (${MANUAL})`,
+      `may hold the only copy of its data. To continue with this data, run ${RECOVER} on it (${MANUAL})`,
   );
 }
 

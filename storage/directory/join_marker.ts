@@ -46,7 +46,7 @@ export async function readJoining(
     const lines = new TextDecoder().decode(await readStart(file, BYTES_MAX)).split("\n");
     const last = lines.pop();
     if (last === "" && lines.length > 0 && lines.every((line) => URL.canParse(line))) return lines;
-    const reason = "It does not hold URLs, one a line";
+    const reason = "It must contain one URL per line";
     throw new CorruptLogError({ file: JOINING_NAME, offsetBytes: null, reason });
   } finally {
     file.close();

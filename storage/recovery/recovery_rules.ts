@@ -128,7 +128,11 @@ export const SEGMENT_TABLE: readonly Row<SegmentFacts, SegmentVerdict>[] = [
   },
   {
     when: { tail: "torn", isSealed: true },
-    verdict: { action: "refuse", as: "damaged", reason: "Something follows the segment's end" },
+    verdict: {
+      action: "refuse",
+      as: "damaged",
+      reason: "Unexpected data after the end of the segment",
+    },
   },
 ];
 

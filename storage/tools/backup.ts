@@ -180,7 +180,7 @@ export class BackupReader {
   /** Reads the next part of the backup; returns its size, or 0 if more bytes are needed. */
   #take(bytes: Uint8Array): number {
     if (bytes.length === 0) return 0;
-    if (this.#summary !== null) return this.#refuse("Something follows its end");
+    if (this.#summary !== null) return this.#refuse("Unexpected data after its end");
     if (this.#header === null) return this.#takeHeader(bytes);
     if (this.#chunkLeft > 0) return this.#takeState(bytes);
     return this.#takeLength(bytes);
@@ -217,7 +217,7 @@ export class BackupReader {
     if (bytes.length < LENGTH_BYTES) return 0;
     const length = readU32(bytes, 0);
     if (length === 0) return this.#takeTrailer(bytes);
-    if (length > CHUNK_BYTES_MAX) return this.#refuse("A chunk is longer than any can be");
+    if (length > CHUNK_BYTES_MAX) return this.#refuse("A chunk exceeds the maximum size");
     this.#hash.update(bytes.subarray(0, LENGTH_BYTES));
     this.#chunkLeft = length;
     return LENGTH_BYTES;

@@ -83,7 +83,7 @@ export async function writeInitialData(
   } catch (error) {
     if (!(error instanceof NoSpaceError)) throw error;
     await removeInitialData(directory, initial);
-    throw new StorageFullError("Cannot make a data directory: No space left on the disk");
+    throw new StorageFullError("Cannot create a data directory: No space left on the disk");
   }
 }
 

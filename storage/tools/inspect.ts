@@ -250,7 +250,7 @@ function forecastFrom(plan: RecoveryPlan): OpenForecast {
       if (action === "truncate") return `${name} is cut at byte ${at}: what follows is torn`;
       return action === "seal" ? `${name} is sealed at byte ${at}: the next one continues it` : [];
     }),
-    ...obsolete.map((name) => `${name} is removed: a later segment makes it void`),
+    ...obsolete.map((name) => `${name} is removed: a later segment replaces it`),
     ...(replacesLog ? ["The log starts again after the newest snapshot"] : []),
   ];
   const isVoid = replacesLog && snapshot !== null;

@@ -267,7 +267,7 @@ const REASONS: Readonly<Record<string, string>> = {
   EPERM: "Operation not permitted",
   EROFS: "The file system is read-only",
   ENOTDIR: "A part of the path is not a directory",
-  ENOENT: "A part of the path cannot be made",
+  ENOENT: "A part of the path cannot be created",
 };
 
 function codeOf(error: unknown): string | null {

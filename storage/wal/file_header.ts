@@ -77,7 +77,7 @@ export function parseFileHeader<Fields>(
     if (!versions.includes(version)) return { kind: "newer", version };
     const sizeBytes = reader.u32();
     if (sizeBytes < FIELDS_OFFSET_BYTES + CHECKSUM_BYTES || sizeBytes > bytes.length) {
-      return damaged(SIZE_OFFSET_BYTES, "Header passes the end of the file");
+      return damaged(SIZE_OFFSET_BYTES, "Header extends past the end of the file");
     }
     const fieldsEnd = sizeBytes - CHECKSUM_BYTES;
     const checksum = new ByteReader(bytes.subarray(fieldsEnd)).u32();

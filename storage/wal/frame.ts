@@ -120,13 +120,13 @@ export function readFrame(
   bytes: Uint8Array,
   { offsetBytes, link }: { readonly offsetBytes: number; readonly link: ChainLink },
 ): Frame | string {
-  if (bytes.length - offsetBytes < FRAME_OVERHEAD_BYTES) return "Record is cut off";
+  if (bytes.length - offsetBytes < FRAME_OVERHEAD_BYTES) return "Record is truncated";
   const type = bytes[offsetBytes]!;
   if (type === 0) return "Record has no type";
   const length = readU32(bytes, offsetBytes + LENGTH_OFFSET_BYTES);
-  if (length > FRAME_BODY_BYTES_MAX) return "Record is longer than any can be";
+  if (length > FRAME_BODY_BYTES_MAX) return "Record exceeds the maximum size";
   const bodyEnd = offsetBytes + FRAME_HEADER_BYTES + length;
-  if (bodyEnd + 4 > bytes.length) return "Record is cut off";
+  if (bodyEnd + 4 > bytes.length) return "Record is truncated";
   const checksum = readU32(bytes, bodyEnd);
   const seed = seedOf(link.salt, link.checksum);
   const content = bytes.subarray(offsetBytes, bodyEnd);

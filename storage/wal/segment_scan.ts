@@ -179,7 +179,7 @@ class Scanner {
       const damage = typeof frame === "string" ? this.#skip(frame) : this.#read(frame);
       if (damage !== null) return damage;
     }
-    return this.#batch.length === 0 ? null : this.#tail("Batch is cut off");
+    return this.#batch.length === 0 ? null : this.#tail("Batch is truncated");
   }
 
   /** Whether only zeros follow the last batch. */
@@ -193,7 +193,7 @@ class Scanner {
    */
   #skipPadding(): Damage | null {
     const bytes = this.#bytes;
-    const reason = "Something follows the segment's end";
+    const reason = "Unexpected data after the end of the segment";
     const [commit] = commitsFrom(bytes, { offsetBytes: this.#at.offsetBytes, salt: this.#salt });
     const isWritten = commit !== undefined || typeof readFrame(bytes, this.#place) !== "string";
     if (isWritten) return this.#corruption(reason);
@@ -241,7 +241,7 @@ class Scanner {
 
   #faultOf(commit: Commit): string | null {
     const { index, term } = commit.last;
-    if (commit.durableBytes !== this.end.offsetBytes) return "Commit belongs to another place";
+    if (commit.durableBytes !== this.end.offsetBytes) return "Commit has the wrong offset";
     if (index !== this.#batchLast.index || term !== this.#batchLast.term) {
       return "Commit belongs to another batch";
     }
@@ -347,7 +347,7 @@ class Scanner {
 
   /** Reports the end of the readable part. */
   #tail(reason: string): Damage {
-    if (this.#gap !== null) return this.#corruption(`${reason}, and nothing whole follows`);
+    if (this.#gap !== null) return this.#corruption(`${reason}, and no intact record follows`);
     const { offsetBytes } = this.#at;
     // Nothing is written after a seal, and the first batch is durable before the file gets its
     // name.

@@ -74,7 +74,7 @@ Deno.test("a truncated backup is refused, and so is one with more bytes after it
   }
   const longer = new Uint8Array(WHOLE.length + 1);
   longer.set(WHOLE);
-  assertThrows(() => read(longer), BackupDamagedError, "Something follows its end");
+  assertThrows(() => read(longer), BackupDamagedError, "Unexpected data after its end");
 });
 
 Deno.test("a backup with any bit changed is refused", () => {

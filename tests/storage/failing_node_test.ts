@@ -34,7 +34,7 @@ needs(STRACE).test(
       assertEquals((await failing.ended).code, 1);
       assertEquals(
         failing.stderr,
-        "error: Cannot go on with the data directory: Input/output error (os error 5)\n",
+        "error: Cannot continue with the data directory: Input/output error (os error 5)\n",
       );
     }
     assert(acknowledged.length > 5, `${acknowledged.length} writes were acknowledged`);

@@ -43,10 +43,10 @@ Deno.test("a length beyond the bound or the end is refused before anything is ma
   view.setUint32(4, 0xffff_fff0, true);
   assertEquals(
     readFrame(bytes, { offsetBytes: 0, link: LINK }),
-    "Record is longer than any can be",
+    "Record exceeds the maximum size",
   );
   view.setUint32(4, 1_000, true);
-  assertEquals(readFrame(bytes, { offsetBytes: 0, link: LINK }), "Record is cut off");
+  assertEquals(readFrame(bytes, { offsetBytes: 0, link: LINK }), "Record is truncated");
 });
 
 Deno.test("a body that no reader accepts is not written", () => {

@@ -166,7 +166,7 @@ Deno.test("a commit that holds good but belongs elsewhere is never cut away", ()
     addCommit(frames, { durableBytes: 7, last: positionOf(0, 0) });
   });
   const { damage } = scanned(misplaced.bytes);
-  assertEquals([damage?.reason, damage?.couldBeTorn], ["Commit belongs to another place", false]);
+  assertEquals([damage?.reason, damage?.couldBeTorn], ["Commit has the wrong offset", false]);
 });
 
 Deno.test("entries that leave a gap are never cut away", () => {

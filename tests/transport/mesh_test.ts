@@ -267,7 +267,7 @@ Deno.test("a peer that accepts and then sends nothing is dialed again after the 
   assertEquals([net.dials.length, a.log.changes.length], [1, 0]);
   await net.timers.advance(26);
   assertEquals(net.dials.length, 2);
-  assertEquals(a.log.changes, ["down b: Peer did not answer within 3000 ms"]);
+  assertEquals(a.log.changes, ["down b: Peer did not respond within 3000 ms"]);
   await closeAll(net, a);
 });
 

@@ -150,7 +150,7 @@ function readPut(reader: ByteReader): PutOperation {
   const isPlain = prevKv.prevKv === undefined && lease.lease === undefined && ttlMs === 0;
   if (isPlain) return put;
   if (ttlMs === 0) return { ...put, ...prevKv, ...lease };
-  if (lease.lease !== undefined) reader.fail("Put has a lease and a time of its own");
+  if (lease.lease !== undefined) reader.fail("Put has both a lease and a time to live");
   if (ttlMs > LIMITS.leaseTtlMsMax) reader.fail("Time to live is too long");
   return { ...put, ...prevKv, ttlMs };
 }

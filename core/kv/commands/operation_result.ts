@@ -118,7 +118,7 @@ export function readResults(
   of: { readonly revision: number; readonly depth?: number },
 ): OperationResult[] {
   const { revision, depth = 1 } = of;
-  if (depth > LIMITS.commitDepthMax) reader.fail("Answers are nested too deep");
+  if (depth > LIMITS.commitDepthMax) reader.fail("Results are nested too deeply");
   const results: OperationResult[] = [];
   for (let left = reader.count(2); left > 0; left--) {
     results.push(readResult(reader, { revision, depth }));
@@ -191,7 +191,7 @@ function readResult(
   reader: ByteReader,
   { revision, depth }: { readonly revision: number; readonly depth: number },
 ): OperationResult {
-  const kind = KINDS.nameOf(reader.u8()) ?? reader.fail("Operation's answer is of an unknown kind");
+  const kind = KINDS.nameOf(reader.u8()) ?? reader.fail("Operation result is of an unknown kind");
   switch (kind) {
     case "put": {
       const createRevision = reader.varint();

@@ -268,7 +268,7 @@ export function writeResult(writer: ByteWriter, result: CommandResult): void {
  */
 export function decodeResult(bytes: Uint8Array): CommandResult {
   const reader = new ByteReader(bytes);
-  if (reader.u8() !== VERSION) reader.fail("Answer is of an unknown version");
+  if (reader.u8() !== VERSION) reader.fail("Result is of an unknown version");
   const result = readResult(reader);
   reader.end();
   return result;
@@ -289,7 +289,7 @@ export function readResult(reader: ByteReader): CommandResult {
   const kind = reader.u8();
   if (kind !== REPLAYED) return readResultOf(reader, kind);
   const answer = readResultOf(reader, reader.u8());
-  if (!isCacheable(answer)) return reader.fail("Answer cannot be a repetition");
+  if (!isCacheable(answer)) return reader.fail("Result cannot be a replay");
   return { ...answer, replayed: true };
 }
 
@@ -324,7 +324,7 @@ function readResultOf(reader: ByteReader, kind: number): CommandResult {
         revision: reader.varint(),
       };
     default:
-      return reader.fail("Answer is of an unknown kind");
+      return reader.fail("Result is of an unknown kind");
   }
 }
 

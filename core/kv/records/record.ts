@@ -96,6 +96,8 @@ export function readRecord(reader: ByteReader): KvRecord {
   const value = readValue(reader);
   if (version === 0) reader.fail("Record was never written");
   // One write at most for each revision from the first to the last.
-  if (modRevision - createRevision < version - 1) reader.fail("Version passes the revisions");
+  if (modRevision - createRevision < version - 1) {
+    reader.fail("Version exceeds the number of revisions");
+  }
   return { key, value, encoding, createRevision, modRevision, version, ...lease };
 }

@@ -121,8 +121,8 @@ export function readCachedReply(reader: ByteReader): CachedReply {
   const digest = RollingHash.readFrom(reader);
   const owner = reader.skip(OWNER) ? reader.byteString(FIELD_BYTES_MAX) : undefined;
   const answer = readResult(reader);
-  if (!isCacheable(answer)) return reader.fail("Answer is of a kind that is not remembered");
-  if (answer.replayed !== undefined) return reader.fail("Answer was not the first");
+  if (!isCacheable(answer)) return reader.fail("Result is of a kind that is not remembered");
+  if (answer.replayed !== undefined) return reader.fail("Cached result is a replay");
   return { digest, owner, answer };
 }
 

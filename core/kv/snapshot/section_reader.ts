@@ -97,7 +97,7 @@ export class SectionReader {
     const session = readSessionHead(reader);
     const { id, lastUsedMs, highestSequence } = session;
     if (lastUsedMs > this.#head.clock.nowMs) reader.fail("Session was used in the future");
-    if (this.#sessionIds.has(id)) reader.fail("Session is there twice");
+    if (this.#sessionIds.has(id)) reader.fail("Duplicate session");
     this.#sessionIds.add(id);
     this.#replies = { session: id, sequence: firstSequenceOf(session), highestSequence };
     this.#builder?.addSession(session);
@@ -114,7 +114,7 @@ export class SectionReader {
     const atMs = reader.varint();
     const reply = readCachedReply(reader);
     if (atMs > this.#head.clock.nowMs) reader.fail("Idempotency key was used in the future");
-    if (this.#idempotencyKeys.has(key)) reader.fail("Idempotency key is there twice");
+    if (this.#idempotencyKeys.has(key)) reader.fail("Duplicate idempotency key");
     this.#idempotencyKeys.add(key);
     this.#builder?.addIdempotencyKey(key, { atMs, reply });
   }

@@ -46,7 +46,7 @@ export class Http2Error extends Error {
   readonly code: number;
 
   constructor(code: number) {
-    super(`Cannot go on with HTTP/2: Error ${code}`);
+    super(`Cannot continue with HTTP/2: Error ${code}`);
     this.code = code;
   }
 }

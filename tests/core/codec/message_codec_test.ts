@@ -57,14 +57,14 @@ Deno.test("a count or length beyond the message's end is refused before any allo
     const count = new ByteWriter();
     for (const head of [1, 5]) count.u8(head);
     for (const field of [1, 1, 1, size]) count.varint(field);
-    assertEquals(reasonFor(count.finish()), "Count passes the end");
+    assertEquals(reasonFor(count.finish()), "Count exceeds the remaining data");
 
     // The last byte of a message that ends with an empty payload is the payload's length.
     const empty = encodeMessage({ ...forward, payload: new Uint8Array() });
     const payload = new ByteWriter();
     payload.raw(empty.subarray(0, -1));
     payload.varint(size);
-    assertEquals(reasonFor(payload.finish()), "Length passes the end");
+    assertEquals(reasonFor(payload.finish()), "Length exceeds the remaining data");
   }
 });
 
@@ -74,8 +74,8 @@ Deno.test("an append whose entries leave a gap is malformed", () => {
 });
 
 Deno.test("an append whose terms decrease is malformed", () => {
-  assertEquals(reasonFor(appendOf(5, [entry(3, 3), entry(4, 2)])), "Terms of entries go back");
-  assertEquals(reasonFor(appendOf(5, [entry(3, 1)])), "Terms of entries go back");
+  assertEquals(reasonFor(appendOf(5, [entry(3, 3), entry(4, 2)])), "Entry terms decrease");
+  assertEquals(reasonFor(appendOf(5, [entry(3, 1)])), "Entry terms decrease");
 });
 
 Deno.test("an append with an entry newer than its leader is malformed", () => {

@@ -56,7 +56,7 @@ Deno.test("a node stops if its log lacks entries that it has acknowledged", () =
   assertThrows(
     () => follower([1, 3]).receive("n2", heartbeat(3, { commit: 3 })),
     LogSetBackError,
-    "Cannot go on with the data directory: It was set back",
+    "Cannot continue with the data directory: It was rolled back",
   );
 });
 
@@ -84,7 +84,7 @@ Deno.test("a node stops if its leader has another entry in the place of a commit
   ];
   for (const request of others) {
     const bench = follower([1, 2, 2]).receive("n2", append(3, { previous: [3, 2], commit: 3 }));
-    assertThrows(() => bench.receive("n2", request), CommitForgottenError, "was set back");
+    assertThrows(() => bench.receive("n2", request), CommitForgottenError, "was rolled back");
   }
 });
 

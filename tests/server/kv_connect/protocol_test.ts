@@ -61,13 +61,13 @@ Deno.test("the metadata has the newest common version, and an id for each databa
 
 const BAD: readonly (readonly [Call, string])[] = [
   [["a%20b", ""], "name of a database"],
-  [["app", "{"], "not JSON"],
+  [["app", "{"], "not valid JSON"],
   [["app", '{"supportedVersions":[4]}'], "none of 1, 2 and 3"],
   [["app/watch", "", { "x-denokv-version": "4" }], "2 or 3"],
   [["app/watch", "", { "x-denokv-database-id": "other" }], "open it again"],
   [["app/watch?timeout=never", ""], "timeout"],
   [["app/atomic_write", "", { "idempotency-key": "1/x" }], "Idempotency-Key"],
-  [["app/atomic_write", mutate({})[1].slice(0, -1)], "passes the end"],
+  [["app/atomic_write", mutate({})[1].slice(0, -1)], "exceeds the remaining data"],
   [["app/atomic_write", Uint8Array.of(0x10, 1)], "another type"],
   [
     ["app/atomic_write", Uint8Array.fromHex("12140a012712021003180120feffffffffffffffff01")],
