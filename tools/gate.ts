@@ -24,8 +24,8 @@ const [test = false, system = false, endurance] = PARTS.map((part) => Deno.args.
 const paths = readTree(new URL("../", import.meta.url)).keys();
 const queue = [...checkJobs({ test, system }), ...testJobs(paths, { test, system })];
 const total = queue.length + Number(endurance);
-// Many tests wait for other processes, so one more job keeps the cores busy.
-const parallel = Number(Deno.env.get("DENO_JOBS")) || navigator.hardwareConcurrency + 1;
+// Many tests wait for other processes, so two more jobs keep the cores busy.
+const parallel = Number(Deno.env.get("DENO_JOBS")) || navigator.hardwareConcurrency + 2;
 const counts: Count[] = [];
 
 console.log(`Running ${total} jobs, ${parallel} at a time`);
@@ -45,7 +45,10 @@ async function run({ name, args, env = {} }: Job): Promise<void> {
   clearTimeout(timer);
   const count = countOf(program.stdout, ok);
   counts.push(count);
-  if (!ok) console.log(program.stdout + program.stderr);
+  if (!ok) {
+    const variables = Object.entries(env).map((pair) => pair.join("="));
+    console.log(`${program.stdout}${program.stderr}\nRepeat:`, ...variables, "deno", ...args);
+  }
   console.log(
     `[${counts.length}/${total}]`.padStart(9),
     ok ? "ok    " : "FAILED",

@@ -73,7 +73,7 @@ export class EventLog implements TransportEvents {
   /**
    * Resolves once `condition` is true, which is checked after every event.
    *
-   * @throws {Error} if it is not within ten seconds
+   * @throws {Error} if it is not within a minute
    */
   async until(what: string, condition: () => boolean): Promise<void> {
     if (condition()) return;
@@ -82,7 +82,7 @@ export class EventLog implements TransportEvents {
       reject(
         new Error(`Gave up on waiting for: ${what}; changes so far: ${this.changes.join(", ")}`),
       );
-    }, 10_000);
+    }, 60_000);
     this.#waiting.push({ condition, resolve });
     try {
       await promise;

@@ -147,7 +147,7 @@ Deno.test("a lock or a key with a lease does not come back as one that stays", (
       const { stdout: told } = await other.command("import -", { stdin: stdout + old });
       assertMatch(told, /^stored 2 pairs in .*; skipped 3 keys with a lease\n$/);
       assertEquals((await Array.fromAsync(other.kv.list())).map(({ key }) => key), ["stays"]);
-      await using _free = await other.kv.lock("invoices", { timeoutMs: 2_000 });
+      await using _free = await other.kv.lock("invoices", { timeoutMs: 30_000 });
     });
   }));
 

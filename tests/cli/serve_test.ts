@@ -92,7 +92,7 @@ Deno.test("a supervised node leaves Ctrl-C alone and stops when its input ends",
     stdinStream: new ReadableStream({ start: (stream) => void (close = () => stream.close()) }),
   });
   const url = await shown(surroundings, /"event":"started","url":"([^"]+)"/);
-  await using kv = connect({ endpoints: [url], discover: false, timeoutMs: 2_000 });
+  await using kv = connect({ endpoints: [url], discover: false, timeoutMs: 60_000 });
   await kv.leader();
   surroundings.stop("interrupt");
   await kv.put("a", 1);

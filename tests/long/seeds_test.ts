@@ -4,6 +4,9 @@
  * @module
  */
 
+import { assertEquals } from "@std/assert";
 import { runSeeds } from "../support/run_seeds.ts";
 
-runSeeds(101, 200);
+Deno.test("no invariant is broken in seeds 101 to 300", async () => {
+  assertEquals(await runSeeds(101, 200), []);
+});

@@ -14,6 +14,7 @@ import { openRemote } from "../../tools/harness/open_deno_kv.ts";
 import { Cluster } from "../../tools/harness/cluster.ts";
 import type { ServedNode } from "../../tools/harness/served_node.ts";
 import { until } from "../../tools/harness/until.ts";
+import { slow } from "../support/needs.ts";
 
 const WRONG_CLOCK = ["--preload", new URL("./wrong_clock.ts", import.meta.url).href];
 
@@ -22,7 +23,7 @@ const statusText = async (node: ServedNode) =>
 const upgraded = (node: ServedNode) =>
   node.report("version 3", (report) => report.event === "cluster_version" && report.version === 3);
 
-Deno.test("a leader whose clock is ahead deletes no live key, and the others report it", async () => {
+slow.test("a leader whose clock is ahead deletes no live key, and the others report it", async () => {
   let nodes = 0;
   await using cluster = await Cluster.start([], {
     runtimeFlagsOf: () => nodes++ === 0 ? WRONG_CLOCK : [],
@@ -56,7 +57,7 @@ Deno.test("a leader whose clock is ahead deletes no live key, and the others rep
   await other.report("the correction", ({ event }) => event === "clocks_agree");
 });
 
-Deno.test("one member postpones the cluster version; after it, a quorum uses a new feature", async () => {
+slow.test("one member postpones the cluster version; after it, a quorum uses a new feature", async () => {
   await using cluster = await Cluster.start(["--cluster-version-max", "2"]);
   const [first, second, last] = cluster.nodes as [ServedNode, ServedNode, ServedNode];
   await until("the status to say so", async () => (await statusText(first)).includes("postpones"));

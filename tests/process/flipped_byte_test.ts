@@ -6,8 +6,9 @@ import { Cluster } from "../../tools/harness/cluster.ts";
 import { contentsOf } from "./contents.ts";
 import { flipByteIn } from "./flipped_byte.ts";
 import { Load } from "./load.ts";
+import { slow } from "../support/needs.ts";
 
-Deno.test("a byte flipped on one node while it is down costs the cluster nothing, and the node is whole again", async () => {
+slow.test("a byte flipped on one node while it is down costs the cluster nothing, and the node is whole again", async () => {
   await using cluster = await Cluster.start();
   const write = async (prefix: string) => {
     await using load = new Load({ urls: cluster.urls, prefix, clients: 8, writes: 800 });

@@ -13,8 +13,9 @@ import { Load } from "./load.ts";
 import { curl, wordsOf } from "./prompt.ts";
 import { raftkv } from "./raftkv.ts";
 import { until } from "../../tools/harness/until.ts";
+import { slow } from "../support/needs.ts";
 
-Deno.test("every member is replaced by another while clients write, and no write fails", async () => {
+slow.test("every member is replaced by another while clients write, and no write fails", async () => {
   await using cluster = await Cluster.start();
   const founders = cluster.nodes;
   // The clients learn the new members only from the cluster.

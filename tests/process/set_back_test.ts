@@ -11,8 +11,9 @@ import { EXIT } from "../../cli/exit_code.ts";
 import { Cluster } from "../../tools/harness/cluster.ts";
 import { Ports } from "../../tools/harness/ports.ts";
 import { ServedNode } from "../../tools/harness/served_node.ts";
+import { slow } from "../support/needs.ts";
 
-Deno.test("a member that comes back with an older directory ends, and says that it must be replaced", async () => {
+slow.test("a member that comes back with an older directory ends, and says that it must be replaced", async () => {
   await using cluster = await Cluster.start();
   const leader = await cluster.leader();
   const [member] = cluster.nodes.filter((node) => node !== leader);
@@ -35,7 +36,7 @@ Deno.test("a member that comes back with an older directory ends, and says that 
   assertEquals((await leader.client.get("a"))?.value, "newer");
 });
 
-Deno.test("of members that have forgotten what another remembers the majority goes on, and the other one ends", async () => {
+slow.test("of members that have forgotten what another remembers the majority goes on, and the other one ends", async () => {
   await using cluster = await Cluster.start();
   const [member, away, keeper] = cluster.nodes;
   if (member === undefined || away === undefined || keeper === undefined) {
@@ -65,7 +66,7 @@ Deno.test("of members that have forgotten what another remembers the majority go
   await leader.client.put("b", 2);
 });
 
-Deno.test("a copy of a member that runs beside it ends, and the member stays", async () => {
+slow.test("a copy of a member that runs beside it ends, and the member stays", async () => {
   await using cluster = await Cluster.start();
   // The node with the smaller id opens the connection of a pair: a copy of the node with the
   // greatest id opens none.

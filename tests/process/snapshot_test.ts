@@ -9,11 +9,12 @@ import { Cluster } from "../../tools/harness/cluster.ts";
 import { contentsOf } from "./contents.ts";
 import { Load } from "./load.ts";
 import { until } from "../../tools/harness/until.ts";
+import { slow } from "../support/needs.ts";
 
 /** A log size that a node never reaches, so that it takes no snapshot of its own. */
 const NEVER = ["--snapshot-log-bytes-min", "1000000000000"];
 
-Deno.test("a follower away for more than the kept log comes back by snapshot", async () => {
+slow.test("a follower away for more than the kept log comes back by snapshot", async () => {
   await using cluster = await Cluster.start(["--snapshot-log-bytes-min", "30000"]);
   const leader = await cluster.leader();
   const [away] = cluster.nodes.filter((node) => node !== leader);

@@ -18,9 +18,10 @@ import {
 import type { Entry } from "@raftkv/core/raft";
 import { FAULT_CLASSES, KV, runSeed } from "@raftkv/sim";
 import { LIMIT_MARKS } from "../../sim/workload/command_marks.ts";
+import { slow } from "../support/needs.ts";
 
 // The marks count each kind of command, operation and mutation that took effect.
-Deno.test("every kind of command is applied under faults, and all answers have one explanation", async () => {
+slow.test("every kind of command is applied under faults, and all answers have one explanation", async () => {
   // Few runs are heavy: large batches demand their marks.
   const missing = new Set(KV.marks.filter((mark) => !LIMIT_MARKS.includes(mark)));
   for (let seed = 1; seed <= 25 || (missing.size > 0 && seed <= 100); seed++) {

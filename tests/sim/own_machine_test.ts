@@ -8,6 +8,7 @@ import { assert, assertEquals } from "@std/assert";
 import { planOf, runSeed, type SeedReport, shrinkRun, type WorkloadKind } from "@raftkv/sim";
 import { JournalMachine } from "../support/journal_machine.ts";
 import { JOURNAL } from "../support/journal_workload.ts";
+import { slow } from "../support/needs.ts";
 
 /** A journal that forgets its fifth line: a broken promise for the clients to notice. */
 class ForgetfulMachine extends JournalMachine {
@@ -20,7 +21,7 @@ class ForgetfulMachine extends JournalMachine {
 
 const FORGETFUL: WorkloadKind<number> = { ...JOURNAL, createMachine: () => new ForgetfulMachine() };
 
-Deno.test("a state machine of one's own is run through the same weather", async () => {
+slow.test("a state machine of one's own is run through the same weather", async () => {
   for (let seed = 1; seed <= 15; seed++) {
     const { violation } = await runSeed(seed, { workload: JOURNAL });
     assertEquals(violation, null, `seed ${seed}`);

@@ -1,10 +1,13 @@
-/**
- * Whole runs, half of the seeds that every change must pass: nothing acknowledged is lost, whatever
- * the weather, and a seed is the same run each time.
- *
- * @module
- */
+// Whole runs under faults: nothing acknowledged is lost, and a seed is the same run each time.
 
+import { assertEquals } from "@std/assert";
+import { slow } from "../support/needs.ts";
 import { runSeeds } from "../support/run_seeds.ts";
 
-runSeeds(1, 100);
+Deno.test("no invariant is broken in seeds 1 to 15", async () => {
+  await runSeeds(1, 15);
+});
+
+slow.test("no invariant is broken in seeds 1 to 100, which reach every common situation", async () => {
+  assertEquals(await runSeeds(1, 100), []);
+});

@@ -1,5 +1,5 @@
 /**
- * A batch of simulated runs as tests.
+ * A batch of simulated runs.
  *
  * @module
  */
@@ -42,31 +42,25 @@ const ANSWERED_MEAN_MIN = 60;
 /** Faults end early, because these runs belong to every change. */
 const STORM = { stormMsMax: 40_000 };
 
-/** Registers the tests. */
-export function runSeeds(from: number, count: number): void {
+/** Runs the seeds, every tenth of them twice; returns the marks that none has reached. */
+export async function runSeeds(from: number, count: number): Promise<string[]> {
   const marks = new Marks();
   let answered = 0;
-
-  Deno.test(`no promise is broken in seeds ${from} to ${from + count - 1}, and every tenth is the same twice`, async () => {
-    for (let seed = from; seed < from + count; seed++) {
-      const first = await runSeed(seed, { workload: KV, ...STORM });
-      const broken = first.violation === null ? null : first;
-      assertEquals(
-        broken,
-        null,
-        `seed ${seed}: deno task sim --seed ${seed} --storm-ms ${STORM.stormMsMax}`,
-      );
-      if (seed % 10 === 0) {
-        const { digest } = await runSeed(seed, { workload: KV, ...STORM });
-        assertEquals(digest, first.digest, `seed ${seed} is not the same twice`);
-      }
-      marks.add(first.marks);
-      answered += first.answered;
+  for (let seed = from; seed < from + count; seed++) {
+    const first = await runSeed(seed, { workload: KV, ...STORM });
+    const broken = first.violation === null ? null : first;
+    assertEquals(
+      broken,
+      null,
+      `seed ${seed}: deno task sim --seed ${seed} --storm-ms ${STORM.stormMsMax}`,
+    );
+    if (seed % 10 === 0) {
+      const { digest } = await runSeed(seed, { workload: KV, ...STORM });
+      assertEquals(digest, first.digest, `seed ${seed} is not the same twice`);
     }
-  });
-
-  Deno.test(`seeds ${from} to ${from + count - 1} come to what they must`, () => {
-    assertEquals(MARKS.filter((mark) => marks.count(mark) === 0), []);
-    assert(answered >= count * ANSWERED_MEAN_MIN, `${answered} requests were answered`);
-  });
+    marks.add(first.marks);
+    answered += first.answered;
+  }
+  assert(answered >= count * ANSWERED_MEAN_MIN, `${answered} requests were answered`);
+  return MARKS.filter((mark) => marks.count(mark) === 0);
 }

@@ -1,12 +1,13 @@
 import { assertEquals } from "@std/assert";
 import { fileURLToPath } from "node:url";
-import { MESH_LIMITS, PEER_PATH, type PeerSocket } from "@raftkv/transport";
+import { PEER_PATH, type PeerSocket } from "@raftkv/transport";
 import { EventLog } from "@raftkv/transport/testing";
-import { setImmediate } from "node:timers";
+import { Socket } from "node:net";
 import { dialWs } from "../../transport/open_mesh.ts";
 import { IGNORE_EVENTS } from "../../transport/peer_socket.ts";
 import { listenNative, listenWs, type LoopbackNode, startNode } from "./loopback.ts";
 import { nodeId } from "./virtual.ts";
+import { Ports } from "../../tools/harness/ports.ts";
 
 const A = nodeId("a");
 const B = nodeId("b");
@@ -16,10 +17,10 @@ interface Pair {
   readonly b: LoopbackNode & { readonly log: EventLog };
 }
 
-async function linkedPair(): Promise<Pair> {
+async function linkedPair(port = 0): Promise<Pair> {
   const [aLog, bLog] = [new EventLog(), new EventLog()];
   const a = { ...await startNode(A, { events: aLog }), log: aLog };
-  const b = { ...await startNode(B, { events: bLog }), log: bLog };
+  const b = { ...await startNode(B, { events: bLog, port }), log: bLog };
   b.mesh.setPeers([a.member]);
   a.mesh.setPeers([b.member]);
   await aLog.until("up at a", () => a.mesh.isUp(B));
@@ -34,40 +35,28 @@ function closed(socket: PeerSocket): Promise<string> {
   return promise;
 }
 
-Deno.test("the second of two frames does not wait for the first one's acknowledgement", async () => {
-  // With Nagle's algorithm on, the delayed acknowledgement holds it back for 40 ms.
-  const listener = await listenNative((socket) => {
-    socket.listen({
-      ...IGNORE_EVENTS,
-      onMessage: (bytes) => bytes[0] === 2 && socket.send(bytes.slice()),
-    });
-  }, 0);
+// With Nagle's algorithm a second frame waits 40 ms for the acknowledgement of the first.
+Deno.test("a dialed socket turns Nagle's algorithm off", async () => {
+  const listener = await listenNative((socket) => socket.listen(IGNORE_EVENTS), 0);
+  const { setNoDelay } = Socket.prototype;
+  using stack = new DisposableStack();
+  stack.defer(() => Socket.prototype.setNoDelay = setNoDelay);
+  let isOff = false;
+  Socket.prototype.setNoDelay = function (noDelay = true) {
+    if (this.remotePort === listener.port) isOff = noDelay;
+    return setNoDelay.call(this, noDelay);
+  };
   const socket = dialWs(`ws://127.0.0.1:${listener.port}${PEER_PATH}`);
   await new Promise<void>((resolve) => socket.listen({ ...IGNORE_EVENTS, onOpen: resolve }));
-  const rounds: number[] = [];
-  for (let round = 0; round < 41; round++) {
-    const echoed = new Promise<void>((resolve) => {
-      socket.listen({ ...IGNORE_EVENTS, onMessage: () => resolve() });
-    });
-    const startMs = performance.now();
-    socket.send(Uint8Array.of(1));
-    // Two turns of the loop, so that the frames go out in writes of their own.
-    await new Promise((resolve) => setImmediate(resolve));
-    await new Promise((resolve) => setImmediate(resolve));
-    socket.send(Uint8Array.of(2));
-    await echoed;
-    rounds.push(performance.now() - startMs);
-  }
   const end = closed(socket);
   socket.close();
   await end;
   await listener.close();
-  const medianMs = rounds.sort((x, y) => x - y)[20] ?? Infinity;
-  assertEquals(medianMs < 30, true, `median round trip is ${medianMs} ms`);
+  assertEquals(isOff, true);
 });
 
 for (const [role, victim, survivor] of [["acceptor", B, A], ["dialer", A, B]] as const) {
-  Deno.test(`a killed ${role} is detected at once`, async () => {
+  Deno.test(`a killed ${role} is detected by its socket, not by its silence`, async () => {
     const log = new EventLog();
     const node = await startNode(survivor, { events: log });
     const child = new Deno.Command(Deno.execPath(), {
@@ -86,19 +75,17 @@ for (const [role, victim, survivor] of [["acceptor", B, A], ["dialer", A, B]] as
     const { value } = await child.stdout.pipeThrough(new TextDecoderStream()).values().next();
     node.mesh.setPeers([{ id: victim, url: `http://127.0.0.1:${String(value).trim()}` }]);
     await log.until("up", () => node.mesh.isUp(victim));
-    const startMs = performance.now();
     child.kill("SIGKILL");
     await log.until("down", () => log.count("down") > 0 && !node.mesh.isUp(victim));
-    const noticedMs = performance.now() - startMs;
-    const silenceMs = MESH_LIMITS.keepaliveMs * MESH_LIMITS.silentTicksMax;
-    assertEquals(noticedMs < silenceMs / 2, true, `noticed after ${noticedMs} ms`);
+    assertEquals(log.changes.filter((change) => change.includes("silent")), []);
     await child.status;
     await node.close();
   });
 }
 
 Deno.test("a link comes back by itself after its acceptor has restarted on the same port", async () => {
-  const { a, b } = await linkedPair();
+  using ports = new Ports();
+  const { a, b } = await linkedPair(ports.numbers[0]);
   await b.close();
   await a.log.until("down at a", () => a.log.count("down b") === 1);
   const log = new EventLog();

@@ -5,6 +5,11 @@
  * @module
  */
 
+import fc from "fast-check";
+
+// The same commit gets the same inputs. `deno task test:only` draws new ones each time.
+fc.configureGlobal({ seed: 1 });
+
 const root = new URL("../../", import.meta.url);
 for (const path of Deno.env.get("TEST_FILES")!.split(",")) {
   await import(new URL(path, root).href);

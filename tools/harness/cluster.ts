@@ -17,6 +17,11 @@ export interface ClusterOptions {
   readonly main?: string;
 }
 
+/** Returns the flags for election timeouts from `ms` to a quarter more. */
+function electionTimeout(ms: number): string[] {
+  return ["--election-timeout-ms-min", `${ms}`, "--election-timeout-ms-max", `${ms * 1.25}`];
+}
+
 /** A cluster that begins with three nodes. */
 export class Cluster implements AsyncDisposable {
   #nodes: readonly ServedNode[];
@@ -75,17 +80,40 @@ export class Cluster implements AsyncDisposable {
   }
 
   /** Starts three nodes, each with `flags` besides its own, and waits for a leader. */
-  static async start(
-    flags: readonly string[] = [],
-    options: ClusterOptions = {},
-  ): Promise<Cluster> {
-    const cluster = new Cluster(flags, options);
-    try {
-      for (const node of cluster.nodes) node.start();
+  static start(flags: readonly string[] = [], options: ClusterOptions = {}): Promise<Cluster> {
+    return new Cluster(flags, options).#start(({ nodes }) => {
+      for (const node of nodes) node.start();
+    });
+  }
+
+  /**
+   * Starts a cluster that keeps its leader however busy the machine is: its election timeout is
+   * longer than any wait of a test. A leader whose process ends is still replaced.
+   */
+  static startSteady(flags: readonly string[] = []): Promise<Cluster> {
+    return new Cluster([...electionTimeout(120_000), ...flags], {}).#start(async (cluster) => {
+      // One node has a short timeout until it has won the first election.
+      const first = cluster.nodes[0]!;
+      for (const node of cluster.nodes) node.start(node === first ? electionTimeout(600) : []);
+      const successor = cluster.nodes[1]!;
+      await until("the first leader to hand over", async () => {
+        const body = JSON.stringify({ member: successor.id });
+        const response = await fetch(`${first.url}/cluster/leader`, { method: "POST", body });
+        return (await response.json()).id === successor.id;
+      });
       await cluster.leader();
-      return cluster;
+      await first.stop();
+      first.start();
+    });
+  }
+
+  async #start(startNodes: (cluster: Cluster) => void | Promise<void>): Promise<Cluster> {
+    try {
+      await startNodes(this);
+      await this.leader();
+      return this;
     } catch (error) {
-      await cluster[Symbol.asyncDispose]();
+      await this[Symbol.asyncDispose]();
       throw error;
     }
   }

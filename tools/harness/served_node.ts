@@ -67,7 +67,12 @@ export class ServedNode implements AsyncDisposable {
     this.#passLine = options.onLine;
     this.url = url;
     this.dataDir = dataDir;
-    this.client = connect({ endpoints: [url], discover: false, ...options.credentials });
+    this.client = connect({
+      endpoints: [url],
+      discover: false,
+      timeoutMs: 30_000,
+      ...options.credentials,
+    });
     const own = ["--listen", new URL(url).host, "--data", dataDir];
     // A supervised node stops when the pipe to this test breaks, also after a crash of the test.
     this.#args = ["serve", "--supervised", "--json", ...own, ...origin, ...flags];

@@ -249,7 +249,7 @@ export const CASES: readonly Case[] = [
       let holders = 0;
       const tokens: number[] = [];
       await Promise.all(Array.from({ length: 4 }, async () => {
-        const lock = await kv.lock(name, { ttl: 10 });
+        const lock = await kv.lock(name, { ttl: 60 });
         holders += 1;
         assertEquals(holders, 1);
         tokens.push(lock.token);
@@ -279,7 +279,7 @@ export const CASES: readonly Case[] = [
       assertEquals(first.signal.aborted, true);
       const lost = await kv.txn().if(first.held()).then(put(`${prefix}late`, 1)).commit();
       assertEquals(lost.succeeded, false, "what is no longer held guards nothing");
-      const second = await kv.lock(name, { timeoutMs: 10_000 });
+      const second = await kv.lock(name, { timeoutMs: 60_000 });
       assert(second.token > first.token);
       await second.release();
     },

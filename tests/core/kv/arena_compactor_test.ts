@@ -50,6 +50,7 @@ class Overwritten {
   readonly #random = pcg32(5);
   readonly #values = new Map<Key, string>();
   readonly #ended: { readonly key: Key; readonly revision: number; readonly value: string }[] = [];
+  #dropped = 0;
   #revision = 0;
 
   constructor({ keys = KEYS, revisionsKept = 2_000 } = {}) {
@@ -73,8 +74,8 @@ class Overwritten {
       this.#ended.push({ key, revision, value: this.#values.get(key) as string });
     }
     this.#values.set(key, value);
-    while (this.#ended.length > this.#revisionsKept) {
-      const { key, revision } = this.#ended.shift() as { key: Key; revision: number };
+    while (this.#ended.length - this.#dropped > this.#revisionsKept) {
+      const { key, revision } = this.#ended[this.#dropped++]!;
       assert(this.history.drop(key, revision) !== undefined);
     }
     this.#evacuation.advance(this);
@@ -85,8 +86,8 @@ class Overwritten {
     for (const [key, value] of this.#values) {
       assertEquals(textOf(this.records.get(key) as StoredRecord), value);
     }
-    assertEquals(this.history.size, this.#ended.length);
-    for (const { key, revision, value } of this.#ended) {
+    assertEquals(this.history.size, this.#ended.length - this.#dropped);
+    for (const { key, revision, value } of this.#ended.slice(this.#dropped)) {
       assertEquals(textOf(this.history.at(key, revision - 1) as StoredRecord), value);
     }
   }

@@ -36,11 +36,8 @@ Deno.test("three nodes in one process are a cluster, which outlives the one that
       directory: `${directory}/n${at + 1}`,
       listen: addresses[at]!,
       members,
-      settings: {
-        "heartbeat-ms": 20,
-        "election-timeout-ms-min": 100,
-        "election-timeout-ms-max": 200,
-      },
+      timeoutMs: 60_000,
+      settings: { "heartbeat-ms": 20 },
     });
   const nodes = await Promise.all([0, 1, 2].map(open));
   await nodes[0]!.put("count", 1);

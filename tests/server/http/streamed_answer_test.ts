@@ -2,6 +2,7 @@
 // that looks like their end.
 
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { setTimeout as delay } from "node:timers/promises";
 import { BackupReader } from "@raftkv/storage/backup";
 import { KvStateMachine } from "@raftkv/core/kv";
 import { createRouter } from "../../../server/http/app.ts";
@@ -10,6 +11,7 @@ import { type Listener, LISTENER_LIMITS } from "../../../server/listener/options
 import { FakeService } from "../fake_service.ts";
 import { fetchWith, type HttpHandler } from "../../../server/listener/message.ts";
 import { ok } from "../../../tools/harness/raw_http.ts";
+import { until } from "../../../tools/harness/until.ts";
 
 const PIECE_BYTES = 65_536;
 
@@ -29,10 +31,6 @@ class Pieces {
       cancel: () => void (this.isCancelled = true),
     }, { highWaterMark: 0 });
   }
-}
-
-async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 1));
 }
 
 const listen = (handle: HttpHandler): Listener =>
@@ -68,16 +66,17 @@ Deno.test(`a slow client holds the source back, and closing ends it`, async () =
   await reader.read();
   let made = -1;
   // It stops by itself once every buffer on the way is full.
-  await until(() => {
+  await until("the source to pause", () => {
     const isStill = made === pieces.made;
     made = pieces.made;
     return isStill && made > 1;
   });
   assert(pieces.made < 2_000);
-  const startMs = performance.now();
+  // Timers fire in the order of their deadlines, however late.
+  const early = delay(100).then(() => pieces.isCancelled);
   await listener.close();
-  assert(performance.now() - startMs >= 290, "a request under way is waited for");
-  await until(() => pieces.isCancelled);
+  assert(!await early, "a request under way is waited for");
+  await until("the source to be cancelled", () => pieces.isCancelled);
   await assertRejects(async () => {
     while (!(await reader.read()).done);
   });

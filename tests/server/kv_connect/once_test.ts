@@ -7,8 +7,9 @@ import { Site } from "../../../tools/harness/site.ts";
 import { failOver } from "./failovers.ts";
 import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
 import { startProxy } from "../../../tools/harness/proxy_process.ts";
+import { slow } from "../../support/needs.ts";
 
-Deno.test("transfers and counters count once while leaders are killed and stopped", () =>
+slow.test("transfers and counters count once while leaders are killed and stopped", () =>
   failOver({ rounds: 1 }));
 
 /** Passes connections on to a port, and breaks one in place of passing a response on when `breaks` says so. */

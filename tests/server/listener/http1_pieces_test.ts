@@ -1,7 +1,7 @@
 // Bytes may arrive in any pieces, one by one, and without end.
 
 import { assert, assertEquals } from "@std/assert";
-import process from "node:process";
+import { Buffer } from "node:buffer";
 import fc from "fast-check";
 import { someMessages } from "./http1_messages.ts";
 import { type Parsed, parsedOf, textOf } from "./http1_parsed.ts";
@@ -33,32 +33,67 @@ function comparable({ requests, arriving }: Parsed) {
   };
 }
 
-const SIZE = 1_048_576;
 const HEAD = "PUT /a HTTP/1.1\r\nHost: h\r\n";
 const CHUNKED = `${HEAD}Transfer-Encoding: chunked\r\n\r\n`;
-const LONG: Readonly<Record<string, readonly string[]>> = {
-  "a header, byte by byte": [HEAD, "X: ", ..."x".repeat(SIZE)],
-  "headers, byte by byte": [HEAD, ..."X:\r\n".repeat(SIZE / 4)],
-  "requests": ["GET / HTTP/1.0\r\nConnection: keep-alive\r\n\r\n".repeat(SIZE / 42)],
-  "empty lines": ["\r\n".repeat(SIZE / 2)],
-  "spaces in a header": [`${HEAD}X: ${" ".repeat(SIZE)}x\r\n\r\n`],
-  "spaces before a colon": [`${HEAD}X${" ".repeat(SIZE)}: x\r\n\r\n`],
-  "colons": [`${HEAD}X${":".repeat(SIZE)}\r\n\r\n`],
-  "commas": [`${HEAD}Connection: ${",".repeat(SIZE)}\r\n\r\n`],
-  "slashes": [`GET ${"/".repeat(SIZE)} HTTP/1.1\r\nHost: h\r\n\r\n`],
-  "a host": [`${HEAD.slice(0, -2)}${":".repeat(SIZE)}\r\n\r\n`],
-  "chunks of a byte": [`${CHUNKED}${"1\r\nx\r\n".repeat(SIZE / 6)}0\r\n\r\n`],
-  "chunks, byte by byte": [CHUNKED, ..."1\r\nx\r\n".repeat(SIZE / 6)],
-  "extensions, byte by byte": [CHUNKED, ...`1;${"x".repeat(60)}\r\nx\r\n`.repeat(SIZE / 67)],
-  "a size": [`${CHUNKED}${"0".repeat(SIZE)}`],
+const LONG: Readonly<Record<string, (size: number) => readonly string[]>> = {
+  "a header, byte by byte": (size) => [HEAD, "X: ", ..."x".repeat(size)],
+  "headers, byte by byte": (size) => [HEAD, ..."X:\r\n".repeat(size / 4)],
+  "requests": (size) => ["GET / HTTP/1.0\r\nConnection: keep-alive\r\n\r\n".repeat(size / 42)],
+  "empty lines": (size) => ["\r\n".repeat(size / 2)],
+  "spaces in a header": (size) => [`${HEAD}X: ${" ".repeat(size)}x\r\n\r\n`],
+  "spaces before a colon": (size) => [`${HEAD}X${" ".repeat(size)}: x\r\n\r\n`],
+  "colons": (size) => [`${HEAD}X${":".repeat(size)}\r\n\r\n`],
+  "commas": (size) => [`${HEAD}Connection: ${",".repeat(size)}\r\n\r\n`],
+  "slashes": (size) => [`GET ${"/".repeat(size)} HTTP/1.1\r\nHost: h\r\n\r\n`],
+  "a host": (size) => [`${HEAD.slice(0, -2)}${":".repeat(size)}\r\n\r\n`],
+  "chunks of a byte": (size) => [`${CHUNKED}${"1\r\nx\r\n".repeat(size / 6)}0\r\n\r\n`],
+  "chunks, byte by byte": (size) => [CHUNKED, ..."1\r\nx\r\n".repeat(size / 6)],
+  "extensions, byte by byte": (
+    size,
+  ) => [CHUNKED, ...`1;${"x".repeat(60)}\r\nx\r\n`.repeat(size / 67)],
+  "a size": (size) => [`${CHUNKED}${"0".repeat(size)}`],
 };
 
-for (const [name, pieces] of Object.entries(LONG)) {
-  // One that looks at each byte again for every further one takes minutes.
-  Deno.test(`a mebibyte takes time linear in its size: ${name}`, () => {
-    const before = process.threadCpuUsage();
-    parsedOf(pieces, { headerBytesMax: 2 * SIZE });
-    const { user, system } = process.threadCpuUsage(before);
-    assert(user + system < 5_000_000, `${(user + system) / 1_000} ms`);
+// tests/tools/linear_regexps_test.ts covers the work of the parser's regular expressions.
+for (const [name, piecesOf] of Object.entries(LONG)) {
+  Deno.test(`the bytes read and copied grow linearly with the input: ${name}`, () => {
+    const [small, large] = [workFor(piecesOf(32_768)), workFor(piecesOf(131_072))];
+    assert(small > 0 && large < 5 * small, `${small} bytes, and ${large} for four times the input`);
   });
+}
+
+/** Parses the pieces, and counts the bytes that are read from the input buffer or copied. */
+function workFor(pieces: readonly string[]): number {
+  let bytes = 0;
+  const { alloc } = Buffer;
+  const { set } = Uint8Array.prototype;
+  const originals = new Map<unknown, Buffer>();
+  const get = (buffer: Buffer, key: string | symbol) => {
+    const value = Reflect.get(buffer, key);
+    bytes++;
+    return typeof value !== "function" ? value : (...args: unknown[]) => {
+      const result = value.apply(buffer, args.map((arg) => originals.get(arg) ?? arg));
+      if (key === "toString") bytes += result.length;
+      else if (key === "copy") bytes += result;
+      else if (key !== "subarray" && key !== "set") bytes += buffer.length;
+      return result;
+    };
+  };
+  Buffer.alloc = (size) => {
+    const buffer = alloc(size);
+    const counted = new Proxy<typeof buffer>(buffer, { get });
+    originals.set(counted, buffer);
+    return counted;
+  };
+  Uint8Array.prototype.set = function (source, offset) {
+    bytes += source.length;
+    set.call(this, source, offset);
+  };
+  try {
+    parsedOf(pieces, { headerBytesMax: 1_048_576 });
+    return bytes;
+  } finally {
+    Buffer.alloc = alloc;
+    Reflect.deleteProperty(Uint8Array.prototype, "set");
+  }
 }

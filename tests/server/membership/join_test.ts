@@ -27,12 +27,18 @@ interface Given {
   readonly signal?: AbortSignal;
 }
 
+/** Keeps the leader on a busy machine. A single node leads at once, without a timeout. */
+const STEADY = { "election-timeout-ms-min": "15000", "election-timeout-ms-max": "20000" };
+/** Starts elections soon, for tests that need one. */
+const HASTY = { "election-timeout-ms-min": "500", "election-timeout-ms-max": "1000" };
+
 /** Nodes of a test, and their directories: gone when it is over. */
 class Nodes implements AsyncDisposable {
   readonly events: NodeEvent[] = [];
   readonly #root = Deno.makeTempDirSync({ prefix: "raftkv_" });
   readonly #running = new Set<RunningNode>();
   readonly #ports = new Ports();
+  #starts = 0;
   /** The URL of a port that the test reserves and nothing listens on. */
   readonly deadUrl = `http://127.0.0.1:${this.#ports.numbers[0]}`;
 
@@ -43,9 +49,10 @@ class Nodes implements AsyncDisposable {
   async start(name: string, { flags = {}, secret, signal }: Given = {}): Promise<RunningNode> {
     const config = loadNodeConfig({
       flags: {
-        ...{ listen: "127.0.0.1:0", data: this.directory(name) },
-        ...{ "heartbeat-ms": "20", "election-timeout-ms-min": "150" },
-        ...{ "election-timeout-ms-max": "300" },
+        // No port 0: another process could take it while the node restarts.
+        listen: `127.0.0.1:${this.#ports.numbers[++this.#starts]}`,
+        data: this.directory(name),
+        ...{ "heartbeat-ms": "20", ...STEADY },
         ...flags,
       },
       env: secret === undefined ? {} : { RAFTKV_SECRET: secret },
@@ -210,11 +217,8 @@ Deno.test("a removed member ends and reports it, leader or follower", async () =
 
 Deno.test("a member that was removed while it was stopped learns of it, and causes no election", async () => {
   await using nodes = new Nodes();
-  // All run in this process: one that gets no processor for an election timeout has another leader
-  // afterwards, and not because of who comes back. That one is as hasty as can be.
-  const steady = { "election-timeout-ms-min": "15000", "election-timeout-ms-max": "20000" };
-  const first = await nodes.start("a", { flags: steady });
-  const second = await nodes.join("b", first, steady);
+  const first = await nodes.start("a");
+  const second = await nodes.join("b", first);
   const third = await nodes.join("c", first);
   await Promise.all([inRole(first, second, "voter"), inRole(first, third, "voter")]);
   const listen = new URL(third.url).host;
@@ -222,7 +226,7 @@ Deno.test("a member that was removed while it was stopped learns of it, and caus
   await change(first, { remove: [third.nodeId] });
   const leader = async () => await (await fetch(`${first.url}/cluster/leader`)).json();
   const before = await leader();
-  const back = await nodes.start("c", { flags: { listen } });
+  const back = await nodes.start("c", { flags: { listen, ...HASTY } });
   await assertRejects(() => back.finished, NotAMemberError, "It was removed");
   assertEquals(await leader(), before);
 });
@@ -270,7 +274,7 @@ Deno.test("a first member that lost its directory ends and does not vote again",
   using ports = new Ports();
   const hosts = ports.numbers.slice(0, 3).map((port) => `127.0.0.1:${port}`);
   const cluster = hosts.map((host, at) => `n${at + 1}=http://${host}`).join(",");
-  const flags = hosts.map((listen, at) => ({ id: `n${at + 1}`, listen, cluster }));
+  const flags = hosts.map((listen, at) => ({ id: `n${at + 1}`, listen, cluster, ...HASTY }));
   const [a, , c] = await Promise.all(
     flags.map((each) => nodes.start(each.id, { flags: each })),
   ) as [RunningNode, RunningNode, RunningNode];
@@ -373,10 +377,8 @@ Deno.test("a single node that restarts at another address updates its URL", asyn
 
 Deno.test("the leadership moves to a member and back, through whichever node is asked", async () => {
   await using nodes = new Nodes();
-  // A hand-over has an election timeout to come about, on a busy machine too.
-  const patient = { "election-timeout-ms-min": "5000", "election-timeout-ms-max": "6000" };
-  const first = await nodes.start("a", { flags: patient });
-  const second = await nodes.join("b", first, patient);
+  const first = await nodes.start("a");
+  const second = await nodes.join("b", first);
   await inRole(first, second, "voter");
   const move = async ({ url }: RunningNode, body: unknown) => {
     const init = { method: "POST", body: JSON.stringify(body) };

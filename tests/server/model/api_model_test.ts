@@ -12,6 +12,7 @@ import { type Fault, faultsOf } from "./faults.ts";
 import { callOf } from "./http.ts";
 import { FIRST, someDeeds } from "./random_action.ts";
 import { Subject } from "./subject.ts";
+import { slow } from "../../support/needs.ts";
 
 /** Right requests of the routes that the model does not know. */
 const OTHERS: Readonly<Record<string, string | null>> = {
@@ -83,7 +84,7 @@ for (const route of ROUTES) {
   });
 }
 
-Deno.test("random requests of every route, right ones and wrong ones, are answered as the model says", async () => {
+slow.test("random requests of every route, right ones and wrong ones, are answered as the model says", async () => {
   const { cursor } = await begun();
   // Those of megabytes were seen above.
   const faults = new Map(ROUTES.map((route) => {
@@ -148,7 +149,7 @@ async function browseBeyondHistory(subject: Subject): Promise<void> {
   for (const call of calls) await (await subject.send(call)).body?.cancel();
 }
 
-Deno.test("each route fails in every way of its own that the document names", async () => {
+slow.test("each route fails in every way of its own that the document names", async () => {
   const seen = new Set<string>();
   const onFailure = ({ method, path }: Call, code: string) => {
     seen.add(`${nameOf(routeOf(method, path))} ${code}`);

@@ -14,13 +14,10 @@ interface Scene {
   readonly follower: ServedNode;
 }
 
-/** Long enough to keep the leader on a busy machine. */
-const PATIENT = ["--election-timeout-ms-min", "2500", "--election-timeout-ms-max", "3000"];
-
 const PUTS = 'raftkv_server_requests_total{method="PUT",route="/v1/kv/{key}",code="200"}';
 
 slow.test("a cluster shows its state in metrics, probes and logs", async (test) => {
-  await using cluster = await Cluster.start(["--log-level", "debug", ...PATIENT]);
+  await using cluster = await Cluster.startSteady(["--log-level", "debug"]);
   const leader = await cluster.leader();
   const follower = cluster.nodes.find((node) => node !== leader)!;
   const step = (name: string, run: (scene: Scene) => Promise<void>) =>
