@@ -7,7 +7,7 @@
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { remove, replace, untilVotes } from "./churn.ts";
-import { Cluster } from "../../tools/harness/cluster.ts";
+import { Cluster, electionTimeout } from "../../tools/harness/cluster.ts";
 import { contentsOf } from "./contents.ts";
 import { Load } from "./load.ts";
 import { curl, wordsOf } from "./prompt.ts";
@@ -52,7 +52,7 @@ const CURL_LINES: readonly (readonly [line: string, prints: RegExp])[] = [
 ];
 
 Deno.test("the documented lines change the members and the leader", async () => {
-  await using cluster = await Cluster.start();
+  await using cluster = await Cluster.startSteady();
   const [node] = cluster.nodes;
   assert(node !== undefined);
   await until("all to have met", async () => {
@@ -65,8 +65,9 @@ Deno.test("the documented lines change the members and the leader", async () => 
   }
 });
 
-Deno.test("raftkv member and move-leader do with real nodes what they say", async () => {
-  await using cluster = await Cluster.start();
+slow.test("raftkv member and move-leader do with real nodes what they say", async () => {
+  // A transfer of the leadership fails after one election timeout.
+  await using cluster = await Cluster.start(electionTimeout(5_000));
   const [{ url } = { url: "" }] = cluster.nodes;
   const run = async (line: string) => {
     const { code, stdout, stderr } = await raftkv(line.split(" "), { endpoints: url });

@@ -105,14 +105,14 @@ function* inTurn({ nodes }: Cluster, lines: Lines): Generator<[ServedNode, ...Li
 }
 
 Deno.test("every line for curl works, whichever node it asks", async () => {
-  await using cluster = await Cluster.start();
+  await using cluster = await Cluster.startSteady();
   for (const [node, line, prints] of inTurn(cluster, CURL_LINES)) {
     assertMatch(await curl(argsFor(node, line)), prints, `${node.id}: ${line}`);
   }
 });
 
 Deno.test("every line for curl under /v1 works", async () => {
-  await using cluster = await Cluster.start();
+  await using cluster = await Cluster.startSteady();
   const [node] = cluster.nodes;
   assert(node !== undefined);
   const first = `curl -X PUT http://localhost:8001/kv/name -d '{"value": "RaftKV"}'`;
@@ -123,7 +123,7 @@ Deno.test("every line for curl under /v1 works", async () => {
 });
 
 Deno.test("every line for raftkv works, whichever node it asks, and prints what it should", async () => {
-  await using cluster = await Cluster.start();
+  await using cluster = await Cluster.startSteady();
   for (const [node, line, prints] of inTurn(cluster, RAFTKV_LINES)) {
     const { code, stdout, stderr } = await raftkv(argsFor(node, line), { endpoints: node.url });
     assertEquals([code, stderr], [0, ""], `${node.id}: ${line}`);

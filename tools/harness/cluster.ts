@@ -18,7 +18,7 @@ export interface ClusterOptions {
 }
 
 /** Returns the flags for election timeouts from `ms` to a quarter more. */
-function electionTimeout(ms: number): string[] {
+export function electionTimeout(ms: number): string[] {
   return ["--election-timeout-ms-min", `${ms}`, "--election-timeout-ms-max", `${ms * 1.25}`];
 }
 

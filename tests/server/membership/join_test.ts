@@ -29,7 +29,7 @@ interface Given {
 
 /** Keeps the leader on a busy machine. A single node leads at once, without a timeout. */
 const STEADY = { "election-timeout-ms-min": "15000", "election-timeout-ms-max": "20000" };
-/** Starts elections soon, for tests that need one. */
+/** Lets a node without a leader campaign soon, or ask whether it was removed. */
 const HASTY = { "election-timeout-ms-min": "500", "election-timeout-ms-max": "1000" };
 
 /** Nodes of a test, and their directories: gone when it is over. */
@@ -201,7 +201,7 @@ Deno.test("a removed member ends and reports it, leader or follower", async () =
   await using nodes = new Nodes();
   const first = await nodes.start("a");
   const second = await nodes.join("b", first);
-  const third = await nodes.join("c", first);
+  const third = await nodes.join("c", first, HASTY);
   await Promise.all([inRole(first, second, "voter"), inRole(first, third, "voter")]);
   await change(second, { remove: [third.nodeId] });
   const gone = await assertRejects(() => third.finished, NotAMemberError, "It was removed");
@@ -254,7 +254,7 @@ Deno.test("a node that lost its directory does not return under the old id, but 
 Deno.test("a member that was stopped while all others were replaced returns with one URL", async () => {
   await using nodes = new Nodes();
   const first = await nodes.start("a");
-  const second = await nodes.join("b", first);
+  const second = await nodes.join("b", first, HASTY);
   const third = await nodes.join("c", first);
   await Promise.all([inRole(first, second, "voter"), inRole(first, third, "voter")]);
   const listen = new URL(third.url).host;
@@ -264,7 +264,7 @@ Deno.test("a member that was stopped while all others were replaced returns with
   const fifth = await nodes.join("e", fourth, { replaces: second.nodeId });
   await assertRejects(() => second.finished, NotAMemberError);
   assertEquals(await put(fifth, "meanwhile"), 200);
-  const back = await nodes.start("c", { flags: { listen, join: fifth.url } });
+  const back = await nodes.start("c", { flags: { listen, join: fifth.url, ...HASTY } });
   await until("it to have what it missed", () => seen(back, "meanwhile"));
   assertEquals(await put(back, "k"), 200);
 });

@@ -125,7 +125,10 @@ Deno.test("empty nodes found no store while a member with data answers, nor afte
   await hosts.stop(...IDS);
   await hosts.wipe("n2", "n3");
   hosts.site.events.length = 0;
-  await hosts.start(...IDS);
+  await hosts.start("n1");
+  // An empty node waits for the other members for one election timeout.
+  const patient = { "election-timeout-ms-min": "20000", "election-timeout-ms-max": "25000" };
+  for (const id of ["n2", "n3"]) await hosts.startWith(id, { id, cluster: hosts.list, ...patient });
   for (const id of ["n2", "n3"]) await hosts.ended(id, RECOVER);
   assertEquals(hosts.site.events.filter(({ kind }) => kind === "leader_elected"), []);
   await hosts.stop("n1");

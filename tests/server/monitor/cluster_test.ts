@@ -166,7 +166,10 @@ async function losesMajority({ cluster, leader, follower }: Scene, root: string)
   );
   await until("two nodes to be ready", async () => `${await probes()}` === "200,200,200");
 
-  await cluster.running.find((node) => node !== follower)!.kill();
+  const other = cluster.running.find((node) => node !== follower)!;
+  const body = JSON.stringify({ member: other.id });
+  await ask(follower, "/cluster/leader", { method: "POST", body, ...bearing(root) });
+  await other.kill();
   assertEquals((await probes()).slice(0, 2), [200, 503]);
   await until("the node to miss its leader", async () => `${await probes()}` === "200,503,503");
   assertEquals(JSON.parse((await ask(follower, "/readyz")).text).reason, "no_leader");

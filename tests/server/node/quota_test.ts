@@ -120,6 +120,8 @@ Deno.test("a store above its quota opens, and grows again under a larger one", a
     await kv.delete("fill/0");
   }
   await using kv = await open(4 * MIB);
+  // A larger quota holds once the leader has committed it.
+  await until("the new quota", async () => (await kv.status()).memory?.quotaBytes === 4 * MIB);
   await kv.put("a", 1);
 });
 
