@@ -8,7 +8,8 @@
  */
 
 import { type CommandResult, type KvReader, KvStateMachine } from "@raftkv/core/kv";
-import { createRouter } from "../server/http/app.ts";
+import { listenerHandler } from "../server/http/adapter.ts";
+import { createApp } from "../server/http/app.ts";
 import type { KvService } from "../server/service/kv_service.ts";
 import type { ClientSocket, ClientSocketHandlers } from "../server/listener/client_socket.ts";
 import { WebSocketConnections } from "../server/websocket/websocket_connections.ts";
@@ -41,7 +42,7 @@ const port = {
   members: () => [],
 } as unknown as KvService;
 
-const app = createRouter(port, { onInternalError: reportError }).handle;
+const app = listenerHandler(createApp(port, { onInternalError: reportError }));
 const PUT = {
   ...{ method: "PUT", path: "/v1/kv/key-00001234", query: "", headers: new Map(), failure: null },
 };

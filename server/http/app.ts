@@ -1,106 +1,89 @@
 /**
- * The HTTP interface of a node as a function from requests to responses. docs/HTTP.md describes it.
+ * The HTTP API of a node as a Hono app. docs/HTTP.md describes it.
  *
  * @module
  */
 
+import { type Context, Hono } from "hono";
+import { ApiError } from "@raftkv/core/api";
+import { Origins } from "../config/origins.ts";
+import { failureResponse } from "../listener/message.ts";
 import { failureOf } from "../operations/error_response.ts";
+import { ROUTES } from "../operations/routes.ts";
 import type { KvService } from "../service/kv_service.ts";
-import type { Operation } from "../operations/operation.ts";
-import { serveOpenApi } from "./reference_routes.ts";
-import { servePage } from "./page_routes.ts";
-import { type CallerHandler, callerOf, httpHandler, type PathFields } from "./handler.ts";
-import type { HttpHandler, HttpRequest, HttpResponse } from "../listener/message.ts";
-import { replyFailure } from "./response.ts";
-import { keyFields, leaseFields, nameFields } from "../listener/request_target.ts";
-import { Router } from "./router.ts";
-import { ROUTES } from "./routes.ts";
-import type { RouteMonitor } from "../monitor/route_monitor.ts";
-import { authenticationOf, execute } from "../operations/service_call.ts";
-import { scheduler } from "../scheduler.ts";
-import { SMALL_REQUEST_BYTES } from "../service/byte_budget.ts";
+import type { WebSocketConnections } from "../websocket/websocket_connections.ts";
+import { messageOf, newResponse, rawTargetOf } from "./adapter.ts";
+import { replyProbe } from "./cluster_handlers.ts";
+import { cors } from "./cors.ts";
+import { type DenoKvOptions, denoKvRoutes } from "./deno_kv_routes.ts";
+import { authenticate } from "./middleware.ts";
+import { operationRoutes } from "./operation_routes.ts";
+import { pageRoutes } from "./page_routes.ts";
+import { replyEmpty, replyFailure } from "./response.ts";
+import { webSocketRoutes } from "./websocket_routes.ts";
 
-/** Settings of the app besides the node. */
+/** The parts of the app besides the node. */
 export interface AppOptions {
   /** Receives unexpected errors: clients learn nothing of them, the operator must. */
   readonly onInternalError: (thrown: unknown) => void;
+  /** The web pages that may use the API besides the node's own; none if not given. */
+  readonly origins?: Origins | undefined;
+  /** The databases of Deno KV, if the app serves them. */
+  readonly denoKv?: DenoKvOptions;
+  /** The receiver of WebSockets, if the app accepts them. */
+  readonly sockets?: WebSocketConnections;
 }
 
-/** Creates the app that serves a node. It holds no state of its own. */
-export function createRouter(service: KvService, options: AppOptions): Router {
-  const onError = (thrown: unknown) => {
-    const failure = failureOf(thrown);
-    if (failure.code === "internal") options.onInternalError(thrown);
-    return replyFailure(service, failure);
-  };
-  const router = new Router(service, onError);
-  serveRoutes(router, service, onError);
-  serveOpenApi(router, service);
-  servePage(router, service);
-  return router;
-}
+/** Creates the app of a key-value store. */
+export function createApp(
+  service: KvService,
+  { onInternalError, origins = new Origins(), denoKv, sockets }: AppOptions,
+): Hono {
+  const app = new Hono({ getPath });
+  app.use(cors(origins), authenticate(service));
 
-function serveRoutes(router: Router, service: KvService, onError: OnError): void {
-  const byPath = Map.groupBy(ROUTES, ({ path }) => path);
-  // `/v1/kv/*` also matches `/v1/kv`, and the router takes the first match.
-  const paths = [...byPath.keys()].sort((a, b) => a.length - b.length);
-  for (const path of paths) {
-    const fields = PATH_FIELDS[/\{(\w+)\}/.exec(path)?.[1] ?? ""];
-    const handlers = byPath.get(path)!.map(({ method, schema, handler }) => {
-      const name = method.toUpperCase();
-      const handle = handler?.(service, schema, fields) ??
-        httpHandler(service, schema as Operation, fields);
-      return [
-        name,
-        observed(handle, { service, onError, route: service.monitor.route(name, path) }),
-      ];
-    });
-    const pattern = path.replace("{key}", "*").replace(/\{\w+\}/, ":id");
-    router.serve(pattern, Object.fromEntries(handlers));
+  for (const routes of Map.groupBy(ROUTES, ({ subject }) => subject).values()) {
+    app.route("/", operationRoutes(routes, service.monitor));
   }
+  if (denoKv !== undefined) app.route("/", denoKvRoutes(denoKv));
+  if (sockets !== undefined) app.route("/", webSocketRoutes(sockets, origins));
+  app.route("/", pageRoutes());
+
+  app.notFound((c: Context) =>
+    // It asks about the server as a whole (RFC 9110, section 9.3.7).
+    c.req.method === "OPTIONS" && c.req.path === "*"
+      ? replyEmpty(c)
+      : replyFailure(c, new ApiError("route_not_found"))
+  );
+  app.onError((error, c: Context) => {
+    const failure = failureOf(error);
+    if (failure.code === "internal") onInternalError(error);
+    return replyFailure(c, failure);
+  });
+  return app;
 }
-
-const PATH_FIELDS: Readonly<Record<string, PathFields>> = {
-  key: keyFields,
-  lease: leaseFields,
-  name: nameFields,
-};
-
-type OnError = (thrown: unknown, request: HttpRequest) => HttpResponse;
 
 /**
- * Identifies the caller of each request, and reports the request to the monitor. The handler gets a large
- * body only from an authenticated caller, and in a slice of the scheduler.
+ * Creates the app of a node that is still starting, or replicates another state machine. It has `/livez`.
+ *
+ * @param otherwise The failure for a path without a route.
  */
-export function observed(
-  handle: CallerHandler,
-  { service, route, onError }: {
-    readonly service: KvService;
-    readonly route: RouteMonitor;
-    readonly onError: OnError;
-  },
-): HttpHandler {
-  const handleLarge: CallerHandler = (request, caller) =>
-    service.budget.hold(request.body.length, async () => {
-      const authentication = authenticationOf(service, caller);
-      if (authentication !== null) await execute(service, authentication, caller);
-      await scheduler.pause();
-      return handle(request, caller);
-    });
-  return async (request) => {
-    const caller = callerOf(service, request);
-    const observation = route.begin(caller, request);
-    let response: HttpResponse;
-    try {
-      response = await (request.body.length > SMALL_REQUEST_BYTES ? handleLarge : handle)(
-        request,
-        caller,
-      );
-    } catch (thrown) {
-      response = onError(thrown, request);
-    }
-    if (caller.requestId !== "") response.headers["x-request-id"] = caller.requestId;
-    route.end(observation, response.status, response.headers["raftkv-revision"]);
-    return response;
-  };
+export function createProbeApp(
+  otherwise: "no_leader" | "route_not_found",
+  origins: Origins = new Origins(),
+): Hono {
+  const app = new Hono({ getPath });
+  app.use(cors(origins), (c, next) => {
+    const failure = messageOf(c.req.raw)?.failure;
+    return failure ? Promise.reject(failure) : next();
+  });
+  app.all("/livez", (c) => replyProbe(c));
+  app.notFound((c) => newResponse(c, failureResponse(new ApiError(otherwise))));
+  app.onError((error, c) => newResponse(c, failureResponse(failureOf(error))));
+  return app;
+}
+
+/** Replaces Hono's function, which would build the URL of a lazy request and decode it. */
+function getPath(request: Request): string {
+  return rawTargetOf(request).path;
 }

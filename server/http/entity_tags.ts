@@ -4,17 +4,17 @@
  * @module
  */
 
-import type { HttpRequest } from "../listener/message.ts";
+import type { ApiContext } from "./context.ts";
 
 /** Whether a request has an `If-Match` that this strong entity tag does not satisfy. */
-export function failsIfMatch({ headers }: HttpRequest, etag: string): boolean {
-  const condition = headers.get("if-match");
+export function failsIfMatch(c: ApiContext, etag: string): boolean {
+  const condition = c.req.header("if-match");
   return condition !== undefined && !matches(condition, [etag]);
 }
 
 /** Whether `If-None-Match` says that the client has the content with this entity tag. */
-export function isUnchanged({ headers }: HttpRequest, etag: string): boolean {
-  const condition = headers.get("if-none-match");
+export function isUnchanged(c: ApiContext, etag: string): boolean {
+  const condition = c.req.header("if-none-match");
   if (condition === undefined) return false;
   return matches(condition, [etag, etag.startsWith("W/") ? etag.slice(2) : `W/${etag}`]);
 }

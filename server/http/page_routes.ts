@@ -1,36 +1,81 @@
 /**
- * Serves the pages of a node. They hold no data, so they need no token.
+ * The pages of a node. They hold no data, so they need no token. They name their files and the API by
+ * relative URLs, so they work wherever the app is mounted.
  *
  * @module
  */
 
-import type { KvService } from "../service/kv_service.ts";
-import { acceptsType, replyEmpty } from "./response.ts";
-import type { Router } from "./router.ts";
+import { Hono } from "hono";
+import { type OpenApiDocument, openApiDocument } from "../openapi/document.ts";
+import { referencePage } from "../openapi/reference_page.ts";
+import { NO_FIELDS } from "../operations/operation.ts";
 import { FILES as DASHBOARD } from "../page/built/dashboard.ts";
 import { FILES as PLAYGROUND } from "../page/built/playground.ts";
+import type { ApiContext, ApiEnv } from "./context.ts";
+import { allow } from "./middleware.ts";
+import { requestFields } from "./request_fields.ts";
+import { acceptsType, reply, replyBytes, replyEmpty } from "./response.ts";
 import { staticFile } from "./static_file.ts";
 
-const INDEX = "index.html";
+/** Creates the sub-app of the reference, the playground and the dashboard. */
+export function pageRoutes(): Hono<ApiEnv> {
+  const app = new Hono<ApiEnv>();
+  app.route("/", referenceRoutes());
 
-/** Serves the dashboard at `/` to browsers, the playground, and the files of both. */
-export function servePage(router: Router, service: KvService): void {
-  const serveFiles = (folder: string, files: Readonly<Record<string, string>>) => {
-    for (const [name, packed] of Object.entries(files)) {
-      if (name === INDEX) continue;
-      router.serve(`${folder}/${name}`, { GET: staticFile(service, { name, packed }) });
-    }
-    return staticFile(service, { name: INDEX, packed: files[INDEX]! });
-  };
-  router.serve("/playground", { GET: serveFiles("/playground", PLAYGROUND) });
-  // The page names its files by relative paths, so that any web server can serve it.
-  router.serve("/playground/", {
-    GET: () => ({ ...replyEmpty(service, { location: "../playground" }), status: 308, body: "" }),
+  app.get("/playground", indexOf(PLAYGROUND)).all(onlyGet);
+  app.get("/playground/", (c) => redirect(c, "../playground")).all(onlyGet);
+  app.route("/playground", fileRoutes(PLAYGROUND));
+
+  app.route("/ui", fileRoutes(DASHBOARD));
+  const dashboard = indexOf(DASHBOARD);
+  // Mounted under `/store`, the route `/` would not match `/store/`.
+  app.get("/*", async (c, next) => {
+    const { base, path } = c.get("raftkv");
+    if (path.length > 1 || !acceptsType(c, "text/html")) return await next();
+    return path === "/" ? dashboard(c) : redirect(c, `./${base.split("/").at(-1)}/`);
   });
-  const dashboard = serveFiles("/ui", DASHBOARD);
-  // Other clients get the 404 that they have always had.
-  router.all("/", (request) => {
-    const isBrowser = request.method === "GET" && acceptsType(request, "text/html");
-    return isBrowser ? dashboard(request) : router.notFound();
-  });
+  return app;
 }
+
+function referenceRoutes(): Hono<ApiEnv> {
+  // Created at the first request, so that they do not delay the start of a node.
+  let document: Promise<OpenApiDocument> | undefined;
+  let page: string | undefined;
+  const documentFor = async (c: ApiContext) => {
+    await requestFields(c, { schema: NO_FIELDS, path: "" });
+    return await (document ??= openApiDocument());
+  };
+  const app = new Hono<ApiEnv>();
+  app.get("/openapi.json", async (c) => reply(c, JSON.stringify(await documentFor(c))))
+    .all(onlyGet);
+  app.get("/reference", async (c) => {
+    const document = await documentFor(c);
+    return replyBytes(c, page ??= referencePage(document), {
+      type: "text/html; charset=utf-8",
+      headers: { "content-security-policy": "default-src 'none'; style-src 'unsafe-inline'" },
+    });
+  }).all(onlyGet);
+  return app;
+}
+
+/** The packed files of a page, by name. */
+type Files = Readonly<Record<string, string>>;
+
+function fileRoutes(files: Files): Hono<ApiEnv> {
+  const app = new Hono<ApiEnv>();
+  for (const [name, packed] of Object.entries(files)) {
+    if (name !== INDEX) app.get(`/${name}`, staticFile({ name, packed })).all(onlyGet);
+  }
+  return app;
+}
+
+function indexOf(files: Files): (c: ApiContext) => Response {
+  return staticFile({ name: INDEX, packed: files[INDEX]! });
+}
+
+function redirect(c: ApiContext, location: string): Response {
+  return replyEmpty(c, { status: 308, headers: { location } });
+}
+
+const INDEX = "index.html";
+const onlyGet = allow("GET");

@@ -1,14 +1,16 @@
 /**
- * The responses of the app, with headers that name the node and its leader.
+ * The responses of the app, with headers that name the node and its leader. Handlers use these functions
+ * in place of `c.json` and `c.body`, which always build a standard `Response`.
  *
  * @module
  */
 
 import { accepts } from "@std/http/negotiation";
-import { failureReply } from "../operations/error_response.ts";
 import type { ApiError } from "@raftkv/core/api";
-import type { HttpRequest, HttpResponse } from "../listener/message.ts";
+import { cancelBody, failureResponse, type HttpResponse } from "../listener/message.ts";
 import type { KvService } from "../service/kv_service.ts";
+import { messageOf, newResponse } from "./adapter.ts";
+import type { ApiContext } from "./context.ts";
 import { type ResponseInfo, serverTiming } from "../service/response_info.ts";
 
 /** Options of a response. */
@@ -19,67 +21,66 @@ export interface ReplyOptions {
   readonly revision?: number | undefined;
   /** Details of how the node served the request. */
   readonly served?: ResponseInfo;
+  /** The media type, if it is not the usual one of the function. */
+  readonly type?: string;
+  /** The entity tag of a key. */
+  readonly etag?: string | undefined;
+  /** Whether the body is a stream that goes on until its client leaves. */
+  readonly isEndless?: boolean;
   /** Additional headers. */
-  readonly headers?: Readonly<Record<string, string>>;
+  readonly headers?: Readonly<Record<string, string>> | undefined;
 }
 
 /** Creates a response of JSON. The line feed at the end is for terminals. */
-export function reply(service: KvService, json: string, options: ReplyOptions = {}): HttpResponse {
-  const headers = contentHeaders("application/json");
-  addNodeHeaders(headers, service, options);
-  return { status: options.status ?? 200, headers, body: `${json}\n` };
+export function reply(c: ApiContext, json: string, options: ReplyOptions = {}): Response {
+  return respond(c, { body: `${json}\n`, headers: contentHeaders("application/json") }, options);
 }
 
 /** Creates the response of a failure. */
 export function replyFailure(
-  service: KvService,
+  c: ApiContext,
   failure: ApiError,
   headers: Readonly<Record<string, string>> = {},
-): HttpResponse {
-  const { status, json, headers: own } = failureReply(failure);
-  return reply(service, json, { status, headers: { ...own, ...headers } });
+): Response {
+  const { status, body, headers: own } = failureResponse(failure);
+  return replyBytes(c, body, { status, headers: { ...own, ...headers } });
 }
 
-/** Creates a response of bytes or of a stream. */
+/** Creates a response of bytes, text or a stream. */
 export function replyBytes(
-  service: KvService,
-  body: string | Uint8Array | ReadableStream<Uint8Array>,
-  options: ReplyOptions & { readonly type?: string; readonly isEndless?: boolean },
-): HttpResponse {
+  c: ApiContext,
+  body: HttpResponse["body"],
+  options: ReplyOptions,
+): Response {
   const headers = contentHeaders(options.type ?? "application/octet-stream");
   // A proxy that collects a response before it forwards it would never forward a watch.
   if (body instanceof ReadableStream) headers["x-accel-buffering"] = "no";
-  addNodeHeaders(headers, service, options);
-  return { status: 200, headers, body, isEndless: options.isEndless ?? false };
+  return respond(c, { body, headers }, options);
 }
 
-/** Creates a response of text other than JSON. */
-export function replyText(
-  service: KvService,
-  text: string,
-  options: ReplyOptions & { readonly type: string },
-): HttpResponse {
-  return replyBytes(service, text, options);
+/** Creates a response without a body; a 204 if no status is given. */
+export function replyEmpty(c: ApiContext, options: ReplyOptions = {}): Response {
+  return respond(c, { body: null, headers: {} }, { status: 204, ...options });
 }
 
-/** Creates the 304 for a client that has the present value (RFC 9110, section 15.4.5). */
-export function replyUnchanged(
-  service: KvService,
-  held: { readonly etag: string; readonly revision: number; readonly served: ResponseInfo },
-): HttpResponse {
-  const headers = { "cache-control": "no-store", etag: held.etag };
-  addNodeHeaders(headers, service, held);
-  return { status: 304, headers, body: null };
-}
-
-/** Creates a response without a body. */
-export function replyEmpty(
-  service: KvService,
-  headers: Readonly<Record<string, string>>,
-): HttpResponse {
-  const response = { status: 204, headers: { ...headers }, body: null };
-  addNodeHeaders(response.headers, service, {});
-  return response;
+function respond(
+  c: ApiContext,
+  { body, headers }: Pick<HttpResponse, "body" | "headers">,
+  options: ReplyOptions,
+): Response {
+  const { status = 200, isEndless = false, etag } = options;
+  const parts = { status, headers, body, isEndless };
+  addNodeHeaders(headers, c.get("raftkv").service, options);
+  if (messageOf(c.req.raw) !== undefined) return newResponse(c, parts);
+  // Another server may compress. That would hold back the events of a watch, and weaken an entity tag,
+  // which `If-Match` then refuses.
+  if ((isEndless || etag !== undefined) && c.req.header("accept-encoding") !== undefined) {
+    headers["cache-control"] += ", no-transform";
+  }
+  if (c.req.method !== "HEAD") return newResponse(c, parts);
+  // Hono would drop a stream without cancelling it.
+  cancelBody(parts);
+  return newResponse(c, { ...parts, body: null });
 }
 
 function contentHeaders(type: string): Record<string, string> {
@@ -92,11 +93,11 @@ function contentHeaders(type: string): Record<string, string> {
   };
 }
 
-/** Adds the headers that say who answers and how, and then those of the options. */
+/** Adds the headers that say who responds and how, and then those of the options. */
 function addNodeHeaders(
   headers: Record<string, string>,
   service: KvService,
-  { revision, served, headers: others }: ReplyOptions,
+  { revision, served, etag, headers: others }: ReplyOptions,
 ): void {
   const status = service.status();
   headers["raftkv-node"] = service.nodeId;
@@ -108,6 +109,7 @@ function addNodeHeaders(
   headers["raftkv-revision"] = `${revision ?? status.revision}`;
   if (stalenessMs !== undefined) headers["raftkv-staleness-ms"] = `${Math.ceil(stalenessMs)}`;
   if (spans !== undefined) headers["server-timing"] = serverTiming(spans);
+  if (etag !== undefined) headers.etag = etag;
   if (others !== undefined) Object.assign(headers, others);
 }
 
@@ -116,11 +118,11 @@ function addNodeHeaders(
  * enough, so that programs that accept anything get the usual type.
  */
 export function acceptsType(
-  { headers }: HttpRequest,
+  c: ApiContext,
   type: string,
   { usual = "application/json" }: { readonly usual?: string } = {},
 ): boolean {
-  const accept = headers.get("accept")?.slice(0, ACCEPT_LENGTH_MAX).toLowerCase() ?? "";
+  const accept = c.req.header("accept")?.slice(0, ACCEPT_LENGTH_MAX).toLowerCase() ?? "";
   // Most clients send one type: to parse every list would take a tenth of the time of a read.
   if (accept === type) return true;
   if (!accept.includes(type)) return false;

@@ -9,15 +9,15 @@ import { extname } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { acceptsEncodings } from "@std/http/negotiation";
 import { isUnchanged } from "./entity_tags.ts";
-import type { HttpHandler, HttpRequest } from "../listener/message.ts";
+import type { ApiContext } from "./context.ts";
 import { ACCEPT_LENGTH_MAX, replyBytes } from "./response.ts";
-import type { KvService } from "../service/kv_service.ts";
 
 const CONTENT_TYPES: Readonly<Record<string, string>> = {
   ".html": "text/html; charset=utf-8",
   ".js": "text/javascript; charset=utf-8",
   ".css": "text/css; charset=utf-8",
   ".json": "application/json",
+  ".txt": "text/plain; charset=utf-8",
   ".svg": "image/svg+xml",
 };
 
@@ -43,12 +43,12 @@ export interface StaticFile {
 }
 
 /** Creates the handler of GET for a file. It unpacks the file on the first request. */
-export function staticFile(service: KvService, { name, packed }: StaticFile): HttpHandler {
+export function staticFile({ name, packed }: StaticFile): (c: ApiContext) => Response {
   const type = CONTENT_TYPES[extname(name)] ?? "application/octet-stream";
   let etag: string | undefined;
   let gzip: Uint8Array | undefined;
   let identity: Uint8Array | undefined;
-  return (request) => {
+  return (c) => {
     // Weak, because both encodings have it.
     etag ??= `W/"${createHash("sha256").update(packed).digest("base64url")}"`;
     gzip ??= Uint8Array.fromBase64(packed);
@@ -60,18 +60,18 @@ export function staticFile(service: KvService, { name, packed }: StaticFile): Ht
       "content-security-policy": CONTENT_SECURITY_POLICY,
       "referrer-policy": "no-referrer",
     };
-    if (isUnchanged(request, etag)) {
-      return { ...replyBytes(service, "", { type, headers }), status: 304, body: null };
+    if (isUnchanged(c, etag)) {
+      return replyBytes(c, null, { status: 304, type, headers });
     }
-    if (!acceptsGzip(request)) {
-      return replyBytes(service, identity ??= gunzipSync(gzip), { type, headers });
+    if (!acceptsGzip(c)) {
+      return replyBytes(c, identity ??= gunzipSync(gzip), { type, headers });
     }
-    return replyBytes(service, gzip, { type, headers: { ...headers, "content-encoding": "gzip" } });
+    return replyBytes(c, gzip, { type, headers: { ...headers, "content-encoding": "gzip" } });
   };
 }
 
-function acceptsGzip(request: HttpRequest): boolean {
-  const accepted = request.headers.get("accept-encoding")?.slice(0, ACCEPT_LENGTH_MAX);
+function acceptsGzip(c: ApiContext): boolean {
+  const accepted = c.req.header("accept-encoding")?.slice(0, ACCEPT_LENGTH_MAX);
   if (!accepted) return false;
   const headers = new Headers({ "accept-encoding": accepted });
   return acceptsEncodings({ headers }, "gzip", "identity") === "gzip";

@@ -14,7 +14,8 @@ import { type Caller, type ProgressNotice, WatchCursor } from "@raftkv/core/kv";
 import type { KvService } from "../service/kv_service.ts";
 import { execute } from "../operations/service_call.ts";
 import { watch as watchSchema, watchCall } from "../operations/watch.ts";
-import { requestFields, type RouteHandler } from "./handler.ts";
+import type { RouteHandler } from "./context.ts";
+import { requestFields } from "./request_fields.ts";
 import { acceptsType, replyBytes } from "./response.ts";
 import {
   bookmarkJson,
@@ -27,23 +28,23 @@ import { toRead } from "../operations/read.ts";
 import { scheduler } from "../scheduler.ts";
 
 /** Starts a watch: server-sent events, which browsers resume by themselves, or lines. */
-export const watchHandler: RouteHandler = (service) => async (request, caller) => {
-  const asked = watchSchema.parse(await requestFields(request, watchSchema));
-  const revision = revisionAfterLast(request.headers) ?? asked.revision;
+export const watchHandler: RouteHandler = async (c, route) => {
+  const { service, caller } = c.get("raftkv");
+  const asked = watchSchema.parse(await requestFields(c, route));
+  const revision = revisionAfterLast(c.req.header("last-event-id")) ?? asked.revision;
   const { result: watch } = await execute(
     service,
     watchCall(service, { ...asked, revision }),
     caller,
   );
-  const isLines = acceptsType(request, "application/x-ndjson", { usual: "text/event-stream" });
+  const isLines = acceptsType(c, "application/x-ndjson", { usual: "text/event-stream" });
   const stream = watchStream(service, watch, { caller, format: isLines ? LINES : EVENT_STREAM });
   const type = isLines ? "application/x-ndjson" : "text/event-stream";
-  return replyBytes(service, stream, { type, isEndless: true });
+  return replyBytes(c, stream, { type, isEndless: true });
 };
 
 /** The revision after the last event that the client has; null if it has none. */
-function revisionAfterLast(headers: ReadonlyMap<string, string>): number | null {
-  const last = headers.get("last-event-id");
+function revisionAfterLast(last: string | undefined): number | null {
   if (last === undefined) return null;
   const revision = /^\d{1,16}$/.test(last) ? Number(last) + 1 : NaN;
   if (Number.isSafeInteger(revision)) return revision;

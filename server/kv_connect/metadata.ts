@@ -6,11 +6,18 @@
  */
 
 import { ApiError } from "@raftkv/core/api";
-import { bearerIn } from "../auth/tokens.ts";
-import type { HttpRequest } from "../listener/message.ts";
 import { textOfBody } from "../json/request_body.ts";
 import { execute } from "../operations/service_call.ts";
 import type { DatabaseCall } from "./call.ts";
+
+/** A request to open a database, and the URL of that database in two forms. */
+export interface MetadataRequest {
+  readonly body: Uint8Array;
+  readonly token: string | undefined;
+  /** The only form that version 1 allows. */
+  readonly absoluteUrl: string;
+  readonly relativeUrl: string;
+}
 
 /**
  * Returns the metadata of a database as JSON. The npm client refuses any further field.
@@ -19,9 +26,8 @@ import type { DatabaseCall } from "./call.ts";
  */
 export async function metadataOf(
   { host, database, caller }: DatabaseCall,
-  request: HttpRequest,
+  { body, token = "none", absoluteUrl, relativeUrl }: MetadataRequest,
 ): Promise<string> {
-  const { headers, body, isSecure = false } = request;
   if (body.length > BODY_BYTES_MAX) {
     throw new ApiError("body_too_large", "The body of a metadata exchange is larger than 16 KiB.");
   }
@@ -31,13 +37,11 @@ export async function metadataOf(
     .catch((thrown) =>
       thrown instanceof ApiError && thrown.retryable ? null : Promise.reject(thrown)
     );
-  const scheme = isSecure || headers.get("x-forwarded-proto") === "https" ? "https" : "http";
-  const origin = version === 1 ? `${scheme}://${headers.get("host")}` : "";
   return JSON.stringify({
     version,
     databaseId: database.id,
-    endpoints: [{ url: `${origin}/deno/${database.name}`, consistency: "strong" }],
-    token: bearerIn(headers.get("authorization")) ?? "none",
+    endpoints: [{ url: version === 1 ? absoluteUrl : relativeUrl, consistency: "strong" }],
+    token,
     expiresAt: new Date(Date.now() + VALID_MS),
   });
 }

@@ -13,8 +13,7 @@ import { OpenFiles } from "./open_files.ts";
 import { type Listener, type ListenerOptions, PortTakenError } from "./options.ts";
 import { WebSocketServer } from "./websocket_server.ts";
 import { PEER_PATH } from "@raftkv/transport";
-import { failureResponse } from "../operations/error_response.ts";
-import type { HttpHandler } from "./message.ts";
+import { failureResponse, type HttpHandler } from "./message.ts";
 import { type Accepted, TlsServer } from "./tls_server.ts";
 
 /**

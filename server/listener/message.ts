@@ -1,13 +1,11 @@
 /**
- * Requests and responses as the app handles them. They cost a fraction of the standard `Request` and
- * `Response`, into which {@linkcode fetchWith} converts them for programs that embed a node.
+ * Requests and responses as the listener reads and writes them.
  *
  * @module
  */
 
-import { LIMITS } from "@raftkv/core";
-import { ApiError } from "@raftkv/core/api";
-import { targetFailure, targetOf } from "./request_target.ts";
+import { type ApiError, FAILURES } from "@raftkv/core/api";
+import { failureBody, ReplayedFailure } from "../operations/error_response.ts";
 
 /** A request with its whole body. */
 export interface HttpRequest {
@@ -53,51 +51,20 @@ export interface HttpResponse {
 /** Handles a request. */
 export type HttpHandler = (request: HttpRequest) => HttpResponse | Promise<HttpResponse>;
 
-/** Answers a standard request, as a program makes them that runs the node itself. */
-export async function fetchWith(handler: HttpHandler, request: Request): Promise<Response> {
-  const { method, url } = request;
-  const { path, query } = targetOf(url);
-  const headers = new Map(request.headers);
-  // HTTP/2 and `fetch` name the host in the URL.
-  if (!headers.has("host")) headers.set("host", URL.parse(url)?.host ?? "");
-  const body = await bodyOf(request);
-  const isHead = method === "HEAD";
-  const response = await handler({
-    ...{ path, query, headers, isSecure: url.startsWith("https:") },
-    method: isHead ? "GET" : method,
-    body: body instanceof ApiError ? NO_BYTES : body,
-    failure: targetFailure(path) ?? (body instanceof ApiError ? body : null),
-  });
-  if (isHead) cancelBody(response);
-  const content = isHead ? null : response.body;
-  return new Response(content as BodyInit | null, response);
-}
-
 /** Ends the stream of a response whose body nobody reads. */
 export function cancelBody({ body }: HttpResponse): void {
   if (body instanceof ReadableStream) body.cancel().catch(() => {});
 }
 
-const NO_BYTES = new Uint8Array();
-
-/** Reads a body, and holds no more of it than the limit. */
-async function bodyOf({ body, headers }: Request): Promise<Uint8Array | ApiError> {
-  if (body === null) return NO_BYTES;
-  if (Number(headers.get("content-length")) > LIMITS.requestBytesMax) {
-    body.cancel().catch(() => {});
-    return new ApiError("body_too_large");
-  }
-  const chunks: Uint8Array[] = [];
-  let sizeBytes = 0;
-  try {
-    for await (const chunk of body) {
-      sizeBytes += chunk.length;
-      // Leaving the loop cancels the stream.
-      if (sizeBytes > LIMITS.requestBytesMax) return new ApiError("body_too_large");
-      chunks.push(chunk);
-    }
-  } catch {
-    return new ApiError("invalid_body", "The body ended early.");
-  }
-  return new Uint8Array(await new Blob(chunks as BlobPart[]).arrayBuffer());
+/** Creates the response of a failure, without the headers that name the node. */
+export function failureResponse(failure: ApiError): HttpResponse {
+  const { status } = FAILURES[failure.code];
+  const headers: Record<string, string> = { "content-type": "application/json" };
+  if (status === 429 || status === 503) headers["retry-after"] = RETRY_AFTER_SECONDS;
+  if (status === 401) headers["www-authenticate"] = "Bearer";
+  if (failure instanceof ReplayedFailure) headers["idempotent-replayed"] = "true";
+  return { status, headers, body: `${JSON.stringify(failureBody(failure))}\n` };
 }
+
+/** About the duration of an election: an earlier retry would fail again. */
+const RETRY_AFTER_SECONDS = "1";

@@ -7,7 +7,7 @@
 import type { PeerSocket } from "@raftkv/transport";
 import type { ListenerLimits } from "../config/connection_limits.ts";
 import type { HttpHandler, HttpRequest } from "./message.ts";
-import type { Origins } from "./origin_policy.ts";
+import type { Origins } from "../config/origins.ts";
 import type { ClientSocket } from "./client_socket.ts";
 import type { Credentials } from "../auth/credentials.ts";
 import type { ByteBudget } from "../service/byte_budget.ts";

@@ -5,10 +5,10 @@
  */
 
 import type { ListenAddress } from "../config/listen_address.ts";
-import type { HttpHandler } from "./message.ts";
+import { failureResponse, type HttpHandler } from "./message.ts";
 import { listen } from "./listener.ts";
 import { type Listener, LISTENER_LIMITS } from "./options.ts";
-import { Origins, withCors } from "./origin_policy.ts";
+import { Origins } from "../config/origins.ts";
 
 export {
   isLoopback,
@@ -26,10 +26,16 @@ export type { Listener };
  * @throws {PortTakenError} if another program has it
  */
 export function listenPlain(address: ListenAddress, handle: HttpHandler): Listener {
+  const origins = new Origins([], [address.host]);
   return listen({
     ...address,
     limits: LISTENER_LIMITS,
-    handle: withCors(handle, new Origins([], [address.host])),
+    handle: (request) => {
+      const { method, headers } = request;
+      const host = headers.get("host") ?? null;
+      const failure = origins.failureOf({ method, origin: headers.get("origin"), host });
+      return failure === null ? handle(request) : failureResponse(failure);
+    },
     onPeerSocket: (socket) => socket.terminate(),
     onClientSocket: (socket) => socket.close(1008, "This is no node"),
   });

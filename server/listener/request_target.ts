@@ -27,11 +27,6 @@ export function targetOf(url: string): RequestTarget {
   return { path: path === "" ? "/" : path, query: mark < 0 ? "" : url.slice(mark + 1) };
 }
 
-/** Returns the path, by which the app chooses the route. */
-export function pathOf(url: string): string {
-  return targetOf(url).path;
-}
-
 /**
  * Returns the failure of an ambiguous path, or null. Most clients and URL parsers resolve a segment
  * `.` or `..`, encoded or not, and turn a backslash into a slash: such a path would name different
@@ -44,41 +39,9 @@ export function targetFailure(path: string): ApiError | null {
     ? "A path holds visible ASCII without # and \\; write other characters percent-encoded."
     : null;
   if (reason === null) return null;
-  return keyPathOf(path) !== null
+  return KEY_PATHS.some((prefix) => path.startsWith(prefix))
     ? new ApiError("invalid_key", reason)
     : new ApiError("route_not_found", reason);
-}
-
-/**
- * Returns the key in the path of a request: everything after `/kv/` or `/v1/kv/`, decoded once.
- *
- * @throws {ApiError} `invalid_key`
- */
-export function keyFields(path: string): { key: string } {
-  return { key: decodeKey(path.slice(keyPathOf(path)?.length)) };
-}
-
-/** Returns the lease in the path `/v1/leases/{lease}`, still unvalidated. */
-export function leaseFields(path: string): { lease: string } {
-  return { lease: path.split("/")[3] ?? "" };
-}
-
-/** Returns the name in the path of a role or token, still unvalidated. Clients encode only its `@`. */
-export function nameFields(path: string): { name: string } {
-  return { name: path.split("/")[3]?.replaceAll("%40", "@") ?? "" };
-}
-
-function keyPathOf(path: string): string | null {
-  return KEY_PATHS.find((prefix) => path.startsWith(prefix)) ?? null;
-}
-
-function decodeKey(encoded: string): string {
-  if (!encoded.includes("%")) return encoded;
-  try {
-    return decodeURIComponent(encoded);
-  } catch {
-    throw new ApiError("invalid_key", "The key is not percent-encoded UTF-8.");
-  }
 }
 
 /** Returns the start of the path: the authority ends at the first slash or question mark. */

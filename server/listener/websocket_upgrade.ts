@@ -7,7 +7,7 @@
 import { ApiError } from "@raftkv/core/api";
 import { PEER_PATH } from "@raftkv/transport";
 import type { HttpRequest } from "./message.ts";
-import { forbidden, Origins } from "./origin_policy.ts";
+import { forbidden, Origins } from "../config/origins.ts";
 import { SUBPROTOCOL, WEBSOCKET_PATH } from "./client_socket.ts";
 
 /** Returns the reason for which a request for a WebSocket is refused; null if it is accepted. */

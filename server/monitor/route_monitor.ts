@@ -14,7 +14,6 @@ import {
   TraceFlags,
 } from "@opentelemetry/api";
 import type { Caller } from "@raftkv/core/kv";
-import type { HttpRequest } from "../listener/message.ts";
 import { Histogram } from "./prometheus.ts";
 
 /** A request that has begun. */
@@ -58,20 +57,20 @@ export class RouteMonitor {
   }
 
   /** Notes that a request begins, perhaps as a part of its client's trace. */
-  begin(caller: Caller, request?: HttpRequest): Observation {
+  begin(caller: Caller, request?: Request): Observation {
     return { caller, startMs: performance.now(), span: this.#startSpan(request) };
   }
 
-  #startSpan(request: HttpRequest | undefined): Span | undefined {
+  #startSpan(request: Request | undefined): Span | undefined {
     if (this.#tracer === null) return undefined;
     const context = propagation.extract(ROOT_CONTEXT, {
-      traceparent: request?.headers.get("traceparent"),
-      tracestate: request?.headers.get("tracestate"),
+      traceparent: request?.headers.get("traceparent") ?? undefined,
+      tracestate: request?.headers.get("tracestate") ?? undefined,
     });
     const { traceFlags = TraceFlags.SAMPLED, traceState } = trace.getSpanContext(context) ?? {};
     if ((traceFlags & TraceFlags.SAMPLED) === 0) return undefined;
     const attributes: Record<string, string> = {};
-    if (request !== undefined) attributes["url.scheme"] = request.isSecure ? "https" : "http";
+    if (request !== undefined) attributes["url.scheme"] = request.url.split(":", 1)[0]!;
     // Deno exports the span's own field for it empty.
     if (traceState !== undefined) attributes["w3c.tracestate"] = traceState.serialize();
     const name = `${this.labels.method} ${this.labels.route}`;

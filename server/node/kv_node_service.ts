@@ -4,6 +4,7 @@
  * @module
  */
 
+import type { Hono } from "hono";
 import { ApiError, FAILURES, invariant } from "@raftkv/core";
 import {
   ANONYMOUS,
@@ -17,8 +18,8 @@ import {
   withCaller,
 } from "@raftkv/core/kv";
 import type { SnapshotMeta } from "@raftkv/core/raft";
-import { createRouter } from "../http/app.ts";
-import type { HttpHandler, HttpRequest, HttpResponse } from "../listener/message.ts";
+import { createApp } from "../http/app.ts";
+import type { HttpRequest } from "../listener/message.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
 import { ConsistentReads } from "../service/consistent_reads.ts";
 import type {
@@ -39,10 +40,12 @@ import { AuthTasks } from "./auth_tasks.ts";
 import { Credentials } from "../auth/credentials.ts";
 import { Guard } from "../auth/guard.ts";
 import { majorityDateMs } from "../auth/majority_date.ts";
-import { callerOf } from "../http/handler.ts";
+import { callerOf } from "../http/middleware.ts";
 import { Monitor } from "../monitor/monitor.ts";
 import { logRequests } from "./request_log.ts";
-import { KvConnect, withDefaultDatabase } from "../kv_connect/kv_connect.ts";
+import type { DenoKvOptions } from "../http/deno_kv_routes.ts";
+import { AtomicWrites } from "../kv_connect/atomic_writes.ts";
+import { Watches } from "../kv_connect/watches.ts";
 import { MemoryObserver } from "../monitor/memory_level.ts";
 import type { MemoryJson } from "@raftkv/core/api";
 import { writeCostOf } from "../service/write_cost.ts";
@@ -60,6 +63,7 @@ export interface KvNodeServiceOptions extends NodeServiceOptions<CommandResult> 
 /** Serves the key-value store through one replica. */
 export class KvNodeService extends NodeService<CommandResult> implements KvService {
   readonly events: MachineFeed;
+  readonly app: Hono;
   readonly guard: Guard;
   readonly auditLog: AuditLog | null;
   readonly monitor: Monitor;
@@ -67,8 +71,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
   readonly #options: KvNodeServiceOptions;
   readonly #reads: ConsistentReads;
   readonly #writes: WriteQueue;
-  readonly #app: HttpHandler;
-  readonly #kvConnect: KvConnect;
+  readonly #kvConnect: DenoKvOptions;
   readonly #sockets: WebSocketConnections;
   readonly #memoryObserver = new MemoryObserver();
   #reportedVersion = STATE_VERSIONS.first;
@@ -114,21 +117,25 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
       socketWatches: this.#sockets.watchCount,
     });
     if (host?.config.logLevel === "debug") logRequests(this, machine, host.onEvent);
-    const router = createRouter(this, options);
-    const outdatedFailure = () => this.#outdatedFailure();
-    this.#kvConnect = new KvConnect(router, {
+    const databases = {
       service: this,
       machine,
-      outdatedFailure,
+      outdatedFailure: () => this.#outdatedFailure(),
       isUpgrading: () => this.#isUpgrading(),
       onInternalError: onError,
-    });
-    this.#app = router.handle;
+    };
+    this.#kvConnect = {
+      host: databases,
+      writes: new AtomicWrites(databases),
+      watches: new Watches(databases),
+    };
     this.#sockets = new WebSocketConnections(this, options);
-  }
-
-  handle(request: HttpRequest): HttpResponse | Promise<HttpResponse> {
-    return this.#app(withDefaultDatabase(request));
+    this.app = createApp(this, {
+      onInternalError: onError,
+      origins: host?.origins,
+      denoKv: this.#kvConnect,
+      sockets: this.#sockets,
+    });
   }
 
   acceptClient(socket: ClientSocket, request: HttpRequest): void {

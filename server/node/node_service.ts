@@ -5,6 +5,7 @@
  * @module
  */
 
+import type { Hono } from "hono";
 import { ApiError, FAILURES, invariant, PendingMap, unreachable } from "@raftkv/core";
 import type { Member, NodeId, NodeStatus, SnapshotMeta, StoredEntry } from "@raftkv/core/raft";
 import type {
@@ -16,7 +17,7 @@ import type {
   RequestFailure,
   RequestId,
 } from "@raftkv/core/replica";
-import type { HttpRequest, HttpResponse } from "../listener/message.ts";
+import type { HttpRequest } from "../listener/message.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
 import type {
   Callbacks,
@@ -29,6 +30,7 @@ import type {
 import { checkMembersFit, membershipFailureOf, transferFailureOf } from "../service/refusals.ts";
 import type { Credentials } from "../auth/credentials.ts";
 import type { NodeConfig } from "../config/config.ts";
+import type { Origins } from "../config/origins.ts";
 import type { Monitor } from "../monitor/monitor.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import { ByteBudget } from "../service/byte_budget.ts";
@@ -53,6 +55,7 @@ export interface NodeServiceOptions<Result> {
 export interface ServiceHost {
   readonly config: NodeConfig;
   readonly credentials: Credentials;
+  readonly origins: Origins;
   /** The budget that the service shares with the listener. */
   readonly budget: ByteBudget;
   readonly monitor: Monitor;
@@ -97,8 +100,8 @@ export abstract class NodeService<Result> implements
     this.budget = options.host?.budget ?? new ByteBudget();
   }
 
-  /** Answers an HTTP request. */
-  abstract handle(request: HttpRequest): HttpResponse | Promise<HttpResponse>;
+  /** The HTTP API. */
+  abstract readonly app: Hono;
 
   /** Serves a client's WebSocket. */
   abstract acceptClient(socket: ClientSocket, request: HttpRequest): void;

@@ -4,18 +4,19 @@
  * @module
  */
 
+import type { Hono } from "hono";
 import { ApiError, invariant, LIMITS } from "@raftkv/core";
 import type { StateMachine } from "@raftkv/core/replica";
 import type { NodeConfig } from "../config/config.ts";
-import { failureResponse } from "../operations/error_response.ts";
-import type { HttpRequest, HttpResponse } from "../listener/message.ts";
+import { newResponse } from "../http/adapter.ts";
+import { createProbeApp } from "../http/app.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
 import { healthOf } from "../service/health.ts";
 import { NodeService, type NodeServiceOptions } from "./node_service.ts";
 import { stateLostFailure } from "../service/refusals.ts";
 import type { RunningNode } from "./running_node.ts";
 import { type StartOptions, startReplicated } from "./start_node.ts";
-import { livezResponse, readyzResponse } from "../http/cluster_handlers.ts";
+import { replyProbe, whyNotReady } from "../http/cluster_handlers.ts";
 
 /** The longest time that a call may take. */
 export interface MachineLimit {
@@ -78,6 +79,24 @@ const LONE_PAYLOAD_BYTES_MAX = LIMITS.segmentBytesMax - 1_024;
 /** Takes commands and queries from the program alone. Over HTTP the node reports its health only. */
 class MachineService<Result> extends NodeService<Result>
   implements Omit<MachineNode<Result>, "node"> {
+  readonly app: Hono;
+
+  constructor(options: NodeServiceOptions<Result>) {
+    super(options);
+    this.app = createProbeApp("route_not_found", options.host?.origins);
+    this.app.all("/readyz", async (c) => {
+      return replyProbe(c, await whyNotReady(this, (limit) => this.readable(limit)));
+    });
+    this.app.all("/health", (c) => {
+      const health = healthOf(this);
+      return newResponse(c, {
+        status: health.status === "ok" ? 200 : 503,
+        headers: { "content-type": "application/json" },
+        body: JSON.stringify(health),
+      });
+    });
+  }
+
   async propose(payload: Uint8Array, limit: MachineLimit): Promise<Result> {
     const bytesMax = this.members().length === 1 ? LONE_PAYLOAD_BYTES_MAX : LIMITS.payloadBytesMax;
     if (payload.length > bytesMax) {
@@ -101,19 +120,6 @@ class MachineService<Result> extends NodeService<Result>
 
   requireState(): void {
     if (this.isStateLost) throw stateLostFailure();
-  }
-
-  handle({ path, failure }: HttpRequest): HttpResponse | Promise<HttpResponse> {
-    if (failure !== null) return failureResponse(failure);
-    if (path === "/livez") return livezResponse();
-    if (path === "/readyz") return readyzResponse(this, (limit) => this.readable(limit));
-    if (path !== "/health") return failureResponse(new ApiError("route_not_found"));
-    const health = healthOf(this);
-    return {
-      status: health.status === "ok" ? 200 : 503,
-      headers: { "content-type": "application/json" },
-      body: JSON.stringify(health),
-    };
   }
 
   acceptClient(socket: ClientSocket): void {

@@ -1,24 +1,10 @@
 /**
- * Converts failures into responses.
+ * Failures as the responses of all interfaces report them.
  *
  * @module
  */
 
-import { ApiError, CompactedFailure, type FailureBody, FAILURES } from "@raftkv/core/api";
-import type { HttpResponse } from "../listener/message.ts";
-
-/** A failure as a response. */
-export interface FailureReply {
-  /** The HTTP status. */
-  readonly status: number;
-  /** The body. */
-  readonly json: string;
-  /** Headers of this failure. */
-  readonly headers: Readonly<Record<string, string>>;
-}
-
-/** The header of a response to a repeated write. */
-export const REPLAYED: Readonly<Record<string, string>> = { "idempotent-replayed": "true" };
+import { ApiError, CompactedFailure, type FailureBody } from "@raftkv/core/api";
 
 /** A failure that was the response to an earlier attempt of the same write. */
 export class ReplayedFailure extends ApiError {
@@ -41,32 +27,3 @@ export function failureBody(failure: ApiError): FailureBody {
     : {};
   return { error: { code, message, retryable, outcome, ...detail } };
 }
-
-/** Returns status, body and headers of a failure. */
-export function failureReply(failure: ApiError): FailureReply {
-  const { status } = FAILURES[failure.code];
-  const mayPass = status === 429 ||
-    status === 503;
-  return {
-    status,
-    json: JSON.stringify(failureBody(failure)),
-    headers: {
-      ...(mayPass ? { "retry-after": RETRY_AFTER_SECONDS } : {}),
-      ...(status === 401 ? { "www-authenticate": "Bearer" } : {}),
-      ...(failure instanceof ReplayedFailure ? REPLAYED : {}),
-    },
-  };
-}
-
-/** Creates a response outside of the app, without the headers that name the node. */
-export function failureResponse(failure: ApiError): HttpResponse {
-  const { status, json, headers } = failureReply(failure);
-  return {
-    status,
-    headers: { "content-type": "application/json", ...headers },
-    body: `${json}\n`,
-  };
-}
-
-/** About the duration of an election: an earlier retry would fail again. */
-const RETRY_AFTER_SECONDS = "1";

@@ -3,8 +3,8 @@
 import { assert, assertEquals } from "@std/assert";
 import type { FailureBody } from "@raftkv/core/api";
 import type { TxnCommand } from "@raftkv/core/kv";
-import { createRouter } from "../../server/http/app.ts";
-import { fetchWith } from "../../server/listener/message.ts";
+import { Origins } from "../../server/config/origins.ts";
+import { createApp } from "../../server/http/app.ts";
 import { failuresOf } from "../../server/openapi/document.ts";
 import { type Route, ROUTES } from "../../server/operations/routes.ts";
 import { FakeService } from "./fake_service.ts";
@@ -20,10 +20,13 @@ export interface AppUnderTest {
 export function appUnderTest(): AppUnderTest {
   const service = new FakeService();
   const internalErrors: unknown[] = [];
-  const app =
-    createRouter(service, { onInternalError: (thrown) => internalErrors.push(thrown) }).handle;
+  const origins = new Origins([], ["node.test"]);
+  const app = createApp(service, {
+    onInternalError: (thrown) => internalErrors.push(thrown),
+    origins,
+  });
   const request = async (path: string, init?: RequestInit) => {
-    const answer = await fetchWith(app, new Request(new URL(path, "http://node.test"), init));
+    const answer = await app.fetch(new Request(new URL(path, "http://node.test"), init));
     // A failure that a test put into the node may be of any kind.
     if (answer.status >= 400 && service.failure === null) {
       await assertDocumented(path, init?.method ?? "GET", answer.clone());

@@ -1,7 +1,8 @@
 // A WebSocket client that gives the messages one by one, and a node's connections behind a listener.
 
 import { assert, assertEquals } from "@std/assert";
-import { createRouter } from "../../server/http/app.ts";
+import { listenerHandler } from "../../server/http/adapter.ts";
+import { createApp } from "../../server/http/app.ts";
 import { listen } from "../../server/listener/listener.ts";
 import {
   type Listener,
@@ -106,7 +107,7 @@ export async function withNode(
   const service = new FakeService();
   const internalErrors: unknown[] = [];
   const onInternalError = (thrown: unknown) => internalErrors.push(thrown);
-  const app = createRouter(service, { onInternalError }).handle;
+  const app = listenerHandler(createApp(service, { onInternalError }));
   const { limits } = changes;
   const connections = new WebSocketConnections(service, {
     onInternalError,

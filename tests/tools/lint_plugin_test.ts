@@ -15,6 +15,7 @@ Deno.test("layering lets a member import what stands below it", () => {
     ["client/mod.ts", "@raftkv/core/api"],
     ["server/node.ts", "@raftkv/transport"],
     ["server/node.ts", "hono"],
+    ["server/http/app.ts", "../auth/guard.ts"],
     ["cli/main.ts", "@raftkv/server"],
     ["sim/storage/disk.ts", "@raftkv/storage"],
     ["core/kv/records/tree.ts", "../raft/mod.ts"],
@@ -37,6 +38,12 @@ Deno.test("layering forbids every other import", () => {
       "client runs anywhere and imports no package: " +
       '"@std/http/status"',
     ],
+    [
+      "server/auth/a.ts",
+      "../http/app.ts",
+      "server/auth may not import server/http, which comes after it",
+    ],
+    ["server/node/a.ts", "../new/a.ts", "server/new needs a place in SERVER_ORDER"],
     ["storage/a.ts", "@raftkv/server", 'storage may import core, not "@raftkv/server"'],
     ["server/a.ts", "@raftkv/cli", 'server may import core, storage, transport, not "@raftkv/cli"'],
     [

@@ -21,6 +21,13 @@ const MAY_IMPORT: Readonly<Record<Member, readonly string[]>> = {
   "web/dashboard": ["core/api"],
 };
 
+/** The parts of `server/`. Each imports only those before it. */
+const SERVER_ORDER: readonly string[] = [
+  ...["scheduler.ts", "config", "proxy_bypass.ts", "json", "monitor", "auth", "service"],
+  ...["operations", "openapi", "membership", "listener", "websocket", "kv_connect", "page"],
+  ...["http", "node", "mod.ts"],
+];
+
 /** Members that run in any JavaScript runtime, hence take no package and no `node:` module. */
 const SELF_CONTAINED: ReadonlySet<Member> = new Set<Member>(["core", "client"]);
 
@@ -56,9 +63,10 @@ interface Import {
 function objection({ path, member, specifier }: Import): string | null {
   if (specifier.startsWith(".")) {
     const target = new URL(specifier, `file:///${path}`).pathname;
-    return sourceFileOf(ROOT + target.slice(1)).member === member
-      ? null
-      : `A relative import stays inside its member: write @raftkv/…, not "${specifier}"`;
+    if (sourceFileOf(ROOT + target.slice(1)).member !== member) {
+      return `A relative import stays inside its member: write @raftkv/…, not "${specifier}"`;
+    }
+    return member === "server" ? orderObjection(path.split("/")[1]!, target.split("/")[2]!) : null;
   }
   if (!specifier.startsWith("@raftkv/")) {
     return SELF_CONTAINED.has(member)
@@ -73,4 +81,12 @@ function objection({ path, member, specifier }: Import): string | null {
   if (allowed.some((layer) => wanted === layer || wanted.startsWith(`${layer}/`))) return null;
   const choice = allowed.length === 0 ? "nothing but itself" : allowed.join(", ");
   return `${member} may import ${choice}, not "${specifier}"`;
+}
+
+function orderObjection(from: string, to: string): string | null {
+  const unknown = [from, to].find((part) => !SERVER_ORDER.includes(part));
+  if (unknown !== undefined) return `server/${unknown} needs a place in SERVER_ORDER`;
+  return SERVER_ORDER.indexOf(to) <= SERVER_ORDER.indexOf(from)
+    ? null
+    : `server/${from} may not import server/${to}, which comes after it`;
 }

@@ -48,7 +48,7 @@ export function App(): JSX.Element {
     <>
       <header>
         <h1>
-          <img src="/ui/icon.svg" alt="" />RaftKV <small>{nodeId}</small>
+          <img src="ui/icon.svg" alt="" />RaftKV <small>{nodeId}</small>
         </h1>
         <nav hidden={refusal !== undefined}>
           {Object.entries(PAGES).map(([name, title]) => (
@@ -56,8 +56,8 @@ export function App(): JSX.Element {
           ))}
         </nav>
         <div class="row">
-          <a href="/playground">Playground</a>
-          <a href="/reference">API</a>
+          <a href="playground">Playground</a>
+          <a href="reference">API</a>
           <label class="inline" hidden={refusal !== undefined}>
             <input type="checkbox" checked={isLive} onChange={() => setLive(!isLive)} />Live
           </label>

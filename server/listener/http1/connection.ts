@@ -5,8 +5,7 @@
  */
 
 import { ApiError } from "@raftkv/core/api";
-import { failureResponse } from "../../operations/error_response.ts";
-import { cancelBody, type HttpResponse } from "../message.ts";
+import { cancelBody, failureResponse, type HttpResponse } from "../message.ts";
 import { scheduler } from "../../scheduler.ts";
 import { type Reservation, UNRESERVED_BYTES } from "../../service/byte_budget.ts";
 import {

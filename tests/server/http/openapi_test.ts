@@ -2,7 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import { Validator } from "@seriousme/openapi-schema-validator";
 import { type FailureCode, FAILURES, type OperationName, specOf } from "@raftkv/core/api";
 import serverPackage from "../../../server/deno.json" with { type: "json" };
-import { createRouter } from "../../../server/http/app.ts";
+import { createApp } from "../../../server/http/app.ts";
 import { failuresOf, type OpenApiDocument } from "../../../server/openapi/document.ts";
 import { ROUTES } from "../../../server/operations/routes.ts";
 import { assertDeclared } from "../response_schema.ts";
@@ -22,7 +22,7 @@ const OF_NO_ROUTE: readonly FailureCode[] = [
   "request_timeout",
 ];
 /** Paths that are themselves the document, or no request with an answer. */
-const NOT_DOCUMENTED = ["/openapi.json", "/reference", "/"];
+const NOT_DOCUMENTED = ["/openapi.json", "/reference", "/*"];
 
 Deno.test("the document is valid OpenAPI 3.1", async () => {
   const result = await new Validator().validate({ ...structuredClone(DOCUMENT) });
@@ -43,7 +43,8 @@ Deno.test("every reference of the document leads somewhere, and every name is us
 });
 
 Deno.test("the document has every route that is served, with its methods, and no other", async () => {
-  const { paths } = createRouter(new FakeService(), { onInternalError: () => {} });
+  const { routes } = createApp(new FakeService(), { onInternalError: () => {} });
+  const paths = [...new Set(routes.map(({ path }) => path.replace(/:\w+/, ":id")))];
   const served = paths
     .filter((path) => !/^\/(ui\/|playground)/.test(path) && !NOT_DOCUMENTED.includes(path))
     .sort();

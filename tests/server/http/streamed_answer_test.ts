@@ -5,11 +5,12 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { setTimeout as delay } from "node:timers/promises";
 import { BackupReader } from "@raftkv/storage/backup";
 import { KvStateMachine } from "@raftkv/core/kv";
-import { createRouter } from "../../../server/http/app.ts";
+import { listenerHandler } from "../../../server/http/adapter.ts";
+import { createApp } from "../../../server/http/app.ts";
 import { listen as listenWith } from "../../../server/listener/listener.ts";
 import { type Listener, LISTENER_LIMITS } from "../../../server/listener/options.ts";
 import { FakeService } from "../fake_service.ts";
-import { fetchWith, type HttpHandler } from "../../../server/listener/message.ts";
+import type { HttpHandler } from "../../../server/listener/message.ts";
 import { ok } from "../../../tools/harness/raw_http.ts";
 import { until } from "../../../tools/harness/until.ts";
 
@@ -84,12 +85,12 @@ Deno.test(`a slow client holds the source back, and closing ends it`, async () =
 
 Deno.test(`a backup is what the node's state is`, async () => {
   const port = new FakeService();
-  const app = createRouter(port, { onInternalError: (error) => Promise.reject(error) }).handle;
-  const listener = listen(app);
+  const app = createApp(port, { onInternalError: (error) => Promise.reject(error) });
+  const listener = listen(listenerHandler(app));
   for (let at = 0; at < 300; at++) {
     const body = JSON.stringify({ value: `${at}`.repeat(1_000) });
     const request = new Request(`http://node.test/kv/key${at}`, { method: "PUT", body });
-    await (await fetchWith(app, request)).text();
+    await (await app.fetch(request)).text();
   }
   const response = await fetch(`${urlOf(listener)}v1/snapshot`);
   assertEquals(response.headers.get("raftkv-revision"), "301");

@@ -7,7 +7,7 @@ import {
   type ListenerLimits,
   type ListenerOptions,
 } from "../../../server/listener/options.ts";
-import { failureResponse } from "../../../server/operations/error_response.ts";
+import { failureResponse } from "../../../server/listener/message.ts";
 import { until } from "../../../tools/harness/until.ts";
 import {
   head,

@@ -1,7 +1,8 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { LIMITS } from "@raftkv/core";
 import { PEER_PATH, type PeerSocket } from "@raftkv/transport";
-import { createRouter } from "../../../server/http/app.ts";
+import { listenerHandler } from "../../../server/http/adapter.ts";
+import { createApp } from "../../../server/http/app.ts";
 import { listen } from "../../../server/listener/listener.ts";
 import {
   type Listener,
@@ -36,8 +37,9 @@ async function withListener(
   const node = new FakeService();
   const internalErrors: unknown[] = [];
   const peers: PeerSocket[] = [];
-  const app =
-    createRouter(node, { onInternalError: (thrown) => internalErrors.push(thrown) }).handle;
+  const app = listenerHandler(
+    createApp(node, { onInternalError: (thrown) => internalErrors.push(thrown) }),
+  );
   const listener = listen({
     host: "127.0.0.1",
     port: 0,

@@ -1,9 +1,8 @@
 // What pages in browsers may do, by where they come from and whom the operator lets in.
 
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { createRouter } from "../../../server/http/app.ts";
-import { fetchWith } from "../../../server/listener/message.ts";
-import { Origins, parseOrigins, withCors } from "../../../server/listener/origin_policy.ts";
+import { createApp } from "../../../server/http/app.ts";
+import { Origins, parseOrigins } from "../../../server/config/origins.ts";
 import { upgradeFailure } from "../../../server/listener/websocket_upgrade.ts";
 import { assertFailure } from "../app_under_test.ts";
 import { FakeService } from "../fake_service.ts";
@@ -16,12 +15,10 @@ const OTHER = "https://other.test";
 
 function pageAt(origin: string | null, allowed: readonly string[] = []) {
   const port = new FakeService();
-  const app = createRouter(port, { onInternalError: () => {} }).handle;
-  const handler = withCors(app, new Origins(allowed, NAMES));
+  const app = createApp(port, { onInternalError: () => {}, origins: new Origins(allowed, NAMES) });
   const request = async (method: string, path: string, headers: Record<string, string> = {}) => {
     const body = method === "PUT" || method === "POST" ? '{"value":1}' : null;
-    return await fetchWith(
-      handler,
+    return await app.fetch(
       new Request(`${OWN}${path}`, {
         method,
         body,

@@ -7,7 +7,6 @@ import { invariant } from "@raftkv/core";
 import type { CommandResult, KvStateMachine } from "@raftkv/core/kv";
 import type { Input } from "@raftkv/core/replica";
 import type { Cluster, RequestEnd, SimulatedNode } from "@raftkv/sim";
-import { fetchWith } from "../../../server/listener/message.ts";
 import { KvNodeService } from "../../../server/node/kv_node_service.ts";
 import { MachineFeed, type StartTimer } from "../../../server/service/revision_feed.ts";
 
@@ -44,7 +43,7 @@ export class Front {
 
   /** Answers a request. */
   async fetch(request: Request): Promise<Response> {
-    return await fetchWith((asked) => this.#service.handle(asked), request);
+    return await this.#service.app.fetch(request);
   }
 
   /** Called when the node may have applied entries. */

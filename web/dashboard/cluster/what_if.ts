@@ -13,5 +13,5 @@ export function whatIfUrl({ members }: Cluster, stop: string): string {
     return { id, role, term, lastIndex, commitIndex, voter: member.isVoter, up: member.reachable };
   });
   const from = encodeURIComponent(JSON.stringify({ nodes }));
-  return `/playground#from=${from}&stop=${encodeURIComponent(stop)}`;
+  return `playground#from=${from}&stop=${encodeURIComponent(stop)}`;
 }

@@ -10,8 +10,6 @@
  */
 
 import { ApiError } from "@raftkv/core/api";
-import { failureResponse } from "../operations/error_response.ts";
-import type { HttpHandler, HttpRequest, HttpResponse } from "./message.ts";
 
 /** The relation of a page to the node that it sends a request to. */
 export type OriginPolicy =
@@ -68,32 +66,27 @@ export class Origins {
     // The scheme may differ: a proxy may add TLS.
     return origin.replace(/^https?:\/\//, "") === host && this.isOwn(host) ? "same" : "foreign";
   }
+
+  /** Returns the failure of an HTTP request that its page must not send, or null. */
+  failureOf({ method, origin, host }: {
+    readonly method: string;
+    readonly origin: string | undefined;
+    readonly host: string | null;
+  }): ApiError | null {
+    // Not from a browser, or a read by a page of this node.
+    if (origin === undefined || this.policyFor(origin, host) !== "foreign") return null;
+    // Under another host name, a foreign page could read the response.
+    return READING.has(method) && this.isOwn(host) ? null : forbidden(origin);
+  }
 }
 
 /** Allows all origins. */
-export const ANY = "*";
+const ANY = "*";
 
 /** Parses origins separated by commas, or `*`. Returns null if one is invalid. */
 export function parseOrigins(text: string): readonly string[] | null {
   const origins = text.split(",").map((origin) => origin.trim());
   return origins.every((origin) => origin === ANY || isOrigin(origin)) ? origins : null;
-}
-
-/** Adds CORS headers to the responses of a handler, and refuses requests of foreign pages. */
-export function withCors(handle: HttpHandler, origins: Origins): HttpHandler {
-  return (request) => {
-    const origin = request.headers.get("origin");
-    // Not from a browser, or a read by a page of this node.
-    if (origin === undefined) return origins.isEmpty ? handle(request) : varied(handle(request));
-    const host = request.headers.get("host") ?? null;
-    const policy = origins.policyFor(origin, host);
-    if (policy === "allowed") return answerAllowed(request, { origin, origins, handle });
-    // Under another host name, a foreign page could read the response.
-    if (policy === "same" || (READING.has(request.method) && origins.isOwn(host))) {
-      return origins.isEmpty ? handle(request) : varied(handle(request));
-    }
-    return failureResponse(forbidden(origin));
-  };
 }
 
 /** Returns the error for a page of `origin`, with the flag that would allow it. */
@@ -103,46 +96,6 @@ export function forbidden(origin: string): ApiError {
     "forbidden_origin",
     `Pages of ${origin} may not use this node: It lets them in if started with --cors-origin ${origin}`,
   );
-}
-
-interface AllowedOrigin {
-  readonly origin: string;
-  readonly origins: Origins;
-  readonly handle: HttpHandler;
-}
-
-async function answerAllowed(
-  request: HttpRequest,
-  { origin, origins, handle }: AllowedOrigin,
-): Promise<HttpResponse> {
-  const response = await varied(handle(request));
-  const { headers } = response;
-  headers["access-control-allow-origin"] = origins.hasAny ? ANY : origin;
-  const isPreflight = request.method === "OPTIONS" &&
-    request.headers.has("access-control-request-method");
-  if (isPreflight) {
-    headers["access-control-allow-methods"] = headers.allow ?? "";
-    headers["access-control-allow-headers"] = REQUEST_HEADERS;
-    headers["access-control-max-age"] = PREFLIGHT_SECONDS;
-  } else {
-    headers["access-control-expose-headers"] = exposed(headers);
-  }
-  return response;
-}
-
-/** Adds `Vary`, so that no cache returns the response for one origin to another. */
-async function varied(answer: HttpResponse | Promise<HttpResponse>): Promise<HttpResponse> {
-  const response = await answer;
-  const { vary } = response.headers;
-  response.headers.vary = vary === undefined ? "Origin" : `${vary}, Origin`;
-  return response;
-}
-
-/** Returns the names of the headers that browsers hide from pages by default. */
-function exposed(headers: Readonly<Record<string, string>>): string {
-  return Object.keys(headers)
-    .filter((name) => /^raftkv-|^etag$|^idempotent|^retry|^server-t/.test(name))
-    .join(", ");
 }
 
 /** Returns the name in `NAME:PORT`, as browsers write it. */
@@ -155,6 +108,3 @@ function isOrigin(text: string): boolean {
 }
 
 const READING: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
-const REQUEST_HEADERS =
-  "Accept, Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, Last-Event-ID, X-Request-Id";
-const PREFLIGHT_SECONDS = "600";

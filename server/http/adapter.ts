@@ -1,0 +1,182 @@
+/**
+ * Serves a Hono app on the node's listener. To build a standard `Request` and `Response` costs more than
+ * a whole read, so the app gets lazy ones, as under `@hono/node-server`. They implement the few members
+ * that most requests use, and build the standard object when any other member is used.
+ *
+ * @module
+ */
+
+import type { Context } from "hono";
+import type { StatusCode } from "hono/utils/http-status";
+import type { HttpHandler, HttpRequest, HttpResponse } from "../listener/message.ts";
+import { type RequestTarget, targetOf } from "../listener/request_target.ts";
+
+/** Returns the handler with which the listener serves an app. */
+export function listenerHandler(
+  app: { readonly fetch: (request: Request) => Response | Promise<Response> },
+): HttpHandler {
+  return (message) => {
+    const response = app.fetch(new LazyRequest(message) as unknown as Request);
+    return response instanceof Promise ? response.then(partsOf) : partsOf(response);
+  };
+}
+
+/** Returns a request as the listener has read it; undefined if another server has. */
+export function messageOf(request: Request): HttpRequest | undefined {
+  return request instanceof LazyRequest ? request.message : undefined;
+}
+
+/** Returns path and query as the client sent them. */
+export function rawTargetOf(request: Request): RequestTarget {
+  return messageOf(request) ?? targetOf(request.url);
+}
+
+/** Creates a response: a lazy one for the listener, and a standard one for any other server. */
+export function newResponse(c: Context, parts: HttpResponse): Response {
+  if (c.req.raw instanceof LazyRequest) return new LazyResponse(parts) as unknown as Response;
+  return c.newResponse(parts.body as StandardBody, parts.status as StatusCode, parts.headers);
+}
+
+/** No body lies in shared memory. */
+type StandardBody = string | Uint8Array<ArrayBuffer> | ReadableStream<Uint8Array> | null;
+
+function partsOf(response: Response): HttpResponse {
+  if (response instanceof LazyResponse && response.isLazy) return response.parts;
+  // The listener frames the body itself.
+  const { "content-length": _, "transfer-encoding": __, ...headers } = Object.fromEntries(
+    response.headers,
+  );
+  return { status: response.status, headers, body: response.body };
+}
+
+class LazyRequest {
+  readonly message: HttpRequest;
+  readonly #headers: RequestHeaders;
+  #standard: Request | undefined;
+
+  constructor(message: HttpRequest) {
+    this.message = message;
+    this.#headers = new RequestHeaders(message.headers);
+  }
+
+  get method(): string {
+    return this.message.method;
+  }
+
+  get url(): string {
+    const { isSecure, headers, path, query } = this.message;
+    const origin = `${isSecure ? "https" : "http"}://${headers.get("host") || "localhost"}`;
+    return `${origin}${path}${query === "" ? "" : "?"}${query}`;
+  }
+
+  get headers(): RequestHeaders {
+    return this.#headers;
+  }
+
+  get standard(): Request {
+    const { method, body } = this.message;
+    return this.#standard ??= new Request(this.url, {
+      method,
+      headers: this.#headers.standard,
+      body: method === "GET" ? null : body as StandardBody,
+    });
+  }
+}
+
+class RequestHeaders {
+  readonly #fields: HttpRequest["headers"];
+  #standard: Headers | undefined;
+
+  constructor(fields: HttpRequest["headers"]) {
+    this.#fields = fields;
+  }
+
+  get(name: string): string | null {
+    return (this.#standard ?? this.#fields).get(name.toLowerCase()) ?? null;
+  }
+
+  get standard(): Headers {
+    // The pseudo-headers of HTTP/2 have no valid names.
+    return this.#standard ??= new Headers([...this.#fields].filter(([name]) => name[0] !== ":"));
+  }
+}
+
+class LazyResponse {
+  readonly parts: HttpResponse;
+  #standard: Response | undefined;
+
+  constructor(parts: HttpResponse) {
+    this.parts = parts;
+  }
+
+  /** Whether the parts are still the whole truth. */
+  get isLazy(): boolean {
+    return this.#standard === undefined;
+  }
+
+  get status(): number {
+    return this.parts.status;
+  }
+
+  get headers(): Headers | ResponseHeaders {
+    return this.#standard?.headers ?? new ResponseHeaders(this);
+  }
+
+  get standard(): Response {
+    return this.#standard ??= new Response(this.parts.body as StandardBody, this.parts);
+  }
+}
+
+class ResponseHeaders {
+  readonly #response: LazyResponse;
+
+  constructor(response: LazyResponse) {
+    this.#response = response;
+  }
+
+  get(name: string): string | null {
+    const { isLazy, parts } = this.#response;
+    return isLazy ? parts.headers[name.toLowerCase()] ?? null : this.standard.get(name);
+  }
+
+  set(name: string, value: string): void {
+    const { isLazy, parts } = this.#response;
+    if (isLazy) parts.headers[name.toLowerCase()] = value;
+    else this.standard.set(name, value);
+  }
+
+  keys(): Iterator<string> {
+    const { isLazy, parts } = this.#response;
+    return isLazy ? Object.keys(parts.headers).values() : this.standard.keys();
+  }
+
+  get standard(): Headers {
+    return this.#response.standard.headers;
+  }
+}
+
+/**
+ * Makes the instances of a class pass for objects like the sample. Each member that the class lacks is
+ * that of its `standard`, also the runtime's hidden ones, which `new Request(request)` reads.
+ */
+function imitate<Standard extends object>(
+  { prototype }: { readonly prototype: { readonly standard: Standard } },
+  sample: Standard,
+): void {
+  const inherited = Object.getPrototypeOf(sample);
+  for (const key of [...Reflect.ownKeys(inherited), ...Reflect.ownKeys(sample)]) {
+    if (Object.hasOwn(prototype, key)) continue;
+    Object.defineProperty(prototype, key, {
+      get(this: typeof prototype) {
+        const member = Reflect.get(this.standard, key);
+        return typeof member === "function" ? member.bind(this.standard) : member;
+      },
+    });
+  }
+  Object.setPrototypeOf(prototype, inherited);
+}
+
+imitate(LazyRequest, new Request("http://localhost"));
+imitate(LazyResponse, new Response());
+imitate(RequestHeaders, new Headers());
+imitate(ResponseHeaders, new Headers());

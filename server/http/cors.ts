@@ -1,0 +1,50 @@
+/**
+ * The middleware for requests of web pages. Hono's `cors` only adds headers, and its `csrf` only looks at
+ * forms: a node must also refuse the writes of foreign pages, and their reads under a foreign host name.
+ *
+ * @module
+ */
+
+import type { Context, MiddlewareHandler } from "hono";
+import type { Origins } from "../config/origins.ts";
+import { failureResponse } from "../listener/message.ts";
+import { newResponse } from "./adapter.ts";
+
+/** Refuses the requests of foreign pages, and adds CORS headers for the allowed ones. */
+export function cors(origins: Origins): MiddlewareHandler {
+  const check: MiddlewareHandler = async (c, next) => {
+    const origin = c.req.header("origin");
+    const host = hostOf(c);
+    const failure = origins.failureOf({ method: c.req.method, origin, host });
+    if (failure !== null) return newResponse(c, failureResponse(failure));
+    await next();
+    if (origins.isEmpty || c.res.status === 101) return;
+    const { headers } = c.res;
+    // No cache may return the response for one origin to another.
+    const vary = headers.get("vary");
+    headers.set("vary", vary === null ? "Origin" : `${vary}, Origin`);
+    if (origin === undefined || origins.policyFor(origin, host) !== "allowed") return;
+    headers.set("access-control-allow-origin", origins.hasAny ? "*" : origin);
+    if (c.req.method === "OPTIONS" && c.req.header("access-control-request-method") !== undefined) {
+      headers.set("access-control-allow-methods", headers.get("allow") ?? "");
+      headers.set("access-control-allow-headers", REQUEST_HEADERS);
+      headers.set("access-control-max-age", PREFLIGHT_SECONDS);
+    } else {
+      const exposed = [...headers.keys()].filter((name) => EXPOSED.test(name));
+      headers.set("access-control-expose-headers", exposed.join(", "));
+    }
+  };
+  return (c, next) =>
+    origins.isEmpty && c.req.header("origin") === undefined ? next() : check(c, next);
+}
+
+/** Returns the host that the client has asked for. HTTP/2 and `fetch` name it in the URL alone. */
+export function hostOf({ req }: Context): string {
+  return req.header("host") ?? URL.parse(req.url)?.host ?? "";
+}
+
+/** The headers of the API that browsers hide from pages by default. */
+const EXPOSED = /^raftkv-|^etag$|^idempotent|^retry|^server-t/;
+const REQUEST_HEADERS =
+  "Accept, Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, Last-Event-ID, X-Request-Id";
+const PREFLIGHT_SECONDS = "600";

@@ -1,0 +1,214 @@
+/**
+ * The routes of KV Connect, the protocol of `Deno.openKv(url)`. docs/deno-kv.md describes them.
+ *
+ * @module
+ */
+
+import { type Handler, Hono } from "hono";
+import { ApiError, OPERATIONS } from "@raftkv/core/api";
+import { DecodeError } from "@raftkv/core/codec";
+import type { AtomicWriteCommand } from "@raftkv/core/kv";
+import {
+  ATOMIC_WRITE,
+  ATOMIC_WRITE_OUTPUT,
+  type AtomicWrite,
+  isRepeatable,
+  lateFailureOf,
+  type MessageCodec,
+  SNAPSHOT_READ,
+  WATCH,
+} from "@raftkv/core/kv-connect";
+import type * as z from "zod";
+import { failureOf } from "../operations/error_response.ts";
+import { failureResponse } from "../listener/message.ts";
+import { duration } from "../operations/fields.ts";
+import { idempotencyKey } from "../operations/idempotency_key.ts";
+import type { AtomicWrites } from "../kv_connect/atomic_writes.ts";
+import type { DatabaseCall, DatabaseHost } from "../kv_connect/call.ts";
+import { Database } from "../kv_connect/database.ts";
+import { metadataOf } from "../kv_connect/metadata.ts";
+import { rangesOf, snapshotRead, type WantedRange } from "../kv_connect/snapshot_read.ts";
+import type { Watches } from "../kv_connect/watches.ts";
+import { commandOf } from "../kv_connect/write_command.ts";
+import { Pace, type Steps } from "../kv_connect/pace.ts";
+import { bearerIn } from "../auth/tokens.ts";
+import { messageOf } from "./adapter.ts";
+import type { ApiContext, ApiEnv } from "./context.ts";
+import { hostOf } from "./cors.ts";
+import { allow, metrics, receiveBody } from "./middleware.ts";
+import { patternOf } from "./operation_routes.ts";
+import { parseQuery } from "./query.ts";
+import { acceptsType, replyBytes, replyFailure } from "./response.ts";
+
+/** The databases of Deno KV on one node. */
+export interface DenoKvOptions {
+  readonly host: DatabaseHost;
+  readonly writes: AtomicWrites;
+  readonly watches: Watches;
+}
+
+/** Creates the sub-app of the databases. */
+export function denoKvRoutes({ host, writes, watches }: DenoKvOptions): Hono<ApiEnv> {
+  const app = new Hono<ApiEnv>();
+  const callOf = callReader(host);
+  const measure = (path: string) => metrics(host.service.monitor.route("POST", path));
+  const post = (path: string, handler: Handler<ApiEnv>) =>
+    app.post(patternOf(path), measure(path), receiveBody, handler).all(allow("POST"));
+
+  const open: Handler<ApiEnv> = (c) => exchangeMetadata(c, callOf(c));
+  post(OPERATIONS.kvConnect.path, open);
+  post(`${OPERATIONS.kvConnect.path}/`, open);
+  // The bare URL of a node opens the database `default`. Clients of Deno KV always send a token.
+  app.post("/", (c, next) => c.req.header("authorization") === undefined ? c.notFound() : next());
+  app.post("/", measure(OPERATIONS.kvConnect.path), receiveBody, open);
+
+  post(OPERATIONS.snapshotRead.path, async (c) => {
+    const call = callOf(c);
+    const wanted = await call.pace.run(translateRead(call, c.get("raftkv").body));
+    return replyBytes(c, await snapshotRead(call, wanted), PROTOBUF);
+  });
+  post(OPERATIONS.atomicWrite.path, (c) => atomicWrite(c, callOf(c), writes));
+  post(OPERATIONS.dryRun.path, async (c) => {
+    const call = callOf(c);
+    const { command } = await call.pace.run(translateWrite(call, c.get("raftkv").body));
+    await writes.dryRun(call, command);
+    return replyBytes(c, "", PROTOBUF);
+  });
+  post(OPERATIONS.watchKeys.path, async (c) => {
+    const call = callOf(c);
+    const watch = await call.pace.run(parse(WATCH, c.get("raftkv").body));
+    return replyBytes(c, await watches.open(call, watch), { isEndless: true });
+  });
+
+  return app.onError((error, c) => replyError(c, error, host));
+}
+
+/** Returns the function that reads database and time limit of a request. It keeps recent databases. */
+function callReader(host: DatabaseHost): (c: ApiContext) => DatabaseCall {
+  const databases = new Map<string, Database>();
+  return (c) => {
+    const { path, query, caller } = c.get("raftkv");
+    const name = path.split("/")[2] ?? "default";
+    let database = databases.get(name);
+    if (database === undefined) {
+      if (databases.size === DATABASES_MAX) databases.clear();
+      databases.set(name, database = new Database(name, host.service.clusterId));
+    }
+    const version = c.req.header("x-denokv-version") ?? "3";
+    if (version !== "2" && version !== "3") throw invalid("The x-denokv-version is 2 or 3");
+    const id = c.req.header("x-denokv-database-id") ?? c.req.header("x-transaction-domain-id");
+    if (id !== undefined && id !== database.id) {
+      throw invalid("This is not the database that the client has opened: open it again");
+    }
+    let timeoutMs = isWrite(c) ? WRITE_MS : READ_MS;
+    parseQuery(
+      query,
+      PARAMETERS,
+      (_, value) => timeoutMs = fieldOf("timeout", duration.safeParse(value)),
+    );
+    const awaitRoom = messageOf(c.req.raw)?.awaitRoom;
+    return { host, database, caller, timeoutMs, awaitRoom, pace: new Pace() };
+  };
+}
+
+async function exchangeMetadata(c: ApiContext, call: DatabaseCall): Promise<Response> {
+  const { base, path, body } = c.get("raftkv");
+  const isSecure = c.req.url.startsWith("https:") || c.req.header("x-forwarded-proto") === "https";
+  const endpoint = `${base}/deno/${call.database.name}`;
+  // `app.mount` hides its path from the app, so only a relative URL leads back there.
+  const isBaseKnown = base !== "" || c.env?.isAtRoot || messageOf(c.req.raw) !== undefined;
+  const metadata = await metadataOf(call, {
+    body,
+    token: bearerIn(c.req.header("authorization")),
+    absoluteUrl: `${isSecure ? "https" : "http"}://${hostOf(c)}${endpoint}`,
+    relativeUrl: isBaseKnown ? endpoint : `.${"/..".repeat(path.split("/").length - 2)}${endpoint}`,
+  });
+  return replyBytes(c, metadata, { type: "application/json" });
+}
+
+async function atomicWrite(
+  c: ApiContext,
+  call: DatabaseCall,
+  writes: AtomicWrites,
+): Promise<Response> {
+  const { write, command } = await call.pace.run(translateWrite(call, c.get("raftkv").body));
+  const key = c.req.header("idempotency-key");
+  const once = key === undefined ? key : fieldOf("Idempotency-Key", idempotencyKey.safeParse(key));
+  const send = messageOf(c.req.raw)?.sendHead;
+  let isHeadSent = false;
+  const sendHead = send === undefined || once !== undefined || isRepeatable(write)
+    ? undefined
+    : () => {
+      isHeadSent = true;
+      return send({ status: 200, headers: { "content-type": PROTOBUF.type } });
+    };
+  try {
+    const named = once === undefined ? command : { ...command, once };
+    const output = await writes.write(call, named, { sendHead });
+    return replyBytes(c, ATOMIC_WRITE_OUTPUT.encode(output), PROTOBUF);
+  } catch (thrown) {
+    if (!isHeadSent) throw thrown;
+    // The client gets the body alone; the status is for the metrics.
+    const { status } = replyError(c, thrown, call.host);
+    return replyBytes(c, lateFailureOf(failureOf(thrown).outcome), { status });
+  }
+}
+
+/** Responds with a failure as text. Clients repeat a request after any 5xx, without end. */
+function replyError(c: ApiContext, thrown: unknown, host: DatabaseHost): Response {
+  const failure = failureOf(thrown);
+  const { code, message, outcome } = failure;
+  if (code === "internal") host.onInternalError(thrown);
+  if (acceptsType(c, "application/json", { usual: "text/plain" })) return replyFailure(c, failure);
+  const { status, headers } = failureResponse(failure);
+  headers["content-type"] = "text/plain; charset=utf-8";
+  return outcome === "unknown" && isWrite(c)
+    ? replyBytes(c, `The write may or may not have been applied. ${message}`, {
+      status: 409,
+      headers,
+    })
+    : replyBytes(c, message, { status: STATUSES[status] ?? 400, headers });
+}
+
+function isWrite(c: ApiContext): boolean {
+  return c.req.path.endsWith("/atomic_write");
+}
+
+function* translateRead(call: DatabaseCall, body: Uint8Array): Steps<readonly WantedRange[]> {
+  return yield* rangesOf(call, yield* parse(SNAPSHOT_READ, body));
+}
+
+function* translateWrite(
+  { database }: DatabaseCall,
+  body: Uint8Array,
+): Steps<{ readonly write: AtomicWrite; readonly command: AtomicWriteCommand }> {
+  const write = yield* parse(ATOMIC_WRITE, body);
+  return { write, command: yield* commandOf(database, write) };
+}
+
+function* parse<Message>(codec: MessageCodec<Message>, body: Uint8Array): Steps<Message> {
+  yield body.length;
+  try {
+    return codec.decode(body);
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    throw new ApiError("invalid_body", `The body is no valid request: ${error.reason}.`);
+  }
+}
+
+function fieldOf<Value>(name: string, parsed: z.ZodSafeParseResult<Value>): Value {
+  if (parsed.success) return parsed.data;
+  throw invalid(`The ${name} ${parsed.error.issues[0]?.message}`);
+}
+
+function invalid(reason: string): ApiError {
+  return new ApiError("invalid_argument", `${reason}.`);
+}
+
+/** The status for clients of KV Connect by that of the failure, unless it is 400. */
+const STATUSES: Readonly<Record<number, number>> = { 401: 401, 403: 403, 429: 503, 503: 503 };
+const PROTOBUF = { type: "application/x-protobuf" };
+const PARAMETERS = { has: (name: string) => name === "timeout", names: () => ["timeout"] };
+const DATABASES_MAX = 1_024;
+/** The default time limits. A client repeats a read, but an unknown outcome of a write is its program's problem. */
+const [READ_MS, WRITE_MS] = [5_000, 30_000];

@@ -1,0 +1,158 @@
+/**
+ * The middleware of the API, in the order in which a request passes it. Where nothing is left to do, it
+ * returns `next()`: each `await` costs a read about a hundredth of its time.
+ *
+ * @module
+ */
+
+import type { Handler, MiddlewareHandler, Next } from "hono";
+import { basePath, baseRoutePath } from "hono/route";
+import { LIMITS } from "@raftkv/core";
+import { ApiError } from "@raftkv/core/api";
+import { ByteWriter } from "@raftkv/core/codec";
+import type { Caller } from "@raftkv/core/kv";
+import { bearerIn, requestIdOf } from "../auth/tokens.ts";
+import { targetFailure } from "../listener/request_target.ts";
+import type { RouteMonitor } from "../monitor/route_monitor.ts";
+import { authenticationOf, execute } from "../operations/service_call.ts";
+import { scheduler } from "../scheduler.ts";
+import { SMALL_REQUEST_BYTES } from "../service/byte_budget.ts";
+import type { KvService } from "../service/kv_service.ts";
+import { messageOf, rawTargetOf } from "./adapter.ts";
+import type { ApiContext, ApiEnv, ApiRequest } from "./context.ts";
+import { replyEmpty, replyFailure } from "./response.ts";
+
+/**
+ * Identifies the caller by its bearer token, and refuses a malformed request. Permissions depend on the
+ * keys in a request, so `execute` checks them, for WebSockets too.
+ */
+export function authenticate(service: KvService): MiddlewareHandler<ApiEnv> {
+  return (c, next) => {
+    const { raw } = c.req;
+    const message = messageOf(raw);
+    const caller = callerOf(
+      service,
+      message ?? { headers: raw.headers, address: c.env?.remoteAddr?.hostname },
+    );
+    const target = rawTargetOf(raw);
+    const base = baseOf(c, target.path);
+    const path = target.path.slice(base.length);
+    c.set("raftkv", { service, caller, base, path, query: target.query, body: NO_BYTES });
+    const failure = message === undefined ? targetFailure(path) : message.failure;
+    if (failure !== null) throw failure;
+    return next();
+  };
+}
+
+/** Returns the caller of a request. */
+export function callerOf(
+  { guard }: KvService,
+  { headers, address = "" }: {
+    readonly headers: Headers | ReadonlyMap<string, string>;
+    readonly address?: string | undefined;
+  },
+): Caller {
+  return {
+    credential: guard.credentialOf(bearerIn(headers.get("authorization") ?? undefined)),
+    address,
+    requestId: requestIdOf(headers.get("x-request-id") ?? headers.get("idempotency-key")),
+  };
+}
+
+/** Returns the part of a path that leads to the app. Hono's is decoded, but has as many segments. */
+function baseOf(c: ApiContext, path: string): string {
+  if (baseRoutePath(c) === "/") return "";
+  return path.split("/", basePath(c).replace(/\/$/, "").split("/").length).join("/");
+}
+
+/** Counts, times, logs and traces the requests of a route. */
+export function metrics(route: RouteMonitor): MiddlewareHandler<ApiEnv> {
+  return async (c, next) => {
+    const { caller } = c.get("raftkv");
+    const observation = route.begin(caller, c.req.raw);
+    try {
+      await next();
+    } catch (cause) {
+      // Hono passes only an `Error` to the error handler.
+      route.end(observation, 500);
+      throw new Error("Cannot handle a request: Its handler threw no Error", { cause });
+    }
+    const { status, headers } = c.res;
+    if (caller.requestId !== "") headers.set("x-request-id", caller.requestId);
+    route.end(observation, status, headers.get("raftkv-revision") ?? 0);
+  };
+}
+
+/**
+ * Provides the body. The handler gets a large one only from a caller with a valid token, within the
+ * node's budget of bytes, and in a slice of the scheduler.
+ */
+export const receiveBody: MiddlewareHandler<ApiEnv> = (c, next) => {
+  const request = c.get("raftkv");
+  const body = messageOf(c.req.raw)?.body;
+  if (body === undefined) return receiveStream(c, next);
+  request.body = body;
+  if (body.length <= SMALL_REQUEST_BYTES) return next();
+  return request.service.budget.hold(body.length, async () => {
+    await requireToken(request);
+    await scheduler.pause();
+    await next();
+  });
+};
+
+/** Reads the body from another server. Token and budget are checked as soon as it proves large. */
+async function receiveStream(c: ApiContext, next: Next): Promise<void> {
+  const request = c.get("raftkv");
+  const { budget } = request.service;
+  const body = new ByteWriter();
+  let heldBytes = 0;
+  try {
+    for await (const chunk of chunksOf(c)) {
+      const sizeBytes = body.sizeBytes + chunk.length;
+      if (sizeBytes > LIMITS.requestBytesMax) throw new ApiError("body_too_large");
+      if (sizeBytes > SMALL_REQUEST_BYTES) {
+        if (!budget.maybeTake(sizeBytes - heldBytes)) {
+          throw new ApiError("overloaded", "The node works on too many large requests.");
+        }
+        heldBytes = sizeBytes;
+        if (body.sizeBytes <= SMALL_REQUEST_BYTES) await requireToken(request);
+      }
+      body.raw(chunk);
+    }
+    request.body = body.finish();
+    if (heldBytes > 0) await scheduler.pause();
+    await next();
+  } finally {
+    budget.release(heldBytes);
+  }
+}
+
+async function* chunksOf({ req }: ApiContext): AsyncGenerator<Uint8Array> {
+  if (Number(req.header("content-length")) > LIMITS.requestBytesMax) {
+    req.raw.body?.cancel().catch(() => {});
+    throw new ApiError("body_too_large");
+  }
+  try {
+    // Hono keeps a body that other middleware has read.
+    yield* req.raw.bodyUsed ? [new Uint8Array(await req.arrayBuffer())] : req.raw.body ?? [];
+  } catch {
+    throw new ApiError("invalid_body", "The body ended early.");
+  }
+}
+
+async function requireToken({ service, caller }: ApiRequest): Promise<void> {
+  const authentication = authenticationOf(service, caller);
+  if (authentication !== null) await execute(service, authentication, caller);
+}
+
+/** Ends the routes of a path: it lists their methods in response to OPTIONS, and with a 405 to others. */
+export function allow(...methods: readonly string[]): Handler<ApiEnv> {
+  const all = [...methods, "OPTIONS", ...(methods.includes("GET") ? ["HEAD"] : [])];
+  const headers = { allow: all.sort().join(", ") };
+  return (c) =>
+    c.req.method === "OPTIONS"
+      ? replyEmpty(c, { headers })
+      : replyFailure(c, new ApiError("method_not_allowed"), headers);
+}
+
+const NO_BYTES = new Uint8Array();

@@ -1,0 +1,138 @@
+/**
+ * Collects the fields of a request from path, query, headers and body. Hono's `param` and `query` pass
+ * over bad percent-encoding and repeated names, and its `json` rounds numbers and parses in one step.
+ *
+ * @module
+ */
+
+import { ApiError } from "@raftkv/core/api";
+import { fieldsOf, type JsonFields, JsonInput } from "../json/json_input.ts";
+import { textOfBody } from "../json/request_body.ts";
+import type { RequestSchema } from "../operations/operation.ts";
+import type { Route } from "../operations/routes.ts";
+import { scheduler } from "../scheduler.ts";
+import type { ApiContext } from "./context.ts";
+import { parseQuery } from "./query.ts";
+
+/**
+ * Collects the fields of a request, still unvalidated. Only a long body takes a promise.
+ *
+ * @throws {ApiError} if one is unknown or there twice, or the whole cannot be read
+ */
+export function requestFields(
+  c: ApiContext,
+  { schema, path: template }: Pick<Route, "schema" | "path">,
+): JsonFields | Promise<JsonFields> {
+  const { path, query, body } = c.get("raftkv");
+  const fields = pathFields(path, template);
+  if (query !== "") addQueryFields(fields, query, schema);
+  for (const [name, header] of schema.headers) {
+    const value = c.req.header(header);
+    if (value !== undefined) fields[name] = value;
+  }
+  if (!schema.hasBody) return fields;
+  refusePartialBody(c);
+  if (schema.takesBytes && BYTES_TYPE.test(c.req.header("content-type") ?? "")) {
+    // The listener reads the next request into the same bytes.
+    fields.value = body.slice();
+    return fields;
+  }
+  const input = new JsonInput(textOfBody(body));
+  const complete = () => addBodyFields(fields, input.result, schema);
+  return parseSlice(input, schema) ? complete() : parseRest(input, schema).then(complete);
+}
+
+/**
+ * Refuses a write with a condition that would be ignored.
+ *
+ * @throws {ApiError} `invalid_argument`
+ */
+export function refuseCondition(c: ApiContext, { groups, condition }: RequestSchema): void {
+  if (groups.header.ifMatch !== undefined) return;
+  const name = ["If-Match", "If-None-Match"].find((each) => c.req.header(each) !== undefined);
+  if (name === undefined) return;
+  throw new ApiError("invalid_argument", `${name} has no effect here. ${condition}`);
+}
+
+/**
+ * Refuses a compressed body and a part of a value: stored as it is, either would be another value.
+ *
+ * @throws {ApiError} `unsupported_encoding`, or `invalid_argument`
+ */
+function refusePartialBody(c: ApiContext): void {
+  const coding = c.req.header("content-encoding");
+  if (coding !== undefined && coding.toLowerCase() !== "identity") {
+    throw new ApiError("unsupported_encoding");
+  }
+  if (c.req.header("content-range") !== undefined) {
+    throw new ApiError("invalid_argument", "A part of a value cannot be stored: send the whole.");
+  }
+}
+
+/** Returns the field that stands in a path where its template has braces. */
+function pathFields(path: string, template: string): JsonFields {
+  const open = template.indexOf("{");
+  if (open < 0) return {};
+  // The segments before it may be percent-encoded, so their lengths tell nothing.
+  let start = 0;
+  for (let at = 0; at < open; at++) if (template[at] === "/") start = path.indexOf("/", start) + 1;
+  const rest = path.slice(start);
+  if (template.endsWith("{key}")) return { key: decodeKey(rest) };
+  const name = template.slice(open + 1, template.indexOf("}"));
+  // Of the characters in names and ids, clients encode only the `@`.
+  return { [name]: rest.split("/", 1)[0]!.replaceAll("%40", "@") };
+}
+
+function decodeKey(encoded: string): string {
+  if (!encoded.includes("%")) return encoded;
+  try {
+    return decodeURIComponent(encoded);
+  } catch {
+    throw new ApiError("invalid_key", "The key is not percent-encoded UTF-8.");
+  }
+}
+
+function addQueryFields(
+  fields: JsonFields,
+  query: string,
+  { locations, flags, groups }: RequestSchema,
+): void {
+  const known = {
+    has: (name: string) => locations.get(name) === "query",
+    names: () => Object.keys(groups.query),
+  };
+  parseQuery(query, known, (name, value) => {
+    const isFlag = flags.has(name) && (value === "true" || value === "false");
+    fields[name] = isFlag ? value === "true" : value;
+  });
+}
+
+function addBodyFields(
+  fields: JsonFields,
+  body: unknown,
+  { locations }: RequestSchema,
+): JsonFields {
+  const given = fieldsOf(body);
+  for (const name of Object.keys(given)) {
+    if (locations.get(name) === "body") continue;
+    const unknown = JSON.stringify(name.slice(0, 40));
+    throw new ApiError("invalid_body", `The body has a field that is unknown: ${unknown}.`);
+  }
+  return Object.assign(fields, given);
+}
+
+/** Parses a slice, and returns whether it was the last. */
+function parseSlice(input: JsonInput, { failures }: RequestSchema): boolean {
+  const isLast = input.readSlice();
+  input.checkComplete(input.result, failures);
+  return isLast;
+}
+
+/** Parses the rest of a long body. */
+async function parseRest(input: JsonInput, schema: RequestSchema): Promise<void> {
+  do if (scheduler.isSpent) await scheduler.pause(); while (!parseSlice(input, schema));
+  if (scheduler.isSpent) await scheduler.pause();
+}
+
+/** The media type of bytes. Any other means JSON. */
+const BYTES_TYPE = /^\s*application\/octet-stream\s*(?:;|$)/i;

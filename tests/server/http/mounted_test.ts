@@ -1,0 +1,196 @@
+// The app inside a program's own Hono app, with stock middleware around it.
+
+import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { Hono, type MiddlewareHandler } from "hono";
+import { basicAuth } from "hono/basic-auth";
+import { bodyLimit } from "hono/body-limit";
+import { compress } from "hono/compress";
+import { logger } from "hono/logger";
+import { requestId } from "hono/request-id";
+import { secureHeaders } from "hono/secure-headers";
+import { connect, openKv, RaftKV } from "@raftkv/raftkv";
+import { listenPlain } from "@raftkv/server/listener";
+import { listenerHandler } from "../../../server/http/adapter.ts";
+import { appUnderTest, assertFailure } from "../app_under_test.ts";
+
+/** The last one serves the outer app with the node's lazy requests and responses. */
+const WAYS = ["app.route", "app.mount", "the listener"] as const;
+
+async function mounted(way: typeof WAYS[number], ...middleware: MiddlewareHandler[]) {
+  const kv = await RaftKV.open();
+  const log: string[] = [];
+  const app = new Hono();
+  app.use(logger((line) => log.push(line)), secureHeaders(), ...middleware);
+  app.use(compress({ contentTypeFilter: () => true }));
+  if (way === "app.mount") app.mount("/:team/kv", kv.node.app.fetch);
+  else app.route("/:team/kv", kv.node.app);
+  const server = way === "the listener"
+    ? listenPlain({ host: "127.0.0.1", port: 0 }, listenerHandler(app))
+    : Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, app.fetch);
+  const url = `http://127.0.0.1:${"addr" in server ? server.addr.port : server.port}/caf%C3%A9/kv`;
+  return {
+    ...{ kv, log, url },
+    put: (path: string, headers: HeadersInit = {}) =>
+      fetch(url + path, { method: "PUT", body: '{"value":1}', headers }),
+    async [Symbol.asyncDispose]() {
+      await kv.close();
+      await ("addr" in server ? server.shutdown() : server.close());
+    },
+  };
+}
+
+async function statusOf(pending: Response | Promise<Response>): Promise<number> {
+  const response = await pending;
+  await response.bytes();
+  return response.status;
+}
+
+for (const way of WAYS) {
+  Deno.test(`under ${way}, stock middleware guards, logs and changes responses`, async () => {
+    const password = basicAuth({ username: "a", password: "b" });
+    await using site = await mounted(way, password, bodyLimit({ maxSize: 100 }));
+    const headers = { authorization: `Basic ${btoa("a:b")}` };
+    assertEquals(await statusOf(site.put("/v1/kv/a")), 401);
+    assertEquals(await site.kv.count({ prefix: "" }), 0);
+    // Without a length, `bodyLimit` replaces the request by a copy.
+    const body = new Blob(['{"value":1}']).stream();
+    assertEquals(await statusOf(fetch(`${site.url}/kv/a`, { method: "PUT", headers, body })), 200);
+    assertMatch(site.log.at(-1)!, /PUT .*200/);
+    const list = await fetch(`${site.url}/v1/kv`, { headers });
+    assertEquals(list.headers.get("x-frame-options"), "SAMEORIGIN");
+    assertEquals(list.headers.get("vary"), "Accept-Encoding");
+    assertEquals((await list.json()).items[0].value, 1);
+    await assertFailure(await fetch(`${site.url}/kv/b`, { headers }), 404, "key_not_found");
+    await assertFailure(await site.put("/v1/kv", headers), 405, "method_not_allowed");
+  });
+
+  Deno.test(`under ${way}, a key is decoded once`, async () => {
+    await using site = await mounted(way);
+    const paths = ["a//b", "/a/", "a%2F..%2Fb", "%25", "%252F", "%2541", "kv/x", "%C3%A9%20%3F%0A"];
+    for (const path of paths) {
+      assertEquals(await statusOf(site.put(`/v1/kv/${path}`)), 200, path);
+      assertEquals((await site.kv.get(decodeURIComponent(path)))?.version, 1, path);
+    }
+    assertEquals(await statusOf(site.put("/v1/key?key=..")), 200);
+    for (const path of ["%", "%FF"]) {
+      await assertFailure(await site.put(`/kv/${path}`), 400, "invalid_key");
+    }
+    assertEquals(await site.kv.count({ prefix: "" }), paths.length + 1);
+  });
+}
+
+for (const way of ["app.route", "app.mount"] as const) {
+  Deno.test(`under ${way}, compression spares watches and entity tags`, async () => {
+    await using site = await mounted(way);
+    const { body } = await fetch(`${site.url}/v1/watch?key=a`);
+    await site.kv.put("a", "x".repeat(2_000));
+    let text = "";
+    for await (const part of body!.pipeThrough(new TextDecoderStream())) {
+      if ((text += part).includes("event: events")) break;
+    }
+    assertStringIncludes(text, "event: events");
+    const read = await fetch(`${site.url}/kv/a`);
+    await read.bytes();
+    assertEquals(await statusOf(site.put("/kv/a", { "if-match": read.headers.get("etag")! })), 200);
+  });
+
+  Deno.test(`under ${way}, the clients read and write`, async () => {
+    await using site = await mounted(way);
+    await using client = connect({ endpoints: [site.url], discover: false });
+    await client.put("a/../b", 1);
+    assertEquals((await site.kv.get("a/../b"))?.value, 1);
+    await using database = await openKv({ endpoints: [site.url], discover: false });
+    await database.set(["a"], 2);
+    const program =
+      "using kv = await Deno.openKv(Deno.args[0]); console.log((await kv.get(['a'])).value)";
+    const { stdout } = await new Deno.Command(Deno.execPath(), {
+      args: ["eval", "--no-config", "--unstable-kv", program, `${site.url}/deno/default`],
+      env: { DENO_KV_ACCESS_TOKEN: "none", NO_COLOR: "1", NO_PROXY: "127.0.0.1" },
+    }).output();
+    assertEquals(new TextDecoder().decode(stdout), "2\n");
+  });
+
+  Deno.test(`under ${way}, foreign pages and callers without a token are refused`, async () => {
+    await using site = await mounted(way);
+    await assertFailure(await site.put("/kv/a", { origin: FOREIGN }), 403, "forbidden_origin");
+    assertEquals(await statusOf(site.put("/kv/a", { origin: new URL(site.url).origin })), 200);
+    const headers = await enableAuth(site.url);
+    await assertFailure(await site.put("/kv/a"), 401, "unauthenticated");
+    assertEquals(await statusOf(site.put("/kv/a", headers)), 200);
+  });
+}
+
+const FOREIGN = "https://other.test";
+
+/** Returns the headers of a caller that may do everything. */
+async function enableAuth(url: string): Promise<HeadersInit> {
+  const body = JSON.stringify({ name: "admin", roles: ["root"] });
+  const { token } = await (await fetch(`${url}/v1/tokens`, { method: "POST", body })).json();
+  const headers = { authorization: `Bearer ${token}` };
+  const enabling = fetch(`${url}/v1/auth`, { method: "POST", headers, body: '{"enabled":true}' });
+  assertEquals(await statusOf(enabling), 200);
+  return headers;
+}
+
+Deno.test("a WebSocket under Deno.serve watches keys until the node stops", async () => {
+  await using site = await mounted("app.route");
+  const { revision } = await site.kv.put("a", "watched");
+  const socket = new WebSocket(`${site.url}/v1/ws`, "raftkv.v1");
+  const closed = new Promise<CloseEvent>((resolve) => socket.onclose = resolve);
+  socket.onopen = () => socket.send(JSON.stringify({ id: 1, op: "watch", key: "a", revision }));
+  socket.onmessage = ({ data }) => data.includes('"watched"') && site.kv.close();
+  assertEquals((await closed).code, 1012);
+});
+
+Deno.test("the app refuses the WebSocket of a foreign page", async () => {
+  await using kv = await RaftKV.open();
+  const headers = { upgrade: "websocket", origin: FOREIGN };
+  await assertFailure(await kv.node.app.request("/v1/ws", { headers }), 403, "forbidden_origin");
+});
+
+Deno.test("a large body without a token is refused before it has arrived", async () => {
+  await using site = await mounted("app.route");
+  await enableAuth(site.url);
+  const body = new ReadableStream({ start: (stream) => stream.enqueue(new Uint8Array(20_000)) });
+  const response = await site.kv.node.app.request("/kv/a", { method: "PUT", body });
+  await assertFailure(response, 401, "unauthenticated");
+});
+
+Deno.test("an arriving body counts against the budget until its response", async () => {
+  const { service: { budget }, put } = appUnderTest();
+  const bodyOf = (length: number) => JSON.stringify({ value: "x".repeat(length) });
+  budget.take(budget.sizeBytes - 30_000);
+  await assertFailure(await put("/kv/a", bodyOf(30_000)), 429, "overloaded");
+  assertEquals(await statusOf(put("/kv/a", bodyOf(20_000))), 200);
+  assert(budget.maybeTake(30_000) && !budget.maybeTake(1));
+});
+
+Deno.test("middleware may read the body and set headers before the app", async () => {
+  await using site = await mounted("app.route", requestId(), async (c, next) => {
+    assertEquals(await c.req.json(), { value: 1 });
+    await next();
+  });
+  const response = await site.put("/kv/a");
+  assertEquals([await statusOf(response), response.headers.has("x-request-id")], [200, true]);
+});
+
+Deno.test("mounted at the root, the app leaves other paths to the program", async () => {
+  await using kv = await RaftKV.open();
+  const app = new Hono().route("/", kv.node.app).post(
+    "/echo",
+    async (c) => c.text(await c.req.text()),
+  );
+  assertEquals(await (await app.request("/echo", { method: "POST", body: "a" })).text(), "a");
+  assertEquals(await statusOf(app.request("/livez")), 200);
+});
+
+Deno.test("on the listener, a put and a get take the fastest router and no standard response", async () => {
+  await using kv = await RaftKV.open();
+  const request = { path: "/v1/kv/a", query: "", headers: new Map(), failure: null };
+  const body = new TextEncoder().encode('{"value":1}');
+  for (const method of ["PUT", "GET"]) {
+    const response = await listenerHandler(kv.node.app)({ ...request, method, body });
+    assertEquals([response.status, typeof response.body], [200, "string"]);
+  }
+  assertStringIncludes(kv.node.app.router.name, "RegExpRouter");
+});
