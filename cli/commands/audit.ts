@@ -5,9 +5,9 @@
  */
 
 import type { Command, Invocation } from "../command.ts";
-import { connectFor, endpointsOf, transportFor } from "../connect/connection.ts";
+import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { download } from "../download.ts";
+import { CommandFailure, reasonOf } from "../failures.ts";
 
 /** Turns the audit on or off, and reads it. */
 export const auditCommand: Command = {
@@ -48,18 +48,12 @@ async function turn(invocation: Invocation, audit: boolean): Promise<ExitCode> {
 }
 
 async function log(invocation: Invocation): Promise<ExitCode> {
-  const { fetch, onClose } = transportFor(invocation, { endpoints: endpointsOf(invocation) });
-  try {
-    const lines = await download(invocation, {
-      fetch,
-      path: "/v1/audit",
-      what: "its audit log",
-      code: "no_audit_log",
-    });
-    for await (const bytes of lines) await invocation.context.stdout.write(bytes);
-  } finally {
-    await onClose();
-  }
+  await using client = connectFor(invocation);
+  const lines = await client.auditLog().catch((error) => {
+    const detail = { code: "no_audit_log", exitCode: EXIT.failed };
+    throw new CommandFailure(`No node sent its audit log: ${reasonOf(error)}`, detail);
+  });
+  for await (const bytes of lines) await invocation.context.stdout.write(bytes);
   return EXIT.ok;
 }
 

@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { Kv, StoredEntry } from "@raftkv/client";
+import { type Client, KvError, type StoredEntry } from "@raftkv/client";
 import { responseJson } from "../terminal/output.ts";
 import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
@@ -57,14 +57,39 @@ function lineOf(mark: string, entry: StoredEntry | undefined): string[] {
   return entry === undefined ? [] : [`${mark} ${printablePair(entry)}`];
 }
 
-/** Reads both revisions in parallel, a page at a time, so that neither has to fit into memory. */
-async function* differences(
-  client: Kv,
-  { prefix, revisions }: {
-    readonly prefix: string;
-    readonly revisions: readonly [number, number];
-  },
-): AsyncGenerator<[before: StoredEntry | undefined, after: StoredEntry | undefined]> {
+interface Comparison {
+  readonly prefix: string;
+  readonly revisions: readonly [number, number];
+}
+
+type Difference = readonly [before: StoredEntry | undefined, after: StoredEntry | undefined];
+
+/** Asks a node which keys differ, and reads only those. */
+async function* differences(client: Client, comparison: Comparison): AsyncGenerator<Difference> {
+  const { prefix, revisions } = comparison;
+  const [from, revision] = [Math.min(...revisions), Math.max(...revisions)];
+  const found = await client.diff({ prefix, from, revision, limit: PAGE_KEYS }).catch((error) => {
+    // Nodes of early releases lack the route.
+    if (error instanceof KvError && error.code === "route_not_found") return null;
+    throw error;
+  });
+  if (found === null || found.count > found.changes.length) {
+    return yield* compareLists(client, comparison);
+  }
+  for (const { key } of found.changes) {
+    const read = async (revision: number) =>
+      (await client.listPage({ prefix: key, revision, limit: 1 })).items.find((item) =>
+        item.key === key
+      );
+    yield await Promise.all([read(revisions[0]), read(revisions[1])]);
+  }
+}
+
+/** Lists both revisions page by page, for more differences than one response holds. */
+async function* compareLists(
+  client: Client,
+  { prefix, revisions }: Comparison,
+): AsyncGenerator<Difference> {
   const [before, after] = revisions.map((revision) =>
     client.list({ prefix, revision, limit: PAGE_KEYS })
   ) as [AsyncGenerator<StoredEntry>, AsyncGenerator<StoredEntry>];

@@ -5,12 +5,10 @@
  */
 
 import type { HealthAnswer } from "@raftkv/core/api";
-import { KvError } from "@raftkv/client";
 import type { Command, Invocation } from "../command.ts";
-import { connectFor, endpointsOf } from "../connect/connection.ts";
+import { type NodeResult, requestEach } from "../connect/connection.ts";
 import { CommandFailure } from "../failures.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { proxyHint } from "../connect/proxies.ts";
 import type { Style } from "../terminal/style.ts";
 
 /** Checks every endpoint separately; fails unless all can serve requests. */
@@ -19,7 +17,8 @@ export const healthCommand: Command = {
   summary: "Check whether each node can serve requests",
   details: [
     "Exits with code 1 unless all nodes respond, can serve requests and belong to the same " +
-    "cluster.",
+    "cluster. A node with a full disk or memory quota still serves reads and deletes: it is shown " +
+    "with a warning, and the exit code stays 0.",
   ],
   examples: [
     {
@@ -30,15 +29,12 @@ export const healthCommand: Command = {
   run: health,
 };
 
-/** The response of a node, or the reason why there is none. */
-type NodeHealth = { readonly endpoint: string } & (HealthAnswer | { readonly error: string });
+type NodeHealth = NodeResult<HealthAnswer>;
 
 async function health(invocation: Invocation): Promise<ExitCode> {
   const { output } = invocation;
-  const nodes = await Promise.all(
-    endpointsOf(invocation).map((endpoint) => ask(invocation, endpoint)),
-  );
-  const lines = nodes.map((finding) => describeNodeHealth(finding, output.style));
+  const nodes = await requestEach(invocation, (client) => client.health());
+  const lines = nodes.map((node) => describeNodeHealth(node, output.style));
   await output.result({ json: nodes, text: lines.join("\n") });
   requireOneCluster(nodes);
   return nodes.every(canServe) ? EXIT.ok : EXIT.failed;
@@ -48,8 +44,8 @@ async function health(invocation: Invocation): Promise<ExitCode> {
  * Fails if the endpoints belong to different clusters: a client with all of them would be refused.
  */
 function requireOneCluster(nodes: readonly NodeHealth[]): void {
-  const members = nodes.flatMap((finding) =>
-    "status" in finding && finding.clusterId !== undefined ? [finding] : []
+  const members = nodes.flatMap((node) =>
+    "status" in node && node.clusterId !== undefined ? [node] : []
   );
   const [one] = members;
   const other = members.find(({ clusterId }) => clusterId !== one?.clusterId);
@@ -61,29 +57,22 @@ function requireOneCluster(nodes: readonly NodeHealth[]): void {
   );
 }
 
-async function ask(invocation: Invocation, endpoint: string): Promise<NodeHealth> {
-  await using client = connectFor(invocation, { endpoints: [endpoint] });
-  try {
-    return { endpoint, ...await client.health() };
-  } catch (error) {
-    if (!(error instanceof KvError)) throw error;
-    const hint = proxyHint(endpoint, (name) => invocation.context.env(name));
-    return { endpoint, error: error.message + (hint === "" ? "" : ` (${hint})`) };
-  }
+function canServe(node: NodeHealth): boolean {
+  return "status" in node && node.status === "ok";
 }
 
-function canServe(finding: NodeHealth): boolean {
-  return "status" in finding && finding.status === "ok";
-}
-
-function describeNodeHealth(finding: NodeHealth, style: Style): string {
-  if ("error" in finding) {
-    return `${finding.endpoint}  ${style.red("no response")}: ${finding.error}`;
+function describeNodeHealth(node: NodeHealth, style: Style): string {
+  if ("error" in node) {
+    return `${node.endpoint}  ${style.red("no response")}: ${node.error}`;
   }
-  const { endpoint, nodeId, role, leaderId } = finding;
+  const { endpoint, nodeId, role, leaderId } = node;
   const leader = role === "leader" || leaderId === null ? "" : ` of ${leaderId}`;
-  const state = finding.status === "ok"
-    ? `${style.green("ok")}${finding.shortOfRoom === true ? " (disk full)" : ""}`
-    : `${style.red("unavailable")} (${finding.reason ?? "no reason given"})`;
+  const warnings = [node.shortOfRoom && "disk full", node.quotaFull && "memory quota full"].filter(
+    Boolean,
+  ).join(", ");
+  const ok = warnings === "" ? style.green("ok") : style.yellow(`ok (${warnings})`);
+  const state = node.status === "ok"
+    ? ok
+    : `${style.red("unavailable")} (${node.reason ?? "no reason given"})`;
   return `${endpoint}  ${state}  ${nodeId}, ${role}${leader}`;
 }

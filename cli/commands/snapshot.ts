@@ -4,8 +4,9 @@
  * @module
  */
 
-import type { Command } from "../command.ts";
-import { take } from "./snapshot/take.ts";
+import type { Command, Invocation } from "../command.ts";
+import { requestEach } from "../connect/connection.ts";
+import { EXIT, type ExitCode } from "../exit_code.ts";
 
 /** Saves, inspects and restores backups, and lets nodes write snapshots. */
 export const snapshotCommand: Command = {
@@ -73,3 +74,16 @@ export const snapshotCommand: Command = {
     run: take,
   }],
 };
+
+/** Fails unless every endpoint writes a snapshot. */
+async function take(invocation: Invocation): Promise<ExitCode> {
+  const nodes = await requestEach(invocation, (client) => client.takeSnapshot());
+  const lines = nodes.map((node) =>
+    "error" in node
+      ? `${node.endpoint}  no snapshot: ${node.error}`
+      : `${node.endpoint}  ${node.nodeId} has a snapshot up to entry ${node.snapshotIndex}, ` +
+        `${node.sizeBytes} bytes`
+  );
+  await invocation.output.result({ json: nodes, text: lines.join("\n") });
+  return nodes.some((node) => "error" in node) ? EXIT.failed : EXIT.ok;
+}

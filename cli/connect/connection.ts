@@ -4,10 +4,11 @@
  * @module
  */
 
-import { connect, type ConnectOptions, type Kv } from "@raftkv/client";
+import { type Client, connect, type ConnectOptions, KvError } from "@raftkv/client";
 import { clientTransport } from "./client_transport.ts";
 import type { Invocation } from "../command.ts";
 import { asUsage } from "../failures.ts";
+import { proxyHint } from "./proxies.ts";
 import { describeSeconds, durationMsIn } from "../parse/units.ts";
 import { credentialsOf, hasCertificates } from "./credentials.ts";
 
@@ -53,8 +54,30 @@ export function timeoutMsOf({ flags }: Invocation): number {
  *
  * @throws {UsageError} if an endpoint is not a URL
  */
-export function connectFor(invocation: Invocation, options: ClientOptions = {}): Kv {
+export function connectFor(invocation: Invocation, options: ClientOptions = {}): Client {
   return asUsage(() => connect(connectOptionsOf(invocation, options)));
+}
+
+/** The response of one node, or the reason why there is none. */
+export type NodeResult<T> = { readonly endpoint: string } & (T | { readonly error: string });
+
+/** Sends a request to each endpoint separately. */
+export function requestEach<T>(
+  invocation: Invocation,
+  request: (client: Client) => Promise<T>,
+): Promise<NodeResult<T>[]> {
+  return Promise.all(
+    endpointsOf(invocation).map(async (endpoint): Promise<NodeResult<T>> => {
+      await using client = connectFor(invocation, { endpoints: [endpoint] });
+      try {
+        return { endpoint, ...await request(client) };
+      } catch (error) {
+        if (!(error instanceof KvError)) throw error;
+        const hint = proxyHint(endpoint, (name) => invocation.context.env(name));
+        return { endpoint, error: error.message + (hint === "" ? "" : ` (${hint})`) };
+      }
+    }),
+  );
 }
 
 /** The choices of a command that override its flags. */

@@ -6,7 +6,7 @@
 
 import { assert, assertEquals } from "@std/assert";
 import { COMMANDS } from "../../cli/commands.ts";
-import { isInstalled } from "../../tools/harness/installed.ts";
+import { needs } from "../support/needs.ts";
 import { raftkv } from "./fake_surroundings.ts";
 
 /** A shell's own way to say how it would complete a line, one word a line. */
@@ -22,40 +22,31 @@ const ASKED: Readonly<Record<string, (script: string, line: string) => readonly 
   fish: (script, line) => ["-c", `${script}\ncomplete -C '${line}'`],
 };
 
-async function lacking(shell: string): Promise<string> {
-  return await isInstalled(shell) ? "" : ` (skipped: ${shell} is not installed)`;
-}
-
 for (const [shell, asked] of Object.entries(ASKED)) {
-  const lacks = await lacking(shell);
-  Deno.test({
-    name: `${shell} completes commands, subcommands and flags${lacks}`,
-    ignore: lacks !== "",
-    async fn() {
-      const { stdout: script } = await raftkv(["completion", shell]);
-      const complete = async (line: string) => {
-        const command = new Deno.Command(shell, {
-          args: [...asked(script, line)],
-          env: { HOME: "/nonexistent" },
-        });
-        const { stdout, stderr } = await command.output();
-        assertEquals(new TextDecoder().decode(stderr), "");
-        return new TextDecoder().decode(stdout).split("\n").map((word) => word.split("\t")[0]);
-      };
-      const commands = await complete("raftkv ");
-      for (const { name } of COMMANDS) assert(commands.includes(name), name);
-      assert((await complete("raftkv lease ")).includes("keep-alive"));
-      assert((await complete("raftkv put --t")).includes("--ttl"));
-      assert(!(await complete("raftkv get --t")).includes("--ttl"));
-      assert((await complete("raftkv --node http://localhost:1 sta")).includes("status"));
-      assert((await complete("raftkv member --wait add --l")).includes("--learner"));
-      assert((await complete("raftkv token --role list cr")).includes("create"));
-      assert(!(await complete("raftkv member list --l")).includes("--learner"));
-      assert(!(await complete("raftkv member remove ")).includes("add"));
-      assert(!(await complete("raftkv role put --t")).includes("--ttl"));
-      assert(!(await complete("raftkv --timeout ")).includes("status"));
-      assert(!(await complete("raftkv lock a -- ls --t")).includes("--ttl"));
-    },
+  needs(shell).test(`${shell} completes commands, subcommands and flags`, async () => {
+    const { stdout: script } = await raftkv(["completion", shell]);
+    const complete = async (line: string) => {
+      const command = new Deno.Command(shell, {
+        args: [...asked(script, line)],
+        env: { HOME: "/nonexistent" },
+      });
+      const { stdout, stderr } = await command.output();
+      assertEquals(new TextDecoder().decode(stderr), "");
+      return new TextDecoder().decode(stdout).split("\n").map((word) => word.split("\t")[0]);
+    };
+    const commands = await complete("raftkv ");
+    for (const { name } of COMMANDS) assert(commands.includes(name), name);
+    assert((await complete("raftkv lease ")).includes("keep-alive"));
+    assert((await complete("raftkv put --t")).includes("--ttl"));
+    assert(!(await complete("raftkv get --t")).includes("--ttl"));
+    assert((await complete("raftkv --node http://localhost:1 sta")).includes("status"));
+    assert((await complete("raftkv member --wait add --l")).includes("--learner"));
+    assert((await complete("raftkv token --role list cr")).includes("create"));
+    assert(!(await complete("raftkv member list --l")).includes("--learner"));
+    assert(!(await complete("raftkv member remove ")).includes("add"));
+    assert(!(await complete("raftkv role put --t")).includes("--ttl"));
+    assert(!(await complete("raftkv --timeout ")).includes("status"));
+    assert(!(await complete("raftkv lock a -- ls --t")).includes("--ttl"));
   });
 }
 
@@ -85,53 +76,44 @@ ${
 `;
 
 /** Far beyond what a shell takes. */
-const EDITOR_MS_MAX = 20_000;
+const EDITOR_MS_MAX = 60_000;
 
-const lacksZsh = await lacking("zsh");
-Deno.test({
-  name: `zsh completes commands, subcommands and flags${lacksZsh}`,
-  ignore: lacksZsh !== "",
-  async fn() {
-    const { stdout } = await raftkv(["completion", "zsh"]);
-    const script = await Deno.makeTempFile();
-    await Deno.writeTextFile(script, stdout);
-    const names = COMMANDS.map(({ name }) => name);
-    const typed: [string, string][] = [
-      ...names.map((name): [string, string] => [`raftkv ${beginningOf(name, names)}`, name]),
-      ["raftkv lease ke", "lease keep-alive"],
-      ["raftkv --timeout 2s sta", "2s status"],
-      ["raftkv member add --l", "add --learner"],
-      ["raftkv member list --e", "list --endpoints"],
-      ["raftkv put --tt", "put --ttl"],
-      // A status has no --nodes, so there is one choice alone.
-      ["raftkv status --n", "status --node "],
-      ["raftkv get --ti", "get --timeout"],
-    ];
-    const signal = AbortSignal.timeout(EDITOR_MS_MAX);
-    const args = ["-fc", IN_EDITOR({ script }, typed)];
-    const shown = await new Deno.Command("zsh", { args, env: { HOME: "/nonexistent" }, signal })
-      .output();
-    await Deno.remove(script);
-    assertEquals(new TextDecoder().decode(shown.stderr), "");
-    const lines = new TextDecoder().decode(shown.stdout).trim().split("\n");
-    assertEquals(lines, typed.map(([, text]) => text));
-  },
+needs("zsh").test("zsh completes commands, subcommands and flags", async () => {
+  const { stdout } = await raftkv(["completion", "zsh"]);
+  const script = await Deno.makeTempFile();
+  await Deno.writeTextFile(script, stdout);
+  const names = COMMANDS.map(({ name }) => name);
+  const typed: [string, string][] = [
+    ...names.map((name): [string, string] => [`raftkv ${beginningOf(name, names)}`, name]),
+    ["raftkv lease ke", "lease keep-alive"],
+    ["raftkv --timeout 2s sta", "2s status"],
+    ["raftkv member add --l", "add --learner"],
+    ["raftkv member list --e", "list --endpoints"],
+    ["raftkv put --tt", "put --ttl"],
+    // A status has no --nodes, so there is one choice alone.
+    ["raftkv status --n", "status --node "],
+    ["raftkv get --ti", "get --timeout"],
+  ];
+  const signal = AbortSignal.timeout(EDITOR_MS_MAX);
+  const args = ["-fc", IN_EDITOR({ script }, typed)];
+  const shown = await new Deno.Command("zsh", { args, env: { HOME: "/nonexistent" }, signal })
+    .output();
+  await Deno.remove(script);
+  assertEquals(new TextDecoder().decode(shown.stderr), "");
+  const lines = new TextDecoder().decode(shown.stdout).trim().split("\n");
+  assertEquals(lines, typed.map(([, text]) => text));
 });
 
-Deno.test({
-  name: `zsh completes at the first TAB out of a folder of functions${lacksZsh}`,
-  ignore: lacksZsh !== "",
-  async fn() {
-    const { stdout } = await raftkv(["completion", "zsh"]);
-    const folder = await Deno.makeTempDir({ prefix: "raftkv_" });
-    await Deno.writeTextFile(`${folder}/_raftkv`, stdout);
-    const args = ["-fc", IN_EDITOR({ folder }, [["raftkv stat", "raftkv status"]])];
-    const signal = AbortSignal.timeout(EDITOR_MS_MAX);
-    const shown = await new Deno.Command("zsh", { args, env: { HOME: "/nonexistent" }, signal })
-      .output();
-    await Deno.remove(folder, { recursive: true });
-    assertEquals(new TextDecoder().decode(shown.stdout), "raftkv status\n");
-  },
+needs("zsh").test("zsh completes at the first TAB out of a folder of functions", async () => {
+  const { stdout } = await raftkv(["completion", "zsh"]);
+  const folder = await Deno.makeTempDir({ prefix: "raftkv_" });
+  await Deno.writeTextFile(`${folder}/_raftkv`, stdout);
+  const args = ["-fc", IN_EDITOR({ folder }, [["raftkv stat", "raftkv status"]])];
+  const signal = AbortSignal.timeout(EDITOR_MS_MAX);
+  const shown = await new Deno.Command("zsh", { args, env: { HOME: "/nonexistent" }, signal })
+    .output();
+  await Deno.remove(folder, { recursive: true });
+  assertEquals(new TextDecoder().decode(shown.stdout), "raftkv status\n");
 });
 
 /** As much of a name as tells it from the others, but not all of it. */

@@ -7,7 +7,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { run } from "@raftkv/cli";
 import { FakeSurroundings } from "./fake_surroundings.ts";
-import { grounded } from "./in_process_node.ts";
+import { withNode } from "./in_process_node.ts";
 
 /** JSON that JavaScript numbers and objects would change. */
 const ODD: Readonly<Record<string, string>> = {
@@ -23,7 +23,7 @@ const ODD: Readonly<Record<string, string>> = {
 const LINES = Object.entries(ODD).map(([key, json]) => `{"key":"${key}","value":${json}}\n`);
 
 Deno.test("put, get, list and export have a value to the last digit", () =>
-  grounded(async ({ command }) => {
+  withNode(async ({ command }) => {
     for (const [key, json] of Object.entries(ODD)) {
       assertEquals((await command(`put --value-json ${key} -- ${json}`)).code, 0);
       assertEquals((await command(`get ${key}`)).stdout, `${key} = ${json}\n`);
@@ -35,7 +35,7 @@ Deno.test("put, get, list and export have a value to the last digit", () =>
   }));
 
 Deno.test("what was exported is imported as it was, bytes and odd keys included", () =>
-  grounded(async ({ command, kv }) => {
+  withNode(async ({ command, kv }) => {
     const others = [
       '{"key":"\\u0000\\n","value":1}\n',
       '{"key":".","value":2}\n',
@@ -50,7 +50,7 @@ Deno.test("what was exported is imported as it was, bytes and odd keys included"
   }));
 
 Deno.test("keys of one or two dots, and of control characters, go through every command", () =>
-  grounded(async ({ env }) => {
+  withNode(async ({ env }) => {
     for (const key of [".", "..", "a\nb\x1b"]) {
       const ran = async (...args: string[]) => {
         const surroundings = new FakeSurroundings(args, { env });
@@ -66,7 +66,7 @@ Deno.test("keys of one or two dots, and of control characters, go through every 
   }));
 
 Deno.test("txn compares, writes and shows numbers as they are written", () =>
-  grounded(async ({ command, kv }) => {
+  withNode(async ({ command, kv }) => {
     await command("put id 1234567890123456789 --value-json");
     const stdin = `{
       "compare": [
@@ -89,7 +89,7 @@ Deno.test("txn compares, writes and shows numbers as they are written", () =>
   }));
 
 Deno.test("watch and diff show what was written, and what was there before", () =>
-  grounded(async ({ env, kv, command }) => {
+  withNode(async ({ env, kv, command }) => {
     const { revision } = await kv.put("id", 0);
     await command("put id 1234567890123456789 --value-json");
     await command("put id 2.50 --value-json");
@@ -116,7 +116,7 @@ Deno.test("watch and diff show what was written, and what was there before", () 
   }));
 
 Deno.test("put stores any file, and gives it back to the last byte", () =>
-  grounded(async ({ command, kv }) => {
+  withNode(async ({ command, kv }) => {
     const logo = Uint8Array.of(0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a, 0x1a, 0x0a);
     const files = { "logo.png": logo, "note.txt": "\ufeffZoë\r\n", "n.json": "\ufeff 1e400\r\n" };
     assertEquals((await command("put logo --file logo.png", { files })).code, 0);
@@ -135,7 +135,7 @@ Deno.test("put stores any file, and gives it back to the last byte", () =>
   }));
 
 Deno.test("a lock or a key with a lease does not come back as one that stays", () =>
-  grounded(async ({ command, kv }) => {
+  withNode(async ({ command, kv }) => {
     await using _lock = await kv.lock("invoices");
     await kv.put("session", "me", { ttl: 60 });
     await kv.put("stays", 1);
@@ -143,7 +143,7 @@ Deno.test("a lock or a key with a lease does not come back as one that stays", (
     assertMatch(stdout, /"key":"session","value":"me","lease":"\d+"/);
     // As exports without the lease have it.
     const old = stdout.replaceAll(/,"lease":"\d+"/g, "").replace(/.*"session".*\n/, "");
-    await grounded(async (other) => {
+    await withNode(async (other) => {
       const { stdout: told } = await other.command("import -", { stdin: stdout + old });
       assertMatch(told, /^stored 2 pairs in .*; skipped 3 keys with a lease\n$/);
       assertEquals((await Array.fromAsync(other.kv.list())).map(({ key }) => key), ["stays"]);

@@ -8,10 +8,10 @@ import { Ports } from "../../tools/harness/ports.ts";
 import { until } from "../../tools/harness/until.ts";
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 import { FakeSurroundings, raftkv } from "./fake_surroundings.ts";
-import { grounded } from "./in_process_node.ts";
+import { withNode } from "./in_process_node.ts";
 
 Deno.test("every time takes a unit, and counts seconds without one", () =>
-  grounded(async ({ command }) => {
+  withNode(async ({ command }) => {
     for (
       const line of [
         "put a 1 --ttl 10s --timeout 5",
@@ -29,14 +29,14 @@ Deno.test("every time takes a unit, and counts seconds without one", () =>
   }));
 
 Deno.test("a negative number is no flag", () =>
-  grounded(async ({ command }) => {
+  withNode(async ({ command }) => {
     assertMatch((await command("increment n --by -3 --min -5")).stdout, /-3/);
     await command("put a -5");
     assertEquals((await command("get a --raw")).stdout.trim(), "-5");
   }));
 
 Deno.test("list cuts long values on a terminal, and only there", () =>
-  grounded(async ({ command, kv }) => {
+  withNode(async ({ command, kv }) => {
     await kv.put("a", "x".repeat(1_000));
     assertMatch((await command("list", { isTerminal: true })).stdout, /^a = x{74}…\n$/);
     assertMatch((await command("list")).stdout, /x{1000}/);
@@ -56,7 +56,7 @@ Deno.test("what other tools call a subcommand leads to its name here", async () 
 });
 
 Deno.test("restore takes the name of the cluster under both flags", () =>
-  grounded(async ({ command }) => {
+  withNode(async ({ command }) => {
     using files = new TemporaryDirectory();
     assertEquals((await command(`snapshot save ${files.path}/b --timeout 2m`)).stderr, "");
     const ids = await Promise.all(
@@ -72,7 +72,7 @@ Deno.test("restore takes the name of the cluster under both flags", () =>
   }));
 
 Deno.test("an unknown issuer is reported without retries, unless another endpoint works", () =>
-  grounded(async ({ command, env }) => {
+  withNode(async ({ command, env }) => {
     await using site = new Site();
     const { url } = await site.start(site.tls);
     for (
@@ -125,7 +125,7 @@ Deno.test("the directory of a cluster takes no further nodes, and is not that of
 });
 
 Deno.test("del takes several keys, and prefixes that are not empty", () =>
-  grounded(async ({ command, kv }) => {
+  withNode(async ({ command, kv }) => {
     for (const key of ["a", "ab", "b", "c/1", "c/2"]) await kv.put(key, 1);
     assertMatch((await command("del a b a none")).stdout, /^deleted 2 keys/);
     assertMatch((await command("del --prefix c/ c/1")).stdout, /^deleted 2 keys/);

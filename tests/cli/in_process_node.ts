@@ -9,7 +9,7 @@ import { loadNodeConfig, startNode } from "@raftkv/server";
 import { type Given, raftkv, type Ran } from "./fake_surroundings.ts";
 
 /** A node of its own, and the ways to it. */
-export interface Ground {
+export interface TestNode {
   readonly env: Readonly<Record<string, string>>;
   readonly kv: Kv;
   /** Runs the program with the words of a line. */
@@ -17,7 +17,7 @@ export interface Ground {
 }
 
 /** Runs a test against a node of its own. */
-export async function grounded(work: (ground: Ground) => Promise<void>): Promise<void> {
+export async function withNode(work: (node: TestNode) => Promise<void>): Promise<void> {
   const flags = { listen: "127.0.0.1:0", data: ":memory:" };
   const node = await startNode(loadNodeConfig({ flags, env: {}, file: null }));
   const env = { RAFTKV_ENDPOINTS: node.url };

@@ -7,10 +7,10 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { run } from "@raftkv/cli";
 import { FakeSurroundings, raftkv } from "./fake_surroundings.ts";
-import { grounded } from "./in_process_node.ts";
+import { withNode } from "./in_process_node.ts";
 
 Deno.test("increment counts between its bounds, and says when it cannot", () =>
-  grounded(async ({ command }) => {
+  withNode(async ({ command }) => {
     assertEquals((await command("increment visits")).stdout, "visits = 1\n");
     assertEquals((await command("increment visits --by=-3 --min=-5")).stdout, "visits = -2\n");
     const refused = await command("increment visits --by 9 --max 5 --json");
@@ -19,7 +19,7 @@ Deno.test("increment counts between its bounds, and says when it cannot", () =>
   }));
 
 Deno.test("txn carries out what a file says, and tells which branch it was", () =>
-  grounded(async ({ command }) => {
+  withNode(async ({ command }) => {
     const claim = JSON.stringify({
       compare: [{ key: "owner", target: "version", value: 0 }],
       success: [{ put: { key: "owner", value: "me" } }],
@@ -35,7 +35,7 @@ Deno.test("txn carries out what a file says, and tells which branch it was", () 
   }));
 
 Deno.test("--at shows what was, and diff what became of it", () =>
-  grounded(async ({ command, kv }) => {
+  withNode(async ({ command, kv }) => {
     const { revision: before } = await kv.put("a", 1);
     await kv.put("b", "stays");
     await kv.put("a", 2);
@@ -54,7 +54,7 @@ Deno.test("--at shows what was, and diff what became of it", () =>
   }));
 
 Deno.test("compact lets go of the past, which is then told to be gone", () =>
-  grounded(async ({ command, kv }) => {
+  withNode(async ({ command, kv }) => {
     const { revision } = await kv.put("a", 1);
     await kv.put("a", 2);
     const { revision: last } = await kv.put("a", 3);
@@ -64,7 +64,7 @@ Deno.test("compact lets go of the past, which is then told to be gone", () =>
   }));
 
 Deno.test("put can be conditional, and can end by itself", () =>
-  grounded(async ({ command }) => {
+  withNode(async ({ command }) => {
     assertEquals((await command("put a 1 --if-revision 0")).code, 0);
     const refused = await command("put a 2 --if-revision 0 --json");
     assertEquals([refused.code, JSON.parse(refused.stderr).error.code], [1, "precondition_failed"]);
@@ -80,7 +80,7 @@ Deno.test("put can be conditional, and can end by itself", () =>
   }));
 
 Deno.test("watch tells of what happens until Ctrl-C, which is no failure", () =>
-  grounded(async ({ env, kv }) => {
+  withNode(async ({ env, kv }) => {
     const { revision } = await kv.put("jobs/1", "old");
     await kv.put("jobs/1", "new");
     await kv.delete("jobs/1");
@@ -102,7 +102,7 @@ Deno.test("watch tells of what happens until Ctrl-C, which is no failure", () =>
   }));
 
 Deno.test("lock runs a program while the lock is held, and hands on its exit code", () =>
-  grounded(async ({ env, kv, command }) => {
+  withNode(async ({ env, kv, command }) => {
     const seen: unknown[] = [];
     const ran = await raftkv(["lock", "nightly", "--", "backup", "--all"], {
       env,
@@ -120,7 +120,7 @@ Deno.test("lock runs a program while the lock is held, and hands on its exit cod
   }));
 
 Deno.test("elect lets everyone see who leads", () =>
-  grounded(async ({ env, command }) => {
+  withNode(async ({ env, command }) => {
     assertEquals((await command("elect cron")).code, 4);
     const ran = await raftkv(["elect", "cron", "host-1", "--", "work"], {
       env,
@@ -134,7 +134,7 @@ Deno.test("elect lets everyone see who leads", () =>
   }));
 
 Deno.test("a program that cannot be started, and flags that make no sense, are said so", () =>
-  grounded(async ({ command }) => {
+  withNode(async ({ command }) => {
     assertEquals((await command("lock a --ttl x -- true")).code, 2);
     assertEquals((await command("lock a --wait soon -- true")).code, 2);
     assertEquals((await command("lease grant soon")).code, 2);
@@ -145,7 +145,7 @@ Deno.test("a program that cannot be started, and flags that make no sense, are s
   }));
 
 Deno.test("a lease that is not there has the exit code of what is not there", () =>
-  grounded(async ({ command }) => {
+  withNode(async ({ command }) => {
     for (const verb of ["show", "keep-alive", "revoke"]) {
       assertEquals((await command(`lease ${verb} 999`)).code, 4, verb);
     }
@@ -162,13 +162,13 @@ Deno.test("what would wait through an outage fails if no node is there at the st
 });
 
 Deno.test("watch refuses what contradicts itself, rather than leave half of it out", () =>
-  grounded(async ({ command }) => {
+  withNode(async ({ command }) => {
     assertEquals((await command("watch jobs/ --key job")).code, 2);
     assertEquals((await command("watch jobs/ --from 1 --initial")).code, 2);
   }));
 
 Deno.test("a lease is kept alive until Ctrl-C, which is heard at once, also before its first answer", () =>
-  grounded(async ({ env, command }) => {
+  withNode(async ({ env, command }) => {
     const id = (await command("lease grant 30")).stdout.trim();
     const kept = new FakeSurroundings(["lease", "keep-alive", id], { env });
     const write = kept.stdout.write.bind(kept.stdout);

@@ -7,28 +7,22 @@
 import { DecodeError } from "@raftkv/core/codec";
 import { KvStateMachine } from "@raftkv/core/kv";
 import { BackupReader, type BackupSummary } from "@raftkv/storage/backup";
-import type { ConnectOptions } from "@raftkv/client";
 import type { Invocation } from "../../command.ts";
-import { endpointsOf, transportFor } from "../../connect/connection.ts";
+import { connectFor } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { CommandFailure, reasonOf } from "../../failures.ts";
 import { ProgressBar } from "../../terminal/progress.ts";
 import { jsonOfBackup, stateOf, writeWhole } from "./backup_file.ts";
 import { stopSignal } from "../../stop_signal.ts";
-import { download } from "../../download.ts";
 
 /** Saves a backup from the first node that sends one. */
 export async function save(invocation: Invocation, path: string): Promise<ExitCode> {
   const { output } = invocation;
-  const { fetch, onClose } = transportFor(invocation, { endpoints: endpointsOf(invocation) });
-  const summary = await download(invocation, {
-    fetch,
-    path: "/v1/snapshot",
-    what: "a backup",
-    code: "no_backup",
-  })
-    .then((body) => keep(invocation, { path, body }))
-    .finally(onClose);
+  await using client = connectFor(invocation);
+  const body = await client.backup().catch((error) => {
+    throw failure(`No node sent a backup: ${reasonOf(error)}`, "no_backup");
+  });
+  const summary = await keep(invocation, { path, body });
   const { header, sizeBytes } = summary;
   const { identity: { clusterId, nodeId }, revision, point: { last } } = header;
   await output.result({
@@ -44,8 +38,6 @@ export async function save(invocation: Invocation, path: string): Promise<ExitCo
 const SILENCE_MS_MAX = 30_000;
 
 const BYTES_PER_MB = 1_000_000;
-
-type Fetch = NonNullable<ConnectOptions["fetch"]>;
 
 async function keep(
   { context }: Invocation,
