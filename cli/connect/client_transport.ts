@@ -30,8 +30,6 @@ export function clientTransport(
   host: TransportHost,
 ): Required<Pick<ConnectOptions, "fetch" | "webSocket" | "onClose" | "token">> {
   const connections = new DirectConnections(host.tls);
-  const { token } = host;
-  const authorization = token === undefined ? {} : { authorization: `Bearer ${token}` };
   const refusing = new Set<string>();
   const untrusted = new Set<string>();
   let hasResponse = false;
@@ -43,13 +41,12 @@ export function clientTransport(
     host.onAllRefused();
   };
   return {
-    token,
+    token: host.token,
     fetch: async (url, init) => {
       const hint = proxyHint(url, host.env);
       host.onHint(hint);
       try {
-        const headers = { ...authorization, ...init.headers };
-        const response = await fetch(url, { ...init, headers, ...connections.to(url) });
+        const response = await fetch(url, { ...init, ...connections.to(url) });
         isSettled = hasResponse = true;
         if (!response.headers.has("raftkv-node")) return response;
         host.onHint("");

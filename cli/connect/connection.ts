@@ -96,30 +96,15 @@ export function connectOptionsOf(
     endpoints,
     timeoutMs: timeoutMsOf(invocation),
     discover: isLong,
-    ...transportFor(invocation, {
+    ...clientTransport({
+      ...credentialsOf(invocation),
+      env: (name) => invocation.context.env(name),
+      onHint: (hint) => invocation.output.explain(hint),
       endpoints,
       onAllRefused: () => void noteRefusal(invocation, endpoints),
     }),
     ...token === undefined ? {} : { token },
   };
-}
-
-/** Returns the transport of a client, or of other requests; the caller must close it. */
-export function transportFor(
-  invocation: Invocation,
-  { endpoints, onAllRefused = () => {} }: {
-    readonly endpoints: readonly string[];
-    readonly onAllRefused?: () => void;
-  },
-): ReturnType<typeof clientTransport> {
-  const { output, context } = invocation;
-  return clientTransport({
-    ...credentialsOf(invocation),
-    endpoints,
-    env: (name) => context.env(name),
-    onAllRefused,
-    onHint: (hint) => output.explain(hint),
-  });
 }
 
 /** Tells a person early that no node is running, while the client still tries to connect. */

@@ -305,10 +305,19 @@ function timeoutOf(
   const { endpoint, failure } = history.explained ?? { endpoint: history.endpoint, failure: last };
   const isAnswer = failure !== last && failure.kind === "answered";
   const end = `the last ${isAnswer ? "response from" : "at"} ${endpoint}: ${failure.message}`;
+  const hint = failure.kind === "answered" ? "" : corsHint(endpoint);
   return new KvError(
-    `Gave up after ${scope.timeoutMs} ms and ${tries}, ${end}`,
+    `Gave up after ${scope.timeoutMs} ms and ${tries}, ${end}${hint}`,
     { code: "timeout", retryable: true, outcome },
   );
+}
+
+/** Names the flag that a web page may need: browsers report a refused origin as a network error. */
+function corsHint(endpoint: string | undefined): string {
+  const origin = (globalThis as { location?: { origin: string } }).location?.origin;
+  return origin === undefined || `${endpoint}/`.startsWith(`${origin}/`)
+    ? ""
+    : `; if the nodes are running, allow this page with --cors-origin ${origin}`;
 }
 
 function named<T>(call: Call<T>, { requestId }: RequestOptions): Call<T> {

@@ -27,6 +27,7 @@ const GLOSSARY: Readonly<Record<string, string>> = {
   reachable: "Whether the member responded in time.",
   joint: "Whether a change of the members is in progress.",
   clockSkewMs: "How far the member's clock is ahead of this node's.",
+  quotaFull: "Whether the store has reached its memory quota.",
   shortOfRoom: "Whether the disk of this node is nearly full.",
 };
 

@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { HealthAnswer } from "@raftkv/core/api";
+import type { HealthAnswer, MemoryJson } from "@raftkv/core/api";
 import type { NodeStatus } from "@raftkv/core/raft";
 
 /** The properties of a node that decide about its health. */
@@ -15,6 +15,8 @@ export interface HealthSource {
   readonly isStopping: boolean;
   readonly isStateLost: boolean;
   readonly isShortOfRoom: boolean;
+  /** Absent for a state machine without a quota. */
+  readonly memory?: MemoryJson;
   status(): Pick<NodeStatus, "role" | "leaderId">;
 }
 
@@ -25,6 +27,7 @@ export function healthOf(node: HealthSource): HealthAnswer {
   const fields = {
     ...{ nodeId, clusterId, role, leaderId },
     ...(isShortOfRoom ? { shortOfRoom: true } : {}),
+    ...(node.memory?.level === "full" ? { quotaFull: true } : {}),
   };
   const reason = reasonOf(node, leaderId);
   return reason === null

@@ -17,6 +17,7 @@ import { UsageError } from "../../cli/failures.ts";
 import { FakeCluster } from "../client/fake_cluster.ts";
 import { FakeSpawner } from "./fake_process.ts";
 import { FakeSurroundings } from "./fake_surroundings.ts";
+import { understand } from "./parse.ts";
 
 Deno.test("three nodes on ports 8001 to 8003 with data below ./data, unless told otherwise", () => {
   const { nodes, dataDir } = planCluster({});
@@ -203,3 +204,10 @@ Deno.test("stopping before there is a leader is no failure", () =>
     assertEquals(await code, 0);
     assertEquals(spawner.running, 0);
   }));
+
+Deno.test("every node gets the origins of --cors-origin", async () => {
+  await understand("raftkv cluster --cors-origin http://localhost:5173");
+  for (const { args } of planCluster({ corsOrigins: ["http://a", "http://b"] }).nodes) {
+    assertEquals(args.slice(-2), ["--cors-origin", "http://a,http://b"]);
+  }
+});

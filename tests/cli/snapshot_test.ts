@@ -127,9 +127,10 @@ Deno.test("a backup that breaks off is not kept, and the file of yesterday stays
     let sent: Uint8Array<ArrayBuffer> = whole;
     const server = Deno.serve(
       { hostname: "127.0.0.1", port: 0, onListen: () => {} },
-      () => new Response(sent),
+      () => new Response(sent, { headers: { "content-type": "application/octet-stream" } }),
     );
-    const save = () => raftkv(["snapshot", "save", file, "--node", `http://127.0.0.1:${port}`]);
+    const save = (...flags: string[]) =>
+      raftkv(["snapshot", "save", file, "--node", `http://127.0.0.1:${port}`, ...flags]);
     const { port } = server.addr;
     sent = whole.slice(0, whole.length - 40);
     const { code, stderr } = await save();
@@ -141,9 +142,9 @@ Deno.test("a backup that breaks off is not kept, and the file of yesterday stays
     assertEquals(await Deno.readFile(file), whole);
     await server.shutdown();
     assertEquals([...Deno.readDirSync(folder)].length, 1);
-    const nobody = await save();
+    const nobody = await save("--timeout", "100ms");
     assertEquals(nobody.code, 1);
-    assertMatch(nobody.stderr, /^error: No node sent a backup: http:\S+: /);
+    assertMatch(nobody.stderr, /^error: No node sent a backup: Gave up/m);
   }));
 
 Deno.test("restore refuses a directory in which anything is", () =>

@@ -227,3 +227,17 @@ Deno.test("more writes than the window holds are all carried out", () =>
     assertEquals(cluster.applied.length, 300);
     assertEquals(cluster.sessions.size, 1);
   }));
+
+Deno.test("a web page that gets no response is told about --cors-origin", () =>
+  during({}, async ({ cluster, time, kv }) => {
+    cluster.fault = () => "lose_request";
+    const message = async () => (await assertRejects(() => time.run(kv.get("x")), KvError)).message;
+    assert(!(await message()).includes("--cors-origin"));
+    const { location } = globalThis;
+    Reflect.set(globalThis, "location", new URL("http://localhost:5173/app"));
+    try {
+      assert((await message()).endsWith("--cors-origin http://localhost:5173"));
+    } finally {
+      Reflect.set(globalThis, "location", location);
+    }
+  }));

@@ -140,6 +140,8 @@ export const CLUSTER_OPERATIONS = {
       reason: "string?",
       /** Whether its disk is full: it may refuse writes. Left out if it is not. */
       shortOfRoom: "boolean?",
+      /** Whether the store has reached its memory quota and refuses to grow. Left out if not. */
+      quotaFull: "boolean?",
     },
     statuses: {
       "503": "`no_leader`, `state_lost` (it waits for a snapshot), `stopping` or `removed`.",
