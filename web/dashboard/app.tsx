@@ -6,9 +6,7 @@
 
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
-import type { ClusterStatusAnswer, MembersAnswer, NodeAnswer } from "@raftkv/core/api";
-import { getJson, hasCode } from "./api/request.ts";
-import { type Commit, read } from "./api/store.ts";
+import { type Commit, hasCode, read, send } from "./api/store.ts";
 import { switchToken, token } from "./api/token.ts";
 import { ChangesPage } from "./changes/changes_page.tsx";
 import { type Cluster, clusterOf } from "./cluster/cluster.ts";
@@ -29,7 +27,7 @@ export function App(): JSX.Element {
   const [isLive, setLive] = useState(true);
   const [tick, advance] = useTicks(isLive);
   const [lastCommit, setLastCommit] = useState<LastCommit | null>(null);
-  const { value: node, error } = useQuery(() => getJson<NodeAnswer>("/v1/node"), { version: tick });
+  const { value: node, error } = useQuery(() => send("node", {}), { version: tick });
   const cluster = useQuery(loadCluster, { version: tick });
   const { page } = route;
   const nodeId = cluster.value?.nodeId;
@@ -85,9 +83,9 @@ export function App(): JSX.Element {
 
 async function loadCluster(previous?: Cluster): Promise<Cluster> {
   const [status, members] = await Promise.all([
-    getJson<ClusterStatusAnswer>("/cluster/status", { timeout: 700 }),
+    send("status", { timeout: 700 }),
     // A node that has lost its state refuses reads, and still has a status.
-    read<MembersAnswer>("/cluster/members", { timeout: 700 }).catch(() => null),
+    read("members", { timeout: 700 }).catch(() => null),
   ]);
   return clusterOf({ status, members, atMs: performance.now() }, previous);
 }

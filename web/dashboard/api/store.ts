@@ -1,20 +1,28 @@
 /**
- * Reads and writes of the store. Reads are stale, so that they work without a leader.
+ * Requests to the node that serves the page. Reads are stale, so that they work without a leader.
  * Writes are conditional, so that a stale read cannot lose a change.
  *
  * @module
  */
 
-import { type Encoding, type Value, valueFields } from "../keys/value.ts";
-import type { Fields } from "../route.ts";
-import { getJson, hasCode, NOT_MODIFIED, send } from "./request.ts";
+import {
+  KvError,
+  NodeConnection,
+  RawValue,
+  type StoredBytes,
+} from "@raftkv/client/node-connection";
+import type { FailureCode, OperationName, RequestOf, ResponseOf } from "@raftkv/core/api";
+import { type Value, valueFields } from "../keys/value.ts";
+import { token } from "./token.ts";
+
+// The time limit is longer than the node's own, whose failure says more.
+const node = new NodeConnection(new URL(".", location.href).href, {
+  token: token ?? undefined,
+  timeoutMs: 7_000,
+});
 
 /** A key's value and history. */
-export interface Entry extends Value {
-  readonly modRevision: number;
-  readonly version: number;
-  readonly lease: string | null;
-}
+export type Entry = StoredBytes;
 
 /** A write of one key. */
 export interface Write {
@@ -34,9 +42,25 @@ export interface Commit {
   readonly nodeId: string;
 }
 
-/** Reads JSON from the state of this node. */
-export function read<Answer>(path: string, query: Fields = {}): Promise<Answer> {
-  return getJson(path, { ...query, consistency: "stale" });
+/** Whether an error is a failure with this code. */
+export function hasCode(error: unknown, code: FailureCode): boolean {
+  return error instanceof KvError && error.code === code;
+}
+
+/** Sends an operation. */
+export async function send<Name extends OperationName>(
+  op: Name,
+  fields: RequestOf<Name>,
+): Promise<ResponseOf<Name>> {
+  return (await node.send(op, fields)).body;
+}
+
+/** Reads from the state of this node. */
+export function read<Name extends OperationName>(
+  op: Name,
+  fields: RequestOf<Name>,
+): Promise<ResponseOf<Name>> {
+  return send(op, { ...fields, consistency: "stale" });
 }
 
 /**
@@ -50,22 +74,7 @@ export async function readEntry(
   { known }: { readonly known?: Entry | null | undefined } = {},
 ): Promise<Entry | null> {
   try {
-    const response = await send("/v1/key", {
-      query: { key, revision, consistency: "stale" },
-      headers: {
-        accept: "application/octet-stream",
-        "if-none-match": `"${known?.modRevision ?? 0}"`,
-      },
-    });
-    if (known && response.status === NOT_MODIFIED) return known;
-    const header = (name: string) => response.headers.get(`raftkv-${name}`);
-    return {
-      bytes: await response.bytes(),
-      encoding: header("encoding") as Encoding,
-      modRevision: Number(header("mod-revision")),
-      version: Number(header("version")),
-      lease: header("lease"),
-    };
+    return await node.getBytes({ key, revision, consistency: "stale" }, known);
   } catch (error) {
     if (hasCode(error, "key_not_found")) return null;
     throw error;
@@ -79,17 +88,13 @@ export async function readEntry(
  */
 export async function commit(writes: readonly Write[], idempotencyKey: string): Promise<Commit> {
   const compare = writes.map(({ key, expected }) => ({ key, target: "mod", value: expected }));
-  const response = await send("/v1/txn", {
-    query: { explain: 1 },
-    headers: { "idempotency-key": idempotencyKey },
-    body: `{"compare":${JSON.stringify(compare)},"success":[${writes.map(operationOf)}]}`,
-  });
-  const { succeeded, revision } = await response.json();
+  const success = writes.map((write) => new RawValue(operationOf(write)));
+  const txn = { compare, success, idempotencyKey, explain: true };
+  const { body: { succeeded, revision }, headers } = await node.send("txn", txn);
   // A follower answers before it has applied the write, which the next reads should see.
   const applied = { prefix: writes[0]?.key, countOnly: true, minRevision: revision, timeout: 500 };
-  if (writes.length > 0) await read("/v1/kv", applied).catch(() => {});
+  if (writes.length > 0) await read("range", applied).catch(() => {});
   if (!succeeded) throw new Error("Nothing was written: Another write to the key came first");
-  const { headers } = response;
   return {
     revision,
     timing: headers.get("server-timing") ?? "",

@@ -5,7 +5,6 @@
  */
 
 import type { JSX } from "preact";
-import type { ChangesAnswer } from "@raftkv/core/api";
 import { read } from "../api/store.ts";
 import { WriteCard } from "../cluster/write_card.tsx";
 import { grouped } from "../format.ts";
@@ -64,7 +63,7 @@ function RevisionList(): JSX.Element {
   const { route } = useSession();
   const { prefix } = route;
   const newest = Number(route.after) || undefined;
-  const load = () => read<ChangesAnswer>("/v1/changes", { prefix, revision: newest, limit: 50 });
+  const load = () => read("changes", { prefix, revision: newest, limit: 50 });
   return (
     <Loaded query={useStoreQuery(load, { key: [prefix], revision: newest })}>
       {({ revisions, next }) => (

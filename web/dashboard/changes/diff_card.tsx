@@ -6,7 +6,6 @@
 
 import type { JSX } from "preact";
 import { useEffect } from "preact/hooks";
-import type { DiffAnswer } from "@raftkv/core/api";
 import { read } from "../api/store.ts";
 import { counted, grouped } from "../format.ts";
 import { hrefOf } from "../route.ts";
@@ -23,7 +22,7 @@ const OPEN_ROWS = 3;
 export function DiffCard({ from }: { readonly from: number }): JSX.Element {
   const { prefix, revision } = useSession().route;
   const fields = { prefix, from, revision, limit: UNDO_KEYS_MAX };
-  const query = useQuery(() => read<DiffAnswer>("/v1/diff", fields), { key: [fields] });
+  const query = useQuery(() => read("diff", fields), { key: [fields] });
   const to = query.value?.revision ?? revision;
   useEffect(() => document.querySelector<HTMLElement>("#diff h2")?.focus(), [from, revision]);
   const controls = query.value && (

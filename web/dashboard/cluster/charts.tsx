@@ -5,8 +5,8 @@
  */
 
 import type { JSX } from "preact";
-import type { SampleJson, SamplesAnswer } from "@raftkv/core/api";
-import { getJson } from "../api/request.ts";
+import type { SampleJson } from "@raftkv/core/api";
+import { send } from "../api/store.ts";
 import { duration, rounded } from "../format.ts";
 import { useSession } from "../session.ts";
 import { useQuery } from "../ui/use_query.ts";
@@ -17,8 +17,7 @@ const SPAN_MS_MIN = 30_000;
 export function Charts({ nodeId }: { readonly nodeId: string }): JSX.Element {
   // The node takes a sample every two seconds.
   const version = Math.floor(useSession().tick / 2);
-  const { samples = [] } =
-    useQuery(() => getJson<SamplesAnswer>("/v1/node/samples"), { version }).value ?? {};
+  const { samples = [] } = useQuery(() => send("samples", {}), { version }).value ?? {};
   return (
     <div id="charts">
       <Chart samples={samples} field="revisionsPerSecond" title="Writes applied" unit="/s" />

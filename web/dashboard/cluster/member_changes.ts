@@ -15,13 +15,15 @@ export interface MemberChange {
   readonly consequence: string;
   /** The text that the user must enter: a URL, or the member's id as a confirmation. */
   readonly asks?: "url" | "id";
-  readonly request: (url: string) => readonly [path: string, body: MembersBody | MoveLeaderBody];
+  readonly request: (
+    url: string,
+  ) => readonly ["changeMembers", MembersBody] | readonly ["moveLeader", MoveLeaderBody];
 }
 
 /** Returns the changes of a member, or without one the ways to add a member. */
 export function memberChanges(cluster: Cluster, member?: Member): MemberChange[] {
   const { leader, voters, configurationIndex: expectedIndex = 0 } = cluster;
-  const change = (body: MembersBody) => ["/cluster/members", { ...body, expectedIndex }] as const;
+  const change = (body: MembersBody) => ["changeMembers", { ...body, expectedIndex }] as const;
   const start = `Start it with raftkv serve --join ${leader?.url} and --listen.`;
   if (member === undefined) {
     return [true, false].map((voter) => ({
@@ -40,7 +42,7 @@ export function memberChanges(cluster: Cluster, member?: Member): MemberChange[]
     isVoter && reachable && member !== leader && {
       verb: "Make leader",
       consequence: `Writes wait while ${id} takes over, and none is lost.`,
-      request: () => ["/cluster/leader", { member: id }],
+      request: () => ["moveLeader", { member: id }],
     },
     !isVoter && reachable && {
       verb: "Promote",

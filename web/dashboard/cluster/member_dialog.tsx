@@ -6,7 +6,7 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { send } from "../api/request.ts";
+import { send } from "../api/store.ts";
 import { Dialog } from "../ui/dialog.tsx";
 import { Choice, type FormFields } from "../ui/form.tsx";
 import type { Cluster, Member } from "./cluster.ts";
@@ -32,8 +32,8 @@ export function MemberDialog(
     if (asks === "id" && id !== member?.id) {
       throw new Error(`Nothing was changed: The id is ${member?.id}`);
     }
-    const [path, body] = request(url);
-    await send(path, { body: JSON.stringify(body) });
+    const [op, fields] = request(url);
+    await send(op, fields);
   }
 
   return (

@@ -5,8 +5,7 @@
  */
 
 import type { JSX } from "preact";
-import type { LastChangeAnswer } from "@raftkv/core/api";
-import { getJson } from "../api/request.ts";
+import { send } from "../api/store.ts";
 import { useSession } from "../session.ts";
 import { useQuery } from "../ui/use_query.ts";
 
@@ -15,8 +14,7 @@ export function Author(
   { name, modRevision }: { readonly name: string; readonly modRevision: number },
 ): JSX.Element | null {
   const mayAudit = useSession().node.permissions.rights.includes("audit");
-  const load = async () =>
-    mayAudit ? await getJson<LastChangeAnswer>("/v1/audit/key", { key: name }) : null;
+  const load = async () => mayAudit ? await send("lastChange", { key: name }) : null;
   const { value } = useQuery(load, { key: [name, modRevision] });
   if (value?.modRevision !== modRevision || value.author === null) return null;
   return <small>Written by {value.author.token || "a client"} at {value.author.address}</small>;

@@ -19,7 +19,7 @@ import { useQuery, useStoreQuery } from "../ui/use_query.ts";
 /** Lists the folder of the view. */
 export function FolderList(): JSX.Element {
   const { prefix, after, revision } = useSession().route;
-  const load = () => read<FolderAnswer>("/v1/folder", { prefix, startAfter: after, revision });
+  const load = () => read("folder", { prefix, startAfter: after, revision });
   return (
     <Loaded query={useStoreQuery(load, { key: [prefix, after], revision })}>
       {(page) => (
@@ -38,7 +38,7 @@ export function FolderList(): JSX.Element {
 export function SearchList(): JSX.Element {
   const { route: { prefix, after, revision, search }, lastCommit } = useSession();
   const fields = { prefix, startAfter: after, revision, contains: search, values: true };
-  const load = () => read<SearchAnswer>("/v1/search", fields);
+  const load = () => read("search", fields);
   return (
     <Loaded query={useQuery(load, { key: [fields], version: lastCommit })}>
       {(page) => (

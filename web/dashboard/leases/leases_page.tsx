@@ -31,7 +31,7 @@ export function LeasesPage(): JSX.Element {
 
 function LeasesCard(): JSX.Element {
   const { route: { after }, tick } = useSession();
-  const load = () => read<{ leases: string[]; more: boolean }>("/v1/leases", { after, limit: 20 });
+  const load = () => read("leases", { after, limit: 20 });
   return (
     <Card id="lease-list" title="Leases">
       <Loaded query={useQuery(load, { key: [after], version: tick })}>

@@ -5,7 +5,7 @@
  */
 
 import type { JSX } from "preact";
-import type { KeyJson, ListAnswer } from "@raftkv/core/api";
+import type { KeyJson } from "@raftkv/core/api";
 import { printable } from "@raftkv/core/api/printable";
 import { read, readEntry } from "../api/store.ts";
 import { grouped } from "../format.ts";
@@ -88,8 +88,9 @@ function Row({ kind, name, holder, waiting }: Queue): JSX.Element {
 /** Reads until the queues that get a row are complete. */
 async function readQueues(prefix: string): Promise<Queue[]> {
   const keys: KeyJson[] = [];
-  for (let cursor = "";;) {
-    const page = await read<ListAnswer>("/v1/kv", { prefix, cursor, keysOnly: true, limit: 1_000 });
+  for (let cursor: string | undefined;;) {
+    const page = await read("range", { prefix, cursor, keysOnly: true, limit: 1_000 });
+    if (!("items" in page)) return [];
     keys.push(...page.items);
     const queues = queuesOf(keys);
     if (page.cursor === null || queues.length > ROWS_MAX) return queues;

@@ -6,7 +6,7 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { RequestFailure } from "../api/request.ts";
+import { KvError } from "@raftkv/client/node-connection";
 import type { Commit } from "../api/store.ts";
 import { useSession } from "../session.ts";
 
@@ -47,7 +47,7 @@ export function useAction(onDone: () => void = () => {}): Action {
       setFailure({
         message: (error as Error).message,
         // The refusal of a repeat says nothing about the first attempt.
-        isOutcomeUnknown: error instanceof RequestFailure && (isRepeat || error.isOutcomeUnknown),
+        isOutcomeUnknown: error instanceof KvError && (isRepeat || error.outcome === "unknown"),
         repeat: () => attempt(change, key, { isRepeat: true }),
       });
     }

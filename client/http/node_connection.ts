@@ -1,0 +1,103 @@
+/**
+ * Single requests to one node, without retries, sessions or discovery. The dashboard uses them,
+ * since it shows the state and the failures of the node that serves it. Programs use `connect`.
+ *
+ * @module
+ */
+
+import type { OperationName, RequestOf, ResponseOf } from "@raftkv/core/api";
+import { KvError } from "../kv_error.ts";
+import { resultOf } from "./attempt.ts";
+import { parseEndpoint } from "./endpoint_picker.ts";
+import { callOf, httpRequestOf, type Operation } from "./operation.ts";
+
+export { KvError };
+export { RawValue } from "./raw_json.ts";
+
+/** The options of a {@linkcode NodeConnection}. */
+export interface NodeConnectionOptions {
+  /** The bearer token of all requests. */
+  readonly token?: string | undefined;
+  /** The time limit of each request, in milliseconds. */
+  readonly timeoutMs: number;
+}
+
+/** A value as the node stores it, and its history. */
+export interface StoredBytes {
+  /** The bytes of the value. */
+  readonly bytes: Uint8Array;
+  /** The way in which it was written. */
+  readonly encoding: "text" | "json" | "bytes";
+  /** The revision of its last change. */
+  readonly modRevision: number;
+  /** The number of writes since the key was created. */
+  readonly version: number;
+  /** The lease that the key is attached to. */
+  readonly lease: string | null;
+}
+
+/** Sends requests to one node. They reject with a {@linkcode KvError}. */
+export class NodeConnection {
+  readonly #endpoint: string;
+  readonly #options: NodeConnectionOptions;
+
+  /** Creates a connection to a base URL, which may have a path. */
+  constructor(endpoint: string, options: NodeConnectionOptions) {
+    this.#endpoint = parseEndpoint(endpoint);
+    this.#options = options;
+  }
+
+  /** Sends an operation, and returns its JSON response. */
+  async send<Name extends OperationName>(
+    op: Name,
+    fields: RequestOf<Name>,
+  ): Promise<{ readonly body: ResponseOf<Name>; readonly headers: Headers }> {
+    const call = callOf(op, fields);
+    const response = await this.#fetch(call);
+    const body = await bodyOf(response, op);
+    return call.check(body) ? { body, headers: response.headers } : noResponse();
+  }
+
+  /** Reads the stored bytes of a key. The node does not send those of `known` again. */
+  async getBytes(fields: RequestOf<"get">, known?: StoredBytes | null): Promise<StoredBytes> {
+    const response = await this.#fetch({ op: "get", fields }, {
+      accept: "application/octet-stream",
+      "if-none-match": `"${known?.modRevision ?? 0}"`,
+    });
+    if (known && response.status === 304) return known;
+    await bodyOf(response, "get");
+    const header = (name: string) => response.headers.get(`raftkv-${name}`);
+    return {
+      bytes: new Uint8Array(await response.arrayBuffer().catch(noResponse)),
+      encoding: header("encoding") as StoredBytes["encoding"],
+      modRevision: Number(header("mod-revision")),
+      version: Number(header("version")),
+      lease: header("lease"),
+    };
+  }
+
+  #fetch(operation: Operation, headers: Readonly<Record<string, string>> = {}): Promise<Response> {
+    const { token, timeoutMs } = this.#options;
+    const { target, ...init } = httpRequestOf(operation, { isKeyInQuery: true });
+    return fetch(this.#endpoint + target, {
+      ...init,
+      headers: { ...init.headers, ...headers, ...token && { authorization: `Bearer ${token}` } },
+      signal: AbortSignal.timeout(timeoutMs),
+    }).catch(noResponse);
+  }
+}
+
+/** Returns the content of a response, or throws its failure. */
+async function bodyOf(response: Response, op: OperationName): Promise<unknown> {
+  const result = await resultOf(response, op).catch(noResponse);
+  if (result.kind === "success") return result.body;
+  const { failure } = result;
+  // A proxy may respond in the node's place.
+  if (failure.kind !== "answered") noResponse();
+  throw new KvError(failure.message, failure);
+}
+
+function noResponse(): never {
+  const detail = { code: "timeout", retryable: true, outcome: "unknown" } as const;
+  throw new KvError("The node does not respond.", detail);
+}
