@@ -27,23 +27,103 @@ export interface TokenOptions extends RequestOptions {
 
 /** Tokens, roles and the audit. The client retries a change only while it certainly had no effect. */
 export interface Auth {
-  /** Returns the switches of the cluster, and the client's own token. */
+  /**
+   * Returns the switches of the cluster, and the client's own token.
+   *
+   * @example
+   * ```ts
+   * declare const kv: { auth: Auth };
+   * const { enabled, token } = await kv.auth.status();
+   * ```
+   */
   status(options?: RequestOptions): Promise<AuthAnswer>;
-  /** Turns the need for tokens, or the audit, on or off. */
+
+  /**
+   * Turns the need for tokens, or the audit, on or off.
+   *
+   * @example
+   * ```ts
+   * declare const kv: { auth: Auth };
+   * await kv.auth.configure({ audit: true });
+   * ```
+   */
   configure(settings: Partial<AuthSettings>, options?: RequestOptions): Promise<void>;
-  /** Lists the roles. */
+
+  /**
+   * Lists the roles.
+   *
+   * @example
+   * ```ts
+   * declare const kv: { auth: Auth };
+   * for (const { name, read, write } of await kv.auth.roles()) console.log(name, read, write);
+   * ```
+   */
   roles(options?: RequestOptions): Promise<readonly RoleJson[]>;
-  /** Creates or replaces a role. */
+
+  /**
+   * Creates or replaces a role.
+   *
+   * @example
+   * ```ts
+   * declare const kv: { auth: Auth };
+   * await kv.auth.putRole("app", { read: ["db/"], write: ["session/"] });
+   * ```
+   */
   putRole(name: string, role: RoleBody, options?: RequestOptions): Promise<void>;
-  /** Deletes a role, and takes it from all tokens. */
+
+  /**
+   * Deletes a role, and takes it from all tokens.
+   *
+   * @example
+   * ```ts
+   * declare const kv: { auth: Auth };
+   * await kv.auth.deleteRole("app");
+   * ```
+   */
   deleteRole(name: string, options?: RequestOptions): Promise<void>;
-  /** Lists the tokens, without their secrets. */
+
+  /**
+   * Lists the tokens, without their secrets.
+   *
+   * @example
+   * ```ts
+   * declare const kv: { auth: Auth };
+   * for (const { name, expires } of await kv.auth.tokens()) console.log(name, expires);
+   * ```
+   */
   tokens(options?: RequestOptions): Promise<readonly TokenJson[]>;
-  /** Creates a token. Only this result has its secret. */
+
+  /**
+   * Creates a token. Only this result has its secret.
+   *
+   * @example
+   * ```ts
+   * declare const kv: { auth: Auth };
+   * const { token } = await kv.auth.createToken("deploy", { roles: ["app"], ttl: 3_600 });
+   * ```
+   */
   createToken(name: string, options: TokenOptions): Promise<NewTokenAnswer>;
-  /** Revokes a token. */
+
+  /**
+   * Revokes a token.
+   *
+   * @example
+   * ```ts
+   * declare const kv: { auth: Auth };
+   * await kv.auth.revokeToken("ci");
+   * ```
+   */
   revokeToken(name: string, options?: RequestOptions): Promise<void>;
-  /** Returns who made the last change of a key; rejects with `key_not_found` if there is no such key. */
+
+  /**
+   * Returns who made the last change of a key; rejects with `key_not_found` if there is no such key.
+   *
+   * @example
+   * ```ts
+   * declare const kv: { auth: Auth };
+   * const { author } = await kv.auth.lastChange("db/host");
+   * ```
+   */
   lastChange(key: string, options?: RequestOptions): Promise<LastChangeAnswer>;
 }
 

@@ -15,6 +15,7 @@ import type {
   SearchAnswer,
   TakenSnapshotAnswer,
 } from "@raftkv/core/api";
+import type { ClusterMethods } from "./cluster.ts";
 import { callOf, fieldsIn } from "./http/operation.ts";
 import type { Requester } from "./http/requester.ts";
 import type { Kv } from "./kv.ts";
@@ -32,44 +33,120 @@ export type OptionsOf<Name extends OperationName> =
  * alone and `discover: false`.
  */
 export interface Client extends Kv {
-  /** Lists the keys and folders directly below a prefix, without values. */
+  /**
+   * Lists the keys and folders directly below a prefix, without values.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Client;
+   * const { folders, items } = await kv.folder({ prefix: "db/" });
+   * ```
+   */
   folder(options?: OptionsOf<"folder">): Promise<FolderAnswer>;
 
-  /** Lists the keys below a prefix whose rest, or value, contains a string. */
+  /**
+   * Lists the keys below a prefix whose rest, or value, contains a string.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Client;
+   * const { items } = await kv.search({ contains: "postgres", values: true });
+   * ```
+   */
   search(options: OptionsOf<"search">): Promise<SearchAnswer>;
 
-  /** Lists the revisions that changed keys below a prefix, newest first. */
+  /**
+   * Lists the revisions that changed keys below a prefix, newest first.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Client;
+   * const { revisions } = await kv.changes({ prefix: "db/", limit: 10 });
+   * ```
+   */
   changes(options?: OptionsOf<"changes">): Promise<ChangesAnswer>;
 
-  /** Lists the keys below a prefix that differ between two revisions. */
+  /**
+   * Lists the keys below a prefix that differ between two revisions.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Client;
+   * const { changes, count } = await kv.diff({ prefix: "db/", from: 1 });
+   * ```
+   */
   diff(options: OptionsOf<"diff">): Promise<DiffAnswer>;
 
   /**
    * Streams the whole state as a backup file. `timeoutMs` limits the wait for its start. The stream
    * fails if the connection breaks, the signal is aborted or the client is closed.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Client;
+   * const file = await new Response(await kv.backup()).blob();
+   * ```
    */
   backup(options?: RequestOptions): Promise<ReadableStream<Uint8Array>>;
 
-  /** Streams the audit log of one node as lines of JSON, like {@linkcode Client.backup}. */
+  /**
+   * Streams the audit log of one node as lines of JSON, like {@linkcode Client.backup}.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Client;
+   * console.log(await new Response(await kv.auditLog()).text());
+   * ```
+   */
   auditLog(options?: RequestOptions): Promise<ReadableStream<Uint8Array>>;
 
-  /** Makes one node write a snapshot to its disk, and delete the log that it no longer needs. */
+  /**
+   * Makes one node write a snapshot to its disk, and delete the log that it no longer needs.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Client;
+   * const { nodeId, sizeBytes } = await kv.takeSnapshot();
+   * ```
+   */
   takeSnapshot(options?: RequestOptions): Promise<TakenSnapshotAnswer>;
 
-  /** Returns the revisions and latest events of one node, and this client's permissions. */
+  /**
+   * Returns the revisions and latest events of one node, and this client's permissions.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Client;
+   * const { compactRevision, permissions } = await kv.describeNode();
+   * ```
+   */
   describeNode(options?: RequestOptions): Promise<NodeAnswer>;
 
-  /** Returns the rates and latencies of one node in the last five minutes. */
+  /**
+   * Returns the rates and latencies of one node in the last five minutes.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Client;
+   * const rate = (await kv.samples()).samples.at(-1)?.requestsPerSecond;
+   * ```
+   */
   samples(options?: RequestOptions): Promise<SamplesAnswer>;
 
-  /** Returns the metrics of one node in the text format of Prometheus. */
+  /**
+   * Returns the metrics of one node in the text format of Prometheus.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Client;
+   * console.log(await kv.metrics());
+   * ```
+   */
   metrics(options?: RequestOptions): Promise<string>;
 }
 
 /** The methods that {@linkcode plainMethods} creates. */
-export type PlainMethods =
-  & Omit<Client, keyof Kv>
-  & Pick<Kv, "status" | "leader" | "members" | "changeMembers" | "moveLeader" | "health">;
+export type PlainMethods = Omit<Client, keyof Kv> & ClusterMethods;
 
 /** Creates the methods that only send their arguments. */
 export function plainMethods(requester: Requester): PlainMethods {

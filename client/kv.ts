@@ -5,15 +5,10 @@
  */
 
 import type {
-  ClusterStatusAnswer,
   DeleteAnswer,
   GetAnswer,
-  HealthAnswer,
   Json,
-  LeaderAnswer,
   ListAnswer,
-  MembersAnswer,
-  MembersBody,
   PutAnswer,
   ResponseOf,
 } from "@raftkv/core/api";
@@ -38,6 +33,7 @@ import type { IncrementBounds, IncrementResult, StoredEntry } from "./txn/txn_op
 import type { Storable } from "./txn/value.ts";
 import type { WatchEvent, WatchOptions } from "./watch/watch_event.ts";
 import type { Auth } from "./auth.ts";
+import type { ClusterMethods } from "./cluster.ts";
 
 /** An entry that was read, with the revision of the store. */
 export interface Found<T = Json> extends Omit<GetAnswer, "value">, StoredEntry<T> {
@@ -69,15 +65,6 @@ export interface Compacted extends ResponseOf<"compact"> {}
 /**
  * A key-value store: a cluster, or a node in the same process.
  *
- * ```ts
- * import { connect } from "@raftkv/client";
- *
- * await using kv = connect({ endpoints: ["http://localhost:8001"] });
- * await kv.put("config/theme", { dark: true });
- * await kv.update("visits", (found) => Number(found?.value ?? 0) + 1);
- * for await (const { key } of kv.list({ prefix: "config/" })) await kv.delete(key);
- * ```
- *
  * Requests may run concurrently. The client sends at most 64 writes at a time, with 4 MB together;
  * more wait.
  *
@@ -86,23 +73,63 @@ export interface Compacted extends ResponseOf<"compact"> {}
  * client retries writes until their fate is known or the time is over; they are applied at most
  * once.
  */
-export interface Kv extends AsyncDisposable {
+export interface Kv extends ClusterMethods, AsyncDisposable {
   /** The known base URLs: the given ones, and those of other members. */
   readonly endpoints: readonly string[];
 
-  /** Sets a key to a JSON value, to bytes, or to the `raw` value of an entry. */
+  /**
+   * Sets a key to a JSON value, to bytes, or to the `raw` value of an entry.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Kv;
+   * await kv.put("session/7", { user: "ada" }, { ttl: 60 });
+   * ```
+   */
   put<T>(key: string, value: Storable<T>, options?: PutOptions): Promise<PutAnswer>;
 
-  /** Reads a key; null if it does not exist. */
+  /**
+   * Reads a key; null if it does not exist.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Kv;
+   * const host = (await kv.get("db/host"))?.value ?? "localhost";
+   * ```
+   */
   get<T = Json>(key: string, options?: ReadOptions): Promise<Found<T> | null>;
 
-  /** Deletes a key; `deleted` is 0 if it did not exist. */
+  /**
+   * Deletes a key; `deleted` is 0 if it did not exist.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Kv;
+   * const { deleted } = await kv.delete("db/host");
+   * ```
+   */
   delete(key: string, options?: RemoveOptions): Promise<DeleteAnswer>;
 
-  /** Deletes all keys of a selection, at most 4,096, at one revision. */
+  /**
+   * Deletes all keys of a selection, at most 4,096, at one revision.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Kv;
+   * const { deleted } = await kv.deleteRange({ prefix: "session/" });
+   * ```
+   */
   deleteRange(selection: Selection, options?: RequestOptions): Promise<Deleted>;
 
-  /** Adds to a 64-bit counter; a key that does not exist counts as 0. */
+  /**
+   * Adds to a 64-bit counter; a key that does not exist counts as 0.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Kv;
+   * const { value } = await kv.increment("seats", { delta: 2, max: 100 });
+   * ```
+   */
   increment(key: string, options?: IncrementBounds & RequestOptions): Promise<IncrementResult>;
 
   /**
@@ -110,6 +137,12 @@ export interface Kv extends AsyncDisposable {
    * reads and calls `change` again, until it succeeds or its time is over. `change` gets null if
    * the key does not exist. Parts of the value that it does not change keep their bytes and digits:
    * {@linkcode WriteCondition.ifUnchanged}.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Kv;
+   * await kv.update("visits", (found) => Number(found?.value ?? 0) + 1);
+   * ```
    */
   update<T>(
     key: string,
@@ -120,16 +153,47 @@ export interface Kv extends AsyncDisposable {
   /**
    * Iterates over entries in the order of their keys' bytes. It reads them in pages, all at the
    * revision of the first one.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Kv;
+   * for await (const { key, value } of kv.list({ prefix: "db/" })) console.log(key, value);
+   * ```
    */
   list<T = Json>(options?: ListOptions): AsyncGenerator<StoredEntry<T>, void, undefined>;
 
-  /** Reads one page of entries. */
+  /**
+   * Reads one page of entries.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Kv;
+   * const { items, cursor } = await kv.listPage({ prefix: "db/", pageSize: 20 });
+   * ```
+   */
   listPage(options?: ListPageOptions): Promise<ListPage>;
 
-  /** Counts the keys of a selection. */
+  /**
+   * Counts the keys of a selection.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Kv;
+   * const sessions = await kv.count({ prefix: "session/" });
+   * ```
+   */
   count(options?: Selection & ReadOptions): Promise<number>;
 
-  /** Starts a transaction; {@linkcode Txn} has an example. */
+  /**
+   * Starts a transaction.
+   *
+   * @example
+   * ```ts
+   * import { put, when } from "@raftkv/client";
+   * declare const kv: Kv;
+   * await kv.txn().if(when("owner").isMissing()).then(put("owner", "ada")).commit();
+   * ```
+   */
   txn(): Txn;
 
   /**
@@ -140,23 +204,60 @@ export interface Kv extends AsyncDisposable {
    * It yields every write that this client makes after the call, and the writes of other clients
    * from the moment at which a node has accepted the watch; with `bookmarks`, the first event says
    * so.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Kv;
+   * for await (const event of kv.watch({ prefix: "db/", initial: true })) console.log(event);
+   * ```
    */
   watch<T = Json>(options?: WatchOptions): AsyncGenerator<WatchEvent<T>, void, undefined>;
 
-  /** Grants a lease and renews it until it is revoked, disposed of, or lost. */
+  /**
+   * Grants a lease and renews it until it is revoked, disposed of, or lost.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Kv;
+   * await using lease = await kv.lease({ ttl: 10 });
+   * await kv.put("services/api/1", "10.0.0.5:80", { lease });
+   * ```
+   */
   lease(options: LeaseOptions): Promise<Lease>;
 
   /**
    * Takes over an existing lease: renews it at once and from then on.
    *
    * @throws {KvError} `lease_not_found` if it has ended
+   *
+   * @example
+   * ```ts
+   * declare const kv: Kv;
+   * await using lease = await kv.adoptLease("42");
+   * ```
    */
   adoptLease(id: string, options?: RequestOptions): Promise<Lease>;
 
-  /** Returns the remaining time of a lease; null if it does not exist. */
+  /**
+   * Returns the remaining time of a lease; null if it does not exist.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Kv;
+   * const secondsLeft = (await kv.leaseTime("42"))?.ttl ?? 0;
+   * ```
+   */
   leaseTime(id: string, options?: ReadOptions): Promise<LeaseTime | null>;
 
-  /** Iterates over the ids of all leases, in order. */
+  /**
+   * Iterates over the ids of all leases, in order.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Kv;
+   * for await (const id of kv.leases()) console.log(id);
+   * ```
+   */
   leases(options?: ReadOptions): AsyncGenerator<string, void, undefined>;
 
   /**
@@ -168,6 +269,12 @@ export interface Kv extends AsyncDisposable {
    * transaction.
    *
    * @throws {KvError} `timeout` if it did not get the lock within `timeoutMs`
+   *
+   * @example
+   * ```ts
+   * declare const kv: Kv;
+   * await using lock = await kv.lock("nightly-report", { timeoutMs: 30_000 });
+   * ```
    */
   lock(name: string, options?: ClaimOptions): Promise<Claim>;
 
@@ -176,51 +283,64 @@ export interface Kv extends AsyncDisposable {
    * of, or loses the leadership; then its `signal` is aborted.
    *
    * @throws {KvError} `timeout` if it was not elected within `timeoutMs`
+   *
+   * @example
+   * ```ts
+   * declare const kv: Kv;
+   * await using leadership = await kv.elect("scheduler", { value: "10.0.0.5:80" });
+   * ```
    */
   elect<T>(name: string, options?: ElectOptions<T>): Promise<Claim>;
 
-  /** Returns the elected leader of an election; null if there is none. */
+  /**
+   * Returns the elected leader of an election; null if there is none.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Kv;
+   * const address = (await kv.elected("scheduler"))?.value;
+   * ```
+   */
   elected<T = Json>(name: string, options?: ReadOptions): Promise<Elected<T> | null>;
 
-  /** Returns the keys under a prefix as a collection whose values a schema checks. */
+  /**
+   * Returns the keys under a prefix as a collection whose values a schema checks.
+   *
+   * @example
+   * ```ts
+   * import * as z from "zod";
+   * declare const kv: Kv;
+   * const ports = kv.collection("ports/", z.int());
+   * ```
+   */
   collection<Input, Output>(
     prefix: string,
     schema: StandardSchema<Input, Output>,
   ): Collection<Input, Output>;
 
-  /** Deletes the history before a revision, which can then no longer be read or watched. */
+  /**
+   * Deletes the history before a revision, which can then no longer be read or watched.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Kv;
+   * await kv.compact((await kv.put("db/password", "new")).revision);
+   * ```
+   */
   compact(revision: number, options?: RequestOptions): Promise<Compacted>;
 
   /** Manages tokens, roles and the audit. */
   readonly auth: Auth;
 
-  /** Returns the state of all nodes, as one of them sees it. */
-  status(options?: RequestOptions): Promise<ClusterStatusAnswer>;
-
-  /** Returns the leader; waits during an election. */
-  leader(options?: RequestOptions): Promise<LeaderAnswer>;
-
-  /** Returns the members of the cluster and their roles. */
-  members(options?: ReadOptions): Promise<MembersAnswer>;
-
-  /**
-   * Changes the members in one step; resolves when the change is committed. The client retries it
-   * only while it certainly had no effect: after an `unknown` outcome, read the members.
-   */
-  changeMembers(change: MembersBody, options?: RequestOptions): Promise<MembersAnswer>;
-
-  /**
-   * Transfers the leadership to a voter; if none is given, to the one with the most of the log.
-   * Resolves to the new leader. Retries like {@linkcode Kv.changeMembers}.
-   */
-  moveLeader(member?: string, options?: RequestOptions): Promise<LeaderAnswer>;
-
-  /** Returns the health of the first node that responds, also if it cannot serve requests. */
-  health(options?: RequestOptions): Promise<HealthAnswer>;
-
   /**
    * Closes the client. Current and later requests reject with an `AbortError`; loops over watches
    * end without an error.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Kv;
+   * await kv.close();
+   * ```
    */
   close(): Promise<void>;
 }

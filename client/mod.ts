@@ -15,6 +15,7 @@
 
 export type { Claim, ClaimOptions } from "./lease/mutex.ts";
 export type { Client, OptionsOf } from "./client.ts";
+export type { ClusterMethods } from "./cluster.ts";
 export type { Collection, EntryStore } from "./collection/collection.ts";
 export * from "./txn/compare.ts";
 export * from "./kv.ts";

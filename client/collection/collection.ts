@@ -61,13 +61,29 @@ export class Collection<Input, Output> {
     this.#schema = schema;
   }
 
-  /** Reads an entry; null if it does not exist. */
+  /**
+   * Reads an entry; null if it does not exist.
+   *
+   * @example
+   * ```ts
+   * declare const ports: Collection<number, number>;
+   * const port = (await ports.get("api"))?.value ?? 80;
+   * ```
+   */
   async get(name: string, options: ReadOptions = {}): Promise<StoredEntry<Output> | null> {
     const found = await this.#kv.get(this.#prefix + name, options);
     return found === null ? null : await this.#typed(found);
   }
 
-  /** Writes an entry, as the schema returns it. */
+  /**
+   * Writes an entry, as the schema returns it.
+   *
+   * @example
+   * ```ts
+   * declare const ports: Collection<number, number>;
+   * await ports.put("api", 8080);
+   * ```
+   */
   async put(name: string, value: Input, options: PutOptions = {}): Promise<PutAnswer> {
     const output = await validated(this.#schema, { key: name, value });
     return await this.#kv.put(this.#prefix + name, output as Json, options);
@@ -76,6 +92,12 @@ export class Collection<Input, Output> {
   /**
    * Replaces an entry with the result of `change`, which is called again if another client changes
    * the entry meanwhile. It gets null if the entry does not exist.
+   *
+   * @example
+   * ```ts
+   * declare const ports: Collection<number, number>;
+   * await ports.update("next", (port) => (port ?? 9000) + 1);
+   * ```
    */
   async update(
     name: string,
@@ -89,12 +111,28 @@ export class Collection<Input, Output> {
     }, options);
   }
 
-  /** Deletes an entry. */
+  /**
+   * Deletes an entry.
+   *
+   * @example
+   * ```ts
+   * declare const ports: Collection<number, number>;
+   * await ports.delete("api");
+   * ```
+   */
   delete(name: string, options: RemoveOptions = {}): Promise<DeleteAnswer> {
     return this.#kv.delete(this.#prefix + name, options);
   }
 
-  /** Iterates over the entries in the order of their names. */
+  /**
+   * Iterates over the entries in the order of their names.
+   *
+   * @example
+   * ```ts
+   * declare const ports: Collection<number, number>;
+   * for await (const { key, value } of ports.list()) console.log(key, value);
+   * ```
+   */
   async *list(
     options: Omit<ListOptions, "prefix" | "start" | "end" | "keysOnly"> = {},
   ): AsyncGenerator<StoredEntry<Output>, void, undefined> {
@@ -103,7 +141,15 @@ export class Collection<Input, Output> {
     }
   }
 
-  /** Watches the entries. */
+  /**
+   * Watches the entries.
+   *
+   * @example
+   * ```ts
+   * declare const ports: Collection<number, number>;
+   * for await (const event of ports.watch({ initial: true })) console.log(event);
+   * ```
+   */
   watch(
     options: Omit<WatchOptions, "prefix" | "start" | "end" | "key"> = {},
   ): AsyncGenerator<WatchEvent<Output>, void, undefined> {

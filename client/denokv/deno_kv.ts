@@ -128,46 +128,161 @@ export interface AtomicOperation {
  * cluster cannot or may not serve rejects with a `KvError`.
  */
 export interface DenoKv extends Disposable, AsyncDisposable {
-  /** Reads a key. */
+  /**
+   * Reads a key.
+   *
+   * @example
+   * ```ts
+   * declare const db: DenoKv;
+   * const { value, versionstamp } = await db.get(["users", "ada"]);
+   * ```
+   */
   get<T = unknown>(key: KvKey, options?: KvReadOptions): Promise<KvEntryMaybe<T>>;
-  /** Reads up to ten keys at one revision. */
+
+  /**
+   * Reads up to ten keys at one revision.
+   *
+   * @example
+   * ```ts
+   * declare const db: DenoKv;
+   * const [ada, bob] = await db.getMany([["users", "ada"], ["users", "bob"]]);
+   * ```
+   */
   getMany<T extends readonly unknown[]>(
     keys: readonly [...{ [K in keyof T]: KvKey }],
     options?: KvReadOptions,
   ): Promise<{ [K in keyof T]: KvEntryMaybe<T[K]> }>;
-  /** Stores a value of up to 1 MiB. */
+
+  /**
+   * Stores a value of up to 1 MiB.
+   *
+   * @example
+   * ```ts
+   * declare const db: DenoKv;
+   * await db.set(["sessions", 7], { user: "ada" }, { expireIn: 60_000 });
+   * ```
+   */
   set(key: KvKey, value: unknown, options?: KvSetOptions): Promise<KvCommitResult>;
-  /** Deletes a key, if it exists. */
+
+  /**
+   * Deletes a key, if it exists.
+   *
+   * @example
+   * ```ts
+   * declare const db: DenoKv;
+   * await db.delete(["sessions", 7]);
+   * ```
+   */
   delete(key: KvKey): Promise<void>;
-  /** Reads a range in the order of its keys. */
+
+  /**
+   * Reads a range in the order of its keys.
+   *
+   * @example
+   * ```ts
+   * declare const db: DenoKv;
+   * for await (const { key, value } of db.list({ prefix: ["users"] })) console.log(key, value);
+   * ```
+   */
   list<T = unknown>(
     selector: KvListSelector,
     options?: KvListOptions,
   ): KvCursorIterator<KvEntry<T>>;
-  /** Begins a write of several keys. */
+
+  /**
+   * Begins a write of several keys.
+   *
+   * @example
+   * ```ts
+   * declare const db: DenoKv;
+   * const owner = await db.get(["owner"]);
+   * await db.atomic().check(owner).set(owner.key, "ada").sum(["handovers"], 1n).commit();
+   * ```
+   */
   atomic(): AtomicOperation;
+
   /**
    * Streams the state of up to ten keys: at once, and after changes. It may skip states. With `raw`
    * it may repeat them.
+   *
+   * @example
+   * ```ts
+   * declare const db: DenoKv;
+   * for await (const [owner] of db.watch([["owner"]])) console.log(owner.value);
+   * ```
    */
   watch<T extends readonly unknown[]>(
     keys: readonly [...{ [K in keyof T]: KvKey }],
     options?: { raw?: boolean },
   ): ReadableStream<{ [K in keyof T]: KvEntryMaybe<T[K]> }>;
-  /** Returns the last part for a key of `set` that the node replaces with the write's versionstamp. */
+
+  /**
+   * Returns the last part for a key of `set` that the node replaces with the write's versionstamp.
+   *
+   * @example
+   * ```ts
+   * declare const db: DenoKv;
+   * await db.set(["log", db.commitVersionstamp()], "started");
+   * ```
+   */
   commitVersionstamp(): symbol;
   /** Rejects with a `TypeError`: RaftKV has no queues. */
   enqueue(value: unknown, options?: object): Promise<KvCommitResult>;
   /** Rejects with a `TypeError`: RaftKV has no queues. */
   listenQueue(handler: (value: never) => unknown): Promise<void>;
-  /** Extension: counts the keys of a range. */
+
+  /**
+   * Extension: counts the keys of a range.
+   *
+   * @example
+   * ```ts
+   * declare const db: DenoKv;
+   * const users = await db.count({ prefix: ["users"] });
+   * ```
+   */
   count(selector: KvListSelector): Promise<number>;
-  /** Extension: reads a range without its values. */
+
+  /**
+   * Extension: reads a range without its values.
+   *
+   * @example
+   * ```ts
+   * declare const db: DenoKv;
+   * for await (const { key } of db.keys({ prefix: ["users"] })) console.log(key);
+   * ```
+   */
   keys(selector: KvListSelector, options?: KvListOptions): KvCursorIterator<KvKeyEntry>;
-  /** Extension: deletes the keys below a prefix. More than 4,096 keys take several writes. */
+
+  /**
+   * Extension: deletes the keys below a prefix. More than 4,096 keys take several writes.
+   *
+   * @example
+   * ```ts
+   * declare const db: DenoKv;
+   * await db.deletePrefix(["sessions"]);
+   * ```
+   */
   deletePrefix(prefix: KvKey): Promise<void>;
-  /** Extension: returns the time at which a key expires; null if it is missing or never expires. */
+
+  /**
+   * Extension: returns the time at which a key expires; null if it is missing or never expires.
+   *
+   * @example
+   * ```ts
+   * declare const db: DenoKv;
+   * const date = await db.expiresAt(["sessions", 7]);
+   * ```
+   */
   expiresAt(key: KvKey): Promise<Date | null>;
-  /** Refuses new requests, finishes the current ones, and ends all watches. */
+
+  /**
+   * Refuses new requests, finishes the current ones, and ends all watches.
+   *
+   * @example
+   * ```ts
+   * declare const db: DenoKv;
+   * await db.close();
+   * ```
+   */
   close(): Promise<void>;
 }

@@ -6,15 +6,13 @@
  */
 
 import type { ResponseSource } from "./attempt.ts";
+import type { Preference } from "./operation.ts";
 
 /** A member in the cluster's status. */
 export interface KnownMember {
   readonly id: string;
   readonly url: string;
 }
-
-/** The preferred endpoint of a request: stale reads do not need the leader. */
-export type Preference = "leader" | "any";
 
 interface Endpoint {
   readonly url: string;

@@ -97,7 +97,13 @@ async function bodyOf(response: Response, op: OperationName): Promise<unknown> {
   throw new KvError(failure.message, failure);
 }
 
+const NO_RESPONSE = {
+  code: "timeout",
+  message: "The node does not respond.",
+  retryable: true,
+  outcome: "unknown",
+} as const;
+
 function noResponse(): never {
-  const detail = { code: "timeout", retryable: true, outcome: "unknown" } as const;
-  throw new KvError("The node does not respond.", detail);
+  throw new KvError(NO_RESPONSE.message, NO_RESPONSE);
 }

@@ -14,7 +14,6 @@ import {
   type ResponseOf,
   specOf,
 } from "@raftkv/core/api";
-import type { Preference } from "./endpoint_picker.ts";
 import { messageText } from "./raw_json.ts";
 import { type Check, hasShape } from "./response_checks.ts";
 
@@ -30,6 +29,9 @@ export interface Operation {
   /** The encoded request of an operation of KV Connect. */
   readonly message?: Uint8Array;
 }
+
+/** The preferred endpoint of a request: stale reads do not need the leader. */
+export type Preference = "leader" | "any";
 
 /** An operation, and the check of its response. */
 export interface Call<T> extends Operation {

@@ -53,7 +53,15 @@ export class Lease implements AsyncDisposable {
     return this.#keepAlive.signal;
   }
 
-  /** Revokes the lease, which deletes its keys. Does nothing if it has ended. */
+  /**
+   * Revokes the lease, which deletes its keys. Does nothing if it has ended.
+   *
+   * @example
+   * ```ts
+   * declare const lease: Lease;
+   * await lease.revoke();
+   * ```
+   */
   async revoke(options: RequestOptions = {}): Promise<void> {
     this.#keepAlive.end(new DOMException("The lease was revoked", "AbortError"));
     try {

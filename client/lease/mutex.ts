@@ -89,12 +89,29 @@ export class Claim implements AsyncDisposable {
     return this.#lease.signal;
   }
 
-  /** Returns the condition that it is still held, for transactions that depend on it. */
+  /**
+   * Returns the condition that it is still held, for transactions that depend on it.
+   *
+   * @example
+   * ```ts
+   * import { type Kv, put } from "@raftkv/client";
+   * declare const kv: Kv, lock: Claim;
+   * await kv.txn().if(lock.held()).then(put("report", "done")).commit();
+   * ```
+   */
   held(): Compare {
     return when(this.key).createRevision("=", this.token);
   }
 
-  /** Releases it to the next client in the queue. Does nothing if it is lost. */
+  /**
+   * Releases it to the next client in the queue. Does nothing if it is lost.
+   *
+   * @example
+   * ```ts
+   * declare const lock: Claim;
+   * await lock.release();
+   * ```
+   */
   async release(options: RequestOptions = {}): Promise<void> {
     await this.#lease.revoke(options);
   }

@@ -96,7 +96,16 @@ export class Txn<Then extends Operations = readonly [], Else extends Operations 
     this.#else = parts.else;
   }
 
-  /** Adds conditions, all of which must hold. */
+  /**
+   * Adds conditions, all of which must hold.
+   *
+   * @example
+   * ```ts
+   * import { when, whenCount } from "@raftkv/client";
+   * declare const txn: Txn;
+   * await txn.if(when("open").value("=", true), whenCount({ prefix: "job/" }).is("<", 9)).commit();
+   * ```
+   */
   if(...compares: readonly Compare[]): Txn<Then, Else> {
     return this.#with({ compares: [...this.#compares, ...compares] });
   }
@@ -106,6 +115,13 @@ export class Txn<Then extends Operations = readonly [], Else extends Operations 
    *
    * In JavaScript, `await` on a transaction calls this method with two functions; it then commits.
    * The type checker refuses such an `await`.
+   *
+   * @example
+   * ```ts
+   * import { put, remove } from "@raftkv/client";
+   * declare const txn: Txn;
+   * await txn.then(remove("todo/7"), put("done/7", true)).commit();
+   * ```
    */
   then<const Ops extends Operations>(...operations: Ops): Txn<readonly [...Then, ...Ops], Else> {
     const [first, second] = operations as readonly unknown[];
@@ -113,7 +129,16 @@ export class Txn<Then extends Operations = readonly [], Else extends Operations 
     return this.commit().then(first as never, second as never) as never;
   }
 
-  /** Adds operations to apply if a condition does not hold. */
+  /**
+   * Adds operations to apply if a condition does not hold.
+   *
+   * @example
+   * ```ts
+   * import { get, when } from "@raftkv/client";
+   * declare const txn: Txn;
+   * await txn.if(when("owner").isMissing()).else(get("owner")).commit();
+   * ```
+   */
   else<const Ops extends Operations>(...operations: Ops): Txn<Then, readonly [...Else, ...Ops]> {
     return this.#with({ else: [...this.#else, ...operations] });
   }
@@ -122,6 +147,12 @@ export class Txn<Then extends Operations = readonly [], Else extends Operations 
    * Sends the transaction and returns its result.
    *
    * @throws {KvError} `duplicate_key`, `too_many_operations`, and the other failures of a write
+   *
+   * @example
+   * ```ts
+   * declare const txn: Txn;
+   * const { succeeded, results } = await txn.commit({ timeoutMs: 2_000 });
+   * ```
    */
   async commit(options: RequestOptions = {}): Promise<TxnResult<Then, Else>> {
     const answer = await this.#send({

@@ -7,7 +7,7 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { readTree } from "../../tools/tidy/tree.ts";
 import { understand } from "../cli/parse.ts";
-import { type Block, blocksOf, commandsOf } from "../../tools/harness/code_blocks.ts";
+import { type Block, blocksOf, commandsOf, isFragment } from "../../tools/harness/code_blocks.ts";
 import { COMMANDS, PROGRAMS } from "./expected.ts";
 import { RUNNERS } from "./runners.ts";
 import { DocumentsStage } from "./stage.ts";
@@ -15,7 +15,10 @@ import { needs } from "../support/needs.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 const TREE = readTree(ROOT);
-const BLOCKS = blocksOf(TREE);
+// tests/client/examples_test.ts runs the examples of the client's methods.
+const BLOCKS = blocksOf(TREE).filter((each) =>
+  !each.document.startsWith("client/") || !isFragment(each)
+);
 const of = (language: string) => BLOCKS.filter((block) => block.language === language);
 
 Deno.test("every block says what it is: a program, commands, or text that is neither", () => {

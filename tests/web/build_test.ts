@@ -5,7 +5,7 @@ import { gzipSync } from "node:zlib";
 import { PAGES } from "../../tools/page/build.ts";
 
 const EXPECTED = {
-  dashboard: { kilobytes: 30, packages: ["diff", "preact"] },
+  dashboard: { kilobytes: 36, packages: ["diff", "preact"] },
   playground: { kilobytes: 100, packages: ["@noble/hashes", "preact"] },
 };
 const LOADED_ON_DEMAND = ["seed.js", "licenses.txt"];

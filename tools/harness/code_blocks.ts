@@ -33,6 +33,11 @@ export function blocksOf(tree: Tree): Block[] {
   return blocks;
 }
 
+/** Whether a block is no whole program: it declares objects that the reader already has. */
+export function isFragment({ text }: Block): boolean {
+  return /^declare const /m.test(text);
+}
+
 function* blocksIn(document: string, lines: readonly string[]): Generator<Block> {
   for (let at = 0; at < lines.length; at++) {
     const [, indent = "", language] = /^( *)```(\w*)/.exec(lines[at] ?? "") ?? [];

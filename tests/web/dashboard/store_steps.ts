@@ -71,7 +71,10 @@ export const STORE_STEPS: Steps = {
     await page.click("Edit");
     await page.evaluate(`{
       const real = fetch;
-      const errors = [{ message: "Late." }, { message: "Refused.", outcome: "not_applied" }];
+      const errors = [
+        { code: "timeout", message: "Late.", retryable: true, outcome: "unknown" },
+        { code: "no_leader", message: "Refused.", retryable: true, outcome: "not_applied" },
+      ];
       fetch = async (url, init) => init.method === "POST" && errors.length > 0
         ? Response.json({ error: errors.shift() }, { status: 503 })
         : real(url, init);

@@ -37,7 +37,7 @@ export function FolderList(): JSX.Element {
 /** Lists the matches of the view's search. It reads every key, so only own writes repeat it. */
 export function SearchList(): JSX.Element {
   const { route: { prefix, after, revision, search }, lastCommit } = useSession();
-  const fields = { prefix, startAfter: after, revision, contains: search, values: true };
+  const fields = { prefix, startAfter: after, revision, contains: search ?? "", values: true };
   const load = () => read("search", fields);
   return (
     <Loaded query={useQuery(load, { key: [fields], version: lastCommit })}>

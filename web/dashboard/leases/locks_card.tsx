@@ -88,7 +88,8 @@ function Row({ kind, name, holder, waiting }: Queue): JSX.Element {
 /** Reads until the queues that get a row are complete. */
 async function readQueues(prefix: string): Promise<Queue[]> {
   const keys: KeyJson[] = [];
-  for (let cursor: string | undefined;;) {
+  let cursor: string | undefined;
+  for (;;) {
     const page = await read("range", { prefix, cursor, keysOnly: true, limit: 1_000 });
     if (!("items" in page)) return [];
     keys.push(...page.items);
