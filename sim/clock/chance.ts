@@ -22,7 +22,7 @@ export function randomExponentialMs(random: Random, meanMs: number): number {
  * A number between two, as likely between 1 and 10 as between 10 and 100: rates and times differ by
  * orders.
  */
-export function anyBetween(
+export function logUniform(
   random: Random,
   { least, most }: { readonly least: number; readonly most: number },
 ): number {

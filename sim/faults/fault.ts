@@ -6,7 +6,7 @@
 
 import type { Random } from "@raftkv/core";
 import type { NodeId } from "@raftkv/core/raft";
-import { anyBetween, randomExponentialMs } from "../clock/chance.ts";
+import { logUniform, randomExponentialMs } from "../clock/chance.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { SimulatedNode } from "../cluster/node.ts";
 import type { Marks } from "../observe/marks.ts";
@@ -65,7 +65,7 @@ export class FaultPhase {
 
   /** A number between two, most often near the lower one: rates and times differ by orders. */
   between(least: number, most: number): number {
-    return anyBetween(this.random, { least, most });
+    return logUniform(this.random, { least, most });
   }
 
   /** One of them. */

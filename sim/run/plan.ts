@@ -12,7 +12,7 @@ import {
   type FlowControlOptions,
   type RaftTiming,
 } from "@raftkv/core/raft";
-import { anyBetween } from "../clock/chance.ts";
+import { logUniform } from "../clock/chance.ts";
 import type { FaultClass } from "../faults/fault.ts";
 import { RUN_TWICE, SET_BACK } from "../faults/directory_faults.ts";
 import { DISK_FAULTS, FAILED_SYNC } from "../faults/disk_faults.ts";
@@ -139,7 +139,7 @@ export function planOf(seed: number, limits: PlanLimits = {}): Plan {
     .map(({ name }) => name);
   const filesFail = DISK_FAULTS.some(({ name }) => drawn.includes(name));
   const filesShare = filesFail ? FILES_SHARES.failing : FILES_SHARES.sound;
-  const calm = Math.round(anyBetween(random, { least: 25_000, most: 400_000 }));
+  const calm = Math.round(logUniform(random, { least: 25_000, most: 400_000 }));
   const plan = {
     seed,
     size,
@@ -150,7 +150,7 @@ export function planOf(seed: number, limits: PlanLimits = {}): Plan {
     segmentBytesMax: random() < filesShare ? either(1_000, 4_000, 32_000) : undefined,
     // With short heartbeats as much happens in less time.
     stormMs: pace === SHORT_TIMEOUTS ? Math.round(calm / 4) : calm,
-    actMsMean: anyBetween(random, { least: 110, most: 2_750 }),
+    actMsMean: logUniform(random, { least: 110, most: 2_750 }),
   };
   const apart = pcg32(2 * seed);
   const failsSyncs = apart() < FAILED_SYNC_SHARE && plan.segmentBytesMax !== undefined;

@@ -22,7 +22,7 @@ import {
 } from "@raftkv/core/kv";
 import type { ReadProof } from "@raftkv/core/raft";
 import type { ReadMode } from "@raftkv/core/replica";
-import { anyBetween } from "../clock/chance.ts";
+import { logUniform } from "../clock/chance.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type {
   HistoryRecorder,
@@ -124,7 +124,7 @@ export class ClientRequests {
     const request = encoded === null ? call.request : decodeCommand(encoded);
     const operation = recorder.invoke(call.client, request);
     this.openCount++;
-    const timeoutMs = anyBetween(random, { least: 200, most: 5_000 });
+    const timeoutMs = logUniform(random, { least: 200, most: 5_000 });
     const sent = { sendings: 0, isUnknown: false, term: this.#term };
     this.#send({ ...call, request, operation, payload, timeoutMs, ...sent });
   }
@@ -226,7 +226,7 @@ export class ClientRequests {
 
   #sendLater(call: PendingRequest): void {
     const { world, random } = this.#options;
-    world.queue.after(anyBetween(random, { least: 10, most: 300 }), () => {
+    world.queue.after(logUniform(random, { least: 10, most: 300 }), () => {
       if (this.#isSettling) this.#end(call, null);
       else this.#send(call);
     });

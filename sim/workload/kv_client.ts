@@ -20,7 +20,7 @@ import {
   type TxnResponse,
   VOUCHED,
 } from "@raftkv/core/kv";
-import { anyBetween } from "../clock/chance.ts";
+import { logUniform } from "../clock/chance.ts";
 import type { KvAnswer, KvRequest } from "../history/mod.ts";
 import type { Marks } from "../observe/marks.ts";
 import type { ClientRequest, ClientRequests } from "./client_requests.ts";
@@ -132,7 +132,7 @@ export class KvClient {
   /** Returns a time to live. Most end within the run. */
   ttlMs(): number {
     if (this.random() < 0.1) return this.sizes.upTo(LIMITS.leaseTtlMsMax, 8_000);
-    return Math.floor(anyBetween(this.random, { least: 100, most: 8_000 }));
+    return Math.floor(logUniform(this.random, { least: 100, most: 8_000 }));
   }
 
   /** Returns the date at which a key or a token expires. A few have passed already. */

@@ -14,7 +14,7 @@ import {
   VOUCHED,
 } from "@raftkv/core/kv";
 import type { StateMachine } from "@raftkv/core/replica";
-import { anyBetween } from "../clock/chance.ts";
+import { logUniform } from "../clock/chance.ts";
 import { WALL_AT_START_MS } from "../clock/clock.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import {
@@ -173,7 +173,7 @@ class KvWorkload implements Workload {
     const { nowMs } = this.#world.queue;
     if (nowMs < this.#quietUntilMs) return;
     if (this.#random() < QUIET_RATE) {
-      this.#quietUntilMs = nowMs + anyBetween(this.#random, { least: 1_000, most: 12_000 });
+      this.#quietUntilMs = nowMs + logUniform(this.#random, { least: 1_000, most: 12_000 });
       return;
     }
     const client = this.#clients[Math.floor(this.#random() * this.#clients.length)]!;
@@ -241,7 +241,7 @@ class KvWorkload implements Workload {
   }
 
   #watch(client: KvClient): void {
-    const pauseMs = anyBetween(this.#random, { least: 30, most: 3_000 });
+    const pauseMs = logUniform(this.#random, { least: 30, most: 3_000 });
     const name = `${client.name}.w${this.#watchers.length + 1}`;
     const plan = { ...anyWatch(client), name, pauseMs };
     const moment = () => this.#recorder.moment();

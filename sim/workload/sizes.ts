@@ -5,7 +5,7 @@
  */
 
 import type { Random } from "@raftkv/core";
-import { anyBetween } from "../clock/chance.ts";
+import { logUniform } from "../clock/chance.ts";
 
 /** The bytes of requests and replies after which a heavy run goes on with light sizes. */
 export const HEAVY_BYTES = 10 << 20;
@@ -46,7 +46,7 @@ export class Sizes {
     const dice = this.#random();
     if (dice < 0.12) return Math.max(1, dice < 0.09 ? most : most - 1);
     const least = dice < 0.9 && this.isHeavy && this.#isPressed(limit) ? Math.ceil(most / 20) : 1;
-    return Math.floor(anyBetween(this.#random, { least, most: most + 1 }));
+    return Math.floor(logUniform(this.#random, { least, most: most + 1 }));
   }
 
   /** Returns a size for a limit that the store checks at apply: often at it, one below or one above. */

@@ -29,8 +29,8 @@ export class Journal {
     Deno.writeTextFileSync(this.#path, `${Deno.inspect(error)}\n`, { append: true });
   }
 
-  /** Calls a judge, and notes what it throws. */
-  judge(source: string, check: () => void): void {
+  /** Calls a checker, and notes what it throws. */
+  check(source: string, check: () => void): void {
     try {
       check();
     } catch (error) {

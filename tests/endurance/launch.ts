@@ -8,7 +8,7 @@
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";
 import { parseSubjects, writeCredentials } from "../../cli/commands/certs/directory.ts";
-import { QUOTA_BYTES } from "./judges/memory_judge.ts";
+import { QUOTA_BYTES } from "./checkers/memory_checker.ts";
 import type { RunPlan } from "./main.ts";
 
 /** The lines that Deno prints for each broken connection of its clients. */

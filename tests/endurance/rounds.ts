@@ -12,7 +12,7 @@ import { within } from "./deadline.ts";
 import { Draw } from "./draw.ts";
 import { drawVictims, FAULTS } from "./faults.ts";
 import type { Journal } from "./journal.ts";
-import { type Contents, contentsOf, Ledger } from "./judges/ledger.ts";
+import { type Contents, contentsOf, Ledger } from "./checkers/ledger.ts";
 import type { Site } from "./site/site.ts";
 import { TRANSPORTS, User } from "./user.ts";
 import { drive, LEDGER_PREFIXES, OWN_PREFIXES, type Scenario, type Workload } from "./workload.ts";
@@ -22,7 +22,7 @@ import { WORKLOADS } from "./workloads/workloads.ts";
 const PASSES_MAX = 3;
 /** The time without a fault before each fault, for each pass of the round. */
 const CALM_MS = 3_500;
-const PATIENCE_MS = 60_000;
+const WAIT_MS_MAX = 60_000;
 const STAGE_MS_MAX = 300_000;
 
 type Running = Workload & Scenario & { readonly name: string };
@@ -65,7 +65,7 @@ export class Rounds {
     await this.#stage("restart of all", () => this.#restart());
     await this.#stage("new member", () => this.#replaceFollower());
     await this.#stage("backup restored elsewhere", () => this.#restore());
-    this.#journal.judge("memory", () => this.#site.memory.check());
+    this.#journal.check("memory", () => this.#site.memory.check());
   }
 
   /** Runs the users of a workload; returns a line that counts their steps. */
@@ -87,7 +87,7 @@ export class Rounds {
       });
       await drive(() => workload.step(user), {
         ending,
-        patienceMs: PATIENCE_MS,
+        waitMsMax: WAIT_MS_MAX,
         pauseMs: () => draw.between(0, 2 * workload.pauseMs),
         onStep: (result) => counts.set(result, (counts.get(result) ?? 0) + 1),
       }).catch((error) => this.#journal.fail(`${workload.name} over ${transport}`, error));
@@ -149,7 +149,7 @@ export class Rounds {
   /** Compares the state of one node with all that was acknowledged. */
   async #compare({ id, url }: ServedNode): Promise<Contents> {
     const { ca, rootToken: token } = this.#site.installation;
-    const options = { ca, token, urls: [url], timeoutMs: PATIENCE_MS, draw: this.#draw.fork() };
+    const options = { ca, token, urls: [url], timeoutMs: WAIT_MS_MAX, draw: this.#draw.fork() };
     await using user = new User({ ...options, transport: "HTTP/1.1" });
     const contents = await this.#ledger.read({ prefix: "" }, async () => {
       const entries = await Array.fromAsync(user.kv.list({ pageSize: 1_000 }));

@@ -6,7 +6,7 @@
 
 import { connect, type ConnectOptions, type Kv, KvError } from "@raftkv/client";
 import type { Draw } from "./draw.ts";
-import { unanswered } from "./judges/failures.ts";
+import { unanswered } from "./checkers/failures.ts";
 
 /** The ways of the client to a node. */
 export const TRANSPORTS = ["WebSocket", "HTTP/1.1", "HTTP/2"] as const;

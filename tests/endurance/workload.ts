@@ -6,14 +6,14 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { within } from "./deadline.ts";
-import { isExpected } from "./judges/failures.ts";
-import type { Ledger } from "./judges/ledger.ts";
+import { isExpected } from "./checkers/failures.ts";
+import type { Ledger } from "./checkers/ledger.ts";
 import type { Installation } from "./site/installation.ts";
 import type { User } from "./user.ts";
 
-/** The prefixes whose keys the ledger judges. Every write to them must go through it. */
+/** The prefixes whose keys the ledger checks. Every write to them must go through it. */
 export const LEDGER_PREFIXES: readonly string[] = ["data/", "deno/data/"];
-/** The prefixes whose keys workloads judge themselves. */
+/** The prefixes whose keys workloads check themselves. */
 export const OWN_PREFIXES: readonly string[] = ["own/", "deno/own/", "raftkv/"];
 
 const REST_MS_MAX = 3_000;
@@ -32,9 +32,9 @@ export interface Workload {
 
 /** A workload in a run. */
 export interface Scenario {
-  /** Makes a few requests and judges their answers. It lets failed requests throw. */
+  /** Makes a few requests and checks their responses. It lets failed requests throw. */
   step(user: User): Promise<void>;
-  /** Judges what the ledger does not, as root at one node, after each stage of a round's end. */
+  /** Checks what the ledger does not, as root at one node, after each stage of a round's end. */
   verify?(user: User): Promise<void>;
 }
 
@@ -44,7 +44,7 @@ export interface DriveOptions {
   /** Aborted when the cluster has recovered from the last fault of the round. */
   readonly ending: AbortSignal;
   /** The time for a successful step from then on. */
-  readonly patienceMs: number;
+  readonly waitMsMax: number;
   /** Called after each step with `ok`, or with code and outcome of its failure. */
   readonly onStep: (result: string) => void;
 }
@@ -55,7 +55,7 @@ export interface DriveOptions {
  * @throws if a step fails in an unexpected way, or the user makes no progress
  */
 export async function drive(step: () => Promise<void>, options: DriveOptions): Promise<void> {
-  const { pauseMs, ending, patienceMs, onStep } = options;
+  const { pauseMs, ending, waitMsMax, onStep } = options;
   let isOver = false;
   let lastFailure = "none";
   const repeat = async () => {
@@ -83,7 +83,7 @@ export async function drive(step: () => Promise<void>, options: DriveOptions): P
       new Promise((end) => ending.addEventListener("abort", end)),
     ]);
   }
-  await within(patienceMs, steps, { detail: () => `Last failure: ${lastFailure}` }).finally(() =>
+  await within(waitMsMax, steps, { detail: () => `Last failure: ${lastFailure}` }).finally(() =>
     isOver = true
   );
 }

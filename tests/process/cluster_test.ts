@@ -31,7 +31,7 @@ async function assertRefused(program: Program, message: RegExp): Promise<void> {
   assertEquals(program.stderr.trimEnd().split("\n").length, 1, program.stderr);
 }
 
-Deno.test("it says who leads, where and what to try; Ctrl-C stops it, a second start carries on", async () => {
+Deno.test("raftkv cluster says who leads, where and what to try; Ctrl-C stops it, a second start carries on", async () => {
   await using place = new Place();
   const [first = 0, second = 0, third = 0] = place.ports();
   const program = await place.up();

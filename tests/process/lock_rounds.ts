@@ -52,11 +52,14 @@ export async function lockRounds(
 ): Promise<LockRounds> {
   await using cluster = await Cluster.start();
   await using kv = connect({ endpoints: cluster.urls, timeoutMs: 60_000 });
-  await using judge = new Judge(cluster.urls);
+  await using checker = new Checker(cluster.urls);
   await using workers = new Workers(cluster.urls);
   for (let round = 1; round <= rounds; round++) {
-    const seen = judge.writes;
-    await until("somebody to write under the lock", () => judge.writes >= seen + WRITES_PER_ROUND);
+    const seen = checker.writes;
+    await until(
+      "somebody to write under the lock",
+      () => checker.writes >= seen + WRITES_PER_ROUND,
+    );
     const killed = victimOf(round);
     const before = workers.tokenLast;
     const startMs = performance.now();
@@ -71,9 +74,9 @@ export async function lockRounds(
   }
   workers.allLive();
   const { revision } = await kv.put(`${NAME}/end`, true);
-  await judge.hasSeen(revision);
-  assert(judge.writes > rounds, `only ${judge.writes} writes under the lock`);
-  return { writes: judge.writes, holders: workers.held };
+  await checker.hasSeen(revision);
+  assert(checker.writes > rounds, `only ${checker.writes} writes under the lock`);
+  return { writes: checker.writes, holders: workers.held };
 }
 
 function victimOf(round: number): Victim {
@@ -82,7 +85,7 @@ function victimOf(round: number): Victim {
 }
 
 /** Watches the writes made under the lock, and checks their tokens. */
-class Judge implements AsyncDisposable {
+class Checker implements AsyncDisposable {
   writes = 0;
   #tokenMax = 0;
   #revision = 0;

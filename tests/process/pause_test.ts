@@ -15,9 +15,9 @@ Deno.test("a paused leader is replaced, and answers no linearizable read from it
   const old = await cluster.leader();
   await old.client.put("who", "the old leader");
   // Clients of the paused node wait for a third of this time before they try another node.
-  const patience = { timeoutMs: 15_000 };
+  const timeout = { timeoutMs: 15_000 };
   const { urls } = cluster;
-  await using load = new Load({ urls, prefix: "k", clients: 6, writes: 1_500, ...patience });
+  await using load = new Load({ urls, prefix: "k", clients: 6, writes: 1_500, ...timeout });
   await load.acknowledged(300);
 
   old.pause();

@@ -51,8 +51,8 @@ async function alone(capacityBytes = Infinity) {
   /**
    * Commits, again and again while the disk is full, for so long; returns whether it came about.
    */
-  const maybeCommit = async (operations: readonly Operation[], patienceMs: number) => {
-    const endMs = queue.nowMs + patienceMs;
+  const maybeCommit = async (operations: readonly Operation[], waitMsMax: number) => {
+    const endMs = queue.nowMs + waitMsMax;
     while (queue.nowMs < endMs) {
       const request = cluster.propose("n1", encodeCommand({ kind: "commit", operations }));
       await until(() => cluster.replies.has(request));

@@ -33,7 +33,7 @@ slow.test("every kind of command is applied under faults, and all answers have o
   assertEquals([...missing], [], "what was never seen");
 });
 
-/** Runs seeds in calm weather until one of them finds that this rule is broken. */
+/** Runs seeds without faults until one of them finds that this rule is broken. */
 async function findsOut(rule: string, createMachine: () => KvStateMachine): Promise<void> {
   const without = FAULT_CLASSES.map(({ name }) => name);
   const workload = { ...KV, createMachine };

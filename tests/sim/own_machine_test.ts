@@ -21,7 +21,7 @@ class ForgetfulMachine extends JournalMachine {
 
 const FORGETFUL: WorkloadKind<number> = { ...JOURNAL, createMachine: () => new ForgetfulMachine() };
 
-slow.test("a state machine of one's own is run through the same weather", async () => {
+slow.test("a state machine of one's own is run through the same faults", async () => {
   for (let seed = 1; seed <= 15; seed++) {
     const { violation } = await runSeed(seed, { workload: JOURNAL });
     assertEquals(violation, null, `seed ${seed}`);

@@ -60,7 +60,7 @@ for (const [what, damage] of Object.entries(DAMAGE)) {
         else if (recovered.entries.some(isCorrupt)) {
           await repair(vfs, recovered, where);
           repaired++;
-        } else judge(recovered, name, { bytes: damaged, where });
+        } else check(recovered, name, { bytes: damaged, where });
       }
     }
     // One damaged byte nearly always belongs to an entry that its neighbours identify.
@@ -88,7 +88,7 @@ Deno.test("a file from any earlier time is found, harmless, or a last segment's 
   for (const { files } of HISTORY) {
     for (const { name, bytes } of files) {
       const recovered = await tryOpen(diskWith(name, bytes));
-      if (recovered !== null) judge(recovered, name, { bytes, where: `an earlier ${name}` });
+      if (recovered !== null) check(recovered, name, { bytes, where: `an earlier ${name}` });
     }
   }
 });
@@ -132,7 +132,7 @@ async function repair(vfs: MemoryVfs, recovered: DurableState, where: string): P
 }
 
 /** Returns the states that may be recovered after damage to one file. */
-function judge(
+function check(
   recovered: DurableState,
   name: string,
   { bytes, where }: { readonly bytes: Uint8Array; readonly where: string },

@@ -9,11 +9,11 @@ const seed = Number(asked.seed ?? 1);
 
 slow.test("every disk that a crash may leave is recovered as promised", async () => {
   const startMs = performance.now();
-  const { lives, states, statesOfRecoveries } = await explore({ seed, statesMin });
+  const { workloads, states, statesOfRecoveries } = await explore({ seed, statesMin });
   const seconds = (performance.now() - startMs) / 1_000;
   if (asked.states === undefined) return;
   console.log(
-    `${states} disks of ${lives} lives recovered as promised in ${seconds.toFixed(0)} s, ` +
+    `${states} disks of ${workloads} workloads recovered as promised in ${seconds.toFixed(0)} s, ` +
       `${statesOfRecoveries} of them after a crash in a recovery`,
   );
 });

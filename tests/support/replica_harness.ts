@@ -39,8 +39,8 @@ import {
   members,
 } from "../../tools/harness/raft_messages.ts";
 
-/** Initial state of a replica on the bench. */
-export interface ReplicaBenchOptions {
+/** Initial state of a replica on the harness. */
+export interface ReplicaHarnessOptions {
   readonly size?: number;
   /** The members at the beginning, in place of `size`. */
   readonly configuration?: Configuration;
@@ -57,7 +57,7 @@ export interface ReplicaBenchOptions {
 }
 
 /** A replica under test; it is n1. */
-export class ReplicaBench {
+export class ReplicaHarness {
   readonly replica: Replica<number>;
   readonly machine: JournalMachine = new JournalMachine();
   /** Every reply so far. */
@@ -71,7 +71,7 @@ export class ReplicaBench {
   #requests = 0;
   #held: { readonly ticket: BatchId; readonly after: readonly Envelope[] }[] = [];
 
-  constructor(options: ReplicaBenchOptions = {}) {
+  constructor(options: ReplicaHarnessOptions = {}) {
     this.replica = new Replica<number>({
       id: "n1" as NodeId,
       initialConfiguration: options.configuration ?? members(options.size ?? 3),

@@ -38,7 +38,7 @@ Deno.test("every mutant can be put in at one place, and what is to find it exist
 async function assertTestExists({ file, name }: Extract<Killer, { harness: "test" }>) {
   const scenario = /^the scenario (\w+\.txt) plays as written$/.exec(name)?.[1];
   if (scenario !== undefined) {
-    await sourceOf(`tests/testdata/${scenario}`);
+    await sourceOf(`tests/core/raft/scenarios/${scenario}`);
     return;
   }
   const source = await sourceOf(`tests/${file}`);
@@ -59,9 +59,9 @@ Deno.test("every known bug that a mutant or a scenario names is on the list", as
   const page = await sourceOf("docs/internals/known-bugs.md");
   const listed = [...page.matchAll(/^- \*\*Bug ([A-Z]\d+)\.\*\*/gm)].map(([, row = ""]) => row);
   const named = ALL.flatMap(({ row }) => row.match(/\b[A-HJ-Z]\d+\b/g) ?? []);
-  const scenarios = new URL("../testdata/", import.meta.url);
+  const scenarios = new URL("../core/raft/scenarios/", import.meta.url);
   for (const { name } of Deno.readDirSync(scenarios)) {
-    const comments = (await sourceOf(`tests/testdata/${name}`)).match(/^#.*$/gm) ?? [];
+    const comments = (await sourceOf(`tests/core/raft/scenarios/${name}`)).match(/^#.*$/gm) ?? [];
     named.push(...comments.join().match(/\b[EMRLKS]\d+\b/g) ?? []);
   }
   assertEquals([...new Set(named)].filter((row) => !listed.includes(row)), []);

@@ -25,8 +25,8 @@ import {
 import { pcg32 } from "../../core/random.ts";
 import { describeMessage, entries, members, type Pair, position } from "./raft_messages.ts";
 
-/** Initial state of a node on the bench. */
-export interface BenchOptions {
+/** Initial state of a node on the harness. */
+export interface HarnessOptions {
   /** Its id; n1 by default. */
   readonly id?: string;
   /** Number of voters. */
@@ -47,7 +47,7 @@ export interface BenchOptions {
 }
 
 /** A node under test. */
-export class RaftBench {
+export class RaftHarness {
   readonly node: RaftNode<string>;
   /** Messages sent by the node and not taken yet. */
   sent: Envelope<RaftMessage>[] = [];
@@ -59,7 +59,7 @@ export class RaftBench {
   readonly abandoned: string[] = [];
   tasks: SnapshotTask[] = [];
 
-  constructor(options: BenchOptions = {}) {
+  constructor(options: HarnessOptions = {}) {
     const { term = 0, votedFor = null, log = [], windows = {} } = options;
     const base = options.base === undefined
       ? options.snapshot?.last ?? POSITION_ZERO

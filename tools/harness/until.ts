@@ -6,7 +6,7 @@
 
 const ASK_EVERY_MS = 10;
 /** Far longer than any condition takes: a busy machine must not fail a test. */
-const PATIENCE_MS = 60_000;
+const WAIT_MS_MAX = 60_000;
 
 /**
  * Calls a function until it returns something other than null, undefined and false. An attempt that
@@ -18,7 +18,7 @@ export async function until<T>(
   what: string,
   attempt: () => T | null | undefined | false | Promise<T | null | undefined | false>,
 ): Promise<T> {
-  const deadlineMs = performance.now() + PATIENCE_MS;
+  const deadlineMs = performance.now() + WAIT_MS_MAX;
   for (;;) {
     let cause: unknown;
     try {
@@ -28,7 +28,7 @@ export async function until<T>(
       cause = error;
     }
     if (performance.now() > deadlineMs) {
-      throw new Error(`Cannot wait any longer for ${what}: ${PATIENCE_MS} ms are over`, { cause });
+      throw new Error(`Cannot wait any longer for ${what}: ${WAIT_MS_MAX} ms are over`, { cause });
     }
     await new Promise((resolve) => setTimeout(resolve, ASK_EVERY_MS));
   }

@@ -17,8 +17,8 @@ export async function bankThrough(faults: readonly ("kill" | "hang")[]): Promise
   await using cluster = await Cluster.start();
   await using proxy = await startProxy(cluster.urls);
   using builtIn = await openRemote(proxy.url);
-  await using twin = await openKv({ endpoints: cluster.urls, database: "b", timeoutMs: 60_000 });
-  const banks = [new Bank(builtIn), new Bank(twin)];
+  await using denokv = await openKv({ endpoints: cluster.urls, database: "b", timeoutMs: 60_000 });
+  const banks = [new Bank(builtIn), new Bank(denokv)];
   const progress = () => Promise.all(banks.map((bank) => bank.progress()));
   for (const fault of faults) {
     await Promise.all(banks.map((bank) => bank.rest()));

@@ -31,16 +31,16 @@ async function onDisk(): Promise<Kv> {
   });
 }
 
-const DOORS: Readonly<Record<string, { open(): Promise<Kv>; readonly sockets: number }>> = {
+const TRANSPORTS: Readonly<Record<string, { open(): Promise<Kv>; readonly sockets: number }>> = {
   "over HTTP": { open: () => remote({ webSocket: false }), sockets: 0 },
   "over a WebSocket": { open: () => remote({ webSocket: counted }), sockets: 1 },
   "embedded in memory": { open: () => RaftKV.open(), sockets: 0 },
   "embedded on disk": { open: onDisk, sockets: 0 },
 };
 
-for (const [door, { open, sockets: expected }] of Object.entries(DOORS)) {
+for (const [transport, { open, sockets: expected }] of Object.entries(TRANSPORTS)) {
   for (const { name, run } of CASES) {
-    Deno.test(`${door}, ${name}`, async () => {
+    Deno.test(`${transport}, ${name}`, async () => {
       const before = sockets;
       const kv = await open();
       try {

@@ -84,10 +84,10 @@ Deno.test("a mistake throws or rejects as in the local database, with its class 
 Deno.test("each client reads the keys and values that the other has written", async () => {
   using local = await Deno.openKv(":memory:");
   await fillWithSamples(local);
-  await using twin = await RaftKV.openKv({ ...PATIENT, listen: "127.0.0.1:0", database: "app" });
-  using builtIn = await openRemote(`${twin.node.url}/deno/app`);
-  for (const [writer, reader] of [[twin, builtIn], [builtIn, twin]] as const) {
-    await twin.deletePrefix([]);
+  await using denokv = await RaftKV.openKv({ ...PATIENT, listen: "127.0.0.1:0", database: "app" });
+  using builtIn = await openRemote(`${denokv.node.url}/deno/app`);
+  for (const [writer, reader] of [[denokv, builtIn], [builtIn, denokv]] as const) {
+    await denokv.deletePrefix([]);
     await fillWithSamples(writer);
     assertEquals(await contentOf(reader), await contentOf(local));
   }

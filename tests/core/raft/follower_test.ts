@@ -1,52 +1,52 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { InvariantViolation } from "@raftkv/core";
 import { CommitForgottenError, LogSetBackError } from "@raftkv/core/raft";
-import { RaftBench } from "../../../tools/harness/raft_harness.ts";
+import { RaftHarness } from "../../../tools/harness/raft_harness.ts";
 import { append, heartbeat, type Pair } from "../../../tools/harness/raft_messages.ts";
 
 /** A follower in term 3 with this log. */
-function follower(log: readonly number[]): RaftBench {
-  return new RaftBench({ term: 3, log });
+function follower(log: readonly number[]): RaftHarness {
+  return new RaftHarness({ term: 3, log });
 }
 
 // [R-2]
 Deno.test("entries are appended after a previous entry that matches (§5.3)", () => {
-  const bench = follower([1, 2]).receive("n2", append(3, { previous: [2, 2], entries: [3, 3] }));
-  assertEquals(bench.sync().take(), ["n2 <- append_accepted t3 match=4"]);
-  assertEquals(bench.terms(), [1, 2, 3, 3]);
+  const harness = follower([1, 2]).receive("n2", append(3, { previous: [2, 2], entries: [3, 3] }));
+  assertEquals(harness.sync().take(), ["n2 <- append_accepted t3 match=4"]);
+  assertEquals(harness.terms(), [1, 2, 3, 3]);
 });
 
 // [R-3]
 Deno.test("a conflicting entry is removed with all after it", () => {
-  const bench = follower([1, 2, 2, 2]);
-  bench.receive("n2", append(3, { previous: [1, 1], entries: [3, 3] })).sync();
-  assertEquals(bench.terms(), [1, 3, 3]);
-  assertEquals(bench.take(), ["n2 <- append_accepted t3 match=3"]);
+  const harness = follower([1, 2, 2, 2]);
+  harness.receive("n2", append(3, { previous: [1, 1], entries: [3, 3] })).sync();
+  assertEquals(harness.terms(), [1, 3, 3]);
+  assertEquals(harness.take(), ["n2 <- append_accepted t3 match=3"]);
 });
 
 // [R-3]
 Deno.test("a delayed shorter request removes no matching entries (R1)", () => {
-  const bench = follower([1, 3, 3, 3]);
-  bench.receive("n2", append(3, { previous: [1, 1], entries: [3] }));
-  assertEquals([bench.terms(), bench.batch], [[1, 3, 3, 3], null]);
-  assertEquals(bench.take(), ["n2 <- append_accepted t3 match=2"]);
+  const harness = follower([1, 3, 3, 3]);
+  harness.receive("n2", append(3, { previous: [1, 1], entries: [3] }));
+  assertEquals([harness.terms(), harness.batch], [[1, 3, 3, 3], null]);
+  assertEquals(harness.take(), ["n2 <- append_accepted t3 match=2"]);
 });
 
 // [R-3]
 Deno.test("a duplicated request is not written again (R1)", () => {
-  const bench = follower([1]);
+  const harness = follower([1]);
   const request = append(3, { previous: [1, 1], entries: [3, 3] });
-  bench.receive("n2", request).sync().receive("n2", request);
-  assertEquals(bench.batch, null);
+  harness.receive("n2", request).sync().receive("n2", request);
+  assertEquals(harness.batch, null);
 });
 
 // [C-3]
 Deno.test("the commit index never exceeds the last entry that the request has matched (R2)", () => {
-  const bench = follower([1, 2, 2, 2]);
-  bench.receive("n2", append(3, { previous: [1, 1], entries: [], commit: 4 }));
-  assertEquals([bench.node.commitIndex === 1, bench.committed.length], [true, 1]);
-  bench.receive("n2", append(3, { previous: [1, 1], entries: [3], commit: 4 }));
-  assertEquals([bench.node.commitIndex === 2, bench.committed.map(({ term }) => term === 3)], [
+  const harness = follower([1, 2, 2, 2]);
+  harness.receive("n2", append(3, { previous: [1, 1], entries: [], commit: 4 }));
+  assertEquals([harness.node.commitIndex === 1, harness.committed.length], [true, 1]);
+  harness.receive("n2", append(3, { previous: [1, 1], entries: [3], commit: 4 }));
+  assertEquals([harness.node.commitIndex === 2, harness.committed.map(({ term }) => term === 3)], [
     true,
     [false, true],
   ]);
@@ -62,18 +62,20 @@ Deno.test("a node stops if its log lacks entries that it has acknowledged", () =
 
 // [C-4]
 Deno.test("the commit index never goes back with an old request", () => {
-  const bench = follower([1, 3, 3]);
-  bench.receive("n2", append(3, { previous: [3, 3], commit: 3 }));
-  bench.receive("n2", append(3, { previous: [1, 1], entries: [3], commit: 1 }));
-  assertEquals([bench.node.commitIndex === 3, bench.committed.length], [true, 3]);
+  const harness = follower([1, 3, 3]);
+  harness.receive("n2", append(3, { previous: [3, 3], commit: 3 }));
+  harness.receive("n2", append(3, { previous: [1, 1], entries: [3], commit: 1 }));
+  assertEquals([harness.node.commitIndex === 3, harness.committed.length], [true, 3]);
 });
 
 // [R-4]
 Deno.test("entries up to the commit index are skipped, not compared (R3)", () => {
-  const bench = follower([1, 3, 3]);
-  bench.receive("n2", append(3, { previous: [3, 3], commit: 3 })).quiet();
-  bench.receive("n2", append(3, { previous: [0, 0], entries: [1] }));
-  assertEquals([bench.terms(), bench.take()], [[1, 3, 3], ["n2 <- append_accepted t3 match=3"]]);
+  const harness = follower([1, 3, 3]);
+  harness.receive("n2", append(3, { previous: [3, 3], commit: 3 })).quiet();
+  harness.receive("n2", append(3, { previous: [0, 0], entries: [1] }));
+  assertEquals([harness.terms(), harness.take()], [[1, 3, 3], [
+    "n2 <- append_accepted t3 match=3",
+  ]]);
 });
 
 // [R-3]
@@ -83,16 +85,16 @@ Deno.test("a node stops if its leader has another entry in the place of a commit
     append(3, { previous: [2, 3], entries: [3] }),
   ];
   for (const request of others) {
-    const bench = follower([1, 2, 2]).receive("n2", append(3, { previous: [3, 2], commit: 3 }));
-    assertThrows(() => bench.receive("n2", request), CommitForgottenError, "was rolled back");
+    const harness = follower([1, 2, 2]).receive("n2", append(3, { previous: [3, 2], commit: 3 }));
+    assertThrows(() => harness.receive("n2", request), CommitForgottenError, "was rolled back");
   }
 });
 
 // [R-3]
 Deno.test("a committed entry is never replaced", () => {
-  const bench = follower([1, 3]);
-  bench.receive("n2", append(3, { previous: [2, 3], commit: 2 }));
-  assertThrows(() => bench.receive("n2", heartbeat(3, { commit: 9 })), InvariantViolation);
+  const harness = follower([1, 3]);
+  harness.receive("n2", append(3, { previous: [2, 3], commit: 2 }));
+  assertThrows(() => harness.receive("n2", heartbeat(3, { commit: 9 })), InvariantViolation);
 });
 
 const HINTS: readonly { log: number[]; previous: Pair; hint: string; why: string }[] = [
@@ -104,27 +106,27 @@ const HINTS: readonly { log: number[]; previous: Pair; hint: string; why: string
 for (const { log, previous, hint, why } of HINTS) {
   // [R-5]
   Deno.test(`a refusal names the last position that may match: ${why}`, () => {
-    const bench = follower(log).receive("n2", append(3, { previous, entries: [3] }));
-    assertEquals(bench.take(), [`n2 <- append_rejected t3 at=${previous[0]} hint=${hint}`]);
-    assertEquals([bench.terms(), bench.node.commitIndex === 0], [log, true]);
+    const harness = follower(log).receive("n2", append(3, { previous, entries: [3] }));
+    assertEquals(harness.take(), [`n2 <- append_rejected t3 at=${previous[0]} hint=${hint}`]);
+    assertEquals([harness.terms(), harness.node.commitIndex === 0], [log, true]);
   });
 }
 
 // [E-8]
 Deno.test("the leader of a term is known from its first message", () => {
-  const bench = follower([1]).receive("n2", heartbeat(4));
-  assertEquals([bench.node.leaderId === "n2", bench.node.term === 4], [true, true]);
+  const harness = follower([1]).receive("n2", heartbeat(4));
+  assertEquals([harness.node.leaderId === "n2", harness.node.term === 4], [true, true]);
 });
 
 // [C-4]
 Deno.test("committed entries are returned once, in order and in limited numbers", () => {
   const terms = Array.from({ length: 1_100 }, () => 3);
-  const bench = follower([]).receive("n2", append(3, { previous: [0, 0], entries: terms }));
-  bench.sync().receive("n2", heartbeat(3, { commit: 1_100 }));
-  assertEquals(bench.committed.length, 512);
-  bench.drain().drain().drain();
+  const harness = follower([]).receive("n2", append(3, { previous: [0, 0], entries: terms }));
+  harness.sync().receive("n2", heartbeat(3, { commit: 1_100 }));
+  assertEquals(harness.committed.length, 512);
+  harness.drain().drain().drain();
   assertEquals(
-    bench.committed.map(({ index }) => index === 0 ? 0 : Number(index)),
+    harness.committed.map(({ index }) => index === 0 ? 0 : Number(index)),
     [
       ...terms.keys(),
     ].map((at) => at + 1),
@@ -133,6 +135,6 @@ Deno.test("committed entries are returned once, in order and in limited numbers"
 
 // [C-4]
 Deno.test("after a restart only entries that a snapshot covers are committed", () => {
-  const bench = follower([1, 2, 3]);
-  assertEquals([bench.node.commitIndex === 0, bench.drain().committed], [true, []]);
+  const harness = follower([1, 2, 3]);
+  assertEquals([harness.node.commitIndex === 0, harness.drain().committed], [true, []]);
 });

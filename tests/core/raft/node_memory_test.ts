@@ -2,7 +2,7 @@
 // make them take two states for one, and the search of all states would pass over what follows.
 
 import { assertEquals } from "@std/assert";
-import { RaftBench } from "../../../tools/harness/raft_harness.ts";
+import { RaftHarness } from "../../../tools/harness/raft_harness.ts";
 
 const FOLDER = new URL("../../../core/raft/", import.meta.url);
 
@@ -23,9 +23,9 @@ Deno.test("toJSON leaves out no private field", async () => {
 });
 
 Deno.test("toJSON shows whether a batch is durable", () => {
-  const memoryOf = (bench: RaftBench) => JSON.stringify(bench.node);
-  const writing = new RaftBench().becomeLeader();
-  const synced = new RaftBench().becomeLeader().sync();
-  assertEquals(memoryOf(writing), memoryOf(new RaftBench().becomeLeader()));
+  const memoryOf = (harness: RaftHarness) => JSON.stringify(harness.node);
+  const writing = new RaftHarness().becomeLeader();
+  const synced = new RaftHarness().becomeLeader().sync();
+  assertEquals(memoryOf(writing), memoryOf(new RaftHarness().becomeLeader()));
   assertEquals(memoryOf(writing) === memoryOf(synced), false);
 });

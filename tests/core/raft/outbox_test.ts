@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import type { BatchId, LogIndex, NodeId, RaftMessage, Term } from "@raftkv/core/raft";
 import { OutboxBuilder } from "../../../core/raft/outbox.ts";
-import { RaftBench } from "../../../tools/harness/raft_harness.ts";
+import { RaftHarness } from "../../../tools/harness/raft_harness.ts";
 import {
   accepted,
   append,
@@ -119,11 +119,11 @@ Deno.test("of the acknowledgements that wait for a batch only the highest is sen
 
 // [D-5]
 Deno.test("a follower whose disk hangs stores one acknowledgement", () => {
-  const bench = new RaftBench({ term: 3 });
+  const harness = new RaftHarness({ term: 3 });
   const request = append(3, { previous: [0, 0], entries: [3] });
-  for (let turn = 0; turn < 100; turn++) bench.receive("n2", request);
+  for (let turn = 0; turn < 100; turn++) harness.receive("n2", request);
   // One went with the batch, one stands for the 99 that came while it was written.
-  assertEquals(bench.sync().take(), [
+  assertEquals(harness.sync().take(), [
     "n2 <- append_accepted t3 match=1",
     "n2 <- append_accepted t3 match=1",
   ]);
@@ -131,13 +131,13 @@ Deno.test("a follower whose disk hangs stores one acknowledgement", () => {
 
 // [D-5]
 Deno.test("a follower whose disk hangs stores one response of each type", () => {
-  const bench = new RaftBench({ term: 3 });
-  bench.receive("n2", append(3, { previous: [0, 0], entries: [3] }));
+  const harness = new RaftHarness({ term: 3 });
+  harness.receive("n2", append(3, { previous: [0, 0], entries: [3] }));
   for (let round = 1; round <= 100; round++) {
-    bench.receive("n3", heartbeat(4, { round }), append(4, { previous: [9, 4] }));
+    harness.receive("n3", heartbeat(4, { round }), append(4, { previous: [9, 4] }));
   }
-  bench.receive("n2", preVoteRequest(4, [9, 9]), preVoteRequest(4, [9, 9]));
-  assertEquals(bench.sync().take(), [
+  harness.receive("n2", preVoteRequest(4, [9, 9]), preVoteRequest(4, [9, 9]));
+  assertEquals(harness.sync().take(), [
     "n2 <- append_accepted t3 match=1",
     "n3 <- heartbeat_response t4 round=100",
     "n3 <- append_rejected t4 at=9 hint=1/3",
@@ -147,38 +147,38 @@ Deno.test("a follower whose disk hangs stores one response of each type", () => 
 
 // [D-3]
 Deno.test("a follower acknowledges entries only when they are durable (I19)", () => {
-  const bench = new RaftBench({ term: 3 });
-  bench.receive("n2", append(3, { previous: [0, 0], entries: [3, 3] }));
-  assertEquals([bench.take(), bench.node.durableIndex === 0], [[], true]);
-  assertEquals(bench.syncOnce().take(), ["n2 <- append_accepted t3 match=2"]);
+  const harness = new RaftHarness({ term: 3 });
+  harness.receive("n2", append(3, { previous: [0, 0], entries: [3, 3] }));
+  assertEquals([harness.take(), harness.node.durableIndex === 0], [[], true]);
+  assertEquals(harness.syncOnce().take(), ["n2 <- append_accepted t3 match=2"]);
 });
 
 // [D-3]
 Deno.test("entries that arrive during a sync are acknowledged after the next one", () => {
-  const bench = new RaftBench({ term: 3 });
-  bench.receive("n2", append(3, { previous: [0, 0], entries: [3] }));
-  bench.receive("n2", append(3, { previous: [1, 3], entries: [3] }));
-  assertEquals(bench.syncOnce().take(), ["n2 <- append_accepted t3 match=1"]);
-  assertEquals(bench.syncOnce().take(), ["n2 <- append_accepted t3 match=2"]);
+  const harness = new RaftHarness({ term: 3 });
+  harness.receive("n2", append(3, { previous: [0, 0], entries: [3] }));
+  harness.receive("n2", append(3, { previous: [1, 3], entries: [3] }));
+  assertEquals(harness.syncOnce().take(), ["n2 <- append_accepted t3 match=1"]);
+  assertEquals(harness.syncOnce().take(), ["n2 <- append_accepted t3 match=2"]);
 });
 
 // [D-2]
 Deno.test("a heartbeat is answered while the disk is busy, in a durable term", () => {
-  const bench = new RaftBench({ term: 3 });
-  bench.receive("n2", append(3, { previous: [0, 0], entries: [3] }), heartbeat(3, { round: 7 }));
-  assertEquals(bench.take(), ["n2 <- heartbeat_response t3 round=7"]);
-  bench.sync().quiet().receive("n3", heartbeat(4, { round: 8 }));
-  assertEquals(bench.take(), []);
-  assertEquals(bench.sync().take(), ["n3 <- heartbeat_response t4 round=8"]);
+  const harness = new RaftHarness({ term: 3 });
+  harness.receive("n2", append(3, { previous: [0, 0], entries: [3] }), heartbeat(3, { round: 7 }));
+  assertEquals(harness.take(), ["n2 <- heartbeat_response t3 round=7"]);
+  harness.sync().quiet().receive("n3", heartbeat(4, { round: 8 }));
+  assertEquals(harness.take(), []);
+  assertEquals(harness.sync().take(), ["n3 <- heartbeat_response t4 round=8"]);
 });
 
 // [D-5]
 Deno.test("an acknowledgement of an earlier term is not sent after a later one is durable", () => {
-  const bench = new RaftBench({ term: 3 });
-  bench.receive("n2", append(3, { previous: [0, 0], entries: [3] }));
-  bench.receive("n2", append(3, { previous: [1, 3], entries: [3] }));
-  bench.receive("n3", append(4, { previous: [0, 0], entries: [4, 4] }));
-  assertEquals(bench.sync().take(), [
+  const harness = new RaftHarness({ term: 3 });
+  harness.receive("n2", append(3, { previous: [0, 0], entries: [3] }));
+  harness.receive("n2", append(3, { previous: [1, 3], entries: [3] }));
+  harness.receive("n3", append(4, { previous: [0, 0], entries: [4, 4] }));
+  assertEquals(harness.sync().take(), [
     "n2 <- append_accepted t3 match=1",
     "n3 <- append_accepted t4 match=2",
   ]);
@@ -186,10 +186,10 @@ Deno.test("an acknowledgement of an earlier term is not sent after a later one i
 
 // [C-1]
 Deno.test("a leader replicates before its own disk has the entry, and counts it only after", () => {
-  const bench = new RaftBench({ size: 3, term: 3 }).becomeLeader();
-  bench.receive("n2", accepted(4, 0));
-  assertEquals(bench.take().at(-1), "n2 <- append_request t4 prev=0/0 [4] commit=0");
-  bench.receive("n2", accepted(4, 1));
-  assertEquals(bench.node.commitIndex === 0, true);
-  assertEquals(bench.sync().node.commitIndex === 1, true);
+  const harness = new RaftHarness({ size: 3, term: 3 }).becomeLeader();
+  harness.receive("n2", accepted(4, 0));
+  assertEquals(harness.take().at(-1), "n2 <- append_request t4 prev=0/0 [4] commit=0");
+  harness.receive("n2", accepted(4, 1));
+  assertEquals(harness.node.commitIndex === 0, true);
+  assertEquals(harness.sync().node.commitIndex === 1, true);
 });

@@ -1,5 +1,5 @@
 /**
- * Plays the scenarios in `tests/testdata`. A line that begins with `>` is a directive (see
+ * Plays the scenarios in `tests/core/raft/scenarios`. A line that begins with `>` is a directive (see
  * `tests/support/stage/stage.ts`), the indented lines after it are what was seen. After a change
  * that is meant to change them, `RAFTKV_REWRITE=1 deno task test:only
  * tests/core/raft/scenarios_test.ts` writes them anew; the change of each line then needs an
@@ -11,7 +11,7 @@
 import { assertEquals } from "@std/assert";
 import { Stage } from "../../support/stage/stage.ts";
 
-const DIRECTORY = new URL("../../testdata/", import.meta.url);
+const DIRECTORY = new URL("./scenarios/", import.meta.url);
 
 function transcriptOf(script: string): string {
   const stage = new Stage();

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import type { RaftMessage } from "@raftkv/core/raft";
-import { RaftBench } from "../../../tools/harness/raft_harness.ts";
+import { RaftHarness } from "../../../tools/harness/raft_harness.ts";
 import {
   accepted,
   append,
@@ -28,8 +28,8 @@ const ANSWERS: readonly RaftMessage[] = [
 
 Deno.test("a leader steps down at any response of a later term (E21)", () => {
   for (const answer of ANSWERS) {
-    const bench = new RaftBench().becomeLeader().sync().receive("n2", answer);
-    const { leaderId, role, term } = bench.node;
+    const harness = new RaftHarness().becomeLeader().sync().receive("n2", answer);
+    const { leaderId, role, term } = harness.node;
     assertEquals({ leaderId, role, term }, { leaderId: null, role: "follower", term: LATER });
   }
 });
@@ -39,13 +39,13 @@ Deno.test("a request of a later term's leader is followed at once", () => {
   for (
     const request of [append(LATER, { previous: [0, 0] }), heartbeat(LATER), chunk(LATER, { meta })]
   ) {
-    const bench = new RaftBench().becomeLeader().sync().receive("n2", request);
-    const { leaderId, role, term } = bench.node;
+    const harness = new RaftHarness().becomeLeader().sync().receive("n2", request);
+    const { leaderId, role, term } = harness.node;
     assertEquals({ leaderId, role, term }, { leaderId: "n2", role: "follower", term: LATER });
   }
 });
 
 Deno.test("a granted pre-vote does not change the term", () => {
-  const bench = new RaftBench().becomeLeader().sync().receive("n2", preVote(LATER, true));
-  assertEquals([bench.node.role, bench.node.term], ["leader", 1]);
+  const harness = new RaftHarness().becomeLeader().sync().receive("n2", preVote(LATER, true));
+  assertEquals([harness.node.role, harness.node.term], ["leader", 1]);
 });

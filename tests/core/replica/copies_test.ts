@@ -11,43 +11,43 @@ import {
 } from "@raftkv/core/kv";
 import { line } from "../../support/journal_machine.ts";
 import { append } from "../../../tools/harness/raft_messages.ts";
-import { ReplicaBench } from "../../support/replica_harness.ts";
+import { ReplicaHarness } from "../../support/replica_harness.ts";
 
 /** A leader of three. The first letter of a command is its request key, and a replay is negative. */
-function leader(): ReplicaBench {
-  const bench = new ReplicaBench();
+function leader(): ReplicaHarness {
+  const harness = new ReplicaHarness();
   const copies = {
     hashOf: (payload: Uint8Array) => payload[0],
     isCopy: (payload: Uint8Array, first: Uint8Array) => `${payload}` === `${first}`,
     replayOf: (result: number) => -result,
   };
-  Object.assign(bench.machine, { copies });
-  return bench.lead();
+  Object.assign(harness.machine, { copies });
+  return harness.lead();
 }
 
 // [P-8]
 Deno.test("copies share one entry, also when the first request has timed out", () => {
-  const bench = leader();
-  const before = bench.lastIndex;
-  bench.propose("a", 100);
-  bench.propose("a", 100);
-  bench.wait(200);
-  assertEquals(bench.replica.pendingCount, 0);
-  for (const text of ["another", "a", "b", "b"]) bench.propose(text);
-  bench.acknowledge();
+  const harness = leader();
+  const before = harness.lastIndex;
+  harness.propose("a", 100);
+  harness.propose("a", 100);
+  harness.wait(200);
+  assertEquals(harness.replica.pendingCount, 0);
+  for (const text of ["another", "a", "b", "b"]) harness.propose(text);
+  harness.acknowledge();
   assertEquals(
-    bench.replies.map((reply) => [reply.requestId, reply.kind === "applied" && reply.result]),
+    harness.replies.map((reply) => [reply.requestId, reply.kind === "applied" && reply.result]),
     [[1, false], [2, false], [4, -1], [3, 2], [5, 3], [6, -3]],
   );
-  assertEquals([bench.lastIndex - before, bench.replica.pendingCount], [3, 0]);
+  assertEquals([harness.lastIndex - before, harness.replica.pendingCount], [3, 0]);
 });
 
 // [P-8]
 Deno.test("a forwarded command and its copy share one entry", () => {
-  const bench = leader();
-  const { term } = bench.replica;
+  const harness = leader();
+  const { term } = harness.replica;
   const payload = line("a");
-  bench.receive("n2", {
+  harness.receive("n2", {
     type: "forward_request",
     sender: 1,
     requestId: 1,
@@ -55,24 +55,24 @@ Deno.test("a forwarded command and its copy share one entry", () => {
     isTraced: false,
     payload,
   });
-  const index = bench.lastIndex;
-  const copy = bench.propose("a");
-  bench.acknowledge();
+  const index = harness.lastIndex;
+  const copy = harness.propose("a");
+  harness.acknowledge();
   assertEquals(
-    [bench.lastIndex, bench.end(copy), bench.take("forward_response")[0]?.end.kind],
+    [harness.lastIndex, harness.end(copy), harness.take("forward_response")[0]?.end.kind],
     [index, "applied", "applied"],
   );
 });
 
 // [P-8]
 Deno.test("a copy does not wait for an entry of an earlier term", () => {
-  const bench = leader();
-  for (const text of ["a", "b", "c"]) bench.propose(text, 60_000);
-  const term = bench.replica.term + 1;
-  bench.receive("n2", append(term, { previous: [1, term - 1], entries: [term] })).lead();
-  const before = bench.lastIndex;
-  const copy = bench.propose("c");
-  assertEquals([bench.lastIndex - before, bench.acknowledge().end(copy)], [1, "applied"]);
+  const harness = leader();
+  for (const text of ["a", "b", "c"]) harness.propose(text, 60_000);
+  const term = harness.replica.term + 1;
+  harness.receive("n2", append(term, { previous: [1, term - 1], entries: [term] })).lead();
+  const before = harness.lastIndex;
+  const copy = harness.propose("c");
+  assertEquals([harness.lastIndex - before, harness.acknowledge().end(copy)], [1, "applied"]);
 });
 
 // [P-8]

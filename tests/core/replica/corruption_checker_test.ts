@@ -5,7 +5,7 @@ import type { Entry, LogIndex, NodeId } from "@raftkv/core/raft";
 import { Cluster } from "@raftkv/sim";
 import { JournalMachine, line } from "../../support/journal_machine.ts";
 import { append, heartbeat, snapshot } from "../../../tools/harness/raft_messages.ts";
-import { ReplicaBench } from "../../support/replica_harness.ts";
+import { ReplicaHarness } from "../../support/replica_harness.ts";
 
 /** A machine that hears one word wrong. */
 class HardOfHearing extends JournalMachine {
@@ -90,13 +90,13 @@ Deno.test("without a majority for any hash, all replicas stop", () => {
 
 // [H-2]
 Deno.test("a majority at a later entry settles what is disputed at an earlier one", () => {
-  const bench = new ReplicaBench({ term: 3 }).linked().follow(3);
+  const harness = new ReplicaHarness({ term: 3 }).linked().follow(3);
   for (const index of [1, 2]) {
-    bench.receive(
+    harness.receive(
       "n2",
       append(3, { previous: [index - 1, index - 1 && 3], entries: [3], commit: index }),
     );
-    bench.receive("n2", {
+    harness.receive("n2", {
       type: "state_hash",
       index: index as LogIndex,
       hash: "other",
@@ -104,10 +104,10 @@ Deno.test("a majority at a later entry settles what is disputed at an earlier on
     });
   }
   // n3 passed entry 1 before anyone asked about it.
-  const hash = bench.machine.stateHash;
-  bench.receive("n3", { type: "state_hash", index: 2 as LogIndex, hash, asks: false });
-  for (let waited = 0; waited < 5_000; waited += 100) bench.wait(100).follow(3);
-  assertEquals(bench.replica.status().appliedIndex === 2, true);
+  const hash = harness.machine.stateHash;
+  harness.receive("n3", { type: "state_hash", index: 2 as LogIndex, hash, asks: false });
+  for (let waited = 0; waited < 5_000; waited += 100) harness.wait(100).follow(3);
+  assertEquals(harness.replica.status().appliedIndex === 2, true);
 });
 
 // [H-1]
@@ -154,42 +154,42 @@ Deno.test("a snapshot carries the difference with it", () => {
 });
 
 Deno.test("a leader sends a new hash at most once per heartbeat, and the same one every ten", () => {
-  const bench = new ReplicaBench().lead().wait(100);
-  bench.acknowledge().take("state_hash");
+  const harness = new ReplicaHarness().lead().wait(100);
+  harness.acknowledge().take("state_hash");
   for (let at = 0; at < 10; at++) {
-    bench.propose(`line ${at}`);
-    bench.acknowledge();
+    harness.propose(`line ${at}`);
+    harness.acknowledge();
   }
-  assertEquals(bench.take("state_hash").length, 2);
-  bench.wait(100);
-  const told = bench.take("state_hash");
+  assertEquals(harness.take("state_hash").length, 2);
+  harness.wait(100);
+  const told = harness.take("state_hash");
   assertEquals(told.map(({ index }) => Number(index)), [11, 11]);
-  assertEquals(told[0]!.hash, bench.machine.stateHash);
-  bench.wait(400).acknowledge().wait(400).acknowledge();
-  assertEquals(bench.take("state_hash"), []);
-  bench.wait(200).acknowledge();
-  assertEquals(bench.take("state_hash"), told);
+  assertEquals(told[0]!.hash, harness.machine.stateHash);
+  harness.wait(400).acknowledge().wait(400).acknowledge();
+  assertEquals(harness.take("state_hash"), []);
+  harness.wait(200).acknowledge();
+  assertEquals(harness.take("state_hash"), told);
 });
 
 Deno.test("a replica sends its hash to members that ask, at once or when it has applied the entry", () => {
-  const bench = new ReplicaBench({ term: 3, log: [3, 3] }).linked().follow(3);
+  const harness = new ReplicaHarness({ term: 3, log: [3, 3] }).linked().follow(3);
   const ask = (from: string, index: number) =>
-    bench.receive(from, {
+    harness.receive(from, {
       type: "state_hash",
       index: index as LogIndex,
       hash: "another",
       asks: true,
     });
   ask("n2", 2);
-  assertEquals(bench.take("state_hash"), []);
-  bench.receive("n2", { ...heartbeat(3), commitIndex: 2 as LogIndex });
-  const told = bench.sent.filter(({ message }) => message.type === "state_hash");
+  assertEquals(harness.take("state_hash"), []);
+  harness.receive("n2", { ...heartbeat(3), commitIndex: 2 as LogIndex });
+  const told = harness.sent.filter(({ message }) => message.type === "state_hash");
   assertEquals(told[0], {
     to: "n2" as NodeId,
     message: {
       type: "state_hash",
       index: 2 as LogIndex,
-      hash: bench.machine.stateHash,
+      hash: harness.machine.stateHash,
       asks: false,
     },
   });
@@ -201,20 +201,20 @@ Deno.test("a replica sends its hash to members that ask, at once or when it has 
 });
 
 Deno.test("a replica sends no hash while a received snapshot replaces its state", () => {
-  const bench = new ReplicaBench({ term: 3 }).linked();
-  bench.receive("n2", append(3, { previous: [0, 0], entries: [3], commit: 1 }));
+  const harness = new ReplicaHarness({ term: 3 }).linked();
+  harness.receive("n2", append(3, { previous: [0, 0], entries: [3], commit: 1 }));
   const meta = snapshot([9, 3]);
   const first = { meta, offsetBytes: 0, data: new Uint8Array(4) };
-  bench.receive("n2", { type: "snapshot_request", term: bench.replica.term, chunk: first });
-  bench.step({ kind: "chunk_staged", from: "n2" as NodeId, meta, nextOffsetBytes: 4 });
-  const before = bench.machine.stateHash;
+  harness.receive("n2", { type: "snapshot_request", term: harness.replica.term, chunk: first });
+  harness.step({ kind: "chunk_staged", from: "n2" as NodeId, meta, nextOffsetBytes: 4 });
+  const before = harness.machine.stateHash;
   // The host has restored the machine, and the replica has not been told yet.
-  bench.machine.lines = ["restored"];
+  harness.machine.lines = ["restored"];
   const index = 1 as LogIndex;
-  bench.receive("n2", { type: "state_hash", index, hash: before, asks: true });
-  assertEquals(bench.take("state_hash"), []);
-  const restored = { index: 9 as LogIndex, hash: bench.machine.stateHash };
-  bench.receive("n2", { type: "state_hash", ...restored, asks: true });
-  bench.step({ kind: "installed", meta, ok: true });
-  assertEquals(bench.take("state_hash"), [{ type: "state_hash", ...restored, asks: false }]);
+  harness.receive("n2", { type: "state_hash", index, hash: before, asks: true });
+  assertEquals(harness.take("state_hash"), []);
+  const restored = { index: 9 as LogIndex, hash: harness.machine.stateHash };
+  harness.receive("n2", { type: "state_hash", ...restored, asks: true });
+  harness.step({ kind: "installed", meta, ok: true });
+  assertEquals(harness.take("state_hash"), [{ type: "state_hash", ...restored, asks: false }]);
 });

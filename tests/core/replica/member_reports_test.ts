@@ -9,7 +9,7 @@ const [n1, n2, n3] = ["n1", "n2", "n3"] as [NodeId, NodeId, NodeId];
 const configuration = members(3);
 
 /** The reports of the leader n1, whose clock shows 50,000 at the start. */
-class Bench {
+class Harness {
   readonly machine = { revision: 1, nextDeadlineMs: Infinity };
   readonly reports: MemberReports;
   readonly #output = new ReplicaOutput();
@@ -52,58 +52,58 @@ class Bench {
 }
 
 Deno.test("a version needs the word of every member on its present connection", () => {
-  const bench = new Bench();
-  const version = () => bench.reports.stateVersion(configuration);
-  bench.askAt(0);
-  bench.answer(n2);
+  const harness = new Harness();
+  const version = () => harness.reports.stateVersion(configuration);
+  harness.askAt(0);
+  harness.answer(n2);
   assertEquals(version(), 0);
-  bench.answer(n3, { stateVersion: 2 });
+  harness.answer(n3, { stateVersion: 2 });
   assertEquals(version(), 2);
-  bench.askAt(1_000);
-  bench.answer(n3);
+  harness.askAt(1_000);
+  harness.answer(n3);
   assertEquals(version(), 3);
-  bench.reports.onPeerDown(n3);
+  harness.reports.onPeerDown(n3);
   assertEquals(version(), 0);
 });
 
 Deno.test("a peer of an older release gets no request", () => {
-  assertEquals(new Bench((peer) => peer === n2).askAt(0), [n2]);
+  assertEquals(new Harness((peer) => peer === n2).askAt(0), [n2]);
 });
 
 Deno.test("the time is one that a quorum has shown, with the revision from before the question", () => {
-  const bench = new Bench();
-  bench.askAt(0);
-  assertEquals(bench.time, null);
-  bench.machine.revision = 7;
-  bench.askAt(1_000);
-  const requestId = bench.answer(n2, { timeMs: 10 });
-  assertEquals(bench.time, { timeMs: 10, revision: 1 });
-  bench.answer(n3, { timeMs: 20 });
-  bench.askAt(2_000);
-  bench.answer(n2, { timeMs: 99_000, requestId });
-  assertEquals(bench.time, { timeMs: 20, revision: 1 }, "a duplicate counts for nothing");
-  bench.answer(n2, { timeMs: 99_000 });
-  assertEquals(bench.time, { timeMs: 52_000, revision: 7 });
-  bench.askAt(6_000);
-  assertEquals(bench.time, null);
+  const harness = new Harness();
+  harness.askAt(0);
+  assertEquals(harness.time, null);
+  harness.machine.revision = 7;
+  harness.askAt(1_000);
+  const requestId = harness.answer(n2, { timeMs: 10 });
+  assertEquals(harness.time, { timeMs: 10, revision: 1 });
+  harness.answer(n3, { timeMs: 20 });
+  harness.askAt(2_000);
+  harness.answer(n2, { timeMs: 99_000, requestId });
+  assertEquals(harness.time, { timeMs: 20, revision: 1 }, "a duplicate counts for nothing");
+  harness.answer(n2, { timeMs: 99_000 });
+  assertEquals(harness.time, { timeMs: 52_000, revision: 7 });
+  harness.askAt(6_000);
+  assertEquals(harness.time, null);
 });
 
 Deno.test("the leader asks with every heartbeat only while a deadline is near", () => {
-  const bench = new Bench();
-  bench.machine.nextDeadlineMs = 60_000;
-  bench.askAt(0);
-  bench.answer(n2, { timeMs: 50_000 });
-  assertEquals(bench.askAt(100), []);
-  bench.machine.nextDeadlineMs = 50_500;
-  assertEquals(bench.askAt(200), [n2, n3]);
+  const harness = new Harness();
+  harness.machine.nextDeadlineMs = 60_000;
+  harness.askAt(0);
+  harness.answer(n2, { timeMs: 50_000 });
+  assertEquals(harness.askAt(100), []);
+  harness.machine.nextDeadlineMs = 50_500;
+  assertEquals(harness.askAt(200), [n2, n3]);
 });
 
 Deno.test("a slow response is no skew", () => {
   for (const [timeMs, skewMs] of [[50_000, 0], [54_000, 0], [57_000, 3_000], [48_000, -2_000]]) {
-    const bench = new Bench();
-    bench.askAt(0);
-    bench.nowMs = 4_000;
-    bench.answer(n2, { timeMs });
-    assertEquals(bench.reports.latest.get(n2)?.skewMs, skewMs);
+    const harness = new Harness();
+    harness.askAt(0);
+    harness.nowMs = 4_000;
+    harness.answer(n2, { timeMs });
+    assertEquals(harness.reports.latest.get(n2)?.skewMs, skewMs);
   }
 });

@@ -3,51 +3,51 @@
 import { assertEquals } from "@std/assert";
 import type { Admission, MemoryLimit } from "@raftkv/core/replica";
 import { line } from "../../support/journal_machine.ts";
-import { ReplicaBench } from "../../support/replica_harness.ts";
+import { ReplicaHarness } from "../../support/replica_harness.ts";
 
 /** A leader of three. Each byte of a command takes one of its 10, and only n2 knows reports. */
-function leaderWith(store: { usedBytes: number }): ReplicaBench {
-  const bench = new ReplicaBench({
+function leaderWith(store: { usedBytes: number }): ReplicaHarness {
+  const harness = new ReplicaHarness({
     reporting: { stateVersion: 3, quotaBytes: 10, isUnderstoodBy: (peer) => peer === "n2" },
   });
   const admit = ({ length }: Uint8Array, { quotaBytes, pendingBytes }: MemoryLimit): Admission => {
     if (length === 0 || store.usedBytes + pendingBytes < quotaBytes) return length;
     return store.usedBytes < quotaBytes ? "wait" : "refuse";
   };
-  Object.assign(bench.machine, { admit });
-  return bench.elect();
+  Object.assign(harness.machine, { admit });
+  return harness.elect();
 }
 
 Deno.test("commands wait in order while those in flight may fill the store", () => {
   const store = { usedBytes: 0 };
-  const bench = leaderWith(store).acknowledge();
-  const before = bench.lastIndex;
-  const requests = ["0123456789", "more", ""].map((text) => bench.propose(text));
-  assertEquals(bench.wait(100).lastIndex, before + 1);
+  const harness = leaderWith(store).acknowledge();
+  const before = harness.lastIndex;
+  const requests = ["0123456789", "more", ""].map((text) => harness.propose(text));
+  assertEquals(harness.wait(100).lastIndex, before + 1);
   store.usedBytes = 10;
-  bench.acknowledge().drain().acknowledge();
-  assertEquals(requests.map((id) => bench.end(id)), ["applied", "quota_exceeded", "applied"]);
+  harness.acknowledge().drain().acknowledge();
+  assertEquals(requests.map((id) => harness.end(id)), ["applied", "quota_exceeded", "applied"]);
 });
 
 Deno.test("a new leader refuses nothing before it has applied the entries of earlier ones", () => {
-  const bench = leaderWith({ usedBytes: 10 });
-  const request = bench.propose("copy");
-  assertEquals(bench.wait(100).end(request), null);
-  assertEquals(bench.acknowledge().drain().end(request), "quota_exceeded");
+  const harness = leaderWith({ usedBytes: 10 });
+  const request = harness.propose("copy");
+  assertEquals(harness.wait(100).end(request), null);
+  assertEquals(harness.acknowledge().drain().end(request), "quota_exceeded");
 });
 
 Deno.test("a follower of an earlier release gets a refusal that it can decode", () => {
-  const bench = leaderWith({ usedBytes: 10 }).acknowledge();
+  const harness = leaderWith({ usedBytes: 10 }).acknowledge();
   const request = {
     sender: 1,
     requestId: 1,
-    term: bench.replica.term,
+    term: harness.replica.term,
     isTraced: false,
     payload: line("grow"),
   };
-  for (const peer of ["n2", "n3"]) bench.receive(peer, { type: "forward_request", ...request });
+  for (const peer of ["n2", "n3"]) harness.receive(peer, { type: "forward_request", ...request });
   assertEquals(
-    bench.take("forward_response").map(({ end }) => end.kind === "failed" && end.reason),
+    harness.take("forward_response").map(({ end }) => end.kind === "failed" && end.reason),
     ["quota_exceeded", "storage_full"],
   );
 });

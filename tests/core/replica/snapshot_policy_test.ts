@@ -11,7 +11,7 @@ const at = (monotonicMs: number) => ({ monotonicMs, wallMs: 0 });
 
 /** The demands that followers may make of the next snapshot. */
 const NOTHING = { isOlderOnItsWay: false, isNeeded: false };
-const PATIENCE = { isOlderOnItsWay: true, isNeeded: false };
+const OLDER_IN_TRANSFER = { isOlderOnItsWay: true, isNeeded: false };
 const HASTE = { isOlderOnItsWay: true, isNeeded: true };
 
 /** Lets a policy see `count` entries of 35 bytes each. */
@@ -57,7 +57,7 @@ function measuring(logBytesMin: number, sizeBytes: number) {
   return { machine, policy };
 }
 
-Deno.test("one that found no room is tried again at once, then when the state shrinks, the log grows, or after a while", () => {
+Deno.test("a snapshot that found no room is retried at once, then when the state shrinks, the log grows, or after a while", () => {
   const { machine, policy } = measuring(100, 50);
   see(policy, 3);
   for (const isDueAgain of [true, false]) {
@@ -76,7 +76,7 @@ Deno.test("one that found no room is tried again at once, then when the state sh
   assertEquals([policy.needsLessState(0), policy.isShortOfRoom], [false, false]);
 });
 
-Deno.test("one that found no room is tried again as soon as the disk has room", () => {
+Deno.test("a snapshot that found no room is retried as soon as the disk has room", () => {
   const { policy } = measuring(100, 50);
   see(policy, 3).onRoom(true, 0);
   for (let attempt = 0; attempt < 2; attempt++) {
@@ -126,8 +126,11 @@ Deno.test("the log may go up to the snapshot before the newest", () => {
 // [S-3]
 Deno.test("while the snapshot before the newest is on its way, the next one is put off, not for ever", () => {
   const policy = see(new SnapshotPolicy(100, null, late), 3);
-  assertEquals([policy.isDue(NOTHING, at(0)), policy.isDue(PATIENCE, at(0))], [true, false]);
-  assertEquals(see(policy, 20).isDue(PATIENCE, at(0)), true);
+  assertEquals([policy.isDue(NOTHING, at(0)), policy.isDue(OLDER_IN_TRANSFER, at(0))], [
+    true,
+    false,
+  ]);
+  assertEquals(see(policy, 20).isDue(OLDER_IN_TRANSFER, at(0)), true);
 });
 
 // [X-5]

@@ -1,6 +1,6 @@
 /**
  * The cluster of a run: three processes that reach each other through relays. It passes their logs,
- * elections and memory to the judges.
+ * elections and memory to the checkers.
  *
  * @module
  */
@@ -12,9 +12,9 @@ import { Ports } from "../../../tools/harness/ports.ts";
 import type { ServedNode } from "../../../tools/harness/served_node.ts";
 import { until } from "../../../tools/harness/until.ts";
 import type { Journal } from "../journal.ts";
-import { ElectionJudge } from "../judges/election_judge.ts";
-import { isAlarming } from "../judges/failures.ts";
-import { MemoryJudge } from "../judges/memory_judge.ts";
+import { ElectionChecker } from "../checkers/election_checker.ts";
+import { isAlarming } from "../checkers/failures.ts";
+import { MemoryChecker } from "../checkers/memory_checker.ts";
 import type { Installation } from "./installation.ts";
 import type { RelayOrder, Slowness } from "./relay_worker.ts";
 
@@ -27,14 +27,14 @@ const SAMPLE_EVERY_MS = 1_000;
 /** The nodes of a run. */
 export class Site implements AsyncDisposable {
   readonly installation: Installation;
-  readonly memory = new MemoryJudge();
-  readonly #elections = new ElectionJudge();
+  readonly memory = new MemoryChecker();
+  readonly #elections = new ElectionChecker();
   readonly #journal: Journal;
   readonly #ports = new Ports();
   readonly #relays = new Worker(new URL("./relay_worker.ts", import.meta.url), { type: "module" });
   readonly #sampler = setInterval(() => this.#sample(), SAMPLE_EVERY_MS);
   /** The nodes that must neither end by themselves nor log an error. */
-  readonly #judged = new Set<ServedNode>();
+  readonly #checked = new Set<ServedNode>();
   readonly #all: ServedNode[] = [];
   readonly #crash = Promise.withResolvers<void>();
   #members: readonly ServedNode[];
@@ -105,7 +105,7 @@ export class Site implements AsyncDisposable {
     const url = this.#urls.find((each) => !this.urls.includes(each));
     assert(url !== undefined);
     const node = this.#member(url, ["--join", this.relayUrls.join(","), "--replaces", old.id]);
-    this.#judged.delete(old);
+    this.#checked.delete(old);
     node.start();
     await node.report("its vote", ({ event }) => event === "votes");
     await node.status();
@@ -156,19 +156,19 @@ export class Site implements AsyncDisposable {
     const onLine = (line: string) => this.#onLine(node, line);
     const node: ServedNode = this.installation.node(name, { ...plan, onLine });
     this.#all.push(node);
-    this.#judged.add(node);
+    this.#checked.add(node);
     return node;
   }
 
   #onLine(node: ServedNode, line: string): void {
-    if (this.#judged.has(node) && isAlarming(line)) this.#journal.fail(`log of ${node.id}`, line);
+    if (this.#checked.has(node) && isAlarming(line)) this.#journal.fail(`log of ${node.id}`, line);
     const report = parseReport(line);
     if (report?.event !== "leader_elected" || !this.#members.includes(node)) return;
-    this.#journal.judge("elections", () => this.#elections.onLeader(report.term));
+    this.#journal.check("elections", () => this.#elections.onLeader(report.term));
   }
 
   #sample(): void {
-    for (const node of this.#judged) {
+    for (const node of this.#checked) {
       if (node.hasEnded) {
         this.#journal.fail(`process of ${node.id}`, "It ended by itself");
         this.#crash.resolve();
@@ -186,7 +186,7 @@ export class Site implements AsyncDisposable {
   }
 
   async #end(node: ServedNode): Promise<void> {
-    this.#judged.delete(node);
+    this.#checked.delete(node);
     await node[Symbol.asyncDispose]();
     if (node.stray.length > 0) this.#journal.fail(`output of ${node.id}`, node.stray.join("\n"));
   }

@@ -7,7 +7,7 @@
 import { assert } from "@std/assert";
 import { KvError } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
-import { digestOf } from "../judges/ledger.ts";
+import { digestOf } from "../checkers/ledger.ts";
 import type { Workload } from "../workload.ts";
 
 /** The command line tells the truth about values and outcomes. */

@@ -5,7 +5,7 @@
  */
 
 import { type KvU64, openKv } from "@raftkv/denokv";
-import { Tally } from "../judges/tally.ts";
+import { Tally } from "../checkers/tally.ts";
 import { allEnded, type Workload } from "../workload.ts";
 
 const KEY = "own/counter";

@@ -12,8 +12,8 @@ import type { Value } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
 import { openKv } from "@raftkv/denokv";
 import type { Draw } from "../draw.ts";
-import { unanswered } from "../judges/failures.ts";
-import { type Contents, digestOf, type Ledger } from "../judges/ledger.ts";
+import { unanswered } from "../checkers/failures.ts";
+import { type Contents, digestOf, type Ledger } from "../checkers/ledger.ts";
 import type { Workload } from "../workload.ts";
 
 /** The largest value that Deno's client sends. */

@@ -6,7 +6,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { openKv } from "@raftkv/denokv";
-import { contentsOf } from "../judges/ledger.ts";
+import { contentsOf } from "../checkers/ledger.ts";
 import type { Workload } from "../workload.ts";
 import { revisionOf, storeKeyOf } from "./deno_kv.ts";
 

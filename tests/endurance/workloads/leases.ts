@@ -8,7 +8,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { assert, assertEquals } from "@std/assert";
 import { KvError, put } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
-import { unanswered } from "../judges/failures.ts";
+import { unanswered } from "../checkers/failures.ts";
 import type { Workload } from "../workload.ts";
 
 const TTL_SECONDS = 3;

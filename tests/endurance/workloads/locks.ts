@@ -5,7 +5,7 @@
  */
 
 import { put } from "@raftkv/client";
-import { Tally } from "../judges/tally.ts";
+import { Tally } from "../checkers/tally.ts";
 import type { User } from "../user.ts";
 import type { Workload } from "../workload.ts";
 

@@ -8,7 +8,7 @@
 import { assertEquals } from "@std/assert";
 import type { PutAnswer } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
-import { digestOf } from "../judges/ledger.ts";
+import { digestOf } from "../checkers/ledger.ts";
 import type { User } from "../user.ts";
 import type { Workload } from "../workload.ts";
 

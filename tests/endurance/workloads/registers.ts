@@ -6,7 +6,7 @@
  */
 
 import { LIMITS } from "@raftkv/core";
-import { contentsOf } from "../judges/ledger.ts";
+import { contentsOf } from "../checkers/ledger.ts";
 import type { Workload } from "../workload.ts";
 
 /** Many small writes to hot keys. */

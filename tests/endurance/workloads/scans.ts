@@ -12,7 +12,7 @@ import type {
   KeyJson,
   SearchAnswer,
 } from "@raftkv/core/api";
-import { unanswered } from "../judges/failures.ts";
+import { unanswered } from "../checkers/failures.ts";
 import type { User } from "../user.ts";
 import type { Workload } from "../workload.ts";
 

@@ -7,7 +7,7 @@
 import { assert } from "@std/assert";
 import { put, range } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
-import { contentsOf } from "../judges/ledger.ts";
+import { contentsOf } from "../checkers/ledger.ts";
 import type { Workload } from "../workload.ts";
 
 /** The old and the new values of a folder, with their keys, fill the answer of a transaction. */

@@ -5,7 +5,7 @@
  */
 
 import type { StoredEntry } from "@raftkv/client";
-import { Tally } from "../judges/tally.ts";
+import { Tally } from "../checkers/tally.ts";
 import type { User } from "../user.ts";
 import { allEnded, type Workload } from "../workload.ts";
 

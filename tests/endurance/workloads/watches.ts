@@ -6,7 +6,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { WatchEvent, WatchOptions } from "@raftkv/client";
-import { WatchJudge } from "../judges/watch_judge.ts";
+import { WatchChecker } from "../checkers/watch_checker.ts";
 import { allEnded, type Workload } from "../workload.ts";
 
 type Selection = readonly [WatchOptions, (key: string) => boolean];
@@ -37,7 +37,7 @@ export const WATCHES: Workload = {
       const failed = new AbortController();
       const watches = selections.map(([selection, matches]) =>
         follow(kv.watch({ ...selection, revision: from, signal: failed.signal }), {
-          judge: new WatchJudge(ledger, { matches, from }),
+          checker: new WatchChecker(ledger, { matches, from }),
           lastValue: value,
         })
       );
@@ -52,14 +52,14 @@ export const WATCHES: Workload = {
 
 async function follow(
   events: AsyncIterable<WatchEvent>,
-  { judge, lastValue }: { readonly judge: WatchJudge; readonly lastValue: string },
+  { checker, lastValue }: { readonly checker: WatchChecker; readonly lastValue: string },
 ): Promise<void> {
   for await (const event of events) {
     if (event.type === "bookmark") continue;
     // A compaction has overtaken the watch.
-    if (event.type === "reset") return judge.onEnd();
-    judge.onEvent(event);
-    if (event.type === "put" && event.entry.value === lastValue) return judge.onEnd();
+    if (event.type === "reset") return checker.onEnd();
+    checker.onEvent(event);
+    if (event.type === "put" && event.entry.value === lastValue) return checker.onEnd();
   }
   throw new Error("A watch ended by itself");
 }

@@ -16,7 +16,7 @@ export type Once = string | { readonly session: number; readonly sequence: numbe
 export type Back = number | null;
 
 /** One request. */
-export type Deed =
+export type Action =
   | {
     readonly do: "get";
     readonly route: RouteKind;

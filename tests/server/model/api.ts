@@ -1,6 +1,6 @@
 // What the interface answers to a request, worked out with the naive store.
 
-import type { Deed, Once, Tag } from "./actions.ts";
+import type { Action, Once, Tag } from "./actions.ts";
 import {
   type Compare,
   Failure,
@@ -31,8 +31,8 @@ type Remembered<Outcome> =
   | { readonly asked: string; readonly outcome: Outcome; readonly revision: number }
   | { readonly asked: string; readonly refused: Failure };
 
-/** Deeds that are one request with one answer. */
-export type Single = Exclude<Deed, { readonly do: "list" | "watch" | "wait" }>;
+/** Actions that are one request with one answer. */
+export type Single = Exclude<Action, { readonly do: "list" | "watch" | "wait" }>;
 
 type Write = Extract<Single, { do: "put" | "delete" | "deleteRange" | "txn" | "increment" }>;
 
@@ -43,9 +43,9 @@ export class ModelApi {
   readonly #memory = new Map<string, Remembered<unknown>>();
 
   /** The answer, or the failure. */
-  answer(deed: Single): Expected | Failure {
+  answer(action: Single): Expected | Failure {
     try {
-      return this.#carryOut(deed);
+      return this.#carryOut(action);
     } catch (thrown) {
       if (thrown instanceof Failure) return thrown;
       throw thrown;
@@ -88,38 +88,38 @@ export class ModelApi {
     }
   }
 
-  #carryOut(deed: Single): Expected {
+  #carryOut(action: Single): Expected {
     const { store } = this;
-    switch (deed.do) {
+    switch (action.do) {
       case "get":
-        return this.#get(deed);
+        return this.#get(action);
       case "count": {
-        const revision = this.revisionOf(deed.back) ?? store.revision;
-        return answerAt(`{"count":${store.list(deed.range, revision).length}`, { revision });
+        const revision = this.revisionOf(action.back) ?? store.revision;
+        return answerAt(`{"count":${store.list(action.range, revision).length}`, { revision });
       }
       case "put":
       case "delete":
       case "deleteRange":
       case "increment":
       case "txn":
-        return this.#write(deed);
+        return this.#write(action);
       case "compact": {
-        const target = Math.max(1, store.revision - deed.back);
-        const done = this.#once(deed.once, `compact ${target}`, () => store.compact(target));
+        const target = Math.max(1, store.revision - action.back);
+        const done = this.#once(action.once, `compact ${target}`, () => store.compact(target));
         return answerAt(`{"compactRevision":${target}`, done);
       }
       default:
-        return this.#lease(deed);
+        return this.#lease(action);
     }
   }
 
-  #write(deed: Write): Expected {
-    const txn = txnOf(deed);
+  #write(action: Write): Expected {
+    const txn = txnOf(action);
     // What breaks a rule by itself never comes to the store.
     if (writesTwice(txn)) throw new Failure("duplicate_key");
-    const done = this.#once(deed.once, canonical(txn), () => this.store.commit(txn));
+    const done = this.#once(action.once, canonical(txn), () => this.store.commit(txn));
     const { succeeded, results } = done.outcome;
-    if (deed.do === "txn") {
+    if (action.do === "txn") {
       return answerAt(`{"succeeded":${succeeded},"responses":${responsesJson(results)}`, done);
     }
     if (!succeeded) throw new Failure("precondition_failed", undefined, done.isReplayed);
@@ -131,10 +131,10 @@ export class ModelApi {
         return { ...answerAt(`${json}${prevKvJson(result)}`, done), etag: mod };
       }
       case "delete": {
-        if (deed.do !== "delete") return answerAt(`{${deletedJson(result)}`, done);
-        const was = deed.prevKv ? `,"prevKv":${itemOrNull(result.gone[0] ?? null)}` : "";
+        if (action.do !== "delete") return answerAt(`{${deletedJson(result)}`, done);
+        const was = action.prevKv ? `,"prevKv":${itemOrNull(result.gone[0] ?? null)}` : "";
         const { length } = result.gone;
-        return answerAt(`{"key":${JSON.stringify(deed.key)},"deleted":${length}${was}`, done);
+        return answerAt(`{"key":${JSON.stringify(action.key)},"deleted":${length}${was}`, done);
       }
       case "increment": {
         const { key } = result.written;
@@ -146,7 +146,7 @@ export class ModelApi {
   }
 
   #lease(
-    deed: Extract<
+    action: Extract<
       Single,
       { do: "grant" | "keepAlive" | "revoke" | "timeToLive" | "leases" | "openSession" }
     >,
@@ -155,27 +155,31 @@ export class ModelApi {
     const granted = (done: Done<Omit<Lease, "endsMs">>) =>
       answerAt(`{"lease":"${done.outcome.id}","ttl":${done.outcome.ttlMs / 1_000}`, done);
     const now = { revision: store.revision };
-    switch (deed.do) {
+    switch (action.do) {
       case "grant": {
-        const { ttl, lease, once } = deed;
+        const { ttl, lease, once } = action;
         return granted(
           this.#once(once, `grant ${lease} ${ttl}`, () => store.grant(ttl * 1_000, lease)),
         );
       }
       case "keepAlive":
         return granted(
-          this.#once(deed.once, `keepAlive ${deed.lease}`, () => {
-            const lease = store.lease(deed.lease);
+          this.#once(action.once, `keepAlive ${action.lease}`, () => {
+            const lease = store.lease(action.lease);
             lease.endsMs = store.timeMs + lease.ttlMs;
             return lease;
           }),
         );
       case "revoke": {
-        const done = this.#once(deed.once, `revoke ${deed.lease}`, () => store.end(deed.lease));
-        return answerAt(`{"lease":"${deed.lease}","deleted":${done.outcome}`, done);
+        const done = this.#once(
+          action.once,
+          `revoke ${action.lease}`,
+          () => store.end(action.lease),
+        );
+        return answerAt(`{"lease":"${action.lease}","deleted":${done.outcome}`, done);
       }
       case "timeToLive": {
-        const { id, ttlMs, endsMs } = store.lease(deed.lease);
+        const { id, ttlMs, endsMs } = store.lease(action.lease);
         const left = (endsMs - store.timeMs) / 1_000;
         const keys = store.keysOf(id).map((key) => JSON.stringify(key));
         const json = `{"lease":"${id}","ttl":${left},"grantedTtl":${
@@ -184,10 +188,10 @@ export class ModelApi {
         return answerAt(json, now);
       }
       case "leases": {
-        const ids = store.leases.map(({ id }) => id).filter((id) => id > deed.after)
+        const ids = store.leases.map(({ id }) => id).filter((id) => id > action.after)
           .sort((a, b) => a - b);
-        const shown = ids.slice(0, deed.limit).map((id) => `"${id}"`);
-        return answerAt(`{"leases":[${shown}],"more":${ids.length > deed.limit}`, now);
+        const shown = ids.slice(0, action.limit).map((id) => `"${id}"`);
+        return answerAt(`{"leases":[${shown}],"more":${ids.length > action.limit}`, now);
       }
       case "openSession":
         // Its id is the store's to choose.
@@ -195,15 +199,15 @@ export class ModelApi {
     }
   }
 
-  #get(deed: Single & { do: "get" }): Expected {
+  #get(action: Single & { do: "get" }): Expected {
     const { store } = this;
-    const revision = this.revisionOf(deed.back) ?? store.revision;
-    const found = store.at(revision).get(deed.key);
+    const revision = this.revisionOf(action.back) ?? store.revision;
+    const found = store.at(revision).get(action.key);
     if (found === undefined) throw new Failure("key_not_found");
     const common = { revision, etag: found.mod };
-    if (deed.holds) return { ...common, status: 304, body: null };
-    if (deed.head) return { ...common, status: 200, body: null };
-    if (deed.raw) return { ...common, status: 200, body: found.value.bytes };
+    if (action.holds) return { ...common, status: 304, body: null };
+    if (action.head) return { ...common, status: 200, body: null };
+    if (action.raw) return { ...common, status: 200, body: found.value.bytes };
     const body = `${itemJson(found).slice(0, -1)},"revision":${revision}}`;
     return { ...common, status: 200, body };
   }
@@ -227,25 +231,29 @@ function answerAt(json: string, done: Pick<Done<unknown>, "revision" | "isReplay
 }
 
 /** A write as the one transaction that it is. */
-function txnOf(deed: Write): Txn {
+function txnOf(action: Write): Txn {
   const only = (operation: Operation): Txn => ({
     compare: [],
     success: [operation],
     failure: [],
   });
-  switch (deed.do) {
+  switch (action.do) {
     case "txn":
-      return deed.txn;
+      return action.txn;
     case "increment":
-      return only(deed.operation);
+      return only(action.operation);
     case "deleteRange":
-      return only({ do: "delete", range: deed.range, prevKv: deed.prevKv });
+      return only({ do: "delete", range: action.range, prevKv: action.prevKv });
     case "put": {
-      const { key, value, prevKv, end } = deed;
-      return conditional(deed, { do: "put", key, value, prevKv, ...end });
+      const { key, value, prevKv, end } = action;
+      return conditional(action, { do: "put", key, value, prevKv, ...end });
     }
     case "delete":
-      return conditional(deed, { do: "delete", range: { key: deed.key }, prevKv: deed.prevKv });
+      return conditional(action, {
+        do: "delete",
+        range: { key: action.key },
+        prevKv: action.prevKv,
+      });
   }
 }
 
@@ -277,7 +285,7 @@ function canonical(txn: Txn): string {
 /** The events of a revision of a watch, as it tells them; null if there are none. */
 export function eventsJson(
   store: ModelStore,
-  watch: Pick<Deed & { do: "watch" }, "range" | "prevKv" | "only">,
+  watch: Pick<Action & { do: "watch" }, "range" | "prevKv" | "only">,
   revision: number,
 ): string | null {
   const events = store.changes(revision).filter(({ key, after }) =>

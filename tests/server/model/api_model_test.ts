@@ -10,7 +10,7 @@ import { READ_FAILURES } from "../../../server/operations/read.ts";
 import type { Call } from "./actions.ts";
 import { type Fault, faultsOf } from "./faults.ts";
 import { callOf } from "./http.ts";
-import { FIRST, someDeeds } from "./random_action.ts";
+import { FIRST, someActions } from "./random_action.ts";
 import { Subject } from "./subject.ts";
 import { slow } from "../../support/needs.ts";
 
@@ -63,7 +63,7 @@ function rightCall({ method, path, schema }: Route): Call {
 /** A subject with a little in it, and the cursor of its list. */
 async function begun(): Promise<{ readonly subject: Subject; readonly cursor: string }> {
   const subject = new Subject();
-  for (const deed of FIRST) await subject.perform(deed);
+  for (const action of FIRST) await subject.perform(action);
   const query = [["limit", "1"]] as const;
   const list = { method: "GET", path: "/v1/kv", query, headers: {}, body: null } as const;
   return { subject, cursor: (await (await subject.send(list)).json()).cursor };
@@ -96,16 +96,16 @@ slow.test("random requests of every route, right ones and wrong ones, are answer
     const ofRoute = faults.get(routeOf(method, path)) ?? [];
     return ofRoute[at % ofRoute.length] ?? null;
   };
-  const step = fc.tuple(someDeeds, fc.array(fc.nat(5_000), { minLength: 20, maxLength: 20 }));
+  const step = fc.tuple(someActions, fc.array(fc.nat(5_000), { minLength: 20, maxLength: 20 }));
   await fc.assert(
-    fc.asyncProperty(step, async ([deeds, chances]) => {
+    fc.asyncProperty(step, async ([actions, chances]) => {
       const subject = new Subject();
-      for (const [at, deed] of deeds.entries()) {
-        await subject.perform(deed);
-        if (deed.do === "wait" || (deed.do === "get" && deed.head)) continue;
+      for (const [at, action] of actions.entries()) {
+        await subject.perform(action);
+        if (action.do === "wait" || (action.do === "get" && action.head)) continue;
         // A stream of lines may be longer than a page.
-        const isLines = deed.do === "list" && deed.route === "lines";
-        const call = callOf(isLines ? { ...deed, route: "v1" } : deed, subject.model);
+        const isLines = action.do === "list" && action.route === "lines";
+        const call = callOf(isLines ? { ...action, route: "v1" } : action, subject.model);
         const fault = faultFor(call, chances[at % chances.length]!);
         if (fault !== null) await subject.refuse(fault.put(call), fault);
       }
@@ -162,9 +162,9 @@ slow.test("each route fails in every way of its own that the document names", as
       if (code !== "method_not_allowed") await subject.refuse(put(right), { code, name });
     }
   }
-  for (const deeds of fc.sample(someDeeds, { numRuns: 300, seed: 1 })) {
+  for (const actions of fc.sample(someActions, { numRuns: 300, seed: 1 })) {
     const subject = new Subject(onFailure);
-    for (const deed of deeds) await subject.perform(deed);
+    for (const action of actions) await subject.perform(action);
   }
   await overfill(new Subject(onFailure));
   await browseBeyondHistory(new Subject(onFailure));

@@ -1,8 +1,8 @@
 // Requests of the model as they go over HTTP.
 
 import {
+  type Action,
   type Call,
-  type Deed,
   incrementJson,
   type Once,
   type RouteKind,
@@ -13,26 +13,28 @@ import type { Range } from "./values.ts";
 
 type Query = Call["query"];
 
-/** The request of a deed; of a list, that of its first page. */
-export function callOf(deed: Exclude<Deed, { readonly do: "wait" }>, api: ModelApi): Call {
+/** The request of an action; of a list, that of its first page. */
+export function callOf(action: Exclude<Action, { readonly do: "wait" }>, api: ModelApi): Call {
   const { revision } = api.store;
-  switch (deed.do) {
+  switch (action.do) {
     case "get": {
-      const held = `W/"7", "${api.store.pictures[at(deed.back, api)]?.get(deed.key)?.mod ?? 0}"`;
+      const held = `W/"7", "${
+        api.store.pictures[at(action.back, api)]?.get(action.key)?.mod ?? 0
+      }"`;
       return {
-        ...keyCall(deed.route, deed.key),
-        method: deed.head ? "HEAD" : "GET",
-        query: [...keyQuery(deed.route, deed.key), ...revisionQuery(deed.back, api)],
+        ...keyCall(action.route, action.key),
+        method: action.head ? "HEAD" : "GET",
+        query: [...keyQuery(action.route, action.key), ...revisionQuery(action.back, api)],
         headers: {
-          ...(deed.raw ? { accept: "application/octet-stream" } : {}),
-          ...(deed.holds ? { "if-none-match": held } : {}),
+          ...(action.raw ? { accept: "application/octet-stream" } : {}),
+          ...(action.holds ? { "if-none-match": held } : {}),
         },
       };
     }
     case "put": {
-      const { route, key, value, raw, prevKv, end } = deed;
+      const { route, key, value, raw, prevKv, end } = action;
       const query = [...keyQuery(route, key), ...flag("prevKv", prevKv), ...numbers(end)];
-      const headers = headersOf(deed, api);
+      const headers = headersOf(action, api);
       return raw
         ? {
           ...keyCall(route, key),
@@ -44,12 +46,12 @@ export function callOf(deed: Exclude<Deed, { readonly do: "wait" }>, api: ModelA
         : { ...keyCall(route, key), method: "PUT", query, headers, body: `{${value.sent}}` };
     }
     case "delete": {
-      const query = [...keyQuery(deed.route, deed.key), ...flag("prevKv", deed.prevKv)];
-      const headers = headersOf(deed, api);
-      return { ...keyCall(deed.route, deed.key), method: "DELETE", query, headers };
+      const query = [...keyQuery(action.route, action.key), ...flag("prevKv", action.prevKv)];
+      const headers = headersOf(action, api);
+      return { ...keyCall(action.route, action.key), method: "DELETE", query, headers };
     }
     case "list": {
-      const { route, range, back, order, limit, keysOnly } = deed;
+      const { route, range, back, order, limit, keysOnly } = action;
       const path = route === "kv" ? "/kv" : "/v1/kv";
       const query = [
         ...rangeQuery(range),
@@ -62,47 +64,53 @@ export function callOf(deed: Exclude<Deed, { readonly do: "wait" }>, api: ModelA
       return { method: "GET", path, query, headers, body: null };
     }
     case "count": {
-      const query = [["countOnly", "true"] as const, ...rangeQuery(deed.range)];
-      return get("/v1/kv", [...query, ...revisionQuery(deed.back, api)]);
+      const query = [["countOnly", "true"] as const, ...rangeQuery(action.range)];
+      return get("/v1/kv", [...query, ...revisionQuery(action.back, api)]);
     }
     case "deleteRange": {
-      const query = [...rangeQuery(deed.range), ...flag("prevKv", deed.prevKv)];
-      const headers = nameHeader(deed.once, api);
+      const query = [...rangeQuery(action.range), ...flag("prevKv", action.prevKv)];
+      const headers = nameHeader(action.once, api);
       return { method: "DELETE", path: "/v1/kv", query, headers, body: null };
     }
     case "txn":
-      return post("/v1/txn", txnJson(deed.txn), nameHeader(deed.once, api));
+      return post("/v1/txn", txnJson(action.txn), nameHeader(action.once, api));
     case "increment":
-      return post("/v1/increment", incrementJson(deed.operation), nameHeader(deed.once, api));
+      return post("/v1/increment", incrementJson(action.operation), nameHeader(action.once, api));
     case "grant": {
-      const lease = deed.lease === null ? "" : `,"lease":"${deed.lease}"`;
-      return post("/v1/leases", `{"ttl":${deed.ttl}${lease}}`, nameHeader(deed.once, api));
+      const lease = action.lease === null ? "" : `,"lease":"${action.lease}"`;
+      return post("/v1/leases", `{"ttl":${action.ttl}${lease}}`, nameHeader(action.once, api));
     }
     case "keepAlive":
-      return post(`/v1/leases/${deed.lease}/keepalive`, null, nameHeader(deed.once, api));
+      return post(`/v1/leases/${action.lease}/keepalive`, null, nameHeader(action.once, api));
     case "revoke": {
-      const headers = nameHeader(deed.once, api);
-      return { method: "DELETE", path: `/v1/leases/${deed.lease}`, query: [], headers, body: null };
+      const headers = nameHeader(action.once, api);
+      return {
+        method: "DELETE",
+        path: `/v1/leases/${action.lease}`,
+        query: [],
+        headers,
+        body: null,
+      };
     }
     case "timeToLive":
-      return get(`/v1/leases/${deed.lease}`, []);
+      return get(`/v1/leases/${action.lease}`, []);
     case "leases":
-      return get("/v1/leases", numbers({ after: deed.after, limit: deed.limit }));
+      return get("/v1/leases", numbers({ after: action.after, limit: action.limit }));
     case "compact": {
-      const target = Math.max(1, revision - deed.back);
-      return post("/v1/compact", `{"revision":${target}}`, nameHeader(deed.once, api));
+      const target = Math.max(1, revision - action.back);
+      return post("/v1/compact", `{"revision":${target}}`, nameHeader(action.once, api));
     }
     case "openSession":
       return post("/sessions", null, {});
     case "watch": {
-      const from = api.revisionOf(deed.back);
+      const from = api.revisionOf(action.back);
       const query = [
-        ...rangeQuery(deed.range),
-        ...(from === null || deed.resumes ? [] : numbers({ revision: from })),
-        ...flag("prevKv", deed.prevKv),
-        ...(deed.only === null ? [] : [["only", deed.only] as const]),
+        ...rangeQuery(action.range),
+        ...(from === null || action.resumes ? [] : numbers({ revision: from })),
+        ...flag("prevKv", action.prevKv),
+        ...(action.only === null ? [] : [["only", action.only] as const]),
       ];
-      const last = from === null || !deed.resumes ? {} : { "last-event-id": `${from - 1}` };
+      const last = from === null || !action.resumes ? {} : { "last-event-id": `${from - 1}` };
       const headers = { accept: "application/x-ndjson", ...last };
       return { method: "GET", path: "/v1/watch", query, headers, body: null };
     }
@@ -164,7 +172,7 @@ function flag(name: string, isSet: boolean): Query {
 }
 
 function headersOf(
-  { ifMatch, ifNoneMatch, once }: Extract<Deed, { readonly do: "put" | "delete" }>,
+  { ifMatch, ifNoneMatch, once }: Extract<Action, { readonly do: "put" | "delete" }>,
   api: ModelApi,
 ): Call["headers"] {
   const tag = (name: string, given: "*" | number | null): Call["headers"] =>

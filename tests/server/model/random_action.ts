@@ -1,7 +1,7 @@
 // Random requests over few keys, leases and names, so that they meet.
 
 import fc from "fast-check";
-import type { Back, Deed, Once, RouteKind, Tag } from "./actions.ts";
+import type { Action, Back, Once, RouteKind, Tag } from "./actions.ts";
 import type { Compare, Operation, Txn } from "./store.ts";
 import { bytesValue, jsonValue, type Range, textValue, type Value } from "./values.ts";
 
@@ -127,7 +127,7 @@ const { txn: someTxn } = fc.letrec<{ txn: Txn; operation: Operation }>((tie) => 
 const conditions = { ifMatch: someTag, ifNoneMatch: someTag, once: someOnce };
 
 /** Puts and deletions of one key. */
-const someWrite: fc.Arbitrary<Deed> = fc.oneof(
+const someWrite: fc.Arbitrary<Action> = fc.oneof(
   {
     weight: 4,
     arbitrary: fc.record({
@@ -150,7 +150,7 @@ const someWrite: fc.Arbitrary<Deed> = fc.oneof(
   }),
 );
 
-const someRead: fc.Arbitrary<Deed> = fc.oneof(
+const someRead: fc.Arbitrary<Action> = fc.oneof(
   fc.record({
     do: fc.constant("get" as const),
     route: someRoute,
@@ -181,7 +181,7 @@ const someRead: fc.Arbitrary<Deed> = fc.oneof(
   }),
 );
 
-const someLeaseDeed: fc.Arbitrary<Deed> = fc.oneof(
+const someLeaseAction: fc.Arbitrary<Action> = fc.oneof(
   fc.record({
     do: fc.constant("grant" as const),
     ttl: someTtl,
@@ -202,10 +202,10 @@ const someLeaseDeed: fc.Arbitrary<Deed> = fc.oneof(
   fc.constantFrom(100, 1_000, 3_000).map((ms) => ({ do: "wait" as const, ms })),
 );
 
-const anyDeed: fc.Arbitrary<Deed> = fc.oneof(
+const anyAction: fc.Arbitrary<Action> = fc.oneof(
   { weight: 8, arbitrary: someWrite },
   { weight: 8, arbitrary: someRead },
-  { weight: 4, arbitrary: someLeaseDeed },
+  { weight: 4, arbitrary: someLeaseAction },
   {
     weight: 4,
     arbitrary: fc.record({ do: fc.constant("txn" as const), txn: someTxn, once: someOnce }),
@@ -238,28 +238,28 @@ const anyDeed: fc.Arbitrary<Deed> = fc.oneof(
   { weight: 1, arbitrary: fc.constant({ do: "openSession" as const }) },
 );
 
-const someDeed: fc.Arbitrary<Deed> = anyDeed.map((deed): Deed => {
-  switch (deed.do) {
+const someAction: fc.Arbitrary<Action> = anyAction.map((action): Action => {
+  switch (action.do) {
     case "get":
     case "delete":
-      return { ...deed, route: routeFor(deed) };
+      return { ...action, route: routeFor(action) };
     case "put": {
-      const route = routeFor(deed);
-      if (!deed.raw) return { ...deed, route };
+      const route = routeFor(action);
+      if (!action.raw) return { ...action, route };
       // The short path takes JSON alone.
-      const value = bytesValue(deed.value.bytes);
-      return { ...deed, route: route === "kv" ? "v1" : route, value };
+      const value = bytesValue(action.value.bytes);
+      return { ...action, route: route === "kv" ? "v1" : route, value };
     }
     default:
-      return deed;
+      return action;
   }
 });
 
 /** Something to begin with, so that little is asked for in vain. */
-export const FIRST: readonly Deed[] = [
+export const FIRST: readonly Action[] = [
   { do: "openSession" },
   { do: "grant", ttl: 5, lease: 70, once: null },
-  ...["a", "b", "n", "é"].map((key, at): Deed => ({
+  ...["a", "b", "n", "é"].map((key, at): Action => ({
     do: "put",
     route: "v1",
     key,
@@ -274,13 +274,13 @@ export const FIRST: readonly Deed[] = [
 ];
 
 /** Requests that their routes understand, in a row; named ones come twice now and then. */
-export const someDeeds: fc.Arbitrary<readonly Deed[]> = fc.array(
-  fc.record({ deed: someDeed, isRepeated: fc.boolean() }),
+export const someActions: fc.Arbitrary<readonly Action[]> = fc.array(
+  fc.record({ action: someAction, isRepeated: fc.boolean() }),
   { minLength: 1, maxLength: 50, size: "max" },
-).map((deeds) => [
+).map((actions) => [
   ...FIRST,
-  ...deeds.flatMap(({ deed, isRepeated }) =>
-    isRepeated && "once" in deed && deed.once !== null ? [deed, deed] : [deed]
+  ...actions.flatMap(({ action, isRepeated }) =>
+    isRepeated && "once" in action && action.once !== null ? [action, action] : [action]
   ),
 ]);
 

@@ -5,7 +5,7 @@ import { FAILURES } from "@raftkv/core/api";
 import { appUnderTest } from "../app_under_test.ts";
 import { isFailureCode } from "../http/failure_codes.ts";
 import { eventsJson, type Expected, itemJson, ModelApi, type Single } from "./api.ts";
-import type { Call, Deed } from "./actions.ts";
+import type { Action, Call } from "./actions.ts";
 import type { Fault } from "./faults.ts";
 import { callOf, targetOf } from "./http.ts";
 import { Failure, type Version } from "./store.ts";
@@ -19,17 +19,17 @@ export class Subject {
   constructor(readonly onFailure: (call: Call, code: string) => void = () => {}) {}
 
   /** Does something on both sides. */
-  async perform(deed: Deed): Promise<void> {
-    switch (deed.do) {
+  async perform(action: Action): Promise<void> {
+    switch (action.do) {
       case "wait":
-        this.app.service.advance(deed.ms);
-        return this.model.store.advance(deed.ms);
+        this.app.service.advance(action.ms);
+        return this.model.store.advance(action.ms);
       case "list":
-        return deed.route === "lines" ? await this.#lines(deed) : await this.#pages(deed);
+        return action.route === "lines" ? await this.#lines(action) : await this.#pages(action);
       case "watch":
-        return await this.#watch(deed);
+        return await this.#watch(action);
       default:
-        return await this.#single(deed);
+        return await this.#single(action);
     }
   }
 
@@ -75,25 +75,25 @@ export class Subject {
     return answer;
   }
 
-  async #single(deed: Single): Promise<void> {
-    const call = callOf(deed, this.model);
-    const expected = this.model.answer(deed);
+  async #single(action: Single): Promise<void> {
+    const call = callOf(action, this.model);
+    const expected = this.model.answer(action);
     const answer = await this.send(call);
     if (expected instanceof Failure) {
       if (call.method !== "HEAD") return await this.#isFailure(answer, expected);
       assert(isFailureCode(expected.code));
       return assertEquals(answer.status, FAILURES[expected.code].status);
     }
-    await this.#isAnswer(answer, expected, deed);
+    await this.#isAnswer(answer, expected, action);
   }
 
-  async #isAnswer(answer: Response, expected: Expected, deed: Single): Promise<void> {
+  async #isAnswer(answer: Response, expected: Expected, action: Single): Promise<void> {
     const bytes = await answer.bytes();
     const text = new TextDecoder().decode(bytes);
     const { body, status, etag, revision, isReplayed = false } = expected;
     assertEquals(answer.status, status, text);
     if (body instanceof Uint8Array) assertEquals(bytes, body);
-    else if (deed.do === "openSession") this.#noteSession(text, revision);
+    else if (action.do === "openSession") this.#noteSession(text, revision);
     else assertEquals(text, body === null ? "" : `${body}\n`);
     assertEquals(answer.headers.get("etag"), etag === undefined ? null : `"${etag}"`);
     assertEquals(answer.headers.get("raftkv-revision"), `${revision}`);
@@ -126,17 +126,17 @@ export class Subject {
   }
 
   /** Follows the cursors from the first page to the last. */
-  async #pages(deed: Deed & { do: "list" }): Promise<void> {
+  async #pages(action: Action & { do: "list" }): Promise<void> {
     const { store } = this.model;
-    const call = callOf(deed, this.model);
-    const revision = this.model.revisionOf(deed.back) ?? store.revision;
+    const call = callOf(action, this.model);
+    const revision = this.model.revisionOf(action.back) ?? store.revision;
     let remaining: Version[] = [];
     for (let cursor: string | null | undefined = undefined; cursor !== null;) {
       const query = cursor === undefined
         ? call.query
         : [...call.query, ["cursor", cursor] as const];
       try {
-        if (cursor === undefined) remaining = this.#listed(deed, revision);
+        if (cursor === undefined) remaining = this.#listed(action, revision);
         else store.at(revision);
       } catch (thrown) {
         assert(thrown instanceof Failure);
@@ -147,20 +147,20 @@ export class Subject {
       assertEquals(answer.status, 200, text);
       const page = JSON.parse(text);
       const { length } = page.items;
-      const shown = remaining.slice(0, length).map((item) => itemJson(item, deed)).join(",");
+      const shown = remaining.slice(0, length).map((item) => itemJson(item, action)).join(",");
       const onward = JSON.stringify(page.cursor);
       assertEquals(text, `{"items":[${shown}],"cursor":${onward},"revision":${revision}}\n`);
-      assert(length <= (deed.limit ?? 100));
+      assert(length <= (action.limit ?? 100));
       remaining = remaining.slice(length);
       cursor = page.cursor;
       assert(cursor !== null || remaining.length === 0, "a list ends with its last item");
-      if (deed.between !== null && cursor !== null) await this.#put(deed.between);
+      if (action.between !== null && cursor !== null) await this.#put(action.between);
     }
   }
 
-  #listed(deed: Deed & { do: "list" }, revision: number): Version[] {
-    const found = this.model.store.list(deed.range, revision);
-    return deed.order === "desc" ? found.reverse() : found;
+  #listed(action: Action & { do: "list" }, revision: number): Version[] {
+    const found = this.model.store.list(action.range, revision);
+    return action.order === "desc" ? found.reverse() : found;
   }
 
   #put(key: string): Promise<void> {
@@ -175,35 +175,35 @@ export class Subject {
     return this.#single({ do: "put", route: "byQuery", key, value: jsonValue("0"), ...rest });
   }
 
-  async #lines(deed: Deed & { do: "list" }): Promise<void> {
+  async #lines(action: Action & { do: "list" }): Promise<void> {
     const { store } = this.model;
-    const call = callOf(deed, this.model);
-    const revision = this.model.revisionOf(deed.back) ?? store.revision;
+    const call = callOf(action, this.model);
+    const revision = this.model.revisionOf(action.back) ?? store.revision;
     const answer = await this.send(call);
     let items: Version[];
     try {
-      items = this.#listed(deed, revision);
+      items = this.#listed(action, revision);
     } catch (thrown) {
       assert(thrown instanceof Failure);
       return await this.#isFailure(answer, thrown);
     }
-    const shown = items.slice(0, deed.limit ?? items.length);
+    const shown = items.slice(0, action.limit ?? items.length);
     const text = await answer.text();
     const last = JSON.parse(text.split("\n").at(-2) ?? "");
     // Whether more follows is only known of what was looked at: it may say so in vain.
     if (shown.length < items.length) assertEquals(last.more, true);
     const lines = [
-      ...shown.map((item) => itemJson(item, deed)),
+      ...shown.map((item) => itemJson(item, action)),
       `{"count":${shown.length},"more":${last.more},"revision":${revision}}`,
     ];
     assertEquals(text, lines.map((line) => `${line}\n`).join(""));
   }
 
   /** Reads a watch as far as the store has come. */
-  async #watch(deed: Deed & { do: "watch" }): Promise<void> {
+  async #watch(action: Action & { do: "watch" }): Promise<void> {
     const { store } = this.model;
-    const from = this.model.revisionOf(deed.back) ?? store.revision + 1;
-    const answer = await this.send(callOf(deed, this.model));
+    const from = this.model.revisionOf(action.back) ?? store.revision + 1;
+    const answer = await this.send(callOf(action, this.model));
     if (from <= store.compactRevision) {
       return await this.#isFailure(answer, new Failure("compacted", store.compactRevision));
     }
@@ -211,7 +211,7 @@ export class Subject {
       ? [`{"type":"bookmark","revision":${from - 1}}`]
       : [];
     for (let revision = from; revision <= store.revision; revision++) {
-      const events = eventsJson(store, deed, revision);
+      const events = eventsJson(store, action, revision);
       if (events !== null) told.push(events);
     }
     const reader = answer.body!.pipeThrough(new TextDecoderStream()).getReader();

@@ -47,8 +47,8 @@ import { recordLife } from "./recording.ts";
 
 /** Result of an exploration. */
 export interface Tally {
-  /** Lives crashed at each of their operations. */
-  lives: number;
+  /** Workloads crashed at each of their operations. */
+  workloads: number;
   /** Pairs of a moment and a disk, each recovered and checked. */
   states: number;
   /** Of these, how many came of a crash in a recovery. */
@@ -56,7 +56,7 @@ export interface Tally {
 }
 
 /**
- * Explores lives, the seeds counted up from `seed`, until `statesMin` disks have been recovered.
+ * Explores workloads, the seeds counted up from `seed`, until `statesMin` disks have been recovered.
  *
  * @throws {AssertionError} if one is not recovered as it should be; the message says how to repeat it
  */
@@ -67,10 +67,10 @@ export async function explore(
     readonly onLife?: (tally: Readonly<Tally>) => void;
   },
 ): Promise<Tally> {
-  const tally: Tally = { lives: 0, states: 0, statesOfRecoveries: 0 };
+  const tally: Tally = { workloads: 0, states: 0, statesOfRecoveries: 0 };
   while (tally.states < statesMin) {
-    await new Explorer(seed + tally.lives, tally).run();
-    tally.lives++;
+    await new Explorer(seed + tally.workloads, tally).run();
+    tally.workloads++;
     onLife(tally);
   }
   return tally;

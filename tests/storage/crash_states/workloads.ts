@@ -23,7 +23,7 @@ export type Event =
   /** The store is closed and opened again. */
   | { readonly kind: "restart" };
 
-/** A life of `length` events. */
+/** A workload of `length` events. */
 export function lifeOf(random: Random, length: number): Event[] {
   const events: Event[] = [];
   const author = new Author(random);

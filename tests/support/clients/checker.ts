@@ -5,14 +5,14 @@
  */
 import type { Violation } from "@raftkv/sim";
 import type { WatchEvent } from "@raftkv/client";
-import type { Change, Chronicle } from "./history.ts";
+import type { Change, ClientHistory } from "./history.ts";
 import type { Holding, Notes, Read, Told, Write } from "./programs.ts";
 
 /** Returns the violated guarantees. */
-export function judge(
+export function check(
   notes: Notes,
   { changes, clocksAreRight }: {
-    readonly changes: Chronicle;
+    readonly changes: ClientHistory;
     /** Whether the leaders' clocks have always been accurate; otherwise leases may end early. */
     readonly clocksAreRight: boolean;
   },
@@ -25,7 +25,7 @@ export function judge(
   ];
 }
 
-function faultOfWrite(write: Write, { changes }: Chronicle): readonly Violation[] {
+function faultOfWrite(write: Write, { changes }: ClientHistory): readonly Violation[] {
   const { outcome, revision, value, keys, floor } = write;
   const found = changes.filter((change) => change.value === value);
   const revisions = new Set(found.map((change) => change.revision));
@@ -38,18 +38,18 @@ function faultOfWrite(write: Write, { changes }: Chronicle): readonly Violation[
     : [violation("I22 exactly once", { write, found })];
 }
 
-function faultOfRead(read: Read, chronicle: Chronicle): readonly Violation[] {
+function faultOfRead(read: Read, history: ClientHistory): readonly Violation[] {
   const { key, value, revision, floor } = read;
   // A response without a key names no revision: any revision since the start of the read is valid.
   const isSeen = revision === null
-    ? chronicle.valueAt(key, floor) === null ||
-      chronicle.changes.some((each) => each.key === key && each.value === null)
-    : revision >= floor && chronicle.valueAt(key, revision) === value;
+    ? history.valueAt(key, floor) === null ||
+      history.changes.some((each) => each.key === key && each.value === null)
+    : revision >= floor && history.valueAt(key, revision) === value;
   return isSeen ? [] : [violation("I24 reads see what was acknowledged", read)];
 }
 
-function faultOfWatch(told: Told, chronicle: Chronicle): readonly Violation[] {
-  const changes = chronicle.changes.filter(({ key }) => key.startsWith("w/"));
+function faultOfWatch(told: Told, history: ClientHistory): readonly Violation[] {
+  const changes = history.changes.filter(({ key }) => key.startsWith("w/"));
   let next: number | null = null;
   for (const [at, event] of told.entries()) {
     const { revision } = event;
@@ -58,7 +58,7 @@ function faultOfWatch(told: Told, chronicle: Chronicle): readonly Violation[] {
     const through = behind(0) < 0 ? changes.length : behind(0);
     const expected = next === null ? undefined : changes[next];
     const isRight = event.type === "reset"
-      ? event.entries.every(({ key, value }) => chronicle.valueAt(key, revision) === value) &&
+      ? event.entries.every(({ key, value }) => history.valueAt(key, revision) === value) &&
         event.entries.length === keysAt(changes, revision)
       : event.type === "bookmark"
       ? next === null || next >= through

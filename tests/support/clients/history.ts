@@ -16,7 +16,7 @@ export interface Change {
 }
 
 /** Every change, in its order. */
-export class Chronicle {
+export class ClientHistory {
   readonly changes: Change[] = [];
   #revision = 1;
   #index = 0;

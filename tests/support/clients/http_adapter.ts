@@ -14,7 +14,7 @@ import { MachineFeed, type StartTimer } from "../../../server/service/revision_f
 export type World = Cluster<CommandResult>;
 
 /** The interface of one run of a node. */
-export class Front {
+export class HttpAdapter {
   readonly #service: KvNodeService;
 
   /** Serves a running node. */

@@ -6,7 +6,7 @@
  */
 import type { Random } from "@raftkv/core";
 import type { Timers } from "@raftkv/client";
-import { Front, type World } from "./http_adapter.ts";
+import { HttpAdapter, type World } from "./http_adapter.ts";
 
 /** Turns of the event loop that streams and promises need between two moments of virtual time. */
 const TURNS = 4;
@@ -20,7 +20,7 @@ export class Wire {
   isCalm = false;
   readonly #world: World;
   readonly #random: Random;
-  readonly #fronts = new Map<string, { readonly life: number; readonly front: Front }>();
+  readonly #adapters = new Map<string, { readonly life: number; readonly adapter: HttpAdapter }>();
   readonly #breaks = new Map<string, Set<() => void>>();
 
   /** Begins without a connection. */
@@ -29,11 +29,11 @@ export class Wire {
     this.#random = random;
     world.witnesses.add({
       onCrashed: (id) => {
-        this.#fronts.delete(id);
+        this.#adapters.delete(id);
         for (const end of this.#breaks.get(id) ?? []) this.#later(1, end);
         this.#breaks.delete(id);
       },
-      onStepped: ({ id }) => this.#fronts.get(id)?.front.onTurn(),
+      onStepped: ({ id }) => this.#adapters.get(id)?.adapter.onTurn(),
     });
   }
 
@@ -64,8 +64,8 @@ export class Wire {
       }, { once: true });
       if (this.#isLost()) return;
       this.#later(this.#delayMs(), () => {
-        const front = this.#frontOf(id);
-        if (front === null) return this.#later(1, () => reject(refused()));
+        const adapter = this.#adapterOf(id);
+        if (adapter === null) return this.#later(1, () => reject(refused()));
         const broken = () => {
           left.abort();
           reject(new TypeError("The connection was reset"));
@@ -73,7 +73,7 @@ export class Wire {
         this.#breaksOf(id).add(broken);
         left.signal.addEventListener("abort", () => this.#breaksOf(id).delete(broken));
         const request = new Request(url, { ...init, signal: null });
-        front.fetch(request).then((response) => {
+        adapter.fetch(request).then((response) => {
           if (this.#isLost()) return;
           const carried = this.#carried(response, left.signal);
           this.#later(this.#delayMs(), () => resolve(carried));
@@ -82,14 +82,14 @@ export class Wire {
     });
   };
 
-  #frontOf(id: string): Front | null {
+  #adapterOf(id: string): HttpAdapter | null {
     const node = this.#world.nodes.find((each) => each.id === id);
     if (node === undefined || !node.isUp) return null;
-    const found = this.#fronts.get(id);
-    if (found?.life === node.life) return found.front;
-    const front = new Front(this.#world, node);
-    this.#fronts.set(id, { life: node.life, front });
-    return front;
+    const found = this.#adapters.get(id);
+    if (found?.life === node.life) return found.adapter;
+    const adapter = new HttpAdapter(this.#world, node);
+    this.#adapters.set(id, { life: node.life, adapter });
+    return adapter;
   }
 
   #breaksOf(id: string): Set<() => void> {

@@ -14,9 +14,9 @@ import {
   type WorkloadKind,
   type WorkloadOptions,
 } from "@raftkv/sim";
-import { Chronicle } from "./history.ts";
+import { ClientHistory } from "./history.ts";
 import type { World } from "./http_adapter.ts";
-import { judge } from "./checker.ts";
+import { check } from "./checker.ts";
 import { follow, lock, Notes, type Program, write } from "./programs.ts";
 import { Wire } from "./wire.ts";
 
@@ -35,7 +35,7 @@ const PROGRAMS = 3;
 class ClientsWorkload implements Workload {
   readonly #options: WorkloadOptions<CommandResult>;
   readonly #notes = new Notes();
-  readonly #revisions: Chronicle;
+  readonly #revisions: ClientHistory;
   readonly #wire: Wire;
   readonly #failures: Violation[] = [];
   #openCount = 0;
@@ -43,7 +43,7 @@ class ClientsWorkload implements Workload {
 
   constructor(options: WorkloadOptions<CommandResult>) {
     this.#options = options;
-    this.#revisions = new Chronicle(options.world);
+    this.#revisions = new ClientHistory(options.world);
     this.#wire = new Wire(options.world, options.random);
   }
 
@@ -73,7 +73,7 @@ class ClientsWorkload implements Workload {
     if (holdings.some(({ wasLost }) => wasLost)) marks.hit("a lock was lost by its holder");
     return [
       ...this.#failures,
-      ...judge(this.#notes, { changes: this.#revisions, clocksAreRight }),
+      ...check(this.#notes, { changes: this.#revisions, clocksAreRight }),
     ];
   }
 
@@ -94,19 +94,19 @@ class ClientsWorkload implements Workload {
       notes: this.#notes,
       isOver: () => this.#isOver,
     };
-    const deeds = [write, follow, lock].map(async (deed) => {
+    const actions = [write, follow, lock].map(async (action) => {
       this.#openCount++;
-      world.trace.note(`${name} begins to ${deed.name}`);
+      world.trace.note(`${name} begins to ${action.name}`);
       try {
-        await deed(program);
+        await action(program);
       } catch (error) {
         const evidence = error instanceof Error ? `${error.stack}` : String(error);
-        this.#failures.push({ invariant: `${deed.name} never fails for good`, evidence });
+        this.#failures.push({ invariant: `${action.name} never fails for good`, evidence });
       }
       this.#openCount--;
-      world.trace.note(`${name} has ended to ${deed.name}`);
+      world.trace.note(`${name} has ended to ${action.name}`);
     });
-    await Promise.all(deeds);
+    await Promise.all(actions);
     await kv.close();
   }
 }

@@ -1,7 +1,7 @@
 /**
  * Several replicas controlled by a script: it decides which messages are sent and delivered, when
  * time passes, when disks complete their writes, and which nodes crash. Used by the scenarios in
- * `tests/testdata`.
+ * `tests/core/raft/scenarios`.
  *
  * @module
  */
@@ -16,7 +16,7 @@ interface Underway extends Envelope {
 }
 
 /** Timeout of a client's request unless the script sets one. */
-const PATIENCE_MS = 60_000;
+const WAIT_MS_MAX = 60_000;
 
 /** The nodes and the messages in transit. */
 export class Stage {
@@ -188,12 +188,12 @@ export class Stage {
     id: string | undefined,
     name: string,
     inputOf: (requestId: number, deadlineMs: number) => Input,
-    patienceMs: string | number = PATIENCE_MS,
+    waitMsMax: string | number = WAIT_MS_MAX,
   ): void {
     this.#act(
       id,
       (player) =>
-        player.ask(name, (requestId) => inputOf(requestId, player.nowMs + Number(patienceMs))),
+        player.ask(name, (requestId) => inputOf(requestId, player.nowMs + Number(waitMsMax))),
     );
   }
 

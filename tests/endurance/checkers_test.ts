@@ -1,14 +1,14 @@
-// Each judge of the endurance test accepts what a correct store may do, and fails the rest.
+// Each checker of the endurance test accepts what a correct store may do, and fails the rest.
 
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { KvError, type KvErrorCode, type Outcome, type PutEvent } from "@raftkv/client";
 import { Draw } from "./draw.ts";
-import { ElectionJudge } from "./judges/election_judge.ts";
-import { isAlarming } from "./judges/failures.ts";
-import { type Contents, digestOf, Ledger } from "./judges/ledger.ts";
-import { MemoryJudge } from "./judges/memory_judge.ts";
-import { Tally } from "./judges/tally.ts";
-import { WatchJudge } from "./judges/watch_judge.ts";
+import { ElectionChecker } from "./checkers/election_checker.ts";
+import { isAlarming } from "./checkers/failures.ts";
+import { type Contents, digestOf, Ledger } from "./checkers/ledger.ts";
+import { MemoryChecker } from "./checkers/memory_checker.ts";
+import { Tally } from "./checkers/tally.ts";
+import { WatchChecker } from "./checkers/watch_checker.ts";
 import { allEnded, drive } from "./workload.ts";
 
 const key = "k";
@@ -109,12 +109,12 @@ Deno.test("a tally fails a lost and a repeated addition", async () => {
 Deno.test("a watch fails if it misses, repeats, reorders or invents an event", async () => {
   const ledger = await written();
   const watch = (revisions: readonly number[], matches = () => true) => {
-    const judge = new WatchJudge(ledger, { matches, from: 2 });
+    const checker = new WatchChecker(ledger, { matches, from: 2 });
     for (const revision of revisions) {
       const entry = { key, version: revision - 1, bytes: new TextEncoder().encode(`v${revision}`) };
-      judge.onEvent({ type: "put", revision, entry } as PutEvent);
+      checker.onEvent({ type: "put", revision, entry } as PutEvent);
     }
-    judge.onEnd();
+    checker.onEnd();
   };
   watch([2, 3, 4]);
   assertThrows(() => watch([3, 4]), Error, "missed k at 2");
@@ -126,22 +126,22 @@ Deno.test("a watch fails if it misses, repeats, reorders or invents an event", a
 });
 
 Deno.test("an election fails unless a fault explains it", async () => {
-  const judge = new ElectionJudge();
-  await judge.excuse(answering(1));
-  await judge.excuse(() => Promise.resolve(judge.onLeader(3)).then(answering(3)));
-  judge.onLeader(3);
-  assertThrows(() => judge.onLeader(4), Error, "without an injected fault");
+  const checker = new ElectionChecker();
+  await checker.excuse(answering(1));
+  await checker.excuse(() => Promise.resolve(checker.onLeader(3)).then(answering(3)));
+  checker.onLeader(3);
+  assertThrows(() => checker.onLeader(4), Error, "without an injected fault");
 });
 
 Deno.test("memory fails above its bound, and if it was never measured", () => {
-  const judge = new MemoryJudge();
-  assertThrows(() => judge.check(), Error, "No node");
-  judge.onStore(10 * 2 ** 20);
-  judge.onResident(296 * 2 ** 20);
-  judge.check();
-  judge.onResident(296 * 2 ** 20 + 1);
-  judge.onResident(1);
-  assertThrows(() => judge.check(), Error, "above its bound");
+  const checker = new MemoryChecker();
+  assertThrows(() => checker.check(), Error, "No node");
+  checker.onStore(10 * 2 ** 20);
+  checker.onResident(296 * 2 ** 20);
+  checker.check();
+  checker.onResident(296 * 2 ** 20 + 1);
+  checker.onResident(1);
+  assertThrows(() => checker.check(), Error, "above its bound");
 });
 
 Deno.test("a log fails with an error or a stray line, but not with a warning", () => {
@@ -150,8 +150,8 @@ Deno.test("a log fails with an error or a stray line, but not with a warning", (
 });
 
 Deno.test("a user fails with an internal error, and without progress", async () => {
-  const run = (step: () => Promise<void>, patienceMs: number) =>
-    drive(step, { ending: AbortSignal.abort(), patienceMs, pauseMs: () => 0, onStep() {} });
+  const run = (step: () => Promise<void>, waitMsMax: number) =>
+    drive(step, { ending: AbortSignal.abort(), waitMsMax, pauseMs: () => 0, onStep() {} });
   const steps = [failing("unknown")];
   await run(async () => await steps.pop()?.(), 60_000);
   const burst = () => allEnded([failing("unknown")(), failing("unknown", "internal")()]);

@@ -1,5 +1,5 @@
 /**
- * The judge of a watch: its events are true, ordered, unique and complete.
+ * The checker of a watch: its events are true, ordered, unique and complete.
  *
  * @module
  */
@@ -15,7 +15,7 @@ export interface Watched {
 }
 
 /** The events of one watch so far. */
-export class WatchJudge {
+export class WatchChecker {
   readonly #ledger: Ledger;
   readonly #watched: Watched;
   readonly #seen = new Set<string>();
@@ -29,7 +29,7 @@ export class WatchJudge {
     this.#revision = watched.from;
   }
 
-  /** Judges the next event. */
+  /** Checks the next event. */
   onEvent(event: PutEvent | DeleteEvent): void {
     const { revision } = event;
     const { key, version } = event.type === "put" ? event.entry : { key: event.key, version: 0 };
@@ -48,7 +48,7 @@ export class WatchJudge {
     this.#versions.set(key, version);
   }
 
-  /** Judges that no acknowledged put before the revision of the last event is missing. */
+  /** Checks that no acknowledged put before the revision of the last event is missing. */
   onEnd(): void {
     const { matches, from } = this.#watched;
     for (const { key, revision } of this.#ledger.puts(matches)) {

@@ -1,5 +1,5 @@
 /**
- * The judge of failed requests and of the lines that nodes log.
+ * The checker of failed requests and of the lines that nodes log.
  *
  * @module
  */

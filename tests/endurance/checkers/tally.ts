@@ -1,5 +1,5 @@
 /**
- * The judge of a counter: each acknowledged addition counts once, each unknown one at most once.
+ * The checker of a counter: each acknowledged addition counts once, each unknown one at most once.
  *
  * @module
  */
@@ -24,7 +24,7 @@ export class Tally {
     }
   }
 
-  /** Judges a linearizable read of the counter. */
+  /** Checks a linearizable read of the counter. */
   async read(send: () => Promise<number>): Promise<void> {
     const min = this.#min;
     const count = await send();

@@ -1,5 +1,5 @@
 /**
- * The judge of memory: a node stays within the rule of `docs/memory.md`.
+ * The checker of memory: a node stays within the rule of `docs/memory.md`.
  *
  * @module
  */
@@ -12,7 +12,7 @@ const MIB = 2 ** 20;
 export const QUOTA_BYTES: number = 128 * MIB;
 
 /** The largest process and the largest store so far: a process returns its memory late. */
-export class MemoryJudge {
+export class MemoryChecker {
   #residentBytes = 0;
   #storeBytes = 0;
 

@@ -1,11 +1,11 @@
 /**
- * The judge of elections: only an injected fault may begin a term.
+ * The checker of elections: only an injected fault may begin a term.
  *
  * @module
  */
 
 /** The terms that faults explain. */
-export class ElectionJudge {
+export class ElectionChecker {
   /** The start of the cluster is its first fault. */
   #termMax = Infinity;
 
@@ -15,7 +15,7 @@ export class ElectionJudge {
     this.#termMax = await fault();
   }
 
-  /** Judges a node's report of a leader; throws once for each term without a fault. */
+  /** Checks a node's report of a leader; throws once for each term without a fault. */
   onLeader(term: number): void {
     if (term <= this.#termMax) return;
     this.#termMax = term;

@@ -1,5 +1,5 @@
 /**
- * The record of what clients were told, and the judge of every read.
+ * The record of what clients were told, and the checker of every read.
  *
  * The revision in an acknowledgement orders the writes of a key, so that no search for an order is
  * needed. A write without a known outcome stays open: it may take effect at any later revision,
@@ -89,7 +89,7 @@ export class Ledger {
     return revision;
   }
 
-  /** Judges a linearizable read of some keys, or of all keys with a prefix. */
+  /** Checks a linearizable read of some keys, or of all keys with a prefix. */
   async read(
     selection: readonly string[] | { readonly prefix: string },
     send: () => Promise<Contents>,
@@ -108,7 +108,7 @@ export class Ledger {
     return contents;
   }
 
-  /** Judges a value of any age: some write must have stored it at that revision. */
+  /** Checks a value of any age: some write must have stored it at that revision. */
   witness(key: string, found: Version): void {
     const history = this.#historyOf(key);
     const [write, other] = sourcesOf(history, found);
@@ -127,7 +127,7 @@ export class Ledger {
     }
   }
 
-  /** Takes judged contents as the only truth. No request may be under way, not even in a node. */
+  /** Takes checked contents as the only truth. No request may be under way, not even in a node. */
   settle(contents: Contents): void {
     for (const [key, history] of this.#histories) {
       const found = contents.get(key);
