@@ -10,7 +10,7 @@ import { raftkv } from "./raftkv.ts";
 import { needs } from "../support/needs.ts";
 
 /** Returns names and versions of the installed packages. */
-async function packages(): Promise<ReadonlyMap<string, string>> {
+async function packages(): Promise<Map<string, string>> {
   const { stdout } = await new Deno.Command("dpkg-query", {
     args: ["-W", "-f", "${Package}\t${Version}\n"],
   }).output();

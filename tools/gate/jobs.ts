@@ -30,10 +30,13 @@ const FILES_PER_JOB = 12;
 const LONG_FOLDER = /^tests\/(?:compat|deploy|docs|process|sim|storage|tools|web)\b/;
 const FILES_PER_LONG_JOB = 4;
 
+/** The checks of `test:system`: each of them checks most types once more. */
+const SLOW_CHECKS = ["snippets", "packages"];
+
 /** Returns the static checks. */
 export function checkJobs({ test, system }: Selection): Job[] {
   return Object.entries(SUBTASKS.check)
-    .filter(([name]) => name === "packages" ? system : test)
+    .filter(([name]) => SLOW_CHECKS.includes(name) ? system : test)
     .map(([name, [, command]]) => ({ name: `check ${name}`, args: command.split(" ") }));
 }
 
