@@ -93,7 +93,7 @@ export const ELECTIONS: readonly Mutant[] = [
     replacement: "this.#retryWhileFull(() => store.append(batch)).catch(() => {})",
     killer: {
       harness: "test",
-      file: "server/replica_loop_test.ts",
+      file: "server/node/replica_loop_test.ts",
       name: "a failed write ends the node, and it sends nothing that depends on the write",
       why:
         "it is in the event loop of a real process, which the simulator replaces; that a failed sync is not taken for one is S5 and R12",

@@ -65,7 +65,7 @@ export const KV: readonly Mutant[] = [
       const { compactRevision } = source;`,
     killer: {
       harness: "test",
-      file: "server/watch_test.ts",
+      file: "server/http/watch_test.ts",
       name: "a watch that is not read costs nothing and misses nothing",
     },
   },
@@ -94,7 +94,7 @@ export const KV: readonly Mutant[] = [
     replacement: '{ kind: "bookmark", revision }',
     killer: {
       harness: "test",
-      file: "server/watch_test.ts",
+      file: "server/http/watch_test.ts",
       name: "a watch from a past revision tells the past first, and goes on with the present",
     },
   },
@@ -144,7 +144,7 @@ export const KV: readonly Mutant[] = [
       "new WatchCursor({ ...range, kinds }, Math.min(revision, service.events.revision + 1))",
     killer: {
       harness: "test",
-      file: "server/watch_test.ts",
+      file: "server/http/watch_test.ts",
       name: "a watch of a revision to come tells nothing before it comes",
     },
   },
