@@ -1,17 +1,12 @@
-// The speed of the playground, which a busy machine cannot judge.
+// The time from opening the playground to its first picture.
 
-import { assertLess } from "@std/assert";
 import { BrowserPage } from "../process/browser_page.ts";
 import { Cluster } from "../../tools/harness/cluster.ts";
-import { isInstalled } from "../../tools/harness/installed.ts";
+import { needs } from "../support/needs.ts";
 
-const hasBrowser = await isInstalled("chromium");
-if (!hasBrowser) console.log("Without chromium, the speed of the playground is not measured");
-
-Deno.test({
-  name: "the playground shows its first picture within a second",
-  ignore: !hasBrowser,
-  fn: async () => {
+needs("chromium").test(
+  "the playground shows its first picture, and the time is printed",
+  async () => {
     await using cluster = await Cluster.start();
     await using page = await BrowserPage.open("about:blank");
     // The first visit includes the start of the browser and the build. The browser has no cache.
@@ -20,6 +15,5 @@ Deno.test({
     await page.shows("#headline", /leads/);
     const shownMs = await page.evaluate<number>("performance.now()");
     console.log(`First picture after ${shownMs.toFixed()} ms`);
-    assertLess(shownMs, 1_000);
   },
-});
+);

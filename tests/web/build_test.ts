@@ -3,6 +3,7 @@
 import { assertEquals, assertLess, assertMatch } from "@std/assert";
 import { gzipSync } from "node:zlib";
 import { PAGES } from "../../tools/page/build.ts";
+import { slow } from "../support/needs.ts";
 
 const EXPECTED = {
   dashboard: { kilobytes: 36, packages: ["diff", "preact"] },
@@ -11,7 +12,7 @@ const EXPECTED = {
 const LOADED_ON_DEMAND = ["seed.js", "licenses.txt"];
 
 for (const [page, { kilobytes, packages }] of Object.entries(EXPECTED)) {
-  Deno.test(`the ${page} loads less than ${kilobytes} KB, and has licence notices`, async () => {
+  slow.test(`the ${page} loads less than ${kilobytes} KB, and has licence notices`, async () => {
     const files = await PAGES.get(page)!();
     const sizes = Object.entries(files).filter(([name]) => !LOADED_ON_DEMAND.includes(name))
       .map(([, text]) => gzipSync(text, { level: 9 }).length);

@@ -17,8 +17,9 @@ const WAIT_MS_MAX = 60_000;
 export async function until<T>(
   what: string,
   attempt: () => T | null | undefined | false | Promise<T | null | undefined | false>,
+  { waitMsMax = WAIT_MS_MAX } = {},
 ): Promise<T> {
-  const deadlineMs = performance.now() + WAIT_MS_MAX;
+  const deadlineMs = performance.now() + waitMsMax;
   for (;;) {
     let cause: unknown;
     try {
@@ -28,7 +29,7 @@ export async function until<T>(
       cause = error;
     }
     if (performance.now() > deadlineMs) {
-      throw new Error(`Cannot wait any longer for ${what}: ${WAIT_MS_MAX} ms are over`, { cause });
+      throw new Error(`Cannot wait any longer for ${what}: ${waitMsMax} ms are over`, { cause });
     }
     await new Promise((resolve) => setTimeout(resolve, ASK_EVERY_MS));
   }

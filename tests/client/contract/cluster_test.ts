@@ -1,12 +1,12 @@
 import { assert, assertEquals } from "@std/assert";
 import { BrowserPage } from "../../process/browser_page.ts";
 import { Cluster } from "../../../tools/harness/cluster.ts";
-import { isInstalled } from "../../../tools/harness/installed.ts";
 import type { ServedNode } from "../../../tools/harness/served_node.ts";
 import { bundle } from "./bundle.ts";
 import { CASES } from "./cases.ts";
 import { type Errand, runEverywhere } from "./everywhere.ts";
 import { Hearing } from "./results_server.ts";
+import { needs } from "../../support/needs.ts";
 
 const EVERYWHERE = new URL("./everywhere.ts", import.meta.url);
 
@@ -36,12 +36,9 @@ async function withDyingLeader(
 Deno.test("the contract holds in Deno, at a cluster whose leader dies", () =>
   withDyingLeader([], (errand) => runEverywhere(errand)));
 
-const noNode = await isInstalled("node") ? "" : " (skipped: node is not installed)";
-
-Deno.test({
-  name: `the contract holds in Node, at a cluster whose leader dies${noNode}`,
-  ignore: noNode !== "",
-  fn: () =>
+needs("node").test(
+  "the contract holds in Node, at a cluster whose leader dies",
+  () =>
     withDyingLeader([], async (errand) => {
       const directory = await Deno.makeTempDir();
       const script = `${directory}/cases.mjs`;
@@ -54,17 +51,14 @@ Deno.test({
       assert(success, new TextDecoder().decode(stderr));
       await Deno.remove(directory, { recursive: true });
     }),
-});
+);
 
-const noChromium = await isInstalled("chromium") ? "" : " (skipped: chromium is not installed)";
-
-Deno.test({
-  name: `the contract holds in a browser, at a cluster whose leader dies${noChromium}`,
-  ignore: noChromium !== "",
-  fn: () =>
+needs("chromium").test(
+  "the contract holds in a browser, at a cluster whose leader dies",
+  () =>
     withDyingLeader(["--cors-origin", "ORIGIN"], async (errand, hearing) => {
       hearing.serve(await bundle(EVERYWHERE), `await runEverywhere(${JSON.stringify(errand)});`);
       await using _page = await BrowserPage.open(hearing.origin);
       await hearing.heard(CASES.length);
     }),
-});
+);

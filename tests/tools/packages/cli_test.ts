@@ -12,74 +12,81 @@ import { describeMissingRuntime } from "../../../tools/compile/missing_runtime.t
 import { CLIENT, EMBEDDED } from "../../../tools/harness/install/programs.ts";
 import { LocalJsr } from "../../../tools/harness/install/local_jsr.ts";
 import { Shell } from "../../../tools/harness/install/shell.ts";
+import { needs } from "../../support/needs.ts";
 
 const ROOT = new URL("../../../", import.meta.url);
 
-Deno.test("a release on JSR serves as command line, embedded node and client", async () => {
-  await using jsr = new LocalJsr();
-  jsr.addLinks();
-  await releaseInTwoAttempts(jsr);
-  const home = await Deno.makeTempDir({ prefix: "raftkv_home_" });
-  try {
-    // The cache holds only packages from npm.
-    await Deno.mkdir(`${home}/cache`);
-    await Deno.symlink(npmCache(), `${home}/cache/npm`);
-    const env = { JSR_URL: jsr.url, DENO_DIR: `${home}/cache`, DENO_INSTALL_ROOT: home };
-    const shell = new Shell(home, env);
-    const { version } = JSON.parse(await Deno.readTextFile(new URL("cli/deno.json", ROOT)));
-    for (const name of jsr.published) {
-      const { manifest } = await (await fetch(`${jsr.url}@raftkv/${name}/${version}_meta.json`))
-        .json();
-      const packages = Object.keys(manifest).filter((path) => path.endsWith("/deno.json"));
-      assertEquals(packages, ["/deno.json"], `${name} contains another package`);
+needs("sh", "tar").test(
+  "a release on JSR serves as command line, embedded node and client",
+  async () => {
+    await using jsr = new LocalJsr();
+    jsr.addLinks();
+    await releaseInTwoAttempts(jsr);
+    const home = await Deno.makeTempDir({ prefix: "raftkv_home_" });
+    try {
+      // The cache holds only packages from npm.
+      await Deno.mkdir(`${home}/cache`);
+      await Deno.symlink(npmCache(), `${home}/cache/npm`);
+      const env = { JSR_URL: jsr.url, DENO_DIR: `${home}/cache`, DENO_INSTALL_ROOT: home };
+      const shell = new Shell(home, env);
+      const { version } = JSON.parse(await Deno.readTextFile(new URL("cli/deno.json", ROOT)));
+      for (const name of jsr.published) {
+        const { manifest } = await (await fetch(`${jsr.url}@raftkv/${name}/${version}_meta.json`))
+          .json();
+        const packages = Object.keys(manifest).filter((path) => path.endsWith("/deno.json"));
+        assertEquals(packages, ["/deno.json"], `${name} contains another package`);
+      }
+
+      for (const name of ["jsr:@raftkv/cli", "jsr:@raftkv/cli/main"]) {
+        const said = await shell.run(`deno run --quiet -A ${name} version`);
+        assertEquals(said, [0, `raftkv ${version}\n`]);
+      }
+      const [code, said] = await shell.run(
+        `deno install -g -A -n raftkv jsr:@raftkv/cli/main --v8-flags=${V8_FLAGS}`,
+      );
+      assertEquals(code, 0, said);
+      const script = await Deno.readTextFile(`${home}/bin/raftkv`);
+      assert(script.split("jsr:")[0]?.includes(V8_FLAGS), script);
+
+      await Deno.writeTextFile(`${home}/main.ts`, EMBEDDED);
+      assertEquals((await shell.run("deno add jsr:@raftkv/raftkv"))[0], 0);
+      assertEquals(await shell.run("deno run --quiet -A main.ts"), [0, "b\n"]);
+      const { specifiers } = JSON.parse(await Deno.readTextFile(`${home}/deno.lock`));
+      const members = Object.keys(specifiers).filter((name) => /@raftkv\/(?!raftkv)/.test(name));
+      assert(
+        members.length > 4 && members.every((name) => name.endsWith(`@${version}`)),
+        `${members}`,
+      );
+
+      await Deno.writeTextFile(`${home}/client.ts`, CLIENT);
+      assertEquals((await shell.run("deno add jsr:@raftkv/client"))[0], 0);
+      await shell.useCluster("bin/raftkv", async (url) => {
+        assertEquals(await shell.run(`deno run --quiet -A client.ts ${url}`), [0, "b\n"]);
+      });
+    } finally {
+      await Deno.remove(home, { recursive: true });
     }
+  },
+);
 
-    for (const name of ["jsr:@raftkv/cli", "jsr:@raftkv/cli/main"]) {
-      const said = await shell.run(`deno run --quiet -A ${name} version`);
-      assertEquals(said, [0, `raftkv ${version}\n`]);
+needs("sh").test(
+  "the bundle has licence notices, and starts a cluster from any folder",
+  async () => {
+    const root = await Deno.makeTempDir({ prefix: "raftkv_bundle_" });
+    try {
+      const folder = `${root}/50% of it, #1`;
+      await Deno.mkdir(folder);
+      const bundle = `${folder}/raftkv.js`;
+      await writeBundle(bundle);
+      await assertNotices(folder);
+      const complaint = "https://deno.example/release/v2/denort-x.zip";
+      const advice = describeMissingRuntime(complaint, { denoDir: "", bundle }) ?? "";
+      await new Shell(folder).useCluster(advice.split("\n").at(-1)?.trim() ?? "");
+    } finally {
+      await Deno.remove(root, { recursive: true });
     }
-    const [code, said] = await shell.run(
-      `deno install -g -A -n raftkv jsr:@raftkv/cli/main --v8-flags=${V8_FLAGS}`,
-    );
-    assertEquals(code, 0, said);
-    const script = await Deno.readTextFile(`${home}/bin/raftkv`);
-    assert(script.split("jsr:")[0]?.includes(V8_FLAGS), script);
-
-    await Deno.writeTextFile(`${home}/main.ts`, EMBEDDED);
-    assertEquals((await shell.run("deno add jsr:@raftkv/raftkv"))[0], 0);
-    assertEquals(await shell.run("deno run --quiet -A main.ts"), [0, "b\n"]);
-    const { specifiers } = JSON.parse(await Deno.readTextFile(`${home}/deno.lock`));
-    const members = Object.keys(specifiers).filter((name) => /@raftkv\/(?!raftkv)/.test(name));
-    assert(
-      members.length > 4 && members.every((name) => name.endsWith(`@${version}`)),
-      `${members}`,
-    );
-
-    await Deno.writeTextFile(`${home}/client.ts`, CLIENT);
-    assertEquals((await shell.run("deno add jsr:@raftkv/client"))[0], 0);
-    await shell.useCluster("bin/raftkv", async (url) => {
-      assertEquals(await shell.run(`deno run --quiet -A client.ts ${url}`), [0, "b\n"]);
-    });
-  } finally {
-    await Deno.remove(home, { recursive: true });
-  }
-});
-
-Deno.test("the bundle has licence notices, and starts a cluster from any folder", async () => {
-  const root = await Deno.makeTempDir({ prefix: "raftkv_bundle_" });
-  try {
-    const folder = `${root}/50% of it, #1`;
-    await Deno.mkdir(folder);
-    const bundle = `${folder}/raftkv.js`;
-    await writeBundle(bundle);
-    await assertNotices(folder);
-    const complaint = "https://deno.example/release/v2/denort-x.zip";
-    const advice = describeMissingRuntime(complaint, { denoDir: "", bundle }) ?? "";
-    await new Shell(folder).useCluster(advice.split("\n").at(-1)?.trim() ?? "");
-  } finally {
-    await Deno.remove(root, { recursive: true });
-  }
-});
+  },
+);
 
 /** The bundle and the file beside it have the licences of its packages, and no path of the cache. */
 async function assertNotices(folder: string): Promise<void> {

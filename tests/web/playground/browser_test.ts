@@ -10,11 +10,8 @@ import { failureLines } from "../../../tools/sim/text.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
 import { Cluster } from "../../../tools/harness/cluster.ts";
-import { isInstalled } from "../../../tools/harness/installed.ts";
 import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
-
-const hasBrowser = await isInstalled("chromium");
-if (!hasBrowser) console.log("Without chromium, the playground is not tested in a browser");
+import { needs } from "../../support/needs.ts";
 
 /** Each step continues where the one before it ends. */
 const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
@@ -152,19 +149,15 @@ const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
   },
 };
 
-Deno.test({
-  name: "the playground in a browser",
-  ignore: !hasBrowser,
-  fn: async (test) => {
-    await using cluster = await Cluster.start();
-    await using page = await BrowserPage.open("about:blank");
-    await page.emulate({ width: 1440 });
-    await page.goto(cluster.nodes[0]!.url);
-    for (const [name, step] of Object.entries(STEPS)) {
-      if (!await test.step(name, () => step(page))) break;
-    }
-    assertEquals(page.errors, []);
-  },
+needs("chromium").test("the playground in a browser", async (test) => {
+  await using cluster = await Cluster.start();
+  await using page = await BrowserPage.open("about:blank");
+  await page.emulate({ width: 1440 });
+  await page.goto(cluster.nodes[0]!.url);
+  for (const [name, step] of Object.entries(STEPS)) {
+    if (!await test.step(name, () => step(page))) break;
+  }
+  assertEquals(page.errors, []);
 });
 
 async function follow(page: BrowserPage, fragment: string): Promise<void> {

@@ -12,6 +12,9 @@ import { Program } from "../program.ts";
 import { until } from "../until.ts";
 import { TemporaryDirectory } from "../temporary_directory.ts";
 
+/** An installation from a git URL downloads Deno and builds the command twice. */
+const INSTALL_MS_MAX = 600_000;
+
 /** Three nodes that a line has started. Disposal ends them, as Ctrl-C does. */
 export interface Started extends AsyncDisposable {
   readonly program: Program;
@@ -75,7 +78,9 @@ export class Home implements Disposable {
       if (!program.hasEnded) Deno.kill(-program.pid, "SIGINT");
       await program.ended;
     });
-    await until("the cluster", () => program.hasEnded || program.stdout.includes("is up"));
+    await until("the cluster", () => program.hasEnded || program.stdout.includes("is up"), {
+      waitMsMax: INSTALL_MS_MAX,
+    });
     assertStringIncludes(program.stdout, "The cluster is up", program.stderr);
     const kept = stack.move();
     const urls = ports.map((port) => `http://127.0.0.1:${port}`);

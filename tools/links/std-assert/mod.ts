@@ -1,6 +1,6 @@
 /**
- * The npm build of `@std/assert` (docs/internals/decisions.md).
- * The build carries no types; the declarations are ours.
+ * `@std/assert` as a third party repackages it (docs/internals/decisions.md).
+ * That package has no types; the declarations are ours.
  *
  * @module
  */

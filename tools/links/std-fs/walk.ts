@@ -1,5 +1,5 @@
 /**
- * `@std/fs/walk` for machines that reach npm but not JSR: the npm build leaves `@std/fs` out
+ * `@std/fs/walk` for machines that reach npm but not JSR: `deno-std` leaves `@std/fs` out
  * (docs/internals/decisions.md).
  *
  * @module

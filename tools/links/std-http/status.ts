@@ -1,6 +1,6 @@
 /**
- * The npm build of `@std/http/status` (docs/internals/decisions.md).
- * The build carries no types; the declarations are ours.
+ * `@std/http/status` as a third party repackages it (docs/internals/decisions.md).
+ * That package has no types; the declarations are ours.
  *
  * @module
  */
