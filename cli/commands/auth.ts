@@ -10,7 +10,7 @@ import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { CommandFailure } from "../failures.ts";
 
-/** Turns the need for tokens on or off. */
+/** Enables and disables authentication. */
 export const authCommand: Command = {
   name: "auth",
   summary: "Enable, disable or check authentication",

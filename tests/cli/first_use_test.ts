@@ -152,7 +152,10 @@ Deno.test("Ctrl-C in a backup says how far it came and leaves no file", async ()
   using files = new TemporaryDirectory();
   await using server = Deno.serve(
     { hostname: "127.0.0.1", port: 0, onListen: () => {} },
-    () => new Response(new ReadableStream()),
+    () =>
+      new Response(new ReadableStream(), {
+        headers: { "content-type": "application/octet-stream" },
+      }),
   );
   const world = new FakeSurroundings([
     "snapshot",

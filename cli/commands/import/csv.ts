@@ -36,7 +36,8 @@ const AFTER_QUOTE = "Unexpected text before or after a quoted cell";
 export function readCsv(text: string): Pairs {
   // The line that sets the delimiter for Excel.
   const [mark = "", declared] = /^sep=(.)(?=\r?\n)/.exec(text) ?? [];
-  const tables = (declared === undefined ? DELIMITERS : [declared]).map((delimiter) => {
+  const candidates = DELIMITERS.filter((each) => each === "," || text.includes(each));
+  const tables = (declared === undefined ? candidates : [declared]).map((delimiter) => {
     const body = text.slice(mark.length);
     // Under the header "key, value", spaces around a cell are not part of it.
     const names = headerIn(body, delimiter)?.raw.replace(/[\r\n]/g, "").split(delimiter) ?? [];
