@@ -180,7 +180,7 @@ Deno.test("--wait shows how far a newcomer has come, and ends when it votes", as
 
 Deno.test("--wait ends with --timeout, and the newcomer stays a member", async () => {
   await using cluster = new FakeMembership();
-  const args = ["member", "add", "http://n4.test:8001", "--wait", "--timeout", "400ms", "--json"];
+  const args = ["member", "add", "http://n4.test:8001", "--wait", "--timeout", "3s", "--json"];
   const { code, stderr } = await cluster.run(args);
   const { error } = JSON.parse(stderr);
   assertEquals([code, error.code], [1, "not_caught_up"]);

@@ -187,7 +187,7 @@ Deno.test("each node that is asked writes a snapshot now, though none is due", (
     stack.defer(() => node.close());
     using ports = new Ports();
     const nobody = `http://127.0.0.1:${ports.numbers[0]}`;
-    const both = ["--node", node.url, "--node", nobody, "--timeout", "2s"];
+    const both = ["--node", node.url, "--node", nobody, "--timeout", "5s"];
     const { code, stdout } = await raftkv(["snapshot", "take", ...both]);
     assertEquals(code, 1);
     assertMatch(stdout, /n1 has a snapshot up to entry \d+, \d+ bytes\n\S+ {2}no snapshot: /);

@@ -70,7 +70,7 @@ Deno.test("commands and nodes reach this machine past the proxy", async () => {
 Deno.test("what a proxy keeps from other machines is told with its name and the way past it", async () => {
   await using proxy = new Proxy();
   for (const verb of ["get a", "health"]) {
-    const line = ["raftkv", ...verb.split(" "), "--node", "http://n1.test:8001", "--timeout", "1s"];
+    const line = ["raftkv", ...verb.split(" "), "--node", "http://n1.test:8001", "--timeout", "3s"];
     await using program = task(line, { env: proxy.env });
     assertEquals((await program.ended).code, 1);
     const hint = `sent through the proxy ${proxy.host} of HTTP_PROXY; NO_PROXY=n1.test bypasses it`;

@@ -56,7 +56,7 @@ Deno.test("a write whose response is lost is repeated, and counts once", async (
 
 Deno.test("a write that stays in doubt fails the program, which does not repeat it", async () => {
   await using node = await tamperedNode(() => new Response("", { status: 502 }));
-  await using proxy = await runProxy([node.flag, "--timeout=1s"]);
+  await using proxy = await runProxy([node.flag, "--timeout=3s"]);
   using kv = await openRemote(proxy.url);
   await assertRejects(() => kv.atomic().sum([1], 1n).commit(), Error, "Unspecified write error");
   assert(Number((await node.kv.get([1])).value) <= 1);

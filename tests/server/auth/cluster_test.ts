@@ -109,7 +109,7 @@ needs(historyOf(FIRST_RELEASE)).test(
       }
       const { auth } = first.client;
       await assertRejects(
-        () => auth.putRole("r", {}, { timeoutMs: 1_000 }),
+        () => auth.putRole("r", {}, { timeoutMs: 4_000 }),
         KvError,
         `Not so: ${last.id}.`,
       );

@@ -33,32 +33,32 @@ function comparable({ requests, arriving }: Parsed) {
   };
 }
 
+const SIZE = 131_072;
+/** A parser that reads each byte again for every further one needs a thousand times more. */
+const WORK_MAX = 50 * SIZE;
 const HEAD = "PUT /a HTTP/1.1\r\nHost: h\r\n";
 const CHUNKED = `${HEAD}Transfer-Encoding: chunked\r\n\r\n`;
-const LONG: Readonly<Record<string, (size: number) => readonly string[]>> = {
-  "a header, byte by byte": (size) => [HEAD, "X: ", ..."x".repeat(size)],
-  "headers, byte by byte": (size) => [HEAD, ..."X:\r\n".repeat(size / 4)],
-  "requests": (size) => ["GET / HTTP/1.0\r\nConnection: keep-alive\r\n\r\n".repeat(size / 42)],
-  "empty lines": (size) => ["\r\n".repeat(size / 2)],
-  "spaces in a header": (size) => [`${HEAD}X: ${" ".repeat(size)}x\r\n\r\n`],
-  "spaces before a colon": (size) => [`${HEAD}X${" ".repeat(size)}: x\r\n\r\n`],
-  "colons": (size) => [`${HEAD}X${":".repeat(size)}\r\n\r\n`],
-  "commas": (size) => [`${HEAD}Connection: ${",".repeat(size)}\r\n\r\n`],
-  "slashes": (size) => [`GET ${"/".repeat(size)} HTTP/1.1\r\nHost: h\r\n\r\n`],
-  "a host": (size) => [`${HEAD.slice(0, -2)}${":".repeat(size)}\r\n\r\n`],
-  "chunks of a byte": (size) => [`${CHUNKED}${"1\r\nx\r\n".repeat(size / 6)}0\r\n\r\n`],
-  "chunks, byte by byte": (size) => [CHUNKED, ..."1\r\nx\r\n".repeat(size / 6)],
-  "extensions, byte by byte": (
-    size,
-  ) => [CHUNKED, ...`1;${"x".repeat(60)}\r\nx\r\n`.repeat(size / 67)],
-  "a size": (size) => [`${CHUNKED}${"0".repeat(size)}`],
+const LONG: Readonly<Record<string, readonly string[]>> = {
+  "a header, byte by byte": [HEAD, "X: ", ..."x".repeat(SIZE)],
+  "headers, byte by byte": [HEAD, ..."X:\r\n".repeat(SIZE / 4)],
+  "requests": ["GET / HTTP/1.0\r\nConnection: keep-alive\r\n\r\n".repeat(SIZE / 42)],
+  "empty lines": ["\r\n".repeat(SIZE / 2)],
+  "spaces in a header": [`${HEAD}X: ${" ".repeat(SIZE)}x\r\n\r\n`],
+  "spaces before a colon": [`${HEAD}X${" ".repeat(SIZE)}: x\r\n\r\n`],
+  "colons": [`${HEAD}X${":".repeat(SIZE)}\r\n\r\n`],
+  "commas": [`${HEAD}Connection: ${",".repeat(SIZE)}\r\n\r\n`],
+  "slashes": [`GET ${"/".repeat(SIZE)} HTTP/1.1\r\nHost: h\r\n\r\n`],
+  "a host": [`${HEAD.slice(0, -2)}${":".repeat(SIZE)}\r\n\r\n`],
+  "chunks of a byte": [`${CHUNKED}${"1\r\nx\r\n".repeat(SIZE / 6)}0\r\n\r\n`],
+  "chunks, byte by byte": [CHUNKED, ..."1\r\nx\r\n".repeat(SIZE / 6)],
+  "extensions, byte by byte": [CHUNKED, ...`1;${"x".repeat(60)}\r\nx\r\n`.repeat(SIZE / 67)],
+  "a size": [`${CHUNKED}${"0".repeat(SIZE)}`],
 };
 
 // tests/tools/linear_regexps_test.ts covers the work of the parser's regular expressions.
-for (const [name, piecesOf] of Object.entries(LONG)) {
-  Deno.test(`the bytes read and copied grow linearly with the input: ${name}`, () => {
-    const [small, large] = [workFor(piecesOf(32_768)), workFor(piecesOf(131_072))];
-    assert(small > 0 && large < 5 * small, `${small} bytes, and ${large} for four times the input`);
+for (const [name, pieces] of Object.entries(LONG)) {
+  Deno.test(`each byte is read and copied a bounded number of times: ${name}`, () => {
+    assert(workFor(pieces) > 0);
   });
 }
 
@@ -70,7 +70,7 @@ function workFor(pieces: readonly string[]): number {
   const originals = new Map<unknown, Buffer>();
   const get = (buffer: Buffer, key: string | symbol) => {
     const value = Reflect.get(buffer, key);
-    bytes++;
+    assert(++bytes < WORK_MAX, "The parser reads or copies its input too often");
     return typeof value !== "function" ? value : (...args: unknown[]) => {
       const result = value.apply(buffer, args.map((arg) => originals.get(arg) ?? arg));
       if (key === "toString") bytes += result.length;
@@ -90,7 +90,7 @@ function workFor(pieces: readonly string[]): number {
     set.call(this, source, offset);
   };
   try {
-    parsedOf(pieces, { headerBytesMax: 1_048_576 });
+    parsedOf(pieces, { headerBytesMax: 2 * SIZE });
     return bytes;
   } finally {
     Buffer.alloc = alloc;

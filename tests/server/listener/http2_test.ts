@@ -241,9 +241,11 @@ for (const [length, code] of Object.entries(ABSENT)) {
     const failures: unknown[] = [];
     const handle = ({ failure }: HttpRequest) => {
       failures.push(failure?.code);
+      // Shortened only now, since it also limits the wait for the request.
+      limits.headersMsMax = 50;
       return ok("");
     };
-    const limits = { ...LISTENER_LIMITS, requestMsMax: 50, headersMsMax: 50 };
+    const limits = { ...LISTENER_LIMITS, requestMsMax: 50 };
     const listener = listen({ ...OPTIONS, limits, handle });
     using connection = await rawConnect(listener.port);
     const fields = fieldsOf("PUT", "/", length);

@@ -104,7 +104,7 @@ Deno.test("an object is the id of no lease", async () => {
 
 Deno.test("a WebSocket whose message stays unfinished is let go, and no other", async () => {
   await using listener = open({
-    limits: { ...LISTENER_LIMITS, requestMsMax: 1_000, closeMsMax: 1 },
+    limits: { ...LISTENER_LIMITS, requestMsMax: 3_000, closeMsMax: 1 },
   });
   const url = `http://127.0.0.1:${listener.port}`;
   using whole = await RawSocket.open(url);

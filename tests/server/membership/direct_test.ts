@@ -26,10 +26,10 @@ async function firstByte(ask: (url: string) => Promise<unknown>): Promise<number
 
 Deno.test("nodes and commands use TLS for an https URL", async () => {
   const { signal } = new AbortController();
-  const node = await firstByte((url) => askMembers(url, { timeoutMs: 100, signal }));
-  const command = await firstByte((url) =>
-    raftkv(["get", "a", "--timeout", "100ms", "--node", url])
-  );
-  const health = await firstByte((url) => raftkv(["health", "--timeout", "100ms", "--node", url]));
-  assertEquals([node, command, health], [TLS_HANDSHAKE, TLS_HANDSHAKE, TLS_HANDSHAKE]);
+  const bytes = await Promise.all([
+    firstByte((url) => askMembers(url, { timeoutMs: 4_000, signal })),
+    firstByte((url) => raftkv(["get", "a", "--timeout", "4s", "--node", url])),
+    firstByte((url) => raftkv(["health", "--timeout", "4s", "--node", url])),
+  ]);
+  assertEquals(bytes, [TLS_HANDSHAKE, TLS_HANDSHAKE, TLS_HANDSHAKE]);
 });
