@@ -40,13 +40,13 @@ export const LISTENER_LIMITS: ListenerLimits = {
 export const LIMIT_SETTINGS: Readonly<Record<keyof ListenerLimits, Setting<number>>> = {
   connectionsMax: integer({
     name: "connections-max",
-    meaning: `most connections at a time (default ${LISTENER_LIMITS.connectionsMax})`,
+    meaning: `maximum concurrent connections (default ${LISTENER_LIMITS.connectionsMax})`,
     min: 1,
     max: 1_000_000,
   }),
   headerBytesMax: integer({
     name: "header-bytes-max",
-    meaning: `most bytes of request line and headers (default ${LISTENER_LIMITS.headerBytesMax})`,
+    meaning: `maximum size of request line and headers (default ${LISTENER_LIMITS.headerBytesMax})`,
     // A prefix of 2,048 bytes, percent-encoded, its cursor, and room for headers.
     min: 16_384,
     max: 1_048_576,

@@ -94,7 +94,7 @@ export function forbidden(origin: string): ApiError {
   if (!isOrigin(origin)) return new ApiError("forbidden_origin");
   return new ApiError(
     "forbidden_origin",
-    `Pages of ${origin} may not use this node: It lets them in if started with --cors-origin ${origin}`,
+    `Pages of ${origin} may not use this node: To allow them, start it with --cors-origin ${origin}`,
   );
 }
 

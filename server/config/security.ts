@@ -52,14 +52,14 @@ export const SECURITY_SETTINGS = {
     isSecret: true,
     parse: (text: string) => text.length < SECRET_CHARACTERS_MIN ? null : text,
   },
-  secretFile: filePath("secret-file", "file that contains the secret of the cluster"),
+  secretFile: filePath("secret-file", "file that contains the cluster secret"),
   rootTokenFile: filePath(
     "root-token-file",
-    "file of a token with all rights; makes tokens required",
+    "file with a root token; enables authentication",
   ),
   tlsCert: filePath("tls-cert", "certificate of this node, in PEM; turns TLS on"),
   tlsKey: filePath("tls-key", "private key of the certificate"),
-  tlsCa: filePath("tls-ca", "certificate authorities of peers and client certificates"),
+  tlsCa: filePath("tls-ca", "CA certificates for verifying peers and clients"),
   tlsMode: oneOf<TlsMode>("tls-mode", {
     meaning: "optional, required, or mutual for client certificates (default required)",
     names: ["optional", "required", "mutual"],
@@ -77,7 +77,7 @@ export function readSecurity(reader: SettingReader, node: NodePlace): SecurityCo
   const secretFile = fileOf(reader, SECURITY_SETTINGS.secretFile);
   if (secret !== null && secretFile !== null) {
     const other = reader.sourceOf(SECURITY_SETTINGS.secret);
-    throw new ConfigError(secretFile.source, `${other} gives a secret as well`);
+    throw new ConfigError(secretFile.source, `${other} also sets a secret`);
   }
   const rootTokenFile = fileOf(reader, SECURITY_SETTINGS.rootTokenFile);
   const tls = readTls(reader, node);

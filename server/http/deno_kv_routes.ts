@@ -95,7 +95,9 @@ function callReader(host: DatabaseHost): (c: ApiContext) => DatabaseCall {
       databases.set(name, database = new Database(name, host.service.clusterId));
     }
     const version = c.req.header("x-denokv-version") ?? "3";
-    if (version !== "2" && version !== "3") throw invalid("The x-denokv-version is 2 or 3");
+    if (version !== "2" && version !== "3") {
+      throw invalid("The x-denokv-version header must be 2 or 3");
+    }
     const id = c.req.header("x-denokv-database-id") ?? c.req.header("x-transaction-domain-id");
     if (id !== undefined && id !== database.id) {
       throw invalid("This is not the database that the client has opened: open it again");
@@ -192,7 +194,7 @@ function* parse<Message>(codec: MessageCodec<Message>, body: Uint8Array): Steps<
     return codec.decode(body);
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    throw new ApiError("invalid_body", `The body is no valid request: ${error.reason}.`);
+    throw new ApiError("invalid_body", `The body is not a valid request: ${error.reason}.`);
   }
 }
 

@@ -112,7 +112,7 @@ async function receiveStream(c: ApiContext, next: Next): Promise<void> {
       if (sizeBytes > LIMITS.requestBytesMax) throw new ApiError("body_too_large");
       if (sizeBytes > SMALL_REQUEST_BYTES) {
         if (!budget.maybeTake(sizeBytes - heldBytes)) {
-          throw new ApiError("overloaded", "The node works on too many large requests.");
+          throw new ApiError("overloaded", "The node is processing too many large requests.");
         }
         heldBytes = sizeBytes;
         if (body.sizeBytes <= SMALL_REQUEST_BYTES) await requireToken(request);

@@ -29,7 +29,7 @@ export function parseQuery(
       const names = known.names().join(", ") || "none";
       throw invalid(`Query parameters here are ${names}, not ${quote(name)}.`);
     }
-    if (seen.has(name)) throw invalid(`The query parameter ${name} is there twice.`);
+    if (seen.has(name)) throw invalid(`The query parameter ${name} appears twice.`);
     seen.add(name);
     onParameter(name, equals < 0 ? "" : decode(pair.slice(equals + 1)));
   }

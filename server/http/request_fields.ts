@@ -65,7 +65,10 @@ function refusePartialBody(c: ApiContext): void {
     throw new ApiError("unsupported_encoding");
   }
   if (c.req.header("content-range") !== undefined) {
-    throw new ApiError("invalid_argument", "A part of a value cannot be stored: send the whole.");
+    throw new ApiError(
+      "invalid_argument",
+      "Partial values are not supported: send the whole value.",
+    );
   }
 }
 
@@ -116,7 +119,7 @@ function addBodyFields(
   for (const name of Object.keys(given)) {
     if (locations.get(name) === "body") continue;
     const unknown = JSON.stringify(name.slice(0, 40));
-    throw new ApiError("invalid_body", `The body has a field that is unknown: ${unknown}.`);
+    throw new ApiError("invalid_body", `The body has an unknown field: ${unknown}.`);
   }
   return Object.assign(fields, given);
 }

@@ -27,7 +27,7 @@ export function webSocketRoutes(sockets: WebSocketConnections, origins: Origins)
     const { socket, response } = upgrade(raw);
     // Not before: middleware may still replace the response, and the socket then has no event at all.
     socket.onopen = () => {
-      if (service.isStopping) socket.close(1012, "The node stops");
+      if (service.isStopping) socket.close(1012, "The node is shutting down");
       else sockets.accept(clientSocketOf(socket), caller);
     };
     return response;

@@ -32,7 +32,7 @@ export class Database {
   constructor(name: string, clusterId: string) {
     if (!isDatabaseName(name)) {
       const rule =
-        'has 1 to 64 letters, digits, "_", "." or "-", and begins with none of the last two';
+        'must have 1 to 64 letters, digits, "_", "." or "-", and not begin with "." or "-"';
       throw new ApiError("invalid_argument", `The name of a database ${rule}.`);
     }
     this.name = name;
@@ -48,7 +48,7 @@ export class Database {
    * @throws {ApiError} if it is empty, too long or no tuple
    */
   keyOf(tuple: string): Key {
-    if (tuple === "") throw new ApiError("invalid_key", "A key has at least one part.");
+    if (tuple === "") throw new ApiError("invalid_key", "A key must have at least one part.");
     return this.#wholeKeyOf(tuple) as Key;
   }
 

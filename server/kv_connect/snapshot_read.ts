@@ -45,7 +45,7 @@ export function* rangesOf(
     if (!countOnly && (limit < 1 || (entries += limit) > REQUEST_MAX.entries)) {
       throw new ApiError(
         "invalid_body",
-        "Each range has a limit of at least 1, and all of at most 1,000.",
+        "Each range needs a limit of at least 1, and the limits must total at most 1,000.",
       );
     }
     yield start.length + end.length;

@@ -69,7 +69,7 @@ function checkOf(database: Database, check: Check): RevisionCheck {
   const relation = RELATIONS[check.relation ?? 0];
   if (relation === undefined) throw invalid("A check has an unknown relation");
   if (versionstamp === "") return { key, relation, revision: 0 };
-  if (versionstamp.length !== 10) throw invalid("A versionstamp has ten bytes");
+  if (versionstamp.length !== 10) throw invalid("A versionstamp must have ten bytes");
   const revision = revisionOf(versionstamp);
   const isOurs = revision > 0 && versionstampOf(revision) === versionstamp;
   if (isOurs || relation === ">") return { key, relation, revision };
@@ -99,7 +99,7 @@ function* mutationOf(key: Key, mutation: Mutation, form: Form): Steps<KeyMutatio
   const kind = kindOf(mutation);
   if (kind === "delete" || kind === "delete_prefix") return { kind, key };
   if (kind === "set" || kind === "set_versionstamped") {
-    if (expireAtMs < -1) throw invalid("The time of expiry is negative");
+    if (expireAtMs < -1) throw invalid("The expiry time is negative");
     const atMs = Math.min(Math.max(0, expireAtMs), Number.MAX_SAFE_INTEGER);
     return { kind, key, value: yield* storedOf(value, form), expireAtMs: atMs };
   }

@@ -36,7 +36,7 @@ export function targetFailure(path: string): ApiError | null {
   const reason = AMBIGUOUS_SEGMENT.test(path)
     ? "A path segment must not be . or ..; write the slashes of a key as %2F."
     : NOT_A_PATH_CHARACTER.test(path)
-    ? "A path holds visible ASCII without # and \\; write other characters percent-encoded."
+    ? "A path must be visible ASCII without # and \\; write other characters percent-encoded."
     : null;
   if (reason === null) return null;
   return KEY_PATHS.some((prefix) => path.startsWith(prefix))

@@ -39,7 +39,7 @@ export class TlsServer {
   async accept(raw: ByteStream): Promise<Accepted> {
     const { requiresTls, tlsMode } = this.#credentials;
     const first = new Uint8Array(1);
-    if (await raw.read(first) === null) throw new Error("The client has left");
+    if (await raw.read(first) === null) throw new Error("The client disconnected");
     const socket = new ConnectionSocket(raw, first);
     if (first[0] !== HANDSHAKE_RECORD) {
       const failure = requiresTls ? new ApiError("tls_required") : null;
@@ -79,7 +79,7 @@ export class TlsServer {
         rejectUnauthorized: false,
       }, resolve);
       server.on("tlsClientError", reject);
-      const onLeft = () => reject(new Error("The client has left"));
+      const onLeft = () => reject(new Error("The client disconnected"));
       socket.on("error", reject).on("end", onLeft).on("close", onLeft);
       server.emit("connection", socket);
     });

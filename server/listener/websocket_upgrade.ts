@@ -40,7 +40,7 @@ function handshakeFailure(headers: HttpRequest["headers"]): ApiError | null {
   }
   return /^[\w+/]{22}==$/.test(headers.get("sec-websocket-key") ?? "")
     ? null
-    : new ApiError("invalid_argument", "The Sec-WebSocket-Key is 16 bytes in base64.");
+    : new ApiError("invalid_argument", "Sec-WebSocket-Key must be 16 bytes in base64.");
 }
 
 function offerFailure(offer: string | undefined): ApiError | null {
@@ -49,4 +49,4 @@ function offerFailure(offer: string | undefined): ApiError | null {
   return names.includes(SUBPROTOCOL) ? null : new ApiError("invalid_argument", UNSPOKEN);
 }
 
-const UNSPOKEN = `Of the sub-protocols offered, this node speaks none: It speaks ${SUBPROTOCOL}`;
+const UNSPOKEN = `None of the offered subprotocols is supported: Use ${SUBPROTOCOL}`;

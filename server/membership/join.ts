@@ -165,7 +165,7 @@ function problemOf(result: Exclude<MembersResult, { kind: "answered" }>): string
   const isDenied = code === "unauthenticated" || code === "permission_denied";
   throw new JoinRefusedError(
     isDenied
-      ? `It takes only nodes that share a secret with it, and with TLS its authority: ${message}`
+      ? `A joining node needs the cluster secret and, with TLS, a certificate from the cluster's CA: ${message}`
       : message,
   );
 }

@@ -93,7 +93,7 @@ function parseResult(text: string, from: NodeId | null): MembersResult {
   const failure = FAILURE.safeParse(json);
   return failure.success
     ? { kind: "refused", error: failure.data.error as FailureBody["error"], from }
-    : { kind: "silent", reason: "The server at this URL is no node of RaftKV" };
+    : { kind: "silent", reason: "The server at this URL is not a RaftKV node" };
 }
 
 function parseJson(text: string): unknown {

@@ -21,7 +21,7 @@ export class NotAMemberError extends Error {
    * @param reason The cause, and what the operator can do.
    */
   constructor(nodeId: string, reason: string) {
-    super(`Node ${nodeId} is no member of its cluster: ${reason}`);
+    super(`Node ${nodeId} is not a member of its cluster: ${reason}`);
     this.nodeId = nodeId;
   }
 }

@@ -105,7 +105,7 @@ export function explainRefusal(reason: string): string {
 }
 
 const REFUSAL_HELP: ReadonlyMap<string, string> = new Map([
-  ["400", "it may require TLS: give this node a certificate, and the URL https"],
+  ["400", "it may require TLS: give this node a certificate, and use https URLs"],
   [
     "401",
     "it needs a valid certificate of this node that names a host and is signed by its --tls-ca",

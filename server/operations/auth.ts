@@ -54,15 +54,17 @@ const BODY_FAILURES: readonly FailureCode[] = [
 ];
 
 const name = text.transform((given, context) =>
-  /^\w[\w.@-]{0,63}$/.test(given)
-    ? given
-    : refuse(context, "has 1 to 64 letters, digits or _ . @ -, and begins with a letter or digit", {
+  /^\w[\w.@-]{0,63}$/.test(given) ? given : refuse(
+    context,
+    "must have 1 to 64 letters, digits or _ . @ -, and begin with a letter or digit",
+    {
       code: "invalid_argument",
-    })
+    },
+  )
 );
 
 function listOf<T>(item: z.ZodType<T>, max: number) {
-  const list = rule(`is a list of at most ${max} items`);
+  const list = rule(`must be a list of at most ${max} items`);
   return z.array(item, list).max(max, list).transform((items) => [...new Set(items)]);
 }
 
@@ -91,7 +93,7 @@ export const configureAuth = operation("configureAuth", {
       const { guard } = service;
       if (enabled === true && guard.checkAsIfEnforced(caller, [TO_MANAGE]) !== null) {
         const reason =
-          'To require tokens, send one with the right "tokens": else nobody might have one.';
+          'To avoid a lockout, enabling authentication requires a token with the right "tokens".';
         throw new ApiError("permission_denied", reason);
       }
       if (enabled === false && guard.hasRootToken) {

@@ -41,18 +41,18 @@ export function refuse(
 }
 
 /** Well-formed Unicode text. */
-export const text: z.ZodType<string, string> = z.string(rule("is a text")).refine(
+export const text: z.ZodType<string, string> = z.string(rule("must be a string")).refine(
   (value) => value.isWellFormed(),
-  rule("is a text"),
+  rule("must be a string"),
 );
 
 /** A key: from 1 to 2,048 bytes of UTF-8. */
-export const key: z.ZodType<Key, string> = z.string(rule("is a text")).transform((
+export const key: z.ZodType<Key, string> = z.string(rule("must be a string")).transform((
   value,
   context,
 ) => {
   const made = value.isWellFormed() ? keyFromText(value) : null;
-  return made ?? refuse(context, "has from 1 to 2,048 bytes of UTF-8", { code: "invalid_key" });
+  return made ?? refuse(context, "must have 1 to 2,048 bytes of UTF-8", { code: "invalid_key" });
 }).meta({
   description: "A key: from 1 to 2,048 bytes of UTF-8.",
   override: { minLength: 1, maxLength: LIMITS.keyBytesMax },
@@ -63,13 +63,13 @@ export const bound: z.ZodType<Key, string> = text.transform((value, context) => 
   const bytes = encoder.encode(value);
   return bytes.length <= LIMITS.keyBytesMax
     ? keyFromBytes(bytes)
-    : refuse(context, "is not longer than any key");
+    : refuse(context, "must not exceed the maximum key length");
 });
 
 /** Creates the schema of an integer within bounds, as a number or a string. */
 export function integer(min: number, max = Number.MAX_SAFE_INTEGER): z.ZodType<number> {
   // Each part has the rule, since a union reports the error of the closest part.
-  const whole = rule(`is a whole number from ${min} to ${max}`);
+  const whole = rule(`must be an integer from ${min} to ${max}`);
   const isWithin = (value: number) => Number.isSafeInteger(value) && value >= min && value <= max;
   const digits = z.string(whole).regex(/^\d{1,16}$/, whole).transform(Number)
     .refine(isWithin, whole);
@@ -86,18 +86,18 @@ export const int64: z.ZodType<bigint> = z.unknown().transform((given, context) =
   const value = isWhole ? BigInt(String(source)) : null;
   return value !== null && value >= INT64_MIN && value <= INT64_MAX
     ? value
-    : refuse(context, "is a whole number of 64 bits, as a number or as a text");
+    : refuse(context, "must be a 64-bit integer, as a number or a string");
 }).meta({ override: { type: ["integer", "string"], format: "int64", pattern: "^-?\\d{1,19}$" } });
 
 /** A boolean. */
-export const flag: z.ZodType<boolean, boolean> = z.boolean(rule("is true or false"));
+export const flag: z.ZodType<boolean, boolean> = z.boolean(rule("must be true or false"));
 
 /** Creates the schema of one of several names. */
 export function choice<const Name extends string>(names: readonly Name[]): z.ZodType<Name> {
-  return z.enum(names, rule(`is one of ${names.join(", ")}`)) as unknown as z.ZodType<Name>;
+  return z.enum(names, rule(`must be one of ${names.join(", ")}`)) as unknown as z.ZodType<Name>;
 }
 
-const DURATION = rule("is from 1ms to 60s, as in 500ms or 2s");
+const DURATION = rule("must be from 1ms to 60s, as in 500ms or 2s");
 
 /** A duration from 1 ms to 60 s: a number of milliseconds, or a string such as `500ms` or `2s`. */
 export const duration: z.ZodType<number> = z.union([
@@ -136,7 +136,7 @@ export const explain: z.ZodType<boolean | undefined> = z.union([
   z.boolean(),
   z.literal(1).transform(() => true),
   z.literal("1").transform(() => true),
-], rule("is 1, true or false")).optional().meta({
+], rule("must be 1, true or false")).optional().meta({
   description: "Whether the response includes timings.",
   override: { type: "boolean" },
 });
@@ -159,7 +159,7 @@ export function callOf(
 
 /** The revision to read. */
 export const revision: z.ZodType<number | undefined> = integer(1).optional().meta({
-  description: "The revision to read; by default the present one.",
+  description: "The revision to read; by default the current one.",
 });
 
 /** The id of a lease: an integer from 1 on, as a number or a string. */

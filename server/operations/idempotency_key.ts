@@ -29,11 +29,11 @@ export const idempotencyKey: z.ZodType<RequestKey | undefined> = z.string().tran
     const name = quoted?.replace(/\\(.)/g, "$1") ?? given;
     if (quoted === undefined && OF_SESSION.test(name)) {
       return sessionRefOf(name) ??
-        refuse(context, "is of the form session/sequence", { code: "invalid_session" });
+        refuse(context, "must have the form session/sequence", { code: "invalid_session" });
     }
     if (isIdempotencyKey(name)) return { idempotencyKey: name };
     const max = LIMITS.idempotencyKeyBytesMax;
-    return refuse(context, `has from 1 to ${max} visible ASCII characters`);
+    return refuse(context, `must have 1 to ${max} visible ASCII characters`);
   },
 ).optional().meta({
   description: "Makes it safe to repeat the write: a repetition with the same key returns the " +

@@ -57,14 +57,14 @@ export interface RangeFields {
 export function rangeOf({ prefix, start, end }: RangeFields): KeyRange {
   if (prefix === undefined) return { start: start ?? KEY_FIRST, end: end ?? null };
   if (start === undefined && end === undefined) return { start: prefix, end: prefixEnd(prefix) };
-  throw new ApiError("invalid_argument", "A range is a prefix, or start and end, not both.");
+  throw new ApiError("invalid_argument", "Specify either prefix, or start and end, not both.");
 }
 
 /** The revisions that a condition names; `*` for any revision of an existing key. */
 type Revisions = "*" | readonly number[];
 
 const TAGS_MAX = 64;
-const TAGS = rule(`is * or revisions in quotes, ${TAGS_MAX} at most`);
+const TAGS = rule(`must be * or revisions in quotes, ${TAGS_MAX} at most`);
 
 /**
  * Creates the schema of a condition: `*` or revisions, over HTTP as entity tags (RFC 9110, §8.8.3).
@@ -180,7 +180,7 @@ export function onlyResult<Kind extends OperationResult["kind"]>(
   if (result?.kind === "get") {
     const { record } = result;
     const found = record === null
-      ? "The key is not there."
+      ? "The key does not exist."
       : `Its revision is ${record.modRevision}.`;
     const failure = new ApiError("precondition_failed", found);
     throw committed.replayed === true ? new ReplayedFailure(failure) : failure;

@@ -33,7 +33,7 @@ const lease: z.ZodType<number> = z.unknown().transform((given, context) => {
   const id = /^[1-9]\d{0,15}$/.test(text) ? Number(text) : NaN;
   return Number.isSafeInteger(id)
     ? id
-    : refuse(context, "is a whole number from 1 to 2^53 - 1", { code: "lease_not_found" });
+    : refuse(context, "must be an integer from 1 to 2^53 - 1", { code: "lease_not_found" });
 }).meta({ override: { type: ["string", "integer"], pattern: "^[1-9]\\d{0,15}$" } });
 
 /** Grants a lease. */
@@ -111,7 +111,7 @@ export const leases = operation("leases", {
   fields: {
     after: integer(0).optional().meta({ description: "Only ids greater than this." }),
     limit: integer(1, LIMITS.listItemsMax).optional().meta({
-      description: "Most ids, from 1 to 1,000; by default 100.",
+      description: "The maximum number of ids, from 1 to 1,000; by default 100.",
     }),
     ...READ,
   },

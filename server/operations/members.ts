@@ -32,26 +32,26 @@ const LIST_MAX = 64;
 const URL_CHARACTERS_MAX = 512;
 
 const member: z.ZodType<NodeId, string> = text.transform((value, context) =>
-  parseNodeId(value) ?? refuse(context, "is the id of a member")
+  parseNodeId(value) ?? refuse(context, "must be the id of a member")
 ).meta({ description: "The id of a member.", override: { type: "string" } });
 
 const url: z.ZodType<string, string> = text.transform((value, context) => {
   const parsed = value.length > URL_CHARACTERS_MAX ? null : parseNodeUrl(value);
   return parsed ??
-    refuse(context, "is a URL that other members can reach, with only scheme, host and port");
+    refuse(context, "must be a URL that other members can reach, with only scheme, host and port");
 }).meta({
   description: "A URL that other members can reach, with only scheme, host and port.",
   override: { type: "string" },
 });
 
 function listOf<T extends z.ZodType>(item: T, description: string) {
-  const expected = `is a list of at most ${LIST_MAX}`;
+  const expected = `must be a list of at most ${LIST_MAX}`;
   return z.array(item, rule(expected)).max(LIST_MAX, rule(expected)).optional().meta({
     description,
   });
 }
 
-const memberUrl = z.strictObject({ id: member, url }, rule("is an object"));
+const memberUrl = z.strictObject({ id: member, url }, rule("must be an object"));
 
 /** Lists the members. */
 export const members = operation("members", {
@@ -73,7 +73,7 @@ export const changeMembers = operation("changeMembers", {
   fields: {
     timeout,
     add: listOf(
-      z.strictObject({ url, voter: flag.optional() }, rule("is an object")),
+      z.strictObject({ url, voter: flag.optional() }, rule("must be an object")),
       "Nodes that join as learners. Each becomes a voter once it has caught up, unless `voter` is false.",
     ),
     replace: listOf(

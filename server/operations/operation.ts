@@ -191,7 +191,7 @@ function failureOfIssue(
   if (issue.code === "unrecognized_keys") {
     const whole = issue.path.length === 0 ? "The request" : `The field ${pathText(issue.path)}`;
     const unknown = quote(String(issue.keys[0]));
-    return new ApiError("invalid_body", `${whole} has a field that is unknown: ${unknown}.`);
+    return new ApiError("invalid_body", `${whole} has an unknown field: ${unknown}.`);
   }
   const code = codeOf(issue) ?? CODES[location];
   const what = issue.path.length === 0 ? "The request" : `The ${NOUNS[location]} `;

@@ -70,7 +70,7 @@ function toReadKey({ key }: GetRequest): Permission {
 function freshnessOf(fields: ReadFields): ReadConsistency {
   const { consistency = "linearizable", maxStaleness: maxStalenessMs, minRevision } = fields;
   if (maxStalenessMs !== undefined && consistency !== "stale") {
-    throw new ApiError("invalid_argument", "Only a stale read has a maxStaleness.");
+    throw new ApiError("invalid_argument", "maxStaleness requires consistency=stale.");
   }
   return {
     consistency,
@@ -151,7 +151,7 @@ export interface ListRequest extends ReadFields, RangeFields {
 
 /** The size of a page. */
 export const limit = integer(1, LIMITS.listItemsMax).optional().meta({
-  description: "Most items in the page, from 1 to 1,000; by default 100.",
+  description: "The maximum number of items in the page, from 1 to 1,000; by default 100.",
 });
 
 /** Reads a page of a range. */
@@ -204,7 +204,7 @@ function parseList(request: ListRequest, limitDefault: number): ListedRange {
     ? null
     : decodePageCursor(cursor, { start, end, descending });
   if (position !== null && revision !== undefined && position.revision !== revision) {
-    throw new ApiError("invalid_cursor", "The cursor is of another revision.");
+    throw new ApiError("invalid_cursor", "The cursor belongs to another revision.");
   }
   const range: Listed = {
     start,

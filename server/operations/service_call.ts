@@ -248,7 +248,7 @@ function finish<Result>(
 
 /** Throws, since a command cannot have a result of this kind. */
 export function unexpected(result: Accepted): never {
-  throw new TypeError(`Cannot use the answer to a command: It is of kind ${result.kind}`);
+  throw new TypeError(`Cannot use the result of a command: It is of kind ${result.kind}`);
 }
 
 /**

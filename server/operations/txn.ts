@@ -30,7 +30,7 @@ import {
   ttlSeconds,
 } from "./fields.ts";
 
-const OBJECT = rule("is an object");
+const OBJECT = rule("must be an object");
 
 const RANGE = {
   key: key.optional(),
@@ -55,7 +55,9 @@ function rangeOf(fields: RangeFields, context: z.core.$RefinementCtx): KeyRange 
   const isBounds = start !== undefined || end !== undefined;
   const kinds = [alone !== undefined, prefix !== undefined, isBounds].filter(Boolean).length;
   if (kinds !== 1) {
-    return refuse(context, "or prefix, or start and end, is there alone", { path: ["key"] });
+    return refuse(context, "or prefix, or start and end, must be given, but only one of these", {
+      path: ["key"],
+    });
   }
   if (alone !== undefined) return { start: alone, end: keyAfter(alone) };
   if (prefix !== undefined) return { start: prefix, end: prefixEnd(prefix) };
@@ -121,16 +123,16 @@ const compare: z.ZodType<Compare> = z.discriminatedUnion("target", [
 
 function compareRule(input: unknown): string {
   return typeof input === "object" && input !== null && !Array.isArray(input)
-    ? "is one of value, version, create, mod, lease, count"
-    : "is an object";
+    ? "must be one of value, version, create, mod, lease, count"
+    : "must be an object";
 }
 
 /** The fields of an increment, in a transaction or alone. */
 export const INCREMENT = {
   key,
   delta: int64.optional().meta({ description: "The number to add; by default 1." }),
-  min: int64.optional().meta({ description: "The least result." }),
-  max: int64.optional().meta({ description: "The greatest result." }),
+  min: int64.optional().meta({ description: "The minimum allowed result." }),
+  max: int64.optional().meta({ description: "The maximum allowed result." }),
 };
 
 interface IncrementFields {
@@ -164,7 +166,7 @@ const put = z.strictObject({
 }, OBJECT).transform((fields, context): KvOperation => {
   const stored = storedOf(fields, context);
   const lease = leaseOptionOf(fields) ??
-    refuse(context, "is not there beside lease", { path: ["ttl"] });
+    refuse(context, "cannot be combined with lease", { path: ["ttl"] });
   return { kind: "put", key: fields.key, ...stored, ...prevKvOf(fields), ...lease };
 });
 
@@ -193,7 +195,7 @@ const range = z.strictObject({
 }));
 
 const increment = z.strictObject(INCREMENT, OBJECT).transform((fields, context): KvOperation =>
-  incrementOf(fields) ?? refuse(context, "is not greater than max", { path: ["min"] })
+  incrementOf(fields) ?? refuse(context, "must not be greater than max", { path: ["min"] })
 );
 
 const nested: z.ZodType<TxnRequest> = z.lazy(() =>
@@ -204,7 +206,7 @@ const nested: z.ZodType<TxnRequest> = z.lazy(() =>
   }))
 ).meta({ id: "Transaction", description: "A transaction within a transaction." });
 
-const ONE_OF = "has one field of get, put, delete, range, increment, txn";
+const ONE_OF = "must have exactly one of the fields get, put, delete, range, increment, txn";
 
 const operation: z.ZodType<KvOperation> = z.strictObject({
   get: get.optional(),
@@ -232,7 +234,7 @@ const operation: z.ZodType<KvOperation> = z.strictObject({
  */
 function bounded<T>(item: z.ZodType<T>): z.ZodType<T[]> {
   const max = Math.max(LIMITS.commitOperationsMax, LIMITS.commitComparesMax);
-  const list = z.array(item, rule("is a list"));
+  const list = z.array(item, rule("must be a list"));
   return z.unknown().transform((given, context) =>
     Array.isArray(given) && given.length > max
       ? refuse(context, `has more than ${max} elements`, { code: "too_many_operations" })

@@ -70,7 +70,7 @@ function watchedRange(request: WatchRequest): KeyRange {
   if (prefix === undefined && start === undefined && end === undefined) {
     return { start: key, end: keyAfter(key) };
   }
-  throw new ApiError("invalid_argument", "A watch is of a key, a prefix, or start and end.");
+  throw new ApiError("invalid_argument", "Specify only one of key, prefix, or start and end.");
 }
 
 /** Short enough that no proxy closes an idle connection. */

@@ -85,7 +85,7 @@ export class ByteBudget {
    */
   async hold<T>(sizeBytes: number, work: () => Promise<T>): Promise<T> {
     if (!this.maybeTake(sizeBytes)) {
-      throw new ApiError("overloaded", "The node works on too many large requests.");
+      throw new ApiError("overloaded", "The node is processing too many large requests.");
     }
     try {
       return await work();

@@ -118,7 +118,7 @@ export class ConsistentReads {
     let hasWaited = false;
     this.#pacer.run(() => {
       if (hasWaited && nowMs() > startMs + options.timeoutMs) {
-        callbacks.reject(new ApiError("overloaded", "The read has waited too long for others."));
+        callbacks.reject(new ApiError("overloaded", "The read timed out in the queue."));
       } else callbacks.resolve(reader, served());
     }, options.client);
     hasWaited = true;

@@ -71,7 +71,7 @@ async function peerMetrics(service: KvService): Promise<readonly string[]> {
     .map(([peer, { skewMs }]): Series => [{ peer }, skewMs / 1_000]);
   return [
     metric("raftkv_network_peer_clock_skew_seconds", "How far the peer's clock is ahead.", skews),
-    metric("raftkv_network_active_peers", "Whether the peer answers.", up),
+    metric("raftkv_network_active_peers", "Whether the peer responds.", up),
     metric(
       "raftkv_network_peer_lag_entries",
       "Committed entries that the peer has not applied.",
@@ -106,7 +106,7 @@ function storeMetrics(
       "Keys, values and history.",
       store.sizeBytes,
     ),
-    metric("raftkv_mvcc_current_revision", "The present revision.", events.revision),
+    metric("raftkv_mvcc_current_revision", "The current revision.", events.revision),
     metric("raftkv_mvcc_compact_revision", "The first readable revision.", events.compactRevision),
     metric("raftkv_mvcc_watchers", "Open watches.", store.socketWatches + monitor.streamedWatches),
   ];
@@ -127,18 +127,18 @@ async function hostMetrics(host: HostGauges, stateBytes: number): Promise<readon
     metric("raftkv_network_connections_max", "The setting --connections-max.", host.connectionsMax),
     metric(
       "raftkv_disk_used_bytes",
-      "The files of the data directory.",
+      "The size of the data directory.",
       // The directory cannot be read while the process is out of descriptors.
       await sizeBytesOf(dataDirectory).catch(() => []),
     ),
     metric(
       "raftkv_disk_bound_bytes",
-      "The space that log and snapshots may come to take.",
+      "The space that log and snapshots may need.",
       boundBytes,
     ),
     metric(
       "raftkv_tls_certificate_expiry_timestamp_seconds",
-      "The end of the certificate.",
+      "The expiry time of the certificate.",
       expiry,
     ),
   ];
@@ -150,8 +150,12 @@ function processMetrics(): readonly string[] {
   return [
     metric("process_resident_memory_bytes", "Resident memory.", rss),
     metric("process_heap_bytes", "The used part of V8's heap.", heapUsed),
-    metric("process_cpu_seconds_total", "Processor time.", (user + system) / 1e6),
-    metric("process_start_time_seconds", "The start of the process.", performance.timeOrigin / 1e3),
+    metric("process_cpu_seconds_total", "CPU time.", (user + system) / 1e6),
+    metric(
+      "process_start_time_seconds",
+      "The start time of the process.",
+      performance.timeOrigin / 1e3,
+    ),
   ];
 }
 

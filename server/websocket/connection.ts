@@ -139,7 +139,7 @@ export class Connection {
 
   #onFrame(text: string | null): void {
     if (this.#isEnded) return;
-    if (text === null) return this.close(1003, "Frames are text");
+    if (text === null) return this.close(1003, "Frames must be text");
     if (isLarger(text, this.#options.limits.messageBytesMax)) {
       return this.close(1009, "The message is too large");
     }
@@ -295,7 +295,7 @@ export class Connection {
 
   #idOf({ id }: JsonFields): number {
     if (typeof id === "number" && Number.isSafeInteger(id) && id >= 0) return id;
-    throw new ApiError("invalid_body", "The field id is a whole number from 0 to 2^53 - 1.");
+    throw new ApiError("invalid_body", "The field id must be an integer from 0 to 2^53 - 1.");
   }
 
   #watch(id: number, fields: JsonFields): void {

@@ -89,7 +89,7 @@ export class WebSocketConnections {
 
   /** Ends all connections, since the node stops. */
   close(): void {
-    for (const connection of this.#connections) connection.close(1012, "The node stops");
+    for (const connection of this.#connections) connection.close(1012, "The node is shutting down");
     this.#hub.stop();
   }
 

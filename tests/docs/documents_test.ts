@@ -66,11 +66,7 @@ needs("bash", "curl").test("every block of the documents does what is said of it
       await needs(runner.program).step(t, block.place, () => runProgram(stage, block));
     }
   }
-  for (const { place, text } of of("sh")) {
-    for (const command of commandsOf(text)) {
-      await t.step(`${place} ${command.split("\n")[0]}`, () => runCommand(stage, command));
-    }
-  }
+  for (const block of of("sh")) await t.step(block.place, () => runCommands(stage, block));
 });
 
 async function runProgram(
@@ -90,12 +86,24 @@ async function runProgram(
   assert(await hasLeft(), `${leaves} is not there`);
 }
 
-async function runCommand(stage: DocumentsStage, line: string): Promise<void> {
+/** Runs a shell block. A text block right after it shows its output, with any numbers and ids. */
+async function runCommands(stage: DocumentsStage, { document, text }: Block): Promise<void> {
+  let output = "";
+  for (const command of commandsOf(text)) output += await runCommand(stage, command);
+  const [, after = ""] = TREE.get(document)?.split(text + "\n```\n\n```text\n") ?? [];
+  const [shown = ""] = after.split("```");
+  for (const word of shown.split(/\W/)) {
+    if (!/\d/.test(word)) assertStringIncludes(output, word);
+  }
+}
+
+async function runCommand(stage: DocumentsStage, line: string): Promise<string> {
   const { endlessUntil, elsewhere } = COMMANDS.find(({ begins }) => line.startsWith(begins)) ?? {};
-  if (elsewhere !== undefined) return;
+  if (elsewhere !== undefined) return "";
   const enough = endlessUntil === undefined
     ? undefined
     : (stdout: string) => endlessUntil.test(stdout);
   const { code, stdout, stderr } = await stage.command(line, enough);
-  assertEquals(code, 0, `${stdout}${stderr}`);
+  assertEquals(code, 0, `${line}\n${stdout}${stderr}`);
+  return stdout + stderr;
 }

@@ -145,13 +145,7 @@ export const COMMANDS: readonly ExpectedCommand[] = [
       says: "deno install -g -A -n raftkv jsr:@raftkv/cli/main",
     },
   },
-  {
-    begins: "deno run -A jsr:@raftkv/cli/main",
-    elsewhere: {
-      file: "tests/tools/packages/cli_test.ts",
-      says: "deno run --quiet -A ${name} version",
-    },
-  },
+
   {
     begins: "deno run --no-prompt --allow-net",
     elsewhere: {

@@ -165,7 +165,7 @@ export class ServedNode implements AsyncDisposable {
     const last = this.stray.pop() ?? "";
     assertEquals([code, parseReport(last)?.event], [EXIT.notAMember, "failed"], last);
     // It may have been started more than once, and have reported its removal each time.
-    const isTold = (line: string) => line.includes("is no member of its cluster");
+    const isTold = (line: string) => line.includes(" member of its cluster: ");
     assertEquals([last, ...this.stray].filter((line) => !isTold(line)), []);
     this.stray.length = 0;
   }

@@ -57,7 +57,7 @@ export class Http1Body {
       }
       if (this.#next === "chunk size") this.#readSize(text);
       else if (text === "\r\n") this.#next = "chunk size";
-      else throw malformed("A chunk is longer than it says.");
+      else throw malformed("A chunk is longer than its declared size.");
     }
     return this.#bytes.subarray(0, this.#sizeBytes);
   }

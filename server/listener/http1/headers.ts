@@ -35,7 +35,7 @@ export function parseHeaders(lines: string): HeaderFields {
     at += line.length;
     const key = name.toLowerCase();
     const before = headers.get(key);
-    if (before !== undefined && SINGLE.has(key)) throw malformed(`${name} is there twice.`);
+    if (before !== undefined && SINGLE.has(key)) throw malformed(`${name} appears twice.`);
     headers.set(key, before === undefined ? trim(value) : `${before}, ${trim(value)}`);
   }
   const host = headers.get("host");
@@ -81,7 +81,9 @@ function bodyBytesOf(headers: ReadonlyMap<string, string>): number | null {
     if (!/^\d+$/.test(length)) throw malformed("Content-Length is not a whole number.");
     return Number(length);
   }
-  if (length !== undefined) throw malformed("Content-Length and Transfer-Encoding are both there.");
+  if (length !== undefined) {
+    throw malformed("Content-Length and Transfer-Encoding cannot be combined.");
+  }
   const codings = tokensOf(coding);
   if (codings.at(-1) !== "chunked") throw malformed("Transfer-Encoding does not end with chunked.");
   if (codings.length > 1) throw new ApiError("unsupported_encoding");

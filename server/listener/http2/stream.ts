@@ -205,7 +205,7 @@ export class Http2Stream {
       this.#host.output.confirm(() => this.#resume());
       await this.#wait();
     }
-    if (this.#isClosed) throw new ApiError("request_timeout", "The client has left.");
+    if (this.#isClosed) throw new ApiError("request_timeout", "The client disconnected.");
   }
 
   #begin({ status, headers }: Omit<HttpResponse, "body">, isLast: boolean): void {

@@ -37,11 +37,11 @@ const failures = ["compacted", "future_revision", ...READ_FAILURES] as const;
 // A page may end at a key of Deno KV, which can be longer than a bound.
 const startAfter = text.transform((value) => new TextEncoder().encode(value)).refine(
   ({ length }) => length <= STORED_KEY_BYTES_MAX,
-  rule("is not longer than any key"),
+  rule("must not exceed the maximum key length"),
 ).transform((bytes) => keyFromBytes(bytes)).optional().meta({
   description: "The `next` of the previous page.",
 });
-const part = bound.refine((bytes) => bytes !== "", rule("has at least one character"));
+const part = bound.refine((bytes) => bytes !== "", rule("must not be empty"));
 
 /** Lists a folder. */
 export const folder = operation("folder", {
@@ -66,7 +66,7 @@ export const search = operation("search", {
   fields: {
     ...SCAN,
     startAfter,
-    contains: part.meta({ description: "The text to find, compared by bytes." }),
+    contains: part.meta({ description: "The string to find, compared by bytes." }),
     values: flag.optional().meta({ description: "Whether to search the values too." }),
   },
   failures,

@@ -167,7 +167,7 @@ Deno.test("a secret's file that is missing, short or not the only secret is refu
   );
   assertEquals(
     refusalOf(files.write("secret", SECRET), { RAFTKV_SECRET: SECRET }),
-    "RAFTKV_SECRET_FILE: RAFTKV_SECRET gives a secret as well",
+    "RAFTKV_SECRET_FILE: RAFTKV_SECRET also sets a secret",
   );
 });
 

@@ -336,7 +336,7 @@ Deno.test("a node retries while no URL leads to a member", async () => {
   await assertRejects(() => starting, Error, "enough");
   await server.shutdown();
   const problems = nodes.events.flatMap((each) => each.kind === "joining" ? each.problem : []);
-  assert(problems.some((problem) => problem.includes("no node of RaftKV")), problems.join());
+  assert(problems.some((problem) => problem.includes("not a RaftKV node")), problems.join());
 });
 
 Deno.test("a learner that never starts does not stop writes and can be removed", async () => {

@@ -144,7 +144,7 @@ Deno.test("a scan with a bad field says what is wrong", async () => {
   const { request } = await storeAfter([["a", ""], ["a", ""]]);
   await request("/v1/compact", { method: "POST", body: `{"revision":2}` });
   const messages = {
-    "folder?delimiter=": /delimiter has at least one character/,
+    "folder?delimiter=": /delimiter must not be empty/,
     "search": /contains is missing/,
     "diff": /from is missing/,
     "diff?from=3&revision=2": /3 is after 2/,

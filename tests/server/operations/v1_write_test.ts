@@ -31,7 +31,7 @@ Deno.test("a header that is refused is called what it is called over HTTP", asyn
   const app = appUnderTest();
   const refused = await write(app, "/v1/kv/a", { headers: { "if-match": "12" } });
   const { error } = await assertFailure(refused, 400, "invalid_argument");
-  assertEquals(error.message, "The header If-Match is * or revisions in quotes, 64 at most.");
+  assertEquals(error.message, "The header If-Match must be * or revisions in quotes, 64 at most.");
 });
 
 Deno.test("bytes come back as they were sent, whatever they are", async () => {

@@ -57,8 +57,8 @@ rule("a socket gets the sub-protocol of the node if the client offers it", async
 
 rule("a request for a socket that the node cannot open fails with the reason", async (node) => {
   const wrong = {
-    "Sec-WebSocket-Protocol: x": "speaks raftkv.v1",
-    "Sec-WebSocket-Protocol: raftkv.v2, RAFTKV.V1": "speaks raftkv.v1",
+    "Sec-WebSocket-Protocol: x": "Use raftkv.v1",
+    "Sec-WebSocket-Protocol: raftkv.v2, RAFTKV.V1": "Use raftkv.v1",
     "Sec-WebSocket-Version: 8": "Sec-WebSocket-Version is 13",
     "Sec-WebSocket-Key: x": "Sec-WebSocket-Key",
   };
