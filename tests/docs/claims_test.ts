@@ -35,24 +35,23 @@ const FEATURES: Readonly<Record<string, string>> = {
   "Retries take effect once": "increments repeated under their key count once, whoever leads",
   "Linearizable reads on every node":
     "a lease read returns the consistency that the leader confirmed",
-  "Stale reads with a bound that holds in partitions":
-    "no stale read is staler than it promises, whoever is cut off",
+  "Bounded staleness": "no stale read is staler than it promises, whoever is cut off",
   "Read your own writes on any node": "read waits for its minRevision",
   "Reads of past revisions":
     "every readable revision is what it was, in pages of any size and either direction",
   "Automatic compaction by default":
     "a leader compacts what is older than the policy keeps, and only that",
-  "Pages of one revision":
+  "Consistent pagination":
     "pages are of one revision, whatever is written or compacted short of it meanwhile",
-  "Stream of a range of any size": "a big range streams as lines, whole and of one revision",
+  "Streamed lists of any size": "a big range streams as lines, whole and of one revision",
   "Values as plain bytes over HTTP": "bytes come back as they were sent, whatever they are",
-  "Where the time of a request went":
+  "Request timing":
     "a traced write returns when the leader's disk, the peers and a majority had it",
   "Watch a prefix without gaps":
     "a watch tells every revision that changed its keys, once, in order and whole",
   "Resume a watch from a revision":
     "a watch from a past revision tells the past first, and goes on with the present",
-  "Slow watchers cost no memory": "a watch that is not read costs nothing and misses nothing",
+  "Bounded memory for slow watchers": "a watch that is not read costs nothing and misses nothing",
   "Watches that browsers resume":
     "an EventSource that lost its connection goes on where it was, by itself",
   "Leases": "a lease is granted, kept alive, shown with its keys, and revoked with them",
