@@ -16,6 +16,7 @@ for (const keys of [100_000, 1_000_000]) {
     const { revision } = await node.client.put("many/100/0", "");
     await node.client.put("other", "");
     await cluster.settled();
+    await page.loadFromNode();
 
     async function printTimes(fragment: string, text: RegExp): Promise<void> {
       const times: number[] = [];

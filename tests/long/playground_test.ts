@@ -9,8 +9,9 @@ needs("chromium").test(
   async () => {
     await using cluster = await Cluster.start();
     await using page = await BrowserPage.open("about:blank");
-    // The first visit includes the start of the browser and the build. The browser has no cache.
-    await page.goto(`${cluster.nodes[0]!.url}/playground`);
+    await page.loadFromNode();
+    // The start of the browser is not the time of the page.
+    await page.goto(`${cluster.nodes[0]!.url}/reference`);
     await page.goto(`${cluster.nodes[0]!.url}/playground`);
     await page.shows("#headline", /leads/);
     const shownMs = await page.evaluate<number>("performance.now()");

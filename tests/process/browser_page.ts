@@ -46,6 +46,14 @@ export class BrowserPage implements AsyncDisposable {
     return page;
   }
 
+  /** Loads all files from the node from now on, without a cache, as on a first visit. */
+  async loadFromNode(): Promise<void> {
+    await this.#page.unrouteAll();
+    const devTools = await this.#page.context().newCDPSession(this.#page);
+    await devTools.send("Network.enable");
+    await devTools.send("Network.setCacheDisabled", { cacheDisabled: true });
+  }
+
   /** Loads a URL as a new document, also if only its fragment differs. */
   async goto(url: string): Promise<void> {
     await this.#page.goto("about:blank");

@@ -36,10 +36,9 @@ export async function bundle(args: readonly string[], cwd: string = ROOT): Promi
     [...labels].reduce((text, [path, label]) => text.replaceAll(path, label), read(name)),
   ]));
 
-  const urls = sources.filter((source) => /^https?:/.test(source));
   // A comment that begins with /*! names the authors of code that a package has taken in.
   const comments = Object.values(scripts).flatMap((text) =>
     text.split("\n/*!").slice(1).map((rest) => rest.slice(0, rest.indexOf("*/")))
   ).map((comment) => comment.replaceAll(/^ \* ?/gm, ""));
-  return { scripts, notices: joinNotices([noticesOf(packages, urls), ...comments]) };
+  return { scripts, notices: joinNotices([noticesOf(packages, sources), ...comments]) };
 }

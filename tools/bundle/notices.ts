@@ -36,18 +36,19 @@ export function packageOf(path: string): NpmPackage {
 }
 
 /**
- * Returns the notices of RaftKV and of the packages and remote modules in a bundle.
+ * Returns the notices of RaftKV, of a bundle's npm packages, and of its sources from JSR.
  *
  * @throws {Error} if a licence is unknown.
  */
-export function noticesOf(packages: readonly NpmPackage[], urls: readonly string[]): string {
+export function noticesOf(packages: readonly NpmPackage[], sources: readonly string[]): string {
   // The standard library comes without a licence file, both from JSR and as deno-std.
   const standard = noticeOf("Deno Standard Library", join(ROOT, "tools/links"));
-  const unknown = urls.find((url) => !url.includes("/@std/"));
+  const isStandard = (source: string) => source.includes("/@std/");
+  const unknown = sources.find((source) => /https?:/.test(source) && !isStandard(source));
   if (unknown !== undefined) throw new Error(`Cannot bundle ${unknown}: Its licence is unknown`);
   return joinNotices([
     noticeOf("RaftKV", ROOT),
-    ...urls.map(() => standard),
+    ...sources.some(isStandard) ? [standard] : [],
     ...packages.map(({ label, folder }) =>
       label.startsWith("deno-std@") ? standard : noticeOf(label, folder)
     ),
