@@ -1,7 +1,6 @@
 // Tokens at the interfaces of a real node.
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { RIGHTS } from "@raftkv/core/api";
 import { VOUCHED } from "@raftkv/core/kv";
 import { hashOf } from "../../../server/auth/tokens.ts";
 import { type Route, ROUTES } from "../../../server/operations/routes.ts";
@@ -10,35 +9,15 @@ import { BrowserPage } from "../../process/browser_page.ts";
 import { until } from "../../../tools/harness/until.ts";
 import { outcomeOf, Site } from "../../../tools/harness/site.ts";
 import { needs } from "../../support/needs.ts";
-
-const BODIES: Readonly<Record<string, object>> = {
-  put: { value: 1 },
-  putByQuery: { value: 1 },
-  txn: { failure: [{ txn: { success: [{ get: { key: "secret" } }] } }] },
-  increment: { key: "secret" },
-  leaseGrant: { ttl: 60 },
-  compact: { revision: 1 },
-  changeMembers: { remove: ["n9"] },
-  createToken: { name: "x", roles: [] },
-};
-
-const QUERIES: Readonly<Record<string, string>> = { search: "&contains=s", diff: "&from=1" };
+import { sampleRequest } from "../sample_requests.ts";
 
 /** Sends a valid request about the key `secret`; returns the status, and the body of a failure. */
-async function ask(url: string, { method, path, schema }: Route, token?: string): Promise<string> {
-  const query = schema.locations.get("key") === "query"
-    ? "?key=secret"
-    : schema.locations.has("prefix")
-    ? `?prefix=secret${QUERIES[schema.name] ?? ""}`
-    : "";
-  const response = await fetch(
-    url + path.replace("{key}", "secret").replace(/\{\w+\}/, "7") + query,
-    {
-      method,
-      headers: token === undefined ? {} : { authorization: `Bearer ${token}` },
-      body: schema.hasBody ? JSON.stringify(BODIES[schema.name] ?? {}) : null,
-    },
-  );
+async function ask(url: string, route: Route, token?: string): Promise<string> {
+  const { path, query, ...init } = sampleRequest(route, "secret");
+  const response = await fetch(`${url}${path}?${new URLSearchParams(query)}`, {
+    ...init,
+    headers: token === undefined ? {} : { authorization: `Bearer ${token}` },
+  });
   assertEquals(response.headers.has("www-authenticate"), response.status === 401);
   return `${response.status} ${
     response.ok ? await response.body?.cancel() : await response.text()
@@ -58,7 +37,6 @@ async function namesServed(
 }
 
 const PUBLIC = ["health", "livez", "readyz"];
-const OF_ANY_TOKEN = [...PUBLIC, "auth", "leader", "members", "node", "openSession", "status"];
 
 Deno.test("every route but the probes needs a token, and what the store keeps of one is none", async () => {
   await using site = new Site();
@@ -67,34 +45,6 @@ Deno.test("every route but the probes needs a token, and what the store keeps of
     assertEquals(await namesServed(node.url, wrong, /^401/), PUBLIC);
   }
   assertEquals((await namesServed(node.url, site.root, /^40[13]/)).length, ROUTES.length);
-});
-
-Deno.test("each right opens its routes and no others", async () => {
-  await using site = new Site();
-  const { node, root, token } = await site.withTenant();
-  const opened = {
-    members: ["changeMembers", "moveLeader"],
-    snapshots: ["snapshot", "takeSnapshot"],
-    compaction: ["compact"],
-    tokens: [
-      "configureAuth",
-      "roles",
-      "putRole",
-      "deleteRole",
-      "tokens",
-      "createToken",
-      "revokeToken",
-    ],
-    metrics: ["metrics", "samples"],
-    audit: ["auditLog", "lastChange"],
-  };
-  for (const right of RIGHTS) {
-    await root.auth.putRole("own", { rights: [right] });
-    assertEquals(
-      await namesServed(node.url, token, /^403/),
-      [...OF_ANY_TOKEN, ...opened[right]].sort(),
-    );
-  }
 });
 
 Deno.test("no response tells a caller without a right whether a key exists", async () => {

@@ -13,51 +13,14 @@ import { callOf } from "./http.ts";
 import { FIRST, someActions } from "./random_action.ts";
 import { Subject } from "./subject.ts";
 import { slow } from "../../support/needs.ts";
-
-/** Right requests of the routes that the model does not know. */
-const OTHERS: Readonly<Record<string, string | null>> = {
-  "get /v1/snapshot": null,
-  "post /v1/snapshot": null,
-  "get /cluster/status": null,
-  "get /cluster/leader": null,
-  "post /cluster/leader": "{}",
-  "get /cluster/members": null,
-  "post /cluster/members": '{"remove":["n3"]}',
-  "get /health": null,
-};
+import { sampleRequest } from "../sample_requests.ts";
 
 /** The model has no tokens and roles; tests/server/auth has the wrong requests of their routes. */
 const ROUTES = ALL_ROUTES.filter(({ subject }) => subject !== "Access");
 
 /** A right request of a route. */
-function rightCall({ method, path, schema }: Route): Call {
-  const plain: Call = { method: method.toUpperCase(), path, query: [], headers: {}, body: null };
-  const other = OTHERS[`${method} ${path}`];
-  if (other !== undefined) return { ...plain, body: other };
-  const bodies: Readonly<Record<string, string>> = {
-    put: '{"value":1}',
-    putByQuery: '{"value":1}',
-    txn: '{"success":[{"get":{"key":"a"}}]}',
-    increment: '{"key":"counter"}',
-    leaseGrant: '{"ttl":60}',
-    compact: '{"revision":2}',
-  };
-  return {
-    ...plain,
-    path: path.replace("{key}", "a").replace("{lease}", "70"),
-    query: path === "/v1/key"
-      ? [["key", "a"]]
-      : schema.name === "deleteRange"
-      ? [["prefix", "z"]]
-      : schema.name === "watch"
-      ? [["key", "a"]]
-      : schema.name === "search"
-      ? [["contains", "a"]]
-      : schema.name === "diff"
-      ? [["from", "2"]]
-      : [],
-    body: bodies[schema.name] ?? null,
-  };
+function rightCall(route: Route): Call {
+  return { ...sampleRequest(route, route.name === "increment" ? "counter" : "a"), headers: {} };
 }
 
 /** A subject with a little in it, and the cursor of its list. */
@@ -137,12 +100,16 @@ async function overfill(subject: Subject): Promise<void> {
   await write("POST", "/v1/txn", '{"success":[{"delete":{"prefix":"f"}}]}');
 }
 
-/** Asks the routes of tests/server/operations/browse_test.ts for a compacted and a future revision. */
-async function browseBeyondHistory(subject: Subject): Promise<void> {
+/** Asks every route for a missing key, and every read for a compacted and a future revision. */
+async function askBeyondStore(subject: Subject): Promise<void> {
   const calls = [rightCall(routeOf("PUT", "/v1/key")), rightCall(routeOf("POST", "/v1/compact"))];
-  for (const name of ["folder", "search", "changes", "diff"]) {
-    const right = rightCall(routeOf("GET", `/v1/${name}`));
-    for (const at of ["1", "9"]) {
+  for (const route of ROUTES) {
+    if (route.schema.failures.includes("key_not_found")) {
+      calls.push({ ...sampleRequest(route, "missing"), headers: {} });
+    }
+    if (route.schema.locations.get("revision") !== "query") continue;
+    const right = rightCall(route);
+    for (const at of ["1", "99"]) {
       calls.push({ ...right, query: [...right.query, ["revision", at]] });
     }
   }
@@ -167,7 +134,7 @@ slow.test("each route fails in every way of its own that the document names", as
     for (const action of actions) await subject.perform(action);
   }
   await overfill(new Subject(onFailure));
-  await browseBeyondHistory(new Subject(onFailure));
+  await askBeyondStore(new Subject(onFailure));
   // Short paths ask for the same operations.
   const own = ROUTES.filter(({ subject, isShort }) => subject !== "Cluster" && !isShort);
   const named = own.flatMap((route) =>

@@ -1,7 +1,6 @@
 import { assertEquals } from "@std/assert";
-import { cancel, watch } from "../../../server/operations/watch.ts";
+import { isSocketOperation, OPERATION_NAMES, specOf } from "@raftkv/core/api";
 import { WEBSOCKET_LIMITS } from "../../../server/websocket/limits.ts";
-import { SOCKET_OPERATIONS } from "../../../server/operations/routes.ts";
 import { open, withNode } from "../ws_client.ts";
 
 const DOCUMENT = Deno.readTextFileSync(new URL("../../../docs/WEBSOCKET.md", import.meta.url));
@@ -49,12 +48,15 @@ Deno.test("what the document says the node answers is what it answers", async ()
   });
 });
 
-Deno.test("the document's operations are those that there are", () => {
-  const expected = [...SOCKET_OPERATIONS.keys(), watch.name, cancel.name, "authenticate", "ping"];
-  assertEquals(
-    tableUnder("Requests").map(([op = ""]) => op.replaceAll("`", "")).sort(),
-    expected.sort(),
+Deno.test("the document's operations and their routes are those of the table", () => {
+  const expected = [...OPERATION_NAMES.filter(isSocketOperation), "watch" as const].map((op) => {
+    const { method, path } = specOf(op);
+    return `${op} ${method} ${path.replace("{lease}", ":id").replace(/\{(\w+)\}/, ":$1")}`;
+  });
+  const documented = tableUnder("Requests").map(([op = "", route = ""]) =>
+    (route.startsWith("`") ? `${op} ${route}` : op).replaceAll("`", "")
   );
+  assertEquals(documented.sort(), [...expected, "cancel", "authenticate", "ping"].sort());
 });
 
 Deno.test("the document's limits are the limits", () => {
