@@ -235,13 +235,14 @@ const operation: z.ZodType<KvOperation> = z.strictObject({
 function bounded<T>(item: z.ZodType<T>): z.ZodType<T[]> {
   const max = Math.max(LIMITS.commitOperationsMax, LIMITS.commitComparesMax);
   const list = z.array(item, rule("must be a list"));
-  return z.unknown().transform((given, context) =>
+  const limit = (given: unknown, context: z.core.$RefinementCtx) =>
     Array.isArray(given) && given.length > max
       ? refuse(context, `has more than ${max} elements`, { code: "too_many_operations" })
       : elementCount(given) > 2 * max
       ? refuse(context, "has too many nested elements", { code: "too_many_operations" })
-      : given
-  ).pipe(list) as unknown as z.ZodType<T[]>;
+      : given;
+  // Else zod would also parse a list that is absent, and drop the failure.
+  return z.preprocess(limit, list).nonoptional();
 }
 
 /** Counts the elements of an unchecked list and of the transactions in it. */
