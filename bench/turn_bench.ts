@@ -17,7 +17,7 @@ import {
 } from "@raftkv/core/kv";
 import type { LogIndex, Term } from "@raftkv/core/raft";
 import { finishTextSync } from "../server/json/chunked_text.ts";
-import { getAnswer } from "../server/json/kv_json.ts";
+import { getJson } from "../server/json/kv_json.ts";
 import { JsonInput, SLICE_UNITS } from "../server/json/json_input.ts";
 import { txn } from "../server/operations/write.ts";
 import { eventsMessage, SLICE_EVENTS } from "../server/operations/watch_message.ts";
@@ -141,7 +141,7 @@ const WORST = new Uint8Array(LIMITS.valueBytesMax).fill(1);
 
 Deno.bench("write the largest value at its worst, in all its slices", () => {
   const history = { createRevision: 1, modRevision: 1, version: 1 };
-  const json = getAnswer({ key: "k" as Key, value: WORST, encoding: "text", ...history }, 1);
+  const json = getJson({ key: "k" as Key, value: WORST, encoding: "text", ...history }, 1);
   if (typeof json !== "string") finishTextSync(json);
 });
 

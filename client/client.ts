@@ -4,17 +4,7 @@
  * @module
  */
 
-import type {
-  ChangesAnswer,
-  DiffAnswer,
-  FolderAnswer,
-  NodeAnswer,
-  OperationName,
-  RequestOf,
-  SamplesAnswer,
-  SearchAnswer,
-  TakenSnapshotAnswer,
-} from "@raftkv/core/api";
+import type { OperationName, RequestOf, ResponseOf } from "@raftkv/core/api";
 import type { ClusterMethods } from "./cluster.ts";
 import { callOf, fieldsIn } from "./http/operation.ts";
 import type { Requester } from "./http/requester.ts";
@@ -42,7 +32,7 @@ export interface Client extends Kv {
    * const { folders, items } = await kv.folder({ prefix: "db/" });
    * ```
    */
-  folder(options?: OptionsOf<"folder">): Promise<FolderAnswer>;
+  folder(options?: OptionsOf<"folder">): Promise<ResponseOf<"folder">>;
 
   /**
    * Lists the keys below a prefix whose rest, or value, contains a string.
@@ -53,7 +43,7 @@ export interface Client extends Kv {
    * const { items } = await kv.search({ contains: "postgres", values: true });
    * ```
    */
-  search(options: OptionsOf<"search">): Promise<SearchAnswer>;
+  search(options: OptionsOf<"search">): Promise<ResponseOf<"search">>;
 
   /**
    * Lists the revisions that changed keys below a prefix, newest first.
@@ -64,7 +54,7 @@ export interface Client extends Kv {
    * const { revisions } = await kv.changes({ prefix: "db/", limit: 10 });
    * ```
    */
-  changes(options?: OptionsOf<"changes">): Promise<ChangesAnswer>;
+  changes(options?: OptionsOf<"changes">): Promise<ResponseOf<"changes">>;
 
   /**
    * Lists the keys below a prefix that differ between two revisions.
@@ -75,7 +65,7 @@ export interface Client extends Kv {
    * const { changes, count } = await kv.diff({ prefix: "db/", from: 1 });
    * ```
    */
-  diff(options: OptionsOf<"diff">): Promise<DiffAnswer>;
+  diff(options: OptionsOf<"diff">): Promise<ResponseOf<"diff">>;
 
   /**
    * Streams the whole state as a backup file. `timeoutMs` limits the wait for its start. The stream
@@ -109,7 +99,7 @@ export interface Client extends Kv {
    * const { nodeId, sizeBytes } = await kv.takeSnapshot();
    * ```
    */
-  takeSnapshot(options?: RequestOptions): Promise<TakenSnapshotAnswer>;
+  takeSnapshot(options?: RequestOptions): Promise<ResponseOf<"takeSnapshot">>;
 
   /**
    * Returns the revisions and latest events of one node, and this client's permissions.
@@ -120,7 +110,7 @@ export interface Client extends Kv {
    * const { compactRevision, permissions } = await kv.describeNode();
    * ```
    */
-  describeNode(options?: RequestOptions): Promise<NodeAnswer>;
+  describeNode(options?: RequestOptions): Promise<ResponseOf<"node">>;
 
   /**
    * Returns the rates and latencies of one node in the last five minutes.
@@ -131,7 +121,7 @@ export interface Client extends Kv {
    * const rate = (await kv.samples()).samples.at(-1)?.requestsPerSecond;
    * ```
    */
-  samples(options?: RequestOptions): Promise<SamplesAnswer>;
+  samples(options?: RequestOptions): Promise<ResponseOf<"samples">>;
 
   /**
    * Returns the metrics of one node in the text format of Prometheus.

@@ -92,6 +92,7 @@ export type {
   NodeStatusJson,
   Outcome,
   PutAnswer,
+  ResponseOf,
   Right,
   Role,
   RoleBody,

@@ -98,7 +98,7 @@ export async function resultOf(response: Response, op: OperationName): Promise<A
     return { kind: "success", body, status, from };
   }
   const failure: AttemptFailure = isFailureBody(body)
-    ? { ...body.error, kind: "answered" }
+    ? { ...body.error, kind: "responded" }
     : unrecognized(status);
   return { kind: "failure", failure, from };
 }

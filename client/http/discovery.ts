@@ -53,13 +53,13 @@ export class Discovery {
     const { timers, endpoints } = this.#context;
     const { from } = result;
     const isForeign = result.kind === "failure" && result.failure.kind === "unrecognized";
-    const isAnswer = from !== null && !isForeign && endpoints.onAnswer(endpoint, from);
-    if (!isAnswer) endpoints.onNoResponse(endpoint, timers.nowMs());
+    const isResponse = from !== null && !isForeign && endpoints.onResponse(endpoint, from);
+    if (!isResponse) endpoints.onNoResponse(endpoint, timers.nowMs());
     // Another node may be able to serve the request.
-    else if (result.kind === "failure" && result.failure.kind === "answered") {
+    else if (result.kind === "failure" && result.failure.kind === "responded") {
       if (result.failure.retryable) endpoints.onUnavailable(endpoint, from);
     }
-    if (isAnswer) this.#learnFrom(endpoint);
+    if (isResponse) this.#learnFrom(endpoint);
     this.#tryOthers();
     if (endpoints.unasked.length > 0) return;
     this.#patientUntilMs = null;

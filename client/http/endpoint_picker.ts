@@ -95,13 +95,13 @@ export class EndpointPicker {
 
   /** Returns the endpoints to check in the background, so that no request waits for them. */
   toTry(nowMs: number): readonly string[] {
-    const answered = this.#endpoints.filter(hasResponded);
-    const isServed = answered.some(isResponsive);
+    const responded = this.#endpoints.filter(hasResponded);
+    const isServed = responded.some(isResponsive);
     return this.#endpoints.filter((each) => {
       if (each.backoffUntilMs > nowMs) return false;
       // If no endpoint responds, the requests themselves try them.
       if (hasResponded(each)) return isServed && !isResponsive(each);
-      return !each.isGiven || answered.length > 0;
+      return !each.isGiven || responded.length > 0;
     }).map(({ url }) => url);
   }
 
@@ -118,7 +118,7 @@ export class EndpointPicker {
    *
    * @returns Whether it is of the right cluster: from here, a learned URL may lead to another one.
    */
-  onAnswer(url: string, { nodeId, leaderId, ...said }: ResponseSource): boolean {
+  onResponse(url: string, { nodeId, leaderId, ...said }: ResponseSource): boolean {
     const endpoint = this.#find(url);
     if (endpoint === undefined) return false;
     // Nodes of earlier releases do not send it.

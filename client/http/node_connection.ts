@@ -93,7 +93,7 @@ async function bodyOf(response: Response, op: OperationName): Promise<unknown> {
   if (result.kind === "success") return result.body;
   const { failure } = result;
   // A proxy may respond in the node's place.
-  if (failure.kind !== "answered") noResponse();
+  if (failure.kind !== "responded") noResponse();
   throw new KvError(failure.message, failure);
 }
 

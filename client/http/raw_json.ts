@@ -65,7 +65,7 @@ export function parseRaw(text: string): unknown {
 }
 
 /** Parses a response and adds the non-enumerable fields of {@linkcode Kept} beside each `value`. */
-export function parseAnswer(text: string): unknown {
+export function parseResponse(text: string): unknown {
   return read(text, (raw, holder) => {
     keepRaw(holder, raw);
     return JSON.parse(raw.json);

@@ -51,9 +51,9 @@ interface SessionSlot {
 }
 
 /** Returns the store's revision in a response; 0 if it has none. */
-function revisionIn(answer: unknown): number {
-  const hasRevision = typeof answer === "object" && answer !== null && "revision" in answer;
-  return hasRevision && typeof answer.revision === "number" ? answer.revision : 0;
+function revisionIn(response: unknown): number {
+  const hasRevision = typeof response === "object" && response !== null && "revision" in response;
+  return hasRevision && typeof response.revision === "number" ? response.revision : 0;
 }
 
 /** Returns the approximate length of a write in characters. */
@@ -87,8 +87,8 @@ function explainsMore(
   earlier: FailedAttempt | undefined,
 ): boolean {
   if (failure.kind === "lost") return false;
-  if (earlier?.failure.kind !== "answered" || earlier.failure.code === "timeout") return true;
-  return failure.kind === "answered" ? failure.code !== "timeout" : endpoint === earlier.endpoint;
+  if (earlier?.failure.kind !== "responded" || earlier.failure.code === "timeout") return true;
+  return failure.kind === "responded" ? failure.code !== "timeout" : endpoint === earlier.endpoint;
 }
 
 /** Sends requests until they succeed, fail permanently, or time out. */
@@ -202,7 +202,7 @@ export class Requester {
     const history: History = { attempts: 0, mayBeApplied: false, endpoint: undefined };
     for (;;) {
       const result = await this.#attempt(scope, withKey(call, slot), history);
-      if (result.kind === "success") return result.answer;
+      if (result.kind === "success") return result.response;
       const { failure } = result;
       const decision = decideRetry({
         failure,
@@ -258,7 +258,7 @@ export class Requester {
     if (isRead) this.#demandOneCluster("not_applied");
     if (call.check(result.body)) {
       this.#revision = Math.max(this.#revision, revisionIn(result.body));
-      return { kind: "success", answer: result.body };
+      return { kind: "success", response: result.body };
     }
     return { kind: "failure", failure: unrecognized(result.status) };
   }
@@ -277,7 +277,7 @@ export class Requester {
 }
 
 type Attempted<T> =
-  | { readonly kind: "success"; readonly answer: T }
+  | { readonly kind: "success"; readonly response: T }
   | { readonly kind: "failure"; readonly failure: AttemptFailure };
 
 function withKey<T>(call: Call<T>, slot: SessionSlot | undefined): Call<T> {
@@ -287,7 +287,7 @@ function withKey<T>(call: Call<T>, slot: SessionSlot | undefined): Call<T> {
 
 function errorOf(failure: AttemptFailure, outcome: Outcome): KvError {
   const { message } = failure;
-  if (failure.kind !== "answered") {
+  if (failure.kind !== "responded") {
     return new KvError(message, { code: "unrecognized", retryable: false, outcome });
   }
   return new KvError(message, { code: failure.code, retryable: failure.retryable, outcome });
@@ -303,9 +303,9 @@ function timeoutOf(
 ): KvError {
   const tries = history.attempts === 1 ? "one attempt" : `${history.attempts} attempts`;
   const { endpoint, failure } = history.explained ?? { endpoint: history.endpoint, failure: last };
-  const isAnswer = failure !== last && failure.kind === "answered";
-  const end = `the last ${isAnswer ? "response from" : "at"} ${endpoint}: ${failure.message}`;
-  const hint = failure.kind === "answered" ? "" : corsHint(endpoint);
+  const isResponse = failure !== last && failure.kind === "responded";
+  const end = `the last ${isResponse ? "response from" : "at"} ${endpoint}: ${failure.message}`;
+  const hint = failure.kind === "responded" ? "" : corsHint(endpoint);
   return new KvError(
     `Gave up after ${scope.timeoutMs} ms and ${tries}, ${end}${hint}`,
     { code: "timeout", retryable: true, outcome },

@@ -13,7 +13,7 @@ import {
   type TypeOf,
 } from "@raftkv/core/api";
 import type { WatchMessage } from "../watch/watch_event.ts";
-import { parseAnswer } from "./raw_json.ts";
+import { parseResponse } from "./raw_json.ts";
 
 /** Whether a parsed response is a `T`. */
 export type Check<T> = (value: unknown) => value is T;
@@ -105,7 +105,7 @@ export function isFailureBody(value: unknown): value is FailureBody {
 /** Parses JSON; returns undefined for any other text, which has no shape. */
 export function parseJson(text: string): unknown {
   try {
-    return parseAnswer(text);
+    return parseResponse(text);
   } catch {
     return undefined;
   }

@@ -26,7 +26,7 @@ export type AttemptFailure =
   | { readonly kind: "lost"; readonly message: string }
   /** The server responded with a failure. */
   | {
-    readonly kind: "answered";
+    readonly kind: "responded";
     readonly code: FailureCode;
     readonly message: string;
     readonly retryable: boolean;
@@ -96,7 +96,7 @@ export function outcomeOf(failure: AttemptFailure): Outcome {
       return "not_applied";
     case "lost":
       return "unknown";
-    case "answered":
+    case "responded":
       return failure.outcome;
     case "unrecognized":
       // A proxy that responds with 4xx has not forwarded the request.
@@ -128,7 +128,7 @@ function verdictOf(question: RetryQuestion): "retry" | "retry_in_new_session" | 
     case "refused":
     case "lost":
       return "retry";
-    case "answered":
+    case "responded":
       // If an earlier attempt may have been applied, the write could be applied twice in a new
       // session.
       if (failure.code === "session_expired" && request === "write" && !mayBeApplied) {

@@ -122,7 +122,7 @@ export class SocketPool {
     const sentMs = this.#context.timers.nowMs();
     let id: number | null = 0;
     try {
-      const answer = await scope.limit(
+      const response = await scope.limit(
         limitMs,
         (signal) =>
           new Promise<SocketMessage | null>((resolve, reject) => {
@@ -132,22 +132,22 @@ export class SocketPool {
           }),
       );
       if (id === null) return null;
-      if (answer === TIMED_OUT) {
+      if (response === TIMED_OUT) {
         // If no other message arrived either, the connection is dead.
         if (socket.heardMs < sentMs) socket.close();
         return lost(`No response within ${Math.round(limitMs)} ms`);
       }
-      return answer === null ? lost("The connection broke") : resultOf(answer, socket);
+      return response === null ? lost("The connection broke") : resultOf(response, socket);
     } finally {
       if (id !== null) socket.forget(id);
     }
   }
 }
 
-function resultOf(answer: SocketMessage, { from }: Socket): AttemptResult {
-  const { result, error } = answer;
+function resultOf(response: SocketMessage, { from }: Socket): AttemptResult {
+  const { result, error } = response;
   if (result !== undefined) return { kind: "success", body: result, status: 200, from };
-  const failure = isFailure(error) ? { ...error, kind: "answered" } as const : unrecognized(200);
+  const failure = isFailure(error) ? { ...error, kind: "responded" } as const : unrecognized(200);
   return { kind: "failure", failure, from };
 }
 

@@ -57,7 +57,9 @@ class SocketWatch {
         const message = await this.#next();
         if (message === null) throw broken();
         // The token has lost its right.
-        if (isFailure(message.error)) throw new WatchBroken({ ...message.error, kind: "answered" });
+        if (isFailure(message.error)) {
+          throw new WatchBroken({ ...message.error, kind: "responded" });
+        }
         if (!isWatchMessage(message)) throw new WatchBroken(unrecognized(200));
         const { leaderId } = this.#socket.from;
         yield message.type === "bookmark" ? { ...message, leaderId } : message;
@@ -98,7 +100,7 @@ function startOf({ result, error }: SocketMessage): WatchMessage {
     if (error.code === "compacted" && compactRevision !== undefined) {
       return { type: "compacted", compactRevision };
     }
-    throw new WatchBroken({ ...error, kind: "answered" });
+    throw new WatchBroken({ ...error, kind: "responded" });
   }
   const revision = typeof result === "object" && result !== null && "revision" in result
     ? result.revision

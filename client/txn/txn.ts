@@ -155,12 +155,12 @@ export class Txn<Then extends Operations = readonly [], Else extends Operations 
    * ```
    */
   async commit(options: RequestOptions = {}): Promise<TxnResult<Then, Else>> {
-    const answer = await this.#send({
+    const response = await this.#send({
       compare: this.#compares.map(({ json }) => json),
       success: this.#then.map(({ json }) => json),
       failure: this.#else.map(({ json }) => json),
     }, options);
-    const { succeeded, revision, responses } = answer;
+    const { succeeded, revision, responses } = response;
     const operations: Operations = succeeded ? this.#then : this.#else;
     const results = operations.map(({ read }, at) => {
       const [response] = Object.values(responses[at] ?? {});

@@ -33,7 +33,7 @@ export interface TxnOperation<Result> {
   /** Its JSON in a request. */
   readonly json: Readonly<Record<string, unknown>>;
   /** Converts the response into the result. */
-  readonly read: (answer: never) => Result;
+  readonly read: (response: never) => Result;
 }
 
 /** The result of {@linkcode put}. */
@@ -160,9 +160,9 @@ export function incrementFields(
 
 /** Converts the response of an increment, whose value is a string. */
 export function incrementResultOf(
-  answer: Written & { readonly value: string },
+  response: Written & { readonly value: string },
 ): IncrementResult {
-  return { ...answer, value: BigInt(answer.value) };
+  return { ...response, value: BigInt(response.value) };
 }
 
 /** Returns the fields of a lifetime. */
@@ -182,5 +182,5 @@ function operation<Result>(
   kind: string,
   fields: Readonly<Record<string, unknown>>,
 ): TxnOperation<Result> {
-  return { json: { [kind]: fields }, read: (answer: Result) => answer };
+  return { json: { [kind]: fields }, read: (response: Result) => response };
 }

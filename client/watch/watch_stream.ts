@@ -63,9 +63,9 @@ export function openedAt(clusterId: string | null = null): WatchMessage {
 
 async function broken(response: Response): Promise<WatchBroken> {
   const body = parseJson(await response.text());
-  const isAnswer = isFailureBody(body);
+  const isResponse = isFailureBody(body);
   return new WatchBroken(
-    isAnswer ? { ...body.error, kind: "answered" } : unrecognized(response.status),
+    isResponse ? { ...body.error, kind: "responded" } : unrecognized(response.status),
   );
 }
 
@@ -73,7 +73,7 @@ function messageOf(line: string, status: number): WatchMessage {
   const message = parseJson(line);
   if (isWatchMessage(message)) return message;
   // The token has lost its right.
-  if (isFailureBody(message)) throw new WatchBroken({ ...message.error, kind: "answered" });
+  if (isFailureBody(message)) throw new WatchBroken({ ...message.error, kind: "responded" });
   throw new WatchBroken(unrecognized(status));
 }
 

@@ -203,7 +203,7 @@ async function* connect(
       switch (message.type) {
         case "opened": {
           const clusterId = message.clusterId ?? position.clusterId;
-          endpoints.onAnswer(endpoint, {
+          endpoints.onResponse(endpoint, {
             nodeId: null,
             leaderId: null,
             clusterId: message.clusterId,
@@ -292,12 +292,12 @@ function fieldsOf(options: WatchOptions, { next }: WatchPosition): WatchFields {
 
 /** Whether a node refused the watch because the next revision was compacted. */
 function isCompacted({ failure }: WatchBroken): boolean {
-  return failure.kind === "answered" && failure.code === "compacted";
+  return failure.kind === "responded" && failure.code === "compacted";
 }
 
 /** Throws a failure that no other node would accept either. */
 function throwIfFinal({ failure }: WatchBroken): void {
-  if (failure.kind !== "answered" || failure.retryable) return;
+  if (failure.kind !== "responded" || failure.retryable) return;
   const { code, message, retryable, outcome } = failure;
   throw new KvError(message, { code, retryable, outcome });
 }

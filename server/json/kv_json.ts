@@ -9,12 +9,12 @@ import { type Key, keyToBytes, type KvRecord } from "@raftkv/core/kv";
 import { type ChunkedText, enclosed, joined, type TextChunks } from "./chunked_text.ts";
 
 /** A `GetAnswer`. */
-export function getAnswer(record: KvRecord, revision: number): ChunkedText {
+export function getJson(record: KvRecord, revision: number): ChunkedText {
   return keyValueJson(record, `,"revision":${revision}`);
 }
 
 /** A `ListAnswer`. */
-export function* listAnswer(
+export function* listJson(
   records: readonly KvRecord[],
   page: {
     readonly cursor: string | null;

@@ -10,13 +10,13 @@ import { itemJson, leaseField } from "./kv_json.ts";
 import { type ChunkedText, enclosed, joined, type TextChunks } from "./chunked_text.ts";
 
 /** The response of `POST /v1/txn`: one element for each operation that was executed. */
-export function* txnAnswer({ succeeded, results, revision }: TxnResponse): TextChunks {
+export function* txnJson({ succeeded, results, revision }: TxnResponse): TextChunks {
   const responses = yield* joined(results, responseJson);
   return `{"succeeded":${succeeded},"responses":[${responses}],"revision":${revision}}`;
 }
 
 /** The response of `DELETE /v1/kv`. */
-export function* deletedAnswer({ deleted, prevKvs }: DeleteResult, revision: number): TextChunks {
+export function* deletedJson({ deleted, prevKvs }: DeleteResult, revision: number): TextChunks {
   return `{"deleted":${deleted}${yield* prevKvsField(prevKvs)},"revision":${revision}}`;
 }
 

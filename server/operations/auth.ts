@@ -215,35 +215,35 @@ export const lastChange = operation("lastChange", {
       const { modRevision } = reader.get(request.key) ?? {};
       if (modRevision === undefined) throw new ApiError("key_not_found");
       const author = service.guard.auth.authorOf(request.key);
-      const answer: LastChangeAnswer = {
+      const response: LastChangeAnswer = {
         modRevision,
         author: author === undefined ? null : authorJson(author),
       };
-      return jsonResponse(answer);
+      return jsonResponse(response);
     }),
 });
 
-function changeCall(change: AuthChange, fields: CallFields, answer: object = {}): ProposeCall {
+function changeCall(change: AuthChange, fields: CallFields, response: object = {}): ProposeCall {
   return {
     kind: "propose",
     command: { kind: "auth", change },
     ...callOf(fields),
-    respond: ({ revision }) => ({ ...jsonResponse({ ...answer, revision }), revision }),
+    respond: ({ revision }) => ({ ...jsonResponse({ ...response, revision }), revision }),
   };
 }
 
 function authResponse({ service: { guard }, caller }: CallContext): ServiceResponse {
   const token = guard.tokenOf(caller);
-  const answer: AuthAnswer = {
+  const response: AuthAnswer = {
     enabled: guard.auth.isEnabled || guard.hasRootToken,
     audit: guard.auth.isAudited,
     token: token === undefined ? null : tokenJson(token),
   };
-  return jsonResponse(answer);
+  return jsonResponse(response);
 }
 
-function jsonResponse(answer: object): ServiceResponse {
-  return { json: JSON.stringify(answer) };
+function jsonResponse(response: object): ServiceResponse {
+  return { json: JSON.stringify(response) };
 }
 
 function* listJson<Item>(

@@ -27,7 +27,7 @@ export const status = operation("status", {
     respond: async (service) => {
       const members = await service.clusterStatus({ timeoutMs });
       const { leaderId, term } = service.status();
-      const answer: ClusterStatusAnswer = {
+      const response: ClusterStatusAnswer = {
         clusterId: service.clusterId,
         nodeId: service.nodeId,
         leaderId,
@@ -37,7 +37,7 @@ export const status = operation("status", {
         memory: service.memory,
         ...(service.isShortOfRoom ? { shortOfRoom: true } : {}),
       };
-      return { json: JSON.stringify(answer) };
+      return { json: JSON.stringify(response) };
     },
   }),
 });
@@ -53,8 +53,8 @@ export const leader = operation("leader", {
       const { leaderId, term } = service.status();
       const member = service.members().find(({ id }) => id === leaderId);
       if (member === undefined) throw new ApiError("no_leader", "This node knows of no leader.");
-      const answer: LeaderAnswer = { id: member.id, url: member.url, term };
-      return { json: JSON.stringify(answer) };
+      const response: LeaderAnswer = { id: member.id, url: member.url, term };
+      return { json: JSON.stringify(response) };
     },
   }),
 });
@@ -62,7 +62,7 @@ export const leader = operation("leader", {
 /** Returns whether the node can serve. */
 export const health = requestSchema("health", { fields: {} });
 
-/** Returns whether the process answers. */
+/** Returns whether the process responds. */
 export const livez = requestSchema("livez", { fields: {} });
 
 /** Returns whether the node should get requests. */
@@ -83,8 +83,8 @@ export const takeSnapshot = operation("takeSnapshot", {
     respond: async (service) => {
       const { last, sizeBytes } = await service.takeSnapshot({ timeoutMs });
       const { nodeId } = service;
-      const answer: TakenSnapshotAnswer = { nodeId, snapshotIndex: last.index, sizeBytes };
-      return { json: JSON.stringify(answer) };
+      const response: TakenSnapshotAnswer = { nodeId, snapshotIndex: last.index, sizeBytes };
+      return { json: JSON.stringify(response) };
     },
   }),
 });

@@ -121,12 +121,12 @@ export const leases = operation("leases", {
     return readCall(request, toRead(rangeOf({})), (reader) => {
       const ids = reader.leaseIds(after, limit + 1);
       const { revision } = reader;
-      const answer = {
+      const response = {
         leases: ids.slice(0, limit).map(String),
         more: ids.length > limit,
         revision,
       };
-      return { json: JSON.stringify(answer), revision };
+      return { json: JSON.stringify(response), revision };
     });
   },
 });

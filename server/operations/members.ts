@@ -63,7 +63,7 @@ export const members = operation("members", {
     freshness: { consistency },
     timeoutMs,
     respond: (_, { service }) => ({
-      json: JSON.stringify(membersAnswer(service, service.membership())),
+      json: JSON.stringify(membersResponse(service, service.membership())),
     }),
   }),
 });
@@ -123,7 +123,7 @@ export const changeMembers = operation("changeMembers", {
       audited: { action: "change_members", ...change },
       respond: async (service) => {
         const membership = await service.changeMembership({ change, expectedIndex }, { timeoutMs });
-        return { json: JSON.stringify(membersAnswer(service, membership)) };
+        return { json: JSON.stringify(membersResponse(service, membership)) };
       },
     };
   },
@@ -158,8 +158,8 @@ export const moveLeader = operation("moveLeader", {
         throw new ApiError("not_taken_over", message, "unknown");
       }
       const url = service.members().find(({ id }) => id === leaderId)?.url ?? "";
-      const answer: LeaderAnswer = { id: leaderId, url, term };
-      return { json: JSON.stringify(answer) };
+      const response: LeaderAnswer = { id: leaderId, url, term };
+      return { json: JSON.stringify(response) };
     },
   }),
 });
@@ -178,7 +178,7 @@ function checkOnce(named: readonly NodeId[]): void {
   throw new ApiError("invalid_body", `The body names member ${twice} twice.`);
 }
 
-function membersAnswer(
+function membersResponse(
   service: KvService,
   { index, isCommitted, configuration }: Membership,
 ): MembersAnswer {

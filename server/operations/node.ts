@@ -1,5 +1,5 @@
 /**
- * Operations about the node that answers. They need no leader.
+ * Operations about the node that responds. They need no leader.
  *
  * @module
  */
@@ -17,7 +17,7 @@ export const node = operation("node", {
     kind: "node",
     needs: { kind: "token" },
     respond: ({ events: { revision, compactRevision }, monitor, guard }, caller) => {
-      const answer: NodeAnswer = {
+      const response: NodeAnswer = {
         revision,
         compactRevision,
         timeMs: Date.now(),
@@ -25,7 +25,7 @@ export const node = operation("node", {
         permissions: permissionsOf(guard, caller),
         events: monitor.recentEvents.all,
       };
-      return { json: JSON.stringify(answer) };
+      return { json: JSON.stringify(response) };
     },
   }),
 });
@@ -40,8 +40,8 @@ export const samples = operation("samples", {
       const nowMs = performance.now();
       // A node without peers and clients has no turns in which to take samples.
       monitor.sampler.onTime(nowMs, events.revision);
-      const answer: SamplesAnswer = { samples: monitor.sampler.samplesAt(nowMs) };
-      return { json: JSON.stringify(answer) };
+      const response: SamplesAnswer = { samples: monitor.sampler.samplesAt(nowMs) };
+      return { json: JSON.stringify(response) };
     },
   }),
 });

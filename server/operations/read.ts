@@ -7,7 +7,7 @@
 import { LIMITS } from "@raftkv/core";
 import { ApiError, CompactedFailure } from "@raftkv/core/api";
 import type { Key, KeyRange, KvReader, KvRecord, Permission, RangeRequest } from "@raftkv/core/kv";
-import { getAnswer, listAnswer } from "../json/kv_json.ts";
+import { getJson, listJson } from "../json/kv_json.ts";
 import type { ReadConsistency } from "../service/kv_service.ts";
 import type { Consistency } from "../service/response_info.ts";
 import { countAt } from "./ndjson.ts";
@@ -111,7 +111,7 @@ export function findCall<Result>(
 export function keyResponse({ record, revision }: FoundKey): ServiceResponse {
   const { modRevision } = record;
   return {
-    json: getAnswer(record, revision),
+    json: getJson(record, revision),
     valueBytes: record.value.length,
     revision,
     modRevision,
@@ -228,7 +228,7 @@ function pageOf(reader: KvReader, { requested, range, countOnly }: ListedRange) 
   if (countOnly) return countOf(reader, request);
   const { records, next } = reader.range(request);
   const cursor = next === null ? null : encodePageCursor({ ...request, last: next });
-  const json = startText(listAnswer(records, { cursor, revision, keysOnly: range.keysOnly }));
+  const json = startText(listJson(records, { cursor, revision, keysOnly: range.keysOnly }));
   return { json, revision };
 }
 

@@ -52,8 +52,8 @@ export const openSession = operation("openSession", {
     respond: (accepted) => {
       if (accepted.kind !== "session_opened") return unexpected(accepted);
       const { session, revision } = accepted;
-      const answer: SessionAnswer = { session: `${session}`, revision };
-      return { json: JSON.stringify(answer), revision };
+      const response: SessionAnswer = { session: `${session}`, revision };
+      return { json: JSON.stringify(response), revision };
     },
   }),
 });

@@ -15,17 +15,17 @@ Deno.test("clients with the same list start at different nodes", () => {
 
 Deno.test("a leader named by a node is preferred once its URL is known", () => {
   const cache = new EndpointPicker([A, B, C], 0);
-  cache.onAnswer(A, { nodeId: "n1", leaderId: "n2" });
+  cache.onResponse(A, { nodeId: "n1", leaderId: "n2" });
   assert(cache.lacksLeaderUrl);
   assertEquals(cache.choose(leaderFirst), A);
-  cache.onAnswer(B, { nodeId: "n2", leaderId: "n2" });
+  cache.onResponse(B, { nodeId: "n2", leaderId: "n2" });
   assertEquals(cache.lacksLeaderUrl, false);
   assertEquals(cache.choose(leaderFirst), B);
 });
 
 Deno.test("reads that may be stale leave the leader alone", () => {
   const cache = new EndpointPicker([A, B], 0);
-  cache.onAnswer(B, { nodeId: "n2", leaderId: "n2" });
+  cache.onResponse(B, { nodeId: "n2", leaderId: "n2" });
   assertEquals(cache.choose(leaderFirst), B);
   assertEquals(cache.choose(anyone), A);
 });
@@ -42,19 +42,19 @@ Deno.test("an endpoint without an answer rests, longer each time in a row", () =
 
 Deno.test("a dead leader is forgotten until someone names it again and it has answered", () => {
   const cache = new EndpointPicker([A, B], 0);
-  cache.onAnswer(B, { nodeId: "n2", leaderId: "n2" });
+  cache.onResponse(B, { nodeId: "n2", leaderId: "n2" });
   cache.onNoResponse(B, 0);
   assertEquals(cache.choose(leaderFirst), A);
-  cache.onAnswer(A, { nodeId: "n1", leaderId: "n2" });
+  cache.onResponse(A, { nodeId: "n1", leaderId: "n2" });
   assertEquals(cache.choose(leaderFirst), A, "no request is to find out whether it is back");
   assertEquals([cache.toTry(499), cache.toTry(500)], [[], [B]]);
-  cache.onAnswer(B, { nodeId: "n2", leaderId: "n2" });
+  cache.onResponse(B, { nodeId: "n2", leaderId: "n2" });
   assertEquals(cache.choose(leaderFirst), B);
 });
 
 Deno.test("the endpoint that has just failed is tried again only if it is alone", () => {
   const two = new EndpointPicker([A, B], 0);
-  two.onAnswer(A, { nodeId: "n1", leaderId: "n1" });
+  two.onResponse(A, { nodeId: "n1", leaderId: "n1" });
   assertEquals(two.choose({ ...leaderFirst, avoid: A }), B);
   const one = new EndpointPicker([A], 0);
   assertEquals(one.choose({ ...leaderFirst, avoid: A }), A);
@@ -62,7 +62,7 @@ Deno.test("the endpoint that has just failed is tried again only if it is alone"
 
 Deno.test("a node that cannot serve hands over to the next one in turn", () => {
   const cache = new EndpointPicker([A, B, C], 0);
-  cache.onAnswer(A, { nodeId: "n1", leaderId: "n1" });
+  cache.onResponse(A, { nodeId: "n1", leaderId: "n1" });
   cache.onUnavailable(A, { nodeId: "n1", leaderId: null });
   assertEquals(cache.choose(leaderFirst), B);
   assertEquals(cache.choose(anyone), B);
@@ -70,7 +70,7 @@ Deno.test("a node that cannot serve hands over to the next one in turn", () => {
 
 Deno.test("members that the cluster tells of are added once, and given URLs are kept", () => {
   const cache = new EndpointPicker(["http://localhost:1"], 0);
-  cache.onAnswer("http://localhost:1", { nodeId: "n1", leaderId: null });
+  cache.onResponse("http://localhost:1", { nodeId: "n1", leaderId: null });
   const members = [
     { id: "n1", url: "http://10.0.0.1:1/" },
     { id: "n2", url: "http://10.0.0.2:1/" },
@@ -85,19 +85,19 @@ Deno.test("members that the cluster tells of are added once, and given URLs are 
     "nobody knows if it can be reached",
   );
   assertEquals(cache.toTry(0), ["http://10.0.0.2:1"]);
-  cache.onAnswer("http://10.0.0.2:1", { nodeId: "n2", leaderId: "n2" });
+  cache.onResponse("http://10.0.0.2:1", { nodeId: "n2", leaderId: "n2" });
   assertEquals(cache.choose(leaderFirst), "http://10.0.0.2:1");
 });
 
 Deno.test("nodes of an earlier release, which name no cluster, are used like others", () => {
   const cache = new EndpointPicker([A], 0);
-  cache.onAnswer(A, { nodeId: "n1", leaderId: "n2" });
+  cache.onResponse(A, { nodeId: "n1", leaderId: "n2" });
   cache.learnMembers([{ id: "n2", url: B }, { id: "n3", url: C }], "n2");
-  assert(cache.onAnswer(B, { nodeId: "n2", leaderId: "n2", clusterId: "c1" }), "upgraded first");
+  assert(cache.onResponse(B, { nodeId: "n2", leaderId: "n2", clusterId: "c1" }), "upgraded first");
   assertEquals(cache.choose(leaderFirst), B);
-  cache.onAnswer(A, { nodeId: "n1", leaderId: "n2", clusterId: "c1" });
-  assert(cache.onAnswer(C, { nodeId: "n3", leaderId: "n2" }), "not upgraded yet");
-  assert(!cache.onAnswer(C, { nodeId: "n3", leaderId: "n2", clusterId: "c2" }));
+  cache.onResponse(A, { nodeId: "n1", leaderId: "n2", clusterId: "c1" });
+  assert(cache.onResponse(C, { nodeId: "n3", leaderId: "n2" }), "not upgraded yet");
+  assert(!cache.onResponse(C, { nodeId: "n3", leaderId: "n2", clusterId: "c2" }));
   assertEquals([cache.split, cache.choose(leaderFirst)], [null, B]);
 });
 

@@ -13,7 +13,7 @@ type Decided = ReturnType<typeof decideRetry>["kind"];
 const CODES = Object.keys(FAILURES).filter((code): code is FailureCode => code in FAILURES);
 
 const answered = (code: FailureCode): AttemptFailure => ({
-  kind: "answered",
+  kind: "responded",
   code,
   message: "",
   retryable: FAILURES[code].retryable,
@@ -120,7 +120,7 @@ Deno.test("at the deadline a write is unknown if any attempt may have reached a 
   const UNKNOWN_ALONE = new Set(["lost", "leadership_lost", "timeout", "502"]);
   for (const [failure, , firstWrite] of TABLE) {
     if (firstWrite !== "retry" && firstWrite !== "retry_in_new_session") continue;
-    const name = failure.kind === "answered"
+    const name = failure.kind === "responded"
       ? failure.code
       : failure.kind === "unrecognized"
       ? `${failure.status}`

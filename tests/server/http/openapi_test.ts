@@ -5,6 +5,7 @@ import serverPackage from "../../../server/deno.json" with { type: "json" };
 import { createApp } from "../../../server/http/app.ts";
 import { failuresOf, type OpenApiDocument } from "../../../server/openapi/document.ts";
 import { ROUTES } from "../../../server/operations/routes.ts";
+import { sampleRequest } from "../sample_requests.ts";
 import { assertDeclared } from "../response_schema.ts";
 import { appUnderTest } from "../app_under_test.ts";
 import { isFailureCode } from "./failure_codes.ts";
@@ -122,14 +123,6 @@ Deno.test("each response is as the table of operations declares it", async () =>
   await hold("leaseTimeToLive", "GET /v1/leases/70");
   await hold("leaseKeepAlive", "POST /v1/leases/70/keepalive");
   await hold("leaseRevoke", "DELETE /v1/leases/70");
-  await hold("openSession", "POST /sessions");
-  await hold("compact", "POST /v1/compact", { revision: 2 });
-  await hold("takeSnapshot", "POST /v1/snapshot");
-  await hold("status", "GET /cluster/status");
-  await hold("leader", "GET /cluster/leader");
-  await hold("members", "GET /cluster/members");
-  await hold("changeMembers", "POST /cluster/members", { remove: ["n3"] });
-  await hold("moveLeader", "POST /cluster/leader", {});
   await hold("configureAuth", "POST /v1/auth", { audit: true });
   await hold("auth", "GET /v1/auth");
   await hold("putRole", "PUT /v1/roles/r", { read: ["a"], rights: ["audit"] });
@@ -138,13 +131,13 @@ Deno.test("each response is as the table of operations declares it", async () =>
   await hold("tokens", "GET /v1/tokens");
   await hold("revokeToken", "DELETE /v1/tokens/t");
   await hold("deleteRole", "DELETE /v1/roles/r");
-  await hold("put", "PUT /kv/b", { value: "x" });
-  await hold("lastChange", "GET /v1/audit/key?key=b");
-  await hold("livez", "GET /livez");
-  await hold("readyz", "GET /readyz");
-  await hold("health", "GET /health");
-  const withJson = ROUTES.map(({ name }) => name).filter((name) => specOf(name).response);
-  assertEquals(seen, new Set(withJson));
+  for (const route of ROUTES.filter(({ name }) => specOf(name).response)) {
+    if (seen.has(route.name)) continue;
+    await hold("put", "PUT /kv/b", { value: 1 });
+    const { method, path, query, body } = sampleRequest(route, "b");
+    const target = `${method} ${path}?${new URLSearchParams(query)}`;
+    await hold(route.name, target, body === null ? undefined : JSON.parse(body));
+  }
   assertEquals(service.isStopping, false);
 });
 

@@ -100,12 +100,17 @@ async function overfill(subject: Subject): Promise<void> {
   await write("POST", "/v1/txn", '{"success":[{"delete":{"prefix":"f"}}]}');
 }
 
-/** Asks every route for a missing key, and every read for a compacted and a future revision. */
+/** Asks for missing keys and sessions, reused idempotency keys, and revisions beyond the history. */
 async function askBeyondStore(subject: Subject): Promise<void> {
   const calls = [rightCall(routeOf("PUT", "/v1/key")), rightCall(routeOf("POST", "/v1/compact"))];
   for (const route of ROUTES) {
     if (route.schema.failures.includes("key_not_found")) {
       calls.push({ ...sampleRequest(route, "missing"), headers: {} });
+    }
+    if (route.schema.locations.has("idempotencyKey")) {
+      for (const key of ["reused", "999/1"]) {
+        calls.push({ ...rightCall(route), headers: { "idempotency-key": key } });
+      }
     }
     if (route.schema.locations.get("revision") !== "query") continue;
     const right = rightCall(route);

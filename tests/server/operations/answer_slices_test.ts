@@ -4,9 +4,9 @@
 import { assert, assertEquals } from "@std/assert";
 import { LIMITS } from "@raftkv/core";
 import type { Key, KvRecord, OperationResult, TxnResponse } from "@raftkv/core/kv";
-import { getAnswer, listAnswer } from "../../../server/json/kv_json.ts";
+import { getJson, listJson } from "../../../server/json/kv_json.ts";
 import { type ChunkedText, startText, type TextChunks } from "../../../server/json/chunked_text.ts";
-import { deletedAnswer, txnAnswer } from "../../../server/json/txn_json.ts";
+import { deletedJson, txnJson } from "../../../server/json/txn_json.ts";
 import { onEachSlice, spendBudget } from "../../support/spent_budget.ts";
 import { appUnderTest } from "../app_under_test.ts";
 
@@ -64,12 +64,12 @@ Deno.test("a page, a transaction and a deletion are written some values at a tim
     const deletion = { kind: "delete", deleted: count, prevKvs: records } as const;
     for (
       const slices of [
-        listAnswer(records, { cursor: null, revision: 9 }),
-        txnAnswer(committed([range(records)])),
-        txnAnswer(committed([nested])),
-        txnAnswer(committed([deletion])),
-        txnAnswer(committed(records.map((record) => range([record])))),
-        deletedAnswer(deletion, 9),
+        listJson(records, { cursor: null, revision: 9 }),
+        txnJson(committed([range(records)])),
+        txnJson(committed([nested])),
+        txnJson(committed([deletion])),
+        txnJson(committed(records.map((record) => range([record])))),
+        deletedJson(deletion, 9),
       ]
     ) {
       const { most: written, text } = slicesOf(pen, slices);
@@ -83,7 +83,7 @@ Deno.test("a page, a transaction and a deletion are written some values at a tim
 Deno.test("a long string is escaped in pieces, wherever they end", () => {
   for (let shift = 0; shift < 10; shift++) {
     const text = "a".repeat(shift) + "\ufeff😀é\n".repeat(30_000);
-    let json = getAnswer({ ...new Pen().record(0, 0), value: new TextEncoder().encode(text) }, 9);
+    let json = getJson({ ...new Pen().record(0, 0), value: new TextEncoder().encode(text) }, 9);
     let pieces = 0;
     for (; typeof json !== "string"; pieces++) json = startText(json);
     assert(pieces >= 5 && JSON.parse(json).value === text);
@@ -93,9 +93,9 @@ Deno.test("a long string is escaped in pieces, wherever they end", () => {
 Deno.test("an answer that is short is there at once", () => {
   const isThere = (text: ChunkedText) => typeof text === "string";
   const page = { cursor: null, revision: 9 };
-  assertEquals(isThere(startText(listAnswer(new Pen().records(100, 1_000), page))), true);
+  assertEquals(isThere(startText(listJson(new Pen().records(100, 1_000), page))), true);
   assertEquals(
-    isThere(startText(listAnswer(new Pen().records(1, LIMITS.valueBytesMax), page))),
+    isThere(startText(listJson(new Pen().records(1, LIMITS.valueBytesMax), page))),
     false,
   );
 });
