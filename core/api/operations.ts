@@ -4,7 +4,8 @@
  *
  * The parts of the table in `operations/` contain only literals, and refer to each other by name.
  * Deno writes the type declarations of a package without type inference: there a constant inside
- * the table would become `any`, and a spread would be dropped.
+ * the table would become `any`, a spread would be dropped, and a doc comment of several lines
+ * would break its field.
  *
  * @module
  */

@@ -194,11 +194,8 @@ export const CLUSTER_SHAPES = {
     id: "string",
     /** Its base URL. */
     url: "string",
-    /**
-     * `voter`: a full member. `learner`: receives the log and has no vote. `candidate`: a learner
-     * that becomes a voter as soon as it has caught up (not Raft's candidate, which is a `role` in
-     * the status). `leaving`: a voter until the current change is committed.
-     */
+    // A learner receives the log and has no vote. Raft's candidate is a role in `NodeStatus`.
+    /** A `candidate` votes once it has caught up, and a `leaving` voter until the change commits. */
     role: "'voter' | 'candidate' | 'learner' | 'leaving'",
     /** The member that a `candidate` replaces: it is removed when the candidate becomes a voter. */
     replaces: "string?",

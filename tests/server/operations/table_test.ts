@@ -24,6 +24,19 @@ Deno.test("no name or route is declared twice, and each is served under its name
   assertEquals([...SOCKET_OPERATIONS.keys()], OPERATION_NAMES.filter(api.isSocketOperation));
 });
 
+Deno.test("the table has nothing that the type declarations of a package would lose", () => {
+  const folder = new URL("../../../core/api/operations/", import.meta.url);
+  for (const { name } of Deno.readDirSync(folder)) {
+    const lines = Deno.readTextFileSync(new URL(name, folder)).split("\n");
+    // Strings, comments of one line, names of fields and punctuation.
+    const allowed = /"[^"]*"|\/\*\*.*\*\/|\/\/.*|\w+:|true|[ {},:]/g;
+    const others = lines.filter((line) =>
+      line.startsWith("  ") && line.replace(allowed, "") !== ""
+    );
+    assertEquals(others, [], name);
+  }
+});
+
 Deno.test("the node takes each field of the table, in its types, and requires the same ones", () => {
   const named: Record<string, Schema> = {};
   const typesOf = ({ $ref, anyOf, type = "any" }: Schema): unknown[] => {
