@@ -91,7 +91,7 @@ export const ACCESS: readonly Mutant[] = [
     row: "own 59",
     bug: "a deleted key keeps its author",
     file: "core/kv/auth/audit.ts",
-    anchor: "      else authors.delete(key);\n",
+    anchor: "      else gone.push(key);\n",
     replacement: "",
     killer: { harness: "sim", seeds: 600, plan: ["1 node"], rules: ["I51", "I13"] },
   },
