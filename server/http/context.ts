@@ -25,11 +25,14 @@ export interface ApiEnv {
   readonly Bindings: {
     /** The address of the client, from `Deno.serve`. */
     readonly remoteAddr?: { readonly hostname?: string };
-    /** Whether the URL of the request is known to be whole, as for `RunningNode.fetch`. */
+    /** Whether the node itself serves the app, so that it is mounted nowhere. */
     readonly isAtRoot?: boolean;
   };
   readonly Variables: { readonly raftkv: ApiRequest };
 }
+
+/** The environment in which the node itself serves the app. */
+export const AT_ROOT: ApiEnv["Bindings"] = { isAtRoot: true };
 
 /** The context of a handler. */
 export type ApiContext = Context<ApiEnv>;

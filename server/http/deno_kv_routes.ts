@@ -118,7 +118,7 @@ async function exchangeMetadata(c: ApiContext, call: DatabaseCall): Promise<Resp
   const isSecure = c.req.url.startsWith("https:") || c.req.header("x-forwarded-proto") === "https";
   const endpoint = `${base}/deno/${call.database.name}`;
   // `app.mount` hides its path from the app, so only a relative URL leads back there.
-  const isBaseKnown = base !== "" || c.env?.isAtRoot || messageOf(c.req.raw) !== undefined;
+  const isBaseKnown = base !== "" || c.env?.isAtRoot;
   const metadata = await metadataOf(call, {
     body,
     token: bearerIn(c.req.header("authorization")),

@@ -6,7 +6,7 @@
  */
 
 import type { Handler, MiddlewareHandler, Next } from "hono";
-import { basePath, baseRoutePath } from "hono/route";
+import { basePath } from "hono/route";
 import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
 import { ByteWriter } from "@raftkv/core/codec";
@@ -61,7 +61,7 @@ export function callerOf(
 
 /** Returns the part of a path that leads to the app. Hono's is decoded, but has as many segments. */
 function baseOf(c: ApiContext, path: string): string {
-  if (baseRoutePath(c) === "/") return "";
+  if (c.env?.isAtRoot) return "";
   return path.split("/", basePath(c).replace(/\/$/, "").split("/").length).join("/");
 }
 

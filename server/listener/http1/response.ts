@@ -25,6 +25,8 @@ export class ResponseWriter {
   /** Text is joined before it is encoded: a small response is one string. */
   #text = "";
   #parts: Uint8Array[] = [];
+  /** Holds the first response of each write, if that is small. */
+  #buffer: Uint8Array | undefined;
 
   /** Whether it holds so much that further responses are not worth waiting for. */
   get isFull(): boolean {
@@ -46,6 +48,7 @@ export class ResponseWriter {
       if (takesChunks) head += "transfer-encoding: chunked\r\n";
       this.#text += `${head}\r\n`;
     } else if (typeof body === "string") {
+      if (!isHead && this.#maybeAddAscii(head, body)) return;
       this.#text += `${head}content-length: ${Buffer.byteLength(body)}\r\n\r\n${
         isHead ? "" : body
       }`;
@@ -59,13 +62,29 @@ export class ResponseWriter {
     }
   }
 
+  /** Adds the usual response without measuring its body or allocating bytes, and returns whether it did. */
+  #maybeAddAscii(head: string, body: string): boolean {
+    const text = `${head}content-length: ${body.length}\r\n\r\n${body}`;
+    if (text.length > BUFFER_BYTES || this.#text !== "" || this.#parts.length > 0) return false;
+    const { read, written } = encoder.encodeInto(
+      text,
+      this.#buffer ??= new Uint8Array(BUFFER_BYTES),
+    );
+    if (read < text.length || written > read) return false;
+    this.#parts = [this.#buffer.subarray(0, written)];
+    return true;
+  }
+
   /** Adds bytes as they are. */
   addBytes(bytes: Uint8Array): void {
     this.#flushText();
     this.#parts.push(bytes);
   }
 
-  /** Returns all that was added since the last call. Small parts are joined, so that one write takes them. */
+  /**
+   * Returns all that was added since the last call, valid until the next `add`. Small parts are joined, so
+   * that one write takes them.
+   */
   take(): readonly Uint8Array[] {
     this.#flushText();
     const parts = this.#parts;
@@ -125,7 +144,8 @@ export function chunkOf(bytes: Uint8Array): Uint8Array {
 /** The end of a body in chunks. */
 export const LAST_CHUNK: Uint8Array = Buffer.from("0\r\n\r\n");
 
-const JOINED_BYTES_MAX = 65_536;
 const encoder = new TextEncoder();
+const BUFFER_BYTES = 2_048;
+const JOINED_BYTES_MAX = 65_536;
 const LINE_END = Buffer.from("\r\n");
 const NOT_IN_A_VALUE = /[^\t\x20-\x7e\x80-\xff]/;
