@@ -16,7 +16,7 @@ export interface ApiRequest extends RequestTarget {
   readonly base: string;
   readonly service: KvService;
   readonly caller: Caller;
-  /** Empty until `receiveBody` has run, and valid until the response: a handler copies what it keeps. */
+  /** Empty until `withBody` has run, and valid until the response: a handler copies what it keeps. */
   body: Uint8Array;
 }
 
@@ -36,6 +36,9 @@ export const AT_ROOT: ApiEnv["Bindings"] = { isAtRoot: true };
 
 /** The context of a handler. */
 export type ApiContext = Context<ApiEnv>;
+
+/** Handles a request. */
+export type ApiHandler = (c: ApiContext) => Promise<Response>;
 
 /** Handles a route from the table of operations. */
 export type RouteHandler = (c: ApiContext, route: Route) => Promise<Response>;

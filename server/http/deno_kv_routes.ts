@@ -4,7 +4,7 @@
  * @module
  */
 
-import { type Handler, Hono } from "hono";
+import { Hono } from "hono";
 import { ApiError, OPERATIONS } from "@raftkv/core/api";
 import { DecodeError } from "@raftkv/core/codec";
 import type { AtomicWriteCommand } from "@raftkv/core/kv";
@@ -33,9 +33,9 @@ import { commandOf } from "../kv_connect/write_command.ts";
 import { Pace, type Steps } from "../kv_connect/pace.ts";
 import { bearerIn } from "../auth/tokens.ts";
 import { messageOf } from "./adapter.ts";
-import type { ApiContext, ApiEnv } from "./context.ts";
+import type { ApiContext, ApiEnv, ApiHandler } from "./context.ts";
 import { hostOf } from "./cors.ts";
-import { allow, metrics, receiveBody } from "./middleware.ts";
+import { allow, metrics, withBody } from "./middleware.ts";
 import { patternOf } from "./operation_routes.ts";
 import { parseQuery } from "./query.ts";
 import { acceptsType, replyBytes, replyFailure } from "./response.ts";
@@ -52,15 +52,15 @@ export function denoKvRoutes({ host, writes, watches }: DenoKvOptions): Hono<Api
   const app = new Hono<ApiEnv>();
   const callOf = callReader(host);
   const measure = (path: string) => metrics(host.service.monitor.route("POST", path));
-  const post = (path: string, handler: Handler<ApiEnv>) =>
-    app.post(patternOf(path), measure(path), receiveBody, handler).all(allow("POST"));
+  const post = (path: string, handler: ApiHandler) =>
+    app.post(patternOf(path), measure(path), withBody(handler)).all(allow("POST"));
 
-  const open: Handler<ApiEnv> = (c) => exchangeMetadata(c, callOf(c));
+  const open: ApiHandler = (c) => exchangeMetadata(c, callOf(c));
   post(OPERATIONS.kvConnect.path, open);
   post(`${OPERATIONS.kvConnect.path}/`, open);
   // The bare URL of a node opens the database `default`. Clients of Deno KV always send a token.
   app.post("/", (c, next) => c.req.header("authorization") === undefined ? c.notFound() : next());
-  app.post("/", measure(OPERATIONS.kvConnect.path), receiveBody, open);
+  app.post("/", measure(OPERATIONS.kvConnect.path), withBody(open));
 
   post(OPERATIONS.snapshotRead.path, async (c) => {
     const call = callOf(c);

@@ -1,11 +1,11 @@
 /**
  * The middleware of the API, in the order in which a request passes it. Where nothing is left to do, it
- * returns `next()`: each `await` costs a read about a hundredth of its time.
+ * returns `next()`, since every `await` slows every request.
  *
  * @module
  */
 
-import type { Handler, MiddlewareHandler, Next } from "hono";
+import type { Handler, MiddlewareHandler } from "hono";
 import { basePath } from "hono/route";
 import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
@@ -19,7 +19,7 @@ import { scheduler } from "../scheduler.ts";
 import { SMALL_REQUEST_BYTES } from "../service/byte_budget.ts";
 import type { KvService } from "../service/kv_service.ts";
 import { messageOf, rawTargetOf } from "./adapter.ts";
-import type { ApiContext, ApiEnv, ApiRequest } from "./context.ts";
+import type { ApiContext, ApiEnv, ApiHandler, ApiRequest } from "./context.ts";
 import { replyEmpty, replyFailure } from "./response.ts";
 
 /**
@@ -84,24 +84,26 @@ export function metrics(route: RouteMonitor): MiddlewareHandler<ApiEnv> {
 }
 
 /**
- * Provides the body. The handler gets a large one only from a caller with a valid token, within the
- * node's budget of bytes, and in a slice of the scheduler.
+ * Gives a handler the body. It gets a large one only from a caller with a valid token, within the node's
+ * budget of bytes, and in a slice of the scheduler.
  */
-export const receiveBody: MiddlewareHandler<ApiEnv> = (c, next) => {
-  const request = c.get("raftkv");
-  const body = messageOf(c.req.raw)?.body;
-  if (body === undefined) return receiveStream(c, next);
-  request.body = body;
-  if (body.length <= SMALL_REQUEST_BYTES) return next();
-  return request.service.budget.hold(body.length, async () => {
-    await requireToken(request);
-    await scheduler.pause();
-    await next();
-  });
-};
+export function withBody(handler: ApiHandler): ApiHandler {
+  return (c) => {
+    const request = c.get("raftkv");
+    const body = messageOf(c.req.raw)?.body;
+    if (body === undefined) return receiveStream(c, handler);
+    request.body = body;
+    if (body.length <= SMALL_REQUEST_BYTES) return handler(c);
+    return request.service.budget.hold(body.length, async () => {
+      await requireToken(request);
+      await scheduler.pause();
+      return handler(c);
+    });
+  };
+}
 
 /** Reads the body from another server. Token and budget are checked as soon as it proves large. */
-async function receiveStream(c: ApiContext, next: Next): Promise<void> {
+async function receiveStream(c: ApiContext, handler: ApiHandler): Promise<Response> {
   const request = c.get("raftkv");
   const { budget } = request.service;
   const body = new ByteWriter();
@@ -121,7 +123,7 @@ async function receiveStream(c: ApiContext, next: Next): Promise<void> {
     }
     request.body = body.finish();
     if (heldBytes > 0) await scheduler.pause();
-    await next();
+    return await handler(c);
   } finally {
     budget.release(heldBytes);
   }

@@ -11,7 +11,7 @@ import type { Route } from "../operations/routes.ts";
 import * as cluster from "./cluster_handlers.ts";
 import type { ApiEnv, RouteHandler } from "./context.ts";
 import { keyHandler, operationHandler, rangeHandler } from "./store_handlers.ts";
-import { allow, metrics, receiveBody } from "./middleware.ts";
+import { allow, metrics, withBody } from "./middleware.ts";
 import { watchHandler } from "./watch_stream.ts";
 
 /** The operations whose responses are more than JSON. */
@@ -38,7 +38,7 @@ export function operationRoutes(routes: readonly Route[], monitor: Monitor): Hon
       const method = route.method.toUpperCase();
       const handle = HANDLERS[route.name] ?? operationHandler;
       const measure = metrics(monitor.route(method, path));
-      app.on(method, pattern, measure, receiveBody, (c) => handle(c, route));
+      app.on(method, pattern, measure, withBody((c) => handle(c, route)));
     }
     app.all(pattern, allow(...ofPath.map(({ method }) => method.toUpperCase())));
   }
