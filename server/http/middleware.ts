@@ -6,7 +6,7 @@
  */
 
 import type { Handler, MiddlewareHandler } from "hono";
-import { basePath } from "hono/route";
+import { splitRoutingPath } from "hono/utils/url";
 import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
 import { ByteWriter } from "@raftkv/core/codec";
@@ -59,10 +59,11 @@ export function callerOf(
   };
 }
 
-/** Returns the part of a path that leads to the app. Hono's is decoded, but has as many segments. */
+/** Returns the part of a path that leads to the app. The route of this middleware is that and `/*`. */
 function baseOf(c: ApiContext, path: string): string {
   if (c.env?.isAtRoot) return "";
-  return path.split("/", basePath(c).replace(/\/$/, "").split("/").length).join("/");
+  // The helpers of `hono/route` fail if the outer app is made by another copy of Hono.
+  return path.split("/", splitRoutingPath(c.req.routePath).length).join("/");
 }
 
 /** Counts, times, logs and traces the requests of a route. */

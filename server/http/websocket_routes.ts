@@ -17,13 +17,19 @@ import type { ApiEnv } from "./context.ts";
 export function webSocketRoutes(sockets: WebSocketConnections, origins: Origins): Hono<ApiEnv> {
   return new Hono<ApiEnv>().get(WEBSOCKET_PATH, (c) => {
     const { raw } = c.req;
-    const { service, caller } = c.get("raftkv");
+    const { service, caller, base } = c.get("raftkv");
     const isUpgrade = c.req.header("upgrade")?.toLowerCase() === "websocket";
     if (!isUpgrade || messageOf(raw) !== undefined) throw new ApiError("route_not_found");
     if (service.isStopping) throw new ApiError("stopping");
     const headers = new Map(raw.headers);
     const failure = upgradeFailure({ path: WEBSOCKET_PATH, headers, failure: null }, origins);
     if (failure !== null) throw failure;
+    if (base === "" && isCopy(raw)) {
+      throw new ApiError(
+        "route_not_found",
+        "WebSockets need Deno.serve and app.route, not app.mount.",
+      );
+    }
     const { socket, response } = upgrade(raw);
     // Not before: middleware may still replace the response, and the socket then has no event at all.
     socket.onopen = () => {
@@ -32,6 +38,19 @@ export function webSocketRoutes(sockets: WebSocketConnections, origins: Origins)
     };
     return response;
   });
+}
+
+/**
+ * Whether a request is not the one that `Deno.serve` made, whose headers are immutable. Deno would upgrade
+ * a copy without an error, and leave its client waiting.
+ */
+function isCopy({ headers }: Request): boolean {
+  try {
+    headers.set("upgrade", "websocket");
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 function upgrade(request: Request): Deno.WebSocketUpgrade {

@@ -59,9 +59,9 @@ function valueFields({ value, encoding }: KvRecord): ChunkedText {
   switch (encoding) {
     case "text":
       if (value.length > 2 * ESCAPED_BYTES) return longTextField(value);
-      return `"value":${JSON.stringify(decoder.decode(value))}`;
+      return `"value":${JSON.stringify(textOf(value))}`;
     case "json":
-      return `"value":${decoder.decode(value)}`;
+      return `"value":${textOf(value)}`;
     case "bytes":
       return `"value":"${value.toBase64()}","encoding":"base64"`;
   }
@@ -75,7 +75,7 @@ function* longTextField(value: Uint8Array): TextChunks {
     end = start + ESCAPED_BYTES;
     // A piece ends between two characters.
     while (((value[end] ?? 0) & 0xc0) === 0x80) end--;
-    json += JSON.stringify(decoder.decode(value.subarray(start, end))).slice(1, -1);
+    json += JSON.stringify(textOf(value.subarray(start, end))).slice(1, -1);
   }
   yield;
   return `${json}"`;
@@ -90,10 +90,17 @@ export function keyJson(key: Key): string {
 
 /** A key as text. Keys are valid UTF-8, so decoding cannot fail; ASCII needs none. */
 export function keyText(key: Key): string {
-  return ASCII.test(key) ? key : decoder.decode(keyToBytes(key));
+  return ASCII.test(key) ? key : textOf(keyToBytes(key));
+}
+
+function textOf(bytes: Uint8Array): string {
+  // The strict decoder takes twice as long, and only a replacement character can hide damage.
+  const text = lenient.decode(bytes);
+  return text.includes("\ufffd") ? strict.decode(bytes) : text;
 }
 
 // A stored text may begin with U+FEFF, which the decoder removes by default.
-const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+const lenient = new TextDecoder("utf-8", { ignoreBOM: true });
+const strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 // deno-lint-ignore no-control-regex -- the range of ASCII begins with them
 const ASCII = /^[\x00-\x7f]*$/;

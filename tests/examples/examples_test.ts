@@ -182,3 +182,16 @@ needs("chromium").test(
     await shown("beta: true");
   },
 );
+
+Deno.test("a Hono app serves its store to those who have the password", async () => {
+  await using stage = await Stage.open();
+  const program = stage.start("hono_app", { env: { PORT: "0", PASSWORD: "secret" } });
+  await said(program, "/store/");
+  const url = `http://127.0.0.1:${/localhost:(\d+)/.exec(program.stdout)![1]}`;
+  assertEquals(await (await fetch(url)).text(), "Visit 1\n");
+  const read = async (authorization: string) =>
+    await (await fetch(`${url}/store/v1/kv/visits`, { headers: { authorization } })).text();
+  assertMatch(await read(`Basic ${btoa("admin:secret")}`), /"value":1/);
+  assertMatch(await read("Bearer secret"), /"value":1/);
+  assertEquals(await read("Bearer guess"), "Unauthorized");
+});

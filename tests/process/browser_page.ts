@@ -19,7 +19,7 @@ export interface Screen {
 
 /** Far longer than any action takes: a busy machine must not fail a test. */
 const TIMEOUT_MS = 120_000;
-const PAGE_PATH = /^\/$|\/playground$|\/(?:ui|playground)\/\w+\.\w+$/;
+const PAGE_PATH = /\/$|\/playground$|\/(?:ui|playground)\/\w+\.\w+$/;
 const builds = new Map<string, Promise<PageFiles>>();
 
 /** One page of a browser of its own. It shows the dashboard and playground of the working tree. */

@@ -162,7 +162,7 @@ export class Http1Connection implements Connection {
   #send(request: Http1Request, response: HttpResponse): boolean | Promise<boolean> {
     const { isHead, takesChunks } = request;
     const { body, isEndless = true } = response;
-    const isStream = body instanceof ReadableStream;
+    const isStream = typeof body === "object" && body instanceof ReadableStream;
     // Without chunks, the end of the connection is the end of the stream.
     const keepsAlive = request.keepsAlive && (takesChunks || !isStream) && !this.#isClosing;
     const { dateText } = this.#options.clock;

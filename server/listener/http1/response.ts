@@ -42,13 +42,13 @@ export class ResponseWriter {
     let head = headOf(status, headers) + `date: ${dateText}\r\n`;
     if (!keepsAlive) head += "connection: close\r\n";
     else if (!takesChunks) head += "connection: keep-alive\r\n";
+    if (typeof body === "string" && !isHead && this.#maybeAddAscii(head, body)) return;
     // A long text would be copied once to learn its length, and once more to join the head.
     if (typeof body === "string" && body.length > JOINED_BYTES_MAX) body = encoder.encode(body);
     if (body instanceof ReadableStream) {
       if (takesChunks) head += "transfer-encoding: chunked\r\n";
       this.#text += `${head}\r\n`;
     } else if (typeof body === "string") {
-      if (!isHead && this.#maybeAddAscii(head, body)) return;
       this.#text += `${head}content-length: ${Buffer.byteLength(body)}\r\n\r\n${
         isHead ? "" : body
       }`;
@@ -89,8 +89,9 @@ export class ResponseWriter {
     this.#flushText();
     const parts = this.#parts;
     this.#parts = [];
+    if (parts.length <= 1) return parts;
     const sizeBytes = parts.reduce((sum, { length }) => sum + length, 0);
-    return parts.length > 1 && sizeBytes <= JOINED_BYTES_MAX ? [Buffer.concat(parts)] : parts;
+    return sizeBytes <= JOINED_BYTES_MAX ? [Buffer.concat(parts)] : parts;
   }
 
   #flushText(): void {

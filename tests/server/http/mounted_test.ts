@@ -11,6 +11,8 @@ import { secureHeaders } from "hono/secure-headers";
 import { connect, openKv, RaftKV } from "@raftkv/raftkv";
 import { listenPlain } from "@raftkv/server/listener";
 import { listenerHandler } from "../../../server/http/adapter.ts";
+import { BrowserPage } from "../../process/browser_page.ts";
+import { needs } from "../../support/needs.ts";
 import { appUnderTest, assertFailure } from "../app_under_test.ts";
 
 /** The last one serves the outer app with the node's lazy requests and responses. */
@@ -142,6 +144,25 @@ Deno.test("a WebSocket under Deno.serve watches keys until the node stops", asyn
   assertEquals((await closed).code, 1012);
 });
 
+Deno.test("a WebSocket opens at the root, and is refused at once under app.mount", async () => {
+  await using site = await mounted("app.mount");
+  await using root = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen() {} },
+    site.kv.node.app.fetch,
+  );
+  const opens = (url: string) =>
+    new Promise((resolve) => {
+      const socket = new WebSocket(`${url}/v1/ws`);
+      socket.onclose = () => resolve(false);
+      socket.onopen = () => {
+        socket.onclose = () => resolve(true);
+        socket.close();
+      };
+    });
+  assertEquals(await opens(`http://127.0.0.1:${root.addr.port}`), true);
+  assertEquals(await opens(site.url), false);
+});
+
 Deno.test("the app refuses the WebSocket of a foreign page", async () => {
   await using kv = await RaftKV.open();
   const headers = { upgrade: "websocket", origin: FOREIGN };
@@ -193,4 +214,32 @@ Deno.test("on the listener, a put and a get take the fastest router and no stand
     assertEquals([response.status, typeof response.body], [200, "string"]);
   }
   assertStringIncludes(kv.node.app.router.name, "RegExpRouter");
+});
+
+Deno.test("a browser is sent to the dashboard's URL with a slash", async () => {
+  await using site = await mounted("app.route");
+  const response = await fetch(site.url, { headers: { accept: "text/html" } });
+  assertEquals([await statusOf(response), response.url], [200, `${site.url}/`]);
+});
+
+Deno.test("a HEAD request leaves no watch behind", async () => {
+  const { service, request } = appUnderTest();
+  assertEquals(await statusOf(request("/v1/watch?key=a", { method: "HEAD" })), 200);
+  assertEquals(service.monitor.streamedWatches, 0);
+});
+
+needs("chromium").test("the pages of a mounted app ask for nothing outside of it", async () => {
+  await using site = await mounted("app.route");
+  await using page = await BrowserPage.open(`${site.url}/`);
+  await page.shows("main", /^Healthy/);
+  await page.click("Keys");
+  await site.kv.put("greeting", 1);
+  await page.shows("#folder", /greeting/);
+  await page.click("Playground");
+  await page.shows("#headline", /\w/);
+  await page.goto(`${site.url}/`);
+  await page.click("API");
+  await page.click("OpenAPI document");
+  await page.shows("body", /"openapi"/);
+  assertEquals(site.log.filter((line) => !/ \/caf|favicon/.test(line)), []);
 });
