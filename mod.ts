@@ -21,6 +21,16 @@
  * console.log(`no earlier holder has as great a token as ${lock.token}`);
  * ```
  *
+ * @example The HTTP API inside your own Hono app
+ * ```ts no-assert
+ * import { Hono } from "hono";
+ * import { RaftKV } from "@raftkv/raftkv";
+ *
+ * await using kv = await RaftKV.open({ id: "web" });
+ * const app = new Hono().route("/store", kv.node.app);
+ * await app.request("/store/v1/kv/name", { method: "PUT", body: '{"value":"RaftKV"}' });
+ * ```
+ *
  * @module
  */
 

@@ -83,6 +83,7 @@ export const PROGRAMS: readonly ExpectedProgram[] = [
     leaves: "db.host",
   },
   { document: "docs/guides/deno-kv-client.md", has: "kv.count(", prints: /^1\n$/ },
+  { document: "docs/guides/hono.md", has: "app.route(", prints: /^Dashboard: /, isEndless: true },
   { document: "docs/guides/state-machine.md", has: "openMachine", prints: /^70\n130\n$/ },
   { document: "mod.ts", has: "RaftKV.open()", prints: /^RaftKV\n$/ },
   {

@@ -73,6 +73,7 @@ const PREPARATIONS: readonly (readonly [RegExp, (ground: Ground) => Promise<Plac
     const args = ["eval", "--unstable-kv", program];
     assert((await new Deno.Command(Deno.execPath(), { args }).output()).success);
   }],
+  [/port: 8080/, () => Promise.resolve({ "port: 8080": "port: 0" })],
   [/--seeds 1000/, () => Promise.resolve({ "--seeds 1000": "--seeds 2" })],
 ];
 

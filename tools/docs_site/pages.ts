@@ -46,6 +46,7 @@ export const GROUPS: readonly Group[] = [
       "docs/guides/deno-kv-client.md",
       "docs/guides/other-languages.md",
       "docs/guides/embedding.md",
+      "docs/guides/hono.md",
       "docs/guides/state-machine.md",
     ],
   },
