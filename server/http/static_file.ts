@@ -34,7 +34,7 @@ const CONTENT_SECURITY_POLICY = [
   "frame-ancestors 'none'",
 ].join("; ");
 
-/** A file as `deno task page` packs it. */
+/** A file as `deno task build pages` packs it. */
 export interface StaticFile {
   /** Its extension decides the content type. */
   readonly name: string;

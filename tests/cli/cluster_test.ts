@@ -17,7 +17,7 @@ import { UsageError } from "../../cli/failures.ts";
 import { FakeCluster } from "../client/fake_cluster.ts";
 import { FakeSpawner } from "./fake_process.ts";
 import { FakeSurroundings } from "./fake_surroundings.ts";
-import { understand } from "./parse.ts";
+import { parseCommandLine } from "./parse.ts";
 
 Deno.test("three nodes on ports 8001 to 8003 with data below ./data, unless told otherwise", () => {
   const { nodes, dataDir } = planCluster({});
@@ -206,7 +206,7 @@ Deno.test("stopping before there is a leader is no failure", () =>
   }));
 
 Deno.test("every node gets the origins of --cors-origin", async () => {
-  await understand("raftkv cluster --cors-origin http://localhost:5173");
+  await parseCommandLine("raftkv cluster --cors-origin http://localhost:5173");
   for (const { args } of planCluster({ corsOrigins: ["http://a", "http://b"] }).nodes) {
     assertEquals(args.slice(-2), ["--cors-origin", "http://a,http://b"]);
   }

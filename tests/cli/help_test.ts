@@ -3,7 +3,7 @@ import { CLI_PAGE, cliPage } from "../../tools/docs_site/cli_page.ts";
 import { assert, assertEquals } from "@std/assert";
 import { COMMANDS } from "../../cli/commands.ts";
 import { raftkv } from "./fake_surroundings.ts";
-import { understand } from "./parse.ts";
+import { parseCommandLine } from "./parse.ts";
 
 Deno.test("the help names every command", async () => {
   const { code, stdout } = await raftkv(["--help"]);
@@ -49,7 +49,7 @@ Deno.test("every example is a line the program understands", async () => {
       assert(meaning !== "", line);
       const own = line.split("|").filter((part) => part.trim().startsWith("raftkv "));
       assert(own.length > 0, line);
-      for (const part of own) await understand(part.trim());
+      for (const part of own) await parseCommandLine(part.trim());
     }
   }
 });

@@ -9,7 +9,7 @@ import { checkArity, findCommand, parseLine, splitLine } from "../../cli/parse/a
 import { COMMANDS } from "../../cli/commands.ts";
 
 /** @throws if the line is none of the program's */
-export async function understand(line: string): Promise<void> {
+export async function parseCommandLine(line: string): Promise<void> {
   const words = line.replace(/ [<>] \S+$/, "").match(/"[^"]*"|'[^']*'|\S+/g) ?? [];
   const [, ...args] = words.map((word) => word.replace(/^(["'])(.*)\1$/, "$2"));
   const { name, rest } = splitLine(args);

@@ -1,7 +1,7 @@
 // Today's program accepts the commands of earlier releases, and does the same.
 
 import { assertGreater } from "@std/assert";
-import { understand } from "../cli/parse.ts";
+import { parseCommandLine } from "../cli/parse.ts";
 import { LoneNode } from "./lone_node.ts";
 import { assertRunsAsNoted, readNotedCommands } from "./noted_commands.ts";
 import { promisedBy, RELEASES } from "./release.ts";
@@ -9,7 +9,7 @@ import { promisedBy, RELEASES } from "./release.ts";
 for (const release of RELEASES) {
   Deno.test(`every command and flag of ${release} is understood`, async () => {
     const lines = await Deno.readTextFile(promisedBy(release, "command_lines.txt"));
-    for (const line of lines.trimEnd().split("\n")) await understand(line);
+    for (const line of lines.trimEnd().split("\n")) await parseCommandLine(line);
   });
 
   Deno.test(`commands end and print as in ${release}, and may tell more`, async () => {

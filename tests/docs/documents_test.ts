@@ -6,7 +6,7 @@
 
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { readTree } from "../../tools/tidy/tree.ts";
-import { understand } from "../cli/parse.ts";
+import { parseCommandLine } from "../cli/parse.ts";
 import { type Block, blocksOf, commandsOf, isFragment } from "../../tools/harness/code_blocks.ts";
 import { COMMANDS, PROGRAMS } from "./expected.ts";
 import { RUNNERS } from "./runners.ts";
@@ -49,9 +49,11 @@ Deno.test("what a sentence says of raftkv, the program knows", async () => {
   for (const [path, text] of TREE) {
     if (!path.endsWith(".md")) continue;
     for (const [, line = ""] of text.matchAll(/`(?:deno task )?(raftkv [^`]+)`/g)) {
-      await understand(line.replaceAll(/\s+/g, " ").replace(/ …$/, "")).catch(({ message }) => {
-        if (!LEFT_OUT.test(message)) wrong.push(`${path}: ${line}: ${message}`);
-      });
+      await parseCommandLine(line.replaceAll(/\s+/g, " ").replace(/ …$/, "")).catch(
+        ({ message }) => {
+          if (!LEFT_OUT.test(message)) wrong.push(`${path}: ${line}: ${message}`);
+        },
+      );
     }
   }
   assertEquals(wrong, []);

@@ -13,7 +13,7 @@ import { Load } from "./load.ts";
 import { curl, wordsOf } from "./prompt.ts";
 import { raftkv } from "./raftkv.ts";
 import { until } from "../../tools/harness/until.ts";
-import { slow } from "../support/needs.ts";
+import { needs, slow } from "../support/needs.ts";
 
 slow.test("every member is replaced by another while clients write, and no write fails", async () => {
   await using cluster = await Cluster.start();
@@ -51,7 +51,7 @@ const CURL_LINES: readonly (readonly [line: string, prints: RegExp])[] = [
   [`curl http://localhost:8001/cluster/leader -d '{"member": "n3"}'`, /^{"id":"n3",/],
 ];
 
-Deno.test("the documented lines change the members and the leader", async () => {
+needs("curl").test("the documented lines change the members and the leader", async () => {
   await using cluster = await Cluster.startSteady();
   const [node] = cluster.nodes;
   assert(node !== undefined);

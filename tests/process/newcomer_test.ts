@@ -10,6 +10,7 @@ import { Cluster } from "../../tools/harness/cluster.ts";
 import { curl, wordsOf } from "./prompt.ts";
 import { raftkv } from "./raftkv.ts";
 import type { ServedNode } from "../../tools/harness/served_node.ts";
+import { needs } from "../support/needs.ts";
 
 type Lines = readonly (readonly [line: string, prints: RegExp])[];
 
@@ -104,14 +105,14 @@ function* inTurn({ nodes }: Cluster, lines: Lines): Generator<[ServedNode, ...Li
   for (const [at, line] of lines.entries()) yield [nodes[at % nodes.length]!, ...line];
 }
 
-Deno.test("every line for curl works, whichever node it asks", async () => {
+needs("curl").test("every line for curl works, whichever node it asks", async () => {
   await using cluster = await Cluster.startSteady();
   for (const [node, line, prints] of inTurn(cluster, CURL_LINES)) {
     assertMatch(await curl(argsFor(node, line)), prints, `${node.id}: ${line}`);
   }
 });
 
-Deno.test("every line for curl under /v1 works", async () => {
+needs("curl").test("every line for curl under /v1 works", async () => {
   await using cluster = await Cluster.startSteady();
   const [node] = cluster.nodes;
   assert(node !== undefined);

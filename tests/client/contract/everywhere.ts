@@ -16,14 +16,14 @@ export interface CaseReport {
 }
 
 /** The runtime of the cases, and the receiver of their results. */
-export interface Errand {
+export interface RunOptions {
   readonly endpoints: readonly string[];
   readonly prefix: string;
   readonly reportUrl: string;
 }
 
 /** Runs every case, and reports each once it has ended. */
-export async function runEverywhere({ endpoints, prefix, reportUrl }: Errand): Promise<void> {
+export async function runEverywhere({ endpoints, prefix, reportUrl }: RunOptions): Promise<void> {
   // The time is for a leader that dies on the way.
   const kv = connect({ endpoints, timeoutMs: 60_000 });
   for (const [at, { name, run }] of CASES.entries()) {

@@ -8,7 +8,7 @@
 import type { CaseReport } from "./everywhere.ts";
 
 /** A server on this machine that receives the results. */
-export class Hearing implements AsyncDisposable {
+export class ResultsServer implements AsyncDisposable {
   readonly reports: CaseReport[] = [];
   readonly #server: Deno.HttpServer<Deno.NetAddr>;
   readonly #onReport: (count: number) => Promise<void>;
@@ -41,7 +41,7 @@ export class Hearing implements AsyncDisposable {
   }
 
   /** Resolves once `count` results have arrived. */
-  heard(count: number): Promise<void> {
+  received(count: number): Promise<void> {
     if (this.reports.length >= count) return Promise.resolve();
     return new Promise((resolve) => this.#waiting.set(count, resolve));
   }
