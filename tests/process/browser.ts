@@ -33,5 +33,8 @@ export function launchBrowser(): Promise<Playwright> {
   const { localPath } = JSON.parse(graph).npmPackages[PLAYWRIGHT];
   const executablePath = Deno.env.get("PATH")?.split(delimiter)
     .map((folder) => join(folder, "chromium")).find(existsSync);
-  return createRequire(import.meta.url)(localPath).chromium.launch({ executablePath, args: FLAGS });
+  // Playwright's signal handlers would close the browser and let the tests continue.
+  const signals = { handleSIGHUP: false, handleSIGTERM: false };
+  const { chromium } = createRequire(import.meta.url)(localPath);
+  return chromium.launch({ executablePath, args: FLAGS, ...signals });
 }
