@@ -16,7 +16,7 @@ import { messageOf, newResponse, rawTargetOf } from "./adapter.ts";
 import { replyProbe } from "./cluster_handlers.ts";
 import { cors } from "./cors.ts";
 import { type DenoKvOptions, denoKvRoutes } from "./deno_kv_routes.ts";
-import { authenticate } from "./middleware.ts";
+import { authenticate, both } from "./middleware.ts";
 import { operationRoutes } from "./operation_routes.ts";
 import { pageRoutes } from "./page_routes.ts";
 import { replyEmpty, replyFailure } from "./response.ts";
@@ -40,7 +40,7 @@ export function createApp(
   { onInternalError, origins = new Origins(), denoKv, sockets }: AppOptions,
 ): Hono {
   const app = new Hono({ getPath });
-  app.use(cors(origins), authenticate(service));
+  app.use(both(cors(origins), authenticate(service)));
 
   for (const routes of Map.groupBy(ROUTES, ({ subject }) => subject).values()) {
     app.route("/", operationRoutes(routes, service.monitor));

@@ -5,7 +5,7 @@
  * @module
  */
 
-import type { Handler, MiddlewareHandler } from "hono";
+import type { Handler, MiddlewareHandler, Next } from "hono";
 import { splitRoutingPath } from "hono/utils/url";
 import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
@@ -22,11 +22,19 @@ import { messageOf, rawTargetOf } from "./adapter.ts";
 import type { ApiContext, ApiEnv, ApiHandler, ApiRequest } from "./context.ts";
 import { replyEmpty, replyFailure } from "./response.ts";
 
+/** Middleware that responds by setting `c.res`. */
+type InnerMiddleware = (c: ApiContext, next: Next) => Promise<void>;
+
+/** Joins two middleware as Hono's `every` does, but without a promise for each. */
+export function both(outer: MiddlewareHandler, inner: InnerMiddleware): MiddlewareHandler<ApiEnv> {
+  return (c, next) => outer(c, () => inner(c, next));
+}
+
 /**
  * Identifies the caller by its bearer token, and refuses a malformed request. Permissions depend on the
  * keys in a request, so `execute` checks them, for WebSockets too.
  */
-export function authenticate(service: KvService): MiddlewareHandler<ApiEnv> {
+export function authenticate(service: KvService): InnerMiddleware {
   return (c, next) => {
     const { raw } = c.req;
     const message = messageOf(raw);
@@ -39,8 +47,9 @@ export function authenticate(service: KvService): MiddlewareHandler<ApiEnv> {
     const path = target.path.slice(base.length);
     c.set("raftkv", { service, caller, base, path, query: target.query, body: NO_BYTES });
     const failure = message === undefined ? targetFailure(path) : message.failure;
-    if (failure !== null) throw failure;
-    return next();
+    if (failure === null) return next();
+    c.res = replyFailure(c, failure);
+    return Promise.resolve();
   };
 }
 

@@ -91,7 +91,12 @@ export class Http1Connection implements Connection {
       if (++this.#requests % IN_A_ROW_MAX === 0) await scheduler.pause("prompt");
       next = this.#parser.next();
       if (next !== null && !this.#writer.isFull) continue;
-      await this.#write();
+      for (const bytes of this.#writer.take()) {
+        const written = await this.#beginWrite(bytes);
+        if (written < bytes.length) await writeAll(this.#stream, bytes.subarray(written));
+      }
+      this.heldBytes = 0;
+      this.deadlineMs = Infinity;
       if (next !== null) await scheduler.pause("prompt");
       this.waitingSinceMs = clock.nowMs;
       this.deadlineMs = clock.nowMs + limits.idleMsMax;
@@ -210,17 +215,22 @@ export class Http1Connection implements Connection {
     }
   }
 
-  /** Writes all that the writer holds. A client that does not take it in time is disconnected. */
+  /** Writes all that the writer holds. */
   async #write(): Promise<void> {
-    const { clock, limits } = this.#options;
     for (const bytes of this.#writer.take()) {
-      this.deadlineMs = clock.nowMs + limits.answerMsMax;
-      this.heldBytes = bytes.length;
-      const written = await this.#stream.write(bytes);
+      const written = await this.#beginWrite(bytes);
       if (written < bytes.length) await writeAll(this.#stream, bytes.subarray(written));
       this.heldBytes = 0;
       this.deadlineMs = Infinity;
     }
+  }
+
+  /** Writes some of the bytes. A client that does not take them all in time is disconnected. */
+  #beginWrite(bytes: Uint8Array): Promise<number> {
+    const { clock, limits } = this.#options;
+    this.deadlineMs = clock.nowMs + limits.answerMsMax;
+    this.heldBytes = bytes.length;
+    return this.#stream.write(bytes);
   }
 
   /**

@@ -164,6 +164,7 @@ function headOf([, name = "", target = "", minor]: RegExpExecArray, fields: Head
     body: NO_BYTES,
     failure: targetFailure(path),
     address: "",
+    isSecure: false,
     isHead,
     takesChunks: !isOld,
     keepsAlive: fields.keepsAlive ?? !isOld,

@@ -104,7 +104,8 @@ export class ResponseWriter {
 interface SentHeader {
   readonly name: string;
   readonly value: string;
-  readonly head: string;
+  /** Null until a second response has it. */
+  head: string | null;
 }
 
 /** Most responses begin as the one before them, on whatever connection. */
@@ -114,21 +115,23 @@ const last = { status: 0, headers: [] as SentHeader[] };
 function headOf(status: number, headers: HttpResponse["headers"]): string {
   let isSame = status === last.status;
   last.status = 0;
-  let head = `HTTP/1.1 ${status} ${STATUS_TEXT[status as StatusCode]}\r\n`;
+  let head = status === 200
+    ? "HTTP/1.1 200 OK\r\n"
+    : `HTTP/1.1 ${status} ${STATUS_TEXT[status as StatusCode]}\r\n`;
   let at = 0;
   for (const name in headers) {
     const value = headers[name] ?? "";
     const sent = last.headers[at];
     isSame &&= sent?.name === name && sent.value === value;
-    if (isSame) head = sent!.head;
+    // `join` makes one string, where `+` makes a tree that each response would walk again.
+    if (isSame) head = sent!.head ??= [head, name, ": ", value, "\r\n"].join("");
     else {
       // Otherwise a value could end the head and begin another response.
       if (NOT_IN_A_VALUE.test(value)) {
         throw new TypeError(`Cannot send the header ${name}: ${value}`);
       }
-      // `join` makes one string, where `+` makes a tree that each response would walk again.
-      head = [head, name, ": ", value, "\r\n"].join("");
-      last.headers[at] = { name, value, head };
+      head += `${name}: ${value}\r\n`;
+      last.headers[at] = { name, value, head: null };
     }
     at++;
   }
