@@ -44,6 +44,8 @@ export interface LeafCommand extends Described {
   readonly usage?: string;
   /** The minimum and maximum number of arguments; it takes none by default. */
   readonly arity?: readonly [number, number];
+  /** Whether it accepts one argument without effect, which scripts for earlier releases may pass. */
+  readonly ignoresArgument?: true;
   /** Its own flags, or a function that loads them. */
   readonly flags?: readonly Flag[] | (() => Promise<readonly Flag[]>);
   readonly examples?: readonly Example[];

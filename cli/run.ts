@@ -61,6 +61,9 @@ async function dispatch(context: CliContext, output: Output): Promise<number> {
     if (code === null) throw error;
     return await code;
   }
+  if (command.ignoresArgument && parsed.positionals.length > 0) {
+    await output.note(`${found.path} takes no argument; "${parsed.positionals[0]}" is ignored`);
+  }
   const invocation = { ...parsed, output, context, commands: COMMANDS };
   return await command.run(invocation, ...parsed.positionals);
 }

@@ -20,15 +20,18 @@ export const auditCommand: Command = {
   subcommands: [{
     name: "enable",
     summary: "Start recording changes",
+    ignoresArgument: true,
     examples: [{ line: "raftkv audit enable", meaning: "Record changes from now on" }],
     run: (invocation) => turn(invocation, true),
   }, {
     name: "disable",
     summary: "Stop recording changes",
+    ignoresArgument: true,
     run: (invocation) => turn(invocation, false),
   }, {
     name: "log",
     summary: "Print the audit log",
+    ignoresArgument: true,
     examples: [{ line: "raftkv audit log", meaning: "Print the recorded changes" }],
     run: log,
   }, {

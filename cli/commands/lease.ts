@@ -54,7 +54,7 @@ export const leaseCommand: Command = {
       meaning: "Show the remaining time of the lease and its keys",
     }],
     run: show,
-  }, { name: "list", summary: "List the ids of all leases", run: list }],
+  }, { name: "list", summary: "List the ids of all leases", ignoresArgument: true, run: list }],
 };
 
 async function grant(invocation: Invocation, text: string): Promise<ExitCode> {

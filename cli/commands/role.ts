@@ -46,7 +46,12 @@ export const roleCommand: Command = {
       run: put,
     },
     { name: "del", summary: "Delete a role", usage: "NAME", arity: [1, 1], run: del },
-    { name: "list", summary: "List the roles and their permissions", run: list },
+    {
+      name: "list",
+      summary: "List the roles and their permissions",
+      ignoresArgument: true,
+      run: list,
+    },
   ],
 };
 

@@ -68,6 +68,7 @@ export const snapshotCommand: Command = {
   }, {
     name: "take",
     summary: "Make each node write a snapshot to its own disk",
+    ignoresArgument: true,
     details: [
       "Each node also deletes the log before its previous snapshot.",
     ],

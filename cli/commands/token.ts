@@ -42,6 +42,7 @@ export const tokenCommand: Command = {
     {
       name: "list",
       summary: "List the tokens",
+      ignoresArgument: true,
       examples: [{ line: "raftkv token list", meaning: "Show the names and roles of all tokens" }],
       run: list,
     },

@@ -152,7 +152,7 @@ export function checkArity(found: FoundCommand, positionals: readonly string[]):
   if (positionals.length < min || (parent && positionals.slice(0, min).includes(""))) {
     throw tooFew();
   }
-  const extra = positionals[max];
+  const extra = positionals[command.ignoresArgument ? 1 : max];
   if (extra === undefined) return command;
   const hint = max === 0 ? "" : "; put arguments with spaces in quotes";
   throw new UsageError(`Unexpected argument "${extra}"${hint}`);

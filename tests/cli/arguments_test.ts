@@ -70,7 +70,8 @@ Deno.test("each subcommand has its own flags and number of arguments", async () 
   const cases = {
     "lease list --once": "Flag --once does not apply to lease list",
     "snapshot --data=y inspect x": "Flag --data does not apply to snapshot inspect",
-    "snapshot take x": 'Unexpected argument "x"',
+    "auth enable x": 'Unexpected argument "x"',
+    "member list x": 'Unexpected argument "x"',
     "member move n1": "Too few arguments: raftkv member move ID URL",
     "role del ": "Too few arguments: raftkv role del NAME",
     "wal": "Too few arguments: raftkv wal dump|verify",

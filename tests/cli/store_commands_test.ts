@@ -186,3 +186,14 @@ Deno.test("a lease is kept alive until Ctrl-C, which is heard at once, also befo
     setTimeout(() => early.stop("interrupt"), 0);
     assertEquals(await running, 1);
   }));
+
+Deno.test("a subcommand that ignores an argument runs, and says so on stderr", () =>
+  withNode(async ({ command }) => {
+    const audit = ["audit enable", "audit log", "audit disable"];
+    for (const line of [...audit, "lease list", "role list", "token list", "snapshot take"]) {
+      const { code, stderr } = await command(`${line} x`);
+      assertEquals([code, stderr], [0, `note: ${line} takes no argument; "x" is ignored\n`]);
+      assertEquals((await command(`${line} x y`)).code, 2);
+    }
+    assertEquals(await command("role list x --json"), await command("role list --json"));
+  }));
