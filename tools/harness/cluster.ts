@@ -92,17 +92,12 @@ export class Cluster implements AsyncDisposable {
    */
   static startSteady(flags: readonly string[] = []): Promise<Cluster> {
     return new Cluster([...electionTimeout(120_000), ...flags], {}).#start(async (cluster) => {
-      // One node has a short timeout until it has won the first election.
-      const first = cluster.nodes[0]!;
+      // One node wins the first election with a short timeout. Its end starts the second at once.
+      const [first, ...others] = cluster.nodes as [ServedNode, ...ServedNode[]];
       for (const node of cluster.nodes) node.start(node === first ? electionTimeout(600) : []);
-      const successor = cluster.nodes[1]!;
-      await until("the first leader to hand over", async () => {
-        const body = JSON.stringify({ member: successor.id });
-        const response = await fetch(`${first.url}/cluster/leader`, { method: "POST", body });
-        return (await response.json()).id === successor.id;
-      });
-      await cluster.leader();
-      await first.stop();
+      // The first node is not asked: on a busy machine it may have stepped down since.
+      for (const node of others) await until("a first leader", () => node.client.leader());
+      await first.kill();
       first.start();
     });
   }
