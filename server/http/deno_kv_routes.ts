@@ -55,13 +55,9 @@ export function denoKvRoutes({ host, writes, watches }: DenoKvOptions): Hono<Api
   const post = (path: string, handler: ApiHandler) =>
     app.post(patternOf(path), measure(path), withBody(handler)).all(allow("POST"));
 
-  const open: ApiHandler = (c) => exchangeMetadata(c, callOf(c));
+  const open: ApiHandler = async (c) => await exchangeMetadata(c, callOf(c));
   post(OPERATIONS.kvConnect.path, open);
   post(`${OPERATIONS.kvConnect.path}/`, open);
-  // The bare URL of a node opens the database `default`. Clients of Deno KV always send a token.
-  app.post("/", (c, next) => c.req.header("authorization") === undefined ? c.notFound() : next());
-  app.post("/", measure(OPERATIONS.kvConnect.path), withBody(open));
-
   post(OPERATIONS.snapshotRead.path, async (c) => {
     const call = callOf(c);
     const wanted = await call.pace.run(translateRead(call, c.get("raftkv").body));
@@ -78,6 +74,17 @@ export function denoKvRoutes({ host, writes, watches }: DenoKvOptions): Hono<Api
     const call = callOf(c);
     const watch = await call.pace.run(parse(WATCH, c.get("raftkv").body));
     return replyBytes(c, await watches.open(call, watch), { isEndless: true });
+  });
+
+  // The bare URL opens the database `default`. Mounted under `/store`, the route `/` would miss `/store/`.
+  app.post("/*", (c, next) => {
+    // Clients of Deno KV always send a token.
+    if (c.get("raftkv").path.length > 1 || c.req.header("authorization") === undefined) {
+      return next();
+    }
+    return measure(OPERATIONS.kvConnect.path)(c, async () => {
+      c.res = await withBody(open)(c).catch((thrown) => replyError(c, thrown, host));
+    });
   });
 
   return app.onError((error, c) => replyError(c, error, host));

@@ -222,6 +222,14 @@ Deno.test("a browser is sent to the dashboard's URL with a slash", async () => {
   assertEquals([await statusOf(response), response.url], [200, `${site.url}/`]);
 });
 
+Deno.test("the bare URL of a mounted app opens the default database", async () => {
+  await using site = await mounted("app.route");
+  for (const url of [site.url, `${site.url}/`]) {
+    const response = await fetch(url, { method: "POST", headers: { authorization: "Bearer a" } });
+    assertEquals((await response.json()).endpoints[0].url, `${site.url}/deno/default`);
+  }
+});
+
 Deno.test("a HEAD request leaves no watch behind", async () => {
   const { service, request } = appUnderTest();
   assertEquals(await statusOf(request("/v1/watch?key=a", { method: "HEAD" })), 200);
