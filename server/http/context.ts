@@ -27,6 +27,8 @@ export interface ApiEnv {
     readonly remoteAddr?: { readonly hostname?: string };
     /** Whether the node itself serves the app, so that it is mounted nowhere. */
     readonly isAtRoot?: boolean;
+    /** Whether the program that passes the request on decides which web pages may send it. */
+    readonly isOriginChecked?: true;
   };
   readonly Variables: { readonly raftkv: ApiRequest };
 }

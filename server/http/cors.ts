@@ -13,6 +13,7 @@ import { newResponse } from "./adapter.ts";
 /** Refuses the requests of foreign pages, and adds CORS headers for the allowed ones. */
 export function cors(origins: Origins): MiddlewareHandler {
   const check: MiddlewareHandler = async (c, next) => {
+    if (c.env?.isOriginChecked) return await next();
     const origin = c.req.header("origin");
     const host = hostOf(c);
     const failure = origins.failureOf({ method: c.req.method, origin, host });

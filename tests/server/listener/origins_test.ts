@@ -1,6 +1,7 @@
 // What pages in browsers may do, by where they come from and whom the operator lets in.
 
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { RaftKV } from "@raftkv/embed";
 import { createApp } from "../../../server/http/app.ts";
 import { Origins, parseOrigins } from "../../../server/config/origins.ts";
 import { upgradeFailure } from "../../../server/listener/websocket_upgrade.ts";
@@ -225,4 +226,12 @@ Deno.test("the origin of a WebSocket is looked at", async () => {
     assertEquals(await status("/v1/wss", {}), 404);
     assertEquals(await status("/v1/kv/a", {}), 404);
   }, { listener: { origins: new Origins([APP]) } });
+});
+
+Deno.test("node.fetch leaves the origin to its caller, and node.app checks it", async () => {
+  await using kv = await RaftKV.open();
+  const put = () =>
+    new Request(`${OWN}/kv/a`, { method: "PUT", headers: { origin: OTHER }, body: '{"value":1}' });
+  assertEquals((await kv.node.fetch(put())).status, 200);
+  await assertFailure(await kv.node.app.fetch(put()), 403, "forbidden_origin");
 });
