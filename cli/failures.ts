@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { ExitCode } from "./exit_code.ts";
+import { EXIT, type ExitCode } from "./exit_code.ts";
 
 /** A wrong command line: exit code 2, and a hint at the help. */
 export class UsageError extends Error {
@@ -31,7 +31,10 @@ export class CommandFailure extends Error {
   readonly exitCode: ExitCode;
 
   /** Creates the failure with a message of one line. */
-  constructor(message: string, { code, exitCode }: { code: string; exitCode: ExitCode }) {
+  constructor(
+    message: string,
+    { code, exitCode = EXIT.failed }: { code: string; exitCode?: ExitCode },
+  ) {
     super(message);
     this.code = code;
     this.exitCode = exitCode;

@@ -5,7 +5,6 @@
  */
 
 import { spawnerOf } from "./commands/cluster/child.ts";
-import { EXIT } from "./exit_code.ts";
 import { CommandFailure, reasonOf } from "./failures.ts";
 import { type CliContext, OutputClosed, type Sink, type StopReason } from "./context.ts";
 
@@ -75,8 +74,7 @@ async function runProgram(
   try {
     child = new Deno.Command(name, { args, env }).spawn();
   } catch (error) {
-    const detail = { code: "program_failed", exitCode: EXIT.failed };
-    throw new CommandFailure(`Cannot run ${name}: ${reasonOf(error)}`, detail);
+    throw new CommandFailure(`Cannot run ${name}: ${reasonOf(error)}`, { code: "program_failed" });
   }
   const stop = () => {
     try {

@@ -20,7 +20,6 @@ import type { DialPeer, PeerSocket } from "./peer_socket.ts";
 import { peerAuthenticatorOf, rotatingAuthenticator } from "./proof.ts";
 import { type DialerClaim, HandshakeServer } from "./handshake_server.ts";
 import type { RosterExchange } from "./roster_exchange.ts";
-import { Runs } from "./duplicate_runs.ts";
 import { systemTimers, type Timers } from "./timers.ts";
 
 /** The options of a mesh. */
@@ -232,3 +231,36 @@ function requireId(what: string, id: string): void {
   if (isEncodableId(id)) return;
   throw new RangeError(`Cannot use ${what} "${id}": It must have 1 to ${ID_BYTES_MAX} bytes`);
 }
+
+/**
+ * Detects a peer that runs twice, for example because its machine was copied.
+ *
+ * Each process has a random id, its run. If an earlier run connects again after a later one, both
+ * are running and would vote as one member. The later one is refused.
+ */
+class Runs {
+  #current: string | null = null;
+  /** The earlier runs, the oldest first. */
+  #former: readonly string[] = [];
+  #barred: string | null = null;
+
+  /** Whether this run is the later one of two that run at once. */
+  isBarred(run: string | null): boolean {
+    return run !== null && run === this.#barred;
+  }
+
+  /** Records an authenticated run; null from a release that sends none. */
+  admit(run: string | null): void {
+    if (run === null || run === this.#current) return;
+    if (this.#former.includes(run)) {
+      this.#barred = this.#current;
+      this.#former = this.#former.filter((each) => each !== run);
+    } else if (this.#current !== null) {
+      this.#former = [...this.#former, this.#current].slice(-FORMER_MAX);
+    }
+    this.#current = run;
+  }
+}
+
+/** Most earlier runs to remember. One that still runs connects again within seconds. */
+const FORMER_MAX = 8;

@@ -53,8 +53,9 @@ async function turn(invocation: Invocation, audit: boolean): Promise<ExitCode> {
 async function log(invocation: Invocation): Promise<ExitCode> {
   await using client = connectFor(invocation);
   const lines = await client.auditLog().catch((error) => {
-    const detail = { code: "no_audit_log", exitCode: EXIT.failed };
-    throw new CommandFailure(`No node sent its audit log: ${reasonOf(error)}`, detail);
+    throw new CommandFailure(`No node sent its audit log: ${reasonOf(error)}`, {
+      code: "no_audit_log",
+    });
   });
   for await (const bytes of lines) await invocation.context.stdout.write(bytes);
   return EXIT.ok;

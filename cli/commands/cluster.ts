@@ -135,5 +135,5 @@ function advised(message: string): string {
 }
 
 function failure(code: string, message: string): CommandFailure {
-  return new CommandFailure(message, { code, exitCode: EXIT.failed });
+  return new CommandFailure(message, { code });
 }

@@ -4,6 +4,7 @@
  * @module
  */
 
+import { Buffer } from "node:buffer";
 import { type Client, KvError, type StoredEntry } from "@raftkv/client";
 import { responseJson } from "../terminal/output.ts";
 import type { Command, Invocation } from "../command.ts";
@@ -112,11 +113,5 @@ const PAGE_KEYS = 500;
 function compareKeys(left: StoredEntry | undefined, right: StoredEntry | undefined): number {
   if (left === undefined) return 1;
   if (right === undefined) return -1;
-  const [a, b] = [left, right].map(({ key }) => new TextEncoder().encode(key)) as [
-    Uint8Array,
-    Uint8Array,
-  ];
-  const at = a.findIndex((byte, place) => byte !== b[place]);
-  if (at < 0) return a.length - b.length;
-  return (a[at] ?? 0) - (b[at] ?? -1);
+  return Buffer.compare(Buffer.from(left.key), Buffer.from(right.key));
 }

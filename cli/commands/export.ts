@@ -62,7 +62,7 @@ async function exportPairs(invocation: Invocation): Promise<ExitCode> {
   ]);
   if (stop.signal.aborted) {
     const message = `Interrupted after at most ${counted(count, "key")}: The export is incomplete`;
-    throw new CommandFailure(message, { code: "interrupted", exitCode: EXIT.failed });
+    throw new CommandFailure(message, { code: "interrupted" });
   }
   return EXIT.ok;
 }

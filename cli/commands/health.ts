@@ -53,7 +53,7 @@ function requireOneCluster(nodes: readonly NodeHealth[]): void {
   throw new CommandFailure(
     `The nodes belong to different clusters: ${one.endpoint} to ${one.clusterId}, ` +
       `${other.endpoint} to ${other.clusterId}`,
-    { code: "different_clusters", exitCode: EXIT.failed },
+    { code: "different_clusters" },
   );
 }
 

@@ -182,10 +182,7 @@ async function openFile({ context }: Invocation, path: string) {
     const reason = error instanceof Deno.errors.NotFound
       ? "There is no such file"
       : reasonOf(error);
-    throw new CommandFailure(`Cannot open "${path}": ${reason}`, {
-      code: "file_not_readable",
-      exitCode: EXIT.failed,
-    });
+    throw new CommandFailure(`Cannot open "${path}": ${reason}`, { code: "file_not_readable" });
   }
 }
 

@@ -95,8 +95,9 @@ async function valueOf(invocation: Invocation): Promise<string | Uint8Array | Ra
   } catch (error) {
     if (error instanceof UsageError) throw error;
     const [shown, hint] = source === "-" ? ["standard input", HINT] : [`"${source}"`, ""];
-    const detail = { code: "invalid_body", exitCode: EXIT.failed };
-    throw new CommandFailure(`Cannot store ${shown}: ${reasonOf(error)}${hint}`, detail);
+    throw new CommandFailure(`Cannot store ${shown}: ${reasonOf(error)}${hint}`, {
+      code: "invalid_body",
+    });
   }
 }
 

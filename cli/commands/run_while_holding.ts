@@ -91,5 +91,5 @@ function claimOptions({ flags }: Invocation): ClaimOptions {
 }
 
 function lost(what: string): CommandFailure {
-  return new CommandFailure(`Lost the ${what}`, { code: "lost", exitCode: EXIT.failed });
+  return new CommandFailure(`Lost the ${what}`, { code: "lost" });
 }

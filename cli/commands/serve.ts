@@ -227,7 +227,7 @@ async function failureOf(error: unknown): Promise<UsageError | CommandFailure> {
     { types: [NotAMemberError], code: "not_a_member", exitCode: EXIT.notAMember },
   ];
   const kind = kinds.find(({ types }) => types.some((type) => error instanceof type));
-  return new CommandFailure(message, kind ?? { code: "node_failed", exitCode: EXIT.failed });
+  return new CommandFailure(message, kind ?? { code: "node_failed" });
 }
 
 /**

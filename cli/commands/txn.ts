@@ -98,5 +98,5 @@ async function readJsonFile(
 }
 
 function unusable(message: string): CommandFailure {
-  return new CommandFailure(message, { code: "invalid_body", exitCode: EXIT.failed });
+  return new CommandFailure(message, { code: "invalid_body" });
 }

@@ -6,7 +6,7 @@
 
 import { type OperationName, specOf } from "@raftkv/core/api";
 import { isFailureBody, parseJson } from "./response_checks.ts";
-import { httpRequestOf, isTimed, type Operation } from "./operation.ts";
+import { httpRequestOf, isTimed, type OperationRequest } from "./operation.ts";
 import { classifyNetworkError } from "./network_failure.ts";
 import { type RequestScope, TIMED_OUT } from "./request_scope.ts";
 import type { AttemptFailure } from "./retry.ts";
@@ -47,7 +47,7 @@ const SERVER_MS_MAX = 60_000;
 
 /** An operation to send, and the time limit of its response. */
 export interface Attempt {
-  readonly operation: Operation;
+  readonly operation: OperationRequest;
   readonly scope: RequestScope;
   readonly limitMs: number;
 }

@@ -9,7 +9,7 @@ import type { OperationName, RequestOf, ResponseOf } from "@raftkv/core/api";
 import { KvError } from "../kv_error.ts";
 import { resultOf } from "./attempt.ts";
 import { parseEndpoint } from "./endpoint_picker.ts";
-import { callOf, httpRequestOf, type Operation } from "./operation.ts";
+import { callOf, httpRequestOf, type OperationRequest } from "./operation.ts";
 
 export { KvError };
 export { RawValue } from "./raw_json.ts";
@@ -76,7 +76,10 @@ export class NodeConnection {
     };
   }
 
-  #fetch(operation: Operation, headers: Readonly<Record<string, string>> = {}): Promise<Response> {
+  #fetch(
+    operation: OperationRequest,
+    headers: Readonly<Record<string, string>> = {},
+  ): Promise<Response> {
     const { token, timeoutMs } = this.#options;
     const { target, ...init } = httpRequestOf(operation, { isKeyInQuery: true });
     return fetch(this.#endpoint + target, {

@@ -21,7 +21,7 @@ import { type Check, hasShape } from "./response_checks.ts";
 export type OperationFields = Readonly<Record<string, unknown>>;
 
 /** An operation to send to a node. */
-export interface Operation {
+export interface OperationRequest {
   /** The name of the operation. */
   readonly op: OperationName;
   /** Its fields. */
@@ -34,7 +34,7 @@ export interface Operation {
 export type Preference = "leader" | "any";
 
 /** An operation, and the check of its response. */
-export interface Call<T> extends Operation {
+export interface Call<T> extends OperationRequest {
   readonly check: Check<T>;
   readonly prefer: Preference;
   /** The kind of a request without a sequence number; a read if not given. */
@@ -83,7 +83,7 @@ export interface HttpRequest {
  * @param options `isKeyInQuery` keeps every key out of the path.
  */
 export function httpRequestOf(
-  { op, fields, message }: Operation,
+  { op, fields, message }: OperationRequest,
   { isKeyInQuery = false } = {},
 ): HttpRequest {
   const spec = specOf(op);

@@ -32,7 +32,7 @@ interface OpenSession {
   readonly id: string;
   nextSequence: number;
   /** The numbers in ascending order. */
-  readonly unanswered: Set<number>;
+  readonly pending: Set<number>;
   /** The total length of their writes. */
   length: number;
 }
@@ -102,7 +102,7 @@ export class WriteSession {
 
   async #begin(open: () => Promise<string>): Promise<void> {
     const id = await open();
-    this.#current = { id, nextSequence: 1, unanswered: new Set(), length: 0 };
+    this.#current = { id, nextSequence: 1, pending: new Set(), length: 0 };
   }
 
   async #waitInTurn(scope: RequestScope, length: number): Promise<SessionSequence | null> {
@@ -135,13 +135,13 @@ export class WriteSession {
   #sequenceOf(session: OpenSession, length: number): SessionSequence {
     const sequence = session.nextSequence;
     session.nextSequence += 1;
-    session.unanswered.add(sequence);
+    session.pending.add(sequence);
     session.length += length;
     return {
       session: session.id,
       idempotencyKey: `${session.id}/${sequence}`,
       release: () => {
-        if (session.unanswered.delete(sequence)) session.length -= length;
+        if (session.pending.delete(sequence)) session.length -= length;
         if (session === this.#current) this.#admit(session);
       },
     };
@@ -157,8 +157,8 @@ export class WriteSession {
 }
 
 function hasRoom(session: OpenSession, length: number): boolean {
-  const [oldest = session.nextSequence] = session.unanswered;
-  const fits = session.unanswered.size === 0 || session.length + length <= SESSION_LENGTH_MAX;
+  const [oldest = session.nextSequence] = session.pending;
+  const fits = session.pending.size === 0 || session.length + length <= SESSION_LENGTH_MAX;
   return fits && session.nextSequence - oldest < SESSION_WINDOW;
 }
 

@@ -9,7 +9,12 @@ import type { Member, NodeId } from "@raftkv/core/raft";
 import { setTimeout as delay } from "node:timers/promises";
 import { isDialable } from "../config/cluster_list.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
-import { type Asker, askMembers, membersIn, type MembersResult } from "./members_client.ts";
+import {
+  askMembers,
+  type MembersClientOptions,
+  membersIn,
+  type MembersResult,
+} from "./members_client.ts";
 import { removedError } from "./not_a_member_error.ts";
 
 /** The cluster refuses to add the node, and another attempt would fail, too. */
@@ -28,7 +33,7 @@ export class JoinRefusedError extends Error {
 }
 
 /** A request to join. */
-export interface JoinRequest extends Asker {
+export interface JoinRequest extends MembersClientOptions {
   /** URLs of members to ask; one that answers is enough. */
   readonly urls: readonly string[];
   /** The URL under which others will reach the node. */
@@ -85,7 +90,7 @@ export async function joinCluster(request: JoinRequest): Promise<Joined> {
  */
 export async function findMembers(
   { clusterId, nodeId }: { readonly clusterId: string; readonly nodeId: NodeId },
-  request: Pick<JoinRequest, "urls" | keyof Asker | "onEvent">,
+  request: Pick<JoinRequest, "urls" | keyof MembersClientOptions | "onEvent">,
 ): Promise<readonly Member[]> {
   return await retry(request, async (url) => {
     const result = await askMembers(url, { ...request, timeoutMs: REQUEST_MS });

@@ -10,7 +10,7 @@ import { type Member, type NodeId, provesLoss, RESTORED_INDEX_MIN } from "@raftk
 import { clearUnusedLog, type NodeIdentity } from "@raftkv/storage";
 import { setTimeout as delay } from "node:timers/promises";
 import { ConfigError } from "../config/config_sources.ts";
-import { type Asker, askMembers, membersIn } from "./members_client.ts";
+import { askMembers, type MembersClientOptions, membersIn } from "./members_client.ts";
 
 /**
  * Returns the id of a cluster that begins with these members: a digest, so that its nodes agree on the id
@@ -58,14 +58,18 @@ export interface KnownCluster {
  */
 export async function checkCluster(
   { clusterId, listed, known, nodeId, snapshotIndex }: KnownCluster,
-  asker: Asker,
+  client: MembersClientOptions,
 ): Promise<boolean> {
   if (listed.length === 0 || clusterId === await clusterIdOf(listed)) return true;
   if (snapshotIndex >= RESTORED_INDEX_MIN) return true;
   const others = new Map([...listed, ...known].map((member) => [member.url, member]));
   for (const { id, url } of [...listed, ...known]) if (id === nodeId) others.delete(url);
   const results = await Promise.all([...others.values()].map(async (member) => {
-    const result = await askMembers(member.url, { ...asker, timeoutMs: REQUEST_MS, isStale: true });
+    const result = await askMembers(member.url, {
+      ...client,
+      timeoutMs: REQUEST_MS,
+      isStale: true,
+    });
     if (result.kind !== "answered") return [];
     const { answer } = result;
     const roster = { clusterId: answer.clusterId, nodeId: member.id, members: membersIn(answer) };
@@ -92,13 +96,13 @@ export async function checkCluster(
  */
 export async function watchListedCluster(
   cluster: () => KnownCluster,
-  asker: Asker,
+  client: MembersClientOptions,
 ): Promise<void> {
   const untilMs = performance.now() + WATCH_MS;
   let isComplete = false;
   while (!isComplete && performance.now() < untilMs) {
-    await delay(PAUSE_MS, undefined, { signal: asker.signal });
-    isComplete = await checkCluster(cluster(), asker);
+    await delay(PAUSE_MS, undefined, { signal: client.signal });
+    isComplete = await checkCluster(cluster(), client);
   }
 }
 

@@ -23,7 +23,7 @@ export type MembersResult =
   | { readonly kind: "silent"; readonly reason: string };
 
 /** The node that asks. */
-export interface Asker {
+export interface MembersClientOptions {
   /** Its certificates and secret; none if not given. */
   readonly credentials?: Credentials | undefined;
   /** Ends its requests; they reject with the signal's reason. */
@@ -33,7 +33,7 @@ export interface Asker {
 /** Asks the node at a URL for the members, or for the change in `body`. */
 export async function askMembers(
   memberUrl: string,
-  { timeoutMs, credentials, signal, isStale = false, body }: Asker & {
+  { timeoutMs, credentials, signal, isStale = false, body }: MembersClientOptions & {
     readonly timeoutMs: number;
     /** Whether the node may answer from its own state, without a leader. */
     readonly isStale?: boolean;
@@ -67,9 +67,9 @@ export async function askMembers(
 export async function isNodeAt(
   url: string,
   { clusterId, nodeId }: { readonly clusterId: string; readonly nodeId: NodeId },
-  asker: Asker & { readonly timeoutMs: number },
+  client: MembersClientOptions & { readonly timeoutMs: number },
 ): Promise<boolean> {
-  const result = await askMembers(url, { ...asker, isStale: true });
+  const result = await askMembers(url, { ...client, isStale: true });
   return result.kind === "answered" && result.from === nodeId &&
     result.answer.clusterId === clusterId;
 }

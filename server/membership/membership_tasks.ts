@@ -12,13 +12,13 @@ import type { KvService } from "../service/kv_service.ts";
 import { AdvertisedUrlUpdater } from "./advertised_url.ts";
 import { LearnerProgressReporter } from "./learner_progress.ts";
 import { watchListedCluster } from "./listed_cluster.ts";
-import { type Asker, isNodeAt } from "./members_client.ts";
+import { isNodeAt, type MembersClientOptions } from "./members_client.ts";
 import type { NotAMemberError } from "./not_a_member_error.ts";
 import { PeerConnections } from "./peer_connections.ts";
 import { RemovalCheck } from "./removal_check.ts";
 
 /** Dependencies of the tasks. */
-export interface MembershipTaskOptions extends Asker {
+export interface MembershipTaskOptions extends MembersClientOptions {
   readonly clusterId: string;
   readonly replica: Replica<unknown>;
   readonly transport: Transport;

@@ -9,7 +9,7 @@ import type { MembersAnswer } from "@raftkv/core/api";
 import { type Member, namesOtherDirectories } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
 import { setTimeout as delay } from "node:timers/promises";
-import { type Asker, askMembers, membersIn } from "./members_client.ts";
+import { askMembers, type MembersClientOptions, membersIn } from "./members_client.ts";
 import {
   type NotAMemberError,
   otherDirectoryError,
@@ -18,7 +18,7 @@ import {
 } from "./not_a_member_error.ts";
 
 /** Dependencies of the check. */
-export interface RemovalCheckOptions extends Asker {
+export interface RemovalCheckOptions extends MembersClientOptions {
   readonly replica: Pick<Replica<unknown>, "id" | "isRemoved" | "leaderId" | "peers">;
   readonly clusterId: string;
   /** Identifies the node's data directory; undefined without one. */

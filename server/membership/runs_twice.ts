@@ -6,7 +6,7 @@
  */
 
 import type { NodeId } from "@raftkv/core/raft";
-import { type Asker, isNodeAt } from "./members_client.ts";
+import { isNodeAt, type MembersClientOptions } from "./members_client.ts";
 
 /** Another process, started earlier, is the same node. */
 export class RunsTwiceError extends Error {
@@ -40,9 +40,12 @@ export interface MovedNode {
  *
  * @throws {RunsTwiceError} if it does
  */
-export async function checkNotRunning(node: MovedNode, asker: Asker): Promise<void> {
+export async function checkNotRunning(
+  node: MovedNode,
+  client: MembersClientOptions,
+): Promise<void> {
   const { nodeId, formerUrl } = node;
-  if (await isNodeAt(formerUrl, node, { ...asker, timeoutMs: REQUEST_MS })) {
+  if (await isNodeAt(formerUrl, node, { ...client, timeoutMs: REQUEST_MS })) {
     throw new RunsTwiceError(nodeId, `${formerUrl} still leads to`);
   }
 }

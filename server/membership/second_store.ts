@@ -14,11 +14,12 @@ import {
 import { type NodeIdentity, readFence, writeFence } from "@raftkv/storage";
 import { MESH_LIMITS } from "@raftkv/transport";
 import { setTimeout as delay } from "node:timers/promises";
-import { type Asker, askMembers, membersIn } from "./members_client.ts";
+import { askMembers, type MembersClientOptions, membersIn } from "./members_client.ts";
 import { explainFence, NotAMemberError } from "./not_a_member_error.ts";
 
 /** Dependencies of the guard of a node. */
-export interface SecondStoreOptions extends Asker, Omit<SecondStoreGuardOptions, "onFenced"> {
+export interface SecondStoreOptions
+  extends MembersClientOptions, Omit<SecondStoreGuardOptions, "onFenced"> {
   readonly config: { readonly dataDirectory: string | null; readonly timing: RaftTiming };
   /** The URL under which others reach the node. */
   readonly url: string;
@@ -56,8 +57,8 @@ export async function checkNotFenced(directory: string, owner: NodeIdentity): Pr
 }
 
 /** Asks in a way that every release answers, also without a leader. */
-async function rosterAt(url: string, asker: Asker): Promise<RosterAnswer | null> {
-  const result = await askMembers(url, { ...asker, timeoutMs: REQUEST_MS, isStale: true });
+async function rosterAt(url: string, client: MembersClientOptions): Promise<RosterAnswer | null> {
+  const result = await askMembers(url, { ...client, timeoutMs: REQUEST_MS, isStale: true });
   if (result.kind !== "answered" || result.from === null) return null;
   const { clusterId, index } = result.answer;
   return { clusterId, nodeId: result.from, index, members: membersIn(result.answer) };

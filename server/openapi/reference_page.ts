@@ -6,7 +6,6 @@
 
 import type { MediaType, OpenApiDocument, OperationObject } from "./document.ts";
 import type { Schema } from "./json_schema.ts";
-import { escape, typeText } from "./type_text.ts";
 
 /** Renders the page. */
 export function referencePage(document: OpenApiDocument): string {
@@ -85,7 +84,7 @@ function contentHtml(
     const isJson = type === "application/json";
     const head = isJson ? "" : `<code>${escape(type)}</code> `;
     return isJson
-      ? `<pre>${typeText(schema, { linkTo })}</pre>`
+      ? `<pre>${typeText(schema)}</pre>`
       : `<p>${head}${prose(String(schema.description ?? ""))}</p>`;
   });
   return `<section><h4>${escape(title)}</h4>${
@@ -96,7 +95,7 @@ function contentHtml(
 function typeHtml([name, schema]: readonly [string, Schema]): string {
   const description = typeof schema.description === "string" ? prose(schema.description) : "";
   return `<article id="${name}"><h3><code>${escape(name)}</code></h3><p>${description}</p>` +
-    `<pre>${typeText(schema, { linkTo })}</pre></article>`;
+    `<pre>${typeText(schema)}</pre></article>`;
 }
 
 function failuresHtml({ "x-failures": failures }: OpenApiDocument): string {
@@ -119,7 +118,7 @@ function table(heads: readonly string[], rows: readonly (readonly string[])[]): 
 }
 
 function code(schema: Schema): string {
-  return `<code>${typeText(schema, { linkTo })}</code>`;
+  return `<code>${typeText(schema)}</code>`;
 }
 
 function linkTo(name: string): string {
@@ -173,3 +172,51 @@ td:first-child, td:nth-child(2) { white-space: nowrap; }
   td:not(:first-child)::before { content: attr(data-head) ": "; color: var(--quiet);
     font-size: .8rem; }
 }`;
+
+/** Renders a schema. */
+function typeText(schema: Schema, depth = 0): string {
+  const text = (inner: unknown) => typeText(inner as Schema, depth);
+  const { $ref, const: only, enum: names, anyOf, oneOf, allOf, type, items, pattern } = schema;
+  if (typeof $ref === "string") return linkTo($ref.slice($ref.lastIndexOf("/") + 1));
+  if (only !== undefined) return quote(only);
+  if (Array.isArray(names)) return names.map(quote).join(" | ");
+  const union = anyOf ?? oneOf;
+  if (Array.isArray(union)) return union.map(text).join(" | ");
+  if (Array.isArray(allOf)) return allOf.map(text).join(" &amp; ");
+  if (type === "array") return `${text(items)}[]`;
+  if (type === "object") return objectText(schema, depth);
+  if (Array.isArray(type)) return type.join(" | ");
+  if (type === "integer") return integerText(schema);
+  // A longer pattern is explained in the description.
+  if (typeof pattern === "string" && pattern.length < 20) return `string /${escape(pattern)}/`;
+  return typeof type === "string" ? type : "any JSON";
+}
+
+function objectText(schema: Schema, depth: number): string {
+  const properties = Object.entries((schema.properties ?? {}) as Record<string, Schema>);
+  const required = new Set((schema.required ?? []) as string[]);
+  if (properties.length === 0) return "{}";
+  const indent = "  ".repeat(depth + 1);
+  const lines = properties.map(([name, property]) => {
+    const mark = required.has(name) ? "" : "?";
+    return `${indent}${escape(name)}${mark}: ${typeText(property, depth + 1)}`;
+  });
+  return `{\n${lines.join("\n")}\n${"  ".repeat(depth)}}`;
+}
+
+function integerText({ minimum, maximum }: Schema): string {
+  const isBounded = typeof maximum === "number" && maximum < Number.MAX_SAFE_INTEGER;
+  const least = typeof minimum === "number" && minimum > Number.MIN_SAFE_INTEGER ? minimum : null;
+  if (least === null) return isBounded ? `integer up to ${maximum}` : "integer";
+  if (isBounded) return `integer from ${least} to ${maximum}`;
+  return least === 0 ? "integer" : `integer from ${least}`;
+}
+
+function quote(value: unknown): string {
+  return escape(JSON.stringify(value));
+}
+
+/** Escapes text for HTML. */
+function escape(text: string): string {
+  return text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll('"', "&quot;");
+}

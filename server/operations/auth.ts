@@ -4,13 +4,7 @@
  * @module
  */
 
-import {
-  ApiError,
-  type AuthAnswer,
-  type FailureCode,
-  type LastChangeAnswer,
-  RIGHTS,
-} from "@raftkv/core/api";
+import { ApiError, type AuthAnswer, type LastChangeAnswer, RIGHTS } from "@raftkv/core/api";
 import { type AuthChange, type Permission, ROOT_ROLE } from "@raftkv/core/kv";
 import * as z from "zod";
 import { hashOf, newToken } from "../auth/tokens.ts";
@@ -46,12 +40,6 @@ export const TO_AUDIT: Permission = { kind: "right", right: "audit" };
 const PREFIXES_MAX = 64;
 const ROLES_MAX = 16;
 const TEN_YEARS_SECONDS = 315_360_000;
-const BODY_FAILURES: readonly FailureCode[] = [
-  "invalid_json",
-  "invalid_body",
-  "body_too_large",
-  "members_outdated",
-];
 
 const name = text.transform((given, context) =>
   /^\w[\w.@-]{0,63}$/.test(given) ? given : refuse(
@@ -84,7 +72,7 @@ export const configureAuth = operation("configureAuth", {
     enabled: flag.optional().meta({ description: "Whether requests need a token." }),
     audit: flag.optional().meta({ description: "Whether nodes record who changes what." }),
   },
-  failures: BODY_FAILURES,
+  failures: ["members_outdated"],
   call: ({ enabled = null, audit = null, ...request }) => ({
     kind: "node",
     needs: TO_MANAGE,
@@ -143,7 +131,7 @@ export const putRole = operation("putRole", {
       description: "Rights to operate the cluster.",
     }),
   },
-  failures: [...BODY_FAILURES, "auth_full"],
+  failures: ["members_outdated", "auth_full"],
   call: ({ name, read = [], write = [], rights = [], ...request }) =>
     changeCall(
       { kind: "put_role", role: { name: changeable(name), read, write, rights } },
@@ -181,7 +169,7 @@ export const createToken = operation("createToken", {
       description: "Seconds until it expires; by default it does not.",
     }),
   },
-  failures: [...BODY_FAILURES, "role_not_found", "token_exists", "auth_full"],
+  failures: ["members_outdated", "role_not_found", "token_exists", "auth_full"],
   call: ({ name, roles, ttl, ...request }) => {
     const secret = newToken();
     const until = (expiresMs: number) => {
@@ -209,7 +197,7 @@ export const auditLog = requestSchema("auditLog", { fields: { timeout } });
 /** Returns the author of a key. */
 export const lastChange = operation("lastChange", {
   fields: { key, timeout },
-  failures: ["invalid_key", "key_not_found"],
+  failures: ["key_not_found"],
   call: (request) =>
     readCall(request, TO_AUDIT, (reader, { service }) => {
       const { modRevision } = reader.get(request.key) ?? {};

@@ -40,13 +40,6 @@ export const idempotencyKey: z.ZodType<RequestKey | undefined> = z.string().tran
     "first response. `<session>/<sequence>`, or any name of 1 to 255 visible ASCII characters.",
 });
 
-/** The failures of a request because of its idempotency key. */
-export const IDEMPOTENCY_FAILURES = [
-  "invalid_session",
-  "session_expired",
-  "idempotency_key_reused",
-] as const;
-
 /** Returns the field of a command for an idempotency key. */
 export function requestKeyOf(
   { idempotencyKey }: { readonly idempotencyKey?: RequestKey | undefined },

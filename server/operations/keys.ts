@@ -13,7 +13,7 @@ import {
   KEY_FIRST,
   keyAfter,
   type KeyRange,
-  type Operation as KvOperation,
+  type Operation,
   type OperationResult,
   prefixEnd,
   type RequestKey,
@@ -32,6 +32,7 @@ import {
 } from "./service_call.ts";
 import { bound, type CallFields, callOf, refuse, rule } from "./fields.ts";
 import { requestKeyOf } from "./idempotency_key.ts";
+import type { Parsed } from "./operation.ts";
 
 /** The fields of a range. */
 export const RANGE = {
@@ -43,11 +44,7 @@ export const RANGE = {
 };
 
 /** The values of these fields. */
-export interface RangeFields {
-  readonly prefix?: Key | undefined;
-  readonly start?: Key | undefined;
-  readonly end?: Key | undefined;
-}
+export type RangeFields = Parsed<typeof RANGE>;
 
 /**
  * Returns the range of a `prefix`, or of `start` and `end`: all keys if none is given.
@@ -122,7 +119,7 @@ export interface KeyWrite extends CallFields {
 
 /** Creates a transaction of one operation. If the condition fails, it reads the key instead. */
 export function writeCall(
-  operation: KvOperation & { readonly key: Key },
+  operation: Operation & { readonly key: Key },
   write: KeyWrite,
   respond: (committed: TxnResponse) => ServiceResponse,
 ): ProposeCall {
@@ -135,7 +132,7 @@ export function writeCall(
   }
   const { key } = operation;
   // The failure message names the present revision of the key.
-  const reading: KvOperation[] = [{ kind: "get", key }];
+  const reading: Operation[] = [{ kind: "get", key }];
   const { compares, isNegated } = conditionOf(key, { ifMatch, ifNoneMatch });
   const branches = isNegated
     ? { operations: reading, otherwise: operations }

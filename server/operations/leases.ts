@@ -16,14 +16,9 @@ import {
   unexpected,
 } from "./service_call.ts";
 import { CALL, type CallFields, callOf, integer, leaseId, refuse, ttlSeconds } from "./fields.ts";
-import {
-  IDEMPOTENCY_FAILURES,
-  idempotencyKey,
-  requestKeyOf,
-  writeResponse,
-} from "./idempotency_key.ts";
+import { idempotencyKey, requestKeyOf, writeResponse } from "./idempotency_key.ts";
 import { operation } from "./operation.ts";
-import { READ, READ_FAILURES, readCall, toRead } from "./read.ts";
+import { READ, readCall, toRead } from "./read.ts";
 import { rangeOf } from "./keys.ts";
 
 /** The id of an existing lease. An invalid id belongs to no lease. */
@@ -46,13 +41,7 @@ export const leaseGrant = operation("leaseGrant", {
       description: "The id of the lease; by default any free one.",
     }),
   },
-  failures: [
-    ...IDEMPOTENCY_FAILURES,
-    "invalid_json",
-    "invalid_body",
-    "body_too_large",
-    "lease_exists",
-  ],
+  failures: ["lease_exists"],
   call: (request) => {
     const { ttl, lease = 0 } = request;
     const command = {
@@ -68,7 +57,7 @@ export const leaseGrant = operation("leaseGrant", {
 /** Renews a lease for its whole time to live. */
 export const leaseKeepAlive = operation("leaseKeepAlive", {
   fields: { lease, ...CALL, idempotencyKey },
-  failures: [...IDEMPOTENCY_FAILURES, "lease_not_found"],
+  failures: ["lease_not_found"],
   call: (request) => {
     const { lease } = request;
     return leaseCall({ kind: "lease_keep_alive", ...requestKeyOf(request), lease }, request);
@@ -78,7 +67,7 @@ export const leaseKeepAlive = operation("leaseKeepAlive", {
 /** Revokes a lease and deletes its keys. */
 export const leaseRevoke = operation("leaseRevoke", {
   fields: { lease, ...CALL, idempotencyKey },
-  failures: [...IDEMPOTENCY_FAILURES, "lease_not_found"],
+  failures: ["lease_not_found"],
   call: (request) => {
     const { lease } = request;
     return leaseCall({ kind: "lease_revoke", ...requestKeyOf(request), lease }, request);
@@ -88,7 +77,7 @@ export const leaseRevoke = operation("leaseRevoke", {
 /** Returns the remaining time of a lease, and its keys. */
 export const leaseTimeToLive = operation("leaseTimeToLive", {
   fields: { lease, ...READ },
-  failures: ["lease_not_found", ...READ_FAILURES],
+  failures: ["lease_not_found"],
   call: (request) =>
     readCall(
       request,
@@ -115,7 +104,6 @@ export const leases = operation("leases", {
     }),
     ...READ,
   },
-  failures: READ_FAILURES,
   call: (request) => {
     const { after = 0, limit = LIMITS.listItemsDefault } = request;
     return readCall(request, toRead(rangeOf({})), (reader) => {

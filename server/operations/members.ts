@@ -89,9 +89,6 @@ export const changeMembers = operation("changeMembers", {
   },
   condition: "Put the index of the members into the field expectedIndex.",
   failures: [
-    "invalid_json",
-    "invalid_body",
-    "body_too_large",
     "member_not_found",
     "nothing_to_change",
     "change_in_progress",
@@ -137,15 +134,7 @@ export const moveLeader = operation("moveLeader", {
       description: "The new leader; by default the voter with the most log entries.",
     }),
   },
-  failures: [
-    "invalid_json",
-    "invalid_body",
-    "body_too_large",
-    "member_not_found",
-    "not_a_voter",
-    "no_heir",
-    "not_taken_over",
-  ],
+  failures: ["member_not_found", "not_a_voter", "no_heir", "not_taken_over"],
   call: ({ member = null, timeout: timeoutMs = TIMEOUT_MS_DEFAULT }) => ({
     kind: "node",
     needs: { kind: "right", right: "members" },

@@ -11,18 +11,18 @@ import { startText } from "../json/chunked_text.ts";
 import { itemJson } from "../json/kv_json.ts";
 import { scheduler } from "../scheduler.ts";
 
-/** A range to stream. */
-export interface NdjsonRange {
-  /** A view, which does not change while the stream lasts. */
+/** A range at a revision, to be read in slices. */
+export interface RangeView {
+  /** The view, which does not change. */
   readonly view: KvReader;
-  /** The range; its limit applies to the whole stream. */
-  readonly range: RangeRequest;
+  /** The range. */
+  readonly range: RangeRequest & { readonly revision: number };
 }
 
 /** Yields a line for each record, then one with the count and the revision. A slice may be empty. */
-export function* ndjsonOf({ view, range }: NdjsonRange): Generator<Uint8Array> {
+export function* ndjsonOf({ view, range }: RangeView): Generator<Uint8Array> {
   const encoder = new TextEncoder();
-  const { keysOnly = false, revision = view.revision } = range;
+  const { keysOnly = false, revision } = range;
   let after: Key | null | undefined = range.after;
   let count = 0;
   while (after !== null && count < range.limit) {
@@ -47,7 +47,7 @@ export function* ndjsonOf({ view, range }: NdjsonRange): Generator<Uint8Array> {
 }
 
 /** Counts the keys of a range at a past revision, in slices. */
-export async function countAt({ view, range }: NdjsonRange): Promise<number> {
+export async function countAt({ view, range }: RangeView): Promise<number> {
   let count = 0;
   for (let after: Key | null | undefined = range.after; after !== null;) {
     const page = view.range({

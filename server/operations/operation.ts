@@ -53,7 +53,7 @@ export interface RequestSchema<Request = unknown> {
 }
 
 /** A request that has a single response. */
-export interface Operation<Request = unknown> extends RequestSchema<Request> {
+export interface Implementation<Request = unknown> extends RequestSchema<Request> {
   /**
    * Returns the call for a valid request.
    *
@@ -69,7 +69,8 @@ export interface Operation<Request = unknown> extends RequestSchema<Request> {
   parseCall(fields: unknown): ServiceCall;
 }
 
-type Output<Shape extends Fields> = z.output<z.ZodObject<Shape, z.core.$strict>>;
+/** The values of fields after validation. */
+export type Parsed<Own extends Fields> = z.output<z.ZodObject<Own, z.core.$strict>>;
 
 /** A schema for each field that the table declares for an operation. */
 type FieldsFor<Name extends OperationName> = Fields & Record<keyof RequestOf<Name>, z.ZodType>;
@@ -89,7 +90,7 @@ interface RequestRules<Own extends Fields>
 export function requestSchema<Name extends OperationName, Own extends FieldsFor<Name>>(
   name: Name,
   rules: RequestRules<Own>,
-): RequestSchema<Output<Own>> {
+): RequestSchema<Parsed<Own>> {
   const declared = requestFieldsOf(name);
   const groups = { path: {}, query: {}, header: {}, body: {} };
   for (const [field, schema] of Object.entries(rules.fields)) {
@@ -99,14 +100,29 @@ export function requestSchema<Name extends OperationName, Own extends FieldsFor<
     }
     Object.assign(groups[location], { [field]: schema });
   }
-  return schemaOf(name, groups, rules);
+  const implied = declared.flatMap(({ name, location }) => [
+    ...FIELD_FAILURES[name] ?? [],
+    ...location === "body" ? BODY_FAILURES : [],
+  ]);
+  const failures = [...new Set([...implied, ...rules.failures ?? []])];
+  return schemaOf(name, groups, { ...rules, failures });
 }
+
+/** The failures of every operation that has a field of this name. */
+const FIELD_FAILURES: Readonly<Record<string, readonly FailureCode[]>> = {
+  key: ["invalid_key"],
+  idempotencyKey: ["invalid_session", "session_expired", "idempotency_key_reused"],
+  maxStaleness: ["too_stale"],
+  minRevision: ["revision_not_reached"],
+};
+
+const BODY_FAILURES: readonly FailureCode[] = ["invalid_json", "invalid_body", "body_too_large"];
 
 /** Implements an operation of the table. */
 export function operation<Name extends OperationName, Own extends FieldsFor<Name>>(
   name: Name,
-  rules: RequestRules<Own> & { readonly call: (request: Output<Own>) => ServiceCall },
-): Operation<Output<Own>> {
+  rules: RequestRules<Own> & { readonly call: (request: Parsed<Own>) => ServiceCall },
+): Implementation<Parsed<Own>> {
   const { call } = rules;
   const schema = requestSchema(name, rules);
   return { ...schema, call, parseCall: (fields) => call(schema.parse(fields)) };
@@ -116,7 +132,7 @@ export function operation<Name extends OperationName, Own extends FieldsFor<Name
 export function messageSchema<Own extends Fields>(
   name: string,
   fields: Own,
-): RequestSchema<Output<Own>> {
+): RequestSchema<Parsed<Own>> {
   return schemaOf(name, { path: {}, query: {}, header: {}, body: fields }, { fields });
 }
 
@@ -127,7 +143,7 @@ function schemaOf<Own extends Fields>(
   name: string,
   groups: FieldGroups,
   rules: RequestRules<Own>,
-): RequestSchema<Output<Own>> {
+): RequestSchema<Parsed<Own>> {
   const { takesBytes = false, condition = "The request takes no condition.", failures = [] } =
     rules;
   const derived = derivedFrom(groups);
@@ -140,10 +156,10 @@ function schemaOf<Own extends Fields>(
   const schema = z.strictObject({ ...own, ...rules.fields });
   // Compiled at the first request: most nodes never get most kinds.
   let compiled: typeof schema | undefined;
-  const parse = (fields: unknown): Output<Own> => {
+  const parse = (fields: unknown): Parsed<Own> => {
     const parsed = (compiled ??= z.compile(schema)).safeParse(fields);
     if (!parsed.success) throw failureOfIssue(parsed.error.issues[0], derived.locations);
-    return parsed.data as unknown as Output<Own>;
+    return parsed.data as unknown as Parsed<Own>;
   };
   return { name, ...derived, takesBytes, condition, failures, parse };
 }

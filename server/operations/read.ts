@@ -9,14 +9,12 @@ import { ApiError, CompactedFailure } from "@raftkv/core/api";
 import type { Key, KeyRange, KvReader, KvRecord, Permission, RangeRequest } from "@raftkv/core/kv";
 import { getJson, listJson } from "../json/kv_json.ts";
 import type { ReadConsistency } from "../service/kv_service.ts";
-import type { Consistency } from "../service/response_info.ts";
-import { countAt } from "./ndjson.ts";
+import { countAt, type RangeView } from "./ndjson.ts";
 import { decodePageCursor, encodePageCursor } from "./page_cursor.ts";
 import { startText } from "../json/chunked_text.ts";
 import type { ReadCall, ServiceResponse } from "./service_call.ts";
 import {
   CALL,
-  type CallFields,
   callOf,
   choice,
   consistency,
@@ -28,21 +26,14 @@ import {
   revision,
   text,
 } from "./fields.ts";
-import { RANGE, type RangeFields, rangeOf } from "./keys.ts";
-import { operation } from "./operation.ts";
+import { RANGE, rangeOf } from "./keys.ts";
+import { operation, type Parsed } from "./operation.ts";
 
 /** The consistency and timeout of a read. */
-export interface ReadFields extends CallFields {
-  readonly consistency?: Consistency | undefined;
-  readonly maxStaleness?: number | undefined;
-  readonly minRevision?: number | undefined;
-}
+export type ReadFields = Partial<Parsed<typeof READ>>;
 
 /** The fields of every read. */
 export const READ = { consistency, maxStaleness, minRevision, ...CALL };
-
-/** The failures of a read because of these fields. */
-export const READ_FAILURES = ["too_stale", "revision_not_reached"] as const;
 
 /**
  * Creates a read of the store.
@@ -61,10 +52,6 @@ export function readCall<Result>(
 /** Returns the permission to read a range. */
 export function toRead(range: KeyRange): Permission {
   return { kind: "range", mode: "read", range };
-}
-
-function toReadKey({ key }: GetRequest): Permission {
-  return { kind: "key", mode: "read", key };
 }
 
 function freshnessOf(fields: ReadFields): ReadConsistency {
@@ -95,7 +82,7 @@ export interface FoundKey {
 /** Reads a key. */
 export const get = operation("get", {
   fields: { key, revision, ...READ },
-  failures: ["invalid_key", "key_not_found", "compacted", "future_revision", ...READ_FAILURES],
+  failures: ["key_not_found", "compacted", "future_revision"],
   call: (request) => findCall(request, keyResponse),
 });
 
@@ -104,7 +91,8 @@ export function findCall<Result>(
   request: GetRequest,
   respond: (found: FoundKey) => Result,
 ): ReadCall<Result> {
-  return readCall(request, toReadKey(request), (reader) => respond(findKey(reader, request)));
+  const needs = { kind: "key", mode: "read", key: request.key } as const;
+  return readCall(request, needs, (reader) => respond(findKey(reader, request)));
 }
 
 /** Creates the JSON response for a key. */
@@ -140,14 +128,7 @@ const LISTED = {
 };
 
 /** The range to list, and the form of the list. */
-export interface ListRequest extends ReadFields, RangeFields {
-  readonly revision?: number | undefined;
-  readonly order?: "asc" | "desc" | undefined;
-  readonly limit?: number | undefined;
-  readonly keysOnly?: boolean | undefined;
-  readonly countOnly?: boolean | undefined;
-  readonly cursor?: string | undefined;
-}
+export type ListRequest = Parsed<typeof LISTED & { limit: typeof limit }>;
 
 /** The size of a page. */
 export const limit = integer(1, LIMITS.listItemsMax).optional().meta({
@@ -157,7 +138,7 @@ export const limit = integer(1, LIMITS.listItemsMax).optional().meta({
 /** Reads a page of a range. */
 export const range = operation("range", {
   fields: { ...LISTED, limit },
-  failures: ["invalid_cursor", "compacted", "future_revision", ...READ_FAILURES],
+  failures: ["invalid_cursor", "compacted", "future_revision"],
   call: (request) => {
     const listed = parseList(request, LIMITS.listItemsDefault);
     return readCall(request, toRead(listed.range), (reader) => pageOf(reader, listed));
@@ -169,14 +150,6 @@ export const wholeRange = operation("range", {
   fields: { ...LISTED, limit: integer(1).optional() },
   call: (request) => range.call(request),
 });
-
-/** A range at a revision, to be read in slices. */
-export interface RangeView {
-  /** The view, which does not change. */
-  readonly view: KvReader;
-  /** The range. */
-  readonly range: RangeRequest & { readonly revision: number };
-}
 
 /** Creates a read of a range of any size. */
 export function rangeViewCall(request: ListRequest): ReadCall<RangeView> {

@@ -19,7 +19,7 @@ import * as cluster from "./cluster.ts";
 import * as leases from "./leases.ts";
 import * as members from "./members.ts";
 import * as node from "./node.ts";
-import { byQuery, type Operation, type RequestSchema } from "./operation.ts";
+import { byQuery, type Implementation, type RequestSchema } from "./operation.ts";
 import * as read from "./read.ts";
 import * as store from "./store.ts";
 import * as watch from "./watch.ts";
@@ -32,7 +32,7 @@ export interface Route extends Pick<OperationSpec, "path" | "subject" | "permiss
   /** Whether it is a route of keys without `/v1`. */
   readonly isShort: boolean;
   /** The operation, or only its request if the response needs a handler of its own. */
-  readonly schema: RequestSchema | Operation;
+  readonly schema: RequestSchema | Implementation;
 }
 
 type OwnName = Exclude<OperationName, keyof typeof PROTOCOL_OPERATIONS>;
@@ -68,7 +68,7 @@ export const ROUTES: readonly Route[] = [
 ];
 
 /** The operations of a WebSocket by the `op` of a message. */
-export const SOCKET_OPERATIONS: ReadonlyMap<string, Operation> = new Map(
+export const SOCKET_OPERATIONS: ReadonlyMap<string, Implementation> = new Map(
   OF_TABLE.flatMap(({ name, schema }) =>
     isSocketOperation(name) && "parseCall" in schema ? [[name, schema]] : []
   ),

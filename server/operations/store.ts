@@ -7,12 +7,7 @@
 import type { SessionAnswer } from "@raftkv/core/api";
 import { unexpected } from "./service_call.ts";
 import { CALL, callOf, integer, timeout, TIMEOUT_MS_DEFAULT } from "./fields.ts";
-import {
-  IDEMPOTENCY_FAILURES,
-  idempotencyKey,
-  requestKeyOf,
-  writeResponse,
-} from "./idempotency_key.ts";
+import { idempotencyKey, requestKeyOf, writeResponse } from "./idempotency_key.ts";
 import { operation } from "./operation.ts";
 
 /** Compacts the history before a revision. */
@@ -22,14 +17,7 @@ export const compact = operation("compact", {
     idempotencyKey,
     revision: integer(1).meta({ description: "The first revision that can still be read." }),
   },
-  failures: [
-    ...IDEMPOTENCY_FAILURES,
-    "invalid_json",
-    "invalid_body",
-    "body_too_large",
-    "compacted",
-    "future_revision",
-  ],
+  failures: ["compacted", "future_revision"],
   call: (request) => ({
     kind: "propose",
     command: { kind: "compact", ...requestKeyOf(request), revision: request.revision },

@@ -5,15 +5,16 @@
  */
 
 import { LIMITS } from "@raftkv/core";
-import type {
-  Compare,
-  IncrementOperation,
-  Key,
-  KeyRange,
-  Operation as KvOperation,
-  TxnRequest,
+import {
+  type Compare,
+  type IncrementOperation,
+  KEY_FIRST,
+  keyAfter,
+  type KeyRange,
+  type Operation,
+  prefixEnd,
+  type TxnRequest,
 } from "@raftkv/core/kv";
-import { KEY_FIRST, keyAfter, prefixEnd } from "@raftkv/core/kv";
 import * as z from "zod";
 import { ExactNumber } from "../json/raw_json.ts";
 import { storedValueOf } from "../json/stored_value.ts";
@@ -29,6 +30,7 @@ import {
   rule,
   ttlSeconds,
 } from "./fields.ts";
+import type { Parsed } from "./operation.ts";
 
 const OBJECT = rule("must be an object");
 
@@ -39,18 +41,11 @@ const RANGE = {
   end: bound.optional(),
 };
 
-interface RangeFields {
-  readonly key?: Key | undefined;
-  readonly prefix?: Key | undefined;
-  readonly start?: Key | undefined;
-  readonly end?: Key | undefined;
-}
-
 /**
  * Returns the range of one `key`, a `prefix`, or `start` and `end`. An empty object is refused: it
  * is more likely a mistake than a request for all keys.
  */
-function rangeOf(fields: RangeFields, context: z.core.$RefinementCtx): KeyRange {
+function rangeOf(fields: Parsed<typeof RANGE>, context: z.core.$RefinementCtx): KeyRange {
   const { key: alone, prefix, start, end } = fields;
   const isBounds = start !== undefined || end !== undefined;
   const kinds = [alone !== undefined, prefix !== undefined, isBounds].filter(Boolean).length;
@@ -135,15 +130,8 @@ export const INCREMENT = {
   max: int64.optional().meta({ description: "The maximum allowed result." }),
 };
 
-interface IncrementFields {
-  readonly key: Key;
-  readonly delta?: bigint | undefined;
-  readonly min?: bigint | undefined;
-  readonly max?: bigint | undefined;
-}
-
 /** Creates an increment; null if `min` is greater than `max`. */
-export function incrementOf(fields: IncrementFields): IncrementOperation | null {
+export function incrementOf(fields: Parsed<typeof INCREMENT>): IncrementOperation | null {
   const { key: of, delta = 1n, min, max } = fields;
   if (min !== undefined && max !== undefined && min > max) return null;
   const bounds = { ...(min === undefined ? {} : { min }), ...(max === undefined ? {} : { max }) };
@@ -153,7 +141,7 @@ export function incrementOf(fields: IncrementFields): IncrementOperation | null 
 const prevKv = flag.optional();
 
 const get = z.strictObject({ key }, OBJECT).transform(
-  (fields): KvOperation => ({ kind: "get", key: fields.key }),
+  (fields): Operation => ({ kind: "get", key: fields.key }),
 );
 
 const put = z.strictObject({
@@ -163,7 +151,7 @@ const put = z.strictObject({
   prevKv,
   lease: leaseId.optional(),
   ttl: ttlSeconds.optional(),
-}, OBJECT).transform((fields, context): KvOperation => {
+}, OBJECT).transform((fields, context): Operation => {
   const stored = storedOf(fields, context);
   const lease = leaseOptionOf(fields) ??
     refuse(context, "cannot be combined with lease", { path: ["ttl"] });
@@ -171,7 +159,7 @@ const put = z.strictObject({
 });
 
 const remove = z.strictObject({ ...RANGE, prevKv }, OBJECT).transform(
-  (fields, context): KvOperation => {
+  (fields, context): Operation => {
     const range = rangeOf(fields, context);
     return fields.key === undefined
       ? { kind: "delete_range", ...range, ...prevKvOf(fields) }
@@ -185,7 +173,7 @@ const range = z.strictObject({
   order: choice(["asc", "desc"]).optional(),
   keysOnly: flag.optional(),
   countOnly: flag.optional(),
-}, OBJECT).transform((fields, context): KvOperation => ({
+}, OBJECT).transform((fields, context): Operation => ({
   kind: "range",
   ...rangeOf(fields, context),
   limit: fields.limit ?? LIMITS.listItemsDefault,
@@ -194,7 +182,7 @@ const range = z.strictObject({
   countOnly: fields.countOnly === true,
 }));
 
-const increment = z.strictObject(INCREMENT, OBJECT).transform((fields, context): KvOperation =>
+const increment = z.strictObject(INCREMENT, OBJECT).transform((fields, context): Operation =>
   incrementOf(fields) ?? refuse(context, "must not be greater than max", { path: ["min"] })
 );
 
@@ -208,16 +196,16 @@ const nested: z.ZodType<TxnRequest> = z.lazy(() =>
 
 const ONE_OF = "must have exactly one of the fields get, put, delete, range, increment, txn";
 
-const operation: z.ZodType<KvOperation> = z.strictObject({
+const operation: z.ZodType<Operation> = z.strictObject({
   get: get.optional(),
   put: put.optional(),
   delete: remove.optional(),
   range: range.optional(),
   increment: increment.optional(),
   txn: nested.optional(),
-}, OBJECT).transform((fields, context): KvOperation => {
+}, OBJECT).transform((fields, context): Operation => {
   const { get, put, delete: removed, range, increment, txn } = fields;
-  const commit: KvOperation | undefined = txn && { kind: "commit", ...txn };
+  const commit: Operation | undefined = txn && { kind: "commit", ...txn };
   const [only, ...others] = [get, put, removed, range, increment, commit].filter((each) =>
     each !== undefined
   );
@@ -264,8 +252,8 @@ const operations = bounded(operation).meta({
 /** The fields of a transaction. */
 export const TXN: {
   readonly compare: z.ZodType<Compare[] | undefined>;
-  readonly success: z.ZodType<KvOperation[] | undefined>;
-  readonly failure: z.ZodType<KvOperation[] | undefined>;
+  readonly success: z.ZodType<Operation[] | undefined>;
+  readonly failure: z.ZodType<Operation[] | undefined>;
 } = {
   compare: bounded(compare).optional(),
   success: operations.optional(),

@@ -31,7 +31,7 @@ export const watch = requestSchema("watch", {
     }),
     timeout,
   },
-  failures: ["invalid_key", "compacted"],
+  failures: ["compacted"],
 });
 
 /** Cancels a watch. */

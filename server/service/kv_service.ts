@@ -46,7 +46,7 @@ export interface TimeLimit {
 
 /** A connection with many calls under way. */
 export interface Pipeline {
-  /** The size of its unanswered requests. */
+  /** The size of its pending requests. */
   readonly pendingBytes: number;
 }
 

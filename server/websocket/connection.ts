@@ -20,7 +20,7 @@ import {
   type ServiceResponse,
   start,
 } from "../operations/service_call.ts";
-import type { Operation } from "../operations/operation.ts";
+import type { Implementation } from "../operations/operation.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
 import { budgetBytesOf, type Frame, Incoming } from "./incoming.ts";
 import type { WebSocketLimits } from "./limits.ts";
@@ -32,6 +32,7 @@ import type { Caller } from "@raftkv/core/kv";
 import { requestIdOf } from "../auth/tokens.ts";
 import { auth, authenticate } from "../operations/auth.ts";
 import { PendingRequest } from "./pending_request.ts";
+import { cancel } from "../operations/watch.ts";
 
 /** The node, and the bounds of a connection. */
 export interface ConnectionOptions {
@@ -103,7 +104,7 @@ export class Connection {
     return this.#outgoing.unreadBytes + this.#writingBytes;
   }
 
-  /** The size of the unanswered requests. */
+  /** The size of the pending requests. */
   get pendingBytes(): number {
     return this.#pendingBytes;
   }
@@ -186,7 +187,7 @@ export class Connection {
 
   #startRequest(
     id: number,
-    operation: Operation,
+    operation: Implementation,
     { fields, frame }: { readonly fields: JsonFields; readonly frame: Frame },
   ): void {
     const sizeBytes = frame.messageBytes;
@@ -325,7 +326,7 @@ export class Connection {
   }
 
   #cancel(id: number, fields: JsonFields): void {
-    const watch = this.#watches.watchIn(fields);
+    const { watch } = cancel.parse(fields);
     const canceled = this.#watches.cancel(watch);
     this.#outgoing.send(`{"id":${id},"result":{"watch":${watch},"canceled":${canceled}}}`);
   }
@@ -378,7 +379,7 @@ export class Connection {
 /** The node stops reading a socket whose waiting frames have more characters. */
 const READ_AHEAD_UNITS = 65_536;
 
-/** Bytes of waiting frames, as a multiple of the limit for the bytes of unanswered requests. */
+/** Bytes of waiting frames, as a multiple of the limit for the bytes of pending requests. */
 const WAITING_SHARE = 4;
 
 /** Most large responses of a connection that are written at the same time, a slice in each turn. */

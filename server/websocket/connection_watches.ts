@@ -7,33 +7,26 @@
 import type { KvService } from "../service/kv_service.ts";
 import type { JsonFields } from "../json/json_input.ts";
 import type { ServiceCall } from "../operations/service_call.ts";
-import { cancel, watch, watchCall } from "../operations/watch.ts";
+import { watch, watchCall } from "../operations/watch.ts";
 import { deniedJson, type Watch } from "../operations/watch_message.ts";
 import { Watcher } from "./watcher_group.ts";
 import type { WatchHub } from "./watch_hub.ts";
 import type { ApiError } from "@raftkv/core/api";
 import type { Permission } from "@raftkv/core/kv";
 import { toRead } from "../operations/read.ts";
-
-/** The part of a connection that its watches use. */
-export interface WatchingConnection {
-  /** Whether messages should wait, since the client has not read enough. */
-  readonly isCongested: boolean;
-  /** Sends a message. */
-  send(message: string): void;
-}
+import type { Outgoing } from "./outgoing.ts";
 
 /** The watches of one connection. */
 export class ConnectionWatches {
   readonly #hub: WatchHub;
-  readonly #connection: WatchingConnection;
+  readonly #outgoing: Outgoing;
   readonly #watchers = new Map<number, Watcher>();
   /** The ids of watches whose first revision the node does not know yet. */
   readonly #starting = new Set<number>();
 
-  constructor(hub: WatchHub, connection: WatchingConnection) {
+  constructor(hub: WatchHub, outgoing: Outgoing) {
     this.#hub = hub;
-    this.#connection = connection;
+    this.#outgoing = outgoing;
   }
 
   /** The number of watches. */
@@ -60,28 +53,19 @@ export class ConnectionWatches {
   /** Starts a watch, unless the client has cancelled it since. */
   start(id: number, watch: Watch): void {
     if (!this.#starting.delete(id)) return;
-    const connection = this.#connection;
+    const outgoing = this.#outgoing;
     const watcher = new Watcher(watch, {
       get isCongested() {
-        return connection.isCongested;
+        return outgoing.isCongested;
       },
-      onMessage: (json) => connection.send(messageOf(id, json)),
+      onMessage: (json) => outgoing.send(messageOf(id, json)),
       onEnd: (json) => {
         this.#watchers.delete(id);
-        connection.send(messageOf(id, json));
+        outgoing.send(messageOf(id, json));
       },
     });
     this.#watchers.set(id, watcher);
     this.#hub.add(watcher);
-  }
-
-  /**
-   * Returns the id of the watch to cancel.
-   *
-   * @throws {ApiError} if the fields are invalid
-   */
-  watchIn(fields: JsonFields): number {
-    return cancel.parse(fields).watch;
   }
 
   /**
@@ -103,7 +87,7 @@ export class ConnectionWatches {
       const denial = check([toRead(watch.range)]);
       if (denial === null) continue;
       this.cancel(id);
-      this.#connection.send(messageOf(id, deniedJson(denial)));
+      this.#outgoing.send(messageOf(id, deniedJson(denial)));
     }
   }
 

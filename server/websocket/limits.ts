@@ -12,9 +12,9 @@ export interface WebSocketLimits {
   readonly messageBytesMax: number;
   /** Most messages in a frame from the client. */
   readonly frameMessagesMax: number;
-  /** Most unanswered requests; more are refused as `overloaded`. */
+  /** Most pending requests; more are refused as `overloaded`. */
   readonly requestsMax: number;
-  /** Most bytes of unanswered requests, unless it is a single one; more are refused as `overloaded`. */
+  /** Most bytes of pending requests, unless it is a single one; more are refused as `overloaded`. */
   readonly requestBytesMax: number;
   /** Most watches. */
   readonly watchesMax: number;

@@ -23,7 +23,7 @@ export class PendingRequest implements PendingCall<ServiceResponse> {
   readonly id: number;
   readonly sizeBytes: number;
   readonly caller: Caller;
-  readonly #responder: Responder;
+  readonly client: Responder;
   readonly #route: RouteMonitor;
   readonly #observation: Observation;
 
@@ -35,22 +35,18 @@ export class PendingRequest implements PendingCall<ServiceResponse> {
     this.id = id;
     this.sizeBytes = sizeBytes;
     this.caller = caller;
-    this.#responder = responder;
+    this.client = responder;
     this.#route = route;
     this.#observation = route.begin(caller);
   }
 
-  get client(): Pipeline {
-    return this.#responder;
-  }
-
   resolve(response: ServiceResponse, served?: ResponseInfo): void {
     this.#route.end(this.#observation, 200, response.revision);
-    this.#responder.onResponse(this, response, served);
+    this.client.onResponse(this, response, served);
   }
 
   reject(thrown: unknown): void {
     this.#route.end(this.#observation, FAILURES[failureOf(thrown).code].status);
-    this.#responder.onFailure(this, thrown);
+    this.client.onFailure(this, thrown);
   }
 }

@@ -209,9 +209,7 @@ export class BaseCluster<Result> {
     return this.#request(
       id,
       { kind: "propose", timeoutMs: 5_000, ...options },
-      (requestId, deadlineMs) => {
-        return { kind: "propose", requestId, payload, deadlineMs };
-      },
+      (requestId, deadlineMs) => ({ kind: "propose", requestId, payload, deadlineMs }),
     );
   }
 
@@ -224,9 +222,7 @@ export class BaseCluster<Result> {
     return this.#request(
       id,
       { kind: "read", timeoutMs: 5_000, ...options },
-      (requestId, deadlineMs) => {
-        return { kind: "read", requestId, deadlineMs, mode };
-      },
+      (requestId, deadlineMs) => ({ kind: "read", requestId, deadlineMs, mode }),
     );
   }
 
@@ -237,15 +233,13 @@ export class BaseCluster<Result> {
     options: RequestOptions<Result> & { readonly expectedIndex?: number } = {},
   ): RequestId {
     const asked = { kind: "change_membership", timeoutMs: 10_000, ...options } as const;
-    return this.#request(id, asked, (requestId, deadlineMs) => {
-      return {
-        kind: "change_membership",
-        requestId,
-        change: { add: [], remove: [], promote: [], move: [], ...change },
-        expectedIndex: options.expectedIndex ?? null,
-        deadlineMs,
-      };
-    });
+    return this.#request(id, asked, (requestId, deadlineMs) => ({
+      kind: "change_membership",
+      requestId,
+      change: { add: [], remove: [], promote: [], move: [], ...change },
+      expectedIndex: options.expectedIndex ?? null,
+      deadlineMs,
+    }));
   }
 
   /** The member that a simulated node is. */

@@ -5,6 +5,14 @@
  * @module
  */
 
+import {
+  type Input,
+  Replica,
+  StateDivergedError,
+  type StateMachine,
+  type StateSnapshot,
+  type StorageTask,
+} from "@raftkv/core/replica";
 import { decodeMessage, encodeMessage } from "@raftkv/core/codec";
 import {
   type Configuration,
@@ -16,16 +24,8 @@ import {
   type PersistBatch,
   type SnapshotMeta,
 } from "@raftkv/core/raft";
-import {
-  type Input,
-  Replica,
-  StateDivergedError,
-  type StateMachine,
-  type StateSnapshot,
-} from "@raftkv/core/replica";
 import { NodeClock } from "../clock/clock.ts";
 import { SimulatedDisk } from "../storage/disk.ts";
-import { StorageTasks } from "./storage_tasks.ts";
 import type { NodeReport, SimulatedNodeOptions } from "../node_options.ts";
 import type { NodeStorage } from "../storage/node_storage.ts";
 import type { ObservableNode } from "../observe/observable_node.ts";
@@ -50,7 +50,6 @@ export class SimulatedNode<Result> implements ObservableNode {
   /** Its report from its next start on; null if it exchanges no reports. */
   report: NodeReport | null = null;
   readonly #options: SimulatedNodeOptions<Result>;
-  readonly #tasks: StorageTasks;
   /** State since the last start; null while the node is down. */
   #running: {
     readonly replica: Replica<Result>;
@@ -80,13 +79,6 @@ export class SimulatedNode<Result> implements ObservableNode {
       onFailed: (error) => options.onHalted(this.id, error),
     });
     this.saves = new SaveQueue(this.storage, (meta) => this.#onSaved(meta));
-    this.#tasks = new StorageTasks({
-      storage: this.storage,
-      saves: this.saves,
-      chunkBytes: options.snapshotChunkBytes,
-      onInstalled: (meta) => options.witnesses.onInstalled(this, meta),
-      onEnd: (input) => this.step(input),
-    });
   }
 
   /** Its name. */
@@ -310,7 +302,7 @@ export class SimulatedNode<Result> implements ObservableNode {
     for (const reply of out.replies) this.#options.onReply(reply);
     const nowMs = this.clock.monotonicMs;
     this.#options.onTurn({ nowMs, runningMs: nowMs - this.#still.forMs });
-    for (const task of out.tasks) this.#tasks.carryOut(task);
+    for (const task of out.tasks) this.#startTask(task);
     if (out.hasMore) queue.after(0, this.#process.during(() => this.#drain()));
     this.#armTimer();
   }
@@ -366,5 +358,38 @@ export class SimulatedNode<Result> implements ObservableNode {
     if (meta === null) return this.step({ kind: "snapshot_failed" });
     this.#options.witnesses.onSnapshot(this, meta);
     this.step({ kind: "snapshot_saved", meta });
+  }
+
+  /** Saves, sends, stages or installs a snapshot, or compacts the log. */
+  #startTask(task: StorageTask): void {
+    const { witnesses, snapshotChunkBytes: bytesMax } = this.#options;
+    switch (task.kind) {
+      case "compact":
+        return this.storage.compact(task.through);
+      case "save_snapshot":
+        return this.saves.add(task);
+      case "read_chunk": {
+        const { to, meta, offsetBytes } = task;
+        const { index } = meta.last;
+        return this.storage.readChunk({ index, offsetBytes, bytesMax }, (data) => {
+          const chunk = data === null ? null : { meta, offsetBytes, data };
+          this.step({ kind: "chunk_read", to, index, chunk });
+        });
+      }
+      case "stage_chunk":
+        return this.storage.stage(task.chunk, (nextOffsetBytes) => {
+          this.step({
+            kind: "chunk_staged",
+            from: task.from,
+            meta: task.chunk.meta,
+            nextOffsetBytes,
+          });
+        });
+      case "install":
+        return this.storage.install(task.meta, task.restorer, (ok) => {
+          if (ok) witnesses.onInstalled(this, task.meta);
+          this.step({ kind: "installed", meta: task.meta, ok });
+        });
+    }
   }
 }

@@ -16,9 +16,9 @@ export interface Content {
 }
 
 /** Contents by number, with their fingerprints and something that is kept for each. */
-export class Interner<Kept> {
+export class Interner<Value> {
   /** Values by number. */
-  readonly kept: Kept[] = [];
+  readonly kept: Value[] = [];
   readonly #ids = new Map<string, number>();
   readonly #fingerprints = new Fingerprints();
 
@@ -28,7 +28,7 @@ export class Interner<Kept> {
   }
 
   /** The number of a content; `keep` makes what is kept if the content is new. */
-  idOf(content: Content, keep: () => Kept): number {
+  idOf(content: Content, keep: () => Value): number {
     const text = canonical(content.value, { rename: AS_NAMED, nowMs: content.nowMs });
     const known = this.#ids.get(text);
     if (known !== undefined) return known;

@@ -17,6 +17,16 @@ import { IMPOSTOR_FAULTS } from "./impostor_faults.ts";
 import { UPGRADE } from "./upgrade.ts";
 import { WRONG_CLOCK } from "./wrong_clock.ts";
 
+/** Classes that a seed draws by themselves, so that they leave the rest of its plan as it is. */
+export const DRAWN_APART: ReadonlySet<FaultClass> = new Set([
+  FAILED_SYNC,
+  SET_BACK,
+  RUN_TWICE,
+  LOST_VOLUMES,
+  WRONG_CLOCK,
+  UPGRADE,
+]);
+
 /** Every class of faults there is. */
 export const FAULT_CLASSES: readonly FaultClass[] = [
   ...NETWORK_FAULTS,
@@ -25,10 +35,5 @@ export const FAULT_CLASSES: readonly FaultClass[] = [
   ...CLUSTER_FAULTS,
   ...IMPOSTOR_FAULTS,
   DEPOSE_LEADER,
-  FAILED_SYNC,
-  SET_BACK,
-  RUN_TWICE,
-  LOST_VOLUMES,
-  WRONG_CLOCK,
-  UPGRADE,
+  ...DRAWN_APART,
 ];

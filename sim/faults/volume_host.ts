@@ -140,12 +140,12 @@ export class VolumeHost {
   /** Asks a member for its roster. The answer arrives before the node stops waiting. */
   #ask(id: NodeId): void {
     const { hosts, random } = this.#options;
-    const answer = hosts.find(({ member }) => member.id === id)!.#answer();
+    const response = hosts.find(({ member }) => member.id === id)!.#response();
     const delayMs = random() * DEFAULT_TIMING.electionTimeoutMsMin;
-    this.#after(delayMs, ({ guard }) => guard.onAnswer(id, answer));
+    this.#after(delayMs, ({ guard }) => guard.onAnswer(id, response));
   }
 
-  #answer(): RosterAnswer | null {
+  #response(): RosterAnswer | null {
     if (this.#process === null) return null;
     const { id, members, configurationIndex } = this.#process.replica;
     return { clusterId: CLUSTER_ID, nodeId: id, members, index: configurationIndex };

@@ -8,22 +8,26 @@ import type { AuthReader, Key, KvRecord } from "@raftkv/core/kv";
 import { checkAttribution } from "./exactly_once.ts";
 import { checkCausality } from "./causality.ts";
 import { checkDeadlines, type SystemClocks } from "./deadlines.ts";
-import { describeKeyCounterexample } from "./explain.ts";
 import { resolveUnknownOutcomes } from "./unknown_outcomes.ts";
-import { checkFinalAuth } from "./final_auth.ts";
 import { type Finding, HISTORY_RULES } from "./finding.ts";
 import { type JournalEntry, journalOf } from "./journal.ts";
-import { KEY_MODEL } from "./key_model.ts";
+import { KEY_MODEL, type KeyRequest, type KeyResponse, type KeyState } from "./key_model.ts";
 import { partitionByKey } from "./partition_by_key.ts";
 import { commandOf, isSame, type KvOperation } from "./kv_operation.ts";
 import { checkLeaseTimes, checkRenewals, type TrueTime } from "./leases.ts";
-import { DEFAULT_LIMITS, linearize, type SearchLimits } from "./linearizability.ts";
+import {
+  type Counterexample,
+  DEFAULT_LIMITS,
+  linearize,
+  type SearchLimits,
+} from "./linearizability.ts";
 import { checkLocks, type FencedWrite, type LockHolding } from "./locks.ts";
 import { checkRealTime } from "./real_time.ts";
 import type { ModelStore, ReferenceExpiry } from "./model_store.ts";
 import { checkReads, replay } from "./replay.ts";
 import { checkBalance, type ConservedTotal } from "./bank.ts";
 import { checkWatch, observationsOf, type WatchRecord } from "./watch.ts";
+import { describeOperation } from "./describe.ts";
 
 /** All that is known of what happened. */
 export interface HistoryAccount {
@@ -208,4 +212,65 @@ function checkFinal(
     evidence: `The store at the end ${what}`,
     operations: [],
   }];
+}
+
+/** Says how far the operations on a key can be explained, and which one cannot. */
+function describeKeyCounterexample(
+  counterexample: Counterexample<KeyState, KeyRequest, KeyResponse>,
+  { key, history }: { readonly key: Key; readonly history: readonly KvOperation[] },
+): Finding {
+  const { order, state, candidates, due } = counterexample;
+  const byId = new Map(history.map((operation) => [operation.id, operation]));
+  const show = ({ id }: { readonly id: number }) => `    ${describeOperation(byId.get(id)!)}`;
+  const others = candidates.filter(({ id }) => id !== due.id);
+  const shown = order.slice(-SHOWN_OPERATIONS);
+  return {
+    rule: HISTORY_RULES.serializable,
+    evidence: [
+      `No order of the operations on ${JSON.stringify(key)} explains every answer.`,
+      `  One that comes farthest, its last ${shown.length} of ${order.length}:`,
+      ...shown.map(show),
+      `  The key then holds ${describeState(state)}.`,
+      "  Next must come this, or one that was under way with it; none can:",
+      show(due),
+      ...others.map(show),
+    ].join("\n"),
+    operations: [...new Set([due, ...others, ...order.slice(-1)].map(({ id }) => id))],
+  };
+}
+
+function describeState(state: KeyState): string {
+  if (state === null) return "nothing";
+  const { value, version } = state;
+  const shown = value.length > SHOWN_CHARACTERS ? `${value.slice(0, SHOWN_CHARACTERS)}…` : value;
+  return `${JSON.stringify(shown)} (version ${version})`;
+}
+
+const SHOWN_OPERATIONS = 6;
+const SHOWN_CHARACTERS = 24;
+
+/** Compares the final settings, roles, tokens and authors with the reference store. */
+function checkFinalAuth(final: AuthReader, store: ModelStore): Finding[] {
+  const { isEnabled, isAudited, roles, tokens } = store.auth;
+  const { access, audit } = HISTORY_RULES;
+  const written = new Set([...store.changes.values()].flat().map(({ key }) => key));
+  const pairs: (readonly [rule: string, what: string, found: unknown, expected: unknown])[] = [
+    [access, "the settings", [final.isEnabled, final.isAudited], [isEnabled, isAudited]],
+    [access, "the roles", final.roles(), roles.toSorted(byName)],
+    [access, "the tokens", final.tokens(), tokens.toSorted(byName)],
+    ...[...written].map((key) => {
+      return [audit, `the author of ${key}`, final.authorOf(key), store.authors.get(key)] as const;
+    }),
+  ];
+  const wrong = pairs.find(([, , found, expected]) => !isSame(found, expected));
+  if (wrong === undefined) return [];
+  const [rule, what, found, expected] = wrong;
+  const evidence = `The store at the end has ${JSON.stringify(found)} as ${what}, not ${
+    JSON.stringify(expected)
+  }`;
+  return [{ rule, evidence, operations: [] }];
+}
+
+function byName(a: { readonly name: string }, b: { readonly name: string }): number {
+  return a.name < b.name ? -1 : 1;
 }

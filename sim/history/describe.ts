@@ -4,18 +4,18 @@
  * @module
  */
 
-import type {
-  Command,
-  CommandResult,
-  Compare,
-  Key,
-  KeyRange,
-  KvRecord,
-  Operation as Step,
-  OperationResult,
-  TxnRequest,
+import {
+  type Command,
+  type CommandResult,
+  type Compare,
+  type Key,
+  keyAfter,
+  type KeyRange,
+  type KvRecord,
+  type Operation as Step,
+  type OperationResult,
+  type TxnRequest,
 } from "@raftkv/core/kv";
-import { keyAfter } from "@raftkv/core/kv";
 import { isRepeated, type KvAnswer, type KvOperation, type KvRequest } from "./kv_operation.ts";
 
 /** Describes an operation: its client, times, request and result. */
@@ -44,7 +44,7 @@ export function describeOutcome({ outcome }: KvOperation): string {
     case "unknown":
       return "unknown";
     case "answered":
-      return describeAnswer(outcome.answer);
+      return describeResponse(outcome.answer);
   }
 }
 
@@ -77,7 +77,7 @@ function describeFirst(result: CommandResult): string {
   }
 }
 
-function describeAnswer(answer: KvAnswer): string {
+function describeResponse(answer: KvAnswer): string {
   if (answer.kind === "applied") return describeResult(answer.result);
   const records = answer.records.map(describeRecord);
   const by = answer.proof === undefined ? "" : ` by ${answer.proof}`;

@@ -52,23 +52,23 @@ export type KeyStep =
     /** Request for the key. */
     readonly request: KeyRequest;
     /** Branch that was taken; null if the answer does not say. */
-    readonly answer: KeyAnswer | null;
+    readonly answer: KeyResponse | null;
   };
 
 /** Changes to one key. */
 export type KeyChange = Extract<Step, { kind: "put" | "delete" | "get" | "increment" }>;
 
 /** Branch of a transaction. */
-export interface KeyAnswer {
+export interface KeyResponse {
   /** Whether the conditions held. */
   readonly succeeded: boolean;
 }
 
 /** The part of an operation that concerns one key. */
-export type KeyOperation = Operation<KeyRequest, KeyAnswer>;
+export type KeyOperation = Operation<KeyRequest, KeyResponse>;
 
 /** One key, absent at first. */
-export const KEY_MODEL: Model<KeyState, KeyRequest, KeyAnswer> = {
+export const KEY_MODEL: Model<KeyState, KeyRequest, KeyResponse> = {
   initial: null,
   fingerprint: (state) => state === null ? "" : `${state.version}:${state.value}`,
   step: (state, { request, outcome }) =>
@@ -89,7 +89,7 @@ const TEXTS = new WeakMap<Uint8Array, string>();
 function statesAfter(
   state: KeyState,
   request: KeyRequest,
-  answer: KeyAnswer | null,
+  answer: KeyResponse | null,
 ): readonly KeyState[] {
   const holds = request.compares.every((compare) => isTrue(state, compare));
   const canSucceed = holds && answer?.succeeded !== false;
@@ -163,11 +163,11 @@ function isTrue(state: KeyState, compare: Compare): boolean {
   const { relation } = compare;
   switch (compare.target) {
     case "value":
-      return state !== null && stands(state.value, relation, textOf(compare.operand));
+      return state !== null && isRelated(state.value, relation, textOf(compare.operand));
     case "version":
-      return stands(state?.version ?? 0, relation, compare.operand);
+      return isRelated(state?.version ?? 0, relation, compare.operand);
     case "count":
-      return stands(state === null ? 0 : 1, relation, compare.operand);
+      return isRelated(state === null ? 0 : 1, relation, compare.operand);
     case "create":
     case "mod":
     case "lease":
@@ -175,7 +175,8 @@ function isTrue(state: KeyState, compare: Compare): boolean {
   }
 }
 
-function stands<T>(left: T, relation: Compare["relation"], right: T): boolean {
+/** Whether two values stand in a relation. */
+export function isRelated<T>(left: T, relation: Compare["relation"], right: T): boolean {
   switch (relation) {
     case "=":
       return left === right;

@@ -24,7 +24,7 @@ import {
   type TxnRequest,
   type ValueEncoding,
 } from "@raftkv/core/kv";
-import { textOf } from "./key_model.ts";
+import { isRelated, textOf } from "./key_model.ts";
 import { isOneKey, isWithin } from "./kv_operation.ts";
 
 /** A lease in force. */
@@ -258,7 +258,9 @@ export class ReferenceDraft {
 
   #isTrue(compare: Compare): boolean {
     const found = this.#range(compare);
-    if (compare.target === "count") return stands(found.length, compare.relation, compare.operand);
+    if (compare.target === "count") {
+      return isRelated(found.length, compare.relation, compare.operand);
+    }
     return found.length === 0
       ? isTrueOf(null, compare)
       : found.every((record) => isTrueOf(record, compare));
@@ -270,16 +272,16 @@ function isTrueOf(record: KvRecord | null, compare: Compare): boolean {
   switch (compare.target) {
     case "value": {
       if (record === null) return false;
-      return stands(textOf(record.value), relation, textOf(compare.operand));
+      return isRelated(textOf(record.value), relation, textOf(compare.operand));
     }
     case "version":
-      return stands(record?.version ?? 0, relation, compare.operand);
+      return isRelated(record?.version ?? 0, relation, compare.operand);
     case "create":
-      return stands(record?.createRevision ?? 0, relation, compare.operand);
+      return isRelated(record?.createRevision ?? 0, relation, compare.operand);
     case "mod":
-      return stands(record?.modRevision ?? 0, relation, compare.operand);
+      return isRelated(record?.modRevision ?? 0, relation, compare.operand);
     case "lease":
-      return stands(record?.lease ?? 0, relation, compare.operand);
+      return isRelated(record?.lease ?? 0, relation, compare.operand);
     case "count":
       throw new TypeError("Cannot compare the count of one record: It is one of a range");
   }
@@ -288,13 +290,6 @@ function isTrueOf(record: KvRecord | null, compare: Compare): boolean {
 /** Returns the size of all keys together. */
 export function keyBytesOf(keys: readonly Key[]): number {
   return keys.reduce((sum, key) => sum + key.length, 0);
-}
-
-/** Whether two values stand in a relation. */
-export function stands<T>(left: T, relation: Compare["relation"], right: T): boolean {
-  return { "=": left === right, "!=": left !== right, "<": left < right, ">": left > right }[
-    relation
-  ];
 }
 
 function integerIn({ value, encoding }: KvRecord): bigint | null {

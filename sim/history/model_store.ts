@@ -10,30 +10,33 @@
  */
 
 import { LIMITS, unreachable } from "@raftkv/core";
-import { ANONYMOUS, isLeaderCommand, STATE_VERSIONS } from "@raftkv/core/kv";
-import type {
-  AtomicWriteRequest,
-  Author,
-  AuthToken,
-  Command,
-  CommandResult,
-  Key,
-  KeyRange,
-  KvRecord,
-  LeaderCommand,
-  LeaseCommand,
-  Operation,
-  RefusalReason,
-  SetTimeCommand,
-  TxnRequest,
+import {
+  ANONYMOUS,
+  type AtomicWriteRequest,
+  type Author,
+  type AuthToken,
+  type Command,
+  type CommandResult,
+  isLeaderCommand,
+  type Key,
+  type KeyRange,
+  type KvRecord,
+  type LeaderCommand,
+  type LeaseCommand,
+  type Operation,
+  type RefusalReason,
+  type SetTimeCommand,
+  STATE_VERSIONS,
+  type TxnRequest,
 } from "@raftkv/core/kv";
 import type { AuditRecord, JournalEntry } from "./journal.ts";
 import { isWithin } from "./kv_operation.ts";
 import { effectOf } from "./model_atomic_write.ts";
 import { ModelAuth } from "./model_auth.ts";
 import { ModelClock } from "./model_clock.ts";
-import { ReferenceDraft, type ReferenceLease, stands } from "./model_draft.ts";
+import { ReferenceDraft, type ReferenceLease } from "./model_draft.ts";
 import { ReferenceMemory } from "./reference_memory.ts";
+import { isRelated } from "./key_model.ts";
 
 /** Change of one key by one revision. */
 export interface ReferenceChange {
@@ -264,7 +267,7 @@ export class ModelStore {
 
   #write({ checks, mutations }: AtomicWriteRequest): CommandResult {
     const results = checks.map(({ key, relation, revision }) => {
-      const succeeded = stands(this.records.get(key)?.modRevision ?? 0, relation, revision);
+      const succeeded = isRelated(this.records.get(key)?.modRevision ?? 0, relation, revision);
       return { kind: "commit", succeeded, results: [] } as const;
     });
     if (results.some(({ succeeded }) => !succeeded)) {

@@ -11,7 +11,7 @@
  */
 
 import type { Compare, Key, Operation as Step, OperationResult, TxnRequest } from "@raftkv/core/kv";
-import type { KeyAnswer, KeyChange, KeyOperation, KeyRequest, KeyStep } from "./key_model.ts";
+import type { KeyChange, KeyOperation, KeyRequest, KeyResponse, KeyStep } from "./key_model.ts";
 import { isOneKey, isWithin, type KvOperation, type ReadRequest } from "./kv_operation.ts";
 import type { Outcome } from "./operation.ts";
 
@@ -113,7 +113,7 @@ function partOfRead(
 /** Returns the part of a commit, or of one within it, that concerns a key. */
 function requestOf(
   branches: TxnRequest,
-  answer: (KeyAnswer & { readonly results: readonly OperationResult[] }) | null,
+  answer: (KeyResponse & { readonly results: readonly OperationResult[] }) | null,
   key: Key,
 ): KeyRequest {
   const { compares = [], operations, otherwise = [] } = branches;
@@ -163,4 +163,4 @@ function unconditional(operations: readonly KeyStep[]): KeyRequest {
   return { compares: [], dependsOnOthers: false, operations, otherwise: [] };
 }
 
-const SUCCEEDED: Outcome<KeyAnswer> = { kind: "answered", answer: { succeeded: true } };
+const SUCCEEDED: Outcome<KeyResponse> = { kind: "answered", answer: { succeeded: true } };

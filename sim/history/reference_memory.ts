@@ -5,11 +5,16 @@
  */
 
 import { LIMITS } from "@raftkv/core";
-import { encodeResult } from "@raftkv/core/kv";
-import type { Command, CommandResult, RequestKey, SessionRef } from "@raftkv/core/kv";
+import {
+  type Command,
+  type CommandResult,
+  encodeResult,
+  type RequestKey,
+  type SessionRef,
+} from "@raftkv/core/kv";
 import { isSame } from "./kv_operation.ts";
 
-interface Kept {
+interface CachedWrite {
   readonly command: Command;
   /** The credential of the caller, if the store required one. */
   readonly owner: string | null;
@@ -20,7 +25,7 @@ interface Kept {
 interface ReferenceSession {
   lastUsedMs: number;
   highest: number;
-  readonly answers: Map<number, Kept>;
+  readonly answers: Map<number, CachedWrite>;
 }
 
 /** More bytes than the real store counts for a session, and for a reply beside its content. */
@@ -29,7 +34,7 @@ const OVERHEAD_BYTES = { session: 2_048, reply: 512 };
 /** The named requests of a reference store. */
 export class ReferenceMemory {
   readonly #sessions = new Map<number, ReferenceSession>();
-  readonly #keys = new Map<string, Kept>();
+  readonly #keys = new Map<string, CachedWrite>();
   /** An upper bound of the memory of all sessions so far. */
   #sessionBytes = 0;
   #quotaBytes = Infinity;
@@ -53,7 +58,7 @@ export class ReferenceMemory {
   /** The answer to a named request that is no new one; null if it is to be carried out. */
   recall(
     once: RequestKey,
-    { command, owner, atMs: nowMs }: Omit<Kept, "answer">,
+    { command, owner, atMs: nowMs }: Omit<CachedWrite, "answer">,
   ): CommandResult | null {
     const kept = "session" in once ? this.#ofSession(once, nowMs) : this.#ofKey(once, nowMs);
     if (kept === "expired") return { kind: "refused", reason: "session_expired" };
@@ -65,7 +70,7 @@ export class ReferenceMemory {
   }
 
   /** Remembers the answer to a request that was carried out. */
-  remember(once: RequestKey, kept: Kept): void {
+  remember(once: RequestKey, kept: CachedWrite): void {
     if (!("session" in once)) {
       this.#keys.set(once.idempotencyKey, kept);
       return;
@@ -76,7 +81,10 @@ export class ReferenceMemory {
     session.highest = Math.max(session.highest, once.sequence);
   }
 
-  #ofSession({ session: id, sequence }: SessionRef, nowMs: number): Kept | "expired" | undefined {
+  #ofSession(
+    { session: id, sequence }: SessionRef,
+    nowMs: number,
+  ): CachedWrite | "expired" | undefined {
     const session = this.#sessions.get(id);
     if (session === undefined) return "expired";
     if (nowMs - session.lastUsedMs > LIMITS.sessionIdleMsMax) return "expired";
@@ -85,7 +93,10 @@ export class ReferenceMemory {
     return session.answers.get(sequence);
   }
 
-  #ofKey({ idempotencyKey }: { readonly idempotencyKey: string }, nowMs: number): Kept | undefined {
+  #ofKey(
+    { idempotencyKey }: { readonly idempotencyKey: string },
+    nowMs: number,
+  ): CachedWrite | undefined {
     const kept = this.#keys.get(idempotencyKey);
     const isAged = kept !== undefined && nowMs - kept.atMs > LIMITS.idempotencyAgeMsMax;
     return isAged ? undefined : kept;

@@ -10,21 +10,21 @@ import { invariant } from "@raftkv/core";
 import type { Message, NodeId } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { NodeInput } from "../observe/observer.ts";
-import type { FollowerAnswers } from "./follower_answers.ts";
+import type { FollowerResponses } from "./follower_responses.ts";
 import type { Rule, Step } from "./rule.ts";
 
 const LACKING_MAX = 1_000;
 
 /** I16 new voters have caught up. */
 export class CaughtUpVoters implements Rule {
-  readonly #answers: FollowerAnswers;
+  readonly #responses: FollowerResponses;
   readonly #timeoutMs: number;
   /** When each node last took anything in, by its own clock: what time it takes it to be. */
   readonly #nowMs = new Map<NodeId, number>();
 
   /** Begins with nothing seen. `timeoutMs` is the shortest election timeout. */
-  constructor(answers: FollowerAnswers, timeoutMs: number) {
-    this.#answers = answers;
+  constructor(responses: FollowerResponses, timeoutMs: number) {
+    this.#responses = responses;
     this.#timeoutMs = timeoutMs;
   }
 
@@ -43,13 +43,13 @@ export class CaughtUpVoters implements Rule {
     const nowMs = this.#nowMs.get(id) ?? -Infinity;
     for (const voter of now.configuration.voters) {
       if (before.configuration.voters.includes(voter)) continue;
-      const answers = this.#answers.of(id, term, voter);
-      const lacking = now.configurationIndex - 1 - (answers?.upTo ?? 0);
+      const responses = this.#responses.of(id, term, voter);
+      const lacking = now.configurationIndex - 1 - (responses?.upTo ?? 0);
       invariant(
-        answers?.hasAccepted === true && nowMs - answers.atMs < this.#timeoutMs &&
+        responses?.hasAccepted === true && nowMs - responses.atMs < this.#timeoutMs &&
           lacking <= LACKING_MAX,
         "I16 configurations: who comes to vote has caught up",
-        () => ({ leader: id, term, voter, lacking, answers, nowMs }),
+        () => ({ leader: id, term, voter, lacking, responses, nowMs }),
       );
     }
   }

@@ -36,7 +36,7 @@ import { DurableTerms } from "./durable_terms.ts";
 import { ElectionSafety } from "./election_safety.ts";
 import { EqualStates } from "./equal_states.ts";
 import { TermAdoption } from "./term_adoption.ts";
-import { FollowerAnswers } from "./follower_answers.ts";
+import { FollowerResponses } from "./follower_responses.ts";
 import { BoundedDelayedResponses } from "./bounded_delayed_responses.ts";
 import { Identities } from "./identities.ts";
 import { AcknowledgedEntries } from "./acknowledged_entries.ts";
@@ -109,7 +109,7 @@ export class InvariantChecker implements NodeObserver {
     const globalLog = this.#globalLog;
     const node = (id: NodeId) => this.#node(id);
     const contact = new LeaderContact(timing);
-    const answers = new FollowerAnswers();
+    const responses = new FollowerResponses();
     this.#hooks = hooksOf([
       new ElectionSafety(globalLog),
       new OneVote(),
@@ -123,11 +123,11 @@ export class InvariantChecker implements NodeObserver {
       new ApplyOrder(globalLog),
       ...statesMayDiffer ? [] : [new EqualStates(node)],
       new UpToDateVotes(),
-      answers,
-      new MatchIndex(globalLog, answers, node),
+      responses,
+      new MatchIndex(globalLog, responses, node),
       new AcknowledgedEntries(),
       new Configurations(globalLog),
-      new CaughtUpVoters(answers, timing.electionTimeoutMsMin),
+      new CaughtUpVoters(responses, timing.electionTimeoutMsMin),
       new CountedVotes(),
       new OnlyVotersCampaign(globalLog),
       new RemovedLeaders(globalLog),

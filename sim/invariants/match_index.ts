@@ -9,23 +9,23 @@ import { invariant } from "@raftkv/core";
 import type { AppendAccepted, Envelope, NodeId } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { GlobalLog } from "./global_log.ts";
-import type { FollowerAnswers } from "./follower_answers.ts";
+import type { FollowerResponses } from "./follower_responses.ts";
 import type { Rule } from "./rule.ts";
 
 /** I15 match index. */
 export class MatchIndex implements Rule {
   readonly #globalLog: GlobalLog;
-  readonly #answers: FollowerAnswers;
+  readonly #responses: FollowerResponses;
   readonly #node: (id: NodeId) => ObservableNode | undefined;
 
   /** Begins with nothing seen. */
   constructor(
     globalLog: GlobalLog,
-    answers: FollowerAnswers,
+    responses: FollowerResponses,
     node: (id: NodeId) => ObservableNode | undefined,
   ) {
     this.#globalLog = globalLog;
-    this.#answers = answers;
+    this.#responses = responses;
     this.#node = node;
   }
 
@@ -33,7 +33,7 @@ export class MatchIndex implements Rule {
     if (message.type === "append_accepted") this.#onAcknowledgement(node, to, message);
     if (message.type !== "heartbeat_request") return;
     const { commitIndex, term } = message;
-    const upTo = this.#answers.of(node.id, term, to)?.upTo ?? 0;
+    const upTo = this.#responses.of(node.id, term, to)?.upTo ?? 0;
     invariant(
       commitIndex <= upTo,
       "I15 match index: a leader counts only what was acknowledged in its term",

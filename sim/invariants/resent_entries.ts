@@ -57,7 +57,7 @@ export class ResentEntries implements Rule {
     const led = this.#led.get(id);
     if (led === undefined || isReplicaMessage(message) || message.term !== led.term) return;
     const feed = led.feeds.get(from);
-    if (feed !== undefined) onAnswer(feed, message);
+    if (feed !== undefined) onResponse(feed, message);
   }
 
   onTold({ id }: ObservableNode, input: NodeInput): void {
@@ -150,7 +150,7 @@ function newFeed(): Feed {
   };
 }
 
-function onAnswer(feed: Feed, message: RaftMessage): void {
+function onResponse(feed: Feed, message: RaftMessage): void {
   switch (message.type) {
     case "append_accepted":
       if (message.matchIndex > feed.acknowledged) feed.acknowledged = message.matchIndex;

@@ -10,6 +10,7 @@ import type { Configuration, NodeId } from "@raftkv/core/raft";
 import { CALM_NETWORK } from "../cluster/network.ts";
 import { FileStorage } from "../storage/file_storage.ts";
 import type { World } from "../faults/fault.ts";
+import { isQuorum } from "../invariants/configurations.ts";
 
 /**
  * Draws the core among the nodes that run. Those that have not yet had again what damage took from
@@ -23,7 +24,7 @@ export function drawCore(world: World, random: Random): ReadonlySet<NodeId> {
     .sort((a, b) => a.at - b.at);
   const inUse = newestConfigurations(world);
   for (const { id } of candidates) {
-    const isEnough = inUse.every((configuration) => hasMajority(configuration, whole));
+    const isEnough = inUse.every((configuration) => isQuorum(configuration, whole));
     // Now and then more than what is needed.
     if (isEnough && random() >= 0.3) continue;
     core.add(id);
@@ -52,16 +53,6 @@ function newestConfigurations(world: World): readonly Configuration[] {
     ...known.filter((each) => each.isCommitted).map(({ index }) => index),
   );
   return known.filter(({ index }) => index >= committed).map(({ configuration }) => configuration);
-}
-
-function hasMajority(
-  { voters, votersOutgoing }: Configuration,
-  core: ReadonlySet<NodeId>,
-): boolean {
-  return [voters, votersOutgoing].every((half) => {
-    const count = half.filter((id) => core.has(id)).length;
-    return half.length === 0 || 2 * count > half.length;
-  });
 }
 
 /** Ends all faults, and starts every node that still has a disk. System clocks are corrected. */

@@ -13,10 +13,9 @@ import {
   type RaftTiming,
 } from "@raftkv/core/raft";
 import { logUniform } from "../clock/chance.ts";
-import type { FaultClass } from "../faults/fault.ts";
 import { RUN_TWICE, SET_BACK } from "../faults/directory_faults.ts";
 import { DISK_FAULTS, FAILED_SYNC } from "../faults/disk_faults.ts";
-import { FAULT_CLASSES } from "../faults/faults.ts";
+import { DRAWN_APART, FAULT_CLASSES } from "../faults/faults.ts";
 import { LOST_VOLUMES } from "../faults/lost_volumes.ts";
 import { UPGRADE } from "../faults/upgrade.ts";
 import { WRONG_CLOCK } from "../faults/wrong_clock.ts";
@@ -77,16 +76,6 @@ const CLOCK_AND_UPGRADE_SHARE = 0.3;
 
 /** The smallest quota of a node. */
 const QUOTA_BYTES = { ample: 1 << 30, tight: 32_000 };
-
-/** Classes that a seed draws by themselves, so that they leave the rest of its plan as it is. */
-const DRAWN_APART: ReadonlySet<FaultClass> = new Set([
-  FAILED_SYNC,
-  SET_BACK,
-  RUN_TWICE,
-  LOST_VOLUMES,
-  WRONG_CLOCK,
-  UPGRADE,
-]);
 
 /**
  * One entry a message, two messages at once: logs are compared and mended bit by bit. And a leader

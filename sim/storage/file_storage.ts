@@ -19,32 +19,22 @@ import { openStore } from "@raftkv/storage";
 import { type DiskOperation, MemoryVfs } from "@raftkv/storage/memory";
 import { checkRecovered, noteDamage } from "./check_recovered.ts";
 import type { SimulatedDisk } from "./disk.ts";
-import type { EventQueue } from "../clock/event_queue.ts";
-import type { NodeStorage, StorageEvents } from "./node_storage.ts";
+import type { NodeStorage } from "./node_storage.ts";
 import { type BitFlip, StoredFiles } from "./stored_files.ts";
 import { CLUSTER_ID } from "../faults/impostor.ts";
 import { virtualVfs } from "./virtual_vfs.ts";
+import type { ModelStorageOptions } from "./model_storage.ts";
 
 /** Options of a file storage. */
-export interface FileStorageOptions {
+export interface FileStorageOptions extends ModelStorageOptions {
   /** Node to which it belongs. */
   readonly id: NodeId;
   /** Durable state, kept beside the files and compared with them at each start. */
   readonly ledger: SimulatedDisk;
-  /** Names the life of the directory. */
-  readonly incarnation: string;
-  /** Events to come. */
-  readonly queue: EventQueue;
-  /** Decides what survives a crash. */
-  readonly random: Random;
-  /** Returns the duration of the next sync, in milliseconds. */
-  readonly syncMs: () => number;
   /** Size at which a log segment is closed. */
   readonly segmentBytesMax: number;
   /** Size of what is read of a snapshot at once. */
   readonly snapshotChunkBytes: number;
-  /** Receives the events of the disk. */
-  readonly events: StorageEvents;
 }
 
 /** Time between two attempts on a full disk, as in a real process. */

@@ -16,81 +16,57 @@ export function virtualVfs(disk: MemoryVfs, wait: DiskWait): Vfs {
   return {
     async openDirectory(path) {
       const directory = await disk.openDirectory(path);
-      return directory === null ? null : new VirtualDirectory(directory, wait);
+      return directory === null ? null : virtualDirectory(directory, wait);
     },
     async createDirectory(path) {
-      return new VirtualDirectory(await disk.createDirectory(path), wait);
+      return virtualDirectory(await disk.createDirectory(path), wait);
     },
   };
 }
 
-class VirtualDirectory implements Directory {
-  readonly path: string;
-  readonly list: Directory["list"];
-  readonly tryLock: Directory["tryLock"];
-  readonly #directory: Directory;
-  readonly #wait: DiskWait;
-
-  constructor(directory: Directory, wait: DiskWait) {
-    this.path = directory.path;
-    this.list = () => directory.list();
-    this.tryLock = (name) => directory.tryLock(name);
-    this.#directory = directory;
-    this.#wait = wait;
-  }
-
-  async create(name: string): Promise<File> {
-    await this.#wait("change");
-    return new VirtualFile(await this.#directory.create(name), this.#wait);
-  }
-
-  async open(name: string, mode: "read" | "write"): Promise<File> {
-    return new VirtualFile(await this.#directory.open(name, mode), this.#wait);
-  }
-
-  async rename(from: string, to: string): Promise<void> {
-    await this.#wait("change");
-    return await this.#directory.rename(from, to);
-  }
-
-  async remove(name: string): Promise<void> {
-    await this.#wait("change");
-    return await this.#directory.remove(name);
-  }
-
-  async sync(): Promise<void> {
-    await this.#wait("sync");
-    return await this.#directory.sync();
-  }
+function virtualDirectory(directory: Directory, wait: DiskWait): Directory {
+  return {
+    path: directory.path,
+    list: () => directory.list(),
+    tryLock: (name) => directory.tryLock(name),
+    async create(name) {
+      await wait("change");
+      return virtualFile(await directory.create(name), wait);
+    },
+    async open(name, mode) {
+      return virtualFile(await directory.open(name, mode), wait);
+    },
+    async rename(from, to) {
+      await wait("change");
+      return await directory.rename(from, to);
+    },
+    async remove(name) {
+      await wait("change");
+      return await directory.remove(name);
+    },
+    async sync() {
+      await wait("sync");
+      return await directory.sync();
+    },
+  };
 }
 
-class VirtualFile implements File {
-  readonly sizeBytes: File["sizeBytes"];
-  readonly writeAt: File["writeAt"];
-  readonly close: File["close"];
-  readonly #file: File;
-  readonly #wait: DiskWait;
-
-  constructor(file: File, wait: DiskWait) {
-    this.sizeBytes = () => file.sizeBytes();
-    this.writeAt = (offsetBytes, bytes) => file.writeAt(offsetBytes, bytes);
-    this.close = () => file.close();
-    this.#file = file;
-    this.#wait = wait;
-  }
-
-  async readAt(offsetBytes: number, target: Uint8Array): Promise<number> {
-    await this.#wait("read");
-    return await this.#file.readAt(offsetBytes, target);
-  }
-
-  async truncate(sizeBytes: number): Promise<void> {
-    await this.#wait("change");
-    return await this.#file.truncate(sizeBytes);
-  }
-
-  async syncData(): Promise<void> {
-    await this.#wait("sync");
-    return await this.#file.syncData();
-  }
+function virtualFile(file: File, wait: DiskWait): File {
+  return {
+    sizeBytes: () => file.sizeBytes(),
+    writeAt: (offsetBytes, bytes) => file.writeAt(offsetBytes, bytes),
+    close: () => file.close(),
+    async readAt(offsetBytes, target) {
+      await wait("read");
+      return await file.readAt(offsetBytes, target);
+    },
+    async truncate(sizeBytes) {
+      await wait("change");
+      return await file.truncate(sizeBytes);
+    },
+    async syncData() {
+      await wait("sync");
+      return await file.syncData();
+    },
+  };
 }

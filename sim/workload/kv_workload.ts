@@ -4,7 +4,6 @@
  * @module
  */
 
-import type { Random } from "@raftkv/core";
 import {
   type CommandResult,
   encodeCommand,
@@ -13,6 +12,7 @@ import {
   STATE_VERSIONS,
   VOUCHED,
 } from "@raftkv/core/kv";
+import type { Random } from "@raftkv/core";
 import type { StateMachine } from "@raftkv/core/replica";
 import { logUniform } from "../clock/chance.ts";
 import { WALL_AT_START_MS } from "../clock/clock.ts";
@@ -43,8 +43,7 @@ import {
 } from "./generator.ts";
 import { ClientRequests, FULL_MARK, LEASE_READ_MARKS, readPages } from "./client_requests.ts";
 import { ClockRecorder } from "./clock_recorder.ts";
-import { startJanitor } from "./janitor.ts";
-import { ACCOUNTS, EVERYTHING, keyOf } from "./keyspace.ts";
+import { ACCOUNTS, EVERYTHING, keyOf, under } from "./keyspace.ts";
 import { KvClient, type SharedState } from "./kv_client.ts";
 import { LogRecorder } from "./log_recorder.ts";
 import { ReportRules, UPGRADE_MARK } from "./report_rules.ts";
@@ -309,3 +308,29 @@ const QUIET_RATE = 1 / 150;
 const WATCH_RATE = 1 / 50;
 const WATCHERS_MAX = 10;
 const LEASES_MS_MAX = 16_000;
+
+const JANITOR_INTERVAL_MS = 3_000;
+
+/** All keys but those that other checks rely on: accounts, locks and what they guard. */
+const DISPENSABLE = [
+  { start: EVERYTHING.start, end: ACCOUNTS.start },
+  ...["cold/", "deno/", "hot/", "leased/", "range/"].map(under),
+];
+
+/**
+ * Starts a client that deletes data once the leader's store is full, until the requests settle. The
+ * quota must then lift by itself, or the run fails for serving no write (I38).
+ */
+function startJanitor(world: Cluster<CommandResult>, requests: ClientRequests): void {
+  world.queue.after(JANITOR_INTERVAL_MS, () => {
+    if (requests.isSettling) return;
+    for (const { id, isLeader, machine, replica } of world.nodes) {
+      if (!isLeader) continue;
+      const { history: _, ...live } = (machine as KvStateMachine).memory;
+      if (Object.values(live).reduce((a, b) => a + b) < 0.95 * replica!.quotaBytes) continue;
+      const operations = DISPENSABLE.map((range) => ({ kind: "delete_range", ...range } as const));
+      requests.begin({ client: "janitor", node: id, request: { kind: "commit", operations } });
+    }
+    startJanitor(world, requests);
+  });
+}

@@ -33,7 +33,7 @@ import type { SnapshotHeader } from "../snapshot/snapshot_header.ts";
 import type { FoundSnapshot } from "../snapshot/find_snapshots.ts";
 
 /** The files of a directory. */
-export interface Found {
+export interface FoundFiles {
   /** In sequence. */
   readonly segments: readonly FoundSegment[];
   /** Newest first. */
@@ -82,7 +82,7 @@ export interface RecoveryPlan {
  * @throws {UnsupportedFormatError} if a later release wrote it
  */
 export function planRecovery(
-  found: Found,
+  found: FoundFiles,
   { path, identity }: { readonly path: string; readonly identity: NodeIdentity },
 ): RecoveryPlan | null {
   if (found.segments.length === 0) {
@@ -108,7 +108,7 @@ export function planRecovery(
 }
 
 /** Checks version and owner first: files of a later release or another node are not damage. */
-function checkHeaders(found: Found, identity: NodeIdentity): void {
+function checkHeaders(found: FoundFiles, identity: NodeIdentity): void {
   const headers = [
     ...found.segments.map(({ name, reading }) => ({ name, header: reading })),
     ...found.snapshots.map(({ name, header }) => ({ name, header })),
@@ -131,7 +131,7 @@ function checkHeaders(found: Found, identity: NodeIdentity): void {
 }
 
 /** Refuses a state that this program does not know: it would misread the log, too. */
-function checkStateFormats({ snapshots }: Found, path: string): void {
+function checkStateFormats({ snapshots }: FoundFiles, path: string): void {
   for (const { name, refusal } of snapshots) {
     if (!(refusal instanceof UnknownFormatError)) continue;
     throw refusal.newer === null

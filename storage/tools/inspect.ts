@@ -16,7 +16,7 @@ import { LostLogError } from "../errors.ts";
 import type { NodeIdentity } from "../identity.ts";
 import { ProgressMeter, type ReadProgress } from "../read_progress.ts";
 import { UNFINISHED_NAMES } from "../recovery/repair.ts";
-import { type Found, planRecovery, type RecoveryPlan } from "../recovery/recovery_plan.ts";
+import { type FoundFiles, planRecovery, type RecoveryPlan } from "../recovery/recovery_plan.ts";
 import { snapshotIndexOf } from "../snapshot/snapshot_header.ts";
 import { denoVfs } from "../vfs/deno_vfs.ts";
 import {
@@ -115,7 +115,7 @@ async function readStable<Seen>(
 }
 
 /** Returns the identity in the first readable header. */
-function ownerOf({ segments, snapshots }: Found): NodeIdentity | null {
+function ownerOf({ segments, snapshots }: FoundFiles): NodeIdentity | null {
   for (const { reading } of segments) {
     if (reading.kind === "scanned") return reading.header.identity;
   }
@@ -220,7 +220,7 @@ function withoutPayloads(reading: SegmentReading): SegmentReading {
 const NOTHING = new Uint8Array();
 
 function forecast(
-  found: Found,
+  found: FoundFiles,
   { path, identity, names }: {
     readonly path: string;
     readonly identity: NodeIdentity | null;

@@ -1,11 +1,11 @@
 /**
  * The file system of the machine. No other file of this package uses the runtime.
+ * docs/platforms.md has the sources for the differences between systems.
  *
  * @module
  */
 
 import { DirectoryUnusableError } from "../errors.ts";
-import { checkCanLock, withSharingRetries } from "./platform.ts";
 import { type Directory, type File, type Lock, NoSpaceError, type Vfs } from "./vfs.ts";
 
 /** Opens and creates directories; only their owner may read the files. */
@@ -284,4 +284,32 @@ function parentOf(path: string): string {
   const end = Math.max(trimmed.lastIndexOf("/"), trimmed.lastIndexOf("\\"));
   if (end < 0) return trimmed === "" ? path : ".";
   return end === 0 ? trimmed.slice(0, 1) : trimmed.slice(0, end);
+}
+
+/**
+ * Refuses a Deno whose files have no `tryLock`: two nodes could share a directory.
+ *
+ * @throws {Error} with the advice to upgrade
+ */
+export function checkCanLock(file: object, version: string): void {
+  if ("tryLock" in file) return;
+  throw new Error(
+    `Cannot lock a data directory: Deno ${version} is too old; run deno upgrade, or use npx deno@latest`,
+  );
+}
+
+/**
+ * Renames or removes a file. Windows refuses that while a virus scanner or an indexer has the file
+ * open (access denied, sharing violation), so there it tries again for two seconds.
+ */
+export async function withSharingRetries(change: () => Promise<void>, os: string): Promise<void> {
+  for (let pauseMs = 1;; pauseMs *= 2) {
+    try {
+      return await change();
+    } catch (error) {
+      const isHeld = os === "windows" && /\(os error (?:5|32)\)/.test(String(error));
+      if (!isHeld || pauseMs > 1_024) throw error;
+      await new Promise((resolve) => setTimeout(resolve, pauseMs));
+    }
+  }
 }

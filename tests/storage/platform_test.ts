@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
-import { checkCanLock, withSharingRetries } from "../../storage/vfs/platform.ts";
+import { checkCanLock, withSharingRetries } from "../../storage/vfs/deno_vfs.ts";
 
 Deno.test("a Deno that cannot lock files is told to upgrade", () => {
   checkCanLock(Deno.FsFile.prototype, Deno.version.deno);

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { Keepalive } from "../../transport/keepalive.ts";
+import { Keepalive } from "../../transport/channel.ts";
 
 Deno.test("a link that sends nothing pings, one that sends does not", () => {
   const keepalive = new Keepalive(10);

@@ -16,8 +16,9 @@ import { KeysPage } from "./keys/keys_page.tsx";
 import { LeasesPage } from "./leases/leases_page.tsx";
 import { PAGES, parseRoute, type Route } from "./route.ts";
 import { type LastCommit, SessionContext } from "./session.ts";
-import { SignIn } from "./sign_in.tsx";
 import { useQuery } from "./ui/use_query.ts";
+import { Card } from "./ui/card.tsx";
+import { Form } from "./ui/form.tsx";
 
 const POLL_MS = 1_000;
 
@@ -106,4 +107,20 @@ function useTicks(isLive: boolean): [tick: number, advance: () => void] {
     return () => clearInterval(timer);
   }, [isLive]);
   return [tick, advance];
+}
+
+/** Asks for a token. `refusal` is the node's answer to the present one. */
+function SignIn({ refusal }: { readonly refusal: string }): JSX.Element {
+  return (
+    <Card id="sign-in" title="This cluster requires a token">
+      {token !== null && <p class="notice bad" role="alert">{refusal}</p>}
+      <Form class="stack" onSubmit={({ token = "" }) => switchToken(token.trim())}>
+        <label>
+          Token <input name="token" type="password" pattern="\s*[!-~]+\s*" required />
+        </label>
+        <p class="quiet">This tab keeps it until you close the tab or sign out.</p>
+        <button type="submit" class="primary">Sign in</button>
+      </Form>
+    </Card>
+  );
 }

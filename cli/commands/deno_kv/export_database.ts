@@ -72,6 +72,5 @@ function checkSize(entry: Entry): void {
   const reason = `Its value has ${entry.value.length} bytes, and Deno KV takes ${VALUE_BYTES_MAX}`;
   throw new CommandFailure(`Cannot export ${describeKey(entry)}: ${reason}`, {
     code: "value_too_large",
-    exitCode: EXIT.failed,
   });
 }

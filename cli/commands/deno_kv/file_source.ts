@@ -27,7 +27,7 @@ type Row = { k: Uint8Array; v: Uint8Array; v_encoding: bigint; expiration_ms?: b
 export async function openFileSource(path: string): Promise<Source & Disposable> {
   if (!(await Deno.stat(path)).isFile) {
     const message = `Cannot read "${path}": It is a directory or a pipe; name the SQLite file`;
-    throw new CommandFailure(message, { code: "file_not_readable", exitCode: EXIT.failed });
+    throw new CommandFailure(message, { code: "file_not_readable" });
   }
   using stack = new DisposableStack();
   const directory = await Deno.makeTempDir({ prefix: "raftkv_import_" });
@@ -62,7 +62,7 @@ async function copyDatabase(from: string, to: string): Promise<void> {
   for (const suffix of present()) await Deno.copyFile(from + suffix, to + suffix);
   if (state() === before) return;
   const message = `Cannot read "${from}": A program is writing it; stop the program first`;
-  throw new CommandFailure(message, { code: "file_in_use", exitCode: EXIT.failed });
+  throw new CommandFailure(message, { code: "file_in_use" });
 }
 
 /** Checks all pages and the columns, and counts keys and messages. */

@@ -8,7 +8,6 @@ import { dirname } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { existsSync } from "@std/fs/exists";
 import { bytesOf } from "@raftkv/core/codec";
-import { EXIT } from "../../exit_code.ts";
 import { CommandFailure, reasonOf } from "../../failures.ts";
 import type { Target } from "./entry.ts";
 
@@ -93,8 +92,5 @@ async function createPartial(path: string): Promise<string> {
 }
 
 function unwritable(path: string, reason: string): CommandFailure {
-  return new CommandFailure(`Cannot write "${path}": ${reason}`, {
-    code: "file_not_writable",
-    exitCode: EXIT.failed,
-  });
+  return new CommandFailure(`Cannot write "${path}": ${reason}`, { code: "file_not_writable" });
 }

@@ -5,13 +5,12 @@
  */
 
 import { KvError } from "@raftkv/client";
-import { EXIT } from "../../exit_code.ts";
 import { CommandFailure, reasonOf } from "../../failures.ts";
 
 /** Returns an error with the same code and outcome, whose message ends with the state of the move. */
 export function moveFailure(error: unknown, state: string): Error {
   if (error instanceof DOMException && error.name === "AbortError") {
-    return new CommandFailure(`Stopped; ${state}`, { code: "interrupted", exitCode: EXIT.failed });
+    return new CommandFailure(`Stopped; ${state}`, { code: "interrupted" });
   }
   const message = `${reasonOf(error).replace(/\.$/, "")}; ${state}`;
   if (error instanceof KvError) return new KvError(message, error);

@@ -7,7 +7,6 @@
 import { DirectConnections } from "../../connect/client_transport.ts";
 import type { Invocation } from "../../command.ts";
 import { credentialsOf } from "../../connect/credentials.ts";
-import { EXIT } from "../../exit_code.ts";
 import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
 import { printable, shortened } from "../../terminal/printable.ts";
 import { durationMsIn } from "../../parse/units.ts";
@@ -118,6 +117,6 @@ export class ServerPaths implements DataPaths {
 
   #failure(reason: string): CommandFailure {
     const message = `Cannot use the Deno KV server at ${this.#url}: ${reason}`;
-    return new CommandFailure(message, { code: "server_failed", exitCode: EXIT.failed });
+    return new CommandFailure(message, { code: "server_failed" });
   }
 }

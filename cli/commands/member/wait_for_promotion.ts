@@ -49,7 +49,6 @@ export async function waitForPromotion(
       await show("");
       throw new CommandFailure(`${id} is not a voter yet: ${progress}; it stays a learner`, {
         code: "not_caught_up",
-        exitCode: EXIT.failed,
       });
     }
     await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));

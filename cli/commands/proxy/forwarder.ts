@@ -4,9 +4,19 @@
  * @module
  */
 
-import { KvError } from "@raftkv/client";
-import type { DatabaseMetadata, KvConnectClient } from "@raftkv/client/kv-connect";
-import { ApiError, type Outcome } from "@raftkv/core/api";
+import {
+  ByteBudget,
+  type HttpRequest,
+  type HttpResponse,
+  SMALL_REQUEST_BYTES,
+} from "@raftkv/server/listener";
+import { ApiError, type FailureCode, FAILURES, type Outcome } from "@raftkv/core/api";
+import { KvError, type KvErrorDetail } from "@raftkv/client";
+import {
+  checkDatabaseName,
+  type DatabaseMetadata,
+  type KvConnectClient,
+} from "@raftkv/client/kv-connect";
 import {
   ATOMIC_WRITE,
   isRepeatable,
@@ -14,16 +24,8 @@ import {
   type MessageCodec,
   SNAPSHOT_READ,
 } from "@raftkv/core/kv-connect";
-import {
-  ByteBudget,
-  type HttpRequest,
-  type HttpResponse,
-  SMALL_REQUEST_BYTES,
-} from "@raftkv/server/listener";
 import { reasonOf } from "../../failures.ts";
 import type { ClientPool } from "./client_pool.ts";
-import { type Failure, failureResponse, textResponse } from "./failure_response.ts";
-import { parseRoute, type Route } from "./route.ts";
 
 const STOPPING = "The proxy is stopping.";
 /** The size of the large requests that may wait for the cluster. Programs repeat further ones. */
@@ -192,4 +194,55 @@ function redirected(metadata: DatabaseMetadata, url: string): DatabaseMetadata {
     URL.canParse(each.url) ? { ...each, url } : each
   );
   return { ...metadata, endpoints };
+}
+
+/** The destination of a request, and its sender. */
+interface Route {
+  readonly database: string;
+  readonly operation: "metadata" | "snapshot_read" | "atomic_write" | "watch";
+  readonly token: string | undefined;
+}
+
+const PATH = /^(?:\/deno\/([^/]+)(?:\/(snapshot_read|atomic_write|watch))?)?\/?$/;
+
+/** Returns the route of a request, or the reason why it has none. */
+function parseRoute({ method, path, headers, failure }: HttpRequest): Route | ApiError {
+  if (failure !== null) return failure;
+  const [matched, database = "default", operation = "metadata"] = PATH.exec(path) ?? [];
+  if (matched === undefined || method !== "POST") {
+    return new ApiError("route_not_found", "This proxy serves Deno.openKv at / and /deno/NAME.");
+  }
+  try {
+    checkDatabaseName(database);
+  } catch (error) {
+    return new ApiError("invalid_argument", reasonOf(error));
+  }
+  const [, token] = /^Bearer +([!-~]+)$/i.exec(headers.get("authorization") ?? "") ?? [];
+  return { database, operation: operation as Route["operation"], token };
+}
+
+/** A failure of the proxy or of a node. */
+export interface Failure extends KvErrorDetail {
+  readonly message: string;
+}
+
+/** The status of a failure of the cluster that a retry would meet again. */
+const FAILED_DEPENDENCY = 424;
+
+/**
+ * Returns a failure as plain text. Clients of KV Connect repeat a request after any status from 500
+ * on, so only a request that certainly had no effect may get one.
+ */
+export function failureResponse({ code, message, retryable, outcome }: Failure): HttpResponse {
+  if (outcome === "unknown") {
+    return textResponse(409, `The write may have been applied: ${message}`);
+  }
+  if (retryable) return textResponse(503, message);
+  const status = code in FAILURES ? FAILURES[code as FailureCode].status : FAILED_DEPENDENCY;
+  return textResponse(status < 500 ? status : FAILED_DEPENDENCY, message);
+}
+
+/** Returns a response in plain text. */
+function textResponse(status: number, body: string): HttpResponse {
+  return { status, headers: { "content-type": "text/plain; charset=utf-8" }, body };
 }

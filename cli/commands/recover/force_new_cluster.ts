@@ -26,7 +26,7 @@ export async function forceNewCluster(invocation: Invocation): Promise<ExitCode>
   if (found.outlook.kind === "refused") throw found.outlook.error;
   const explanation = explain(found);
   if (!flags.has("yes") && !await confirm(invocation, { explanation, word: id })) {
-    throw new CommandFailure("Nothing was changed", { code: "not_agreed", exitCode: EXIT.failed });
+    throw new CommandFailure("Nothing was changed", { code: "not_agreed" });
   }
   const clusterId = crypto.getRandomValues(new Uint8Array(16)).toHex();
   const nowMs = Date.now();

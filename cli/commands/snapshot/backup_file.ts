@@ -5,8 +5,7 @@
  */
 
 import { BackupReader, type BackupSummary } from "@raftkv/storage/backup";
-import { CommandFailure } from "../../failures.ts";
-import { EXIT } from "../../exit_code.ts";
+import { CommandFailure, reasonOf } from "../../failures.ts";
 
 /**
  * Reads and verifies a backup.
@@ -69,15 +68,8 @@ export async function writeWhole(
 }
 
 function failure(error: unknown, what: string): CommandFailure {
-  const reason = error instanceof Deno.errors.NotFound
-    ? "There is no such file"
-    : error instanceof Error
-    ? error.message
-    : String(error);
-  return new CommandFailure(`${what}: ${reason}`, {
-    code: "file_not_usable",
-    exitCode: EXIT.failed,
-  });
+  const reason = error instanceof Deno.errors.NotFound ? "There is no such file" : reasonOf(error);
+  return new CommandFailure(`${what}: ${reason}`, { code: "file_not_usable" });
 }
 
 /** Returns the description of a backup as JSON. */

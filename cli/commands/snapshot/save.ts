@@ -109,5 +109,5 @@ async function* withoutSilence(body: ReadableStream<Uint8Array>): AsyncGenerator
 }
 
 function failure(message: string, code: string): CommandFailure {
-  return new CommandFailure(message, { code, exitCode: EXIT.failed });
+  return new CommandFailure(message, { code });
 }

@@ -10,7 +10,6 @@ import type { ByteWriter } from "../../codec/byte_writer.ts";
 import { LIMITS } from "../../limits.ts";
 import type { QuorumTime } from "../../replica/state_machine.ts";
 import { type Key, KEY_FIRST, prefixEnd } from "../records/key.ts";
-import { numberKey } from "../records/number_key.ts";
 import { Tree, type TreeReader } from "../records/tree.ts";
 import { OVERHEAD_BYTES } from "../memory/overhead.ts";
 
@@ -244,3 +243,15 @@ function expiryPlaceOf({ id, expiresMs }: Lease): Key {
 function keyPlaceOf(id: number, key: Key): Key {
   return `${numberKey(id)}${key}` as Key;
 }
+
+/** Returns an integer from 0 to 2^53 - 1 as 8 characters below 0x80, which sort like the integers. */
+function numberKey(value: number): string {
+  const high = Math.floor(value / TWO_28);
+  const low = value % TWO_28;
+  return String.fromCharCode(
+    ...[(high >>> 21) & 0x7f, (high >>> 14) & 0x7f, (high >>> 7) & 0x7f, high & 0x7f],
+    ...[low >>> 21, (low >>> 14) & 0x7f, (low >>> 7) & 0x7f, low & 0x7f],
+  );
+}
+
+const TWO_28 = 0x1000_0000;

@@ -30,7 +30,7 @@ import type { ReplyBudget } from "./reply_budget.ts";
  */
 const AGED_MAX = 256;
 
-interface Kept {
+interface CachedWrite {
   readonly key: string;
   readonly encoded: EncodedReply;
   /** The size of the key, and of the keys and values in the reply. */
@@ -43,12 +43,12 @@ interface Kept {
 
 /** The cached replies to requests with an idempotency key. */
 export class IdempotencyTable {
-  readonly #byKey = new Map<string, Kept>();
+  readonly #byKey = new Map<string, CachedWrite>();
   /**
    * The entries from `#first` on, oldest first. A map has the same order, but to find its first entry
    * it passes all deleted ones.
    */
-  #queue: (Kept | undefined)[] = [];
+  #queue: (CachedWrite | undefined)[] = [];
   #first = 0;
   #contentBytes = 0;
   #memoryBytes = 0;
@@ -111,7 +111,7 @@ export class IdempotencyTable {
   }
 
   /** The oldest entry of a table that is not empty. */
-  get #oldest(): Kept {
+  get #oldest(): CachedWrite {
     while (this.#queue[this.#first] === undefined) this.#first++;
     return this.#queue[this.#first]!;
   }
@@ -145,7 +145,7 @@ export class IdempotencyTable {
     this.#memoryBytes += sizeBytesOf(kept);
   }
 
-  #forget(kept: Kept | undefined): void {
+  #forget(kept: CachedWrite | undefined): void {
     if (kept === undefined) return;
     this.#byKey.delete(kept.key);
     this.#queue[kept.place] = undefined;
@@ -156,10 +156,10 @@ export class IdempotencyTable {
 
 /** A copy of the table for a snapshot. */
 export class CapturedKeys {
-  readonly #kept: readonly Kept[];
+  readonly #kept: readonly CachedWrite[];
 
   /** Takes requests that do not change any more. */
-  constructor(kept: readonly Kept[]) {
+  constructor(kept: readonly CachedWrite[]) {
     this.#kept = kept;
   }
 
@@ -177,10 +177,10 @@ export class CapturedKeys {
   }
 }
 
-function sizeBytesOf(kept: Kept): number {
+function sizeBytesOf(kept: CachedWrite): number {
   return kept.key.length + OVERHEAD_BYTES.idempotencyKey + memoryBytesOf(kept.encoded);
 }
 
-function isAged({ atMs }: Kept, clockMs: number): boolean {
+function isAged({ atMs }: CachedWrite, clockMs: number): boolean {
   return clockMs - atMs > LIMITS.idempotencyAgeMsMax;
 }

@@ -21,19 +21,11 @@ import { keyItemJson, keyJson } from "../../json/kv_json.ts";
 import { bound, callOf, flag, integer, revision, rule, text } from "../fields.ts";
 import { RANGE, rangeOf } from "../keys.ts";
 import { operation } from "../operation.ts";
-import {
-  limit,
-  READ,
-  READ_FAILURES,
-  readableRevision,
-  readCall,
-  type ReadFields,
-  toRead,
-} from "../read.ts";
+import { limit, READ, readableRevision, readCall, type ReadFields, toRead } from "../read.ts";
 import type { ReadCall } from "../service_call.ts";
 
 const SCAN = { prefix: RANGE.prefix, revision, limit, ...READ };
-const failures = ["compacted", "future_revision", ...READ_FAILURES] as const;
+const failures = ["compacted", "future_revision"] as const;
 // A page may end at a key of Deno KV, which can be longer than a bound.
 const startAfter = text.transform((value) => new TextEncoder().encode(value)).refine(
   ({ length }) => length <= STORED_KEY_BYTES_MAX,

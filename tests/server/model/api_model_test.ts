@@ -6,7 +6,6 @@ import fc from "fast-check";
 import { LIMITS } from "@raftkv/core";
 import type { FailureCode } from "@raftkv/core/api";
 import { type Route, ROUTES as ALL_ROUTES } from "../../../server/operations/routes.ts";
-import { READ_FAILURES } from "../../../server/operations/read.ts";
 import type { Call } from "./actions.ts";
 import { type Fault, faultsOf } from "./faults.ts";
 import { callOf } from "./http.ts";
@@ -150,7 +149,7 @@ slow.test("each route fails in every way of its own that the document names", as
 });
 
 /** Errors that a single node never returns; tests/server/service/consistent_reads_test.ts covers them. */
-const OF_OTHER_TESTS: readonly FailureCode[] = READ_FAILURES;
+const OF_OTHER_TESTS: readonly FailureCode[] = ["too_stale", "revision_not_reached"];
 
 function nameOf({ method, path }: Route): string {
   return `${method.toUpperCase()} ${path}`;

@@ -97,7 +97,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
   {
     row: "own 8",
     bug: "a copy of a member runs beside it for ever, and both count as one voter",
-    file: "transport/duplicate_runs.ts",
+    file: "transport/mesh.ts",
     anchor: "return run !== null && run === this.#barred;",
     replacement: "return run !== run;",
     killer: { harness: "sim", seeds: 30, rules: ["I36"] },

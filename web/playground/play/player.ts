@@ -4,11 +4,11 @@
  * @module
  */
 
-import type { Frame } from "../record/frame.ts";
+import { type Frame, linkOf, nodeOf } from "../record/frame.ts";
 import { FRAMES_MAX, type Recording } from "../run/run.ts";
 import type { Action } from "../run/scenario.ts";
 import { Branch } from "./branch.ts";
-import { paceOf, restMsOf } from "./pace.ts";
+import { isRoutine } from "../record/wording.ts";
 
 /** Most branches that stand side by side. A further one replaces the oldest but the first. */
 const BRANCHES_MAX = 4;
@@ -160,4 +160,31 @@ export class Player extends EventTarget {
     this.#state = state;
     this.dispatchEvent(new Event("change"));
   }
+}
+
+/** Real milliseconds in which a message crosses the picture. */
+const CROSSING_MS = { notable: 650, routine: 220 };
+
+const REST_MS = 700;
+const SYNCING_PACE = 0.03;
+const IDLE_PACE = 0.25;
+
+/**
+ * Returns the virtual milliseconds that pass in a real one, from a frame to the next. At an even pace
+ * either messages are too fast to follow or timeouts too long to wait for, so time slows down while
+ * something of interest happens.
+ */
+function paceOf(frame: Frame): number {
+  let pace = frame.nodes.some(({ disk }) => disk === "syncing") ? SYNCING_PACE : IDLE_PACE;
+  for (const { from, to, message, sentMs, dueMs } of frame.flights) {
+    const arrives = linkOf(frame, [from, to]) !== "cut" && nodeOf(frame, to)?.role !== "down";
+    const crossingMs = CROSSING_MS[arrives && !isRoutine(message) ? "notable" : "routine"];
+    if (dueMs > sentMs) pace = Math.min(pace, (dueMs - sentMs) / crossingMs);
+  }
+  return pace;
+}
+
+/** Returns the real milliseconds for which time stands still at a frame: actions take no virtual time. */
+function restMsOf({ notes }: Frame): number {
+  return notes.some(({ kind }) => kind === "action" || kind === "violation") ? REST_MS : 0;
 }

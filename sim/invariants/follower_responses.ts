@@ -8,8 +8,8 @@ import type { LogIndex, Message, NodeId, Term } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";
 import type { Rule } from "./rule.ts";
 
-/** Answers of a follower in a term. */
-export interface Answers {
+/** Responses of a follower in a term. */
+export interface Responses {
   /** When it last answered anything, by its leader's clock. */
   atMs: number;
   /** Whether it ever took an append. */
@@ -19,11 +19,11 @@ export interface Answers {
 }
 
 /** A memory that rules share; it demands nothing. */
-export class FollowerAnswers implements Rule {
-  readonly #terms = new Map<NodeId, { term: Term; readonly by: Map<NodeId, Answers> }>();
+export class FollowerResponses implements Rule {
+  readonly #terms = new Map<NodeId, { term: Term; readonly by: Map<NodeId, Responses> }>();
 
   /** Returns the answers of `follower` to a node in a term that it led; null if there is none. */
-  of(leader: NodeId, term: Term, follower: NodeId): Answers | null {
+  of(leader: NodeId, term: Term, follower: NodeId): Responses | null {
     const known = this.#terms.get(leader);
     return known?.term === term ? known.by.get(follower) ?? null : null;
   }
@@ -34,12 +34,12 @@ export class FollowerAnswers implements Rule {
       case "append_rejected":
       case "heartbeat_response":
       case "snapshot_response": {
-        const answers = this.#answersOf(node, from, message.term);
-        if (answers === null) return;
-        answers.atMs = node.clock.monotonicMs;
-        if (message.type === "append_accepted") answers.hasAccepted = true;
+        const responses = this.#responsesOf(node, from, message.term);
+        if (responses === null) return;
+        responses.atMs = node.clock.monotonicMs;
+        if (message.type === "append_accepted") responses.hasAccepted = true;
         const upTo = acknowledgedBy(message);
-        if (upTo > answers.upTo) answers.upTo = upTo;
+        if (upTo > responses.upTo) responses.upTo = upTo;
         break;
       }
       default:
@@ -50,7 +50,7 @@ export class FollowerAnswers implements Rule {
     this.#terms.delete(id);
   }
 
-  #answersOf(node: ObservableNode, from: NodeId, term: Term): Answers | null {
+  #responsesOf(node: ObservableNode, from: NodeId, term: Term): Responses | null {
     let known = this.#terms.get(node.id);
     if (known?.term !== term) {
       // Its messages as a leader may leave only after it has received a later term.
@@ -58,12 +58,12 @@ export class FollowerAnswers implements Rule {
       if (status?.term !== term || status.role !== "leader") return null;
       this.#terms.set(node.id, known = { term, by: new Map() });
     }
-    let answers = known.by.get(from);
-    if (answers === undefined) {
-      answers = { atMs: -Infinity, hasAccepted: false, upTo: 0 as LogIndex };
-      known.by.set(from, answers);
+    let responses = known.by.get(from);
+    if (responses === undefined) {
+      responses = { atMs: -Infinity, hasAccepted: false, upTo: 0 as LogIndex };
+      known.by.set(from, responses);
     }
-    return answers;
+    return responses;
   }
 }
 
