@@ -3,11 +3,11 @@
 
 import { assert, assertEquals } from "@std/assert";
 import { walkSync } from "@std/fs/walk";
-import { checkSync } from "recheck";
 import { MEMBERS, ROOT } from "../../tools/lint/source_file.ts";
+import { requireLargePackage } from "../support/large_package.ts";
 
-// The other backends start programs.
-Deno.env.set("RECHECK_SYNC_BACKEND", "pure");
+// The build for browsers starts no programs.
+const { checkSync } = requireLargePackage("recheck@4.5.0", "lib/browser.js");
 
 /**
  * Limits steps instead of time, so that a busy machine gets the same verdict. An automaton decides about
