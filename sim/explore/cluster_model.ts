@@ -8,9 +8,8 @@
 
 import type { Term } from "@raftkv/core/raft";
 import { type Event, type EventKind, packEvent } from "./event.ts";
-import { LANES, NODES } from "./fingerprint.ts";
+import { Interner, LANES, NODES } from "./fingerprint.ts";
 import { type History, NO_HISTORY, withCommit, withLeader, withVote } from "./history.ts";
-import { Interner } from "./interner.ts";
 import { type Local, type Mark, NodeStates, type Step } from "./node_states.ts";
 import { Messages } from "./messages.ts";
 import { withEvent } from "./rule_broken.ts";

@@ -28,33 +28,10 @@ const RENAMINGS: readonly ReadonlyMap<string, NodeId>[] = [
 );
 
 /** The names as they are. */
-export const AS_NAMED: ReadonlyMap<string, NodeId> = RENAMINGS[0] as ReadonlyMap<string, NodeId>;
+const AS_NAMED: ReadonlyMap<string, NodeId> = RENAMINGS[0] as ReadonlyMap<string, NodeId>;
 
 /** Two halves of 32 bits for each way to name the nodes. */
 export const LANES: number = 2 * RENAMINGS.length;
-
-/** The fingerprints of everything that was given a number, in the order of the numbers. */
-export class Fingerprints {
-  #lanes = new Uint32Array(1024 * LANES);
-
-  /** All of them, {@linkcode LANES} to each. */
-  get lanes(): Uint32Array {
-    return this.#lanes;
-  }
-
-  /** Notes the fingerprint of what has the number `id`. */
-  set(id: number, content: { readonly value: unknown; readonly nowMs: number }): void {
-    while (this.#lanes.length < (id + 1) * LANES) {
-      const larger = new Uint32Array(2 * this.#lanes.length);
-      larger.set(this.#lanes);
-      this.#lanes = larger;
-    }
-    for (const [at, rename] of RENAMINGS.entries()) {
-      const text = canonical(content.value, { rename, nowMs: content.nowMs });
-      hashInto(this.#lanes, id * LANES + 2 * at, text);
-    }
-  }
-}
 
 /** Two hashes of a text that have nothing to do with each other. */
 function hashInto(lanes: Uint32Array, at: number, text: string): void {
@@ -69,4 +46,48 @@ function hashInto(lanes: Uint32Array, at: number, text: string): void {
   two = Math.imul(two ^ (two >>> 16), 2246822507) ^ Math.imul(one ^ (one >>> 13), 3266489909);
   lanes[at] = one;
   lanes[at + 1] = two;
+}
+
+/** A content, and the clock to which its times are relative. */
+export interface Content {
+  /** The content. */
+  readonly value: unknown;
+  /** The clock; 0 where there are no moments. */
+  readonly nowMs: number;
+}
+
+/** Gives each content a number and a fingerprint, so that millions of states compare by numbers. */
+export class Interner<Value> {
+  /** Values by number. */
+  readonly kept: Value[] = [];
+  readonly #ids = new Map<string, number>();
+  #lanes = new Uint32Array(1024 * LANES);
+
+  /** The fingerprints, by number. */
+  get lanes(): Uint32Array {
+    return this.#lanes;
+  }
+
+  /** The number of a content; `keep` makes what is kept if the content is new. */
+  idOf(content: Content, keep: () => Value): number {
+    const text = canonical(content.value, { rename: AS_NAMED, nowMs: content.nowMs });
+    const known = this.#ids.get(text);
+    if (known !== undefined) return known;
+    const id = this.kept.length;
+    this.kept.push(keep());
+    this.#ids.set(text, id);
+    this.#fingerprint(id, content);
+    return id;
+  }
+
+  #fingerprint(id: number, { value, nowMs }: Content): void {
+    while (this.#lanes.length < (id + 1) * LANES) {
+      const larger = new Uint32Array(2 * this.#lanes.length);
+      larger.set(this.#lanes);
+      this.#lanes = larger;
+    }
+    for (const [at, rename] of RENAMINGS.entries()) {
+      hashInto(this.#lanes, id * LANES + 2 * at, canonical(value, { rename, nowMs }));
+    }
+  }
 }

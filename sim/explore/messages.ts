@@ -6,8 +6,7 @@
 
 import type { NodeId, RaftMessage, Term } from "@raftkv/core/raft";
 import type { Sent } from "./model_node.ts";
-import { NODES } from "./fingerprint.ts";
-import { Interner } from "./interner.ts";
+import { Interner, NODES } from "./fingerprint.ts";
 
 /** A message with both its ends. */
 export interface Message {

@@ -9,8 +9,7 @@
 import type { NodeId, Term } from "@raftkv/core/raft";
 import { type Disk, diskAfter, EMPTY_DISK, type Input, ModelNode } from "./model_node.ts";
 import { type Event, KINDS, packEvent, unpackEvent } from "./event.ts";
-import { NODES } from "./fingerprint.ts";
-import { Interner } from "./interner.ts";
+import { Interner, NODES } from "./fingerprint.ts";
 import type { Messages } from "./messages.ts";
 import { withEvent } from "./rule_broken.ts";
 import { checkGrant, checkSent, checkStep, voteIn } from "./rules.ts";

@@ -89,11 +89,11 @@ export function connectAsPeer(attempt: ImpostorAttempt, receiver: NodeId): void 
   mesh.setPeers(target.peers);
   mesh.acceptPeer(socket);
   const changes = { clusterId: identity.clusterId, to: receiver };
-  converse(attempt, { socket, changes }, (greeting) => {
+  runHandshake(attempt, { socket, changes }, (io) => {
     return dialHandshake(
       identityOf(identity, identity.id),
       { id: target.id, incarnation: null },
-      greeting,
+      io,
     );
   });
 }
@@ -108,8 +108,8 @@ export function listenAsPeer(attempt: ImpostorAttempt, peer: NodeId): void {
   });
   mesh.setPeers(target.peers.filter(({ id }) => id === peer));
   const changes = { clusterId: identity.clusterId, from: identity.id };
-  converse(attempt, { socket, changes }, (greeting) => {
-    return acceptHandshake(identityOf(identity, peer), () => null, greeting);
+  runHandshake(attempt, { socket, changes }, (io) => {
+    return acceptHandshake(identityOf(identity, peer), () => null, io);
   });
   socket.open();
 }
@@ -117,13 +117,13 @@ export function listenAsPeer(attempt: ImpostorAttempt, peer: NodeId): void {
 /**
  * Talks as the node expects it, but for what is a lie: whether to go on is for the node to decide.
  */
-function converse(
+function runHandshake(
   { message, onRefused }: ImpostorAttempt,
   { changes, socket }: {
     readonly socket: ImpostorSocket;
     readonly changes: Partial<HandshakeFrame>;
   },
-  greet: (target: HandshakeIo) => Handshake,
+  begin: (target: HandshakeIo) => Handshake,
 ): void {
   const onEnd = (outcome: HandshakeResult) => {
     if (outcome.kind === "refused_by_peer" && outcome.refusal !== null) onRefused(outcome.refusal);
@@ -134,8 +134,8 @@ function converse(
     const parsed = parseHandshake(bytes);
     if (parsed.ok) socket.receive(encodeHandshake({ ...parsed.frame, ...changes }));
   };
-  const greeting = greet({ send, onEnd });
-  socket.onFrame = (bytes) => greeting.onFrame(bytes);
+  const handshake = begin({ send, onEnd });
+  socket.onFrame = (bytes) => handshake.onFrame(bytes);
 }
 
 function identityOf({ incarnation, knowsSecret }: ClaimedIdentity, nodeId: NodeId): Identity {

@@ -4,10 +4,12 @@
  * @module
  */
 
+import { KvError } from "@raftkv/client";
 import { setImmediate } from "node:timers/promises";
 import type { Sink } from "../../context.ts";
 import { ProgressBar } from "../../terminal/progress.ts";
 import type { Entry, Source, Target } from "./entry.ts";
+import { CommandFailure, reasonOf } from "../../failures.ts";
 
 /** The limits of a write that every server of KV Connect accepts. */
 const BATCH = { entriesMax: 500, bytesMax: 80_000 };
@@ -62,4 +64,14 @@ async function* batchesOf(source: Source): AsyncGenerator<Entry[]> {
     bytes += size;
   }
   if (batch.length > 0) yield batch;
+}
+
+/** Returns an error with the same code and outcome, whose message ends with the state of the move. */
+export function moveFailure(error: unknown, state: string): Error {
+  if (error instanceof DOMException && error.name === "AbortError") {
+    return new CommandFailure(`Stopped; ${state}`, { code: "interrupted" });
+  }
+  const message = `${reasonOf(error).replace(/\.$/, "")}; ${state}`;
+  if (error instanceof KvError) return new KvError(message, error);
+  return error instanceof CommandFailure ? new CommandFailure(message, error) : new Error(message);
 }

@@ -9,13 +9,11 @@ import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { UsageError } from "../../failures.ts";
 import { stopSignal } from "../../stop_signal.ts";
 import { counted, countIn, describeSeconds } from "../../parse/units.ts";
-import { clusterPaths, databaseOf } from "./cluster_paths.ts";
-import { copy } from "./copy.ts";
+import { clusterPaths, databaseOf, RemoteDatabase } from "./remote_database.ts";
+import { copy, moveFailure } from "./copy.ts";
 import { describeKey, type Entry, type Source, type Target } from "./entry.ts";
 import { openFileSource } from "./file_source.ts";
 import { isServerUrl } from "./location.ts";
-import { moveFailure } from "./move_failure.ts";
-import { RemoteDatabase } from "./remote_database.ts";
 import { ServerPaths } from "./server_paths.ts";
 
 const KEYS_SHOWN = 10;

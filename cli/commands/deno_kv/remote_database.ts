@@ -4,6 +4,7 @@
  * @module
  */
 
+import { checkDatabaseName, KvConnectClient } from "@raftkv/client/kv-connect";
 import {
   ATOMIC_WRITE,
   ATOMIC_WRITE_OUTPUT,
@@ -14,6 +15,10 @@ import {
   STATUS,
 } from "@raftkv/core/kv-connect";
 import type { Entry, Source, Target } from "./entry.ts";
+import type { Invocation } from "../../command.ts";
+import { connectOptionsOf } from "../../connect/connection.ts";
+import { asUsage } from "../../failures.ts";
+import { durationMsIn } from "../../parse/units.ts";
 
 /** The number of entries of any size that fit into a response. */
 const PAGE_SIZE = 100;
@@ -68,4 +73,27 @@ export class RemoteDatabase implements Source, Target, AsyncDisposable {
     if (range === undefined) throw new Error("Cannot read keys: The server has disabled reads");
     return range.values ?? [];
   }
+}
+
+/**
+ * Returns the name in `--database`.
+ *
+ * @throws {UsageError} if it is not valid
+ */
+export function databaseOf({ flags }: Invocation): string {
+  const name = flags.get("database") ?? "default";
+  asUsage(() => checkDatabaseName(name));
+  return name;
+}
+
+/** Returns the data paths of a database of the cluster. */
+export function clusterPaths(invocation: Invocation, database: string): DataPaths {
+  const timeoutMs = durationMsIn(invocation.flags, "timeout") ?? TIMEOUT_MS_DEFAULT;
+  const options = connectOptionsOf(invocation, { isLong: true });
+  const client = asUsage(() => new KvConnectClient({ ...options, timeoutMs }));
+  return {
+    read: (message) => client.read(database, message),
+    write: (message) => client.write(database, message),
+    [Symbol.asyncDispose]: () => client.close(),
+  };
 }
