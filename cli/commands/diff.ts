@@ -65,13 +65,16 @@ interface Comparison {
 
 type Difference = readonly [before: StoredEntry | undefined, after: StoredEntry | undefined];
 
-/** Asks a node which keys differ, and reads only those. */
+/** Compares the lists of a small range. In a large one, reads only the keys that a node names. */
 async function* differences(client: Client, comparison: Comparison): AsyncGenerator<Difference> {
   const { prefix, revisions } = comparison;
   const [from, revision] = [Math.min(...revisions), Math.max(...revisions)];
+  const { cursor } = await client.listPage({ prefix, revision, limit: PAGE_KEYS });
+  if (cursor === null) return yield* compareLists(client, comparison);
   const found = await client.diff({ prefix, from, revision, limit: PAGE_KEYS }).catch((error) => {
-    // Nodes of early releases lack the route.
-    if (error instanceof KvError && error.code === "route_not_found") return null;
+    // Nodes of early releases lack the route, and a long history may outlast one request.
+    const code = error instanceof KvError ? error.code : null;
+    if (code === "route_not_found" || code === "timeout") return null;
     throw error;
   });
   if (found === null || found.count > found.changes.length) {
@@ -86,7 +89,7 @@ async function* differences(client: Client, comparison: Comparison): AsyncGenera
   }
 }
 
-/** Lists both revisions page by page, for more differences than one response holds. */
+/** Lists both revisions page by page. */
 async function* compareLists(
   client: Client,
   { prefix, revisions }: Comparison,
