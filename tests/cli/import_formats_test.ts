@@ -8,6 +8,7 @@ import { raftkv } from "./fake_surroundings.ts";
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { BadLine } from "../../cli/failures.ts";
 import type { Format } from "../../cli/commands/import/pair.ts";
+import { readCsv } from "../../cli/commands/import/csv.ts";
 import { openInput } from "../../cli/commands/import/input.ts";
 
 type Content = string | Uint8Array<ArrayBuffer>;
@@ -297,4 +298,22 @@ Deno.test("blank lines in a Redis export and CRLF in etcd's lines are not data",
   assertEquals(await read("\n", "redis"), ["redis"]);
   assertEquals(await read("a\r\n1\n\n", "etcd-simple"), ["etcd-simple", 'a="1"']);
   assertEquals(await read("a\n1\r\n", "etcd-simple"), ["etcd-simple", 'a="1\\r"']);
+});
+
+Deno.test("a title or another delimiter in the values does not cost an error for each CSV row", () => {
+  const errorsIn = (text: string) => {
+    const { captureStackTrace } = Error;
+    let count = 0;
+    Error.captureStackTrace = () => void (count += 1);
+    try {
+      readCsv(text);
+      return count;
+    } finally {
+      Error.captureStackTrace = captureStackTrace;
+    }
+  };
+  const rows = `${"k".repeat(100)};1,5\n`.repeat(50);
+  for (const head of ["Prices\nkey;value\n", "key;value\n", "a;1\n"]) {
+    assertEquals(errorsIn(head + rows + rows), errorsIn(head + rows), head);
+  }
 });

@@ -36,14 +36,14 @@ const AFTER_QUOTE = "Unexpected text before or after a quoted cell";
 export function readCsv(text: string): Pairs {
   // The line that sets the delimiter for Excel.
   const [mark = "", declared] = /^sep=(.)(?=\r?\n)/.exec(text) ?? [];
-  const candidates = DELIMITERS.filter((each) => each === "," || text.includes(each));
-  const tables = (declared === undefined ? candidates : [declared]).map((delimiter) => {
+  const tables = (declared === undefined ? delimitersOf(text) : [declared]).map((delimiter) => {
     const body = text.slice(mark.length);
+    const header = headOf(body, delimiter).find(isHeader);
     // Under the header "key, value", spaces around a cell are not part of it.
-    const names = headerIn(body, delimiter)?.raw.replace(/[\r\n]/g, "").split(delimiter) ?? [];
-    return parseTable(body, { delimiter, trim: names.some((name) => name !== name.trim()) });
+    const names = header?.raw.replace(/[\r\n]/g, "").split(delimiter) ?? [];
+    const trim = names.some((name) => name !== name.trim());
+    return parseTable(body, { delimiter, trim, width: header?.cells.length });
   });
-  const isSplit = ({ cells }: Row) => cells.length > 1;
   const fitting = tables.filter(({ rows, error }) => error === undefined && rows.every(isSplit));
   if (fitting.filter(({ rows }) => rows.length > 0).length > 1) {
     throw new BadLine(1, "The delimiter is ambiguous: add a header such as key,value");
@@ -62,7 +62,7 @@ export function readCsv(text: string): Pairs {
 
 /** Whether one of the first rows names the columns of keys and values. */
 export function hasCsvHeader(text: string): boolean {
-  return DELIMITERS.some((delimiter) => headerIn(text, delimiter) !== undefined);
+  return DELIMITERS.some((delimiter) => headOf(text, delimiter).some(isHeader));
 }
 
 /** Whether the first row has a delimiter. */
@@ -102,8 +102,23 @@ function pairsOf(rows: readonly Row[], header: Row | undefined): readonly Pair[]
   });
 }
 
-function headerIn(text: string, delimiter: string): Row | undefined {
-  return parseTable(text.slice(0, HEAD_LENGTH), { delimiter, trim: true }).rows.find(isHeader);
+/** Returns the delimiters that the first rows allow, or else the comma. */
+function delimitersOf(text: string): readonly string[] {
+  const possible = DELIMITERS.filter((delimiter) => {
+    const rows = headOf(text, delimiter);
+    // The last of these rows may be cut off.
+    return text.includes(delimiter) &&
+      (rows.length < 2 || isSplit(rows[0]!) || rows.some(isHeader));
+  });
+  return possible.length > 0 ? possible : [","];
+}
+
+function isSplit({ cells }: Row): boolean {
+  return cells.length > 1;
+}
+
+function headOf(text: string, delimiter: string): readonly Row[] {
+  return parseTable(text.slice(0, HEAD_LENGTH), { delimiter, trim: true }).rows;
 }
 
 function isHeader(row: Row): boolean {
@@ -115,9 +130,15 @@ function namesOf({ cells }: Row): readonly string[] {
   return cells.map((cell) => cell.trim().toLowerCase());
 }
 
-function parseTable(text: string, dialect: { delimiter: string; trim: boolean }): Table {
+function parseTable(
+  text: string,
+  { width, ...dialect }: { delimiter: string; trim: boolean; width?: number | undefined },
+): Table {
+  // The parser builds an error for each row that is not as wide as the first, which takes six times
+  // as long. A blank row keeps a title from being the first.
+  const blank = width === undefined ? "" : `${dialect.delimiter.repeat(width - 1)}\n`;
   const rows: Row[] = [];
-  let line = 1;
+  let line = blank === "" ? 1 : 0;
   const onRecord = (parsed: unknown) => {
     const { record: cells, raw } = parsed as { record: string[]; raw: string };
     // Relaxed quotes admit 5" and {"a":1}, but also a quoted cell that closes too early.
@@ -129,7 +150,7 @@ function parseTable(text: string, dialect: { delimiter: string; trim: boolean })
     return null;
   };
   try {
-    parse(text, {
+    parse(blank + text, {
       ...dialect,
       record_delimiter: ["\r\n", "\n", "\r"],
       relax_column_count: true,
