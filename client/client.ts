@@ -142,8 +142,9 @@ export type PlainMethods = Omit<Client, keyof Kv> & ClusterMethods;
 export function plainMethods(requester: Requester): PlainMethods {
   /** Creates a method that reads, and takes the operation's fields among its options. */
   const read =
-    <Name extends OperationName>(op: Name, prefer?: "any") => (options: RequestOptions = {}) =>
-      requester.read(callOf(op, fieldsIn(op, options), prefer), options);
+    <Name extends OperationName>(op: Name, prefer?: "any") =>
+    async (options: RequestOptions = {}) =>
+      await requester.read(callOf(op, fieldsIn(op, options), prefer), options);
   return {
     folder: read("folder"),
     search: read("search"),

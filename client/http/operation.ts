@@ -56,9 +56,18 @@ export function callOf<Name extends OperationName>(
   };
 }
 
-/** Picks the fields of an operation out of a method's options. */
+/**
+ * Picks the fields of an operation out of a method's options.
+ *
+ * @throws {TypeError} if a field outside the body is null, which HTTP would send as a string
+ */
 export function fieldsIn<Name extends OperationName>(op: Name, options: object): RequestOf<Name> {
   const fields = Object.entries(options).filter(([name]) => locationsOf(op).has(name));
+  for (const [name, value] of fields) {
+    if (value === null && locationsOf(op).get(name) !== "body") {
+      throw new TypeError(`Cannot use null as ${name}: Omit the option instead`);
+    }
+  }
   return Object.fromEntries(fields) as RequestOf<Name>;
 }
 

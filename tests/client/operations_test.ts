@@ -90,3 +90,9 @@ Deno.test("a response may have new fields and choices, but no missing or mistype
   assert(!hasShape(nested({ key: "a" }), "OperationResponse"));
   assert(!hasShape({ type: "other", revision: 1 }, "WatchMessage"));
 });
+
+Deno.test("the null that ends a folder's pages is refused as a start, not sent as a string", async () => {
+  const fetch = () => Promise.resolve(Response.json({}));
+  await using kv = connect({ endpoints: ["http://n1.test"], fetch });
+  await assertRejects(() => kv.folder({ startAfter: null as never }), TypeError, "startAfter");
+});
