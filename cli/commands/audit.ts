@@ -51,7 +51,7 @@ async function turn(invocation: Invocation, audit: boolean): Promise<ExitCode> {
 }
 
 async function log(invocation: Invocation): Promise<ExitCode> {
-  await using client = connectFor(invocation);
+  await using client = connectFor(invocation, { isInOrder: true });
   const lines = await client.auditLog().catch((error) => {
     throw new CommandFailure(`No node sent its audit log: ${reasonOf(error)}`, {
       code: "no_audit_log",

@@ -84,18 +84,21 @@ export function requestEach<T>(
 interface ClientOptions {
   readonly token?: string | undefined;
   readonly isLong?: boolean;
+  /** Whether the client begins with the first endpoint instead of a random one. */
+  readonly isInOrder?: boolean;
   readonly endpoints?: readonly string[];
 }
 
 /** Returns the options of a command's client. */
 export function connectOptionsOf(
   invocation: Invocation,
-  { isLong = false, endpoints = endpointsOf(invocation), token }: ClientOptions,
+  { isLong = false, isInOrder, endpoints = endpointsOf(invocation), token }: ClientOptions,
 ): ConnectOptions {
   return {
     endpoints,
     timeoutMs: timeoutMsOf(invocation),
     discover: isLong,
+    ...isInOrder ? { random: () => Math.random() / endpoints.length } : {},
     ...clientTransport({
       ...credentialsOf(invocation),
       env: (name) => invocation.context.env(name),

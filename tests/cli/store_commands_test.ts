@@ -6,6 +6,7 @@
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { run } from "@raftkv/cli";
+import { RaftKV } from "@raftkv/embed";
 import { FakeSurroundings, raftkv } from "./fake_surroundings.ts";
 import { withNode } from "./in_process_node.ts";
 
@@ -197,3 +198,31 @@ Deno.test("a subcommand that ignores an argument runs, and says so on stderr", (
     }
     assertEquals(await command("role list x --json"), await command("role list --json"));
   }));
+
+Deno.test("audit log and snapshot save ask the first endpoint, since nodes differ", async () => {
+  const asked: string[] = [];
+  await using nodes = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, ({ url }) => {
+    asked.push(new URL(url).pathname);
+    const error = { code: "internal", message: "", retryable: false, outcome: "not_applied" };
+    return Response.json({ error }, { status: 500 });
+  });
+  const urls = Array.from({ length: 20 }, (_, at) => `127.0.0.1:${nodes.addr.port}/${at}`);
+  for (const line of ["audit log", "snapshot save unwritten"]) {
+    await raftkv([...line.split(" "), "--timeout", "60s", "--endpoints", urls.join()]);
+  }
+  assertEquals(asked.filter((path) => /audit|snapshot/.test(path)), [
+    "/0/v1/audit",
+    "/0/v1/snapshot",
+  ]);
+});
+
+Deno.test("member list shows a node that only another server serves as started", async () => {
+  await using kv = await RaftKV.open();
+  await kv.put("a", 1);
+  await using server = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen() {} },
+    kv.node.app.fetch,
+  );
+  const env = { RAFTKV_ENDPOINTS: `127.0.0.1:${server.addr.port}` };
+  assertMatch((await raftkv(["member", "list", "--timeout", "60s"], { env })).stdout, / voter\n$/);
+});

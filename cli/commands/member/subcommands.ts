@@ -204,7 +204,7 @@ function describeMembers(response: MembersAnswer, style: Style): string {
   const state = joint ? `, ${style.yellow("a change is in progress")}` : "";
   const [titles = "", ...rows] = tableLines(
     COLUMNS,
-    members.map((member) => [member.id, member.url, describeRole(member)]),
+    members.map((member) => [member.id, member.url, describeRole(member, leaderId)]),
   );
   return [
     `cluster ${clusterId}, ${leader}, members as of entry ${index}${state}`,
@@ -213,9 +213,12 @@ function describeMembers(response: MembersAnswer, style: Style): string {
   ].join("\n");
 }
 
-function describeRole({ role, replaces, incarnation }: MemberJson): string {
+function describeRole(
+  { id, role, replaces, incarnation }: MemberJson,
+  leaderId: string | null,
+): string {
   const place = replaces === undefined ? "" : `, to replace ${replaces}`;
-  // A voter of a new cluster that has not started yet has no incarnation.
-  const absent = incarnation === undefined ? ", not started yet" : "";
+  // Neither a member that has not started yet nor a node without a port has an incarnation.
+  const absent = incarnation === undefined && id !== leaderId ? ", not started yet" : "";
   return role === "candidate" ? `learner, votes once caught up${place}${absent}` : role + absent;
 }

@@ -18,7 +18,7 @@ import { stopSignal } from "../../stop_signal.ts";
 /** Saves a backup from the first node that sends one. */
 export async function save(invocation: Invocation, path: string): Promise<ExitCode> {
   const { output } = invocation;
-  await using client = connectFor(invocation);
+  await using client = connectFor(invocation, { isInOrder: true });
   const body = await client.backup().catch((error) => {
     throw failure(`No node sent a backup: ${reasonOf(error)}`, "no_backup");
   });
