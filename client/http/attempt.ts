@@ -112,8 +112,9 @@ async function contentOf(response: Response, type: string): Promise<unknown> {
 
 /** Returns the failure of a response that is not of this API. */
 export function unrecognized(status: number): AttemptFailure {
-  const message =
-    `The response (HTTP ${status}) is not from RaftKV, or from a version that this client does not support`;
+  const message = status === 401
+    ? "A proxy or middleware in front of the node refused the credentials (HTTP 401)"
+    : `The response (HTTP ${status}) is not from RaftKV, or from a version that this client does not support`;
   return { kind: "unrecognized", status, message };
 }
 

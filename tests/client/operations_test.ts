@@ -96,3 +96,9 @@ Deno.test("the null that ends a folder's pages is refused as a start, not sent a
   await using kv = connect({ endpoints: ["http://n1.test"], fetch });
   await assertRejects(() => kv.folder({ startAfter: null as never }), TypeError, "startAfter");
 });
+
+Deno.test("a 401 of middleware in front of a node is reported as refused credentials", async () => {
+  const fetch = () => Promise.resolve(new Response("Unauthorized", { status: 401 }));
+  await using kv = connect({ endpoints: ["http://n1.test"], fetch });
+  await assertRejects(() => kv.get("a"), KvError, "refused the credentials");
+});
