@@ -120,15 +120,17 @@ rule(
   async (subject) => {
     await using client = await connect(subject.url);
     resultOf(await client.ask({ op: "put", key: "big", value: "v".repeat(1_000_000) }));
-    client.send(Array.from({ length: 200 }, (_, at) => ({ id: 10 + at, op: "get", key: "big" })));
+    client.send(Array.from({ length: 1_000 }, (_, at) => ({ id: 10 + at, op: "get", key: "big" })));
     const codes = new Map<string, number>();
-    for (let count = 0; count < 200; count++) {
+    for (let count = 0; count < 1_000; count++) {
       const { error } = await client.next();
+      // The number of values depends on how fast the client reads; the memory for them must not.
+      assert(subject.connections.unreadBytes < 40_000_000);
       const code = error?.code ?? "ok";
       codes.set(code, (codes.get(code) ?? 0) + 1);
     }
     assertEquals([...codes.keys()].sort(), ["ok", "overloaded"]);
-    assert(codes.get("ok")! >= 16 && codes.get("ok")! < 40, `${codes.get("ok")} answers of 1 MB`);
+    assert(codes.get("ok")! >= 16, `${codes.get("ok")} answers of 1 MB`);
     // And then it is as before.
     resultOf(await client.ask({ op: "get", key: "big" }));
   },
