@@ -19,7 +19,10 @@ function openScripted(timers: VirtualTime, script: Script) {
 }
 
 function binary(body: Uint8Array | ReadableStream): Response {
-  return new Response(body as BodyInit, { headers: { "content-type": "application/x-protobuf" } });
+  const type = body instanceof ReadableStream
+    ? "application/octet-stream"
+    : "application/x-protobuf";
+  return new Response(body as BodyInit, { headers: { "content-type": type } });
 }
 
 function failure(code: FailureCode): Response {
