@@ -1,7 +1,8 @@
 import { assert } from "@std/assert";
 import { lockRounds } from "./lock_rounds.ts";
+import { slow } from "../support/needs.ts";
 
-Deno.test("a lock is never held twice, though its holder, the leader and the whole cluster are killed", async () => {
+slow.test("a lock is never held twice, though its holder, the leader and the whole cluster are killed", async () => {
   const { writes, holders } = await lockRounds({ rounds: 3 });
   assert(writes > 3 && holders > 3);
 });

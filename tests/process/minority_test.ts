@@ -9,6 +9,7 @@ import { assertEquals } from "@std/assert";
 import type { FailureBody } from "@raftkv/core/api";
 import { Cluster } from "../../tools/harness/cluster.ts";
 import type { ServedNode } from "../../tools/harness/served_node.ts";
+import { slow } from "../support/needs.ts";
 
 const TIMEOUT_MS = 400;
 
@@ -72,7 +73,7 @@ Deno.test("a leader left alone answers 503 until another node is back", async ()
   await testMinority(cluster, await cluster.leader());
 });
 
-Deno.test("a follower left alone answers 503 until another node is back", async () => {
+slow.test("a follower left alone answers 503 until another node is back", async () => {
   await using cluster = await Cluster.start();
   const leader = await cluster.leader();
   for (const node of cluster.nodes) if (node !== leader) return await testMinority(cluster, node);

@@ -9,8 +9,9 @@ import { Cluster } from "../../tools/harness/cluster.ts";
 import { contentsOf } from "./contents.ts";
 import { Load } from "./load.ts";
 import { until } from "../../tools/harness/until.ts";
+import { slow } from "../support/needs.ts";
 
-Deno.test("a paused leader is replaced, and answers no linearizable read from its past", async () => {
+slow.test("a paused leader is replaced, and answers no linearizable read from its past", async () => {
   await using cluster = await Cluster.start();
   const old = await cluster.leader();
   await old.client.put("who", "the old leader");

@@ -5,10 +5,11 @@ import { KvError } from "@raftkv/client";
 import { Cluster } from "../../tools/harness/cluster.ts";
 import { raftkv } from "./raftkv.ts";
 import { until } from "../../tools/harness/until.ts";
+import { slow } from "../support/needs.ts";
 
 const MIB = 2 ** 20;
 
-Deno.test("the smallest member's quota holds while it is away, until it is removed", async () => {
+slow.test("the smallest member's quota holds while it is away, until it is removed", async () => {
   await using cluster = await Cluster.start();
   const [small, ...others] = cluster.nodes;
   const { client, url } = others[0]!;

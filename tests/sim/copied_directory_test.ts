@@ -9,6 +9,7 @@ import { InvariantViolation } from "@raftkv/core";
 import { LogSetBackError, type NodeId } from "@raftkv/core/raft";
 import { Cluster, FAULT_CLASSES, KV, planOf, runSeed } from "@raftkv/sim";
 import { JournalMachine, line } from "../support/journal_machine.ts";
+import { slow } from "../support/needs.ts";
 
 function cluster(): Cluster<number> {
   return new Cluster<number>({ seed: 5, size: 3, createMachine: () => new JournalMachine() });
@@ -29,7 +30,7 @@ function led(subject: Cluster<number>): readonly [NodeId, NodeId, NodeId] {
   return [leader, member!, other!];
 }
 
-Deno.test("a member whose disk was set back ends, and the others keep all that was acknowledged", () => {
+slow.test("a member whose disk was set back ends, and the others keep all that was acknowledged", () => {
   const subject = cluster();
   const [leader, member, other] = led(subject);
   write(subject, leader, "old");
@@ -49,7 +50,7 @@ Deno.test("a member whose disk was set back ends, and the others keep all that w
   for (const id of [leader, other]) assertEquals(linesOf(subject, id), ["old", "new", "newer"]);
 });
 
-Deno.test("the checker finds the write that a majority has lost with a disk that was set back", () => {
+slow.test("the checker finds the write that a majority has lost with a disk that was set back", () => {
   const subject = cluster();
   const [leader, member, other] = led(subject);
   const setBack = subject.node(member).disk.copy();
@@ -80,12 +81,12 @@ async function marksOf(name: string): Promise<ReadonlySet<string>> {
   return marks;
 }
 
-Deno.test("members that are set back again and again end, are replaced, and nothing is lost", async () => {
+slow.test("members that are set back again and again end, are replaced, and nothing is lost", async () => {
   const marks = await marksOf("set_back");
   assert(marks.has("a member that was set back ended"));
   assert(marks.has("a new node took the place of a lost one"));
 });
 
-Deno.test("of a member and its copy that runs beside it the copy ends", async () => {
+slow.test("of a member and its copy that runs beside it the copy ends", async () => {
   assert((await marksOf("run_twice")).has("the copy of a member that ran beside it ended"));
 });

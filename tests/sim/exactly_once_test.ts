@@ -2,6 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import { type CommandResult, encodeCommand, keyFromBytes, KvStateMachine } from "@raftkv/core/kv";
 import type { RequestId } from "@raftkv/core/replica";
 import { CALM_NETWORK, Cluster } from "@raftkv/sim";
+import { slow } from "../support/needs.ts";
 
 const SEEDS = 40;
 const CLIENTS = 3;
@@ -149,7 +150,7 @@ function finish(cluster: Cluster<CommandResult>, requests: readonly NamedRequest
   assertEquals(counters(), cluster.nodes.map(() => `${requests.length}`), "each counts once");
 }
 
-Deno.test(`increments repeated under their key count once, whoever leads, in ${SEEDS} seeds`, () => {
+slow.test(`increments repeated under their key count once, whoever leads, in ${SEEDS} seeds`, () => {
   let replays = 0;
   let leaderships = 0;
   for (let seed = 1; seed <= SEEDS; seed++) {

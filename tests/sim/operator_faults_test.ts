@@ -7,6 +7,7 @@
 
 import { assert, assertEquals } from "@std/assert";
 import { FAULT_CLASSES, KV, planOf, runSeed } from "@raftkv/sim";
+import { slow } from "../support/needs.ts";
 
 /** The marks that the first runs with this class come to, with no other fault beside it. */
 async function marksOf(name: string): Promise<ReadonlySet<string>> {
@@ -26,23 +27,23 @@ async function marksOf(name: string): Promise<ReadonlySet<string>> {
   return marks;
 }
 
-Deno.test("a node that is made to campaign while its leader lives wins without harm", async () => {
+slow.test("a node that is made to campaign while its leader lives wins without harm", async () => {
   const marks = await marksOf("campaign");
   assert(marks.has("a node was made to campaign while its leader lived"));
   assert(marks.has("an election out of the blue was won"));
 });
 
-Deno.test("a leader deposed as fast as can be serves no read of the past", async () => {
+slow.test("a leader deposed as fast as can be serves no read of the past", async () => {
   const marks = await marksOf("coup");
   assert(marks.has("a coup came off"));
   assert(marks.has("a deposed leader was asked right after another's write"));
 });
 
-Deno.test("states saved out of turn, and log let go, do no harm", async () => {
+slow.test("states saved out of turn, and log let go, do no harm", async () => {
   assert((await marksOf("compaction")).has("a snapshot was taken out of turn"));
 });
 
-Deno.test("strangers are turned away, and change nothing", async () => {
+slow.test("strangers are turned away, and change nothing", async () => {
   const marks = await marksOf("stranger");
   for (const refusal of ["wrong_cluster", "wrong_node", "other_incarnation", "bad_proof"]) {
     assert(marks.has(`a stranger was refused: ${refusal}`), refusal);

@@ -37,7 +37,7 @@ async function firstFailure(): Promise<SeedReport> {
   throw new Error("Nobody noticed");
 }
 
-Deno.test("a broken promise is reported with its rule and the last events, and shrinks", async () => {
+slow.test("a broken promise is reported with its rule and the last events, and shrinks", async () => {
   const report = await firstFailure();
   const { seed } = report;
   assertEquals(report.violation?.invariant, "I20 what is acknowledged stays");

@@ -4,8 +4,8 @@ import { assertEquals } from "@std/assert";
 import { slow } from "../support/needs.ts";
 import { runSeeds } from "../support/run_seeds.ts";
 
-Deno.test("no invariant is broken in seeds 1 to 15", async () => {
-  await runSeeds(1, 15);
+Deno.test("no invariant is broken in seeds 1 to 10", async () => {
+  await runSeeds(1, 10);
 });
 
 slow.test("no invariant is broken in seeds 1 to 100, which reach every common situation", async () => {

@@ -4,6 +4,7 @@ import type { RequestId } from "@raftkv/core/replica";
 import { CALM_NETWORK, Cluster } from "@raftkv/sim";
 import type { ConsistentReads } from "../../server/service/consistent_reads.ts";
 import { SimulatedReads } from "../support/simulated_reads.ts";
+import { slow } from "../support/needs.ts";
 
 const SEEDS = 12;
 const ROUNDS = 80;
@@ -88,7 +89,7 @@ function readStale(
   });
 }
 
-Deno.test(`no stale read is staler than it promises, whoever is cut off, in ${SEEDS} seeds`, () => {
+slow.test(`no stale read is staler than it promises, whoever is cut off, in ${SEEDS} seeds`, () => {
   const records: Records = { acknowledged: [], served: 0, servedAtOnce: 0 };
   for (let seed = 1; seed <= SEEDS; seed++) run(seed, records);
   const { served, servedAtOnce } = records;

@@ -18,6 +18,7 @@ import {
 } from "./sound_directory.ts";
 import { writtenBytesOf } from "../support/written_bytes.ts";
 import { differenceOfLogs, IDENTITY, openOn } from "./workload.ts";
+import { slow } from "../support/needs.ts";
 
 const BLOCK_BYTES = 64;
 
@@ -41,7 +42,7 @@ const DAMAGE: Readonly<Record<string, (bytes: Uint8Array, at: number) => Uint8Ar
 };
 
 for (const [what, damage] of Object.entries(DAMAGE)) {
-  Deno.test(`${what}, anywhere, is found or harmless`, async () => {
+  slow.test(`${what}, anywhere, is found or harmless`, async () => {
     const isOneByte = what.startsWith("a byte") || what.startsWith("a flipped");
     let refused = 0;
     let repaired = 0;

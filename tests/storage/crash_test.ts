@@ -5,6 +5,7 @@ import { MemoryVfs } from "@raftkv/storage/memory";
 import { scanSegment } from "../../storage/wal/segment_scan.ts";
 import { batchOf, entryOf } from "../../storage/testing/fixtures.ts";
 import { differenceFrom, EMPTY, type Model, openOn, PATH, WORKLOAD } from "./workload.ts";
+import { slow } from "../support/needs.ts";
 
 interface Cut {
   readonly vfs: MemoryVfs;
@@ -27,7 +28,7 @@ Deno.test("a power cut at any operation loses no acknowledged write and leaves n
   }
 });
 
-Deno.test("after a power cut at any operation of a recovery the next one has the same result", async () => {
+slow.test("after a power cut at any operation of a recovery the next one has the same result", async () => {
   for (let operation = 0; operation < OPERATIONS; operation++) {
     for (let again = 0; again < 9; again++) {
       const cut = await runUntil(operation);
