@@ -1,6 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
 import { Explorer, INITIAL_STATES, type Mark, type StartName } from "@raftkv/sim/explore";
-import { slow } from "../../support/needs.ts";
 
 /** Bounds of each search here; `deno task stress explore` goes on from there. */
 const DEPTHS: Readonly<Record<StartName, number>> = { new: 9, led: 6, torn: 4, back: 5 };
@@ -14,7 +13,7 @@ const marks = new Map<Mark, number>();
 
 for (const start of Object.keys(INITIAL_STATES) as StartName[]) {
   const depth = DEPTHS[start];
-  slow.test(`no ${depth} events break a rule, in any order: ${INITIAL_STATES[start]}`, () => {
+  Deno.test(`no ${depth} events break a rule, in any order: ${INITIAL_STATES[start]}`, () => {
     const search = explorer(start, depth);
     const { violation, ...report } = search.run();
     assertEquals(violation && search.tell(violation.path).join("\n"), null);
