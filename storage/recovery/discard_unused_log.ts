@@ -6,9 +6,9 @@
  */
 
 import type { Storage } from "@raftkv/core";
-import { decodeConfiguration } from "@raftkv/core/codec";
-import { versionSetBy } from "@raftkv/core/kv";
-import { isCorrupt, type StoredEntry } from "@raftkv/core/raft";
+import { decodeConfiguration, DecodeError } from "@raftkv/core/codec";
+import { decodeCommand, isLeaderCommand } from "@raftkv/core/kv";
+import { type Entry, isCorrupt, type StoredEntry } from "@raftkv/core/raft";
 import { denoVfs } from "../vfs/deno_vfs.ts";
 import type { NodeIdentity } from "../identity.ts";
 import { INCARNATION_NAME } from "../directory/incarnation.ts";
@@ -56,11 +56,21 @@ function holdsOwnEntriesOnly(
 ): boolean {
   const { votedFor } = hardState;
   // The same bytes may be a command of another state machine, whose log has no version.
-  const setsVersion = (entry: StoredEntry) => stateVersion > 1 && versionSetBy(entry) > 0;
+  const isUpkeep = (entry: Entry) => stateVersion > 1 && hasLeaderCommand(entry);
   const isOwn = (entry: StoredEntry) =>
-    !isCorrupt(entry) && (entry.kind === "noop" || setsVersion(entry) ||
+    !isCorrupt(entry) && (entry.kind === "noop" || isUpkeep(entry) ||
       (entry.kind === "configuration" &&
         decodeConfiguration(entry.payload).members.every(({ id }) => id === nodeId)));
   return snapshot === null && base.index === 0 && (votedFor === null || votedFor === nodeId) &&
     entries.every(isOwn);
+}
+
+/** Whether a leader has proposed the entry by itself, such as its version or its quota. */
+function hasLeaderCommand({ kind, payload }: Entry): boolean {
+  try {
+    return kind === "command" && isLeaderCommand(decodeCommand(payload));
+  } catch (error) {
+    if (error instanceof DecodeError) return false;
+    throw error;
+  }
 }

@@ -71,10 +71,9 @@ Deno.test("a mistake in a node's first list is undone by a corrected list", asyn
     const wrong = slip === "none" ? undefined : hosts.list.replace(hosts.url("n2"), hosts.deadUrl);
     const third = await hosts.start("n3", wrong);
     if (slip === "none") {
-      await until("it to lead itself", async () => {
-        const { status, body } = await fetch(`${hosts.url("n3")}/health`);
-        await body?.cancel();
-        return status === 200;
+      await until("it to commit its members, version and quota", async () => {
+        const response = await fetch(`${hosts.url("n3")}/cluster/status`);
+        return (await response.json()).nodes[0].commitIndex >= 4;
       });
     }
     await hosts.stop(third);
