@@ -7,6 +7,7 @@
 import { type Context, Hono } from "hono";
 import { ApiError } from "@raftkv/core/api";
 import { Origins } from "../config/origins.ts";
+import type { EtcdService } from "../etcd/protocol/service.ts";
 import { failureResponse } from "../listener/message.ts";
 import { failureOf } from "../operations/error_response.ts";
 import { ROUTES } from "../operations/routes.ts";
@@ -30,6 +31,8 @@ export interface AppOptions {
   readonly origins?: Origins | undefined;
   /** The databases of Deno KV, if the app serves them. */
   readonly denoKv?: DenoKvOptions;
+  /** The methods of etcd's API, if the app serves its JSON gateway. */
+  readonly etcd?: Partial<EtcdService>;
   /** The receiver of WebSockets, if the app accepts them. */
   readonly sockets?: WebSocketConnections;
 }

@@ -1,0 +1,89 @@
+/**
+ * The methods of etcd's API, as gRPC and the JSON gateway call them.
+ *
+ * @module
+ */
+
+import type { Caller } from "@raftkv/core/kv";
+import type { Pipeline } from "../../service/kv_service.ts";
+import type { Decoded, Encodable } from "./messages.ts";
+import type { MessageName } from "./schema.ts";
+
+export { GrpcError, STATUS, type StatusCode } from "./status.ts";
+
+/** One call of a method. */
+export interface Call {
+  readonly caller: Caller;
+  /** The time limit that the client has set, from the beginning of the call; null if it has set none. */
+  readonly timeoutMs: number | null;
+  /** Whether the client wants the call refused, or ended, while the node knows no leader. */
+  readonly requiresLeader: boolean;
+  /** The connection, if it carries many calls at a time. */
+  readonly client: Pipeline | undefined;
+  /**
+   * Aborts when the call ends: the client cancels it or leaves, its time is over, or the node begins to
+   * stop. The reason is the `GrpcError` that the client gets. It is created on first use.
+   */
+  readonly signal: AbortSignal;
+}
+
+/** A method with one request and one response. */
+export type Unary<Request extends MessageName, Response extends MessageName> = (
+  request: Decoded<Request>,
+  call: Call,
+) => Promise<Encodable<Response>>;
+
+/** A method with a stream of responses. The next one is pulled when the client has room for it. */
+export type ServerStream<Request extends MessageName, Response extends MessageName> = (
+  request: Decoded<Request>,
+  call: Call,
+) => AsyncIterable<Encodable<Response>>;
+
+/**
+ * A method with a stream in each direction. The client may send only as fast as the method pulls requests.
+ * They end when the client has sent its last one, which does not end the call. They throw the reason of
+ * the signal.
+ */
+export type Bidirectional<Request extends MessageName, Response extends MessageName> = (
+  requests: AsyncIterable<Decoded<Request>>,
+  call: Call,
+) => AsyncIterable<Encodable<Response>>;
+
+/**
+ * The methods. One fails with a `GrpcError`, or with an `ApiError`, which gets etcd's status and text. A
+ * large response is encoded in slices, so it must not change.
+ */
+export interface EtcdService {
+  readonly range: Unary<"RangeRequest", "RangeResponse">;
+  readonly put: Unary<"PutRequest", "PutResponse">;
+  readonly deleteRange: Unary<"DeleteRangeRequest", "DeleteRangeResponse">;
+  readonly txn: Unary<"TxnRequest", "TxnResponse">;
+  readonly compact: Unary<"CompactionRequest", "EmptyResponse">;
+
+  readonly watch: Bidirectional<"WatchRequest", "WatchResponse">;
+
+  readonly leaseGrant: Unary<"LeaseGrantRequest", "LeaseGrantResponse">;
+  readonly leaseRevoke: Unary<"LeaseRevokeRequest", "EmptyResponse">;
+  readonly leaseKeepAlive: Bidirectional<"LeaseKeepAliveRequest", "LeaseKeepAliveResponse">;
+  readonly leaseTimeToLive: Unary<"LeaseTimeToLiveRequest", "LeaseTimeToLiveResponse">;
+  readonly leaseLeases: Unary<"EmptyRequest", "LeaseLeasesResponse">;
+
+  readonly lock: Unary<"LockRequest", "LockResponse">;
+  readonly unlock: Unary<"UnlockRequest", "EmptyResponse">;
+
+  readonly campaign: Unary<"CampaignRequest", "CampaignResponse">;
+  readonly proclaim: Unary<"ProclaimRequest", "EmptyResponse">;
+  readonly leader: Unary<"LeaderRequest", "LeaderResponse">;
+  readonly observe: ServerStream<"LeaderRequest", "LeaderResponse">;
+  readonly resign: Unary<"ResignRequest", "EmptyResponse">;
+
+  readonly memberList: Unary<"MemberListRequest", "MemberListResponse">;
+  readonly status: Unary<"EmptyRequest", "StatusResponse">;
+  readonly alarm: Unary<"AlarmRequest", "AlarmResponse">;
+  readonly moveLeader: Unary<"MoveLeaderRequest", "EmptyResponse">;
+
+  readonly authenticate: Unary<"AuthenticateRequest", "AuthenticateResponse">;
+  readonly authStatus: Unary<"EmptyRequest", "AuthStatusResponse">;
+
+  readonly healthCheck: Unary<"HealthCheckRequest", "HealthCheckResponse">;
+}
