@@ -13,6 +13,8 @@ export const STATE_VERSIONS: {
   readonly extended: number;
   /** Deadlines, the time of a quorum, and real sizes. The command `set_version` begins it. */
   readonly deadlines: number;
+  /** etcd's transactions, leases and compaction. The command `set_version` begins it. */
+  readonly etcd: number;
   /** The newest one that this release reads. */
   readonly latest: number;
-} = { first: 1, extended: 2, deadlines: 3, latest: 3 };
+} = { first: 1, extended: 2, deadlines: 3, etcd: 4, latest: 4 };

@@ -50,6 +50,7 @@ import { MemoryObserver } from "../monitor/memory_level.ts";
 import type { MemoryJson } from "@raftkv/core/api";
 import { writeCostOf } from "../service/write_cost.ts";
 import { type QueuedWrite, WINDOW_COST, WriteQueue } from "../service/write_queue.ts";
+import { peerVersionOf } from "./version_gate.ts";
 import { scheduler } from "../scheduler.ts";
 
 /** Dependencies of the service of a store. */
@@ -143,9 +144,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
   }
 
   override get peerVersionMin(): number {
-    const { version, isExtended } = this.#options.machine;
-    if (version >= STATE_VERSIONS.deadlines) return VERSION_REPORTS;
-    return isExtended ? VERSION_EXTENDED : 0;
+    return peerVersionOf(this.clusterVersion);
   }
 
   get memory(): MemoryJson {

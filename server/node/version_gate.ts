@@ -8,7 +8,14 @@ import type { Storage } from "@raftkv/core";
 import { KvStateMachine, STATE_VERSIONS, versionSetBy } from "@raftkv/core/kv";
 import type { Entry } from "@raftkv/core/raft";
 import type { ReplicaReady, StateMachine } from "@raftkv/core/replica";
-import { VERSION_REPORTS } from "@raftkv/transport";
+import { VERSION_ETCD, VERSION_EXTENDED, VERSION_REPORTS } from "@raftkv/transport";
+
+/** Returns the oldest version of the peer protocol whose nodes read a version of the state. */
+export function peerVersionOf(stateVersion: number): number {
+  if (stateVersion >= STATE_VERSIONS.etcd) return VERSION_ETCD;
+  if (stateVersion >= STATE_VERSIONS.deadlines) return VERSION_REPORTS;
+  return stateVersion >= STATE_VERSIONS.extended ? VERSION_EXTENDED : 0;
+}
 
 /** The parts of a node that have a version. */
 export interface VersionGateOptions {
@@ -37,7 +44,7 @@ export class VersionGate {
 
   /** The oldest version of the peer protocol whose nodes can read the log. */
   get peerVersionMin(): number {
-    return this.#version >= STATE_VERSIONS.deadlines ? VERSION_REPORTS : 0;
+    return this.#version >= STATE_VERSIONS.deadlines ? peerVersionOf(this.#version) : 0;
   }
 
   /** Reads the output of a turn before any of it is sent or written. */

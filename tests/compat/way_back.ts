@@ -85,7 +85,7 @@ export async function loseVolumes(main: string): Promise<void> {
 }
 
 async function untilUpgraded(node: ServedNode): Promise<void> {
-  await node.report("version 3", (each) => each.event === "cluster_version" && each.version === 3);
+  await node.report("version 4", (each) => each.event === "cluster_version" && each.version === 4);
 }
 
 function digestsIn(directory: string): Record<string, string> {

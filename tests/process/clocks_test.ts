@@ -21,7 +21,7 @@ const WRONG_CLOCK = ["--preload", new URL("./wrong_clock.ts", import.meta.url).h
 const statusText = async (node: ServedNode) =>
   describeStatus(await node.client.status(), styleOf(new FakeSink(), { env: () => undefined }));
 const upgraded = (node: ServedNode) =>
-  node.report("version 3", (report) => report.event === "cluster_version" && report.version === 3);
+  node.report("deadlines", (report) => report.event === "cluster_version" && report.version >= 3);
 
 slow.test("a leader whose clock is ahead deletes no live key, and the others report it", async () => {
   let nodes = 0;
