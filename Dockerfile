@@ -27,5 +27,5 @@ HEALTHCHECK --interval=10s --timeout=5s --start-period=1m \
     get('http://' + Deno.env.get('RAFTKV_LISTEN') + '/livez', \
     ({ statusCode }) => Deno.exit(statusCode === 200 ? 0 : 1))"]
 ENTRYPOINT ["deno", "run", "--no-prompt", "--allow-net", "--allow-read", "--allow-write", \
-    "--allow-env=RAFTKV_*,NO_COLOR,WS_*,DENO_KV_*", "/raftkv.js"]
+    "--allow-env=RAFTKV_*,NO_COLOR,WS_*,DENO_KV_*", "--allow-sys=statfs", "/raftkv.js"]
 CMD ["serve"]

@@ -57,10 +57,14 @@ function isJournal(): boolean {
 
 /**
  * Revokes permissions that a node does not need. It has them if it was started with `-A`, or as a
- * compiled binary. Access to files stays: Deno cannot revoke it except for one directory.
+ * compiled binary. Access to files stays: Deno cannot revoke it except for one directory. So do
+ * single facts about the system that the operator has allowed by name.
  */
 function giveUpPermissions(): void {
-  for (const name of ["run", "ffi", "sys"] as const) Deno.permissions.revokeSync({ name });
+  const { permissions } = Deno;
+  for (const name of ["run", "ffi"] as const) permissions.revokeSync({ name });
+  const sys = { name: "sys" } as const;
+  if (permissions.querySync(sys).state === "granted") permissions.revokeSync(sys);
 }
 
 async function runProgram(

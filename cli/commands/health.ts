@@ -5,6 +5,8 @@
  */
 
 import type { HealthAnswer } from "@raftkv/core/api";
+import { type Finding, findingsOf } from "@raftkv/core/api/findings";
+import { type Client, KvError } from "@raftkv/client";
 import type { Command, Invocation } from "../command.ts";
 import { type NodeResult, requestEach } from "../connect/connection.ts";
 import { CommandFailure } from "../failures.ts";
@@ -14,30 +16,64 @@ import type { Style } from "../terminal/style.ts";
 /** Checks every endpoint separately; fails unless all can serve requests. */
 export const healthCommand: Command = {
   name: "health",
-  summary: "Check whether each node can serve requests",
+  summary: "Check each node, and find trouble before it happens",
+  flags: [{ name: "strict", summary: "also exit with code 1 if there is a finding" }],
   details: [
     "Exits with code 1 unless all nodes respond, can serve requests and belong to the same " +
-    "cluster. A node with a full disk or memory quota still serves reads and deletes: it is shown " +
-    "with a warning, and the exit code stays 0.",
+    "cluster. A node with a full disk or memory quota still serves reads and deletes.",
+    "Then lists the findings, each with its remedy: silent members, versions, clocks, " +
+    "certificates, quota, disks, slow syncs, backups and open ports. Only a node itself knows " +
+    "its certificate, disk and port, so name all nodes. Findings need a token, if the cluster " +
+    "requires one.",
   ],
   examples: [
     {
       line: "raftkv health --node http://localhost:8001 --timeout 1s",
       meaning: "Check one node, for example in a probe",
     },
+    { line: "raftkv health --strict", meaning: "Fail on any finding, for example in a cron job" },
   ],
   run: health,
 };
 
-type NodeHealth = NodeResult<HealthAnswer>;
+/** The health of a node, and its findings or the reason why it did not send its status. */
+type NodeHealth = NodeResult<
+  HealthAnswer & { readonly findings: readonly Finding[]; readonly unchecked?: string }
+>;
 
 async function health(invocation: Invocation): Promise<ExitCode> {
-  const { output } = invocation;
-  const nodes = await requestEach(invocation, (client) => client.health());
-  const lines = nodes.map((node) => describeNodeHealth(node, output.style));
+  const { output, flags } = invocation;
+  const nodes: NodeHealth[] = await requestEach(invocation, async (client) => ({
+    ...await client.health(),
+    ...await examine(client),
+  }));
+  const answers = nodes.flatMap((node) => "error" in node ? [] : [node]);
+  // Every node reports what concerns the whole cluster.
+  const findings = new Map(answers.flatMap((node) => node.findings).map((f) => [f.problem, f]));
+  const reasons = new Set(answers.flatMap(({ unchecked }) => unchecked ?? []));
+  const lines = [
+    ...nodes.map((node) => describeNodeHealth(node, output.style)),
+    ...[...findings.values()].map((finding) => describeFinding(finding, output.style)),
+  ];
   await output.result({ json: nodes, text: lines.join("\n") });
+  for (const reason of reasons) await output.note(`cannot look for findings: ${reason}`);
   requireOneCluster(nodes);
-  return nodes.every(canServe) ? EXIT.ok : EXIT.failed;
+  const isClean = findings.size + reasons.size === 0 || !flags.has("strict");
+  return nodes.every(canServe) && isClean ? EXIT.ok : EXIT.failed;
+}
+
+async function examine(client: Client) {
+  try {
+    return { findings: findingsOf(await client.status()) };
+  } catch (error) {
+    if (!(error instanceof KvError)) throw error;
+    return { findings: [], unchecked: error.message };
+  }
+}
+
+function describeFinding({ level, problem, remedy }: Finding, style: Style): string {
+  const label = level === "critical" ? style.red(level) : style.yellow(level);
+  return `${label}: ${problem}\n  ${remedy}`;
 }
 
 /**

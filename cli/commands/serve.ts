@@ -214,12 +214,12 @@ async function failureOf(error: unknown): Promise<UsageError | CommandFailure> {
     StateDivergedError,
   } = await loadServer();
   if (error instanceof UsageError) return error;
-  if (error instanceof ConfigError) return new UsageError(error.message);
+  if (error instanceof ConfigError) return new UsageError(explainDevicePath(error.message));
   if (error instanceof IdentityMismatchError) {
     const { expected, found } = error;
     if (expected.nodeId !== found.nodeId) return new UsageError(wrongId(expected, found));
   }
-  const message = reasonOf(error);
+  const message = explainDevicePath(reasonOf(error));
   const kinds = [
     { types: [LostLogError, LogSetBackError, RunsTwiceError], code: "lost", exitCode: EXIT.lost },
     { types: [CorruptLogError], code: "damaged", exitCode: EXIT.damaged },
@@ -228,6 +228,15 @@ async function failureOf(error: unknown): Promise<UsageError | CommandFailure> {
   ];
   const kind = kinds.find(({ types }) => types.some((type) => error instanceof type));
   return new CommandFailure(message, kind ?? { code: "node_failed" });
+}
+
+/** Replaces Deno's advice to allow everything, which cannot help a process that gives it up. */
+function explainDevicePath(message: string): string {
+  return message.replace(
+    /, run again with the --allow-all flag/,
+    ": Deno opens /dev, /proc and /sys only with all permissions, and a node gives some up; " +
+      "for files in memory use another tmpfs, such as /run",
+  );
 }
 
 /**

@@ -9,6 +9,7 @@
 
 import { ApiError } from "@raftkv/core/api";
 import type { ConnectOptions } from "@raftkv/client";
+import { explainTlsFailure } from "@raftkv/server/credentials";
 import { type DirectWay, directWay, isLoopback } from "@raftkv/server/direct";
 import { saysRefused } from "../failures.ts";
 import { proxyHint, type ReadVariable } from "./proxies.ts";
@@ -66,8 +67,9 @@ export function clientTransport(
         untrusted.add(originOf(url));
         if (!host.endpoints.every((each) => untrusted.has(originOf(each)))) throw error;
         host.onHint("");
-        const advice = tlsHint(error) || "check the URL, or renew it with raftkv certs --renew";
-        return finalFailure(`Cannot connect to ${originOf(url)}: ${reason}; ${advice}`);
+        const advice = tlsHint(error) || "check the URL and the node's log";
+        const shown = reason.replace(/Other\(OtherError\((\w+)\)\)/, "$1");
+        return finalFailure(`Cannot connect to ${originOf(url)}: ${shown}; ${advice}`);
       }
     },
     webSocket: (url, protocol) =>
@@ -135,18 +137,14 @@ function originOf(url: string): string {
 
 /** Failures of a handshake that a retry would meet again. */
 const TLS_FAILURE =
-  /invalid peer certificate: .*|received corrupt message of type InvalidContentType/;
+  /invalid peer certificate: .*|received corrupt message of type (?:InvalidContentType|HandshakePayloadTooLarge)/;
 
 function causeOf(error: unknown): string {
   return error instanceof Error ? String(error.cause ?? error) : "";
 }
 
 function tlsHint(error: unknown): string {
-  const reason = causeOf(error);
-  if (/UnknownIssuer|BadSignature/.test(reason)) {
-    return "specify the CA certificate with --cacert";
-  }
-  return /InvalidContentType/.test(reason) ? "the node has no TLS; use http" : "";
+  return explainTlsFailure(causeOf(error), "--cacert") ?? "";
 }
 
 function isRefusal(error: unknown): boolean {

@@ -83,6 +83,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The certificate of {{ $labels.instance }} has less than 14 days left"
+      - alert: RaftKVCredentialsUnusable
+        expr: raftkv_credentials_unusable > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has an unusable certificate or secret: run raftkv health"
       - alert: RaftKVTokensOff
         expr: raftkv_auth_enabled == 0
         for: 5m

@@ -4,15 +4,16 @@
  * @module
  */
 
-import { X509Certificate } from "node:crypto";
 import { VOUCHED } from "@raftkv/core/kv";
+import { CertificateChain, type CertificateUse } from "../config/certificate_check.ts";
 import {
   type Certificates,
-  readCertificates,
   readSecrets,
+  readServerCertificates,
   readToken,
 } from "../config/credential_files.ts";
 import type { SecurityConfig, TlsMode } from "../config/security.ts";
+import type { HostGauges } from "../monitor/monitor.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import { hashOf, memberTokenOf } from "./tokens.ts";
 
@@ -33,13 +34,16 @@ export class Credentials implements Disposable {
   readonly #timer: ReturnType<typeof setInterval> | undefined;
   /** The last problem of each part, which is reported once. */
   readonly #problems = new Map<keyof Content, string>();
+  readonly #use: CertificateUse;
+  /** The faults of the credentials in use, each of which is reported once. */
+  #faults: readonly string[] = [];
   #vouched: ReadonlyMap<string, string> | null = null;
 
   /** @throws {ConfigError} if a file cannot be used */
   constructor(config: SecurityConfig, onEvent: (event: NodeEvent) => void = () => {}) {
     const { secret, secretFile, rootTokenFile, tls } = config;
     const read = this.#readers = {
-      certificates: () => tls === undefined ? null : readCertificates(tls),
+      certificates: () => tls === undefined ? null : readServerCertificates(tls),
       secret: () =>
         secretFile !== undefined ? readSecrets(secretFile) : secret === null ? [] : [secret],
       "root token": () => rootTokenFile === undefined ? null : readToken(rootTokenFile),
@@ -51,6 +55,8 @@ export class Credentials implements Disposable {
       "root token": read["root token"](),
     };
     this.#onEvent = onEvent;
+    this.#use = tls?.use ?? { isServer: true, isClient: false, url: null };
+    this.#reportFaults();
     if (secretFile ?? rootTokenFile ?? tls) {
       this.#timer = setInterval(() => this.reload(), RELOAD_MS);
     }
@@ -61,12 +67,11 @@ export class Credentials implements Disposable {
     return this.#content.certificates;
   }
 
-  /** The wall-clock time at which the node's certificate expires; null without TLS. */
-  get expiresMs(): number | null {
-    const { certificates } = this;
-    return certificates === null
-      ? null
-      : Date.parse(new X509Certificate(certificates.cert).validTo);
+  /** The state of the credentials, for status and metrics. */
+  get gauges(): Pick<HostGauges, "certificate" | "unusable" | "faults" | "requiresTls"> {
+    const { certificates, requiresTls } = this;
+    const certificate = certificates === null ? null : chainOf(certificates).expiry;
+    return { certificate, unusable: [...this.#problems.keys()], faults: this.#faults, requiresTls };
   }
 
   /** The secrets that the node accepts. It uses the first. */
@@ -113,6 +118,7 @@ export class Credentials implements Disposable {
         this.#problems.set(what, reason);
       }
     }
+    this.#reportFaults();
   }
 
   [Symbol.dispose](): void {
@@ -122,10 +128,43 @@ export class Credentials implements Disposable {
   #reloadPart<Part extends keyof Content>(what: Part): void {
     const content = this.#readers[what]();
     if (JSON.stringify(content) === JSON.stringify(this.#content[what])) return;
+    const fault = this.#faultOf({ ...this.#content, [what]: content });
+    // If the old certificates are refused, too, there is nothing to keep.
+    if (fault !== null && this.#faultOf(this.#content) === null) throw new Error(fault);
     this.#content[what] = content;
     this.#vouched = null;
     this.#onEvent({ kind: "reloaded", what });
   }
+
+  #faultOf({ certificates }: Content): string | null {
+    return certificates === null ? null : chainOf(certificates).faultFor(this.#use, Date.now());
+  }
+
+  /** Warns and goes on: a node that runs takes corrected files, and one that has ended does not. */
+  #reportFaults(): void {
+    const fault = this.#faultOf(this.#content);
+    const faults = [
+      ...fault === null ? [] : [`Others will refuse the certificate of this node: ${fault}`],
+      // Earlier releases use the white space, so a node that trimmed it could not connect to them.
+      ...this.secrets.some((secret) => secret !== secret.trim()) ? [SPACE_IN_SECRET] : [],
+    ];
+    for (const reason of faults) {
+      if (!this.#faults.includes(reason)) this.#onEvent({ kind: "faulty_credentials", reason });
+    }
+    this.#faults = faults;
+  }
 }
 
 const RELOAD_MS = 1_000;
+
+const SPACE_IN_SECRET = "The secret begins or ends with white space, which is part of it: " +
+  "Members whose secret lacks that space cannot connect";
+
+/** The checks repeat every second, and the signatures need not. */
+const CHAINS = new WeakMap<Certificates, CertificateChain>();
+
+function chainOf(certificates: Certificates): CertificateChain {
+  const chain = CHAINS.get(certificates) ?? new CertificateChain(certificates, Date.now());
+  CHAINS.set(certificates, chain);
+  return chain;
+}

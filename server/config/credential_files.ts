@@ -6,6 +6,8 @@
 
 import { ConfigError } from "./config_sources.ts";
 
+export { explainTlsFailure } from "./tls_failure.ts";
+
 // Loaded on first use: most commands read no credentials, and start faster without these modules.
 const nodeCrypto = () => globalThis.process.getBuiltinModule("node:crypto");
 const nodeFs = () => globalThis.process.getBuiltinModule("node:fs");
@@ -79,11 +81,33 @@ export function readCertificates(files: TlsFiles): Certificates {
     "a private key in PEM, without a password,",
     () => createPrivateKey(key),
   );
-  if (!new X509Certificate(cert).checkPrivateKey(parsed)) {
+  const own = certificatesIn(cert).findIndex((pem) =>
+    new X509Certificate(pem).checkPrivateKey(parsed)
+  );
+  if (own > 0) throw unexpected(files.cert, "the certificate of the key first, and then its CAs,");
+  if (own < 0) {
     throw unexpected(files.key, `the key of the certificate "${files.cert.path}"`);
   }
   return files.ca === null ? { cert, key } : { cert, key, ca: readChain(files.ca) };
 }
+
+/**
+ * Reads the certificates and key of a node.
+ *
+ * @throws {ConfigError} as {@linkcode readCertificates}, or if no handshake could carry them
+ */
+export function readServerCertificates(files: TlsFiles): Certificates {
+  const certificates = readCertificates(files);
+  // The runtime sends the CAs after the chain, in one message of at most 64 KiB.
+  if (certificates.cert.length + (certificates.ca?.length ?? 0) <= PEM_CHARACTERS_MAX) {
+    return certificates;
+  }
+  const expected = "only the cluster's own CAs, not a bundle that is too large for a handshake,";
+  throw unexpected(files.ca ?? files.cert, expected);
+}
+
+/** PEM takes more than four characters for three bytes. */
+const PEM_CHARACTERS_MAX = 4 / 3 * 65_536;
 
 /**
  * Reads one or more certificates.
@@ -93,12 +117,17 @@ export function readCertificates(files: TlsFiles): Certificates {
 export function readChain(file: NamedFile): string {
   const { X509Certificate } = nodeCrypto();
   const text = readText(file, "certificate");
-  const blocks = blocksIn(text, CERTIFICATE);
+  const blocks = certificatesIn(text);
   const expected = "certificates in PEM";
   // A file that is still being written ends within one.
   if (blocks.length !== text.match(/BEGIN CERTIFICATE/g)?.length) throw unexpected(file, expected);
   for (const block of blocks) parse(file, expected, () => new X509Certificate(block));
   return blocks.join("");
+}
+
+/** Returns each certificate of a text, in PEM. */
+export function certificatesIn(text: string): readonly string[] {
+  return blocksIn(text, CERTIFICATE);
 }
 
 const PRIVATE_KEY = /-----BEGIN [A-Z ]*PRIVATE KEY-----[^-]*-----END [A-Z ]*PRIVATE KEY-----/g;

@@ -4,6 +4,7 @@
  * @module
  */
 
+import type { CertificateUse } from "./certificate_check.ts";
 import {
   ConfigError,
   filePath,
@@ -28,6 +29,8 @@ export type TlsMode = "optional" | "required" | "mutual";
 export interface TlsConfig extends TlsFiles {
   /** The connections that the node serves. */
   readonly mode: TlsMode;
+  /** The use that the node checks its certificate for; that of a single node if not given. */
+  readonly use?: CertificateUse;
 }
 
 /** The credentials of a node. It reads the files again when they change. */
@@ -109,7 +112,7 @@ function readTls(reader: SettingReader, { url, hasPeers }: NodePlace): TlsConfig
   if (mode !== "optional" && url?.startsWith("http:")) {
     throw wrong(`With TLS, the URL of this node must begin with https: "${url}"`);
   }
-  return { cert, key, ca, mode };
+  return { cert, key, ca, mode, use: { isServer: true, isClient: hasPeers, url } };
 }
 
 function fileOf(reader: SettingReader, setting: Setting<string>): NamedFile | null {

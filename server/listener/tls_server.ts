@@ -4,9 +4,11 @@
  * @module
  */
 
+import { X509Certificate } from "node:crypto";
 import { createServer, type TLSSocket } from "node:tls";
 import { ApiError } from "@raftkv/core/api";
 import type { Credentials } from "../auth/credentials.ts";
+import { CertificateChain } from "../config/certificate_check.ts";
 import type { ByteStream } from "./connection.ts";
 import { ConnectionSocket } from "./connection_socket.ts";
 import { SocketStream } from "./socket_stream.ts";
@@ -58,12 +60,22 @@ export class TlsServer {
     // The certificate of a client names no host, so that it cannot pose as a node.
     const isNode = authorized &&
       /(?:^|, )(?:DNS|IP Address):/.test(secure.getPeerCertificate().subjectaltname ?? "");
+    const lacking = (what: string) => refusalOf(what, authorized ? null : this.#faultOf(secure));
     return {
       stream: new SocketStream(secure, socket),
       isSecure: true,
       clientFailure: tlsMode === "mutual" && !authorized ? lacking("a client certificate") : null,
       peerFailure: requiresTls && !isNode ? lacking("the certificate of a node") : null,
     };
+  }
+
+  /** Returns the reason why the certificate of a client is refused; null if it sent none. */
+  #faultOf(secure: TLSSocket): string | null {
+    const raw = secure.getPeerCertificate()?.raw;
+    if (raw === undefined) return null;
+    const own = { ...this.#credentials.certificates, cert: new X509Certificate(raw).toString() };
+    const use = { isServer: false, isClient: true, url: null };
+    return new CertificateChain(own, Date.now()).faultFor(use, Date.now());
   }
 
   #handshake(socket: ConnectionSocket): Promise<TLSSocket> {
@@ -86,11 +98,11 @@ export class TlsServer {
   }
 }
 
-function lacking(what: string): ApiError {
+function refusalOf(what: string, fault: string | null): ApiError {
   return new ApiError(
     "unauthenticated",
     `The connection needs ${what} that is valid and signed by the node's --tls-ca. ` +
-      "It must be of X.509 version 3.",
+      `${fault ?? "It must be of X.509 version 3"}.`,
   );
 }
 

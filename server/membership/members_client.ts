@@ -8,6 +8,7 @@ import type { FailureBody, MembersAnswer, MembersBody } from "@raftkv/core/api";
 import type { Member, NodeId } from "@raftkv/core/raft";
 import * as z from "zod";
 import { parseBaseUrl, parseNodeId } from "../config/cluster_list.ts";
+import { explainTlsFailure } from "../config/tls_failure.ts";
 import { directWay } from "../proxy_bypass.ts";
 import type { Credentials } from "../auth/credentials.ts";
 import { memberTokenOf } from "../auth/tokens.ts";
@@ -58,8 +59,10 @@ export async function askMembers(
     signal.throwIfAborted();
     // The cause says what is wrong with a connection or a certificate.
     const cause = error instanceof Error ? error.cause ?? error : error;
-    const reason = cause instanceof Error ? cause.message : String(cause);
-    return { kind: "silent", reason: reason.replace(/^.*client error \(\w+\): /s, "") };
+    const text = cause instanceof Error ? cause.message : String(cause);
+    const reason = explainTlsFailure(text, "--tls-ca") ??
+      text.replace(/^.*client error \(\w+\): /s, "");
+    return { kind: "silent", reason };
   }
 }
 

@@ -4,6 +4,7 @@
  * @module
  */
 
+import type { ChainExpiry } from "../config/certificate_check.ts";
 import { Histogram } from "./prometheus.ts";
 import { RecentEvents } from "./recent_events.ts";
 import { type RequestLog, RouteMonitor } from "./route_monitor.ts";
@@ -17,8 +18,15 @@ export interface HostGauges {
   readonly pendingRequests: number;
   readonly dataDirectory: string | null;
   readonly snapshotLogBytesMin: number;
-  /** The wall-clock time at which the certificate expires; null without TLS. */
-  readonly certificateExpiresMs: number | null;
+  /** The certificate of the chain that expires first; null without TLS. */
+  readonly certificate: ChainExpiry | null;
+  /** The credentials whose new files the node cannot use. */
+  readonly unusable: readonly string[];
+  /** The faults of the credentials that it uses. */
+  readonly faults: readonly string[];
+  /** Whether other machines can reach the port. */
+  readonly isReachable: boolean;
+  readonly requiresTls: boolean;
 }
 
 /** The state of a store. */

@@ -6,6 +6,7 @@
 
 import type { LogIndex, NodeId, Term } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
+import { explainTlsFailure } from "../config/tls_failure.ts";
 
 /** An event that the operator of a node should know of. */
 export type NodeEvent =
@@ -69,6 +70,8 @@ export type NodeEvent =
   | { readonly kind: "reloaded"; readonly what: string }
   /** The node cannot use the new content, and keeps the old one. */
   | { readonly kind: "not_reloaded"; readonly what: string; readonly reason: string }
+  /** The node uses a certificate or secret that others may refuse. */
+  | { readonly kind: "faulty_credentials"; readonly reason: string }
   /** At the log level `debug`: the node has answered a request. */
   | {
     readonly kind: "request";
@@ -100,8 +103,8 @@ export type NodeEvent =
 export function explainRefusal(reason: string): string {
   const [, refusal = ""] =
     /(?:^Peer refused|^Refused the peer|server response): (\w+)$/.exec(reason) ?? [];
-  const help = REFUSAL_HELP.get(refusal);
-  return help === undefined ? reason : `${reason} (${help})`;
+  const help = REFUSAL_HELP.get(refusal) ?? explainTlsFailure(reason, "--tls-ca");
+  return help === null ? reason : `${reason} (${help})`;
 }
 
 const REFUSAL_HELP: ReadonlyMap<string, string> = new Map([

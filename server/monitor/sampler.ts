@@ -10,6 +10,7 @@ import type { RouteMonitor } from "./route_monitor.ts";
 
 const INTERVAL_MS = 2_000;
 const KEPT_MS = 300_000;
+const SYNC_SAMPLES_MIN = 5;
 
 /** The routes that probes and dashboards poll. An idle node should look idle. */
 const OBSERVING = /^\/(?:cluster\/|health|livez|readyz|metrics|v1\/(?:node|folder|changes))/;
@@ -51,6 +52,12 @@ export class Sampler {
       ...this.#readings.filter(({ atMs }) => atMs >= nowMs - KEPT_MS),
       { atMs: nowMs, revision, requests, fsyncs: this.#counters.fsync.total },
     ];
+  }
+
+  /** The median of the samples' sync times, which a single slow sync does not move; null after few. */
+  get medianSyncMs(): number | null {
+    const times = this.samplesAt(0).flatMap(({ fsyncMs }) => fsyncMs ?? []).sort((a, b) => a - b);
+    return times.length < SYNC_SAMPLES_MIN ? null : times[times.length >> 1]!;
   }
 
   /** Returns a sample for each interval between two readings. */

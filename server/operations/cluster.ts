@@ -12,6 +12,7 @@ import {
   type TakenSnapshotAnswer,
 } from "@raftkv/core/api";
 import type { MemberStatus, ReceivedReport } from "@raftkv/core/replica";
+import { hostStatusOf } from "../service/host_status.ts";
 import { timeout, TIMEOUT_MS_DEFAULT } from "./fields.ts";
 import { operation, requestSchema } from "./operation.ts";
 
@@ -26,6 +27,7 @@ export const status = operation("status", {
     needs: { kind: "token" },
     respond: async (service) => {
       const members = await service.clusterStatus({ timeoutMs });
+      const host = await hostStatusOf(service);
       const { leaderId, term } = service.status();
       const response: ClusterStatusAnswer = {
         clusterId: service.clusterId,
@@ -36,6 +38,7 @@ export const status = operation("status", {
         clusterVersion: service.clusterVersion,
         memory: service.memory,
         ...(service.isShortOfRoom ? { shortOfRoom: true } : {}),
+        ...(host === undefined ? {} : { host }),
       };
       return { json: JSON.stringify(response) };
     },

@@ -6,6 +6,7 @@
 
 import { cpuUsage } from "node:process";
 import { scheduler } from "../scheduler.ts";
+import { diskBoundBytesOf, sizeBytesOf } from "./host_status.ts";
 import type { KvService } from "./kv_service.ts";
 import type { HostGauges, Monitor, StoreGauges } from "../monitor/monitor.ts";
 import { metric, type Series } from "../monitor/prometheus.ts";
@@ -113,10 +114,10 @@ function storeMetrics(
 }
 
 async function hostMetrics(host: HostGauges, stateBytes: number): Promise<readonly string[]> {
-  const { dataDirectory, certificateExpiresMs: expiresMs } = host;
-  // The rule of docs/deployment.md, section Sizing.
-  const boundBytes = 5 * stateBytes + 2 * host.snapshotLogBytesMin + 72 * 2 ** 20;
-  const expiry: readonly Series[] = expiresMs === null ? [] : [[{}, expiresMs / 1_000]];
+  const { dataDirectory, certificate } = host;
+  const expiry: readonly Series[] = certificate === null
+    ? []
+    : [[{}, certificate.expiresMs / 1_000]];
   return [
     metric(
       "raftkv_server_proposals_pending",
@@ -134,12 +135,17 @@ async function hostMetrics(host: HostGauges, stateBytes: number): Promise<readon
     metric(
       "raftkv_disk_bound_bytes",
       "The space that log and snapshots may need.",
-      boundBytes,
+      diskBoundBytesOf(host, stateBytes),
     ),
     metric(
       "raftkv_tls_certificate_expiry_timestamp_seconds",
-      "The expiry time of the certificate.",
+      "The first expiry time in the chain of the certificate.",
       expiry,
+    ),
+    metric(
+      "raftkv_credentials_unusable",
+      "Credential files that the node refuses, or that others will.",
+      host.unusable.length + host.faults.length,
     ),
   ];
 }
@@ -157,13 +163,4 @@ function processMetrics(): readonly string[] {
       performance.timeOrigin / 1e3,
     ),
   ];
-}
-
-async function sizeBytesOf(directory: string | null): Promise<number> {
-  let sum = 0;
-  for await (const { name } of directory === null ? [] : Deno.readDir(directory)) {
-    // The node may have removed the file since.
-    sum += await Deno.stat(`${directory}/${name}`).then(({ size }) => size, () => 0);
-  }
-  return sum;
 }

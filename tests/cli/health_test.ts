@@ -1,5 +1,13 @@
-import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertMatch,
+  assertRejects,
+  assertStringIncludes,
+} from "@std/assert";
 import { RaftKV } from "@raftkv/embed";
+import { Site } from "../../tools/harness/site.ts";
+import { until } from "../../tools/harness/until.ts";
 import { raftkv } from "./fake_surroundings.ts";
 
 Deno.test("health warns for as long as the memory quota is full", async () => {
@@ -14,4 +22,29 @@ Deno.test("health warns for as long as the memory quota is full", async () => {
   assertEquals([code, stdout.split("  ")[1]], [0, "ok (memory quota full)"]);
   await kv.delete("large");
   assertStringIncludes((await health()).stdout, "  ok  ");
+});
+
+Deno.test("health lists a node's findings, which need a token and fail only --strict", async () => {
+  await using site = new Site();
+  const { url } = await site.start({ ...site.tls, ...site.closed });
+  const health = (...flags: string[]) =>
+    raftkv(["health", "--node", url, "--cacert", site.path("ca.crt"), ...flags]);
+  const token = ["--token-file", site.path("root.token")];
+  await until("a leader", async () => (await health()).code === 0);
+  assertStringIncludes((await health()).stderr, "cannot look for findings: ");
+  assertEquals((await health("--strict")).code, 1);
+
+  const { code, stdout } = await health(...token);
+  assertEquals(code, 0);
+  assertMatch(stdout, /^critical: The certificate "CN=n1" .* expires in 24 h\.\n {2}Renew it/m);
+  assertEquals((await health(...token, "--strict")).code, 1);
+  const [{ findings }] = JSON.parse((await health(...token, "--json")).stdout);
+  assertEquals(findings[0].kind, "certificate");
+});
+
+Deno.test("a node knows its disk, and that only this machine can reach it", async () => {
+  await using site = new Site();
+  const { host } = await site.connect(await site.start()).status();
+  assertEquals(host?.lacks, []);
+  assert(host!.disk!.usedBytes > 0 && host!.disk!.freeBytes! > 0);
 });

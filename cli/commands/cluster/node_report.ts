@@ -43,6 +43,7 @@ export type NodeReport =
   >
   | AsReport<Extract<NodeEvent, { kind: "clock_skew" | "clocks_agree" | "cluster_version" }>>
   | AsReport<Extract<NodeEvent, { kind: `memory_${string}` }>>
+  | { readonly event: "faulty_credentials"; readonly reason: string }
   | { readonly event: "internal_error"; readonly message: string }
   | { readonly event: "failed"; readonly message: string }
   | { readonly event: "stopped" };
@@ -109,6 +110,7 @@ export const LEVELS: Readonly<Record<NodeReport["event"], LogLevel>> = {
   refusing: "warn",
   unprotected: "warn",
   not_reloaded: "warn",
+  faulty_credentials: "warn",
   damaged: "error",
   short_of_room: "error",
   memory_full: "error",
@@ -171,6 +173,8 @@ export function describeReport(report: NodeReport): string {
       return `uses the new ${report.what}`;
     case "not_reloaded":
       return `keeps the old ${report.what}: ${report.reason}`;
+    case "faulty_credentials":
+      return report.reason;
     case "request":
     case "applied": {
       const { event, ...fields } = report;

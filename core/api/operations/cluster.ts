@@ -61,6 +61,8 @@ export const CLUSTER_OPERATIONS = {
       memory: "Memory?",
       /** Whether the responding node's disk is full; left out if it is not. */
       shortOfRoom: "boolean?",
+      /** The machine of the responding node; nodes of earlier releases leave it out. */
+      host: "Host?",
     },
   },
   leader: {
@@ -265,6 +267,37 @@ export const CLUSTER_SHAPES = {
     quotaBytes: "integer",
     /** `high` from 80% of the quota without the history; `full` while the store refuses to grow. */
     level: "'ok' | 'high' | 'full'",
+  },
+  Host: {
+    /** Its wall clock, in milliseconds since 1970. */
+    timeMs: "integer",
+    /** The certificate of the node's chain that expires first; left out without TLS. */
+    certificate: "CertificateExpiry?",
+    /** The credentials whose files the node cannot use, so that it keeps the old ones. */
+    unusable: "string[]",
+    /** The faults of the credentials that the node uses, each with its cause. */
+    faults: "string[]",
+    /** The protections that are off although other machines can reach the port. */
+    lacks: "Protection[]",
+    /** Its disk; left out for a node without a data directory. */
+    disk: "Disk?",
+    /** The typical time of a sync in the last five minutes; left out after few syncs. */
+    syncMs: "number?",
+  },
+  CertificateExpiry: {
+    /** The subject of the certificate. */
+    subject: "string",
+    /** The end of its validity, in milliseconds since 1970. */
+    expiresMs: "integer",
+  },
+  Protection: "'tokens' | 'tls'",
+  Disk: {
+    /** The size of the data directory. */
+    usedBytes: "integer",
+    /** The space that log and snapshots may need. */
+    boundBytes: "integer",
+    /** The free space; left out unless the node has the permission `--allow-sys=statfs`. */
+    freeBytes: "integer?",
   },
   Sample: {
     /** The time since the sample was taken. */

@@ -11,7 +11,8 @@ Deno.test("a node that can ask neither peers nor disk serves its other metrics",
   service.monitor.host = () => ({
     ...{ connections: 1, connectionsMax: 2, pendingRequests: 3, snapshotLogBytesMin: 4 },
     dataDirectory: `${directory.path}/absent`,
-    certificateExpiresMs: 5_000,
+    certificate: { subject: "CN=n1", expiresMs: 5_000 },
+    ...{ unusable: [], faults: [], isReachable: false, requiresTls: true },
   });
   const text = await metricsText(service);
   assertStringIncludes(text, "\nraftkv_server_proposals_pending 3\n");

@@ -20,6 +20,7 @@ const CASES: Readonly<Record<string, readonly [string, string, string]>> = {
   RaftKVMemoryFull: ["raftkv_memory_full", "0+0", "1+0"],
   RaftKVManyConnections: ["raftkv_network_connections", "70+0", "90+0"],
   RaftKVCertificateExpiring: ["raftkv_tls_certificate_expiry_timestamp_seconds", "2e6+0", "1e6+0"],
+  RaftKVCredentialsUnusable: ["raftkv_credentials_unusable", "0+0", "1+0"],
   RaftKVTokensOff: ["raftkv_auth_enabled", "1+0", "0+0"],
   RaftKVClockSkew: ['raftkv_network_peer_clock_skew_seconds{peer="n2"}', "0+0", "-5+0"],
 };

@@ -1,0 +1,183 @@
+/**
+ * The troubles that the status of a cluster shows, each with its remedy. `raftkv health` and the
+ * dashboard list them.
+ *
+ * @module
+ */
+
+import { CLOCK_SKEW_MS_MAX, type ClusterStatusAnswer } from "./json.ts";
+import { describeMemory } from "./memory.ts";
+
+/** A condition that harms the cluster, or will. */
+export interface Finding {
+  /** The subject of the check that found it. */
+  readonly kind:
+    | "member"
+    | "version"
+    | "clock"
+    | "certificate"
+    | "credentials"
+    | "quota"
+    | "disk"
+    | "sync"
+    | "backup"
+    | "open_port";
+  /** `critical` if requests fail already, or will within days. */
+  readonly level: "warning" | "critical";
+  /** The condition, as a sentence. */
+  readonly problem: string;
+  /** The operator's next step, as a sentence. */
+  readonly remedy: string;
+}
+
+/**
+ * Returns the findings in one node's status, critical ones first. Those about certificates, disk and
+ * port concern that node alone.
+ */
+export function findingsOf(status: ClusterStatusAnswer): readonly Finding[] {
+  const all = CHECKS.flatMap((check) => check(status));
+  return ["critical", "warning"].flatMap((level) => all.filter((each) => each.level === level));
+}
+
+type Check = (status: ClusterStatusAnswer) => readonly Finding[];
+
+const CHECKS: readonly Check[] = [
+  silentMembers,
+  versions,
+  clocks,
+  certificate,
+  credentials,
+  quota,
+  disk,
+  syncs,
+  openPort,
+];
+
+const DAY_MS = 86_400_000;
+const EXPIRY_WARNING_MS = 30 * DAY_MS;
+const EXPIRY_CRITICAL_MS = 7 * DAY_MS;
+
+/** A leader whose syncs take longer than a heartbeat begins to lose elections. */
+const SYNC_MS_MAX = 100;
+
+function silentMembers({ nodes }: ClusterStatusAnswer): readonly Finding[] {
+  return nodes.filter(({ reachable }) => !reachable).map(({ id }) => ({
+    kind: "member",
+    level: "warning",
+    problem: `${id} does not respond.`,
+    remedy: "Start it, replace it if its disk is lost, or remove it.",
+  }));
+}
+
+function versions({ nodes }: ClusterStatusAnswer): readonly Finding[] {
+  // A member that has just connected has not reported its version yet.
+  const known = nodes.flatMap(({ id, clusterVersionMax: version }) =>
+    version === undefined ? [] : [{ id, version }]
+  );
+  const newest = Math.max(...known.map(({ version }) => version));
+  return known.filter(({ version }) => version < newest).map(({ id, version }) => ({
+    kind: "version",
+    level: "warning",
+    problem: `${id} holds the cluster at version ${version}; other members support ${newest}.`,
+    remedy: "Upgrade it, or restart it without --cluster-version-max.",
+  }));
+}
+
+function clocks({ nodes, nodeId }: ClusterStatusAnswer): readonly Finding[] {
+  return nodes.filter(({ clockSkewMs = 0 }) => Math.abs(clockSkewMs) > CLOCK_SKEW_MS_MAX).map(
+    ({ id, clockSkewMs = 0 }) => {
+      const [ahead, behind] = clockSkewMs > 0 ? [id, nodeId] : [nodeId, id];
+      return {
+        kind: "clock",
+        level: "warning",
+        problem: `The clock of ${ahead} is ${span(clockSkewMs)} ahead of that of ${behind}.`,
+        remedy: "Check NTP on both hosts.",
+      };
+    },
+  );
+}
+
+function certificate({ host, nodeId }: ClusterStatusAnswer): readonly Finding[] {
+  if (host?.certificate === undefined) return [];
+  const { subject, expiresMs } = host.certificate;
+  const leftMs = expiresMs - host.timeMs;
+  if (leftMs >= EXPIRY_WARNING_MS) return [];
+  const when = leftMs > 0 ? `expires in ${span(leftMs)}` : `expired ${span(leftMs)} ago`;
+  return [{
+    kind: "certificate",
+    level: leftMs < EXPIRY_CRITICAL_MS ? "critical" : "warning",
+    problem: `The certificate "${subject}" in the chain of ${nodeId} ${when}.`,
+    remedy: "Renew it with raftkv certs --renew or at your CA; the node needs no restart.",
+  }];
+}
+
+function credentials({ host, nodeId }: ClusterStatusAnswer): readonly Finding[] {
+  const { unusable = [], faults = [] } = host ?? {};
+  const finding = { kind: "credentials", level: "warning" } as const;
+  return [
+    ...unusable.map((what) => ({
+      ...finding,
+      problem: `${nodeId} cannot use its new ${what}, and keeps the old until it stops.`,
+      remedy:
+        'Correct the files before its next start: its log gives the cause at "keeps the old".',
+    })),
+    ...faults.map((fault) => ({
+      ...finding,
+      problem: `${nodeId} reports: ${fault}.`,
+      remedy: "Correct its files; the node needs no restart.",
+    })),
+  ];
+}
+
+function quota({ memory }: ClusterStatusAnswer): readonly Finding[] {
+  if (memory === undefined || memory.level === "ok") return [];
+  return [{
+    kind: "quota",
+    level: memory.level === "full" ? "critical" : "warning",
+    problem: `The ${describeMemory(memory).split(":")[0]}.`,
+    remedy: "Delete keys or raise --quota-bytes.",
+  }];
+}
+
+function disk({ host, nodeId, shortOfRoom }: ClusterStatusAnswer): readonly Finding[] {
+  const remedy = "Extend its file system, or delete keys and other files.";
+  if (shortOfRoom === true) {
+    return [{ kind: "disk", level: "critical", problem: `The disk of ${nodeId} is full.`, remedy }];
+  }
+  if (host?.disk?.freeBytes === undefined) return [];
+  const { freeBytes, usedBytes, boundBytes } = host.disk;
+  if (usedBytes + freeBytes >= boundBytes) return [];
+  const [free, more] = [freeBytes, boundBytes - usedBytes].map((n) => Math.round(n / 2 ** 20));
+  const problem =
+    `The disk of ${nodeId} has ${free} MiB free, and its files may grow by ${more} MiB.`;
+  return [{ kind: "disk", level: "warning", problem, remedy }];
+}
+
+function syncs({ host, nodeId }: ClusterStatusAnswer): readonly Finding[] {
+  if (host?.syncMs === undefined || host.syncMs <= SYNC_MS_MAX) return [];
+  return [{
+    kind: "sync",
+    level: "warning",
+    problem: `The disk of ${nodeId} takes ${Math.round(host.syncMs)} ms for a sync.`,
+    remedy: "Move its data to a faster disk, or other programs off this one.",
+  }];
+}
+
+function openPort({ host, nodeId }: ClusterStatusAnswer): readonly Finding[] {
+  return (host?.lacks ?? []).map((lack) => ({
+    kind: "open_port",
+    level: "warning",
+    problem: `Other machines can reach ${nodeId} without ${lack === "tls" ? "TLS" : "a token"}.`,
+    remedy: lack === "tls"
+      ? "Give it a certificate from raftkv certs, with --tls-mode required."
+      : "Run raftkv auth enable.",
+  }));
+}
+
+/** Returns the length of a time in the largest unit of which it has two. */
+function span(ms: number): string {
+  const length = Math.abs(ms);
+  const units = [["days", DAY_MS], ["h", 3_600_000], ["min", 60_000]] as const;
+  const [name, unitMs] = units.find(([, each]) => length >= 2 * each) ?? ["s", 1_000];
+  return `${Math.round(length / unitMs)} ${name}`;
+}

@@ -1,0 +1,56 @@
+/**
+ * Explains a failed TLS handshake. The runtime has two TLS clients, whose messages name internal types
+ * or, as "unable to verify the first certificate", fit many causes.
+ *
+ * @module
+ */
+
+/**
+ * Returns the cause and the remedy of a failed handshake; null if the message is about something else.
+ *
+ * @param caFlag The flag with which the connecting side names its CAs.
+ */
+export function explainTlsFailure(message: string, caFlag: string): string | null {
+  const [, explanation] = FAILURES.find(([pattern]) => pattern.test(message)) ?? [];
+  return explanation?.replace("FLAG", caFlag) ?? null;
+}
+
+const FAILURES: readonly (readonly [RegExp, string])[] = [
+  [/InvalidContentType/, "the node has no TLS; use http"],
+  [
+    /HandshakePayloadTooLarge/,
+    "its certificates exceed 64 KiB; leave only the cluster's own CAs in its --tls-ca",
+  ],
+  [
+    /UnknownIssuer|BadSignature|unable to get local issuer|self.signed certificate/,
+    "its certificate is from an unknown CA; specify the CA certificate with FLAG",
+  ],
+  [
+    /certificate: Expired|certificate (?:has )?expired/,
+    "its certificate or CA has expired; renew it with raftkv certs --renew, or check the clocks",
+  ],
+  [
+    /NotValidYet|not valid yet|not yet valid/,
+    "its certificate or CA is not valid yet; check the clocks",
+  ],
+  [
+    /not valid for name|NotValidForName|does not match certificate's altnames/,
+    "its certificate is for other hosts; use one of them in the URL, or renew it with this one",
+  ],
+  [
+    /CaUsedAsEndEntity/,
+    "its certificate is that of a CA; issue one with basicConstraints=CA:FALSE, as raftkv certs does",
+  ],
+  [
+    /UnsupportedCertVersion/,
+    "its certificate is of X.509 version 1; issue one with subject alternative names",
+  ],
+  [
+    /extended key usage|InvalidPurpose/,
+    "its certificate is not for servers; issue one with the extended key usage serverAuth",
+  ],
+  [
+    /unable to verify the first certificate/,
+    "its chain is incomplete, out of date, not for servers, or from a CA that FLAG lacks; see its log",
+  ],
+];

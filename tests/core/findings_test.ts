@@ -1,0 +1,62 @@
+import { assertEquals, assertMatch } from "@std/assert";
+import type { ClusterStatusAnswer } from "@raftkv/core/api";
+import { findingsOf } from "@raftkv/core/api/findings";
+
+const [DAY_MS, MIB] = [86_400_000, 2 ** 20];
+const N1 = { id: "n1", url: "http://n1", reachable: true, clusterVersionMax: 4, clockSkewMs: 0 };
+const HOST = {
+  ...{ timeMs: 100 * DAY_MS, unusable: [], faults: [], lacks: [], syncMs: 100 },
+  certificate: { subject: "CN=ca", expiresMs: 130 * DAY_MS },
+  disk: { usedBytes: 50 * MIB, boundBytes: 200 * MIB, freeBytes: 150 * MIB },
+};
+const MEMORY = { usedBytes: 9 * MIB, historyBytes: 0, quotaBytes: 10 * MIB, level: "ok" } as const;
+
+/** Every figure is at the limit of its check. */
+const SOUND: ClusterStatusAnswer = {
+  ...{ clusterId: "c", nodeId: "n1", leaderId: "n1", term: 1, host: HOST, memory: MEMORY },
+  nodes: [N1, { ...N1, id: "n2", clockSkewMs: -1_000 }],
+};
+
+const withPeer = (peer: object) => ({ nodes: [N1, { ...N1, id: "n2", ...peer }] });
+const withHost = (host: object) => ({ host: { ...HOST, ...host } });
+const expiringOn = (day: number) =>
+  withHost({ certificate: { subject: "CN=ca", expiresMs: day * DAY_MS } });
+
+const TROUBLES: readonly (readonly [Partial<ClusterStatusAnswer>, RegExp])[] = [
+  [withPeer({ reachable: false }), /^member warning n2 does not respond/],
+  [withPeer({ clusterVersionMax: 3 }), /^version warning n2 holds the cluster at version 3/],
+  [withPeer({ clockSkewMs: -5_000 }), /^clock warning The clock of n1 is 5 s ahead of that of n2/],
+  [expiringOn(129), /^certificate warning .*"CN=ca".* expires in 29 days/],
+  [expiringOn(101), /^certificate critical .* expires in 24 h/],
+  [expiringOn(97), /^certificate critical .* expired 3 days ago/],
+  [withHost({ unusable: ["secret"] }), /^credentials warning n1 cannot use its new secret/],
+  [withHost({ faults: ["It is odd"] }), /^credentials warning n1 reports: It is odd\./],
+  [{ memory: { ...MEMORY, level: "high" } }, /^quota warning .* at 9 MiB .* 10 MiB\. Delete/],
+  [{ memory: { ...MEMORY, level: "full" } }, /^quota critical The store is full/],
+  [withHost({ disk: { ...HOST.disk, freeBytes: 149 * MIB } }), /^disk warning .* 149 MiB free/],
+  [{ shortOfRoom: true }, /^disk critical/],
+  [withHost({ syncMs: 101 }), /^sync warning .* 101 ms/],
+  [withHost({ lacks: ["tokens"] }), /^open_port warning .* raftkv auth enable/],
+  [withHost({ lacks: ["tls"] }), /^open_port warning .* without TLS/],
+];
+
+Deno.test("a sound cluster has no finding, nor has the status of an earlier release", () => {
+  assertEquals(findingsOf(SOUND), []);
+  const { host: _host, memory: _memory, ...earlier } = SOUND;
+  assertEquals(findingsOf({ ...earlier, nodes: [{ id: "n1", url: "", reachable: true }] }), []);
+});
+
+Deno.test("each trouble gives one finding with a remedy", () => {
+  for (const [trouble, expected] of TROUBLES) {
+    const findings = findingsOf({ ...SOUND, ...trouble });
+    assertEquals(findings.length, 1, `${expected}`);
+    const { kind, level, problem, remedy } = findings[0]!;
+    assertMatch([kind, level, problem, remedy].join(" "), expected);
+    assertMatch(remedy, /^[A-Z].*\.$/);
+  }
+});
+
+Deno.test("critical findings come first", () => {
+  const findings = findingsOf({ ...SOUND, ...withPeer({ reachable: false }), shortOfRoom: true });
+  assertEquals(findings.map(({ kind }) => kind), ["disk", "member"]);
+});

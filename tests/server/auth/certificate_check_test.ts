@@ -1,0 +1,155 @@
+// The checks of a node's certificate, with certificates of openssl for what raftkv certs never issues.
+
+import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "@std/assert";
+import { ConfigError, loadNodeConfig, type NodeEvent } from "@raftkv/server";
+import { createAuthority, issue, type KeyPair } from "../../../cli/commands/certs/x509.ts";
+import { Credentials } from "../../../server/auth/credentials.ts";
+import { CertificateChain } from "../../../server/config/certificate_check.ts";
+import { Site } from "../../../tools/harness/site.ts";
+import { raftkv } from "../../cli/fake_surroundings.ts";
+import { ask } from "../../deploy/ask.ts";
+import { shell } from "../../deploy/namespaces.ts";
+import { needs } from "../../support/needs.ts";
+
+const DAY_MS = 86_400_000;
+const MEMBER = { isServer: true, isClient: true, url: "https://localhost:8001" };
+
+/** Returns the credentials of a member of three, and its events. */
+function memberOf(site: Site) {
+  const cluster = "n1=https://localhost:1,n2=https://localhost:2,n3=https://localhost:3";
+  const flags = { ...site.tls, cluster, "secret-file": site.path("secret") };
+  const events: NodeEvent[] = [];
+  const config = loadNodeConfig({ flags, env: {}, file: null });
+  return { credentials: new Credentials(config, (event) => events.push(event)), events };
+}
+
+function install(site: Site, { cert, key }: KeyPair): void {
+  site.files.write("n1.crt", cert);
+  site.files.write("n1.key", key);
+}
+
+function reasonsIn(events: NodeEvent[]): string {
+  return events.splice(0).map((each) => `${each.kind} ${"reason" in each ? each.reason : ""}`)
+    .join();
+}
+
+Deno.test("a node keeps its certificate, and names the cause, if peers would refuse the renewal", async () => {
+  await using site = new Site();
+  const { credentials, events } = memberOf(site);
+  using _ = credentials;
+  const { certificates } = credentials;
+  const [ca, sound] = [site.read("ca.key"), { name: "n1", hosts: ["localhost"], days: 1 }];
+  const renewals = [
+    [issue(ca, { ...sound, days: -0.5 }), /^not_reloaded The certificate expired at 2/],
+    [issue(createAuthority().key, sound), /^not_reloaded Its CA "CN=RaftKV CA \w+" is neither in/],
+    [issue(ca, { ...sound, hosts: ["kv"] }), /^not_reloaded It is for kv, but .* has localhost$/],
+    [issue(ca, { ...sound, hosts: [] }), /^not_reloaded .* lacks server authentication/],
+  ] as const;
+  for (const [renewal, expected] of renewals) {
+    install(site, renewal);
+    credentials.reload();
+    credentials.reload();
+    assertMatch(reasonsIn(events), expected);
+    assertEquals(credentials.certificates, certificates);
+    assertEquals(credentials.gauges.unusable, ["certificates"]);
+  }
+  install(site, issue(ca, sound));
+  credentials.reload();
+  assertEquals([reasonsIn(events), credentials.gauges.unusable], ["reloaded ", []]);
+});
+
+Deno.test("a node that starts with a faulty certificate or secret warns once, and takes corrected ones", async () => {
+  await using site = new Site();
+  const [sound, secret] = [site.certificates("n1"), site.read("secret")];
+  install(site, issue(site.read("ca.key"), { name: "n1", hosts: ["localhost"], days: -0.5 }));
+  site.files.write("secret", `${secret} \n`);
+  const { credentials, events } = memberOf(site);
+  using _ = credentials;
+  credentials.reload();
+  assertEquals(events.length, 2);
+  assertMatch(reasonsIn(events), /Others will refuse .* expired at .* ends with white space/);
+  assertEquals(credentials.secrets, [`${secret} `]);
+  install(site, sound);
+  site.files.write("secret", secret);
+  credentials.reload();
+  assertEquals([reasonsIn(events), credentials.gauges.faults], ["reloaded ,reloaded ", []]);
+});
+
+Deno.test("names match as in a handshake, and dates count for the whole chain", () => {
+  const ca = createAuthority();
+  const { cert } = issue(ca.key, {
+    name: "n",
+    hosts: ["*.kv.test", "::1", "10.0.0.1"],
+    days: 4_000,
+  });
+  const nowMs = Date.now();
+  const chain = new CertificateChain({ cert, ca: createAuthority().cert + ca.cert }, nowMs);
+  const fits = (host: string) =>
+    chain.faultFor({ ...MEMBER, url: `https://${host}` }, nowMs) === null;
+  assertEquals(["a.KV.test", "[0::1]", "10.0.0.1"].map(fits), [true, true, true]);
+  assertEquals(["kv.test", "a.b.kv.test", "[::2]"].map(fits), [false, false, false]);
+  assertMatch(chain.expiry.subject, /^CN=RaftKV CA/);
+  assertEquals(Math.round((chain.expiry.expiresMs - nowMs) / DAY_MS), 3_650);
+  assertMatch(chain.faultFor(MEMBER, nowMs + 3_651 * DAY_MS)!, /^Its CA ".*" expired at/);
+  assertMatch(chain.faultFor(MEMBER, nowMs - 2 * DAY_MS)!, /^The certificate is not valid before/);
+});
+
+Deno.test("a node starts with as many CAs as a handshake can carry, and not with a reversed chain", async () => {
+  await using site = new Site();
+  const ca = `${site.read("ca.crt")}\n`;
+  const count = Math.floor((4 / 3 * 65_536 - site.read("n1.crt").length - 1) / ca.length);
+  const withCas = (n: number) => ({ ...site.tls, "tls-ca": site.files.write("cas", ca.repeat(n)) });
+  await assertRejects(
+    () => site.start(withCas(count + 1)),
+    ConfigError,
+    "too large for a handshake",
+  );
+  const reversed = { "tls-cert": site.files.write("chain", ca + site.read("n1.crt")) };
+  await assertRejects(() => site.start({ ...site.tls, ...reversed }), ConfigError, "key first");
+  const { url } = await site.start(withCas(count));
+  assertEquals((await ask(`${url}/livez`, { ca })).status, 200);
+});
+
+Deno.test("a node tells a client why it refuses its certificate", async () => {
+  await using site = new Site();
+  const { url } = await site.start({ ...site.tls, "tls-mode": "mutual" });
+  const expired = issue(site.read("ca.key"), { name: "shop", hosts: [], days: -0.5 });
+  using client = Deno.createHttpClient({ caCerts: [site.read("ca.crt")], ...expired });
+  assertStringIncludes(await (await fetch(`${url}/kv`, { client })).text(), "expired at");
+});
+
+needs("openssl").test(
+  "certificates of another program are judged as a handshake judges them",
+  async () => {
+    await using site = new Site();
+    await shell(
+      `make() {
+      openssl req -new -newkey rsa:2048 -nodes -keyout $1.key -subj /CN=$1 |
+        openssl x509 -req -CA $2.crt -CAkey $2.key -days $3 -extfile <(printf "$4") -out $1.crt
+    }
+    names='subjectAltName=DNS:localhost,IP:127.0.0.1\\n'
+    make middle ca 2 basicConstraints=CA:TRUE
+    make leaf middle 9 "$names"
+    make server ca 9 "\${names}extendedKeyUsage=critical,serverAuth"
+    make nameless ca 9 basicConstraints=CA:FALSE
+    openssl req -x509 -key leaf.key -subj /CN=kv -addext subjectAltName=IP:127.0.0.1 -out self.crt`,
+      site.files.path,
+    );
+    const chainOf = (...names: string[]) => {
+      const cert = names.map((name) => site.read(`${name}.crt`)).join("\n");
+      return new CertificateChain({ cert, ca: site.read("ca.crt") }, Date.now());
+    };
+    const faultOf = (...names: string[]) => `${chainOf(...names).faultFor(MEMBER, Date.now())}`;
+    assertEquals(faultOf("leaf", "middle"), "null");
+    assertEquals(chainOf("leaf", "middle").expiry.subject, "CN=middle");
+    assertMatch(faultOf("leaf"), /^Its CA "CN=middle" is neither/);
+    assertMatch(faultOf("server"), /lacks client authentication/);
+    assertEquals(chainOf("server").faultFor({ ...MEMBER, isClient: false }, Date.now()), null);
+    assertMatch(faultOf("nameless"), /no host among/);
+
+    const self = site.path("self.crt");
+    const { url } = await site.start({ "tls-cert": self, "tls-key": site.path("leaf.key") });
+    const { stderr } = await raftkv(["status", "--node", url, "--cacert", self]);
+    assertMatch(stderr, /certificate: CaUsedAsEndEntity; .*CA:FALSE/);
+  },
+);
