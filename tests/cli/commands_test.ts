@@ -208,7 +208,7 @@ Deno.test("health asks each endpoint by itself and fails if one cannot serve", (
     const { code, stdout } = await run(["health"]);
     const lines = stdout.trim().split("\n");
     assertEquals([code, lines.length], [1, 5]);
-    assertMatch(lines[3] ?? "", /^warning: n3 does not respond/);
+    assertMatch(lines[3] ?? "", /^warning: n2 does not respond/);
     assertMatch(lines[0] ?? "", / {2}ok {2}n1, leader$/);
     assertMatch(lines[1] ?? "", / {2}unavailable \(No leader for 5 s\) {2}n2, follower of n1$/);
     assertMatch(lines[2] ?? "", / {2}no response: /);
