@@ -9,6 +9,7 @@ import type { ClusterMethods } from "./cluster.ts";
 import { callOf, fieldsIn } from "./http/operation.ts";
 import type { Requester } from "./http/requester.ts";
 import type { Kv } from "./kv.ts";
+import type { Claim, ClaimOptions } from "./lease/mutex.ts";
 import type { RequestOptions } from "./request_options.ts";
 
 /** The fields of an operation, with the options of every request. */
@@ -23,6 +24,35 @@ export type OptionsOf<Name extends OperationName> =
  * alone and `discover: false`.
  */
 export interface Client extends Kv {
+  /**
+   * Takes a lock if it is free, and returns null if another client holds it. `timeoutMs` limits
+   * each request. Otherwise it is like {@linkcode Kv.lock}.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Client;
+   * await using lock = await kv.tryLock("nightly-report");
+   * if (lock === null) console.log("Another process writes the report");
+   * ```
+   */
+  tryLock(name: string, options?: ClaimOptions): Promise<Claim | null>;
+
+  /**
+   * Waits for a lock like {@linkcode Kv.lock}, runs `work`, and releases the lock. If the client
+   * is closed while `work` runs, the lock is left to expire.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Client;
+   * const token = await kv.withLock("nightly-report", (lock) => lock.token);
+   * ```
+   */
+  withLock<T>(
+    name: string,
+    work: (lock: Claim) => T | Promise<T>,
+    options?: ClaimOptions,
+  ): Promise<T>;
+
   /**
    * Lists the keys and folders directly below a prefix, without values.
    *
@@ -136,7 +166,7 @@ export interface Client extends Kv {
 }
 
 /** The methods that {@linkcode plainMethods} creates. */
-export type PlainMethods = Omit<Client, keyof Kv> & ClusterMethods;
+export type PlainMethods = Omit<Client, keyof Kv | "tryLock" | "withLock"> & ClusterMethods;
 
 /** Creates the methods that only send their arguments. */
 export function plainMethods(requester: Requester): PlainMethods {

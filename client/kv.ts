@@ -136,7 +136,8 @@ export interface Kv extends ClusterMethods, AsyncDisposable {
    * Replaces a value with the result of `change`. If another client changes the key meanwhile, it
    * reads and calls `change` again, until it succeeds or its time is over. `change` gets null if
    * the key does not exist. Parts of the value that it does not change keep their bytes and digits:
-   * {@linkcode WriteCondition.ifUnchanged}.
+   * {@linkcode WriteCondition.ifUnchanged}. The key keeps its expiry, unless the options have a
+   * `ttl` or a `lease`. This client's updates of one key take turns.
    *
    * @example
    * ```ts
@@ -335,6 +336,9 @@ export interface Kv extends ClusterMethods, AsyncDisposable {
   /**
    * Closes the client. Current and later requests reject with an `AbortError`; loops over watches
    * end without an error.
+   *
+   * It aborts the `signal` of each lock and leadership, and then releases it. One is left to expire
+   * if a write that was sent under it has an unknown outcome. Other leases are left to expire.
    *
    * @example
    * ```ts

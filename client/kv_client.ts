@@ -14,12 +14,23 @@ import type {
 } from "@raftkv/core/api";
 import { hasShape } from "./http/response_checks.ts";
 import { httpSender } from "./http/attempt.ts";
-import { type Claim, claim, type ClaimOptions, type ClaimStore, firstOf } from "./lease/mutex.ts";
+import {
+  type Claim,
+  claim,
+  type ClaimOptions,
+  type ClaimStore,
+  firstOf,
+  tryClaim,
+  WITHDRAW_MS_MAX,
+} from "./lease/mutex.ts";
+import { Places } from "./lease/places.ts";
+import { whenCount } from "./txn/compare.ts";
+import { Updater } from "./updater.ts";
 import { type Client, type PlainMethods, plainMethods } from "./client.ts";
 import { Collection } from "./collection/collection.ts";
 import { Discovery } from "./http/discovery.ts";
-import { checkKey, KvError, orNull } from "./kv_error.ts";
-import type { Compacted, Deleted, Elected, Found, Kv, LeaseTime, ListPage } from "./kv.ts";
+import { checkKey, orNull } from "./kv_error.ts";
+import type { Compacted, Deleted, Elected, Found, LeaseTime, ListPage } from "./kv.ts";
 import { rawOf } from "./http/raw_json.ts";
 import { EndpointPicker } from "./http/endpoint_picker.ts";
 import type { Lease } from "./lease/lease.ts";
@@ -54,6 +65,7 @@ import {
   type IncrementResult,
   incrementResultOf,
   lifetimeFields,
+  put,
   type PutResult,
   type StoredEntry,
 } from "./txn/txn_operation.ts";
@@ -68,20 +80,21 @@ import { transportOf } from "./http/transport.ts";
 const LOCKS = "raftkv/locks/";
 const ELECTIONS = "raftkv/elections/";
 
-/** Implements {@linkcode Kv} over HTTP and WebSockets. */
-class KvClient implements Omit<Kv, keyof PlainMethods> {
+/** Implements {@linkcode Client} over HTTP and WebSockets. */
+class KvClient implements Omit<Client, keyof PlainMethods> {
   readonly auth: Auth;
   readonly #closing = new AbortController();
   readonly #endpoints: EndpointPicker;
   readonly #discovery: Discovery;
   readonly #requester: Requester;
   readonly #leases: Leases;
+  readonly #places: Places;
+  readonly #updater: Updater;
   readonly #openWatch: OpenWatch;
   readonly #pool: SocketPool | null;
   readonly #onClose: () => Promise<void>;
   #ended: Promise<void> | undefined;
   readonly #timers: Timers;
-  readonly #timeoutMs: number;
   readonly #random: () => number;
 
   /** Creates a client with all its methods. */
@@ -101,7 +114,7 @@ class KvClient implements Omit<Kv, keyof PlainMethods> {
     const closed = this.#closing.signal;
     const endpoints = new EndpointPicker(options.endpoints, random());
     this.#timers = timers;
-    this.#timeoutMs = timeoutMsOf(options, TIMEOUT_MS_DEFAULT);
+    const timeoutMs = timeoutMsOf(options, TIMEOUT_MS_DEFAULT);
     this.#random = random;
     this.#pool = pool;
     this.#onClose = async () => {
@@ -112,15 +125,18 @@ class KvClient implements Omit<Kv, keyof PlainMethods> {
     this.#endpoints = endpoints;
     const isLearning = options.discover !== false;
     this.#discovery = new Discovery({ send, timers, endpoints, closed, isLearning });
-    this.#requester = new Requester({
-      send,
+    const context = { send, timers, random, endpoints, discovery: this.#discovery, timeoutMs };
+    this.#requester = new Requester({ ...context, closed });
+    const afterClose = new Requester({ ...context, closed: new AbortController().signal });
+    this.#places = new Places({
       timers,
-      random,
-      endpoints,
-      closed,
-      discovery: this.#discovery,
-      timeoutMs: this.#timeoutMs,
+      doubtMs: () => this.#requester.doubtMs,
+      revoke: (lease) =>
+        afterClose.idempotentWrite(callOf("leaseRevoke", { lease }), {
+          timeoutMs: WITHDRAW_MS_MAX,
+        }),
     });
+    this.#updater = new Updater({ store: this, timers, random, timeoutMs, closed });
     this.auth = authCalls(this.#requester);
     this.#leases = new Leases({ requester: this.#requester, timers, closed });
   }
@@ -173,23 +189,12 @@ class KvClient implements Omit<Kv, keyof PlainMethods> {
     return incrementResultOf(await this.#write("increment", fields, options));
   }
 
-  async update<T>(
+  update<T>(
     key: string,
     change: (found: StoredEntry | null) => Storable<T> | Promise<Storable<T>>,
     options: Omit<PutOptions, keyof WriteCondition> = {},
   ): Promise<PutAnswer> {
-    const { ifRevision: _, ...others }: PutOptions = options;
-    const endMs = this.#timers.nowMs() + timeoutMsOf(options, this.#timeoutMs);
-    for (;;) {
-      const found = await this.get(key, options);
-      const value = await change(found);
-      try {
-        return await this.put<T>(key, value, { ...others, ifUnchanged: found });
-      } catch (error) {
-        const isOvertaken = error instanceof KvError && error.code === "precondition_failed";
-        if (!isOvertaken || this.#timers.nowMs() >= endMs) throw error;
-      }
-    }
+    return this.#updater.update(key, change, options);
   }
 
   list<T = Json>(
@@ -257,6 +262,24 @@ class KvClient implements Omit<Kv, keyof PlainMethods> {
     return claim(this.#queue(), queueOf(LOCKS, name), { value: null, options });
   }
 
+  tryLock(name: string, options: ClaimOptions = {}): Promise<Claim | null> {
+    return tryClaim(this.#queue(), queueOf(LOCKS, name), { value: null, options });
+  }
+
+  async withLock<T>(
+    name: string,
+    work: (lock: Claim) => T | Promise<T>,
+    options: ClaimOptions = {},
+  ): Promise<T> {
+    const request = { value: null, options, isBusy: true };
+    const lock = await claim(this.#queue(), queueOf(LOCKS, name), request);
+    try {
+      return await work(lock);
+    } finally {
+      await lock[Symbol.asyncDispose]();
+    }
+  }
+
   elect<T>(name: string, { value = null, ...options }: ElectOptions<T> = {}): Promise<Claim> {
     return claim(this.#queue(), queueOf(ELECTIONS, name), { value: value as Value, options });
   }
@@ -284,15 +307,21 @@ class KvClient implements Omit<Kv, keyof PlainMethods> {
     return await this.#write("compact", { revision }, options);
   }
 
-  async close(): Promise<void> {
-    this.#closing.abort(new DOMException("The client is closed", "AbortError"));
-    await Promise.all([this.#discovery.settled(), this.#pool?.close()]);
-    this.#ended ??= this.#onClose();
-    await this.#ended;
+  close(): Promise<void> {
+    // The holder of a lock may call this again when it is signalled.
+    if (!this.#closing.signal.aborted) this.#ended = this.#close();
+    return Promise.resolve().then(() => this.#ended);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  async #close(): Promise<void> {
+    const reason = new DOMException("The client is closed", "AbortError");
+    await this.#places.releaseAfter(() => this.#closing.abort(reason));
+    await Promise.all([this.#discovery.settled(), this.#pool?.close()]);
+    await this.#onClose();
   }
 
   #write<Name extends OperationName>(
@@ -311,9 +340,15 @@ class KvClient implements Omit<Kv, keyof PlainMethods> {
     return {
       timers: this.#timers,
       random: this.#random,
+      places: this.#places,
       grant: (ttl, options) => this.#leases.grantWithoutKeepAlive({ ttl, ...options }),
       leaseContext: (id) => this.#leases.contextOf(id),
       put: (key, value, options) => this.put(key, value, options) as Promise<PutResult>,
+      putFirst: async (prefix, { key, value, lease }, options) => {
+        const isEmpty = whenCount({ prefix }).is("=", 0);
+        const txn = await this.txn().if(isEmpty).then(put(key, value, { lease })).commit(options);
+        return txn.succeeded ? txn.revision : null;
+      },
       entries: (prefix, options) => this.#stateOf({ prefix }, options),
       watch: (options) => this.watch(options),
     };

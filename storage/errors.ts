@@ -120,9 +120,10 @@ export class DirectoryInUseError extends Error {
    * Builds the message.
    *
    * @param directory Its path.
+   * @param reason Who has it open.
    */
-  constructor(directory: string) {
-    super(`Cannot open data directory "${directory}": Another process has it open`);
+  constructor(directory: string, reason = "Another process has it open") {
+    super(`Cannot open data directory "${directory}": ${reason}`);
     this.directory = directory;
   }
 }

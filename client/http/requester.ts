@@ -98,9 +98,16 @@ export class Requester {
   readonly #holds = new Set<PendingWatch>();
   /** The highest revision in any response. */
   #revision = 0;
+  #pendingWrites = 0;
+  #doubtMs = -Infinity;
 
   constructor(context: RequesterContext) {
     this.#context = context;
+  }
+
+  /** The last time at which a write ended with an unknown outcome; infinite while one is pending. */
+  get doubtMs(): number {
+    return this.#pendingWrites > 0 ? Infinity : this.#doubtMs;
   }
 
   /** Sends a request that changes nothing. */
@@ -166,6 +173,7 @@ export class Requester {
     }
     const length = call.message?.length ?? lengthOf(call.fields);
     let ticket = await this.#ticket(scope, length);
+    this.#pendingWrites++;
     try {
       await this.#context.discovery.introduce(scope);
       // Any earlier response has a revision below that of this write.
@@ -178,7 +186,12 @@ export class Requester {
           ticket = await this.#ticket(scope, length);
         },
       });
+    } catch (error) {
+      const isKnown = error instanceof KvError && error.outcome === "not_applied";
+      if (!isKnown) this.#doubtMs = this.#context.timers.nowMs();
+      throw error;
     } finally {
+      this.#pendingWrites--;
       ticket.release();
     }
   }

@@ -56,8 +56,9 @@ export function transportOf(options: ConnectOptions): Transport {
 function defaultTransport(): Transport {
   return {
     fetch: (url, init) => globalThis.fetch(url, init),
-    // Node 20 has no WebSocket.
+    // Node 20 has no WebSocket. In workerd, one belongs to the request that has opened it.
     webSocket: typeof WebSocket !== "undefined" &&
+      globalThis.navigator?.userAgent !== "Cloudflare-Workers" &&
       ((url, protocol) => new WebSocket(url, protocol)),
     close: () => {},
   };

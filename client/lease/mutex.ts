@@ -17,6 +17,7 @@ import { type RequestOptions, timeoutMsOf } from "../request_options.ts";
 import { RequestScope } from "../http/request_scope.ts";
 import { backoffMs } from "../http/retry.ts";
 import type { Timers } from "../http/timers.ts";
+import type { Places } from "./places.ts";
 import type { Entry, PutResult } from "../txn/txn_operation.ts";
 import type { Value } from "../txn/value.ts";
 import type { WatchEvent, WatchOptions } from "../watch/watch_event.ts";
@@ -26,6 +27,7 @@ export interface ClaimStore {
   readonly timers: Timers;
   /** Returns random numbers in [0, 1). */
   readonly random: () => number;
+  readonly places: Places;
   grant(ttl: number, options: RequestOptions): Promise<LeaseTerm>;
   leaseContext(id: string): LeaseContext;
   put(
@@ -33,6 +35,12 @@ export interface ClaimStore {
     value: Value,
     options: RequestOptions & { readonly lease: string },
   ): Promise<PutResult>;
+  /** Puts a key if no key has the prefix, and returns its create revision; otherwise null. */
+  putFirst(
+    prefix: string,
+    entry: { readonly key: string; readonly value: Value; readonly lease: string },
+    options: RequestOptions,
+  ): Promise<number | null>;
   entries(prefix: string, options: RequestOptions): Promise<{
     readonly revision: number;
     readonly entries: readonly Entry[];
@@ -46,7 +54,7 @@ export interface ClaimOptions {
   readonly ttl?: number;
   /** Aborts the wait, and leaves the queue. */
   readonly signal?: AbortSignal;
-  /** The longest wait in milliseconds; no limit if not given. */
+  /** The longest wait in milliseconds; no limit if not given. With 0, only a free lock is taken. */
   readonly timeoutMs?: number;
 }
 
@@ -54,7 +62,7 @@ const TTL_SECONDS_DEFAULT = 15;
 /**
  * The time limit for leaving the queue, in milliseconds; after that the lease expires by itself.
  */
-const WITHDRAW_MS_MAX = 2_000;
+export const WITHDRAW_MS_MAX = 2_000;
 
 /**
  * A held lock or leadership.
@@ -122,6 +130,30 @@ export class Claim implements AsyncDisposable {
   }
 }
 
+/** The request of a lock or a leadership. */
+export interface ClaimRequest {
+  readonly value: Value;
+  readonly options: ClaimOptions;
+  /** Whether a callback runs for as long as it is held. */
+  readonly isBusy?: boolean;
+}
+
+/** Takes the first place of an empty queue; returns null if the queue is not empty. */
+export async function tryClaim(
+  store: ClaimStore,
+  prefix: string,
+  { value, options: { ttl = TTL_SECONDS_DEFAULT, ...request }, isBusy = false }: ClaimRequest,
+): Promise<Claim | null> {
+  const term = await store.grant(ttl, request);
+  return await inPlace(store, { lease: term.id, isBusy }, async (context) => {
+    const key = keyOf(prefix, term);
+    const token = await store.putFirst(prefix, { key, value, lease: term.id }, request);
+    if (token === null) return null;
+    const lease = new Lease(await withTimeLeft(term, context, request), context);
+    return new Claim({ key, token, lease });
+  });
+}
+
 /**
  * Waits until the client is the first in the queue, also through outages. If it loses its position,
  * it joins the queue again.
@@ -132,14 +164,19 @@ export class Claim implements AsyncDisposable {
 export async function claim(
   store: ClaimStore,
   prefix: string,
-  { value, options }: { readonly value: Value; readonly options: ClaimOptions },
+  request: ClaimRequest,
 ): Promise<Claim> {
-  const { ttl = TTL_SECONDS_DEFAULT } = options;
-  const waitLimit = new WaitLimit(options, store.timers);
+  const { timeoutMs, ...options } = request.options;
+  if (timeoutMs === 0) {
+    const taken = await tryClaim(store, prefix, { ...request, options });
+    if (taken === null) throw timeoutOf(timeoutMs, { isBehind: true });
+    return taken;
+  }
+  const waitLimit = new WaitLimit(request.options, store.timers);
   try {
     for (let attempts = 1;; attempts++) {
       try {
-        return await joinQueue(store, prefix, { value, ttl, waitLimit });
+        return await joinQueue(store, prefix, { ...request, waitLimit });
       } catch (error) {
         waitLimit.signal.throwIfAborted();
         if (!isPositionLost(error)) throw error;
@@ -155,35 +192,54 @@ export async function claim(
 async function joinQueue(
   store: ClaimStore,
   prefix: string,
-  { value, ttl, waitLimit }: {
-    readonly value: Value;
-    readonly ttl: number;
-    readonly waitLimit: WaitLimit;
-  },
+  { value, options, isBusy = false, waitLimit }: ClaimRequest & { readonly waitLimit: WaitLimit },
 ): Promise<Claim> {
+  const { ttl = TTL_SECONDS_DEFAULT } = options;
   const term = await store.grant(ttl, { signal: waitLimit.signal, timeoutMs: Infinity });
-  const { id } = term;
-  const context = store.leaseContext(id);
-  const { timers } = store;
-  // During an outage no time passes at the store, so a waiting client keeps its position.
-  const waiting = new KeepAlive(term, context, { expiresLocally: false });
-  const scope = new RequestScope(timers, Infinity, [waitLimit.signal, waiting.signal]);
-  const request = { signal: scope.signal, timeoutMs: Infinity };
+  return await inPlace(store, { lease: term.id, isBusy }, async (context) => {
+    // During an outage no time passes at the store, so a waiting client keeps its position.
+    const waiting = new KeepAlive(term, context, { expiresLocally: false });
+    const scope = new RequestScope(store.timers, Infinity, [waitLimit.signal, waiting.signal]);
+    const request = { signal: scope.signal, timeoutMs: Infinity };
+    try {
+      const key = keyOf(prefix, term);
+      const { createRevision: token } = await store.put(key, value, { ...request, lease: term.id });
+      await untilFirst(store, { prefix, key, request, waitLimit });
+      const lease = new Lease(await withTimeLeft(waiting.term, context, request), context);
+      return new Claim({ key, token, lease });
+    } finally {
+      scope.dispose();
+      waiting.end(new DOMException("The wait is over", "AbortError"));
+    }
+  });
+}
+
+/** Keeps a place in a queue while `take` runs, and gives it up unless that returns a claim. */
+async function inPlace<Taken extends Claim | null>(
+  store: ClaimStore,
+  { lease, isBusy }: { readonly lease: string; readonly isBusy: boolean },
+  take: (context: LeaseContext) => Promise<Taken>,
+): Promise<Taken> {
+  const context = store.leaseContext(lease);
+  let isHeld = false;
+  store.places.add(lease);
   try {
-    const key = `${prefix}${id.padStart(16, "0")}`;
-    const { createRevision: token } = await store.put(key, value, { ...request, lease: id });
-    await untilFirst(store, { prefix, key, request, waitLimit });
-    const inTime = await withTimeLeft(waiting.term, context, request);
-    const lease = new Lease(inTime, context);
-    lease.signal.throwIfAborted();
-    return new Claim({ key, token, lease });
-  } catch (error) {
-    await context.revoke({ timeoutMs: WITHDRAW_MS_MAX }).catch(() => {});
-    throw error;
+    const taken = await take(context);
+    if (taken === null) return taken;
+    taken.signal.throwIfAborted();
+    store.places.hold(lease, { signal: taken.signal, isBusy });
+    isHeld = true;
+    return taken;
   } finally {
-    scope.dispose();
-    waiting.end(new DOMException("The wait is over", "AbortError"));
+    if (!isHeld) {
+      await context.revoke({ timeoutMs: WITHDRAW_MS_MAX }).catch(() => {});
+      store.places.delete(lease);
+    }
   }
+}
+
+function keyOf(prefix: string, { id }: LeaseTerm): string {
+  return `${prefix}${id.padStart(16, "0")}`;
 }
 
 /**
@@ -248,6 +304,12 @@ function lostInQueue(key: string): KvError {
   });
 }
 
+function timeoutOf(timeoutMs: number, { isBehind }: { readonly isBehind: boolean }): KvError {
+  const why = isBehind ? "Another client holds it" : "The store did not respond";
+  const detail = { code: "timeout", retryable: true, outcome: "not_applied" } as const;
+  return new KvError(`Gave up after ${timeoutMs} ms: ${why}`, detail);
+}
+
 /** The end of a wait: the caller's signal or time limit. */
 class WaitLimit {
   /** Whether another client was before it. */
@@ -259,11 +321,7 @@ class WaitLimit {
   constructor({ signal, ...options }: ClaimOptions, timers: Timers) {
     const timeoutMs = timeoutMsOf(options, Infinity);
     this.#scope = new RequestScope(timers, Infinity, [signal, this.#ended.signal]);
-    this.#cancel = timers.after(timeoutMs, () => {
-      const why = this.isBehind ? "Another client holds it" : "The store did not respond";
-      const detail = { code: "timeout", retryable: true, outcome: "not_applied" } as const;
-      this.#ended.abort(new KvError(`Gave up after ${timeoutMs} ms: ${why}`, detail));
-    });
+    this.#cancel = timers.after(timeoutMs, () => this.#ended.abort(timeoutOf(timeoutMs, this)));
   }
 
   get signal(): AbortSignal {

@@ -87,6 +87,11 @@ export class Socket {
     return this.#isEnded;
   }
 
+  /** Whether no request and no watch is pending. */
+  get isIdle(): boolean {
+    return this.#listeners.size === 0 && this.#watches.size === 0;
+  }
+
   /** The node at the other end, its cluster and its leader. */
   get from(): ResponseSource {
     return this.#from;

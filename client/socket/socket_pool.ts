@@ -1,6 +1,9 @@
 /**
  * Sends requests over one WebSocket for each node, and over HTTP if there is none.
  *
+ * An open socket keeps a process alive, so the pool closes idle ones. Occasional requests after that
+ * use HTTP, whose connections the runtime keeps without that effect.
+ *
  * @module
  */
 
@@ -32,11 +35,20 @@ const BACKOFF_MS = 10_000;
 const OPEN_MS_MAX = 1_000;
 /** The longest wait for the node to confirm the end of a socket, in milliseconds. */
 const CLOSE_MS_MAX = 1_000;
+/** The time without a request after which a socket without watches is closed, in milliseconds. */
+const IDLE_MS = 500;
+/** The same for a socket that has not opened yet. */
+const HANDSHAKE_MS_MAX = 3_000;
 
 interface PooledSocket {
   socket: Socket | null;
   /** No new attempt to connect before this time. */
   backoffUntilMs: number;
+  /** The time of the last request. */
+  usedMs: number;
+  /** Whether its last socket was closed because it was idle. */
+  isResting: boolean;
+  cancelIdleCheck?: () => void;
 }
 
 /** The sockets of one client. */
@@ -51,7 +63,7 @@ export class SocketPool {
 
   /** Sends an operation over the endpoint's socket, or over HTTP if there is none. */
   readonly send: SendRequest = async (endpoint, attempt) => {
-    if (!isSocketOperation(attempt.operation.op)) {
+    if (!isSocketOperation(attempt.operation.op) || this.#isOccasional(endpoint)) {
       return await this.#context.fallback(endpoint, attempt);
     }
     const { scope } = attempt;
@@ -85,12 +97,16 @@ export class SocketPool {
 
   async #opened(endpoint: string): Promise<Socket | null> {
     const { open, timers } = this.#context;
-    const pooled = this.#sockets.get(endpoint) ?? { socket: null, backoffUntilMs: -Infinity };
+    const pooled: PooledSocket = this.#sockets.get(endpoint) ??
+      { socket: null, backoffUntilMs: -Infinity, usedMs: 0, isResting: false };
+    pooled.usedMs = timers.nowMs();
     this.#sockets.set(endpoint, pooled);
     if (pooled.socket?.isEnded === true) pooled.socket = null;
     if (pooled.socket === null) {
       if (this.#isClosed || timers.nowMs() < pooled.backoffUntilMs) return null;
       pooled.socket = new Socket(endpoint, open, timers);
+      pooled.isResting = false;
+      this.#closeWhenIdle(pooled);
     }
     const { socket } = pooled;
     if (await socket.opened && !socket.isEnded) return socket;
@@ -98,11 +114,41 @@ export class SocketPool {
     return null;
   }
 
+  /** Whether a request is the first after a pause. A second one soon after opens a socket. */
+  #isOccasional(endpoint: string): boolean {
+    const pooled = this.#sockets.get(endpoint);
+    if (pooled?.isResting !== true) return false;
+    const { usedMs } = pooled;
+    pooled.usedMs = this.#context.timers.nowMs();
+    return pooled.usedMs - usedMs >= IDLE_MS;
+  }
+
+  #closeWhenIdle(pooled: PooledSocket): void {
+    const { timers } = this.#context;
+    const { socket } = pooled;
+    const checkAfter = (delayMs: number) => {
+      if (socket === null || socket.isEnded) return;
+      pooled.cancelIdleCheck?.();
+      pooled.cancelIdleCheck = timers.after(delayMs, () => {
+        const leftMs = pooled.usedMs + IDLE_MS - timers.nowMs();
+        if (leftMs > 0 || !socket.isIdle) return checkAfter(leftMs > 0 ? leftMs : IDLE_MS);
+        pooled.isResting = !socket.isEnded;
+        socket.close();
+      });
+    };
+    checkAfter(HANDSHAKE_MS_MAX);
+    void socket?.opened.then((isOpen) => {
+      if (isOpen) checkAfter(IDLE_MS);
+      else if (pooled.socket === socket) pooled.cancelIdleCheck?.();
+    });
+  }
+
   /** Closes all sockets. */
   async close(): Promise<void> {
     this.#isClosed = true;
     const sockets = [...this.#sockets.values()].flatMap(({ socket }) => socket ?? []);
     for (const socket of sockets) socket.close();
+    for (const { cancelIdleCheck } of this.#sockets.values()) cancelIdleCheck?.();
     // A node that hangs does not confirm the end.
     let cancel = () => {};
     const longEnough = new Promise<void>((resolve) => {

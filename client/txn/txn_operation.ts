@@ -64,7 +64,7 @@ export interface RangeResult<T = Json> {
 
 /** The result of {@linkcode increment}. */
 export interface IncrementResult extends Written {
-  /** The new value of the counter. */
+  /** The new value of the counter. `JSON.stringify` writes it as a string of digits. */
   readonly value: bigint;
 }
 
@@ -162,7 +162,8 @@ export function incrementFields(
 export function incrementResultOf(
   response: Written & { readonly value: string },
 ): IncrementResult {
-  return { ...response, value: BigInt(response.value) };
+  const result = { ...response, value: BigInt(response.value) };
+  return Object.defineProperty(result, "toJSON", { value: () => response });
 }
 
 /** Returns the fields of a lifetime. */

@@ -17,6 +17,7 @@ import { type Client, connect, type ConnectOptions, type Kv } from "@raftkv/clie
 import { checkDatabaseName } from "@raftkv/client/kv-connect";
 import { type DenoKv, openKv } from "@raftkv/denokv";
 import type { DefinedStateMachine } from "./define_state_machine.ts";
+import { useNode } from "./shared_nodes.ts";
 
 /** Options of {@linkcode Opener.open} and {@linkcode Opener.openMachine}. */
 export interface OpenOptions {
@@ -60,7 +61,7 @@ export interface EmbeddedDenoKvOptions extends OpenOptions {
   readonly database?: string;
 }
 
-/** A Deno KV database of a node in this process. Closing it closes the node. */
+/** A Deno KV database of a node in this process. Closing the last one closes the node. */
 export interface EmbeddedDenoKv extends DenoKv {
   /** The node itself. */
   readonly node: RunningNode;
@@ -74,7 +75,7 @@ export interface Opener<Store = EmbeddedKv> {
    *
    * @throws {ConfigError} if an option is wrong, or two contradict each other
    * @throws {PortTakenError} if another program uses the port
-   * @throws {DirectoryInUseError} if another process uses the directory
+   * @throws {DirectoryInUseError} if another process or store uses the directory
    * @throws {IdentityMismatchError} if the directory belongs to another node
    * @throws {CorruptLogError} if the directory is damaged
    */
@@ -82,6 +83,8 @@ export interface Opener<Store = EmbeddedKv> {
 
   /**
    * Starts a node of the key-value store, and returns a database with the interface of `Deno.Kv`.
+   * Databases of one process with the same `directory` and node options share the node, which stops
+   * when the last of them is closed.
    *
    * @throws {TypeError} if the name of the database is not valid
    * @throws the same errors as {@linkcode Opener.open}
@@ -112,12 +115,15 @@ export interface Opener<Store = EmbeddedKv> {
  */
 export const RaftKV: Opener<EmbeddedKv & Client> = {
   async open(options: OpenOptions = {}): Promise<EmbeddedKv & Client> {
-    return await withNode(options, connect);
+    return await withNode({ ...options, isShared: false }, connect);
   },
 
   async openKv({ database = "default", ...options } = {}): Promise<EmbeddedDenoKv> {
     checkDatabaseName(database);
-    return await withNode(options, (connection) => openKv({ ...connection, database }));
+    return await withNode(
+      { ...options, isShared: true },
+      (connection) => openKv({ ...connection, database }),
+    );
   },
 
   async openMachine<State, Command, Result, Query, Answer>(
@@ -150,25 +156,30 @@ export const RaftKV: Opener<EmbeddedKv & Client> = {
 
 const TIMEOUT_MS_DEFAULT = 5_000;
 
-/** Starts a node, and opens a client that owns it. */
+/** Opens a client that uses a node until it is closed. */
 async function withNode<Store extends object>(
-  options: OpenOptions,
+  options: OpenOptions & { readonly isShared: boolean },
   open: (connection: ConnectOptions) => Store | Promise<Store>,
 ): Promise<Store & { readonly node: RunningNode }> {
   const { timeoutMs } = options;
-  const node = await startNode(configOf(options), startOptionsOf(options));
+  const config = configOf(options);
+  const { node, release } = await useNode(config, {
+    start: (onEvent) => startNode(config, startOptionsOf({ ...options, onEvent })),
+    onEvent: options.onEvent,
+    isShared: options.isShared,
+  });
   try {
     const client = await open({
       endpoints: [node.url],
       discover: false,
       token: options.token,
       fetch: (url, init) => node.fetch(new Request(url, init)),
-      onClose: () => node.close(),
+      onClose: release,
       ...timeoutMs === undefined ? {} : { timeoutMs },
     });
     return Object.assign(client, { node });
   } catch (error) {
-    await node.close();
+    await release();
     throw error;
   }
 }

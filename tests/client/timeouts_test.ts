@@ -4,6 +4,7 @@ import { claim, type ClaimStore } from "../../client/lease/mutex.ts";
 import { EndpointPicker } from "../../client/http/endpoint_picker.ts";
 import { systemTimers } from "../../client/http/timers.ts";
 import { follow } from "../../client/watch/watcher.ts";
+import { Places } from "../../client/lease/places.ts";
 import { VirtualTime } from "./virtual_time.ts";
 
 const failed = (code: "timeout" | "compacted" | "invalid_key") =>
@@ -27,13 +28,13 @@ Deno.test("no time is too long for a timer: what runtimes take for none at all",
 });
 
 Deno.test("an update that is overtaken again and again ends with the client's own time", async () => {
-  let nowMs = 0;
+  const time = new VirtualTime();
   const message = { code: "precondition_failed", message: "", retryable: false };
   await using kv = connect({
     endpoints: ["http://n1.test"],
     discover: false,
     timeoutMs: 100,
-    timers: { nowMs: () => ++nowMs, after: () => () => {} },
+    timers: time,
     fetch: (url, { method }) => {
       if (url.includes("/sessions")) return json({ session: "1", revision: 1 });
       if (method === "PUT") return json({ error: { ...message, outcome: "not_applied" } }, 409);
@@ -47,9 +48,9 @@ Deno.test("an update that is overtaken again and again ends with the client's ow
       });
     },
   });
-  const error = await assertRejects(() => kv.update("k", () => 2), KvError);
+  const error = await assertRejects(() => time.run(kv.update("k", () => 2)), KvError);
   assertEquals(error.code, "precondition_failed");
-  assert(nowMs < 1_000, `${nowMs} ms`);
+  assert(time.nowMs() <= 100, `${time.nowMs()} ms`);
 });
 
 Deno.test("an end of a lease whose answer was lost is unknown", async () => {
@@ -110,6 +111,8 @@ Deno.test("whoever gives up a lock is told soon, even if the claim cannot be wit
   const store: ClaimStore = {
     timers: time,
     random: () => 0,
+    places: new Places({ timers: time, doubtMs: () => -Infinity, revoke: () => Promise.resolve() }),
+    putFirst: () => Promise.resolve(null),
     grant: () => Promise.resolve({ id: "1", ttl: 3_000, sentMs: 0 }),
     leaseContext: () => ({
       timers: time,

@@ -57,6 +57,7 @@ export const PROGRAMS: readonly ExpectedProgram[] = [
     has: "another client was faster",
     leaves: "config/db",
   },
+  { document: "docs/guides/lock.md", has: "kv.tryLock(", prints: /^Sending with token \d+\n$/ },
   { document: "docs/guides/lock.md", has: "lock.held()", leaves: "invoices/last" },
   {
     document: "docs/guides/election.md",

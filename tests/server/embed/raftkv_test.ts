@@ -3,6 +3,7 @@ import { connect } from "@raftkv/client";
 import { type EmbeddedKv, RaftKV } from "@raftkv/embed";
 import { ConfigError, DirectoryInUseError } from "@raftkv/server";
 import { Ports } from "../../../tools/harness/ports.ts";
+import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
 
 Deno.test("what was written is there when the directory is opened again", async () => {
   const directory = await Deno.makeTempDir();
@@ -54,4 +55,18 @@ Deno.test("three nodes in one process are a cluster, which outlives the one that
 Deno.test("options that make no sense are refused by their names", async () => {
   await assertRejects(() => RaftKV.open({ id: "not an id" }), ConfigError, "--id");
   await assertRejects(() => RaftKV.open({ listen: "0.0.0.0:0" }), ConfigError, "secret");
+});
+
+Deno.test("databases of one process share a directory until the last is closed", async () => {
+  using temporary = new TemporaryDirectory();
+  const options = { directory: temporary.path, timeoutMs: 60_000 };
+  const [first, second] = await Promise.all([RaftKV.openKv(options), RaftKV.openKv(options)]);
+  await assertRejects(() => RaftKV.open(options), DirectoryInUseError, "This process has it open");
+  await assertRejects(() => RaftKV.openKv({ ...options, id: "n2" }), Error, "with other options");
+  await first.set(["a"], 1);
+  await first.close();
+  assertEquals((await second.get(["a"])).value, 1);
+  await second.close();
+  await using again = await RaftKV.openKv(options);
+  assertEquals((await again.get(["a"])).value, 1);
 });

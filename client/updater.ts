@@ -1,0 +1,84 @@
+/**
+ * Changes values that other clients may change at the same time.
+ *
+ * @module
+ */
+
+import type { PutAnswer } from "@raftkv/core/api";
+import { Limiter } from "./http/limiter.ts";
+import { RequestScope } from "./http/request_scope.ts";
+import { backoffMs } from "./http/retry.ts";
+import type { Timers } from "./http/timers.ts";
+import type { Kv } from "./kv.ts";
+import { KvError } from "./kv_error.ts";
+import type { PutOptions } from "./options.ts";
+import { timeoutMsOf } from "./request_options.ts";
+import type { StoredEntry } from "./txn/txn_operation.ts";
+import type { Storable } from "./txn/value.ts";
+
+/** The options of an {@linkcode Updater}. */
+export interface UpdaterContext {
+  readonly store: Pick<Kv, "get" | "put">;
+  readonly timers: Timers;
+  readonly random: () => number;
+  /** The time limit of updates without their own, in milliseconds. */
+  readonly timeoutMs: number;
+  /** Aborted when the client is closed. */
+  readonly closed: AbortSignal;
+}
+
+type Change<T> = (found: StoredEntry | null) => Storable<T> | Promise<Storable<T>>;
+
+/** The time for which an update keeps others from its key. Its callback may be waiting for one. */
+const TURN_MS_MAX = 1_000;
+/** Pauses stop growing after so many conflicts, so that a client that has lost often is not starved. */
+const CONFLICTS_COUNTED_MAX = 4;
+
+/** The updates of one client. Those of one key take turns, since only one of them could succeed. */
+export class Updater {
+  readonly #context: UpdaterContext;
+  readonly #turns = new Map<string, Limiter>();
+
+  constructor(context: UpdaterContext) {
+    this.#context = context;
+  }
+
+  /** Implements {@linkcode Kv.update}. */
+  async update<T>(key: string, change: Change<T>, options: PutOptions): Promise<PutAnswer> {
+    const { timers, closed } = this.#context;
+    const timeoutMs = timeoutMsOf(options, this.#context.timeoutMs);
+    const turns = this.#turns.get(key) ??
+      new Limiter({ timers, places: 1, holdMsMax: TURN_MS_MAX });
+    this.#turns.set(key, turns);
+    try {
+      return await turns.run({ timeoutMs, signal: options.signal }, async (leftMs) => {
+        const scope = new RequestScope(timers, leftMs, [closed, options.signal]);
+        return await this.#repeat(scope, { key, change, options }).finally(() => scope.dispose());
+      });
+    } finally {
+      if (this.#turns.get(key)?.isIdle) this.#turns.delete(key);
+    }
+  }
+
+  async #repeat<T>(
+    scope: RequestScope,
+    { key, change, options }: { key: string; change: Change<T>; options: PutOptions },
+  ): Promise<PutAnswer> {
+    const { store, random } = this.#context;
+    const { ifRevision: _, ...others } = { ...options, timeoutMs: scope.timeoutMs };
+    const keepsExpiry = options.ttl === undefined && options.lease === undefined;
+    for (let conflicts = 1;; conflicts++) {
+      const found = await store.get(key, others);
+      const expiry = keepsExpiry && found?.lease !== undefined ? { lease: found.lease } : {};
+      const value = await change(found);
+      try {
+        return await store.put<T>(key, value, { ...others, ...expiry, ifUnchanged: found });
+      } catch (error) {
+        const isOvertaken = error instanceof KvError && error.code === "precondition_failed";
+        const pauseMs = backoffMs(Math.min(conflicts, CONFLICTS_COUNTED_MAX), random());
+        if (!isOvertaken || pauseMs >= scope.remainingMs) throw error;
+        await scope.sleep(pauseMs);
+      }
+    }
+  }
+}

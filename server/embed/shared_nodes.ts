@@ -1,0 +1,83 @@
+/**
+ * The nodes that this process runs on data directories. Several modules of a program may open
+ * databases in the same directory, as they may with `Deno.openKv(path)`, and then share its node.
+ *
+ * @module
+ */
+
+import { resolve } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import {
+  DirectoryInUseError,
+  type NodeConfig,
+  type NodeEvent,
+  type RunningNode,
+} from "@raftkv/server";
+
+/** One use of a node. */
+export interface NodeUse {
+  readonly node: RunningNode;
+  /** Ends the use. The last one closes the node. */
+  release(): Promise<void>;
+}
+
+type OnEvent = (event: NodeEvent) => void;
+
+interface SharedNode {
+  /** The configuration with which others may use it; null if none may. */
+  readonly config: NodeConfig | null;
+  readonly started: Promise<RunningNode>;
+  readonly users: Set<{ readonly onEvent: OnEvent | undefined }>;
+  /** Resolves when the directory is free again; undefined until the last use ends. */
+  closed?: Promise<unknown>;
+}
+
+const nodes = new Map<string, SharedNode>();
+
+/**
+ * Returns the node of a configuration, and starts it unless it runs already.
+ *
+ * @throws {DirectoryInUseError} if it runs, and cannot be shared
+ */
+export async function useNode(
+  given: NodeConfig,
+  { start, onEvent, isShared }: {
+    readonly isShared: boolean;
+    readonly start: (onEvent: OnEvent) => Promise<RunningNode>;
+    readonly onEvent: OnEvent | undefined;
+  },
+): Promise<NodeUse> {
+  if (given.dataDirectory === null) {
+    const node = await start(onEvent ?? (() => {}));
+    return { node, release: () => node.close() };
+  }
+  const path = resolve(given.dataDirectory);
+  const config = isShared ? { ...given, dataDirectory: path } : null;
+  while (nodes.get(path)?.closed !== undefined) await nodes.get(path)?.closed;
+  const running = nodes.get(path);
+  if (running !== undefined && (config === null || !isDeepStrictEqual(running.config, config))) {
+    const how = config !== null && running.config !== null ? " with other options" : "";
+    throw new DirectoryInUseError(given.dataDirectory, `This process has it open${how}`);
+  }
+  const user = { onEvent };
+  const users = running?.users ?? new Set([user]);
+  const shared: SharedNode = running ??
+    { config, users, started: start((event) => users.forEach((each) => each.onEvent?.(event))) };
+  const forget = () => void (nodes.get(path) === shared && nodes.delete(path));
+  // A node also ends by a failure, or by `node.close()`.
+  if (running === undefined) {
+    void shared.started.then(({ finished }) => finished).then(forget, forget);
+  }
+  nodes.set(path, shared);
+  users.add(user);
+  const node = await shared.started;
+  return {
+    node,
+    async release() {
+      if (users.size > 1) return void users.delete(user);
+      const closed = node.close();
+      shared.closed = closed.then(forget, forget);
+      await closed;
+    },
+  };
+}
