@@ -3,6 +3,7 @@ FROM denoland/deno:distroless-2.9.6 AS deno
 
 FROM deno AS build
 # There is no mkdir, but WORKDIR makes directories: these are for the volumes.
+WORKDIR /volumes/backups
 WORKDIR /volumes/data
 WORKDIR /volumes/secret
 WORKDIR /src

@@ -15,6 +15,7 @@ x-node: &node
 
 x-environment: &environment
   RAFTKV_CLUSTER: n1=http://n1:8001,n2=http://n2:8002,n3=http://n3:8003
+  RAFTKV_BACKUP_DIR: /raftkv/backups
   RAFTKV_SECRET_FILE: /raftkv/secret/cluster
 
 services:
@@ -25,7 +26,7 @@ services:
       RAFTKV_ID: n1
       RAFTKV_LISTEN: 0.0.0.0:8001
     ports: ["127.0.0.1:8001:8001"]
-    volumes: ["n1:/raftkv/data", "secret:/raftkv/secret:ro"]
+    volumes: ["n1:/raftkv/data", "backups:/raftkv/backups", "secret:/raftkv/secret:ro"]
 
   n2:
     <<: *node
@@ -34,7 +35,7 @@ services:
       RAFTKV_ID: n2
       RAFTKV_LISTEN: 0.0.0.0:8002
     ports: ["127.0.0.1:8002:8002"]
-    volumes: ["n2:/raftkv/data", "secret:/raftkv/secret:ro"]
+    volumes: ["n2:/raftkv/data", "backups:/raftkv/backups", "secret:/raftkv/secret:ro"]
 
   n3:
     <<: *node
@@ -43,7 +44,7 @@ services:
       RAFTKV_ID: n3
       RAFTKV_LISTEN: 0.0.0.0:8003
     ports: ["127.0.0.1:8003:8003"]
-    volumes: ["n3:/raftkv/data", "secret:/raftkv/secret:ro"]
+    volumes: ["n3:/raftkv/data", "backups:/raftkv/backups", "secret:/raftkv/secret:ro"]
 
   # Makes the secret that the nodes share, unless there is one, and ends.
   secret:
@@ -64,4 +65,5 @@ volumes:
   n1:
   n2:
   n3:
+  backups:
   secret:

@@ -12,6 +12,7 @@ x-node: &node
 
 x-environment: &environment
   RAFTKV_CLUSTER: n1=https://n1:8001,n2=https://n2:8002,n3=https://n3:8003
+  RAFTKV_BACKUP_DIR: /raftkv/backups
   RAFTKV_SECRET_FILE: /raftkv/secret/secret
   RAFTKV_ROOT_TOKEN_FILE: /raftkv/secret/root.token
   RAFTKV_TLS_CA: /raftkv/secret/ca.crt
@@ -30,7 +31,7 @@ services:
       RAFTKV_ID: n1
       RAFTKV_LISTEN: 0.0.0.0:8001
     ports: ["0.0.0.0:8001:8001"]
-    volumes: ["n1:/raftkv/data", "n1-secret:/raftkv/secret:ro"]
+    volumes: ["n1:/raftkv/data", "backups:/raftkv/backups", "n1-secret:/raftkv/secret:ro"]
 
   n2:
     <<: *node
@@ -39,7 +40,7 @@ services:
       RAFTKV_ID: n2
       RAFTKV_LISTEN: 0.0.0.0:8002
     ports: ["0.0.0.0:8002:8002"]
-    volumes: ["n2:/raftkv/data", "n2-secret:/raftkv/secret:ro"]
+    volumes: ["n2:/raftkv/data", "backups:/raftkv/backups", "n2-secret:/raftkv/secret:ro"]
 
   n3:
     <<: *node
@@ -48,7 +49,7 @@ services:
       RAFTKV_ID: n3
       RAFTKV_LISTEN: 0.0.0.0:8003
     ports: ["0.0.0.0:8003:8003"]
-    volumes: ["n3:/raftkv/data", "n3-secret:/raftkv/secret:ro"]
+    volumes: ["n3:/raftkv/data", "backups:/raftkv/backups", "n3-secret:/raftkv/secret:ro"]
 
   # Makes authority, secret and root token once, and new certificates at each start.
   certs:
@@ -85,6 +86,7 @@ volumes:
   n1:
   n2:
   n3:
+  backups:
   n1-secret:
   n2-secret:
   n3-secret:

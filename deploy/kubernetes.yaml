@@ -66,6 +66,7 @@ spec:
               value: raftkv-0=https://raftkv-0.nodes.raftkv.svc:8001,raftkv-1=https://raftkv-1.nodes.raftkv.svc:8001,raftkv-2=https://raftkv-2.nodes.raftkv.svc:8001
             # The root of a volume belongs to root, and may hold lost+found.
             - { name: RAFTKV_DATA, value: /raftkv/data/node }
+            - { name: RAFTKV_BACKUP_DIR, value: /raftkv/backups/node }
             - { name: RAFTKV_SECRET_FILE, value: /raftkv/secret/secret }
             - { name: RAFTKV_ROOT_TOKEN_FILE, value: /raftkv/secret/root.token }
             - { name: RAFTKV_TLS_CA, value: /raftkv/secret/ca.crt }
@@ -92,6 +93,7 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /raftkv/data }
+            - { name: backups, mountPath: /raftkv/backups }
             - { name: secret, mountPath: /raftkv/secret, readOnly: true }
       volumes:
         - name: secret
@@ -99,6 +101,12 @@ spec:
           secret: { secretName: raftkv, defaultMode: 288 }
   volumeClaimTemplates:
     - metadata: { name: data }
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: { storage: 4Gi }
+    # 25 backups of a full store. They outlive a lost data volume.
+    - metadata: { name: backups }
       spec:
         accessModes: [ReadWriteOnce]
         resources:

@@ -56,3 +56,4 @@ export type { NamedFile, TlsFiles } from "./config/credential_files.ts";
 export type { CertificateUse } from "./config/certificate_check.ts";
 export type { SecurityConfig, TlsConfig, TlsMode } from "./config/security.ts";
 export type { MemoryConfig } from "./config/memory_settings.ts";
+export type { BackupConfig } from "./config/backup_settings.ts";

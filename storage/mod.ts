@@ -16,4 +16,4 @@ export { type Pause, pauseFor } from "./snapshot/snapshot_throttle.ts";
 export { clearUnusedLog } from "./recovery/discard_unused_log.ts";
 export { type Directory, type File, type Lock, NoSpaceError, type Vfs } from "./vfs/vfs.ts";
 export * from "./deprecated.ts";
-export { isOutOfFiles } from "./vfs/deno_vfs.ts";
+export { isOutOfFiles, makeDurably, syncDirectory } from "./vfs/deno_vfs.ts";

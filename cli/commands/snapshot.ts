@@ -13,27 +13,45 @@ export const snapshotCommand: Command = {
   name: "snapshot",
   summary: "Back up and restore the whole store",
   details: [
-    "A corrupt backup is refused with exit code 5.",
+    "For backups on a schedule, start the nodes with --backup-dir. A corrupt backup is refused with exit code 5.",
   ],
   subcommands: [{
     name: "save",
-    summary: "Write a backup to a file",
+    summary: "Write a backup to a file or to standard output",
     usage: "FILE",
     arity: [1, 1],
     details: [
       "The cluster keeps serving requests meanwhile. The file appears only when it is complete, " +
       "and only its owner can read it.",
+      "With - as FILE, or with a pipe or a device, the backup is streamed and the report goes to " +
+      "standard error. The backup is whole only if the exit code is 0.",
     ],
     examples: [{
       line: "raftkv snapshot save monday.backup",
       meaning: "Back up a cluster on this machine",
+    }, {
+      line: "raftkv snapshot save - | gzip > monday.backup.gz",
+      meaning: "Compress the backup as it arrives",
     }],
     run: async (invocation, path) => (await import("./snapshot/save.ts")).save(invocation, path),
+  }, {
+    name: "list",
+    summary: "List the scheduled backups in a directory",
+    usage: "[DIR]",
+    arity: [0, 1],
+    details: ["The last line has the latest data. DIR defaults to RAFTKV_BACKUP_DIR."],
+    examples: [{
+      line: "raftkv snapshot list /var/lib/raftkv-backups",
+      meaning: "Find the backup to restore",
+    }],
+    run: async (invocation, directory) =>
+      (await import("./snapshot/list.ts")).list(invocation, directory),
   }, {
     name: "inspect",
     summary: "Check a backup and summarize it",
     usage: "FILE",
     arity: [1, 1],
+    details: ["With - as FILE it reads standard input."],
     examples: [{
       line: "raftkv snapshot inspect monday.backup",
       meaning: "Check a backup and show its content",
@@ -57,6 +75,9 @@ export const snapshotCommand: Command = {
       "--cluster-name, and with the member's own --id and --data. Then start the nodes. The new " +
       "cluster has a new id. To restore the same file for another cluster, use another " +
       "--cluster-name.",
+      "--data, --id and --cluster default to RAFTKV_DATA, RAFTKV_ID and RAFTKV_CLUSTER.",
+      "With - as FILE it reads standard input. Writes after the backup are gone, and tokens " +
+      "that were revoked since are valid again.",
     ],
     examples: [{
       line: "raftkv snapshot restore monday.backup --data /var/lib/raftkv --id n1 " +

@@ -7,7 +7,9 @@
 import {
   CLOCK_SKEW_MS_MAX,
   type ClusterStatusAnswer,
+  describeAge,
   describeMemory,
+  isBackupOverdue,
   type NodeStatusJson,
 } from "@raftkv/core/api";
 import { describeSkew } from "./cluster/node_report.ts";
@@ -65,12 +67,25 @@ export function describeStatus(response: ClusterStatusAnswer, style: Style): str
     ...rows.map((row, index) => paint(row, { node: nodes[index], style })),
     ...memoryLines(response).map(style.red),
     ...skewLines(response).map(style.red),
+    ...backupLines(response, style),
     ...versionLines(response),
   ].join("\n");
 }
 
 function memoryLines({ memory }: ClusterStatusAnswer): readonly string[] {
   return memory === undefined || memory.level === "ok" ? [] : [`the ${describeMemory(memory)}`];
+}
+
+function backupLines({ backups }: ClusterStatusAnswer, { red }: Style): readonly string[] {
+  if (backups === undefined) return [];
+  const { last, failures } = backups;
+  const line = last === null
+    ? "no backup yet"
+    : `last backup ${describeAge(last.ageMs)} ago, of revision ${last.revision}, on ${last.nodeId}`;
+  return [
+    isBackupOverdue(backups) ? red(`${line}: overdue`) : line,
+    ...failures.map(({ nodeId, reason }) => red(`${nodeId} cannot save a backup: ${reason}`)),
+  ];
 }
 
 function skewLines({ nodes, nodeId }: ClusterStatusAnswer): readonly string[] {

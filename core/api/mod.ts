@@ -16,3 +16,4 @@ export * from "./operations/protocols.ts";
 export * from "./operations/store.ts";
 export * from "./database_name.ts";
 export * from "./memory.ts";
+export * from "./backups.ts";

@@ -136,4 +136,5 @@ const REPLICA_TYPES = new EnumCodec<ReplicaMessage["type"]>({
   snapshot_supply: 43,
   report_request: 44,
   report_response: 45,
+  backup_report: 48,
 });

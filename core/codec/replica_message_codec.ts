@@ -22,6 +22,7 @@ import type {
   RepairSnapshotChunk,
   SnapshotOffset,
 } from "../raft/repair_message.ts";
+import type { BackupReport } from "../raft/report_message.ts";
 import type { ByteReader } from "./byte_reader.ts";
 import type { ByteWriter } from "./byte_writer.ts";
 import { ENTRY_BYTES_MIN, readEntry, writeEntry } from "./entry_codec.ts";
@@ -45,7 +46,12 @@ import { readSnapshotChunk, writeSnapshotChunk } from "./snapshot_codec.ts";
 import { EnumCodec } from "./enum_codec.ts";
 
 /** Messages without a request id. */
-type MessageWithoutId = StateHash | EntriesRequest | EntriesResponse | RepairSnapshotChunk;
+type MessageWithoutId =
+  | StateHash
+  | EntriesRequest
+  | EntriesResponse
+  | RepairSnapshotChunk
+  | BackupReport;
 
 /** Writes the fields of a message, without its type. */
 export function writeReplicaMessage(writer: ByteWriter, message: ReplicaMessage): void {
@@ -61,9 +67,22 @@ export function writeReplicaMessage(writer: ByteWriter, message: ReplicaMessage)
       return writer.list(message.entries, (entry) => writeEntry(writer, entry));
     case "snapshot_supply":
       return writeSnapshotChunk(writer, message.chunk);
+    case "backup_report":
+      return writeBackupReport(writer, message);
     default:
       return writeServiceMessage(writer, message);
   }
+}
+
+function writeBackupReport(writer: ByteWriter, { intervalMs, last, failure }: BackupReport): void {
+  writer.varint(intervalMs);
+  writer.flag(last !== null);
+  if (last !== null) {
+    writer.varint(last.ageMs);
+    writer.varint(last.revision);
+  }
+  writer.flag(failure !== null);
+  if (failure !== null) writer.text(failure);
 }
 
 function writeSnapshotOffset(writer: ByteWriter, part: SnapshotOffset | null): void {
@@ -136,6 +155,13 @@ export function readReplicaMessage(
       };
     case "entries_response":
       return { type, entries: reader.list(ENTRY_BYTES_MIN, readEntry) };
+    case "backup_report":
+      return {
+        type,
+        intervalMs: reader.varint(),
+        last: reader.flag() ? { ageMs: reader.varint(), revision: reader.varint() } : null,
+        failure: reader.flag() ? reader.text() : null,
+      };
     case "snapshot_supply":
       return { type, chunk: readSnapshotChunk(reader) };
     default:

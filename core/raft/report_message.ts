@@ -29,3 +29,19 @@ export interface ReportResponse extends MemberReport {
   /** The id of the request. */
   readonly requestId: number;
 }
+
+/** The state of the scheduled backups of a member. */
+export interface BackupState {
+  /** The time between two backups. */
+  readonly intervalMs: number;
+  /** The newest backup in the member's directory; null if there is none. */
+  readonly last: { readonly ageMs: number; readonly revision: number } | null;
+  /** The reason why the last attempt failed; null if it did not. */
+  readonly failure: string | null;
+}
+
+/** Follows the {@linkcode ReportResponse} of a member that writes backups. */
+export interface BackupReport extends BackupState {
+  /** The type of the message. */
+  readonly type: "backup_report";
+}

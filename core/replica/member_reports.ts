@@ -9,7 +9,12 @@ import type { Configuration } from "../raft/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
 import { type Instant, systemMsOf } from "../raft/instant.ts";
 import { quorumValue } from "../raft/quorum.ts";
-import type { MemberReport, ReportRequest, ReportResponse } from "../raft/report_message.ts";
+import type {
+  BackupReport,
+  MemberReport,
+  ReportRequest,
+  ReportResponse,
+} from "../raft/report_message.ts";
 import { drawId } from "../random.ts";
 import type { ReceivedReport } from "./messages.ts";
 import type { ReplicaOptions, Reporting } from "./options.ts";
@@ -81,15 +86,27 @@ export class MemberReports {
   }
 
   /** Answers a request, or keeps the report of a response. */
-  onMessage(from: NodeId, message: ReportRequest | ReportResponse, now: Instant): void {
+  onMessage(
+    from: NodeId,
+    message: ReportRequest | ReportResponse | BackupReport,
+    now: Instant,
+  ): void {
+    const known = this.#latest.get(from);
+    if (message.type === "backup_report") {
+      if (known !== undefined) this.#latest.set(from, { ...known, backups: message });
+      return;
+    }
     const { requestId } = message;
     if (message.type === "report_request") {
-      return this.#output.send(from, { type: "report_response", requestId, ...this.#own(now) });
+      this.#output.send(from, { type: "report_response", requestId, ...this.#own(now) });
+      const backups = this.#reporting.backupsFor?.(known?.stateVersion ?? 0) ?? null;
+      if (backups !== null) this.#output.send(from, { type: "backup_report", ...backups });
+      return;
     }
     const sent = this.#peers.get(from);
     if (sent?.requestId !== requestId) return;
     this.#peers.set(from, null);
-    this.#latest.set(from, received(message, sent, now));
+    this.#latest.set(from, { ...known, ...received(message, sent, now) });
   }
 
   /** Asks all members once a second. A leader asks with every heartbeat while a deadline is near. */

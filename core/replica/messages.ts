@@ -18,7 +18,7 @@ import type {
 } from "../raft/message.ts";
 import type { SnapshotTask } from "../raft/outbox.ts";
 import type { PersistBatch } from "../raft/persist.ts";
-import type { MemberReport } from "../raft/report_message.ts";
+import type { BackupState, MemberReport } from "../raft/report_message.ts";
 import type { SnapshotChunk, SnapshotMeta, SnapshotPoint } from "../raft/snapshot.ts";
 import type { StateRestorer } from "./state_machine.ts";
 
@@ -246,6 +246,8 @@ export interface ReceivedReport extends MemberReport {
   readonly receivedMs: number;
   /** The least by which the member's clock is ahead of the node's; negative if it is behind. */
   readonly skewMs: number;
+  /** The state of a peer's scheduled backups, if it writes any. */
+  readonly backups?: BackupState;
 }
 
 /** The output of a replica, for the host to carry out. */

@@ -101,3 +101,15 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The clocks of {{ $labels.instance }} and {{ $labels.peer }} differ: check NTP"
+      - alert: RaftKVBackupOverdue
+        expr: raftkv_backup_age_seconds > 2 * raftkv_backup_interval_seconds
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The cluster of {{ $labels.instance }} has missed a backup: see raftkv status"
+      - alert: RaftKVBackupFailing
+        expr: raftkv_backup_failing == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot save backups: raftkv status says why"

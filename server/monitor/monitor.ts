@@ -10,6 +10,7 @@ import { RecentEvents } from "./recent_events.ts";
 import { type RequestLog, RouteMonitor } from "./route_monitor.ts";
 import { Sampler } from "./sampler.ts";
 import type { MemoryUsage } from "@raftkv/core/kv";
+import type { BackupState } from "@raftkv/core/raft";
 
 /** The state of the process around a store. */
 export interface HostGauges {
@@ -52,6 +53,8 @@ export class Monitor implements RequestLog {
   onRequest: RequestLog["onRequest"] = null;
   host: (() => HostGauges) | null = null;
   store: (() => StoreGauges) | null = null;
+  /** Null if the node writes no backups. */
+  backups: (() => BackupState) | null = null;
   readonly #routes = new Map<string, Map<string, RouteMonitor>>();
 
   /** The routes that have had a request. */

@@ -72,6 +72,10 @@ export type NodeEvent =
   | { readonly kind: "not_reloaded"; readonly what: string; readonly reason: string }
   /** The node uses a certificate or secret that others may refuse. */
   | { readonly kind: "faulty_credentials"; readonly reason: string }
+  /** The node has written and verified a scheduled backup. */
+  | { readonly kind: "backup_saved"; readonly file: string; readonly revision: number }
+  /** A scheduled backup failed. The node tries again, and reports each reason once. */
+  | { readonly kind: "backup_failed"; readonly reason: string }
   /** At the log level `debug`: the node has answered a request. */
   | {
     readonly kind: "request";

@@ -51,6 +51,7 @@ import type { MemoryJson } from "@raftkv/core/api";
 import { writeCostOf } from "../service/write_cost.ts";
 import { type QueuedWrite, WINDOW_COST, WriteQueue } from "../service/write_queue.ts";
 import { peerVersionOf } from "./version_gate.ts";
+import { ScheduledBackups } from "./scheduled_backups.ts";
 import { scheduler } from "../scheduler.ts";
 
 /** Dependencies of the service of a store. */
@@ -69,6 +70,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
   readonly auditLog: AuditLog | null;
   readonly monitor: Monitor;
   readonly #authTasks: AuthTasks | null;
+  readonly #backups: ScheduledBackups | null;
   readonly #options: KvNodeServiceOptions;
   readonly #reads: ConsistentReads;
   readonly #writes: WriteQueue;
@@ -117,6 +119,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
       memory: machine.memory,
       socketWatches: this.#sockets.watchCount,
     });
+    this.#backups = this.#startBackups();
     if (host?.config.logLevel === "debug") logRequests(this, machine, host.onEvent);
     const databases = {
       service: this,
@@ -139,6 +142,16 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     });
   }
 
+  #startBackups(): ScheduledBackups | null {
+    const { machine, host } = this.#options;
+    if (host?.config.backups === undefined) return null;
+    const options = { service: this, machine, onEvent: host.onEvent, dateMs: Date.now };
+    const backups = new ScheduledBackups({ ...host.config.backups, ...options });
+    this.monitor.backups = () => backups.state;
+    backups.start();
+    return backups;
+  }
+
   acceptClient(socket: ClientSocket, request: HttpRequest): void {
     this.#sockets.accept(socket, callerOf(this, request));
   }
@@ -157,6 +170,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
   }
 
   override async flush(): Promise<void> {
+    await this.#backups?.stop();
     await this.auditLog?.flush();
   }
 

@@ -13,6 +13,7 @@ import {
 } from "@raftkv/core/api";
 import type { MemberStatus, ReceivedReport } from "@raftkv/core/replica";
 import { hostStatusOf } from "../service/host_status.ts";
+import { clusterBackups } from "../service/cluster_backups.ts";
 import { timeout, TIMEOUT_MS_DEFAULT } from "./fields.ts";
 import { operation, requestSchema } from "./operation.ts";
 
@@ -29,6 +30,7 @@ export const status = operation("status", {
       const members = await service.clusterStatus({ timeoutMs });
       const host = await hostStatusOf(service);
       const { leaderId, term } = service.status();
+      const backups = clusterBackups(service);
       const response: ClusterStatusAnswer = {
         clusterId: service.clusterId,
         nodeId: service.nodeId,
@@ -39,6 +41,7 @@ export const status = operation("status", {
         memory: service.memory,
         ...(service.isShortOfRoom ? { shortOfRoom: true } : {}),
         ...(host === undefined ? {} : { host }),
+        ...(backups === null ? {} : { backups }),
       };
       return { json: JSON.stringify(response) };
     },

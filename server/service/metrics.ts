@@ -7,6 +7,7 @@
 import { cpuUsage } from "node:process";
 import { scheduler } from "../scheduler.ts";
 import { diskBoundBytesOf, sizeBytesOf } from "./host_status.ts";
+import { clusterBackups } from "./cluster_backups.ts";
 import type { KvService } from "./kv_service.ts";
 import type { HostGauges, Monitor, StoreGauges } from "../monitor/monitor.ts";
 import { metric, type Series } from "../monitor/prometheus.ts";
@@ -22,6 +23,7 @@ export async function metricsText(service: KvService): Promise<string> {
     ...consensusMetrics(service),
     ...peers,
     ...requestMetrics(monitor),
+    ...backupMetrics(service),
     ...store === undefined ? [] : storeMetrics(service, store),
     ...host === undefined ? [] : await hostMetrics(host, store?.sizeBytes ?? 0),
     ...processMetrics(),
@@ -89,6 +91,17 @@ function requestMetrics({ routes }: Monitor): readonly string[] {
   return [
     metric("raftkv_server_requests_total", "Responses, by route and HTTP status.", counts),
     metric("raftkv_server_request_duration_seconds", "Time until the response.", durations),
+  ];
+}
+
+function backupMetrics(service: KvService): readonly string[] {
+  const { intervalMs = 0, last = null, failures = [] } = clusterBackups(service) ?? {};
+  const age: readonly Series[] = last === null ? [] : [[{}, last.ageMs / 1_000]];
+  const isFailing = failures.some(({ nodeId }) => nodeId === service.nodeId);
+  return [
+    metric("raftkv_backup_age_seconds", "The age of the cluster's newest backup.", age),
+    metric("raftkv_backup_interval_seconds", "The time between backups.", intervalMs / 1_000),
+    metric("raftkv_backup_failing", "Whether the node's last backup failed.", isFailing),
   ];
 }
 

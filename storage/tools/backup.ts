@@ -239,6 +239,41 @@ export class BackupReader {
   }
 }
 
+/** Checks the state in a backup, or loads it. */
+export interface StateSink {
+  /** Takes the next bytes of the state, valid until it returns. */
+  push(bytes: Uint8Array): void;
+  /** Ends the state. */
+  finish(): void;
+}
+
+/**
+ * Reads a backup in one pass, and passes its state to `sink`.
+ *
+ * @param options `name` is that of the backup in errors.
+ * @throws {BackupDamagedError} if it is incomplete, changed, or not a backup
+ * @throws the error of the sink, if the backup is whole otherwise
+ */
+export async function readBackup(
+  pieces: AsyncIterable<Uint8Array>,
+  { name, sink }: { readonly name: string; readonly sink: StateSink },
+): Promise<BackupSummary> {
+  // If the digest does not match, the error of the sink would name the wrong cause.
+  const refusals: unknown[] = [];
+  const reader = new BackupReader(name, (bytes) => {
+    try {
+      if (refusals.length === 0) sink.push(bytes);
+    } catch (error) {
+      refusals.push(error);
+    }
+  });
+  for await (const piece of pieces) reader.push(piece);
+  const summary = reader.finish();
+  if (refusals.length > 0) throw refusals[0];
+  sink.finish();
+  return summary;
+}
+
 function readFields(reader: ByteReader): BackupHeader {
   const identity = { clusterId: reader.text(), nodeId: reader.text() as NodeId };
   const takenAtMs = reader.u64();

@@ -170,7 +170,7 @@ async function kindOf(path: string): Promise<"directory" | "other" | null> {
 }
 
 /** Makes missing parents first. Each new directory is durable after a sync of its parent. */
-async function makeDurably(path: string): Promise<void> {
+export async function makeDurably(path: string): Promise<void> {
   const parent = parentOf(path);
   if (parent !== path && await kindOf(parent) === null) await makeDurably(parent);
   try {
@@ -181,7 +181,8 @@ async function makeDurably(path: string): Promise<void> {
   await syncDirectory(parent);
 }
 
-async function syncDirectory(path: string): Promise<void> {
+/** Makes the names in a directory durable. */
+export async function syncDirectory(path: string): Promise<void> {
   // Windows cannot open a directory as a file; NTFS journals names by itself.
   if (Deno.build.os === "windows") return;
   const directory = await withDescriptor(() => Deno.open(path, { read: true }));

@@ -22,7 +22,9 @@ const CONTAINER = z.object({
     }),
   ),
   readinessProbe: z.object({ httpGet: z.strictObject({ path: z.string(), port: z.number() }) }),
-  volumeMounts: z.array(z.object({ name: z.enum(["data", "secret"]), mountPath: z.string() })),
+  volumeMounts: z.array(
+    z.object({ name: z.enum(["data", "backups", "secret"]), mountPath: z.string() }),
+  ),
 });
 
 const POD = z.object({
@@ -78,7 +80,9 @@ export function readStatefulSet(): StatefulSet {
       environment,
       ports: [],
       volumes: container.volumeMounts.map(({ name, mountPath }) =>
-        name === "data" ? `${host}:${mountPath}` : `secret:${mountPath}:ro`
+        name === "secret"
+          ? `secret:${mountPath}:ro`
+          : `${host}${name === "data" ? "" : `-${name}`}:${mountPath}`
       ),
       depends_on: {},
     };

@@ -44,6 +44,7 @@ function unset(): Readonly<Record<string, unknown>> {
     "memory-bytes": load({}).memoryBytes ?? null,
     "quota-bytes": load({}).quotaBytes ?? null,
     "cors-origin": corsOrigins,
+    "backup-dir": load({}).backups ?? null,
   };
 }
 
@@ -61,7 +62,9 @@ Deno.test("a node that is given the documented defaults is one that is given not
     const [, , shown = ""] = SETTINGS.find((cells) => cells[1] === `\`${variableOf(name)}\``) ?? [];
     const [, value] = /^`([^`]+)`/.exec(shown) ?? [];
     if (value !== undefined) {
-      const needed = name === "tls-mode" ? { "tls-cert": "n1.crt", "tls-key": "n1.key" } : {};
+      const needed = name === "tls-mode"
+        ? { "tls-cert": "n1.crt", "tls-key": "n1.key" }
+        : { "backup-dir": "backups" };
       assertEquals(load({ ...needed, [name]: value }), load(needed), name);
       continue;
     }

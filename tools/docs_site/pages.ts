@@ -62,6 +62,7 @@ export const GROUPS: readonly Group[] = [
       "docs/monitoring.md",
       "docs/memory.md",
       "docs/configuration.md",
+      "docs/backup.md",
       "docs/operations.md",
       "docs/troubleshooting.md",
       "CHANGELOG.md",

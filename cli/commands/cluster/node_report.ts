@@ -44,6 +44,7 @@ export type NodeReport =
   | AsReport<Extract<NodeEvent, { kind: "clock_skew" | "clocks_agree" | "cluster_version" }>>
   | AsReport<Extract<NodeEvent, { kind: `memory_${string}` }>>
   | { readonly event: "faulty_credentials"; readonly reason: string }
+  | AsReport<Extract<NodeEvent, { kind: `backup_${string}` }>>
   | { readonly event: "internal_error"; readonly message: string }
   | { readonly event: "failed"; readonly message: string }
   | { readonly event: "stopped" };
@@ -102,6 +103,7 @@ export const LEVELS: Readonly<Record<NodeReport["event"], LogLevel>> = {
   cluster_version: "info",
   clocks_agree: "info",
   memory_ok: "info",
+  backup_saved: "info",
   memory_high: "warn",
   clock_skew: "warn",
   joining: "warn",
@@ -114,6 +116,7 @@ export const LEVELS: Readonly<Record<NodeReport["event"], LogLevel>> = {
   damaged: "error",
   short_of_room: "error",
   memory_full: "error",
+  backup_failed: "error",
   internal_error: "error",
   failed: "error",
 };
@@ -129,10 +132,7 @@ export function describeReport(report: NodeReport): string {
     case "reading":
       return describeReading(report);
     case "damaged":
-      return report.isStateLost
-        ? "damaged snapshot: votes, and waits for a snapshot from the leader"
-        : `${counted(report.lostEntries, "damaged log entry", "damaged log entries")}: votes, ` +
-          "but cannot lead until other nodes have sent them";
+      return describeDamage(report);
     case "repaired":
       return "the damaged data is repaired";
     case "short_of_room":
@@ -180,6 +180,10 @@ export function describeReport(report: NodeReport): string {
       const { event, ...fields } = report;
       return [event, ...describeFields(fields)].join(" ");
     }
+    case "backup_saved":
+      return `saved a backup of revision ${report.revision} to ${report.file}`;
+    case "backup_failed":
+      return `cannot save a backup: ${report.reason}`;
     case "refusing":
       return `cannot accept all connections: ${report.reason}`;
     case "internal_error":
@@ -199,6 +203,15 @@ export function describeSkew(
   const seconds = (Math.abs(skewMs) / 1_000).toLocaleString("en-US", { maximumFractionDigits: 1 });
   const side = skewMs > 0 ? "ahead of" : "behind";
   return `the clock of ${peer} is ${seconds} s ${side} that of ${observer}: check NTP on both hosts`;
+}
+
+function describeDamage(
+  { isStateLost, lostEntries }: Extract<NodeReport, { event: "damaged" }>,
+): string {
+  return isStateLost
+    ? "damaged snapshot: votes, and waits for a snapshot from the leader"
+    : `${counted(lostEntries, "damaged log entry", "damaged log entries")}: votes, ` +
+      "but cannot lead until other nodes have sent them";
 }
 
 function describeFields(fields: object): readonly string[] {

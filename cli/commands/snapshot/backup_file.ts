@@ -1,75 +1,52 @@
 /**
- * Reads, writes and describes backup files.
+ * Loads and describes backups.
  *
  * @module
  */
 
-import { BackupReader, type BackupSummary } from "@raftkv/storage/backup";
+import { KvStateMachine } from "@raftkv/core/kv";
+import { type BackupSummary, readBackup } from "@raftkv/storage/backup";
+import type { CliContext } from "../../context.ts";
 import { CommandFailure, reasonOf } from "../../failures.ts";
 
+/** A backup in memory. */
+export interface LoadedBackup {
+  readonly summary: BackupSummary;
+  readonly machine: KvStateMachine;
+}
+
 /**
- * Reads and verifies a backup.
+ * Loads a backup as a node would. It reads once, so `path` may be a pipe, or `-` for standard input.
  *
  * @throws {BackupDamagedError} if it is incomplete, changed, or not a backup
  */
-export async function readBackup(path: string): Promise<BackupSummary> {
-  const reader = new BackupReader(path, () => {});
-  for await (const bytes of await openStream(path)) reader.push(bytes);
-  return reader.finish();
+export async function loadBackup(context: CliContext, path: string): Promise<LoadedBackup> {
+  const machine = new KvStateMachine();
+  const pieces = path === "-" ? context.stdin : await openStream(path);
+  const summary = await readBackup(pieces, { name: nameOf(path), sink: machine.restorer() });
+  return { summary, machine };
 }
 
-/** Yields the state in a backup; throws at the end if the file is damaged. */
-export async function* stateOf(path: string): AsyncGenerator<Uint8Array> {
-  let parts: Uint8Array[] = [];
-  const reader = new BackupReader(path, (part) => parts.push(part));
-  for await (const bytes of await openStream(path)) {
-    reader.push(bytes);
-    yield* parts;
-    parts = [];
-  }
-  reader.finish();
+function nameOf(path: string): string {
+  return path === "-" ? "standard input" : path;
 }
 
 async function openStream(path: string): Promise<ReadableStream<Uint8Array>> {
   try {
-    return (await Deno.open(path)).readable;
+    if (!(await Deno.stat(path)).isDirectory) return (await Deno.open(path)).readable;
   } catch (error) {
-    throw failure(error, `Cannot open "${path}"`);
+    throw fileFailure(error, `Cannot open "${path}"`);
   }
+  const way = `choose a file from raftkv snapshot list ${path}`;
+  throw fileFailure(`It is a directory; ${way}`, `Cannot open "${path}"`);
 }
 
-/**
- * Writes a file that only its owner can read. It has another name until it is complete and synced,
- * so that a file with this name is always complete.
- */
-export async function writeWhole(
-  path: string,
-  write: (put: (bytes: Uint8Array) => Promise<void>, draft: string) => Promise<void>,
-): Promise<void> {
-  const draft = `${path}.partial`;
-  const file = await Deno.open(draft, { write: true, create: true, truncate: true, mode: 0o600 })
-    .catch((error: unknown) => {
-      throw failure(error, `Cannot write "${draft}"`);
-    });
-  try {
-    // An older draft may exist with other permissions.
-    if (Deno.build.os !== "windows") await Deno.chmod(draft, 0o600);
-    await write(async (bytes) => {
-      for (let at = 0; at < bytes.length;) at += await file.write(bytes.subarray(at));
-    }, draft);
-    await file.sync();
-    file.close();
-  } catch (error) {
-    file.close();
-    await Deno.remove(draft);
-    throw error;
-  }
-  await Deno.rename(draft, path);
-}
-
-function failure(error: unknown, what: string): CommandFailure {
-  const reason = error instanceof Deno.errors.NotFound ? "There is no such file" : reasonOf(error);
-  return new CommandFailure(`${what}: ${reason}`, { code: "file_not_usable" });
+/** Returns the failure of an action on a file. */
+export function fileFailure(error: unknown, action: string): CommandFailure {
+  const reason = error instanceof Deno.errors.NotFound
+    ? "There is no such file or directory"
+    : reasonOf(error);
+  return new CommandFailure(`${action}: ${reason}`, { code: "file_not_usable" });
 }
 
 /** Returns the description of a backup as JSON. */
@@ -87,7 +64,7 @@ export function describeBackup(
   const { identity: { clusterId, nodeId }, takenAtMs, revision, point } = header;
   const { last, configuration } = point;
   return [
-    `${path}: sound, ${sizeBytes} bytes of state`,
+    `${nameOf(path)}: sound, ${sizeBytes} bytes of state`,
     `of cluster ${clusterId}`,
     `written by ${nodeId} at ${new Date(takenAtMs).toISOString()}`,
     `revision ${revision}, entry ${last.index} of term ${last.term}`,

@@ -5,21 +5,19 @@
  * @module
  */
 
-import { KvStateMachine } from "@raftkv/core/kv";
 import { verifiedSlices } from "@raftkv/core/replica";
-import { parseClusterList, parseNodeId } from "@raftkv/server";
-import type { BackupSummary } from "@raftkv/storage/backup";
+import { parseClusterList, parseNodeId, variableOf } from "@raftkv/server";
 import { createDataDirectory } from "@raftkv/storage/create";
 import type { Invocation } from "../../command.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { UsageError } from "../../failures.ts";
-import { describeBackup, jsonOfBackup, readBackup, stateOf } from "./backup_file.ts";
+import { describeBackup, jsonOfBackup, loadBackup, type LoadedBackup } from "./backup_file.ts";
 import { newClusterId, newPoint, REVISION_LEAP } from "./new_cluster.ts";
 import { counted } from "../../parse/units.ts";
 
 /** Reads a backup as a node would, and says what is in it. */
-export async function inspect({ output }: Invocation, path: string): Promise<ExitCode> {
-  const { summary, machine } = await loadBackup(path);
+export async function inspect({ output, context }: Invocation, path: string): Promise<ExitCode> {
+  const { summary, machine } = await loadBackup(context, path);
   const { size: keys, stateHash } = machine;
   await output.result({
     json: { ...jsonOfBackup(summary), keys, stateHash },
@@ -33,7 +31,9 @@ export async function inspect({ output }: Invocation, path: string): Promise<Exi
 export async function restore(invocation: Invocation, path: string): Promise<ExitCode> {
   const { output } = invocation;
   const { id, members, directory, token } = settingsOf(invocation);
-  const { summary, machine } = await loadBackup(path);
+  const backup = await loadBackup(invocation.context, path);
+  const { summary, machine } = backup;
+  const warnings = warningsOf(backup);
   const { digest, header } = summary;
   const clusterId = await newClusterId({ digest, members, token });
   const identity = { clusterId, nodeId: id };
@@ -57,6 +57,9 @@ export async function restore(invocation: Invocation, path: string): Promise<Exi
       revision: machine.revision,
       keys: machine.size,
       stateDigest: meta.digest,
+      backupRevision: header.revision,
+      takenAtMs: header.takenAtMs,
+      warnings,
     },
     text:
       `restored ${
@@ -64,26 +67,29 @@ export async function restore(invocation: Invocation, path: string): Promise<Exi
       } at revision ${machine.revision} into ${directory}\n` +
       `as node ${id} of the new cluster ${clusterId} (${ids}); its log continues at ${index + 1}`,
   });
+  for (const warning of warnings) await output.note(warning);
   return EXIT.ok;
 }
 
-/** Digest and state: only a file that a node can load is a backup. */
-async function loadBackup(
-  path: string,
-): Promise<{ readonly summary: BackupSummary; readonly machine: KvStateMachine }> {
-  const summary = await readBackup(path);
-  const machine = new KvStateMachine();
-  const restorer = machine.restorer();
-  // Read twice: where the digest does not match, what the state machine says of it is noise.
-  for await (const slice of stateOf(path)) restorer.push(slice);
-  restorer.finish();
-  return { summary, machine };
+/** Returns what a cluster loses by going back to a backup. */
+function warningsOf({ summary: { header }, machine }: LoadedBackup): readonly string[] {
+  const takenAt = new Date(header.takenAtMs).toISOString();
+  return [
+    `the last revision kept is ${header.revision}, as of ${takenAt}; later writes may be gone`,
+    ...machine.auth.isUsed
+      ? [
+        "tokens and roles are those of that time: tokens revoked since are valid again, and " +
+        "newer ones are gone; check raftkv token list",
+      ]
+      : [],
+  ];
 }
 
-function settingsOf({ flags }: Invocation) {
-  const directory = flags.get("data");
-  const id = parseNodeId(flags.get("id") ?? "");
-  const list = flags.get("cluster");
+function settingsOf({ flags, context }: Invocation) {
+  const setting = (name: string) => flags.get(name) ?? context.env(variableOf(name));
+  const directory = setting("data");
+  const id = parseNodeId(setting("id") ?? "");
+  const list = setting("cluster");
   const members = list === undefined ? null : parseClusterList(list);
   if (directory === undefined) throw new UsageError("Missing --data: Where to restore to");
   if (id === null) throw new UsageError("Missing --id: Which member this will be");

@@ -1,36 +1,42 @@
 /**
- * `raftkv snapshot save`: receives a backup and decodes it before the file gets its name.
+ * `raftkv snapshot save`: receives a backup, and decodes it before it counts as saved.
  *
  * @module
  */
 
 import { DecodeError } from "@raftkv/core/codec";
 import { KvStateMachine } from "@raftkv/core/kv";
-import { BackupReader, type BackupSummary } from "@raftkv/storage/backup";
+import { writeBackupFile } from "@raftkv/server/backup-files";
+import { type BackupSummary, readBackup } from "@raftkv/storage/backup";
 import type { Invocation } from "../../command.ts";
 import { connectFor } from "../../connect/connection.ts";
+import { type CliContext, OutputClosed } from "../../context.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
-import { CommandFailure, reasonOf } from "../../failures.ts";
+import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
 import { ProgressBar } from "../../terminal/progress.ts";
-import { jsonOfBackup, stateOf, writeWhole } from "./backup_file.ts";
+import { fileFailure, jsonOfBackup } from "./backup_file.ts";
 import { stopSignal } from "../../stop_signal.ts";
 
 /** Saves a backup from the first node that sends one. */
 export async function save(invocation: Invocation, path: string): Promise<ExitCode> {
-  const { output } = invocation;
+  const { output, context } = invocation;
+  const target = await targetOf(context, path);
   await using client = connectFor(invocation, { isInOrder: true });
   const body = await client.backup().catch((error) => {
     throw failure(`No node sent a backup: ${reasonOf(error)}`, "no_backup");
   });
-  const summary = await keep(invocation, { path, body });
+  const summary = await receive(context, body, target);
   const { header, sizeBytes } = summary;
   const { identity: { clusterId, nodeId }, revision, point: { last } } = header;
-  await output.result({
-    json: { file: path, ...jsonOfBackup(summary) },
-    text: `saved revision ${revision} (entry ${last.index} of term ${last.term}, ` +
-      `${sizeBytes} bytes) to ${path}\n` +
-      `of cluster ${clusterId}, from node ${nodeId}\nSHA-256 ${summary.digest}`,
-  });
+  const json = { file: path, ...jsonOfBackup(summary) };
+  const text = `saved revision ${revision} (entry ${last.index} of term ${last.term}, ` +
+    `${sizeBytes} bytes) to ${target.name}\n` +
+    `of cluster ${clusterId}, from node ${nodeId}\nSHA-256 ${summary.digest}`;
+  // A device may be standard output, where a report would become a part of the backup.
+  if (target.kind === "stream") {
+    await context.stderr.write(`${output.isJson ? JSON.stringify(json) : text}\n`);
+  } else await output.result({ json, text });
+  if (target.kind === "old_file") await output.note(`replaced the earlier ${path}`);
   return EXIT.ok;
 }
 
@@ -39,50 +45,105 @@ const SILENCE_MS_MAX = 30_000;
 
 const BYTES_PER_MB = 1_000_000;
 
-async function keep(
-  { context }: Invocation,
-  { path, body }: { readonly path: string; readonly body: ReadableStream<Uint8Array> },
+type Pieces = AsyncIterable<Uint8Array>;
+
+/** The place of a backup. */
+interface Target {
+  readonly kind: "new_file" | "old_file" | "stream";
+  readonly name: string;
+  /** Writes and verifies the backup. */
+  readonly write: (pieces: Pieces) => Promise<BackupSummary>;
+}
+
+/** Chooses how to write. Only a regular file is replaced: a link, a pipe and a device stay. */
+async function targetOf({ stdout }: CliContext, path: string): Promise<Target> {
+  if (path === "-") {
+    if (stdout.isTerminal) {
+      throw new UsageError("Cannot write a backup to a terminal: Pipe it, or name a file");
+    }
+    const name = "standard output";
+    const write = (pieces: Pieces) => verify(copied(pieces, (bytes) => stdout.write(bytes)), name);
+    return { kind: "stream", name, write };
+  }
+  const found = await Deno.stat(path).catch(() => null);
+  if (found?.isDirectory) {
+    throw new UsageError(`Cannot write "${path}": It is a directory; name a file in it`);
+  }
+  if (found !== null && !found.isFile) {
+    return { kind: "stream", name: path, write: (pieces) => writeDevice(pieces, path) };
+  }
+  const real = found === null ? path : await Deno.realPath(path);
+  return {
+    kind: found === null ? "new_file" : "old_file",
+    name: path,
+    write: (pieces) =>
+      writeBackupFile(pieces, {
+        path: real,
+        draft: `${real}.partial`,
+        verify: (written) => verify(written, path),
+      }),
+  };
+}
+
+async function writeDevice(pieces: Pieces, path: string): Promise<BackupSummary> {
+  using device = await Deno.open(path, { write: true });
+  const write = async (bytes: Uint8Array) => {
+    for (let at = 0; at < bytes.length;) at += await device.write(bytes.subarray(at));
+  };
+  return await verify(copied(pieces, write), path);
+}
+
+async function* copied(pieces: Pieces, write: (bytes: Uint8Array) => Promise<void>): Pieces {
+  for await (const piece of pieces) {
+    await write(piece);
+    yield piece;
+  }
+}
+
+function verify(pieces: Pieces, name: string): Promise<BackupSummary> {
+  return readBackup(pieces, { name, sink: new KvStateMachine().verifier() });
+}
+
+/** Writes the body to the target, with progress, until it ends or the program is asked to stop. */
+async function receive(
+  context: CliContext,
+  body: ReadableStream<Uint8Array>,
+  target: Target,
 ): Promise<BackupSummary> {
   const painter = new ProgressBar(context.stderr);
   const startedMs = performance.now();
-  const reader = new BackupReader(path, () => {});
   let bytes = 0;
   using stop = stopSignal(context);
   const stoppable = body.pipeThrough(new TransformStream<Uint8Array, Uint8Array>(), stop);
+  async function* counted(): Pieces {
+    for await (const piece of withoutSilence(stoppable)) {
+      yield piece;
+      bytes += piece.length;
+      const elapsedMs = performance.now() - startedMs;
+      const count = Math.floor(bytes / BYTES_PER_MB);
+      painter.paint({ count, unit: "MB", bytes, bytesTotal: undefined, elapsedMs });
+    }
+  }
   try {
-    await writeWhole(path, async (put, draft) => {
-      for await (const piece of withoutSilence(stoppable)) {
-        reader.push(piece);
-        await put(piece);
-        bytes += piece.length;
-        const elapsedMs = performance.now() - startedMs;
-        const count = Math.floor(bytes / BYTES_PER_MB);
-        painter.paint({ count, unit: "MB", bytes, bytesTotal: undefined, elapsedMs });
-      }
-      // Throws for an incomplete backup, before the file gets its name.
-      reader.finish();
-      await verifyState(draft);
-    });
+    return await target.write(counted());
   } catch (error) {
-    if (!stop.signal.aborted) throw error;
+    if (!stop.signal.aborted) throw explained(error, target);
     throw failure(`Stopped after ${bytes} bytes; nothing was saved`, "interrupted");
   } finally {
     await painter.clear();
   }
-  return reader.finish();
 }
 
-/** Decodes the state of a backup whose digest matches. */
-async function verifyState(path: string): Promise<void> {
-  const verifier = new KvStateMachine().verifier();
-  try {
-    for await (const slice of stateOf(path)) verifier.push(slice);
-    verifier.finish();
-  } catch (error) {
-    if (!(error instanceof DecodeError)) throw error;
+function explained(error: unknown, { name }: Target): unknown {
+  if (error instanceof DecodeError) {
     const message = `Cannot save a backup that would not load: ${error.reason}`;
-    throw new CommandFailure(message, { code: "damaged", exitCode: EXIT.damaged });
+    return new CommandFailure(message, { code: "damaged", exitCode: EXIT.damaged });
   }
+  // Other commands end quietly when their reader exits. Here that means that there is no backup.
+  const isOfFile = error instanceof OutputClosed || /\(os error \d+\)/.test(reasonOf(error));
+  return isOfFile && !(error instanceof CommandFailure)
+    ? fileFailure(error, `Cannot write the backup to ${name}`)
+    : error;
 }
 
 async function* withoutSilence(body: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {

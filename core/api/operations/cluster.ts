@@ -63,6 +63,8 @@ export const CLUSTER_OPERATIONS = {
       shortOfRoom: "boolean?",
       /** The machine of the responding node; nodes of earlier releases leave it out. */
       host: "Host?",
+      /** The scheduled backups; left out if no connected member has `--backup-dir`. */
+      backups: "Backups?",
     },
   },
   leader: {
@@ -299,6 +301,23 @@ export const CLUSTER_SHAPES = {
     /** The free space; left out unless the node has the permission `--allow-sys=statfs`. */
     freeBytes: "integer?",
   },
+  Backups: {
+    /** The time between two backups: the shortest of any member. */
+    intervalMs: "integer",
+    /** The newest verified backup of any connected member; null if there is none yet. */
+    last: "LastBackup | null",
+    /** The members whose last attempt failed. */
+    failures: "BackupFailure[]",
+  },
+  LastBackup: {
+    /** The member in whose directory it is. */
+    nodeId: "string",
+    /** The time since it was taken. */
+    ageMs: "integer",
+    /** The last revision in it. */
+    revision: "integer",
+  },
+  BackupFailure: { nodeId: "string", reason: "string" },
   Sample: {
     /** The time since the sample was taken. */
     ageMs: "integer",

@@ -306,6 +306,12 @@ export const MAKERS: {
     timeMs: draw.integer(),
     quotaBytes: draw.integer(),
   }),
+  backup_report: (draw) => ({
+    type: "backup_report",
+    intervalMs: draw.integer(),
+    last: draw.flag() ? { ageMs: draw.integer(), revision: draw.integer() } : null,
+    failure: draw.flag() ? "No space left on device" : null,
+  }),
   status_request: (draw) => ({ type: "status_request", requestId: draw.integer() }),
   status_response: (draw) => ({
     type: "status_response",

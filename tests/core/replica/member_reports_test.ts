@@ -8,6 +8,9 @@ import { members } from "../../../tools/harness/raft_messages.ts";
 const [n1, n2, n3] = ["n1", "n2", "n3"] as [NodeId, NodeId, NodeId];
 const configuration = members(3);
 
+const BACKUPS = { intervalMs: 9, last: null, failure: null };
+const backupsFor = (stateVersion: number) => stateVersion < 4 ? null : BACKUPS;
+
 /** The reports of the leader n1, whose clock shows 50,000 at the start. */
 class Harness {
   readonly machine = { revision: 1, nextDeadlineMs: Infinity };
@@ -19,7 +22,7 @@ class Harness {
   constructor(isUnderstoodBy = (_: NodeId) => true) {
     const own = { id: n1, machine: this.machine, timing: DEFAULT_TIMING, random: pcg32(1) };
     this.reports = new MemberReports(
-      { ...own, reporting: { stateVersion: 3, isUnderstoodBy } },
+      { ...own, reporting: { stateVersion: 3, isUnderstoodBy, backupsFor } },
       this.#output,
     );
     for (const peer of [n2, n3]) this.reports.onPeerUp(peer);
@@ -44,6 +47,12 @@ class Harness {
     return messages.map(({ to }) => to);
   }
 
+  /** Returns the types of the messages that answer the request of a peer. */
+  askedBy(from: NodeId): string[] {
+    this.reports.onMessage(from, { type: "report_request", requestId: 1 }, this.now);
+    return this.#output.take().messages.map(({ message }) => message.type);
+  }
+
   answer(from: NodeId, { timeMs = 0, stateVersion = 3, requestId = this.#asked.get(from)! } = {}) {
     const report = { requestId, timeMs, stateVersion, quotaBytes: 0 };
     this.reports.onMessage(from, { type: "report_response", ...report }, this.now);
@@ -64,6 +73,16 @@ Deno.test("a version needs the word of every member on its present connection", 
   assertEquals(version(), 3);
   harness.reports.onPeerDown(n3);
   assertEquals(version(), 0);
+});
+
+Deno.test("only a peer that has said that it reads them gets reports of backups", () => {
+  const harness = new Harness();
+  assertEquals(harness.askedBy(n2), ["report_response"]);
+  harness.askAt(0);
+  harness.answer(n2, { stateVersion: 3 });
+  harness.answer(n3, { stateVersion: 4 });
+  assertEquals(harness.askedBy(n2), ["report_response"]);
+  assertEquals(harness.askedBy(n3), ["report_response", "backup_report"]);
 });
 
 Deno.test("a peer of an older release gets no request", () => {

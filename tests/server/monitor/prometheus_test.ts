@@ -23,9 +23,12 @@ const CASES: Readonly<Record<string, readonly [string, string, string]>> = {
   RaftKVCredentialsUnusable: ["raftkv_credentials_unusable", "0+0", "1+0"],
   RaftKVTokensOff: ["raftkv_auth_enabled", "1+0", "0+0"],
   RaftKVClockSkew: ['raftkv_network_peer_clock_skew_seconds{peer="n2"}', "0+0", "-5+0"],
+  RaftKVBackupOverdue: ["raftkv_backup_age_seconds", "3700+0", "7300+0"],
+  RaftKVBackupFailing: ["raftkv_backup_failing", "0+0", "1+0"],
 };
 
 const BACKGROUND = [
+  ["raftkv_backup_interval_seconds", "3600+0"],
   ["raftkv_memory_quota_bytes", "100+0"],
   ['raftkv_memory_used_bytes{part="history"}', "15+0"],
   ["raftkv_server_is_leader", "1+0"],

@@ -1,0 +1,60 @@
+/**
+ * The settings of scheduled backups.
+ *
+ * @module
+ */
+
+import { resolve, sep } from "node:path";
+import { ConfigError, filePath, integer, type SettingReader } from "./config_sources.ts";
+
+/** The schedule of a node's backups. */
+export interface BackupConfig {
+  /** The directory of the files. */
+  readonly directory: string;
+  /** The time between two backups. */
+  readonly intervalMs: number;
+  /** The number of backups to keep. */
+  readonly keep: number;
+}
+
+/**
+ * Reads the schedule; null if the node writes no backups.
+ *
+ * @throws {ConfigError} if the directory is within the data directory
+ */
+export function readBackupConfig(
+  reader: SettingReader,
+  dataDirectory: string,
+): BackupConfig | null {
+  const directory = reader.read(BACKUP_SETTINGS.backupDir);
+  const intervalMs = reader.read(BACKUP_SETTINGS.backupIntervalMs) ?? INTERVAL_MS_DEFAULT;
+  const keep = reader.read(BACKUP_SETTINGS.backupKeep) ?? KEEP_DEFAULT;
+  if (directory === null) return null;
+  if ((resolve(directory) + sep).startsWith(resolve(dataDirectory) + sep)) {
+    throw new ConfigError(
+      reader.sourceOf(BACKUP_SETTINGS.backupDir),
+      `Backups would be lost with the data: Choose a directory outside "${dataDirectory}"`,
+    );
+  }
+  return { directory, intervalMs, keep };
+}
+
+const INTERVAL_MS_DEFAULT = 3_600_000;
+const KEEP_DEFAULT = 24;
+
+/** The settings, by their fields in a configuration file. */
+export const BACKUP_SETTINGS = {
+  backupDir: filePath("backup-dir", "directory for scheduled backups (default: none are written)"),
+  backupIntervalMs: integer({
+    name: "backup-interval-ms",
+    meaning: `time between two backups (default ${INTERVAL_MS_DEFAULT})`,
+    min: 1_000,
+    max: 2_592_000_000,
+  }),
+  backupKeep: integer({
+    name: "backup-keep",
+    meaning: `number of backups to keep (default ${KEEP_DEFAULT})`,
+    min: 1,
+    max: 10_000,
+  }),
+} as const;
