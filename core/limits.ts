@@ -107,6 +107,9 @@ export const LIMITS: {
   sessionIdleMsMax: 3_600_000,
 };
 
+/** Most levels of arrays and objects in a JSON value. */
+export const VALUE_DEPTH_MAX = 100;
+
 invariant(
   LIMITS.keyBytesMax + LIMITS.valueBytesMax < LIMITS.requestBytesMax,
   "any legal pair fits in one request",

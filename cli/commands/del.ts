@@ -9,8 +9,9 @@ import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
+import { keyIn, prefixIn } from "../parse/keys.ts";
 import { counted } from "../parse/units.ts";
-import { printable } from "../terminal/printable.ts";
+import { printableKey } from "../terminal/printable.ts";
 import { notFound } from "./get.ts";
 
 /** Deletes keys; the exit code is 4 if none exists. */
@@ -28,16 +29,21 @@ export const delCommand: Command = {
 };
 
 async function del(invocation: Invocation): Promise<ExitCode> {
-  const { positionals: keys, flags, output } = invocation;
-  const [key = ""] = keys;
+  const { positionals, flags, output } = invocation;
   const isPrefix = flags.has("prefix");
   // An unset variable of the shell must not empty the store.
-  if (isPrefix && keys.includes("")) throw new UsageError("Cannot use --prefix: It is empty");
-  const isOne = keys.length === 1 && !isPrefix;
+  if (isPrefix && positionals.includes("")) {
+    throw new UsageError("Cannot use --prefix: It is empty");
+  }
+  const isOne = positionals.length === 1 && !isPrefix;
   await using client = connectFor(invocation);
+  const keys = await Promise.all(
+    positionals.map((each) => (isPrefix ? prefixIn : keyIn)(client, each, { isWrite: true })),
+  );
+  const [key = ""] = keys;
   const response = isOne ? await client.delete(key) : await deleteAll(client, keys, { isPrefix });
   if (response.deleted === 0) throw notFound(isPrefix ? `${key}…` : key);
-  const what = isOne ? printable(key) : counted(response.deleted, "key");
+  const what = isOne ? printableKey(key) : counted(response.deleted, "key");
   await output.result({ json: response, text: `deleted ${what} at revision ${response.revision}` });
   return EXIT.ok;
 }

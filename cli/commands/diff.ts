@@ -11,6 +11,7 @@ import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { printablePair } from "../terminal/printable.ts";
+import { DENO_KEY_HELP, prefixIn } from "../parse/keys.ts";
 import { parseCount } from "../parse/units.ts";
 
 /** Prints the differences between two revisions. */
@@ -23,6 +24,7 @@ export const diffCommand: Command = {
     "Prints + for an added key, - for a deleted key, and both for a changed value. Neither " +
     "revision may be compacted. With --json, each key is one line of JSON with its state " +
     "before and after.",
+    DENO_KEY_HELP,
   ],
   examples: [
     { line: "raftkv diff 100 120", meaning: "Show what changed between two revisions" },
@@ -35,13 +37,14 @@ async function diff(
   invocation: Invocation,
   first: string,
   second: string,
-  prefix = "",
+  argument = "",
 ): Promise<ExitCode> {
   const revisions = [
     parseCount(first, "REV1", { min: 1 }),
     parseCount(second, "REV2", { min: 1 }),
   ] as const;
   await using client = connectFor(invocation, { isLong: true });
+  const prefix = await prefixIn(client, argument);
   const { output } = invocation;
   for await (const [before, after] of differences(client, { prefix, revisions })) {
     const key = (before ?? after)?.key;

@@ -8,7 +8,8 @@ import type { Command, Invocation } from "../command.ts";
 import { CommandFailure } from "../failures.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { printable, printablePair } from "../terminal/printable.ts";
+import { DENO_KEY_HELP, keyIn } from "../parse/keys.ts";
+import { printableKey, printablePair } from "../terminal/printable.ts";
 import { AT_FLAG, readOptionsOf, STALE_FLAG } from "../parse/read_options.ts";
 
 /** Reads a key and shows it as `key = value`. */
@@ -26,6 +27,7 @@ export const getCommand: Command = {
     "Prints KEY = VALUE. A string is shown as it is, or quoted if it has control " +
     "characters. Other values are shown as JSON, and bytes as base64: and their base64 text.",
     "--raw prints the value alone and unchanged. It adds a newline only on a terminal.",
+    DENO_KEY_HELP,
   ],
   examples: [
     { line: "raftkv get db.host", meaning: "Prints: db.host = postgres.internal" },
@@ -36,15 +38,17 @@ export const getCommand: Command = {
 };
 
 async function get(invocation: Invocation): Promise<ExitCode> {
-  const { positionals: [key = ""], flags, output, context } = invocation;
+  const { positionals: [argument = ""], flags, output, context } = invocation;
   await using client = connectFor(invocation);
+  const key = await keyIn(client, argument);
   const response = await client.get(key, readOptionsOf(flags));
   if (response === null) throw notFound(key);
+  const { stdout } = context;
   if (output.isJson || !flags.has("raw")) {
-    await output.result({ json: response, text: printablePair(response) });
+    const text = printablePair(response, stdout.isTerminal ? { columns: stdout.columns } : {});
+    await output.result({ json: response, text });
     return EXIT.ok;
   }
-  const { stdout } = context;
   await stdout.write(response.bytes);
   if (stdout.isTerminal) await stdout.write("\n");
   return EXIT.ok;
@@ -52,7 +56,7 @@ async function get(invocation: Invocation): Promise<ExitCode> {
 
 /** Returns the failure of a command whose key does not exist. */
 export function notFound(key: string): CommandFailure {
-  return new CommandFailure(`No such key: ${printable(key)}`, {
+  return new CommandFailure(`No such key: ${printableKey(key)}`, {
     code: "key_not_found",
     exitCode: EXIT.notFound,
   });

@@ -7,6 +7,7 @@
 import type { StoredEntry } from "@raftkv/client";
 import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
+import { DENO_KEY_HELP, prefixIn } from "../parse/keys.ts";
 import { AT_FLAG, readOptionsOf, STALE_FLAG } from "../parse/read_options.ts";
 import { countIn } from "../parse/units.ts";
 import { responseJson } from "../terminal/output.ts";
@@ -29,6 +30,7 @@ export const listCommand: Command = {
     "its revisions. On a terminal, long values are truncated; get, --json and pipes show them in full.",
     "Keys that change while the list is read may or may not be in it. With --at, it shows " +
     "exactly one revision.",
+    DENO_KEY_HELP,
   ],
   examples: [
     { line: "raftkv list", meaning: "List all keys" },
@@ -58,9 +60,9 @@ export async function writePages(
     readonly countMax?: number | undefined;
   },
 ): Promise<void> {
-  const [prefix = ""] = invocation.positionals;
   const options = readOptionsOf(invocation.flags);
   await using client = connectFor(invocation, { isLong: true });
+  const prefix = await prefixIn(client, invocation.positionals[0] ?? "");
   let left = countMax ?? Infinity;
   let cursor: string | null | undefined;
   while (cursor !== null && left > 0) {

@@ -5,13 +5,15 @@
  */
 
 import { type PutOptions, rawJson, type RawValue } from "@raftkv/client";
+import { HIDDEN_KEY_WARNING, isHiddenFromPrograms, parseValue } from "@raftkv/core/deno-kv";
 import { CommandFailure, reasonOf, UsageError } from "../failures.ts";
 import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { readInput } from "../context.ts";
+import { keyIn } from "../parse/keys.ts";
 import { countIn, secondsIn } from "../parse/units.ts";
-import { printable } from "../terminal/printable.ts";
+import { printableKey } from "../terminal/printable.ts";
 import { decodeText } from "../parse/text_encoding.ts";
 
 /** Sets a key to a text, a JSON value or a file. */
@@ -22,6 +24,7 @@ export const putCommand: Command = {
   arity: [1, 2],
   flags: [
     { name: "value-json", summary: "parse VALUE as JSON" },
+    { name: "value-deno", summary: "parse VALUE as get shows a value of Deno KV" },
     { name: "file", value: "FILE", summary: "store the content of FILE instead of VALUE" },
     {
       name: "ttl",
@@ -49,6 +52,10 @@ export const putCommand: Command = {
   examples: [
     { line: 'raftkv put db.host "postgres.internal"', meaning: "Store a string" },
     { line: "raftkv put db.pool '{\"size\": 8}' --value-json", meaning: "Store JSON" },
+    {
+      line: `raftkv put 'deno/app/["users", 1]' '{ since: 2026-01-31 }' --value-deno`,
+      meaning: "Store an object with a Date for Deno KV",
+    },
     { line: "raftkv put tls.cert - < cert.pem", meaning: "Store a string from standard input" },
     { line: "raftkv put logo --file logo.png", meaning: "Store a file" },
     { line: "raftkv put offset -- -5", meaning: "Store a string that starts with a dash" },
@@ -56,12 +63,16 @@ export const putCommand: Command = {
   run: put,
 };
 
-async function put(invocation: Invocation, key: string): Promise<ExitCode> {
+async function put(invocation: Invocation, argument: string): Promise<ExitCode> {
   const value = await valueOf(invocation);
   await using client = connectFor(invocation);
+  const key = await keyIn(client, argument, { isWrite: true });
   const response = await client.put(key, value, optionsOf(invocation));
-  const text = `stored ${printable(key)} at revision ${response.revision}`;
+  const text = `stored ${printableKey(key)} at revision ${response.revision}`;
   await invocation.output.result({ json: response, text });
+  if (response.version === 1 && isHiddenFromPrograms(key)) {
+    await invocation.output.note(HIDDEN_KEY_WARNING);
+  }
   return EXIT.ok;
 }
 
@@ -85,12 +96,15 @@ async function valueOf(invocation: Invocation): Promise<string | Uint8Array | Ra
   if (given !== undefined && path !== undefined) {
     throw new UsageError("Cannot use VALUE together with --file");
   }
-  const isJson = flags.has("value-json");
-  if (given !== undefined && given !== "-") return isJson ? jsonOf(given) : given;
+  if (flags.has("value-json") && flags.has("value-deno")) {
+    throw new UsageError("Cannot use --value-json together with --value-deno");
+  }
+  const parse = flags.has("value-json") ? jsonOf : flags.has("value-deno") ? denoValueOf : null;
+  if (given !== undefined && given !== "-") return parse?.(given) ?? given;
   const source = path ?? "-";
   try {
     const bytes = await readInput(invocation.context, source);
-    if (isJson) return jsonOf(decodeText(bytes));
+    if (parse !== null) return parse(decodeText(bytes));
     return path === undefined ? textOf(bytes) : exactTextOf(bytes) ?? bytes;
   } catch (error) {
     if (error instanceof UsageError) throw error;
@@ -108,6 +122,16 @@ function jsonOf(text: string): RawValue {
     return rawJson(text);
   } catch {
     throw new UsageError("Cannot read VALUE: It is not JSON, which --value-json requires");
+  }
+}
+
+function denoValueOf(text: string): string | Uint8Array | RawValue {
+  try {
+    const { encoding, value } = parseValue(text);
+    if (encoding === "bytes") return value;
+    return encoding === "json" ? rawJson(textOf(value)) : textOf(value);
+  } catch (error) {
+    throw new UsageError(`Cannot read VALUE: ${reasonOf(error)}`);
   }
 }
 

@@ -11,12 +11,14 @@ import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
 import {
-  printable,
+  printableDenoValue,
   printableJsonText,
+  printableKey,
   printablePair,
   printableValue,
 } from "../terminal/printable.ts";
 import { stopSignal } from "../stop_signal.ts";
+import { DENO_KEY_HELP, keyIn, prefixIn } from "../parse/keys.ts";
 import { counted, countIn } from "../parse/units.ts";
 
 /** Prints changes of keys until it is stopped. */
@@ -37,6 +39,7 @@ export const watchCommand: Command = {
     "printed instead. Ctrl-C ends the watch.",
     "With --json, each event is one line of JSON. If no node responds within --timeout at the " +
     "start, the command fails.",
+    DENO_KEY_HELP,
   ],
   examples: [
     { line: "raftkv watch jobs/", meaning: "Watch all keys that start with jobs/" },
@@ -63,7 +66,6 @@ async function watch(invocation: Invocation): Promise<ExitCode> {
   const stop = stopSignal(context);
   await using client = connectFor(invocation, { isLong: true });
   const options: WatchOptions = {
-    ...key === undefined ? { prefix } : { key },
     ...revision === undefined ? {} : { revision },
     initial: flags.has("initial"),
     prevKv: flags.has("prev"),
@@ -72,7 +74,10 @@ async function watch(invocation: Invocation): Promise<ExitCode> {
   try {
     // A watch waits through any outage. At the start, a wrong address is more likely.
     await client.health({ signal: stop.signal });
-    for await (const event of client.watch(options)) {
+    const keys = key === undefined
+      ? { prefix: await prefixIn(client, prefix) }
+      : { key: await keyIn(client, key) };
+    for await (const event of client.watch({ ...keys, ...options })) {
       await output.write(output.isJson ? responseJson(event) : describeEvent(event));
     }
   } catch (error) {
@@ -88,7 +93,7 @@ function describeEvent(event: WatchEvent): string {
     case "put":
       return `${event.revision} put ${printablePair(event.entry)}${before(event)}`;
     case "delete":
-      return `${event.revision} delete ${printable(event.key)}${before(event)}`;
+      return `${event.revision} delete ${printableKey(event.key)}${before(event)}`;
     case "reset":
       return [
         `${event.revision} all keys (${counted(event.entries.length, "key")})`,
@@ -102,6 +107,7 @@ function describeEvent(event: WatchEvent): string {
 function before({ prevKv }: Extract<WatchEvent, { readonly prevKv?: unknown }>): string {
   if (prevKv === undefined || prevKv === null) return "";
   const { raw } = prevKv;
-  const text = raw.encoding === undefined ? printableJsonText(raw.json) : printableValue(raw);
+  const text = printableDenoValue(prevKv) ??
+    (raw.encoding === undefined ? printableJsonText(raw.json) : printableValue(raw));
   return ` (was ${text})`;
 }

@@ -8,8 +8,9 @@ import type { RawValue } from "@raftkv/client";
 import type { Sink } from "../context.ts";
 import { jsonTokens } from "@raftkv/core/api/json-scanner";
 import { printable, printableJson, printableJsonText } from "@raftkv/core/api/printable";
+import { denoKeyOf, printKey, type PrintOptions, printValue } from "@raftkv/core/deno-kv";
 
-export { printable, printableJson, printableJsonText };
+export { printable, printableJson, printableJsonText, printKey as printableKey };
 
 /** Returns a value in one line: text, bytes as `base64:` and their base64, or JSON. */
 export function printableValue({ json, encoding }: Pick<RawValue, "json" | "encoding">): string {
@@ -28,9 +29,24 @@ function readableJson(json: string): string {
   ).join("");
 }
 
-/** Returns `key = value`. */
-export function printablePair({ key, raw }: { key: string; raw: RawValue }): string {
-  return `${printable(key)} = ${printableValue(raw)}`;
+/** Returns the value of a key of Deno KV as programs see it; null for other keys, or invalid bytes. */
+export function printableDenoValue(
+  { key, raw }: { key: string; raw: RawValue },
+  options: PrintOptions = {},
+): string | null {
+  if (denoKeyOf(key) === null) return null;
+  const stored = raw.encoding === undefined
+    ? { encoding: "json", value: new TextEncoder().encode(raw.json) } as const
+    : { encoding: "bytes", value: raw.bytes } as const;
+  return printValue(stored, options);
+}
+
+/** Returns `key = value`. The options apply to a value of Deno KV. */
+export function printablePair(
+  pair: { key: string; raw: RawValue },
+  options: PrintOptions = {},
+): string {
+  return `${printKey(pair.key)} = ${printableDenoValue(pair, options) ?? printableValue(pair.raw)}`;
 }
 
 /** Returns a text of fewer than `length` characters; it ends with `…` if it was cut. */
@@ -40,9 +56,9 @@ export function shortened(text: string, length: number): string {
 
 /** Returns `key = value` for a list. On a terminal the value is cut to the rest of the line. */
 export function listedPair(pair: { key: string; raw: RawValue }, sink: Sink): string {
-  const line = printablePair(pair);
-  if (!sink.isTerminal) return line;
-  return shortened(line, Math.max(sink.columns, printable(pair.key).length + VALUE_COLUMNS_MIN));
+  if (!sink.isTerminal) return printablePair(pair);
+  const lengthMax = Math.max(sink.columns, printKey(pair.key).length + VALUE_COLUMNS_MIN);
+  return shortened(printablePair(pair, { lengthMax }), lengthMax);
 }
 
 const VALUE_COLUMNS_MIN = 24;

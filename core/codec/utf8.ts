@@ -5,6 +5,8 @@
  * @module
  */
 
+import { bytesOf, toBinaryString } from "./byte_string.ts";
+
 // The arguments of `String.fromCharCode` are on the stack, so long text is built in pieces.
 const CHUNK_UNITS = 4_096;
 
@@ -65,6 +67,25 @@ export function readUtf8(bytes: Uint8Array): string | null {
   }
   return text + String.fromCharCode(...units);
 }
+
+/**
+ * Returns the UTF-8 of `text` as a binary string.
+ *
+ * @throws {RangeError} if the text holds half a surrogate pair
+ */
+export function encodeUtf8(text: string): string {
+  if (!NOT_ASCII.test(text)) return text;
+  const bytes = new Uint8Array(utf8SizeBytes(text));
+  writeUtf8(text, bytes);
+  return toBinaryString(bytes);
+}
+
+/** Returns the text of a binary string; null if that is not UTF-8. */
+export function decodeUtf8(binary: string): string | null {
+  return NOT_ASCII.test(binary) ? readUtf8(bytesOf(binary)) : binary;
+}
+
+const NOT_ASCII = /[\x80-\uffff]/;
 
 /** The high bits of the lead byte of sequences of 2, 3 and 4 bytes. */
 const LEAD_BITS = [0xc0, 0xe0, 0xf0];

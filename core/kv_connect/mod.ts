@@ -8,3 +8,4 @@ export * from "./constants.ts";
 export * from "./messages.ts";
 export type { MessageCodec } from "./protobuf.ts";
 export * from "./repetition.ts";
+export * from "./tuple.ts";

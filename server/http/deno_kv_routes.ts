@@ -116,7 +116,10 @@ function callReader(host: DatabaseHost): (c: ApiContext) => DatabaseCall {
       (_, value) => timeoutMs = fieldOf("timeout", duration.safeParse(value)),
     );
     const awaitRoom = messageOf(c.req.raw)?.awaitRoom;
-    return { host, database, caller, timeoutMs, awaitRoom, pace: new Pace() };
+    // `fetch` in Deno has the same agent, but names a language.
+    const isDenoClient = c.req.header("user-agent")?.startsWith("Deno/") === true &&
+      c.req.header("accept-language") === undefined;
+    return { host, database, caller, timeoutMs, awaitRoom, pace: new Pace(), isDenoClient };
   };
 }
 

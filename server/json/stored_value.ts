@@ -5,6 +5,7 @@
  */
 
 import { LIMITS } from "@raftkv/core";
+import { VALUE_DEPTH_MAX } from "@raftkv/core";
 import { ByteSlab } from "@raftkv/core/codec";
 import type { FailureCode } from "@raftkv/core/api";
 import type { ValueEncoding } from "@raftkv/core/kv";
@@ -25,9 +26,6 @@ export interface ValueFault {
   /** The end of a sentence that begins with the name of the field. */
   readonly rule: string;
 }
-
-/** Most levels of arrays and objects in a value. */
-export const VALUE_DEPTH_MAX = 100;
 
 /**
  * Converts a value. A string is stored as its text, and bytes as they are. Other JSON is stored as the

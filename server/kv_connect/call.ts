@@ -31,6 +31,8 @@ export interface DatabaseCall {
   readonly timeoutMs: number;
   readonly awaitRoom: HttpRequest["awaitRoom"];
   readonly pace: Pace;
+  /** Whether the client is `Deno.openKv`, which lacks Node's deserializer. */
+  readonly isDenoClient: boolean;
 }
 
 /**

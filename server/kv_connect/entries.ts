@@ -8,6 +8,7 @@
 import { Buffer } from "node:buffer";
 import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
+import { asFormat15, isSerialized, readableOfV8, withoutNodeForms } from "@raftkv/core/deno-kv";
 import {
   type EncodedValue,
   encodeNumeric,
@@ -18,8 +19,9 @@ import {
 } from "@raftkv/core/kv";
 import { ENCODING, type KvEntry, type KvValue } from "@raftkv/core/kv-connect";
 import { utf8Of } from "../json/stored_value.ts";
+import type { DatabaseCall } from "./call.ts";
 import { STEP_BYTES, type Steps } from "./pace.ts";
-import { readableOfV8, v8OfJson, v8OfLargeJson } from "./v8_json.ts";
+import { v8OfJson, v8OfLargeJson } from "./v8_of_json.ts";
 
 /**
  * Returns the form in which the store keeps a value.
@@ -44,13 +46,18 @@ export function* storedOf(
   return stored;
 }
 
-/** Returns a record as the entry with this key. */
-export function* entryOf(key: string, record: KvRecord): Steps<KvEntry> {
+/** Returns a record as the entry with this key, in a form that the client's runtime reads. */
+export function* entryOf(
+  key: string,
+  record: KvRecord,
+  { isDenoClient }: Pick<DatabaseCall, "isDenoClient">,
+): Steps<KvEntry> {
   yield record.value.length;
-  const { data: value, encoding } =
-    record.encoding === "json" && record.value.length > 2 * STEP_BYTES
-      ? { data: yield* v8OfLargeJson(decoder.decode(record.value)), encoding: ENCODING.v8 }
-      : wireValueOf(record);
+  const { data, encoding } = record.encoding === "json" && record.value.length > 2 * STEP_BYTES
+    ? { data: yield* v8OfLargeJson(decoder.decode(record.value)), encoding: ENCODING.v8 }
+    : wireValueOf(record);
+  let value = data;
+  if (isSerialized(record)) value = asFormat15(isDenoClient ? yield* withoutNodeForms(data) : data);
   return { key, value, encoding, versionstamp: versionstampOf(record.modRevision) };
 }
 

@@ -4,15 +4,12 @@
  * @module
  */
 
+import { STEP_BYTES, type Steps } from "@raftkv/core/deno-kv";
 import { scheduler } from "../scheduler.ts";
 
-/** Work in steps. Before each step it yields the number of bytes that the step translates. */
-export type Steps<Result> = Generator<number, Result, undefined>;
+export { STEP_BYTES, type Steps };
 
-/** The usual size of a step, and the work that a request may do outside the scheduler. */
-export const STEP_BYTES = 8_192;
-
-/** The work of one request. */
+/** The work of one request. It may do one step's worth outside the scheduler. */
 export class Pace {
   #workBytes = 0;
 

@@ -138,7 +138,7 @@ class RangeReader {
         this.#count(record.value.length);
         const entry = keysOnly
           ? { key, versionstamp: versionstampOf(record.modRevision) }
-          : yield* entryOf(key, record);
+          : yield* entryOf(key, record, this.#call);
         const expireAtMs = expiries[at];
         values.push(expireAtMs === undefined ? entry : { ...entry, expireAtMs });
       }

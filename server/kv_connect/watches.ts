@@ -27,8 +27,8 @@ export class Watches {
   readonly #host: DatabaseHost;
   readonly #all = new Set<Watcher>();
   readonly #byKey = new Map<Key, Set<Watcher>>();
-  /** The encoded states of keys, which their watches share until the next change or ping. */
-  readonly #states = new Map<Key, Promise<Uint8Array>>();
+  /** The encoded states of keys, which watches of one kind of client share until a change or ping. */
+  readonly #states = new Map<Key, Map<boolean, Promise<Uint8Array>>>();
   #revision = 0;
   #authGeneration: object | null = null;
   #pings: ReturnType<typeof setInterval> | undefined;
@@ -110,16 +110,17 @@ export class Watches {
   async #frameOf(watcher: Watcher): Promise<readonly Uint8Array[]> {
     // A snapshot replaces the state between two turns.
     this.onTurn();
-    const { keys, isBehind } = watcher;
+    const { call, keys, isBehind } = watcher;
     if (!isBehind) return [PING];
     watcher.isBehind = false;
     const pace = new Pace();
     // All records are read before the first pause, and so at one revision.
-    const states = keys.map(({ key, tuple }) => {
-      const state = this.#states.get(key) ?? pace.run(stateOf(tuple, this.#host.machine.get(key)));
-      this.#states.set(key, state);
-      return state;
-    });
+    const states = keys.map(({ key, tuple }) =>
+      this.#states.getOrInsertComputed(key, () => new Map()).getOrInsertComputed(
+        call.isDenoClient,
+        () => pace.run(stateOf(tuple, this.#host.machine.get(key), call)),
+      )
+    );
     // Messages in a row are read as one with the fields of all.
     const parts = [SUCCESS, ...await Promise.all(states)];
     const sizeBytes = parts.reduce((sum, { length }) => sum + length, 0);
@@ -163,9 +164,13 @@ export class Watches {
   }
 }
 
-function* stateOf(tuple: string, record: KvRecord | undefined): Steps<Uint8Array> {
+function* stateOf(
+  tuple: string,
+  record: KvRecord | undefined,
+  call: DatabaseCall,
+): Steps<Uint8Array> {
   // Deno's client takes a key that is not marked as changed for a deleted one.
-  const entry = record === undefined ? {} : { entryIfChanged: yield* entryOf(tuple, record) };
+  const entry = record === undefined ? {} : { entryIfChanged: yield* entryOf(tuple, record, call) };
   return WATCH_OUTPUT.encode({ keys: [{ changed: true, ...entry }] });
 }
 

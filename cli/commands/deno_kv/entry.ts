@@ -5,6 +5,7 @@
  * @module
  */
 
+import { printParts } from "@raftkv/core/deno-kv";
 import { decodeKey } from "@raftkv/denokv/key";
 import { shortened } from "../../terminal/printable.ts";
 
@@ -38,8 +39,5 @@ const KEY_COLUMNS_MAX = 200;
 
 /** Returns the key of an entry as a program writes it. */
 export function describeKey({ key }: Entry): string {
-  return shortened(
-    Deno.inspect(decodeKey(key), { breakLength: Infinity }).replace(/\n\s*/g, " "),
-    KEY_COLUMNS_MAX,
-  );
+  return shortened(printParts(decodeKey(key)), KEY_COLUMNS_MAX);
 }

@@ -15,7 +15,7 @@ export const STORE_OPERATIONS = {
     permission: "read",
     query: {
       "...": "Scan & Continued",
-      /** The end of a folder's name; `/` if not given. */
+      /** The end of a folder's name; if not given, `/` outside the strings of a Deno KV key. */
       delimiter: "string?",
     },
     response: {
@@ -34,7 +34,7 @@ export const STORE_OPERATIONS = {
     permission: "read",
     query: {
       "...": "Scan & Continued",
-      /** The string to find, compared by bytes. */
+      /** The string to find, by bytes. Deno KV data is also searched as people see it. */
       contains: "string",
       /** Whether to search the values too. */
       values: "boolean?",

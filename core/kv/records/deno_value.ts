@@ -97,17 +97,21 @@ export function readV8Number(reader: ByteReader, tag: number): number | null {
     const zigzag = reader.varint();
     return (zigzag >>> 1) ^ -(zigzag & 1);
   }
-  if (tag !== DOUBLE) return null;
+  return tag === DOUBLE ? readV8Double(reader) : null;
+}
+
+/** Reads the eight bytes of a double in V8's format. */
+export function readV8Double(reader: ByteReader): number {
   doubleBytes.set(reader.raw(8));
   return double.getFloat64(0, true);
 }
 
-/** Writes a number in V8's format. */
-export function writeV8Double(writer: ByteWriter, value: number): void {
+/** Writes a number in V8's format. A date or a boxed number has another tag. */
+export function writeV8Double(writer: ByteWriter, value: number, tag: number = DOUBLE): void {
   // Processors give NaN different bits.
   if (Number.isNaN(value)) double.setBigUint64(0, 0x7ff8n << 48n, true);
   else double.setFloat64(0, value, true);
-  writer.u8(DOUBLE);
+  writer.u8(tag);
   writer.raw(doubleBytes);
 }
 
@@ -120,17 +124,24 @@ function readV8Numeric(reader: ByteReader): Numeric | null {
     const value = readV8Number(reader, tag);
     return value === null ? null : { type: "Number", value };
   }
+  const value = readV8BigInt(reader);
+  return value === null ? null : { type: "BigInt", value };
+}
+
+/** Reads the bigint that follows its tag in V8's format; null if it has more than 8,192 bits. */
+export function readV8BigInt(reader: ByteReader): bigint | null {
   const sizeAndSign = reader.varint();
   if (sizeAndSign > 2 * BIGINT_BYTES_MAX + 1) return null;
   const hex = `0x0${reader.raw(Math.floor(sizeAndSign / 2)).toReversed().toHex()}`;
-  return { type: "BigInt", value: sizeAndSign % 2 === 1 ? -BigInt(hex) : BigInt(hex) };
+  return sizeAndSign % 2 === 1 ? -BigInt(hex) : BigInt(hex);
 }
 
-function writeV8BigInt(writer: ByteWriter, value: bigint): void {
+/** Writes a bigint in V8's format. A boxed one has another tag. */
+export function writeV8BigInt(writer: ByteWriter, value: bigint, tag: number = BIGINT): void {
   const digits = value === 0n ? "" : (value < 0n ? -value : value).toString(16);
   // V8 writes whole words of 64 bits.
   const hex = digits.padStart(Math.ceil(digits.length / 16) * 16, "0");
-  writer.u8(BIGINT);
+  writer.u8(tag);
   writer.varint(hex.length + (value < 0n ? 1 : 0));
   writer.raw(Uint8Array.fromHex(hex).reverse());
 }
@@ -144,6 +155,6 @@ const [INT32, UINT32, DOUBLE, BIGINT] = [0x49, 0x55, 0x4e, 0x5a];
 /** The size of the greatest `KvU64`. The shortest form of a double has fewer bytes. */
 const JSON_BYTES_MAX = 32;
 /** The size of the greatest bigint that sums take: each replica computes them while it applies the log. */
-const BIGINT_BYTES_MAX = 1_024;
+export const BIGINT_BYTES_MAX = 1_024;
 const doubleBytes = new Uint8Array(8);
 const double = new DataView(doubleBytes.buffer);

@@ -40,10 +40,13 @@ export const folder = operation("folder", {
   fields: {
     ...SCAN,
     startAfter,
-    delimiter: part.optional().meta({ description: "The end of a folder's name; by default `/`." }),
+    delimiter: part.optional().meta({
+      description:
+        "The end of a folder's name; by default `/`, except within a string of a Deno KV key.",
+    }),
   },
   failures,
-  call: ({ startAfter: after, delimiter = "/" as Key, ...request }) =>
+  call: ({ startAfter: after, delimiter, ...request }) =>
     scanCall(request, async (scan, scope) => {
       const page = await readFolder(scan, { ...scope, after, delimiter });
       const folders = [...page.folders].map(([prefix, count]) =>
@@ -58,7 +61,10 @@ export const search = operation("search", {
   fields: {
     ...SCAN,
     startAfter,
-    contains: part.meta({ description: "The string to find, compared by bytes." }),
+    contains: part.meta({
+      description:
+        "The string to find, compared by bytes. Deno KV data is also searched as people see it.",
+    }),
     values: flag.optional().meta({ description: "Whether to search the values too." }),
   },
   failures,

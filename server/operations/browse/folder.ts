@@ -5,14 +5,15 @@
  * @module
  */
 
+import { endOfFolder } from "@raftkv/core/deno-kv";
 import { type Key, keyAfter, type KeyRange, type KvRecord, prefixEnd } from "@raftkv/core/kv";
 import type { Scan } from "./scan.ts";
 
 /** A request for one page of a folder. */
 export interface FolderRequest {
   readonly prefix: Key;
-  /** The end of the name of a folder; not empty. */
-  readonly delimiter: Key;
+  /** The end of the name of a folder; by default a slash, unless it is within a string of Deno KV. */
+  readonly delimiter?: Key | undefined;
   readonly revision: number;
   /** The last key or folder of the previous page. */
   readonly after?: Key | undefined;
@@ -114,8 +115,10 @@ async function recordAfter(scan: Scan, request: FolderRequest): Promise<KvRecord
 }
 
 function folderOf(key: Key, { prefix, delimiter }: FolderRequest): Key | null {
-  const at = key.indexOf(delimiter, prefix.length);
-  return at < 0 ? null : key.slice(0, at + delimiter.length) as Key;
+  const at = delimiter === undefined
+    ? endOfFolder(key, prefix.length)
+    : key.indexOf(delimiter, prefix.length);
+  return at < 0 ? null : key.slice(0, at + (delimiter?.length ?? 0)) as Key;
 }
 
 function rangeBelow(prefix: Key): KeyRange {

@@ -40,7 +40,7 @@ export class Scan {
   /** Yields all records of a range, at most `limit` at a time. */
   async *pages(range: Omit<RangeRequest, "bytesMax">): AsyncGenerator<readonly KvRecord[]> {
     for (let after: Key | null | undefined = range.after; after !== null;) {
-      await this.#maybePause();
+      await this.maybePause();
       const position = after === undefined ? {} : { after };
       const page = this.view.range({ ...range, ...position, bytesMax: PAGE_BYTES });
       yield page.records;
@@ -59,12 +59,12 @@ export class Scan {
   ): AsyncGenerator<{ readonly revision: number; readonly events: readonly KvEvent[] }> {
     const isWanted = (key: Key) => isIn(range, key);
     for (let revision = to; revision > from; revision--) {
-      await this.#maybePause();
+      await this.maybePause();
       const events: KvEvent[] = [];
       this.#requireKept(revision);
       for (const event of Iterator.from(this.#history.eventsAt(revision, isWanted))) {
         if (events.push(event) % PAGE_EVENTS !== 0) continue;
-        await this.#maybePause();
+        await this.maybePause();
         this.#requireKept(revision);
       }
       if (events.length > 0) yield { revision, events };
@@ -76,7 +76,8 @@ export class Scan {
     if (revision <= compactRevision) throw new CompactedFailure(compactRevision);
   }
 
-  async #maybePause(): Promise<void> {
+  /** Lets the node do its other work, if it is time. */
+  async maybePause(): Promise<void> {
     if (performance.now() > this.#deadlineMs) {
       const message = "The scan did not end in time: use a longer prefix or timeout.";
       throw new ApiError("timeout", message, "not_applied");

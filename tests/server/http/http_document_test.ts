@@ -3,7 +3,7 @@ import { FAILURES, LIMITS } from "@raftkv/core";
 import { BODY_DEPTH_MAX } from "../../../server/json/json_reader.ts";
 import { REQUEST_PARTS_MAX } from "../../../server/json/json_builder.ts";
 import { ROUTES } from "../../../server/operations/routes.ts";
-import { VALUE_DEPTH_MAX } from "../../../server/json/stored_value.ts";
+import { VALUE_DEPTH_MAX } from "@raftkv/core";
 import { appUnderTest } from "../app_under_test.ts";
 import { isFailureCode } from "./failure_codes.ts";
 

@@ -3,6 +3,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { Site } from "../../../tools/harness/site.ts";
 import { Program } from "../../../tools/harness/program.ts";
+import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
 import { needs } from "../../support/needs.ts";
 // Brings the package into the cache, from which Node loads it.
 import "@deno/kv";
@@ -67,3 +68,36 @@ needs("node").test(
     assertStringIncludes(printed, "Queues are not supported");
   },
 );
+
+const EXCHANGE_IN_NODE = `
+const [path, url] = process.argv.slice(1);
+const kv = await (await import(path)).openKv(url, { accessToken: "any" });
+console.log((await kv.get(["deno"])).value);
+await kv.set(["node"], [Buffer.of(1), Int16Array.of(-2), new Error("No", { cause: 3 })]);
+console.log((await kv.get(["node"])).value[0]);
+process.exit();`;
+
+needs("node").test("Deno and Node read each other's dates, buffers and errors", async () => {
+  await using site = new Site();
+  const { url } = await site.start({ data: ":memory:" });
+  using kv = await openRemote(url);
+  await kv.set(["deno"], [new Date(0), undefined, Uint8Array.of(1)]);
+  const args = ["--input-type=module", "--eval", EXCHANGE_IN_NODE, import.meta.resolve("@deno/kv")];
+  await using node = new Program("node", [...args, url]);
+  await node.ended;
+  assertEquals(
+    node.stdout,
+    "[ 1970-01-01T00:00:00.000Z, undefined, Uint8Array(1) [ 1 ] ]\n<Buffer 01>\n",
+    node.stderr,
+  );
+  const watch = kv.watch<[unknown[]]>([["node"]]).getReader();
+  for (const { value } of [await kv.get<unknown[]>(["node"]), (await watch.read()).value![0]]) {
+    const [bytes, numbers, error] = value!;
+    assertEquals([bytes, numbers, (error as Error).cause], [
+      Uint8Array.of(1),
+      Int16Array.of(-2),
+      3,
+    ]);
+  }
+  await watch.cancel();
+});

@@ -8,6 +8,7 @@ import {
   assertThrows,
 } from "@std/assert";
 import { ApiError } from "@raftkv/core/api";
+import { readableOfV8 } from "@raftkv/core/deno-kv";
 import { ANONYMOUS, type AtomicWriteCommand, type Key, KvStateMachine } from "@raftkv/core/kv";
 import { ATOMIC_WRITE, MUTATION_TYPE } from "@raftkv/core/kv-connect";
 import fc from "fast-check";
@@ -16,7 +17,7 @@ import { AtomicWrites } from "../../../server/kv_connect/atomic_writes.ts";
 import type { DatabaseCall, DatabaseHost } from "../../../server/kv_connect/call.ts";
 import { Database } from "../../../server/kv_connect/database.ts";
 import { STEP_BYTES, type Steps } from "../../../server/kv_connect/pace.ts";
-import { readableOfV8, v8OfLargeJson } from "../../../server/kv_connect/v8_json.ts";
+import { v8OfLargeJson } from "../../../server/kv_connect/v8_of_json.ts";
 import { commandOf } from "../../../server/kv_connect/write_command.ts";
 import { Site } from "../../../tools/harness/site.ts";
 import { until } from "../../../tools/harness/until.ts";

@@ -4,7 +4,7 @@ import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import fc from "fast-check";
 import { ApiError, type KeyValueJson, type OperationName, OPERATIONS } from "@raftkv/core/api";
 import { KEY_FIRST, type KvReader } from "@raftkv/core/kv";
-import { finderOf } from "../../../server/operations/browse/search.ts";
+import { finderOf } from "../../../server/operations/browse/matcher.ts";
 import { Scan } from "../../../server/operations/browse/scan.ts";
 import { assertDeclared } from "../response_schema.ts";
 import { appUnderTest, assertFailure } from "../app_under_test.ts";

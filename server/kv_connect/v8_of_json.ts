@@ -1,17 +1,57 @@
 /**
- * Parses a large stored value in steps. `JSON.parse` cannot pause.
+ * Serializes stored JSON in V8's format. The runtime's own serializer cannot pause, and writes a
+ * version that Node 20 cannot read.
  *
  * @module
  */
 
+import { ByteSlab } from "@raftkv/core/codec";
+import { END, V8Writer, writeJsonValue } from "@raftkv/core/deno-kv";
 import { JsonReader, type JsonSink } from "../json/json_reader.ts";
 import { STEP_BYTES, type Steps } from "./pace.ts";
 
 /** An array, or an object as a map. */
-export type Container = unknown[] | Map<string, unknown>;
+type Container = unknown[] | Map<string, unknown>;
+
+/** Serializes a value that `JSON.parse` has returned. `sizeBytes` is that of its JSON. */
+export function v8OfJson(value: unknown, sizeBytes: number): Uint8Array {
+  const writer = new V8Writer(slab.reserve(2 * sizeBytes + 32));
+  writeJsonValue(value, writer);
+  return slab.keep(writer.finish());
+}
+
+/** Serializes the value of a large JSON text in steps. */
+export function* v8OfLargeJson(json: string): Steps<Uint8Array> {
+  const tree = yield* parseTree(json);
+  if (!isContainer(tree)) return v8OfJson(tree, json.length);
+  const writer = new V8Writer(json.length);
+  let steppedBytes = 0;
+  function* write(container: Container): Steps<void> {
+    writer.write(
+      Array.isArray(container)
+        ? { kind: "array", length: container.length, isSparse: false }
+        : { kind: "object" },
+    );
+    for (const [name, value] of container.entries()) {
+      if (typeof name === "string") writer.write({ kind: "name", name });
+      if (isContainer(value)) yield* write(value);
+      else writeJsonValue(value, writer);
+      if (writer.sizeBytes - steppedBytes < STEP_BYTES) continue;
+      steppedBytes = writer.sizeBytes;
+      yield STEP_BYTES;
+    }
+    writer.write(END);
+  }
+  yield* write(tree);
+  return writer.finish();
+}
+
+function isContainer(value: unknown): value is Container {
+  return typeof value === "object" && value !== null;
+}
 
 /** Returns the value that `JSON.parse` would, with a map for each object. */
-export function* parseTree(json: string): Steps<unknown> {
+function* parseTree(json: string): Steps<unknown> {
   const builder = new TreeBuilder(json);
   const reader = new JsonReader(json, builder);
   do yield STEP_BYTES; while (!reader.read(STEP_BYTES));
@@ -74,3 +114,5 @@ class TreeBuilder implements JsonSink {
     else container.push(value);
   }
 }
+
+const slab = new ByteSlab();

@@ -1,0 +1,71 @@
+/**
+ * Keys and prefixes as arguments. Beside its own keys, the store has those of Deno KV, which people
+ * type as `deno/app/["users", 1]`.
+ *
+ * @module
+ */
+
+import { type Kv, KvError } from "@raftkv/client";
+import {
+  databaseOf,
+  DEFAULT_DATABASE,
+  type DenoKey,
+  parseKey,
+  storedKeyOf,
+} from "@raftkv/core/deno-kv";
+import { UsageError } from "../failures.ts";
+import { printable } from "../terminal/printable.ts";
+
+/** A paragraph for the help of commands that read. */
+export const DENO_KEY_HELP: string =
+  `Keys and values of Deno KV are shown as programs see them. Name such a key or prefix as ` +
+  `'deno/NAME/["users", 1]', or as '["users", 1]' in the database ${DEFAULT_DATABASE}.`;
+
+/** The use of an argument. */
+export interface KeyUse {
+  /** Whether the command writes. Its argument must name the database, since `["a"]` is a key too. */
+  readonly isWrite?: boolean;
+}
+
+/**
+ * Returns the store's key for an argument.
+ *
+ * @throws {UsageError} if it begins like a key of a database, and is none
+ */
+export async function keyIn(client: Kv, argument: string, use: KeyUse = {}): Promise<string> {
+  const key = await denoKeyIn(client, argument, use);
+  if (key?.parts.length === 0) throw new UsageError("Cannot use the key: It has no parts");
+  return key === null ? argument : storedKeyOf(key);
+}
+
+/**
+ * Returns the store's prefix for an argument. As in `kv.list`, `["users"]` stands for all longer keys.
+ *
+ * @throws {UsageError} if it begins like a key of a database, and is none
+ */
+export async function prefixIn(client: Kv, argument: string, use: KeyUse = {}): Promise<string> {
+  const key = await denoKeyIn(client, argument, use);
+  return key === null ? argument : `${storedKeyOf(key)}/`;
+}
+
+/** Returns null for an argument that stands for itself, as any does with which a stored key begins. */
+async function denoKeyIn(client: Kv, argument: string, use: KeyUse): Promise<DenoKey | null> {
+  let key: DenoKey | null;
+  try {
+    key = parseKey(argument, use.isWrite ? null : DEFAULT_DATABASE);
+  } catch (error) {
+    if (databaseOf(argument) === null || await isStored(client, argument)) return null;
+    throw new UsageError(`Cannot read the key ${printable(argument)}: ${(error as Error).message}`);
+  }
+  return key === null || await isStored(client, argument) ? null : key;
+}
+
+async function isStored(client: Kv, prefix: string): Promise<boolean> {
+  try {
+    // A stale read also works without a leader, as the command itself may.
+    return (await client.listPage({ prefix, limit: 1, consistency: "stale" })).items.length > 0;
+  } catch (error) {
+    if (error instanceof KvError && !error.retryable) return false;
+    throw error;
+  }
+}

@@ -1,0 +1,91 @@
+/**
+ * The keys of Deno KV as people read and type them: `deno/app/["users", 1]` for the store's key
+ * `deno/app/'users'/21bff0(1)`. All strings here are text, not binary strings.
+ *
+ * @module
+ */
+
+import { printable } from "../api/printable.ts";
+import { decodeUtf8, encodeUtf8 } from "../codec/utf8.ts";
+import { STORED_KEY_BYTES_MAX } from "../kv/records/record.ts";
+import { decodeTuple, encodePart, type KeyPart } from "../kv_connect/tuple.ts";
+import { databaseOf, folderOfDatabase, pathOfTuple, tupleOfPath } from "./key_path.ts";
+import { parseNotation } from "./parse.ts";
+import { piecesOf } from "./print.ts";
+import { END, isPrimitive, type Token } from "./token.ts";
+
+/** A key of a database, or a prefix of its keys. */
+export interface DenoKey {
+  /** The name of the database. */
+  readonly database: string;
+  /** The parts, of which a prefix may have none. */
+  readonly parts: readonly KeyPart[];
+}
+
+/** The database of a URL without a path. */
+export const DEFAULT_DATABASE = "default";
+
+/** The warning for a key of which {@linkcode isHiddenFromPrograms} holds. */
+export const HIDDEN_KEY_WARNING: string =
+  'Programs of Deno KV cannot see this key. Theirs have the form deno/NAME/["users", 1].';
+
+/** Returns the key that programs see for a key of the store, or null if they see none. */
+export function denoKeyOf(key: string): DenoKey | null {
+  const database = databaseOf(key);
+  if (database === null || key.length > STORED_KEY_BYTES_MAX || !key.isWellFormed()) return null;
+  const tuple = tupleOfPath(encodeUtf8(key.slice(folderOfDatabase(database).length)));
+  return tuple === null ? null : { database, parts: decodeTuple(tuple)! };
+}
+
+/** Returns the key of the store for a key of a database. With a slash added, it is a prefix. */
+export function storedKeyOf({ database, parts }: DenoKey): string {
+  return folderOfDatabase(database) + decodeUtf8(pathOfTuple(parts.map(encodePart).join(""))!);
+}
+
+/** Whether a key is in the folder of a database, in a form that its programs do not see. */
+export function isHiddenFromPrograms(key: string): boolean {
+  return databaseOf(key) !== null && denoKeyOf(key) === null;
+}
+
+/** Returns the parts of a key as a program writes them: `["users", 1]`. */
+export function printParts(parts: readonly KeyPart[]): string {
+  const start: Token = { kind: "array", length: parts.length, isSparse: false };
+  const tokens = parts.map((part): Token =>
+    typeof part === "object" ? { kind: "binary", type: "Uint8Array", bytes: part } : part
+  );
+  return [...piecesOf([start, ...tokens, END])].join("");
+}
+
+/** Returns any key of the store in one line that is safe to show. */
+export function printKey(key: string): string {
+  const denoKey = denoKeyOf(key);
+  if (denoKey === null) return printable(key);
+  return `${folderOfDatabase(denoKey.database)}/${printParts(denoKey.parts)}`;
+}
+
+/**
+ * Parses `deno/app/["users", 1]`. Returns null for text that does not begin like that.
+ *
+ * @param database The database of `["users", 1]` alone, which is otherwise null too.
+ * @throws {SyntaxError} if the text after the folder is no array of the parts of a key
+ */
+export function parseKey(text: string, database: string | null = null): DenoKey | null {
+  const named = databaseOf(text);
+  const rest = named === null ? text : text.slice(folderOfDatabase(named).length + 1);
+  const name = named ?? database;
+  if (name === null || !rest.startsWith("[")) return null;
+  return { database: name, parts: parseNotation(rest).slice(1, -1).map(partOf) };
+}
+
+function partOf(token: Token): KeyPart {
+  const part = isPrimitive(token)
+    ? token
+    : token.kind === "binary" && token.type === "Uint8Array"
+    ? token.bytes
+    : null;
+  if (part === null || part === undefined) {
+    throw new SyntaxError("A part of a key is a string, number, bigint, boolean or Uint8Array");
+  }
+  if (encodePart(part) === null) throw new SyntaxError("A bigint in a key has at most 255 bytes");
+  return part;
+}

@@ -1,0 +1,50 @@
+/**
+ * Makes a serialized value readable for another runtime than the one that wrote it.
+ *
+ * @module
+ */
+
+import { DecodeError } from "../codec/decode_error.ts";
+import { isPrimitive, type Token } from "./token.ts";
+import { STEP_BYTES, type Steps } from "./v8_json.ts";
+import { V8Reader } from "./v8_reader.ts";
+import { V8Writer } from "./v8_writer.ts";
+
+/**
+ * Returns a value with the label of format 15 instead of 16, which Node 20 to 24 refuse. The two differ
+ * only in buffers beyond 4 GiB. The given bytes stay as they are.
+ */
+export function asFormat15(serialized: Uint8Array): Uint8Array {
+  if (serialized[1] !== 16) return serialized;
+  const copy = new Uint8Array(serialized);
+  copy[1] = 15;
+  return copy;
+}
+
+/**
+ * Returns a value without the forms that Node writes and `Deno.openKv` refuses: a typed array as a
+ * host object, and an error with its stack last. A `Buffer` becomes a `Uint8Array`.
+ */
+export function* withoutNodeForms(serialized: Uint8Array): Steps<Uint8Array> {
+  if (serialized[1] !== 15) return serialized;
+  const tokens: Token[] = [];
+  try {
+    const reader = new V8Reader(serialized);
+    while (!reader.isAtEnd) {
+      if (tokens.push(reader.next()) % STEP_TOKENS === 0) yield STEP_BYTES;
+    }
+    if (!reader.hasNodeForms) return serialized;
+  } catch (error) {
+    if (error instanceof DecodeError) return serialized;
+    throw error;
+  }
+  const writer = new V8Writer(serialized.length);
+  for (const [at, token] of tokens.entries()) {
+    const isBuffer = !isPrimitive(token) && token.kind === "binary" && token.type === "Buffer";
+    writer.write(isBuffer ? { ...token, type: "Uint8Array" } : token);
+    if ((at + 1) % STEP_TOKENS === 0) yield STEP_BYTES;
+  }
+  return writer.finish();
+}
+
+const STEP_TOKENS = 2_048;

@@ -1,0 +1,118 @@
+/**
+ * Converts between JSON and the values of Deno KV that JSON holds exactly.
+ *
+ * @module
+ */
+
+import { DecodeError } from "../codec/decode_error.ts";
+import { LIMITS, VALUE_DEPTH_MAX } from "../limits.ts";
+import { END, isPrimitive, type Primitive, type Token } from "./token.ts";
+import { V8Reader } from "./v8_reader.ts";
+
+/** Work in steps. Before each step it yields the number of bytes that the step translates. */
+export type Steps<Result> = Generator<number, Result, undefined>;
+
+/** The usual size of a step. */
+export const STEP_BYTES = 8_192;
+
+/** A value as text. A well-formed string stands for itself, and any other value is JSON. */
+export interface Readable {
+  /** The encoding in which the store keeps it. */
+  readonly encoding: "text" | "json";
+  /** The string, or the JSON. */
+  readonly text: string;
+}
+
+/**
+ * Returns a serialized value as text. Returns null if JSON would lose something of it, such as a date,
+ * `undefined` or an object that occurs twice, if the JSON outgrows a value, or if the format is unknown.
+ */
+export function* readableOfV8(bytes: Uint8Array): Steps<Readable | null> {
+  try {
+    const reader = new V8Reader(bytes);
+    const first = reader.next();
+    if (typeof first === "string" && first.isWellFormed()) return { encoding: "text", text: first };
+    const text = yield* jsonOf(reader, first);
+    return text === null ? null : { encoding: "json", text };
+  } catch (error) {
+    if (error instanceof DecodeError) return null;
+    throw error;
+  }
+}
+
+/** Passes the tokens of a value that `JSON.parse` has returned to a sink. */
+export function writeJsonValue(value: unknown, sink: { write(token: Token): void }): void {
+  if (typeof value !== "object" || value === null) return sink.write(value as Primitive);
+  if (Array.isArray(value)) {
+    sink.write({ kind: "array", length: value.length, isSparse: false });
+    for (const item of value) writeJsonValue(item, sink);
+  } else {
+    sink.write({ kind: "object" });
+    for (const name of Object.keys(value)) {
+      sink.write({ kind: "name", name });
+      writeJsonValue((value as Record<string, unknown>)[name], sink);
+    }
+  }
+  sink.write(END);
+}
+
+/** Yields the JSON of a string in pieces, since escapes may make it six times as long. */
+export function* quotedPieces(text: string): Generator<string, void, undefined> {
+  let start = 0;
+  do {
+    let end = start + STEP_BYTES;
+    // Each half of a surrogate pair would be escaped.
+    if ((text.codePointAt(end - 1) ?? 0) > 0xffff) end++;
+    const quoted = JSON.stringify(text.slice(start, end));
+    yield quoted.slice(start === 0 ? 0 : 1, end < text.length ? -1 : undefined);
+    start = end;
+  } while (start < text.length);
+}
+
+function* jsonOf(reader: V8Reader, first: Token): Steps<string | null> {
+  /** The JSON of the earlier steps, and the parts of this one. */
+  let json = "";
+  const parts: string[] = [];
+  const closers: string[] = [];
+  let needsComma = false;
+  let stepEndBytes = STEP_BYTES;
+  for (let token = first;; token = reader.next()) {
+    if (needsComma && token !== END) parts.push(",");
+    const name = isPrimitive(token) || token.kind !== "name" ? null : token.name;
+    if (name !== null && closers.at(-1) !== "}") return null;
+    const text = name ?? token;
+    const depth = closers.length;
+    if (typeof text !== "string") {
+      const part = partOf(token, closers);
+      if (part === null || closers.length > VALUE_DEPTH_MAX) return null;
+      parts.push(part);
+    } else if (text.length <= STEP_BYTES) parts.push(JSON.stringify(text));
+    else {
+      for (const piece of quotedPieces(text)) {
+        yield STEP_BYTES;
+        json += parts.splice(0).join("") + piece;
+        if (json.length > LIMITS.valueBytesMax) return null;
+      }
+    }
+    if (name !== null) parts.push(":");
+    needsComma = name === null && closers.length <= depth;
+    if (reader.isAtEnd) return json + parts.join("");
+    if (reader.offsetBytes < stepEndBytes) continue;
+    json += parts.splice(0).join("");
+    if (json.length > LIMITS.valueBytesMax) return null;
+    stepEndBytes = reader.offsetBytes + STEP_BYTES;
+    yield STEP_BYTES;
+  }
+}
+
+/** Returns the JSON of a token that is no string or name, or null if JSON lacks it. */
+function partOf(token: Token, closers: string[]): string | null {
+  if (isPrimitive(token)) {
+    const isNumber = Number.isFinite(token) && !Object.is(token, -0);
+    return isNumber || token === null || typeof token === "boolean" ? `${token}` : null;
+  }
+  if (token.kind === "end") return closers.pop()!;
+  if (token.kind !== "object" && token.kind !== "array") return null;
+  closers.push(token.kind === "object" ? "}" : "]");
+  return token.kind === "object" ? "{" : "[";
+}

@@ -1,0 +1,311 @@
+/**
+ * Reads V8's serialization format, from bytes that may be invalid.
+ *
+ * @module
+ */
+
+import { ByteReader } from "../codec/byte_reader.ts";
+import { toBinaryString } from "../codec/byte_string.ts";
+import { readV8BigInt, readV8Double, readV8Number } from "../kv/records/deno_value.ts";
+import {
+  type ArrayStart,
+  type BinaryType,
+  DEPTH_MAX,
+  ELEMENTS,
+  END,
+  type ErrorStart,
+  type Leaf,
+  type Primitive,
+  type Start,
+  type Token,
+} from "./token.ts";
+import {
+  DENO_HOST,
+  ERROR_CLASSES,
+  ERROR_TAG,
+  LENGTH_TRACKING,
+  REGEXP_FLAGS,
+  TAG,
+  VERSIONS,
+  VIEW_TAGS,
+  VIEW_TYPES,
+} from "./v8_format.ts";
+
+/** An object whose end has not been read. */
+interface Open {
+  readonly start: Start;
+  /** The number of its properties or values so far, which V8 repeats at its end. */
+  count: number;
+  /** The index of the next item of an array. */
+  index: number;
+}
+
+/**
+ * Reads the tokens of one serialized value. Its work and its tokens grow no faster than the bytes.
+ * It throws a `DecodeError` if they are invalid, nest deeper than {@linkcode DEPTH_MAX}, have a
+ * bigint of more than 8,192 bits, or show the same binary data many times.
+ */
+export class V8Reader implements Iterable<Token> {
+  /** Whether it has read a form that only Node writes. */
+  hasNodeForms = false;
+  readonly #reader: ByteReader;
+  readonly #open: Open[] = [];
+  /** For each id that V8 has given to an object: its ordinal, or the bytes of a buffer. */
+  readonly #objects: (number | Uint8Array)[] = [];
+  #ordinals = 0;
+  #isValueNext = true;
+  /** The token that was read together with the holes before it. */
+  #queued: Token = null;
+  /** The binary data that further tokens may have. Views of one buffer could multiply it. */
+  #binaryBytesLeft: number;
+
+  /** Reads the header. */
+  constructor(bytes: Uint8Array) {
+    const reader = this.#reader = new ByteReader(bytes);
+    this.#binaryBytesLeft = 4 * bytes.length + 65_536;
+    if (!reader.skip(0xff) || !VERSIONS.includes(reader.varint())) reader.fail("Unknown format");
+  }
+
+  /** The number of bytes read. */
+  get offsetBytes(): number {
+    return this.#reader.offsetBytes;
+  }
+
+  /** Whether the whole value has been read. */
+  get isAtEnd(): boolean {
+    return this.#open.length === 0 && !this.#isValueNext && this.#queued === null;
+  }
+
+  /** Reads the next token. */
+  next(): Token {
+    let token = this.#queued;
+    this.#queued = null;
+    if (token === null && !this.#isValueNext) token = this.#beforeValue(this.#open.at(-1)!);
+    if (token === null) {
+      this.#isValueNext = false;
+      token = this.#value();
+    }
+    if (this.#open.length === 0) this.#reader.end();
+    return token;
+  }
+
+  /** Yields the remaining tokens. */
+  *[Symbol.iterator](): Generator<Token, void, undefined> {
+    while (!this.isAtEnd) yield this.next();
+  }
+
+  /** Reads the name, holes or end that come next in an object. Returns null if a value does. */
+  #beforeValue(open: Open): Token {
+    const reader = this.#reader;
+    const { start } = open;
+    switch (start.kind) {
+      case "object":
+        return reader.skip(TAG.objectEnd) ? this.#close(open.count) : this.#name(open, this.#key());
+      case "array":
+        return this.#inArray(open, start);
+      case "map":
+        if (open.count % 2 === 0 && reader.skip(TAG.mapEnd)) return this.#close(open.count);
+        break;
+      case "set":
+        if (reader.skip(TAG.setEnd)) return this.#close(open.count);
+        break;
+      case "error":
+        // Node 20 writes the stack after the cause.
+        if (reader.skip(ERROR_TAG.stack)) [start.stack, this.hasNodeForms] = [this.#string(), true];
+        if (reader.skip(ERROR_TAG.end)) return this.#close();
+        if (open.count > 0 || !reader.skip(ERROR_TAG.cause)) reader.fail("Unknown field of error");
+        break;
+      case "host":
+        if (open.count > 0) return this.#close();
+    }
+    open.count++;
+    return null;
+  }
+
+  #inArray(open: Open, { length, isSparse }: ArrayStart): Token {
+    if (!isSparse && open.index < length) {
+      open.index++;
+      return null;
+    }
+    const isEnd = this.#reader.skip(isSparse ? TAG.sparseArrayEnd : TAG.denseArrayEnd);
+    const key = isEnd ? "" : this.#key();
+    const isItem = typeof key === "number";
+    if (isItem && !(Number.isInteger(key) && key >= open.index && key < length)) {
+      this.#reader.fail("Index is out of order");
+    }
+    const count = (isItem ? key : length) - open.index;
+    open.index = isItem ? key + 1 : length;
+    const named = isEnd ? this.#close(open.count, length) : this.#name(open, key);
+    const token = isItem ? null : named;
+    if (count === 0) return token;
+    this.#queued = token;
+    return { kind: "holes", count };
+  }
+
+  #name(open: Open, key: string | number): Token {
+    open.count++;
+    this.#isValueNext = true;
+    return { kind: "name", name: `${key}` };
+  }
+
+  #close(...counts: readonly number[]): Token {
+    for (const count of counts) {
+      if (this.#reader.varint() !== count) this.#reader.fail("Count does not match");
+    }
+    this.#open.pop();
+    return END;
+  }
+
+  #value(): Token {
+    const reader = this.#reader;
+    const tag = this.#tag();
+    switch (tag) {
+      case TAG.object:
+        return this.#start({ kind: "object" });
+      case TAG.denseArray:
+        return this.#start({ kind: "array", length: reader.count(1), isSparse: false });
+      case TAG.sparseArray:
+        return this.#start({ kind: "array", length: reader.varint(), isSparse: true });
+      case TAG.map:
+        return this.#start({ kind: "map" });
+      case TAG.set:
+        return this.#start({ kind: "set" });
+      case TAG.error:
+        return this.#start(this.#error());
+      case TAG.date:
+        return this.#object({ kind: "date", timeMs: readV8Double(reader) });
+      case TAG.regexp:
+        return this.#object({ kind: "regexp", source: this.#string(), flags: this.#flags() });
+      case TAG.boxedTrue:
+      case TAG.boxedFalse:
+        return this.#object({ kind: "boxed", value: tag === TAG.boxedTrue });
+      case TAG.boxedNumber:
+        return this.#object({ kind: "boxed", value: readV8Double(reader) });
+      case TAG.boxedBigint:
+        return this.#object({ kind: "boxed", value: this.#bigint() });
+      case TAG.boxedString:
+        return this.#object({ kind: "boxed", value: this.#string() });
+      case TAG.buffer:
+      case TAG.resizableBuffer: {
+        const sizeBytes = reader.varint();
+        if (tag === TAG.resizableBuffer) reader.varint();
+        const buffer = reader.raw(sizeBytes);
+        this.#objects.push(buffer);
+        return this.#bufferOrView(buffer);
+      }
+      case TAG.reference: {
+        const object = this.#objects[reader.varint()] ?? reader.fail("Reference to no object");
+        if (typeof object === "number") return { kind: "reference", ordinal: object };
+        return this.#bufferOrView(object);
+      }
+      case TAG.host: {
+        const index = reader.varint();
+        if (index === DENO_HOST) return this.#start({ kind: "host" });
+        this.hasNodeForms = true;
+        return this.#object(this.#binary(VIEW_TYPES[index], reader.bytes()));
+      }
+      default:
+        return this.#primitive(tag);
+    }
+  }
+
+  #primitive(tag: number): Primitive {
+    switch (tag) {
+      case TAG.oneByteString:
+        return toBinaryString(this.#reader.bytes());
+      case TAG.twoByteString:
+        return this.#twoByteString();
+      case TAG.undefined:
+        return undefined;
+      case TAG.null:
+        return null;
+      case TAG.true:
+      case TAG.false:
+        return tag === TAG.true;
+      case TAG.bigint:
+        return this.#bigint();
+      default:
+        return readV8Number(this.#reader, tag) ?? this.#reader.fail(`Unknown tag ${tag}`);
+    }
+  }
+
+  #start(start: Start): Start {
+    const depth = this.#open.push({ start, count: 0, index: 0 });
+    if (depth > DEPTH_MAX) this.#reader.fail(`Objects nest deeper than ${DEPTH_MAX} levels`);
+    return this.#object(start);
+  }
+
+  #object<T extends Start | Leaf>(token: T): T {
+    this.#objects.push(this.#ordinals++);
+    return token;
+  }
+
+  /** Reads the view that may follow a buffer. */
+  #bufferOrView(buffer: Uint8Array): Leaf {
+    const reader = this.#reader;
+    if (!reader.skip(TAG.view)) {
+      this.#ordinals++;
+      return this.#binary("ArrayBuffer", buffer);
+    }
+    const type = VIEW_TYPES[VIEW_TAGS.indexOf(String.fromCharCode(reader.u8()))];
+    const [start, sizeBytes, flags] = [reader.varint(), reader.varint(), reader.varint()];
+    if (start + sizeBytes > buffer.length) reader.fail("View exceeds its buffer");
+    const end = flags & LENGTH_TRACKING ? buffer.length : start + sizeBytes;
+    return this.#object(this.#binary(type, buffer.subarray(start, end)));
+  }
+
+  #binary(type: BinaryType | undefined, bytes: Uint8Array): Leaf {
+    if (type === undefined) return this.#reader.fail("Unknown type of view");
+    if ((this.#binaryBytesLeft -= bytes.length) < 0) this.#reader.fail("Views overlap too often");
+    const wholeBytes = bytes.length - bytes.length % ELEMENTS[type][1];
+    return { kind: "binary", type, bytes: bytes.subarray(0, wholeBytes) };
+  }
+
+  /** Reads the fields of an error up to its cause. */
+  #error(): ErrorStart {
+    const reader = this.#reader;
+    const error: ErrorStart = { kind: "error", name: "Error" };
+    for (const [tag, name] of ERROR_CLASSES) if (reader.skip(tag)) error.name = name;
+    if (reader.skip(ERROR_TAG.message)) error.message = this.#string();
+    if (reader.skip(ERROR_TAG.stack)) error.stack = this.#string();
+    return error;
+  }
+
+  #tag(): number {
+    this.#reader.skip(TAG.padding);
+    return this.#reader.u8();
+  }
+
+  #key(): string | number {
+    const key = this.#primitive(this.#tag());
+    if (typeof key === "string" || typeof key === "number") return key;
+    return this.#reader.fail("Key is neither a string nor a number");
+  }
+
+  #string(): string {
+    const text = this.#primitive(this.#tag());
+    return typeof text === "string" ? text : this.#reader.fail("Expected a string");
+  }
+
+  #twoByteString(): string {
+    const bytes = this.#reader.bytes();
+    if (bytes.length % 2 === 1) this.#reader.fail("String has half a character");
+    let text = "";
+    // The arguments of a call are on the stack, so a long string is built in pieces.
+    for (let at = 0; at < bytes.length;) {
+      const units = new Array<number>(Math.min(4_096, (bytes.length - at) / 2));
+      for (let i = 0; i < units.length; i++, at += 2) units[i] = bytes[at]! | bytes[at + 1]! << 8;
+      text += String.fromCharCode.apply(null, units);
+    }
+    return text;
+  }
+
+  #bigint(): bigint {
+    return readV8BigInt(this.#reader) ?? this.#reader.fail("Bigint has more than 8,192 bits");
+  }
+
+  #flags(): string {
+    const bits = this.#reader.varint();
+    return [...REGEXP_FLAGS].filter((_, at) => bits >> at & 1).sort().join("");
+  }
+}

@@ -1,0 +1,213 @@
+/**
+ * Writes V8's serialization format, in the version that Node 20 and all later runtimes read.
+ *
+ * @module
+ */
+
+import { ByteWriter } from "../codec/byte_writer.ts";
+import { V8_HEADER, writeV8BigInt, writeV8Double } from "../kv/records/deno_value.ts";
+import {
+  type ErrorStart,
+  isPrimitive,
+  type Leaf,
+  type Primitive,
+  type Start,
+  type Token,
+} from "./token.ts";
+import {
+  DENO_HOST,
+  ERROR_CLASSES,
+  ERROR_TAG,
+  REGEXP_FLAGS,
+  TAG,
+  VIEW_TAGS,
+  VIEW_TYPES,
+} from "./v8_format.ts";
+
+/** An object whose end has not been written. */
+interface Open {
+  readonly start: Start;
+  /** The number of its properties or values so far, which V8 repeats at its end. */
+  count: number;
+  /** The index of the next item of an array. */
+  index: number;
+}
+
+/** Serializes one value. An array's or an error's start must have its final fields. */
+export class V8Writer {
+  readonly #writer: ByteWriter;
+  readonly #open: Open[] = [];
+  /** For each ordinal, the id that V8 gives to the object. */
+  readonly #ids: number[] = [];
+  #nextId = 0;
+  #isNamed = false;
+
+  /** Writes the header. `room` is the expected size, or the memory to use. */
+  constructor(room?: number | Uint8Array) {
+    this.#writer = new ByteWriter(room);
+    this.#writer.raw(V8_HEADER);
+  }
+
+  /** The number of bytes written. */
+  get sizeBytes(): number {
+    return this.#writer.sizeBytes;
+  }
+
+  /** Writes the next token. */
+  write(token: Token): void {
+    const writer = this.#writer;
+    const open = this.#open.at(-1);
+    if (isPrimitive(token)) {
+      this.#beforeValue(open);
+      return writePrimitive(writer, token);
+    }
+    switch (token.kind) {
+      case "name":
+        open!.count++;
+        this.#isNamed = true;
+        return writePrimitive(writer, token.name);
+      case "holes":
+        open!.index += token.count;
+        return;
+      case "end":
+        return writeEnd(writer, this.#open.pop()!);
+      case "reference":
+        this.#beforeValue(open);
+        writer.u8(TAG.reference);
+        return writer.varint(this.#ids[token.ordinal]!);
+      default:
+        this.#beforeValue(open);
+        this.#object(token);
+    }
+  }
+
+  /** Returns the bytes. The writer must not be used again. */
+  finish(): Uint8Array {
+    return this.#writer.finish();
+  }
+
+  #beforeValue(open: Open | undefined): void {
+    if (this.#isNamed || open === undefined) {
+      this.#isNamed = false;
+      return;
+    }
+    const { start } = open;
+    if (start.kind === "array" && !start.isSparse) return;
+    open.count++;
+    if (start.kind === "array") writePrimitive(this.#writer, open.index++);
+    if (start.kind === "error") this.#writer.u8(ERROR_TAG.cause);
+  }
+
+  #object(token: Start | Leaf): void {
+    const writer = this.#writer;
+    switch (token.kind) {
+      case "date":
+        writeV8Double(writer, token.timeMs, TAG.date);
+        break;
+      case "regexp":
+        writer.u8(TAG.regexp);
+        writePrimitive(writer, token.source);
+        writer.varint([...token.flags].reduce((bits, f) => bits | 1 << REGEXP_FLAGS.indexOf(f), 0));
+        break;
+      case "boxed":
+        writeBoxed(writer, token.value);
+        break;
+      case "binary":
+        this.#binary(token);
+        break;
+      default:
+        writeStart(writer, token);
+        this.#open.push({ start: token, count: 0, index: 0 });
+    }
+    this.#ids.push(this.#nextId++);
+  }
+
+  #binary({ type, bytes }: Leaf & { readonly kind: "binary" }): void {
+    const writer = this.#writer;
+    const index = VIEW_TYPES.indexOf(type);
+    writer.u8(type === "Buffer" ? TAG.host : TAG.buffer);
+    if (type === "Buffer") writer.varint(index);
+    writer.bytes(bytes);
+    if (type === "Buffer" || type === "ArrayBuffer") return;
+    // The buffer of a view has an id of its own.
+    this.#nextId++;
+    writer.u8(TAG.view);
+    writer.u8(VIEW_TAGS.charCodeAt(index));
+    for (const offsetSizeOrFlags of [0, bytes.length, 0]) writer.varint(offsetSizeOrFlags);
+  }
+}
+
+/** Serializes the tokens of one value. */
+export function v8OfTokens(tokens: Iterable<Token>): Uint8Array {
+  const writer = new V8Writer();
+  for (const token of tokens) writer.write(token);
+  return writer.finish();
+}
+
+function writePrimitive(writer: ByteWriter, value: Primitive): void {
+  switch (typeof value) {
+    case "string":
+      return writeString(writer, value);
+    case "number":
+      if (!Object.is(value | 0, value)) return writeV8Double(writer, value);
+      writer.u8(TAG.int32);
+      return writer.varint(((value << 1) ^ (value >> 31)) >>> 0);
+    case "bigint":
+      return writeV8BigInt(writer, value);
+    case "boolean":
+      return writer.u8(value ? TAG.true : TAG.false);
+    default:
+      return writer.u8(value === null ? TAG.null : TAG.undefined);
+  }
+}
+
+function writeString(writer: ByteWriter, text: string): void {
+  const isWide = /[\u0100-\uffff]/.test(text);
+  writer.u8(isWide ? TAG.twoByteString : TAG.oneByteString);
+  if (!isWide) return writer.byteString(text);
+  const bytes = new Uint8Array(2 * text.length);
+  for (let at = 0; at < text.length; at++) {
+    const unit = text.charCodeAt(at);
+    bytes[2 * at] = unit;
+    bytes[2 * at + 1] = unit >> 8;
+  }
+  writer.bytes(bytes);
+}
+
+function writeBoxed(writer: ByteWriter, value: NonNullable<Primitive>): void {
+  if (typeof value === "number") return writeV8Double(writer, value, TAG.boxedNumber);
+  if (typeof value === "bigint") return writeV8BigInt(writer, value, TAG.boxedBigint);
+  if (typeof value === "boolean") return writer.u8(value ? TAG.boxedTrue : TAG.boxedFalse);
+  writer.u8(TAG.boxedString);
+  writeString(writer, value);
+}
+
+function writeStart(writer: ByteWriter, start: Start): void {
+  if (start.kind === "array") {
+    writer.u8(start.isSparse ? TAG.sparseArray : TAG.denseArray);
+    return writer.varint(start.length);
+  }
+  writer.u8(TAG[start.kind]);
+  if (start.kind === "host") writer.varint(DENO_HOST);
+  if (start.kind === "error") writeErrorFields(writer, start);
+}
+
+function writeErrorFields(writer: ByteWriter, error: ErrorStart): void {
+  for (const [tag, name] of ERROR_CLASSES) if (name === error.name) writer.u8(tag);
+  for (const field of ["message", "stack"] as const) {
+    if (error[field] === undefined) continue;
+    writer.u8(ERROR_TAG[field]);
+    writeString(writer, error[field]);
+  }
+}
+
+function writeEnd(writer: ByteWriter, { start, count }: Open): void {
+  if (start.kind === "host") return;
+  if (start.kind === "error") return writer.u8(ERROR_TAG.end);
+  if (start.kind !== "array") writer.u8(END_TAGS[start.kind]);
+  else writer.u8(start.isSparse ? TAG.sparseArrayEnd : TAG.denseArrayEnd);
+  writer.varint(count);
+  if (start.kind === "array") writer.varint(start.length);
+}
+
+const END_TAGS = { object: TAG.objectEnd, map: TAG.mapEnd, set: TAG.setEnd };

@@ -1,0 +1,115 @@
+/**
+ * The values of the store as the programs of Deno KV see them, in the notation for people.
+ *
+ * @module
+ */
+
+import { bytesOf } from "../codec/byte_string.ts";
+import { DecodeError } from "../codec/decode_error.ts";
+import { encodeUtf8, readUtf8 } from "../codec/utf8.ts";
+import {
+  type EncodedValue,
+  encodeNumeric,
+  u64In,
+  unwrapOpaque,
+  wrapOpaque,
+} from "../kv/records/deno_value.ts";
+import { ENCODING } from "../kv_connect/constants.ts";
+import { parseNotation } from "./parse.ts";
+import { labelsOf, layOut, piecesOf } from "./print.ts";
+import { isPrimitive, type Token } from "./token.ts";
+import { readableOfV8, writeJsonValue } from "./v8_json.ts";
+import { V8Reader } from "./v8_reader.ts";
+import { v8OfTokens } from "./v8_writer.ts";
+
+/** The form of a printed value. */
+export interface PrintOptions {
+  /** The width at which objects are broken into lines; one line if not given. */
+  readonly columns?: number;
+  /** The length after which the rest of the value may be left out. */
+  readonly lengthMax?: number;
+}
+
+/** Whether a value is in V8's format, which only Deno KV writes. */
+export function isSerialized({ encoding, value }: EncodedValue): boolean {
+  return encoding === "bytes" && unwrapOpaque(value).encoding === ENCODING.v8;
+}
+
+/** Returns a value as a program sees it. Returns null if {@linkcode V8Reader} refuses its bytes. */
+export function printValue(stored: EncodedValue, options: PrintOptions = {}): string | null {
+  const { columns, lengthMax = Infinity } = options;
+  const u64 = u64Of(stored);
+  if (u64 !== null) return `KvU64(${u64}n)`;
+  let tokens: Token[];
+  try {
+    tokens = [...tokensOf(stored)];
+  } catch (error) {
+    if (error instanceof DecodeError) return null;
+    throw error;
+  }
+  const pieces: string[] = [];
+  let length = 0;
+  for (const piece of piecesOf(tokens, labelsOf(tokens))) {
+    pieces.push(piece);
+    if ((length += piece.length) > lengthMax) break;
+  }
+  return columns === undefined ? pieces.join("") : layOut(pieces, columns);
+}
+
+/**
+ * Yields the text of {@linkcode printValue} in short pieces, without the labels of shared objects.
+ * It ends early at bytes that {@linkcode V8Reader} refuses.
+ */
+export function* piecesOfValue(stored: EncodedValue): Generator<string, void, undefined> {
+  try {
+    yield* u64Of(stored) === null ? piecesOf(tokensOf(stored)) : [printValue(stored)!];
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+  }
+}
+
+/**
+ * Parses a value, and returns what the store keeps when a program sets it.
+ *
+ * @throws {SyntaxError} if the text is not in the notation
+ */
+export function parseValue(text: string): EncodedValue {
+  if (text.trimStart().startsWith("KvU64")) return parseU64(text.trim());
+  const tokens = parseNotation(text);
+  const [first] = tokens;
+  if (!isPrimitive(first) && first.kind === "binary" && first.type === "Uint8Array") {
+    return wrapOpaque(first.bytes, ENCODING.bytes);
+  }
+  const v8 = v8OfTokens(tokens);
+  const steps = readableOfV8(v8);
+  let step = steps.next();
+  while (step.done !== true) step = steps.next();
+  const readable = step.value &&
+    { encoding: step.value.encoding, value: bytesOf(encodeUtf8(step.value.text)) };
+  return readable !== null && u64Of(readable) === null ? readable : wrapOpaque(v8, ENCODING.v8);
+}
+
+function parseU64(text: string): EncodedValue {
+  const digits = /^KvU64\((\d{1,20})n\)$/.exec(text)?.[1];
+  if (digits === undefined || BigInt(digits) >> 64n > 0n) {
+    throw new SyntaxError("A KvU64 has a bigint from 0 to 2^64 - 1, as in KvU64(7n)");
+  }
+  return encodeNumeric({ type: "KvU64", value: BigInt(digits) });
+}
+
+function u64Of({ encoding, value }: EncodedValue): bigint | null {
+  return encoding === "json" ? u64In(value) : null;
+}
+
+function tokensOf({ encoding, value }: EncodedValue): Iterable<Token> {
+  if (encoding === "text") return [readUtf8(value)];
+  if (encoding === "json") {
+    const tokens: Token[] = [];
+    writeJsonValue(JSON.parse(readUtf8(value)!), { write: (token) => tokens.push(token) });
+    return tokens;
+  }
+  const { data: bytes, encoding: form } = unwrapOpaque(value);
+  return form === ENCODING.v8
+    ? new V8Reader(bytes)
+    : [{ kind: "binary", type: "Uint8Array", bytes }];
+}

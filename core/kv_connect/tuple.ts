@@ -1,0 +1,133 @@
+/**
+ * The keys of Deno KV as binary strings, in the tuple encoding of FoundationDB. A key is its encoded
+ * parts in a row. The order of the strings is the order of the keys.
+ *
+ * @module
+ */
+
+import { fromHex, toHex } from "../bytes.ts";
+import { bytesOf, toBinaryString } from "../codec/byte_string.ts";
+import { decodeUtf8, encodeUtf8 } from "../codec/utf8.ts";
+
+/** A part of a key. */
+export type KeyPart = Uint8Array | string | number | bigint | boolean;
+
+/** The first byte of a part. That of an integer is `zero` plus or minus its length. */
+export const PART_TAG = {
+  bytes: 0x01,
+  string: 0x02,
+  zero: 0x14,
+  double: 0x21,
+  false: 0x26,
+  true: 0x27,
+} as const;
+
+/** The size of an encoded number, with its tag. */
+export const DOUBLE_PART_BYTES = 9;
+
+/** Encodes a part. Returns null for a bigint of more than 255 bytes. */
+export function encodePart(part: KeyPart): string | null {
+  switch (typeof part) {
+    case "string":
+      return delimitedPart(PART_TAG.string, encodeUtf8(part.toWellFormed()));
+    case "number":
+      return char(PART_TAG.double) + encodeDouble(part);
+    case "bigint":
+      return encodeInteger(part);
+    case "boolean":
+      return char(part ? PART_TAG.true : PART_TAG.false);
+    default:
+      return delimitedPart(PART_TAG.bytes, toBinaryString(part));
+  }
+}
+
+/** Returns the parts of a key, or null if the bytes are no tuple. */
+export function decodeTuple(tuple: string): KeyPart[] | null {
+  const parts = splitTuple(tuple)?.map(decodePart);
+  return parts?.every((part) => part !== null) ? parts : null;
+}
+
+/** Returns the encoded parts of a key, or null if one is truncated or of an unknown type. */
+export function splitTuple(tuple: string): string[] | null {
+  const parts: string[] = [];
+  for (let at = 0; at < tuple.length;) {
+    const end = endOfPart(tuple, at);
+    if (!(end <= tuple.length)) return null;
+    parts.push(tuple.slice(at, end));
+    at = end;
+  }
+  return parts;
+}
+
+/** Decodes a part from {@linkcode splitTuple}. Returns null for a string that is not UTF-8. */
+export function decodePart(part: string): KeyPart | null {
+  const tag = part.charCodeAt(0);
+  if (tag === PART_TAG.string) return decodeUtf8(contentOf(part));
+  if (tag === PART_TAG.bytes) return bytesOf(contentOf(part));
+  if (tag === PART_TAG.double) return decodeDouble(part);
+  if (tag === PART_TAG.false || tag === PART_TAG.true) return tag === PART_TAG.true;
+  const digits = toHex(part.slice(Math.abs(tag - PART_TAG.zero) === LONG_BYTES ? 2 : 1));
+  const value = BigInt(`0x0${digits}`);
+  return tag < PART_TAG.zero ? value + 1n - (1n << BigInt(4 * digits.length)) : value;
+}
+
+/** Returns the encoded string or byte array that holds a binary string. */
+export function delimitedPart(tag: number, content: string): string {
+  return `${char(tag)}${content.replaceAll("\0", "\0\xff")}\0`;
+}
+
+/** Returns the binary string in an encoded string or byte array. */
+export function contentOf(part: string): string {
+  return part.slice(1, -1).replaceAll("\0\xff", "\0");
+}
+
+/** Returns the position after the part that begins at `at`; NaN if none does. */
+function endOfPart(tuple: string, at: number): number {
+  const tag = tuple.charCodeAt(at);
+  if (tag === PART_TAG.bytes || tag === PART_TAG.string) {
+    let zero = tuple.indexOf("\0", at);
+    while (zero >= 0 && tuple[zero + 1] === "\xff") zero = tuple.indexOf("\0", zero + 2);
+    return zero < 0 ? NaN : zero + 1;
+  }
+  if (tag === PART_TAG.false || tag === PART_TAG.true) return at + 1;
+  if (tag === PART_TAG.double) return at + DOUBLE_PART_BYTES;
+  const distance = tag - PART_TAG.zero;
+  if (distance === LONG_BYTES) return at + 2 + tuple.charCodeAt(at + 1);
+  if (distance === -LONG_BYTES) return at + 2 + 255 - tuple.charCodeAt(at + 1);
+  return Math.abs(distance) < LONG_BYTES ? at + 1 + Math.abs(distance) : NaN;
+}
+
+function encodeDouble(value: number): string {
+  double.setFloat64(0, value);
+  const given = double.getBigUint64(0);
+  const bits = Number.isNaN(value) ? given & SIGN | QUIET_NAN : given;
+  double.setBigUint64(0, bits >= SIGN ? ~bits : bits ^ SIGN);
+  return toBinaryString(new Uint8Array(double.buffer));
+}
+
+function decodeDouble(part: string): number {
+  const isNegative = part.charCodeAt(1) < 0x80;
+  for (let at = 0; at < 8; at++) {
+    double.setUint8(at, part.charCodeAt(at + 1) ^ (isNegative ? 0xff : at === 0 ? 0x80 : 0));
+  }
+  return double.getFloat64(0);
+}
+
+function encodeInteger(value: bigint): string | null {
+  if (value === 0n) return char(PART_TAG.zero);
+  const digits = (value < 0n ? -value : value).toString(16);
+  const magnitude = fromHex(digits.length % 2 === 0 ? digits : `0${digits}`);
+  if (magnitude.length > 0xff) return null;
+  const distance = Math.min(magnitude.length, LONG_BYTES);
+  const body = distance === LONG_BYTES ? char(magnitude.length) + magnitude : magnitude;
+  return value < 0n
+    ? char(PART_TAG.zero - distance) + toBinaryString(bytesOf(body).map((byte) => ~byte))
+    : char(PART_TAG.zero + distance) + body;
+}
+
+/** Integers of this length or more have their length in a byte of its own. */
+const LONG_BYTES = 9;
+const SIGN = 1n << 63n;
+const QUIET_NAN = 0x7ff8n << 48n;
+const char = String.fromCharCode;
+const double = new DataView(new ArrayBuffer(8));

@@ -1,0 +1,129 @@
+/**
+ * Decides whether a record contains a string: in its stored bytes, or in the text that people see for
+ * a key or value of Deno KV.
+ *
+ * @module
+ */
+
+import {
+  databaseOf,
+  type DenoKey,
+  denoKeyOf,
+  endOfFolder,
+  isSerialized,
+  parseKey,
+  piecesOfValue,
+  printParts,
+  STEP_BYTES,
+  storedKeyOf,
+} from "@raftkv/core/deno-kv";
+import { decodeUtf8 } from "@raftkv/core/codec";
+import { type Key, keyToBytes, type KvRecord } from "@raftkv/core/kv";
+import { keyText } from "../../json/kv_json.ts";
+import type { Scan } from "./scan.ts";
+
+/** The subject of a search. */
+export interface Wanted {
+  readonly prefix: Key;
+  /** The bytes to find in the part of a key behind the prefix. */
+  readonly contains: Key;
+  /** Whether a key also matches by its value. */
+  readonly values: boolean;
+}
+
+/** The tests of one search. */
+export class Matcher {
+  readonly #wanted: Wanted;
+  readonly #text: string;
+  readonly #isFoundIn: (value: Uint8Array) => boolean;
+  /** The key of Deno KV that the string names. */
+  readonly #named: DenoKey | null;
+  /** Whether the string is a word, which the notation spells as stored keys, text and JSON do. */
+  readonly #isWord: boolean;
+  /** The number of parts that all keys of a database below the prefix share. */
+  readonly #sharedParts: number;
+
+  constructor(wanted: Wanted) {
+    this.#wanted = wanted;
+    this.#text = keyText(wanted.contains);
+    this.#isFoundIn = finderOf(keyToBytes(wanted.contains));
+    this.#named = maybeKey(this.#text);
+    this.#isWord = /^[\p{L}\p{N}_]+$/u.test(this.#text);
+    let folders = 0;
+    for (let at = 0; (at = endOfFolder(wanted.prefix, at)) > 0;) folders++;
+    this.#sharedParts = Math.max(0, folders - 2);
+  }
+
+  /** Whether the stored bytes contain the string. */
+  matchesStored({ key, value }: KvRecord): boolean {
+    const { prefix, contains, values } = this.#wanted;
+    return key.includes(contains, prefix.length) || (values && this.#isFoundIn(value));
+  }
+
+  /** Whether {@linkcode matchesShown} may find what {@linkcode matchesStored} does not. */
+  isShownOtherwise(record: KvRecord): boolean {
+    return (!this.#isWord || record.encoding === "bytes") && databaseOf(record.key) !== null;
+  }
+
+  /** Whether the notation of a record of Deno KV contains the string, or the string names its key. */
+  async matchesShown(record: KvRecord, scan: Scan): Promise<boolean> {
+    await scan.maybePause();
+    if (!this.#isWord && this.#matchesKey(decodeUtf8(record.key) ?? "")) return true;
+    if (!this.#wanted.values) return false;
+    if (!isSerialized(record) && record.value.length > PARSED_BYTES_MAX) return false;
+    let text = "";
+    for (const piece of piecesOfValue(record)) {
+      if ((text += piece).length < STEP_BYTES) continue;
+      if (this.#isFoundIn(encoder.encode(text))) return true;
+      text = text.slice(-this.#text.length);
+      await scan.maybePause();
+    }
+    return this.#isFoundIn(encoder.encode(text));
+  }
+
+  #matchesKey(stored: string): boolean {
+    const key = denoKeyOf(stored);
+    if (key === null) return false;
+    const named = this.#named;
+    if (named === null) {
+      return this.#isFoundIn(encoder.encode(printParts(key.parts.slice(this.#sharedParts))));
+    }
+    const database = named.database === ANY_DATABASE ? key.database : named.database;
+    return `${stored}/`.startsWith(`${storedKeyOf({ ...named, database })}/`);
+  }
+}
+
+function maybeKey(text: string): DenoKey | null {
+  try {
+    return parseKey(text, ANY_DATABASE);
+  } catch {
+    return null;
+  }
+}
+
+/**
+ * Returns a test of whether a value contains `part`, which is not empty. It takes linear time (Knuth,
+ * Morris and Pratt). The searches of the platform can take the product of both lengths: seconds for
+ * one value, in which a leader sends no heartbeat.
+ */
+export function finderOf(part: Uint8Array): (value: Uint8Array) => boolean {
+  // For each length of a partial match, the length of the next shorter one that ends with it.
+  const fallbacks = new Int32Array(part.length + 1);
+  function extend(matched: number, byte: number): number {
+    while (matched > 0 && part[matched] !== byte) matched = fallbacks[matched]!;
+    return part[matched] === byte ? matched + 1 : 0;
+  }
+  for (let at = 1; at < part.length; at++) fallbacks[at + 1] = extend(fallbacks[at]!, part[at]!);
+  return (value) => {
+    let matched = 0;
+    for (let at = 0; at < value.length && matched < part.length; at++) {
+      matched = extend(matched, value[at]!);
+    }
+    return matched === part.length;
+  };
+}
+
+const ANY_DATABASE = "*";
+/** The largest value of Deno's client. Larger text and JSON would take too long to parse at once. */
+const PARSED_BYTES_MAX = 65_536;
+const encoder = new TextEncoder();

@@ -1,0 +1,49 @@
+// Folders and search treat the keys and values of a database as its programs see them.
+
+import { assertEquals } from "@std/assert";
+import { connect } from "@raftkv/client";
+import { printKey } from "@raftkv/core/deno-kv";
+import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
+import { Site } from "../../../tools/harness/site.ts";
+
+Deno.test("a search finds what is shown of a key or value, and the keys below one that it names", async () => {
+  await using site = new Site();
+  const node = await site.start({ data: ":memory:" });
+  using kv = await openRemote(node.url);
+  await kv.set(["drinks", 1], { name: "Café noir", added: new Date(0) });
+  await kv.set(["drinks", 1, "size"], { ml: 200 });
+  await kv.set(["drinks", 12], [1n, `${"a".repeat(8_190)}☕ cup`]);
+  await kv.set(["green tea"], 1);
+  await using store = connect({ endpoints: [node.url] });
+  const found = async (contains: string, options = {}) =>
+    (await store.search({ contains, values: true, ...options })).items
+      .map(({ key }) => printKey(key).slice("deno/default/".length));
+  for (const text of ["Café", 'name: "Café noir"', "1970-01"]) {
+    assertEquals(await found(text), ['["drinks", 1]']);
+  }
+  assertEquals(await found("Café", { values: false }), []);
+  assertEquals(await found("green tea"), ['["green tea"]']);
+  assertEquals(await found("ml: 2"), ['["drinks", 1, "size"]']);
+  assertEquals(await found("aaa☕ cup"), ['["drinks", 12]']);
+  for (const key of ['["drinks",1]', 'deno/default/["drinks", 1]']) {
+    assertEquals(await found(key), ['["drinks", 1]', '["drinks", 1, "size"]']);
+  }
+  assertEquals(await found('deno/other/["drinks", 1]'), []);
+  assertEquals(await found('"drinks"', { prefix: "deno/default/'drinks'/" }), []);
+});
+
+Deno.test("a part that is a URL is one folder, unless the request names a delimiter", async () => {
+  await using site = new Site();
+  const node = await site.start({ data: ":memory:" });
+  using kv = await openRemote(node.url);
+  for (const key of [["https://a.test/x"], ["https://a.test/y", 1], ["https://a.test/y", 2]]) {
+    await kv.set(key, 1);
+  }
+  const prefix = "deno/default/";
+  await using store = connect({ endpoints: [node.url] });
+  const { folders, items } = await store.folder({ prefix });
+  assertEquals(folders, [{ prefix: `${prefix}'https://a.test/y'/`, count: 2 }]);
+  assertEquals(items.map(({ key }) => key), [`${prefix}'https://a.test/x'`]);
+  const bytewise = await store.folder({ prefix, delimiter: "/" });
+  assertEquals(bytewise.folders, [{ prefix: `${prefix}'https:/`, count: 3 }]);
+});
