@@ -7,7 +7,7 @@
 import { type Context, Hono } from "hono";
 import { ApiError } from "@raftkv/core/api";
 import { Origins } from "../config/origins.ts";
-import type { EtcdService } from "../etcd/protocol/service.ts";
+import type { Dispatcher } from "../etcd/protocol/dispatcher.ts";
 import { failureResponse } from "../listener/message.ts";
 import { failureOf } from "../operations/error_response.ts";
 import { ROUTES } from "../operations/routes.ts";
@@ -17,6 +17,7 @@ import { messageOf, newResponse, rawTargetOf } from "./adapter.ts";
 import { replyProbe } from "./cluster_handlers.ts";
 import { cors } from "./cors.ts";
 import { type DenoKvOptions, denoKvRoutes } from "./deno_kv_routes.ts";
+import { etcdRoutes } from "./etcd_routes.ts";
 import { authenticate, both } from "./middleware.ts";
 import { operationRoutes } from "./operation_routes.ts";
 import { pageRoutes } from "./page_routes.ts";
@@ -31,8 +32,8 @@ export interface AppOptions {
   readonly origins?: Origins | undefined;
   /** The databases of Deno KV, if the app serves them. */
   readonly denoKv?: DenoKvOptions;
-  /** The methods of etcd's API, if the app serves its JSON gateway. */
-  readonly etcd?: Partial<EtcdService>;
+  /** The calls of etcd's API, if the app serves its JSON gateway. */
+  readonly etcd?: Dispatcher;
   /** The receiver of WebSockets, if the app accepts them. */
   readonly sockets?: WebSocketConnections;
 }
@@ -40,7 +41,7 @@ export interface AppOptions {
 /** Creates the app of a key-value store. */
 export function createApp(
   service: KvService,
-  { onInternalError, origins = new Origins(), denoKv, sockets }: AppOptions,
+  { onInternalError, origins = new Origins(), denoKv, etcd, sockets }: AppOptions,
 ): Hono {
   const app = new Hono({ getPath });
   app.use(both(cors(origins), authenticate(service)));
@@ -49,6 +50,7 @@ export function createApp(
     app.route("/", operationRoutes(routes, service.monitor));
   }
   if (denoKv !== undefined) app.route("/", denoKvRoutes(denoKv));
+  if (etcd !== undefined) app.route("/", etcdRoutes(etcd));
   if (sockets !== undefined) app.route("/", webSocketRoutes(sockets, origins));
   app.route("/", pageRoutes());
 

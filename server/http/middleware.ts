@@ -7,11 +7,11 @@
 
 import type { Handler, MiddlewareHandler, Next } from "hono";
 import { splitRoutingPath } from "hono/utils/url";
-import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
 import { ByteWriter } from "@raftkv/core/codec";
 import type { Caller } from "@raftkv/core/kv";
 import { bearerIn, requestIdOf } from "../auth/tokens.ts";
+import { bodyBytesMaxOf } from "../listener/message.ts";
 import { targetFailure } from "../listener/request_target.ts";
 import type { RouteMonitor } from "../monitor/route_monitor.ts";
 import { authenticationOf, execute } from "../operations/service_call.ts";
@@ -121,7 +121,7 @@ async function receiveStream(c: ApiContext, handler: ApiHandler): Promise<Respon
   try {
     for await (const chunk of chunksOf(c)) {
       const sizeBytes = body.sizeBytes + chunk.length;
-      if (sizeBytes > LIMITS.requestBytesMax) throw new ApiError("body_too_large");
+      if (sizeBytes > bodyBytesMaxOf(request.path)) throw new ApiError("body_too_large");
       if (sizeBytes > SMALL_REQUEST_BYTES) {
         if (!budget.maybeTake(sizeBytes - heldBytes)) {
           throw new ApiError("overloaded", "The node is processing too many large requests.");
@@ -139,8 +139,9 @@ async function receiveStream(c: ApiContext, handler: ApiHandler): Promise<Respon
   }
 }
 
-async function* chunksOf({ req }: ApiContext): AsyncGenerator<Uint8Array> {
-  if (Number(req.header("content-length")) > LIMITS.requestBytesMax) {
+async function* chunksOf(c: ApiContext): AsyncGenerator<Uint8Array> {
+  const { req } = c;
+  if (Number(req.header("content-length")) > bodyBytesMaxOf(c.get("raftkv").path)) {
     req.raw.body?.cancel().catch(() => {});
     throw new ApiError("body_too_large");
   }

@@ -5,6 +5,7 @@
  */
 
 import type { ListenerLimits } from "../config/connection_limits.ts";
+import type { GrpcHandler } from "./grpc.ts";
 import type { HttpHandler } from "./message.ts";
 import { scheduler } from "../scheduler.ts";
 import { BUDGET_BYTES_MAX } from "../config/memory_limits.ts";
@@ -49,6 +50,8 @@ export interface Clock {
 /** Dependencies of a connection. */
 export interface ConnectionOptions {
   readonly handle: HttpHandler;
+  /** Handles the calls of gRPC. Without it, they are requests like any other. */
+  readonly handleGrpc?: GrpcHandler | undefined;
   readonly limits: ListenerLimits;
   readonly clock: Clock;
   /** Counts bytes of bodies that have arrived. */

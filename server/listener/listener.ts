@@ -13,7 +13,8 @@ import { OpenFiles } from "./open_files.ts";
 import { type Listener, type ListenerOptions, PortTakenError } from "./options.ts";
 import { WebSocketServer } from "./websocket_server.ts";
 import { PEER_PATH } from "@raftkv/transport";
-import { failureResponse, type HttpHandler } from "./message.ts";
+import { GrpcError, type GrpcHandler, refuseCall, STATUS } from "./grpc.ts";
+import { type Client, failureResponse, type HttpHandler } from "./message.ts";
 import { type Accepted, TlsServer } from "./tls_server.ts";
 
 /**
@@ -133,20 +134,29 @@ class PortListener implements Listener {
   }
 
   async #serve(
-    { stream, isSecure, clientFailure, peerFailure }: Accepted,
+    { stream, isSecure, commonName = null, clientFailure, peerFailure }: Accepted,
     address: string,
   ): Promise<void> {
-    const { limits, budget } = this.#options;
+    const { limits, budget, handleGrpc: handleCall } = this.#options;
+    const identified = <Request extends Client>(request: Request): Request => {
+      request.address = address;
+      request.isSecure = isSecure;
+      request.commonName = commonName;
+      return request;
+    };
     const handle: HttpHandler = (request) => {
       if (clientFailure !== null && !PROBES.has(request.path)) {
         return failureResponse(clientFailure);
       }
-      request.address = address;
-      request.isSecure = isSecure;
-      return this.#options.handle(request);
+      return this.#options.handle(identified(request));
     };
+    const handleGrpc: GrpcHandler | undefined = handleCall &&
+      ((call) =>
+        clientFailure === null
+          ? handleCall(identified(call))
+          : refuseCall(call, new GrpcError(STATUS.unauthenticated, clientFailure.message)));
     const { onReceived } = this.#connections;
-    const options = { handle, limits, budget, onReceived, clock: this.#connections };
+    const options = { handle, handleGrpc, limits, budget, onReceived, clock: this.#connections };
     const connection = new Http1Connection(stream, options);
     this.#connections.add(connection);
     let isHandedOver = false;
@@ -164,10 +174,9 @@ class PortListener implements Listener {
         this.#connections.delete(connection);
         await http2.serve(connection.rest()).finally(() => this.#connections.delete(http2));
       } else if (request !== null) {
-        request.address = address;
         const isPeer = request.path === PEER_PATH;
         const refusal = (isPeer ? peerFailure : clientFailure) ??
-          this.#webSockets.accept(request, () => socketOf(isPeer));
+          this.#webSockets.accept(identified(request), () => socketOf(isPeer));
         if (refusal !== null) await connection.refuse(refusal);
       }
     } catch {

@@ -4,11 +4,22 @@
  * @module
  */
 
+import { LIMITS } from "@raftkv/core";
 import { type ApiError, FAILURES } from "@raftkv/core/api";
 import { failureBody, ReplayedFailure } from "../operations/error_response.ts";
 
+/** The client of a request, as its connection shows it. */
+export interface Client {
+  /** Its IP address, if the request came over a connection. */
+  address?: string;
+  /** Whether that connection uses TLS. */
+  isSecure?: boolean;
+  /** The common name in its certificate, if the node's CA has signed that. */
+  commonName?: string | null;
+}
+
 /** A request with its whole body. */
-export interface HttpRequest {
+export interface HttpRequest extends Client {
   /** In capitals. A HEAD request is a GET whose response is sent without its body. */
   readonly method: string;
   /** The path as the client sent it, percent-encoded. */
@@ -21,10 +32,6 @@ export interface HttpRequest {
   readonly body: Uint8Array;
   /** The error of a request that cannot be handled; null if it can. */
   readonly failure: ApiError | null;
-  /** The IP address of the client, if the request came over a connection. */
-  address?: string;
-  /** Whether that connection uses TLS. */
-  isSecure?: boolean;
   /**
    * Sends a head before the response, and waits until the client has it. Of the response, only the body is
    * sent then. Only HTTP/2 can tell what a client has.
@@ -34,6 +41,8 @@ export interface HttpRequest {
   readonly sendHead?: (head: Omit<HttpResponse, "body">) => Promise<void>;
   /** Waits until the connection has room for one more large response, if it serves many requests at a time. */
   readonly awaitRoom?: () => Promise<void>;
+  /** Calls back when the client leaves, perhaps after the response. The body is no longer valid from now on. */
+  watchClient?: ((onLeft: () => void) => void) | undefined;
 }
 
 /** A response. */
@@ -50,6 +59,11 @@ export interface HttpResponse {
 
 /** Handles a request. */
 export type HttpHandler = (request: HttpRequest) => HttpResponse | Promise<HttpResponse>;
+
+/** Returns the limit of a body. etcd's JSON gateway has a larger one, since it takes its values in base64. */
+export function bodyBytesMaxOf(path: string): number {
+  return path.startsWith("/v3") ? 2 * LIMITS.requestBytesMax : LIMITS.requestBytesMax;
+}
 
 /** Ends the stream of a response whose body nobody reads. */
 export function cancelBody({ body }: HttpResponse): void {

@@ -6,6 +6,7 @@
 
 import type { PeerSocket } from "@raftkv/transport";
 import type { ListenerLimits } from "../config/connection_limits.ts";
+import type { GrpcHandler } from "./grpc.ts";
 import type { HttpHandler, HttpRequest } from "./message.ts";
 import type { Origins } from "../config/origins.ts";
 import type { ClientSocket } from "./client_socket.ts";
@@ -38,6 +39,8 @@ export interface ListenerOptions {
   readonly port: number;
   /** Answers a request. */
   readonly handle: HttpHandler;
+  /** Answers a call of gRPC, if the port serves any. */
+  readonly handleGrpc?: GrpcHandler;
   /** Takes a WebSocket of a peer; must set its callbacks in the same turn. */
   readonly onPeerSocket: (socket: PeerSocket) => void;
   /** Takes a WebSocket of a client; must set its callbacks in the same turn. */

@@ -5,7 +5,7 @@
  */
 
 import { X509Certificate } from "node:crypto";
-import { createServer, type TLSSocket } from "node:tls";
+import { createServer, type PeerCertificate, type TLSSocket } from "node:tls";
 import { ApiError } from "@raftkv/core/api";
 import type { Credentials } from "../auth/credentials.ts";
 import { CertificateChain } from "../config/certificate_check.ts";
@@ -19,6 +19,8 @@ export interface Accepted {
   readonly stream: ByteStream;
   /** Whether it uses TLS. */
   readonly isSecure: boolean;
+  /** The common name in the client's certificate, if the node's CA has signed that. */
+  readonly commonName?: string | null;
   /** The failure of its requests, except for probes; null if they are served. */
   readonly clientFailure: ApiError | null;
   /** The failure of its request for a link between peers; null if it may try. */
@@ -57,13 +59,15 @@ export class TlsServer {
       throw error;
     });
     const { authorized } = secure;
+    const { subject, subjectaltname = "" } = authorized ? secure.getPeerCertificate() : NOBODY;
     // The certificate of a client names no host, so that it cannot pose as a node.
-    const isNode = authorized &&
-      /(?:^|, )(?:DNS|IP Address):/.test(secure.getPeerCertificate().subjectaltname ?? "");
+    const isNode = /(?:^|, )(?:DNS|IP Address):/.test(subjectaltname);
     const lacking = (what: string) => refusalOf(what, authorized ? null : this.#faultOf(secure));
     return {
       stream: new SocketStream(secure, socket),
       isSecure: true,
+      // A subject with several common names has a list.
+      commonName: typeof subject?.CN === "string" ? subject.CN : null,
       clientFailure: tlsMode === "mutual" && !authorized ? lacking("a client certificate") : null,
       peerFailure: requiresTls && !isNode ? lacking("the certificate of a node") : null,
     };
@@ -105,6 +109,8 @@ function refusalOf(what: string, fault: string | null): ApiError {
       `${fault ?? "It must be of X.509 version 3"}.`,
   );
 }
+
+const NOBODY: Partial<PeerCertificate> = {};
 
 /** The first byte of TLS (RFC 8446, section 5.1). No method of HTTP begins with it. */
 const HANDSHAKE_RECORD = 22;

@@ -23,6 +23,12 @@ export interface Observation {
   readonly span: Span | undefined;
 }
 
+/** The parts of a request that its trace needs. */
+export interface TracedRequest {
+  readonly url: string;
+  readonly headers: { get(name: string): string | null | undefined };
+}
+
 /** A request that has ended. */
 export interface EndedRequest {
   readonly caller: Caller;
@@ -57,11 +63,11 @@ export class RouteMonitor {
   }
 
   /** Notes that a request begins, perhaps as a part of its client's trace. */
-  begin(caller: Caller, request?: Request): Observation {
+  begin(caller: Caller, request?: TracedRequest): Observation {
     return { caller, startMs: performance.now(), span: this.#startSpan(request) };
   }
 
-  #startSpan(request: Request | undefined): Span | undefined {
+  #startSpan(request: TracedRequest | undefined): Span | undefined {
     if (this.#tracer === null) return undefined;
     const context = propagation.extract(ROOT_CONTEXT, {
       traceparent: request?.headers.get("traceparent") ?? undefined,

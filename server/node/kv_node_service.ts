@@ -46,6 +46,9 @@ import { logRequests } from "./request_log.ts";
 import type { DenoKvOptions } from "../http/deno_kv_routes.ts";
 import { AtomicWrites } from "../kv_connect/atomic_writes.ts";
 import { Watches } from "../kv_connect/watches.ts";
+import { Dispatcher } from "../etcd/protocol/dispatcher.ts";
+import { createEtcdService } from "../etcd/service.ts";
+import type { GrpcHandler, GrpcStream } from "../listener/grpc.ts";
 import { MemoryObserver } from "../monitor/memory_level.ts";
 import type { MemoryJson } from "@raftkv/core/api";
 import { writeCostOf } from "../service/write_cost.ts";
@@ -75,8 +78,10 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
   readonly #reads: ConsistentReads;
   readonly #writes: WriteQueue;
   readonly #kvConnect: DenoKvOptions;
+  readonly #etcd: Dispatcher;
   readonly #sockets: WebSocketConnections;
   readonly #memoryObserver = new MemoryObserver();
+  #grpc: GrpcHandler | null = null;
   #reportedVersion = STATE_VERSIONS.first;
 
   constructor(options: KvNodeServiceOptions) {
@@ -133,11 +138,18 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
       writes: new AtomicWrites(databases),
       watches: new Watches(databases),
     };
+    this.#etcd = new Dispatcher({
+      service: this,
+      methods: createEtcdService(databases),
+      electionTimeoutMs: host?.config.timing.electionTimeoutMsMin ?? Infinity,
+      onInternalError: onError,
+    });
     this.#sockets = new WebSocketConnections(this, options);
     this.app = createApp(this, {
       onInternalError: onError,
       origins: host?.origins,
       denoKv: this.#kvConnect,
+      etcd: this.#etcd,
       sockets: this.#sockets,
     });
   }
@@ -154,6 +166,16 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
 
   acceptClient(socket: ClientSocket, request: HttpRequest): void {
     this.#sockets.accept(socket, callerOf(this, request));
+  }
+
+  override serveGrpc(stream: GrpcStream): Promise<void> {
+    return this.#grpc?.(stream) ?? this.#serveFirstGrpc(stream);
+  }
+
+  /** Loads the library of Protocol Buffers, which would delay the start of every node. */
+  async #serveFirstGrpc(stream: GrpcStream): Promise<void> {
+    const { grpcHandler } = await import("../etcd/protocol/grpc.ts");
+    await (this.#grpc ??= grpcHandler(this.#etcd))(stream);
   }
 
   override get peerVersionMin(): number {
@@ -332,6 +354,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     if (memoryEvent !== null) this.#options.host?.onEvent(memoryEvent);
     this.#authTasks?.onTurn(this.#outdatedMembers);
     this.#kvConnect.watches.onTurn();
+    this.#etcd.onTurn(this.#options.nowMs);
     this.#writes.advance();
     this.events.onTurn();
     this.#sockets.onTurn();
@@ -344,6 +367,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
 
   override beginStop(stop: { readonly isRemoved: boolean }): void {
     super.beginStop(stop);
+    this.#etcd.stop();
     this.#writes.stop();
     this.#kvConnect.watches.stop();
     this.events.stop();
@@ -353,6 +377,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     this.events.stop();
     this.#writes.stop();
     super.close();
+    this.#etcd.stop();
     this.#kvConnect.watches.stop();
     this.#sockets.close();
   }

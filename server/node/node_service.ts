@@ -17,6 +17,7 @@ import type {
   RequestFailure,
   RequestId,
 } from "@raftkv/core/replica";
+import { GrpcError, type GrpcStream, refuseCall, STATUS } from "../listener/grpc.ts";
 import type { HttpRequest } from "../listener/message.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
 import type {
@@ -105,6 +106,11 @@ export abstract class NodeService<Result> implements
 
   /** Serves a client's WebSocket. */
   abstract acceptClient(socket: ClientSocket, request: HttpRequest): void;
+
+  /** Serves a call of gRPC. */
+  serveGrpc(stream: GrpcStream): Promise<void> {
+    return refuseCall(stream, new GrpcError(STATUS.unimplemented, "This node has no gRPC API"));
+  }
 
   /** The oldest version of the peer protocol whose nodes can read the state. */
   get peerVersionMin(): number {

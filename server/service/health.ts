@@ -31,8 +31,8 @@ export function healthOf(node: HealthSource): HealthAnswer {
   };
   const reason = reasonOf(node, leaderId);
   return reason === null
-    ? { status: "ok", ...fields }
-    : { status: "unavailable", ...fields, reason };
+    ? { status: "ok", ...fields, health: "true" }
+    : { status: "unavailable", ...fields, reason, health: "false" };
 }
 
 /** Returns the first reason that applies; null if the node can serve. */

@@ -146,6 +146,8 @@ export const CLUSTER_OPERATIONS = {
       shortOfRoom: "boolean?",
       /** Whether the store has reached its memory quota and refuses to grow. Left out if not. */
       quotaFull: "boolean?",
+      /** The status as etcd's clients read it: `true` or `false`. */
+      health: "string?",
     },
     statuses: {
       "503": "`no_leader`, `state_lost` (it waits for a snapshot), `stopping` or `removed`.",

@@ -5,8 +5,8 @@
  */
 
 import type { Caller } from "@raftkv/core/kv";
-import type { Pipeline } from "../../service/kv_service.ts";
 import type { Decoded, Encodable } from "./messages.ts";
+import type { Method, MethodName, METHODS } from "./methods.ts";
 import type { MessageName } from "./schema.ts";
 
 export { GrpcError, STATUS, type StatusCode } from "./status.ts";
@@ -18,11 +18,10 @@ export interface Call {
   readonly timeoutMs: number | null;
   /** Whether the client wants the call refused, or ended, while the node knows no leader. */
   readonly requiresLeader: boolean;
-  /** The connection, if it carries many calls at a time. */
-  readonly client: Pipeline | undefined;
   /**
-   * Aborts when the call ends: the client cancels it or leaves, its time is over, or the node begins to
-   * stop. The reason is the `GrpcError` that the client gets. It is created on first use.
+   * Aborts when the call ends: the client cancels it or leaves, its time is over, it requires a leader
+   * and the node has long had none, or the node begins to stop. The reason is the `GrpcError` that the client
+   * gets. It is created on first use.
    */
   readonly signal: AbortSignal;
 }
@@ -50,40 +49,12 @@ export type Bidirectional<Request extends MessageName, Response extends MessageN
 ) => AsyncIterable<Encodable<Response>>;
 
 /**
- * The methods. One fails with a `GrpcError`, or with an `ApiError`, which gets etcd's status and text. A
- * large response is encoded in slices, so it must not change.
+ * The methods of `methods.ts`. One fails with a `GrpcError`, or with an `ApiError`, which gets etcd's status
+ * and text. A large response is encoded in slices, so it must not change.
  */
-export interface EtcdService {
-  readonly range: Unary<"RangeRequest", "RangeResponse">;
-  readonly put: Unary<"PutRequest", "PutResponse">;
-  readonly deleteRange: Unary<"DeleteRangeRequest", "DeleteRangeResponse">;
-  readonly txn: Unary<"TxnRequest", "TxnResponse">;
-  readonly compact: Unary<"CompactionRequest", "EmptyResponse">;
+export type EtcdService = { readonly [Name in MethodName]: Signature<typeof METHODS[Name]> };
 
-  readonly watch: Bidirectional<"WatchRequest", "WatchResponse">;
-
-  readonly leaseGrant: Unary<"LeaseGrantRequest", "LeaseGrantResponse">;
-  readonly leaseRevoke: Unary<"LeaseRevokeRequest", "EmptyResponse">;
-  readonly leaseKeepAlive: Bidirectional<"LeaseKeepAliveRequest", "LeaseKeepAliveResponse">;
-  readonly leaseTimeToLive: Unary<"LeaseTimeToLiveRequest", "LeaseTimeToLiveResponse">;
-  readonly leaseLeases: Unary<"EmptyRequest", "LeaseLeasesResponse">;
-
-  readonly lock: Unary<"LockRequest", "LockResponse">;
-  readonly unlock: Unary<"UnlockRequest", "EmptyResponse">;
-
-  readonly campaign: Unary<"CampaignRequest", "CampaignResponse">;
-  readonly proclaim: Unary<"ProclaimRequest", "EmptyResponse">;
-  readonly leader: Unary<"LeaderRequest", "LeaderResponse">;
-  readonly observe: ServerStream<"LeaderRequest", "LeaderResponse">;
-  readonly resign: Unary<"ResignRequest", "EmptyResponse">;
-
-  readonly memberList: Unary<"MemberListRequest", "MemberListResponse">;
-  readonly status: Unary<"EmptyRequest", "StatusResponse">;
-  readonly alarm: Unary<"AlarmRequest", "AlarmResponse">;
-  readonly moveLeader: Unary<"MoveLeaderRequest", "EmptyResponse">;
-
-  readonly authenticate: Unary<"AuthenticateRequest", "AuthenticateResponse">;
-  readonly authStatus: Unary<"EmptyRequest", "AuthStatusResponse">;
-
-  readonly healthCheck: Unary<"HealthCheckRequest", "HealthCheckResponse">;
-}
+type Signature<Row extends Method> = Row["kind"] extends "bidirectional"
+  ? Bidirectional<Row["request"], Row["response"]>
+  : Row["kind"] extends "serverStream" ? ServerStream<Row["request"], Row["response"]>
+  : Unary<Row["request"], Row["response"]>;

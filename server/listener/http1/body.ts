@@ -4,7 +4,6 @@
  * @module
  */
 
-import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
 import { malformed, parseHeaders } from "./headers.ts";
 import type { Http1Input } from "./input.ts";
@@ -12,6 +11,7 @@ import type { Http1Input } from "./input.ts";
 /** A body of a known length, or one in chunks. It takes memory for what has arrived, not for what is announced. */
 export class Http1Body {
   readonly #isChunked: boolean;
+  readonly #sizeBytesMax: number;
   #next: "chunk size" | "data" | "data end" | "trailers";
   #bytes = new Uint8Array(FIRST_BYTES);
   #sizeBytes = 0;
@@ -23,7 +23,8 @@ export class Http1Body {
    * @param sizeBytes The length of the body; null if it comes in chunks.
    * @throws {ApiError} if the body exceeds the limit
    */
-  constructor(sizeBytes: number | null) {
+  constructor(sizeBytes: number | null, sizeBytesMax: number) {
+    this.#sizeBytesMax = sizeBytesMax;
     this.#isChunked = sizeBytes === null;
     this.#next = this.#isChunked ? "chunk size" : "data";
     this.#announce(sizeBytes ?? 0);
@@ -72,7 +73,7 @@ export class Http1Body {
   }
 
   #announce(sizeBytes: number): void {
-    if (this.#sizeBytes + sizeBytes > LIMITS.requestBytesMax) throw new ApiError("body_too_large");
+    if (this.#sizeBytes + sizeBytes > this.#sizeBytesMax) throw new ApiError("body_too_large");
     this.#left = sizeBytes;
   }
 

@@ -155,9 +155,19 @@ export class Http1Connection implements Connection {
 
   /** Handles a request, apart from `serve`, which would keep the response while the connection is idle. */
   #respond(request: Http1Request): Promise<boolean> {
+    request.watchClient = this.#watchClient;
     return Promise.resolve(this.#options.handle(request)).then((response) =>
       this.#send(request, response)
     );
+  }
+
+  readonly #watchClient = (onLeft: () => void): void => {
+    this.#readEarly().then((sizeBytes) => sizeBytes === null && onLeft(), onLeft);
+  };
+
+  /** Only a read tells that the client has left while there is nothing to send. */
+  #readEarly(): Promise<number | null> {
+    return this.#early ??= this.#stream.read(this.#parser.space());
   }
 
   /**
@@ -190,10 +200,8 @@ export class Http1Connection implements Connection {
       isLeft = true;
       reader.cancel().catch(() => {});
     };
-    // Only a read tells that the client has left while there is nothing to send.
-    this.#early ??= this.#stream.read(this.#parser.space());
     // A client that has closed only its own half still takes a body that ends (RFC 9112, section 9.6).
-    this.#early.then((sizeBytes) => sizeBytes === null && isEndless && onLeft(), onLeft);
+    this.#readEarly().then((sizeBytes) => sizeBytes === null && isEndless && onLeft(), onLeft);
     try {
       await this.#write();
       for (;;) {

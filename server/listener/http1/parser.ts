@@ -4,9 +4,8 @@
  * @module
  */
 
-import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
-import type { HttpRequest } from "../message.ts";
+import { bodyBytesMaxOf, type HttpRequest } from "../message.ts";
 import { targetFailure, targetOf } from "../request_target.ts";
 import { Http1Body } from "./body.ts";
 import { type HeaderFields, isAuthority, malformed, parseHeaders } from "./headers.ts";
@@ -126,12 +125,13 @@ export class Http1Parser {
     if (this.#body === null) {
       const { bodyBytes } = this.#fields;
       if (bodyBytes === 0) return NO_BYTES;
+      const sizeBytesMax = bodyBytesMaxOf(this.#head!.path);
       if (bodyBytes !== null) {
-        if (bodyBytes > LIMITS.requestBytesMax) throw new ApiError("body_too_large");
+        if (bodyBytes > sizeBytesMax) throw new ApiError("body_too_large");
         // Most bodies arrive with their head, and are read where they are.
         if (bodyBytes <= this.#input.sizeBytes) return this.#input.takeBytes(bodyBytes);
       }
-      this.#body = new Http1Body(bodyBytes);
+      this.#body = new Http1Body(bodyBytes, sizeBytesMax);
     }
     return this.#body.read(this.#input);
   }
@@ -165,6 +165,8 @@ function headOf([, name = "", target = "", minor]: RegExpExecArray, fields: Head
     failure: targetFailure(path),
     address: "",
     isSecure: false,
+    commonName: null,
+    watchClient: undefined,
     isHead,
     takesChunks: !isOld,
     keepsAlive: fields.keepsAlive ?? !isOld,

@@ -21,7 +21,15 @@ import {
 } from "./frames.ts";
 import { requestHeadOf } from "./headers.ts";
 import { Http2Output } from "./output.ts";
-import { Http2Stream, type StreamHost } from "./stream.ts";
+import { CallStream } from "./call_stream.ts";
+import { RequestStream } from "./request_stream.ts";
+import {
+  type Http2Stream,
+  NARROW_WINDOW_BYTES,
+  type StreamHost,
+  WIDE_WINDOW_BYTES,
+} from "./stream.ts";
+import { isGrpc } from "../grpc.ts";
 import { Semaphore } from "../semaphore.ts";
 
 /** Hands each frame to its stream, and bounds the work that one client causes. */
@@ -39,6 +47,11 @@ export class Http2Connection implements Connection {
   #reader: FrameReader | null = null;
   /** The bytes of bodies that the connection's window has not got back. */
   #receivedBytes = 0;
+  /** Whether the connection has had a call of gRPC. */
+  #hasCalls = false;
+  /** The time of the last read, and whether a ping has followed it. */
+  #heardMs = 0;
+  #isPinged = false;
   #state: "open" | "closing" | "ended" = "open";
   /** Null once the socket is closed. */
   #linger: ReturnType<typeof setTimeout> | undefined | null;
@@ -69,9 +82,17 @@ export class Http2Connection implements Connection {
     let firstMs = Math.min(
       this.waitingSinceMs + idleMsMax,
       this.#output.writingSinceMs + answerMsMax,
+      this.#silentUntilMs,
     );
     for (const { deadlineMs } of this.#streams.values()) firstMs = Math.min(firstMs, deadlineMs);
     return firstMs;
+  }
+
+  /** A call may be silent for days, so only a ping tells that the machine of its client is gone. */
+  get #silentUntilMs(): number {
+    if (!this.#hasCalls) return Infinity;
+    const { idleMsMax, answerMsMax } = this.#host.limits;
+    return this.#heardMs + idleMsMax + (this.#isPinged ? answerMsMax : 0);
   }
 
   /**
@@ -83,8 +104,8 @@ export class Http2Connection implements Connection {
     const { headerBytesMax } = this.#host.limits;
     // Headers somewhat beyond the limit still get their 431.
     const reader = this.#reader = new FrameReader(received, 4 * headerBytesMax);
-    this.#output.frame({ type: FRAME.settings, flags: 0, streamId: 0 }, OWN_SETTINGS);
-    this.#output.control({ type: FRAME.windowUpdate, streamId: 0 }, [WINDOW_BYTES]);
+    this.#sendSettings(WIDE_WINDOW_BYTES);
+    this.#output.control({ type: FRAME.windowUpdate, streamId: 0 }, [WIDE_WINDOW_BYTES]);
     try {
       for (let workBytes = 0;;) {
         if (this.#state !== "ended") this.#readFrames(reader);
@@ -94,6 +115,8 @@ export class Http2Connection implements Connection {
         const sizeBytes = await this.#socket.read(isEnded ? DISCARDED : reader.space());
         if (sizeBytes === null) return;
         if (!isEnded) reader.received(sizeBytes);
+        this.#heardMs = this.#host.clock.nowMs;
+        this.#isPinged = false;
         // Reads that need not wait would keep the event loop from all other work.
         workBytes += Math.max(sizeBytes, TURN_BYTES / 32);
         if (workBytes < TURN_BYTES) continue;
@@ -109,6 +132,11 @@ export class Http2Connection implements Connection {
     const { clock: { nowMs }, limits, blocked } = this.#host;
     if (this.#output.writingSinceMs + limits.answerMsMax < nowMs) return this.terminate();
     if (this.#streams.size === 0) return this.close();
+    if (this.#silentUntilMs < nowMs) {
+      if (this.#isPinged) return this.terminate();
+      this.#isPinged = true;
+      this.#output.ping();
+    }
     for (const stream of this.#streams.values()) {
       if (stream.deadlineMs >= nowMs) continue;
       // Without room on the connection, no other response could leave either.
@@ -177,19 +205,27 @@ export class Http2Connection implements Connection {
       const code = head === null ? ERROR.protocol : ERROR.refusedStream;
       return this.#output.control({ type: FRAME.reset, streamId: id }, [code]);
     }
-    const stream = new Http2Stream(this.#host, { id, head });
+    const isCall = this.#host.handleGrpc !== undefined && isGrpc(head.headers);
+    if (isCall && !this.#hasCalls) {
+      this.#hasCalls = true;
+      this.#heardMs = this.#host.clock.nowMs;
+      // A request has a limit on its body. A call has only its window to keep the client back.
+      this.#sendSettings(NARROW_WINDOW_BYTES);
+    }
+    const stream = new (isCall ? CallStream : RequestStream)(this.#host, { id, head });
     this.#streams.set(id, stream);
     this.waitingSinceMs = Infinity;
     if (isLast) stream.onEnd();
   }
 
-  #onData({ flags, streamId, payload, sizeBytes }: Frame): void {
+  #onData(frame: Frame): void {
+    const { flags, streamId, sizeBytes } = frame;
     const stream = this.#streamOf(streamId);
-    stream?.onData(payload);
+    stream?.onData(frame);
     this.#host.onReceived?.(sizeBytes);
     if ((flags & FLAG.endStream) !== 0) stream?.onEnd();
     this.#receivedBytes += sizeBytes;
-    if (this.#receivedBytes < WINDOW_BYTES / 2) return;
+    if (this.#receivedBytes < WIDE_WINDOW_BYTES / 2) return;
     this.#output.control({ type: FRAME.windowUpdate, streamId: 0 }, [this.#receivedBytes]);
     this.#receivedBytes = 0;
   }
@@ -219,6 +255,15 @@ export class Http2Connection implements Connection {
       this.#output.streamWindowBytes = value;
     }
     this.#output.frame({ type: FRAME.settings, flags: FLAG.ack, streamId: 0 }, new Uint8Array());
+  }
+
+  #sendSettings(streamWindowBytes: number): void {
+    const payload = Buffer.alloc(12);
+    payload.writeUInt16BE(SETTING.maxConcurrentStreams, 0);
+    payload.writeUInt32BE(STREAMS_MAX, 2);
+    payload.writeUInt16BE(SETTING.initialWindowSize, 6);
+    payload.writeUInt32BE(streamWindowBytes, 8);
+    this.#output.frame({ type: FRAME.settings, flags: 0, streamId: 0 }, payload);
   }
 
   /** Returns an open stream. Frames for a closed one may have been on their way, and are ignored. */
@@ -277,8 +322,6 @@ const HANDLERS_MAX = 128;
 const LARGE_RESPONSES_MAX = 4;
 /** At most a quarter of a window, since clients renew it when half is used. */
 const RESERVED_BYTES = 1_048_576;
-/** The window of the connection and of each stream. Limits on bodies bound the memory, not this. */
-const WINDOW_BYTES = 67_108_864;
 const WINDOW_BYTES_MAX = 0x7fff_ffff;
 const UNREAD_BYTES_MAX = 524_288;
 /** Most bytes of one connection in one turn of the event loop. */
@@ -287,8 +330,3 @@ const LINGER_MS = 500;
 const DISCARDED = new Uint8Array(PAYLOAD_BYTES_MAX);
 
 const SETTING = { enablePush: 2, maxConcurrentStreams: 3, initialWindowSize: 4, maxFrameSize: 5 };
-const OWN_SETTINGS = Buffer.alloc(12);
-OWN_SETTINGS.writeUInt16BE(SETTING.maxConcurrentStreams, 0);
-OWN_SETTINGS.writeUInt32BE(STREAMS_MAX, 2);
-OWN_SETTINGS.writeUInt16BE(SETTING.initialWindowSize, 6);
-OWN_SETTINGS.writeUInt32BE(WINDOW_BYTES, 8);

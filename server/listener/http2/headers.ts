@@ -4,8 +4,8 @@
  * @module
  */
 
-import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
+import { bodyBytesMaxOf } from "../message.ts";
 import type { Field } from "./hpack.ts";
 import { isAuthority, malformed } from "../http1/headers.ts";
 
@@ -42,11 +42,12 @@ export function requestHeadOf(fields: readonly Field[], sizeBytesMax: number): R
   if (!isWhole || !/^\d+$/.test(length)) return null;
   const host = headers.get(":authority") ?? headers.get("host");
   if (host !== undefined) headers.set("host", host);
-  return { headers, sizeBytes, failure: failureOf(host, Number(length)) };
+  return { headers, sizeBytes, failure: failureOf(headers, Number(length)) };
 }
 
-function failureOf(host: string | undefined, bodyBytes: number): ApiError | null {
-  if (bodyBytes > LIMITS.requestBytesMax) return new ApiError("body_too_large");
+function failureOf(headers: RequestHead["headers"], bodyBytes: number): ApiError | null {
+  if (bodyBytes > bodyBytesMaxOf(headers.get(":path")!)) return new ApiError("body_too_large");
+  const host = headers.get("host");
   if (host === undefined) return malformed("The Host header is missing.");
   return isAuthority(host) ? null : malformed("The Host header is not a host and port.");
 }

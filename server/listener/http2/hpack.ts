@@ -4,7 +4,7 @@
  * @module
  */
 
-import { ByteReader, type ByteWriter, toBinaryString } from "@raftkv/core/codec";
+import { ByteReader, ByteWriter, toBinaryString } from "@raftkv/core/codec";
 import { decodeHuffman } from "./huffman.ts";
 
 /** A header field. */
@@ -67,10 +67,17 @@ export function writeHeaderBlock(
     readonly headers: Readonly<Record<string, string>>;
   },
 ): void {
-  // A table of size 0 fits whatever size the client has asked for.
-  writer.u8(0x20);
+  writer.u8(NO_TABLE);
   writeField(writer, ":status", `${status}`);
   for (const name in headers) writeField(writer, name, headers[name]!);
+}
+
+/** Returns a block of fields, which is valid on any connection. */
+export function headerBlockOf(fields: Readonly<Record<string, string>>): Uint8Array {
+  const writer = new ByteWriter();
+  writer.u8(NO_TABLE);
+  for (const name in fields) writeField(writer, name, fields[name]!);
+  return writer.finish();
 }
 
 function writeField(writer: ByteWriter, name: string, value: string): void {
@@ -103,6 +110,8 @@ function sizeOf({ name, value }: Field): number {
   return name.length + value.length + 32;
 }
 
+/** Sets the size of the table to 0, which fits whatever size the client has asked for. */
+const NO_TABLE = 0x20;
 const TABLE_BYTES_MAX = 4_096;
 const NAME = /^:?[a-z\d_!#$%&'*+.^`|~-]{1,256}$/;
 const BAD_VALUE = /[^\t\x20-\x7e\x80-\xff]|^[ \t]|[ \t]$/;

@@ -86,6 +86,13 @@ export class Http2Output {
     this.#unpinged.push(onRead);
   }
 
+  /** Asks the client for a sign of life. */
+  ping(): void {
+    this.control({ type: FRAME.ping, streamId: 0 }, [0, 0]);
+    this.#pinged.push(this.#unpinged);
+    this.#unpinged = [];
+  }
+
   /** Takes the answer to the oldest ping. */
   onPong(): void {
     for (const onRead of this.#pinged.shift() ?? []) onRead();
@@ -95,11 +102,7 @@ export class Http2Output {
     // The other responses of a batch follow in the same round of microtasks.
     await null;
     while (this.sizeBytes > 0) {
-      if (this.#unpinged.length > 0) {
-        this.control({ type: FRAME.ping, streamId: 0 }, [0, 0]);
-        this.#pinged.push(this.#unpinged);
-        this.#unpinged = [];
-      }
+      if (this.#unpinged.length > 0) this.ping();
       const leaving = this.#filling;
       this.#filling = this.#spare;
       this.writingSinceMs = this.#clock.nowMs;

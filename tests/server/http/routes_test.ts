@@ -88,8 +88,14 @@ Deno.test("a node is healthy while it knows a leader, has a state and does not s
     const answer = await request("/health");
     return [answer.status, await answer.json()];
   };
-  const node = { nodeId: "n1", clusterId: "test-cluster", role: "follower", leaderId: "n2" };
-  assertEquals(await health(), [200, { status: "ok", ...node }]);
+  const node = {
+    nodeId: "n1",
+    clusterId: "test-cluster",
+    role: "follower",
+    leaderId: "n2",
+    health: "false",
+  };
+  assertEquals(await health(), [200, { status: "ok", ...node, health: "true" }]);
   service.isStateLost = true;
   assertEquals(await health(), [503, { status: "unavailable", ...node, reason: "state_lost" }]);
   service.isStopping = true;

@@ -50,6 +50,7 @@ const STATE_LOST = [503, {
   role: "follower",
   leaderId: null,
   reason: "state_lost",
+  health: "false",
 }];
 
 Deno.test("a node that lost its state is not healthy, and refuses to read its empty store", () =>

@@ -14,7 +14,7 @@ Deno.test("a node whose disk is nearly full is healthy, and its answer says so",
   const answers = [true, false].map((isShortOfRoom) =>
     healthOf({ ...node, status, isShortOfRoom })
   );
-  const named = { nodeId: "n1", clusterId: "c" };
+  const named = { nodeId: "n1", clusterId: "c", health: "true" };
   const well = { status: "ok" as const, ...named, role: "leader" as const, leaderId: "n1" };
   assertEquals(answers, [{ ...well, shortOfRoom: true }, well]);
 });

@@ -1,0 +1,54 @@
+/**
+ * The methods with which etcd's clients log in, and the health check of gRPC. A user is a token of the
+ * store: its name is the token's, and its password the token itself.
+ *
+ * @module
+ */
+
+import { ANONYMOUS, VOUCHED } from "@raftkv/core/kv";
+import { TIMEOUT_MS_DEFAULT } from "../operations/fields.ts";
+import { healthOf } from "../service/health.ts";
+import type { KvService } from "../service/kv_service.ts";
+import { type ResponseHeader, ServingStatus } from "./protocol/messages.ts";
+import type { Call, EtcdService } from "./protocol/service.ts";
+import { ETCD_ERRORS, GrpcError, STATUS } from "./protocol/status.ts";
+
+/** Returns the methods. */
+export function accessMethods(
+  service: KvService,
+  header: () => ResponseHeader,
+): Pick<EtcdService, "authenticate" | "authStatus" | "healthCheck"> {
+  const { guard } = service;
+  /** Waits until the node has applied the latest change of tokens and settings. */
+  const catchUp = ({ timeoutMs }: Call) =>
+    new Promise((resolve, reject) =>
+      service.readThen({ consistency: "linearizable" }, {
+        timeoutMs: Math.min(timeoutMs ?? Infinity, TIMEOUT_MS_DEFAULT),
+      }, { resolve, reject })
+    ).then(() => guard.logged = null);
+
+  return {
+    async authenticate({ name, password }, call) {
+      await catchUp(call);
+      if (!guard.isEnforced) throw ETCD_ERRORS.authNotEnabled;
+      const token = guard.tokenOf({ ...ANONYMOUS, credential: guard.credentialOf(password) });
+      const user = token?.name === VOUCHED.root ? "root" : token?.name;
+      if (user !== name) throw ETCD_ERRORS.authFailed;
+      return { header: header(), token: password };
+    },
+
+    async authStatus(_, call) {
+      await catchUp(call);
+      const denial = guard.check(call.caller, [{ kind: "token" }]);
+      if (denial !== null) throw denial;
+      // Tokens carry no permissions, so none is ever too old.
+      return { header: header(), enabled: guard.isEnforced, authRevision: 1 };
+    },
+
+    healthCheck({ service: name }) {
+      if (name !== "") return Promise.reject(new GrpcError(STATUS.notFound, "unknown service"));
+      const isServing = healthOf(service).status === "ok";
+      return Promise.resolve({ status: ServingStatus[isServing ? "SERVING" : "NOT_SERVING"] });
+    },
+  };
+}

@@ -1,0 +1,200 @@
+/**
+ * Begins and ends the calls of etcd's API, for gRPC and the gateway alike.
+ *
+ * @module
+ */
+
+import { LIMITS } from "@raftkv/core";
+import type { Caller } from "@raftkv/core/kv";
+import { bearerIn, requestIdOf } from "../../auth/tokens.ts";
+import type { Client } from "../../listener/message.ts";
+import { failureOf } from "../../operations/error_response.ts";
+import type { KvService } from "../../service/kv_service.ts";
+import type { Message } from "./message_type.ts";
+import { type MethodName, METHODS, unimplementedMessage } from "./methods.ts";
+import type { Call, EtcdService } from "./service.ts";
+import { ETCD_ERRORS, GrpcError, grpcErrorOf, STATUS } from "./status.ts";
+
+/** The node behind a dispatcher. */
+export interface DispatcherOptions {
+  readonly service: KvService;
+  /** The methods. An absent one is unimplemented. */
+  readonly methods: Partial<EtcdService>;
+  /** After three of these without a leader, the calls end that require one. */
+  readonly electionTimeoutMs: number;
+  readonly onInternalError: (thrown: unknown) => void;
+}
+
+/** The metadata of a call, by names in lower case. */
+export interface Metadata {
+  get(name: string): string | undefined;
+}
+
+/** A method of any kind. */
+export type Implementation = (
+  request: Message | AsyncIterable<Message>,
+  call: Call,
+) => Promise<Message> & AsyncIterable<Message>;
+
+/** The calls of one node. */
+export class Dispatcher {
+  readonly service: KvService;
+  readonly #options: DispatcherOptions;
+  /** The calls whose signals are in use. */
+  readonly #signaled = new Set<OpenCall>();
+  #leaderlessSinceMs = Infinity;
+
+  constructor(options: DispatcherOptions) {
+    this.service = options.service;
+    this.#options = options;
+  }
+
+  /** Returns the sender of a call. etcd's clients send their token bare, and in either of two fields. */
+  callerOf(metadata: Metadata, { address = "" }: Client): Caller {
+    const authorization = metadata.get("authorization");
+    const token = metadata.get("token") ?? bearerIn(authorization) ?? authorization;
+    const credential = this.service.guard.credentialOf(token);
+    return { credential, address, requestId: requestIdOf(metadata.get("x-request-id")) };
+  }
+
+  /**
+   * Begins a call.
+   *
+   * @throws {GrpcError} if its metadata is malformed, or the node cannot serve it now
+   */
+  open(caller: Caller, metadata: Metadata): OpenCall {
+    const timeoutMs = timeoutMsOf(metadata.get("grpc-timeout"));
+    const requiresLeader = metadata.get("hasleader") === "true";
+    if (this.service.isStopping) throw ETCD_ERRORS.stopped;
+    if (requiresLeader && this.service.status().leaderId === null) throw ETCD_ERRORS.noLeader;
+    return new OpenCall({ caller, timeoutMs, requiresLeader }, this.#onSignaled);
+  }
+
+  /**
+   * Returns a method.
+   *
+   * @throws {GrpcError} if the service lacks it
+   */
+  implementationOf(name: MethodName): Implementation {
+    const method = this.#options.methods[name];
+    if (method === undefined) throw unimplemented(METHODS[name].grpcPath);
+    return method as unknown as Implementation;
+  }
+
+  /** Returns the error that a caller gets, and reports an unexpected one. */
+  errorOf(thrown: unknown, caller: Caller): GrpcError {
+    if (!(thrown instanceof GrpcError) && failureOf(thrown).code === "internal") {
+      this.#options.onInternalError(thrown);
+    }
+    return grpcErrorOf(thrown, caller);
+  }
+
+  /** Ends the calls that require a leader, if the node has long had none. Their clients try another node. */
+  onTurn(nowMs: () => number): void {
+    if (this.#signaled.size === 0 || this.service.status().leaderId !== null) {
+      this.#leaderlessSinceMs = Infinity;
+      return;
+    }
+    this.#leaderlessSinceMs = Math.min(this.#leaderlessSinceMs, nowMs());
+    if (nowMs() - this.#leaderlessSinceMs < 3 * this.#options.electionTimeoutMs) return;
+    for (const call of this.#signaled) if (call.requiresLeader) call.end(ETCD_ERRORS.noLeader);
+  }
+
+  /** Ends the calls that wait: the node begins to stop. */
+  stop(): void {
+    for (const call of this.#signaled) call.end(ETCD_ERRORS.stopped);
+  }
+
+  readonly #onSignaled = (call: OpenCall): void => {
+    this.#signaled.add(call);
+    call.signal.addEventListener("abort", () => this.#signaled.delete(call));
+    if (this.service.isStopping) call.end(ETCD_ERRORS.stopped);
+  };
+}
+
+/** A call from its beginning to its end. Most never use their signal, and cost no timer. */
+export class OpenCall implements Call {
+  readonly caller: Caller;
+  readonly timeoutMs: number | null;
+  readonly requiresLeader: boolean;
+  readonly #startMs: number;
+  readonly #onSignaled: (call: OpenCall) => void;
+  #controller: AbortController | null = null;
+  #deadline: ReturnType<typeof setTimeout> | null = null;
+  #reason: GrpcError | null = null;
+
+  constructor(call: Omit<Call, "signal">, onSignaled: (call: OpenCall) => void) {
+    this.caller = call.caller;
+    this.timeoutMs = call.timeoutMs;
+    this.requiresLeader = call.requiresLeader;
+    this.#startMs = call.timeoutMs === null ? 0 : performance.now();
+    this.#onSignaled = onSignaled;
+  }
+
+  get signal(): AbortSignal {
+    if (this.#controller !== null) return this.#controller.signal;
+    const controller = this.#controller = new AbortController();
+    if (this.#reason !== null) controller.abort(this.#reason);
+    else {
+      if (this.timeoutMs !== null) {
+        const leftMs = this.#startMs + this.timeoutMs - performance.now();
+        this.#deadline = setTimeout(() => this.end(ETCD_ERRORS.deadlineExceeded), leftMs);
+      }
+      this.#onSignaled(this);
+    }
+    return controller.signal;
+  }
+
+  /** Calls back when the call has ended, at once if it has. */
+  whenEnded(onEnded: (reason: GrpcError) => void): void {
+    const { signal } = this;
+    if (signal.aborted) onEnded(signal.reason);
+    else signal.addEventListener("abort", () => onEnded(signal.reason));
+  }
+
+  /** Aborts the signal. Further calls do nothing. */
+  end(reason: GrpcError): void {
+    if (this.#reason !== null) return;
+    this.#reason = reason;
+    if (this.#deadline !== null) clearTimeout(this.#deadline);
+    this.#controller?.abort(reason);
+  }
+}
+
+/** Returns the error for a path without a method. */
+export function unimplemented(path: string): GrpcError {
+  return new GrpcError(STATUS.unimplemented, unimplementedMessage(path));
+}
+
+/**
+ * Checks the size of a request in Protocol Buffers. etcd has one limit in its transport, and a lower one
+ * for its log.
+ *
+ * @throws {GrpcError} if it exceeds either
+ */
+export function checkSize(sizeBytes: number): void {
+  if (sizeBytes <= LIMITS.requestBytesMax) return;
+  if (sizeBytes <= MESSAGE_BYTES_MAX) throw ETCD_ERRORS.requestTooLarge;
+  throw new GrpcError(
+    STATUS.resourceExhausted,
+    `grpc: received message larger than max (${sizeBytes} vs. ${MESSAGE_BYTES_MAX})`,
+  );
+}
+
+const MESSAGE_BYTES_MAX = 2_097_152;
+
+function timeoutMsOf(text: string | undefined): number | null {
+  if (text === undefined) return null;
+  if (!/^\d{1,8}[HMSmun]$/.test(text)) {
+    throw new GrpcError(STATUS.internal, `malformed grpc-timeout: ${JSON.stringify(text)}`);
+  }
+  const timeoutMs = Math.ceil(parseInt(text) * UNIT_MS[text.at(-1)!]!);
+  return timeoutMs > TIMER_MS_MAX ? null : timeoutMs;
+}
+
+const UNIT_MS: Readonly<Record<string, number>> = {
+  ...{ H: 3_600_000, M: 60_000, S: 1_000 },
+  ...{ m: 1, u: 1e-3, n: 1e-6 },
+};
+/** About 25 days. A longer timer would fire at once. */
+const TIMER_MS_MAX = 0x7fff_ffff;

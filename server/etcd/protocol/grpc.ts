@@ -1,0 +1,194 @@
+/**
+ * Serves etcd's API over gRPC.
+ *
+ * @module
+ */
+
+import type { Caller } from "@raftkv/core/kv";
+import { type GrpcHandler, type GrpcStream, refuseCall } from "../../listener/grpc.ts";
+import type { Observation, RouteMonitor } from "../../monitor/route_monitor.ts";
+import { authenticationOf, execute } from "../../operations/service_call.ts";
+import { scheduler } from "../../scheduler.ts";
+import { SMALL_REQUEST_BYTES } from "../../service/byte_budget.ts";
+import {
+  checkSize,
+  type Dispatcher,
+  type Implementation,
+  type OpenCall,
+  unimplemented,
+} from "./dispatcher.ts";
+import { type Message, type MessageType, PIECE_BYTES, typeOf } from "./message_type.ts";
+import type { EmptyResponse } from "./messages.ts";
+import { type Method, type MethodName, METHODS } from "./methods.ts";
+import { decode, encode, encodeInPieces } from "./protobuf.ts";
+import { GrpcError, httpStatusOf, STATUS } from "./status.ts";
+
+/** A method, as each of its calls needs it. */
+interface Route {
+  readonly name: MethodName;
+  readonly kind: Method["kind"];
+  readonly request: MessageType;
+  readonly response: MessageType;
+  readonly monitor: RouteMonitor;
+}
+
+/** Returns the handler of a node's calls. */
+export function grpcHandler(dispatcher: Dispatcher): GrpcHandler {
+  const routes = new Map<string, Route>();
+  for (const [name, { kind, request, response, grpcPath }] of Object.entries(METHODS)) {
+    routes.set(grpcPath, {
+      name: name as MethodName,
+      kind,
+      request: typeOf(request),
+      response: typeOf(response),
+      monitor: dispatcher.service.monitor.route("POST", grpcPath),
+    });
+  }
+  return (stream) => {
+    const route = routes.get(stream.path);
+    if (route === undefined) return refuseCall(stream, unimplemented(stream.path));
+    return new Exchange(dispatcher, route, stream).serve();
+  };
+}
+
+/** The messages of one call. */
+class Exchange {
+  readonly #dispatcher: Dispatcher;
+  readonly #route: Route;
+  readonly #stream: GrpcStream;
+  readonly #caller: Caller;
+  /** Null once the call is counted. */
+  #observation: Observation | null;
+  /** The work since the last pause, in bytes. */
+  #workBytes = 0;
+
+  constructor(dispatcher: Dispatcher, route: Route, stream: GrpcStream) {
+    this.#dispatcher = dispatcher;
+    this.#route = route;
+    this.#stream = stream;
+    this.#caller = dispatcher.callerOf(stream.headers, stream);
+    this.#observation = route.monitor.begin(this.#caller, stream);
+  }
+
+  /** Serves the call. Ends when that has ended or, if it may take any time, has begun. */
+  async serve(): Promise<void> {
+    const stream = this.#stream;
+    const { name, kind, request: type } = this.#route;
+    const { budget } = this.#dispatcher.service;
+    let heldBytes = 0;
+    try {
+      const method = this.#dispatcher.implementationOf(name);
+      const call = this.#dispatcher.open(this.#caller, stream.headers);
+      stream.onEnded = (reason) => call.end(reason);
+      if (kind === "bidirectional") return void this.#serveLong(method, this.#requests(), call);
+      const bytes = await stream.receive(this.#admit);
+      if (bytes === null) throw NOT_ONE_MESSAGE;
+      if (await stream.receive(refuseSecond) !== null) throw NOT_ONE_MESSAGE;
+      if (bytes.length > SMALL_REQUEST_BYTES) {
+        // Further large messages wait for this room before they are read.
+        budget.take(heldBytes = bytes.length);
+        await scheduler.pause();
+      }
+      const request = decode(type, bytes);
+      if (kind !== "unary") return void this.#serveLong(method, request, call);
+      const response = await (isLarge
+        ? this.#dispatcher.service.budget.hold(bytes.length, () =>
+          method(request, call))
+        : method(request, call));
+      const sending = this.#send(response);
+      if (sending !== null) await sending;
+      this.#count(200, (response as EmptyResponse).header?.revision);
+      stream.end(null);
+    } catch (thrown) {
+      this.#fail(thrown);
+    } finally {
+      if (heldBytes > 0) budget.release(heldBytes);
+    }
+  }
+
+  /** Serves a call that may take any time. It counts when it begins: its duration says nothing of the node. */
+  async #serveLong(
+    method: Implementation,
+    request: Message | AsyncIterable<Message>,
+    call: OpenCall,
+  ): Promise<void> {
+    const stream = this.#stream;
+    this.#count(200);
+    call.whenEnded((reason) => stream.end(reason));
+    try {
+      const result = method(request, call);
+      for await (const response of this.#route.kind === "waiting" ? [result] : result) {
+        await this.#send(response);
+        if (stream.failure !== null) return;
+        if (this.#mustPause(0)) await scheduler.pause("prompt");
+      }
+      stream.end(null);
+    } catch (thrown) {
+      this.#fail(thrown);
+    }
+  }
+
+  async *#requests(): AsyncGenerator<Message> {
+    try {
+      for (let bytes; (bytes = await this.#stream.receive(this.#admit)) !== null;) {
+        if (this.#mustPause(bytes.length)) await scheduler.pause();
+        yield decode(this.#route.request, bytes);
+      }
+    } catch (thrown) {
+      throw this.#fail(thrown);
+    }
+  }
+
+  /** A large message is read only from a caller with a valid token. */
+  readonly #admit = async (sizeBytes: number): Promise<void> => {
+    checkSize(sizeBytes);
+    const { service } = this.#dispatcher;
+    const authentication = authenticationOf(service, this.#caller);
+    if (authentication !== null) await execute(service, authentication, this.#caller);
+  };
+
+  /** Sends a response. Returns null if it has left, and else a promise for that. */
+  #send(response: Message): Promise<void> | null {
+    const bytes = encode(this.#route.response, response);
+    if (bytes === null) return this.#sendInPieces(response);
+    this.#workBytes += bytes.length;
+    return this.#stream.send(bytes);
+  }
+
+  async #sendInPieces(response: Message): Promise<void> {
+    for (const piece of encodeInPieces(this.#route.response, response)) {
+      if (piece !== null) await this.#stream.send(piece);
+      if (this.#stream.failure !== null) return;
+      if (scheduler.isSpent) await scheduler.pause();
+    }
+  }
+
+  /** Counts a message. Those of a stream that need not wait would keep the event loop from other work. */
+  #mustPause(sizeBytes: number): boolean {
+    this.#workBytes += sizeBytes + MESSAGE_WORK_BYTES;
+    if (this.#workBytes < PIECE_BYTES) return false;
+    this.#workBytes = 0;
+    return true;
+  }
+
+  #fail(thrown: unknown): GrpcError {
+    const error = this.#dispatcher.errorOf(thrown, this.#caller);
+    this.#count(httpStatusOf(error.code));
+    this.#stream.end(error);
+    return error;
+  }
+
+  #count(status: number, revision: number | bigint = 0): void {
+    if (this.#observation === null) return;
+    this.#route.monitor.end(this.#observation, status, Number(revision));
+    this.#observation = null;
+  }
+}
+
+/** The work of any message, as the size of one that takes as long. */
+const MESSAGE_WORK_BYTES = 1_024;
+const NOT_ONE_MESSAGE = new GrpcError(
+  STATUS.internal,
+  "grpc: the method takes one request message",
+);
+const refuseSecond = () => Promise.reject(NOT_ONE_MESSAGE);

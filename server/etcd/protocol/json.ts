@@ -1,0 +1,176 @@
+/**
+ * Reads and writes etcd's messages as the JSON of its gateway: bytes in base64, integers of 64 bits as
+ * strings, and no field that has its default.
+ *
+ * @module
+ */
+
+import { Buffer } from "node:buffer";
+import { JsonInput } from "../../json/json_input.ts";
+import { ExactNumber } from "../../json/raw_json.ts";
+import { scheduler } from "../../scheduler.ts";
+import {
+  type Field,
+  int64Of,
+  isWritten,
+  type Message,
+  type MessageType,
+  PIECE_BYTES,
+  sizeOf,
+} from "./message_type.ts";
+import { GrpcError, STATUS } from "./status.ts";
+
+/**
+ * Parses a message. It may have etcd's names or their camel case, and names or numbers for enumerations.
+ * Unknown fields are ignored.
+ *
+ * @throws {ApiError} if the text is no JSON, or has too many parts
+ * @throws {GrpcError} if a value is not of its field's type
+ */
+export async function parseJson(type: MessageType, text: string): Promise<Message> {
+  const input = new JsonInput(text.trim() === "" ? "{}" : text);
+  while (!input.readSlice()) await scheduler.pause();
+  input.checkComplete(input.result, ["too_many_operations"]);
+  return messageOf(type, input.result) ?? fail("The body is not an object");
+}
+
+/** Returns the messages of a stream, which follow each other in one text. The last may be malformed. */
+export function* splitJson(text: string): Generator<string> {
+  let start = 0;
+  let depth = 0;
+  let isInString = false;
+  for (let at = 0; at < text.length; at++) {
+    const character = text[at];
+    if (character === "\\") at++;
+    else if (character === '"') isInString = !isInString;
+    else if (!isInString && character === "{") depth++;
+    else if (!isInString && character === "}" && --depth === 0) {
+      yield text.slice(start, start = at + 1);
+    }
+  }
+  if (text.slice(start).trim() !== "") yield text.slice(start);
+}
+
+function messageOf(type: MessageType, json: unknown): Message | undefined {
+  if (json === null || Object.getPrototypeOf(json) !== Object.prototype) return undefined;
+  const message = { ...type.defaults };
+  let member: Field | null = null;
+  for (const [name, value] of Object.entries(json as object)) {
+    const field = type.byJsonName.get(name);
+    if (field === undefined || value === null) continue;
+    if (field.isMember && member !== null) fail(`The field ${name} excludes ${member.jsonName}`);
+    if (field.isMember) member = field;
+    const invalid = () => fail(`The field ${name} has an invalid value`);
+    message[field.name] = !field.isList
+      ? valueOf(field, value) ?? invalid()
+      : Array.isArray(value)
+      ? value.map((item) => valueOf(field, item) ?? invalid())
+      : invalid();
+  }
+  return message;
+}
+
+/** Returns the value of a field, or undefined if it is of another type. */
+function valueOf(field: Field, json: unknown): unknown {
+  switch (field.kind) {
+    case "message":
+      return messageOf(field.type!, json);
+    case "bytes":
+      return typeof json === "string" ? bytesOfBase64(json) : undefined;
+    case "string":
+      return typeof json === "string" ? json : undefined;
+    case "bool":
+      return typeof json === "boolean" ? json : undefined;
+    case "enum": {
+      const named = field.valueNames.indexOf(json as string);
+      return named >= 0
+        ? named
+        : typeof json === "number" && json === (json | 0)
+        ? json
+        : undefined;
+    }
+    default: {
+      const digits = json instanceof ExactNumber ? json.source : json;
+      if (typeof digits === "object" || !/^-?\d{1,20}$/.test(`${digits}`)) return undefined;
+      const integer = BigInt(`${digits}`);
+      const wrapped = field.kind === "int64"
+        ? BigInt.asIntN(64, integer)
+        : BigInt.asUintN(64, integer);
+      return wrapped === integer ? int64Of(integer) : undefined;
+    }
+  }
+}
+
+/** Takes either alphabet, with or without padding. */
+function bytesOfBase64(text: string): Uint8Array | undefined {
+  try {
+    return Uint8Array.fromBase64(text, { alphabet: /[_-]/.test(text) ? "base64url" : "base64" });
+  } catch {
+    return undefined;
+  }
+}
+
+function fail(reason: string): never {
+  throw new GrpcError(STATUS.invalidArgument, reason);
+}
+
+/** Writes a message: a small one in one piece, and a large one in pieces that each take little time. */
+export function* jsonPieces(type: MessageType, message: Message): Generator<string> {
+  let piece = "";
+  for (const part of partsOf(type, message)) {
+    if ((piece += part).length < PIECE_BYTES) continue;
+    yield piece;
+    piece = "";
+  }
+  if (piece !== "") yield piece;
+}
+
+function* partsOf(type: MessageType, message: Message): Generator<string> {
+  if (sizeOf(type, message) <= PIECE_BYTES) {
+    return yield JSON.stringify(objectOf(type, message));
+  }
+  let before = "{";
+  for (const field of type.fields) {
+    const value = message[field.name];
+    if (!isWritten(field, value)) continue;
+    before += `"${field.jsonName}":${field.isList ? "[" : ""}`;
+    for (const item of field.isList ? value as readonly unknown[] : [value]) {
+      yield before;
+      if (field.kind === "message") yield* partsOf(field.type!, item as Message);
+      else yield JSON.stringify(jsonOf(field, item));
+      before = ",";
+    }
+    if (field.isList) yield "]";
+  }
+  yield "}";
+}
+
+function objectOf(type: MessageType, message: Message): object {
+  const json: Message = {};
+  for (const field of type.fields) {
+    const value = message[field.name];
+    if (!isWritten(field, value)) continue;
+    json[field.jsonName] = field.isList
+      ? (value as readonly unknown[]).map((item) => jsonOf(field, item))
+      : jsonOf(field, value);
+  }
+  return json;
+}
+
+function jsonOf(field: Field, value: unknown): unknown {
+  switch (field.kind) {
+    case "message":
+      return objectOf(field.type!, value as Message);
+    case "bytes":
+      return typeof value === "string"
+        ? Buffer.from(value, "latin1").toString("base64")
+        : (value as Uint8Array).toBase64();
+    case "enum":
+      return field.valueNames[value as number] ?? value;
+    case "int64":
+    case "uint64":
+      return `${value}`;
+    default:
+      return value;
+  }
+}

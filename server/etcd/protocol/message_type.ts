@@ -1,0 +1,153 @@
+/**
+ * The table of messages in the form that the codecs walk, and the size of a message.
+ *
+ * @module
+ */
+
+import { Buffer } from "node:buffer";
+import { varintBytes } from "@raftkv/core/codec";
+import { ENUMS, type MessageName, MESSAGES } from "./schema.ts";
+
+/** A message of any type. */
+export type Message = Record<string, unknown>;
+
+/** The type of a message. */
+export interface MessageType {
+  /** In the order of their numbers. */
+  readonly fields: Field[];
+  readonly byNumber: (Field | undefined)[];
+  /** By each name that JSON may use. */
+  readonly byJsonName: Map<string, Field>;
+  /** The message that no bytes decode to. */
+  readonly defaults: Message;
+}
+
+/** A field of a message. */
+export interface Field {
+  readonly name: string;
+  /** Its name in etcd, which JSON uses. */
+  readonly jsonName: string;
+  /** Its number and wire type, as they precede each value. */
+  readonly tag: number;
+  readonly kind: "int64" | "uint64" | "bool" | "enum" | "bytes" | "string" | "message";
+  readonly isList: boolean;
+  /** Whether it is a member of the message's `oneof`. Such a field is written even if it is zero. */
+  readonly isMember: boolean;
+  /** The type of its values, if they are messages. */
+  readonly type: MessageType | null;
+  /** The names of its values in their order, if they are of an enumeration. */
+  readonly valueNames: readonly string[];
+}
+
+/** The wire types of Protocol Buffers that etcd uses. */
+export const WIRE = { varint: 0, delimited: 2 } as const;
+
+/** Large messages are encoded and sent in pieces of about this size. */
+export const PIECE_BYTES = 65_536;
+
+const types = new Map<MessageName, MessageType>();
+
+/** Returns the type of a message. */
+export function typeOf(name: MessageName): MessageType {
+  const known = types.get(name);
+  if (known !== undefined) return known;
+  const type: MessageType = { fields: [], byNumber: [], byJsonName: new Map(), defaults: {} };
+  // A transaction contains transactions.
+  types.set(name, type);
+  for (const [fieldName, declared] of Object.entries<Declared>(MESSAGES[name])) {
+    const field = fieldOf(fieldName, declared);
+    type.fields.push(field);
+    type.byNumber[declared[0]] = field;
+    type.byJsonName.set(field.jsonName, field);
+    if (declared[2] === undefined) type.byJsonName.set(fieldName, field);
+    if (field.isList) type.defaults[fieldName] = NO_ITEMS;
+    else if (!field.isMember && field.kind !== "message") {
+      type.defaults[fieldName] = DEFAULTS[field.kind];
+    }
+  }
+  return type;
+}
+
+type Declared = readonly [number: number, type: string, jsonName?: string];
+
+function fieldOf(name: string, [number, declared, jsonName]: Declared): Field {
+  const base = declared.replace(/\[\]$|\?$/, "");
+  const kind = base in MESSAGES ? "message" : base in ENUMS ? "enum" : base as Field["kind"];
+  const isDelimited = kind === "message" || kind === "bytes" || kind === "string";
+  return {
+    name,
+    jsonName: jsonName ?? name.replace(/[A-Z]/g, (capital) => `_${capital.toLowerCase()}`),
+    tag: number << 3 | (isDelimited ? WIRE.delimited : WIRE.varint),
+    kind,
+    isList: declared.endsWith("[]"),
+    isMember: declared.endsWith("?"),
+    type: kind === "message" ? typeOf(base as MessageName) : null,
+    valueNames: kind === "enum" ? Object.keys(ENUMS[base as keyof typeof ENUMS]) : [],
+  };
+}
+
+/** Whether the value of a field is written. Absent and default ones are left out. */
+export function isWritten(field: Field, value: unknown): boolean {
+  if (value === undefined) return false;
+  if (field.isMember) return true;
+  return typeof value === "object" ? (value as { length?: number }).length !== 0 : Boolean(value);
+}
+
+/** The size above which a result need only be some larger number. */
+export interface SizeLimit {
+  readonly sizeBytesMax: number;
+}
+
+/** Returns the size of a message in Protocol Buffers. By default it is exact up to that of a piece. */
+export function sizeOf(type: MessageType, message: Message, limit: SizeLimit = PIECE): number {
+  let sizeBytes = 0;
+  for (const field of type.fields) {
+    const value = message[field.name];
+    if (!isWritten(field, value)) continue;
+    if (!field.isList) sizeBytes += sizeOfValue(field, value, limit);
+    else {
+      for (const item of value as readonly unknown[]) {
+        if (sizeBytes > limit.sizeBytesMax) break;
+        sizeBytes += sizeOfValue(field, item, limit);
+      }
+    }
+  }
+  return sizeBytes;
+}
+
+/** Returns the size of one value with its tag, as {@linkcode sizeOf} does. */
+export function sizeOfValue(field: Field, value: unknown, limit: SizeLimit = PIECE): number {
+  const tagBytes = varintBytes(field.tag);
+  switch (field.kind) {
+    case "message":
+      return tagBytes + delimitedBytes(sizeOf(field.type!, value as Message, limit));
+    case "bytes":
+      return tagBytes + delimitedBytes((value as Uint8Array | string).length);
+    case "string":
+      return tagBytes + delimitedBytes(Buffer.byteLength(value as string));
+    case "bool":
+      return tagBytes + 1;
+    default:
+      return tagBytes + integerBytes(value as number | bigint);
+  }
+}
+
+/** Returns an integer as decoded messages have it. */
+export function int64Of(value: bigint): number | bigint {
+  const number = Number(value);
+  return Number.isSafeInteger(number) ? number : value;
+}
+
+function delimitedBytes(sizeBytes: number): number {
+  return varintBytes(sizeBytes) + sizeBytes;
+}
+
+function integerBytes(value: number | bigint): number {
+  if (value < 0) return 10;
+  if (typeof value === "number") return varintBytes(value);
+  return value >= 2 ** 63 ? 10 : value >= 2 ** 56 ? 9 : Math.min(8, varintBytes(Number(value)));
+}
+
+const PIECE = { sizeBytesMax: PIECE_BYTES };
+const NO_ITEMS = Object.freeze([]);
+const DEFAULTS = { int64: 0, uint64: 0, enum: 0, bool: false, string: "", bytes: new Uint8Array() };

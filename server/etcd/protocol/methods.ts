@@ -1,0 +1,235 @@
+/**
+ * The methods of etcd's API: their messages, and their paths in gRPC and in the gateway.
+ *
+ * @module
+ */
+
+import type { MessageName } from "./schema.ts";
+
+/** A method that the node serves. */
+export interface Method {
+  /** A `waiting` method is unary, but may take any time. */
+  readonly kind: "unary" | "waiting" | "serverStream" | "bidirectional";
+  readonly request: MessageName;
+  readonly response: MessageName;
+  readonly grpcPath: string;
+  /** Its paths in the gateway, after the version. */
+  readonly gatewayPaths: readonly string[];
+}
+
+/** The release of etcd that the node answers as. Clients choose features by it, and parse only numbers. */
+export const ETCD_VERSION = "3.5.16";
+
+const KV = "/etcdserverpb.KV";
+const WATCH = "/etcdserverpb.Watch";
+const LEASE = "/etcdserverpb.Lease";
+const CLUSTER = "/etcdserverpb.Cluster";
+const MAINTENANCE = "/etcdserverpb.Maintenance";
+const AUTH = "/etcdserverpb.Auth";
+const LOCK = "/v3lockpb.Lock";
+const ELECTION = "/v3electionpb.Election";
+const HEALTH = "/grpc.health.v1.Health";
+
+/** The methods, by their names in `EtcdService`. */
+export const METHODS = {
+  range: {
+    kind: "unary",
+    request: "RangeRequest",
+    response: "RangeResponse",
+    grpcPath: `${KV}/Range`,
+    gatewayPaths: ["/kv/range"],
+  },
+  put: {
+    kind: "unary",
+    request: "PutRequest",
+    response: "PutResponse",
+    grpcPath: `${KV}/Put`,
+    gatewayPaths: ["/kv/put"],
+  },
+  deleteRange: {
+    kind: "unary",
+    request: "DeleteRangeRequest",
+    response: "DeleteRangeResponse",
+    grpcPath: `${KV}/DeleteRange`,
+    gatewayPaths: ["/kv/deleterange"],
+  },
+  txn: {
+    kind: "unary",
+    request: "TxnRequest",
+    response: "TxnResponse",
+    grpcPath: `${KV}/Txn`,
+    gatewayPaths: ["/kv/txn"],
+  },
+  compact: {
+    kind: "unary",
+    request: "CompactionRequest",
+    response: "EmptyResponse",
+    grpcPath: `${KV}/Compact`,
+    gatewayPaths: ["/kv/compaction"],
+  },
+  watch: {
+    kind: "bidirectional",
+    request: "WatchRequest",
+    response: "WatchResponse",
+    grpcPath: `${WATCH}/Watch`,
+    gatewayPaths: ["/watch"],
+  },
+  leaseGrant: {
+    kind: "unary",
+    request: "LeaseGrantRequest",
+    response: "LeaseGrantResponse",
+    grpcPath: `${LEASE}/LeaseGrant`,
+    gatewayPaths: ["/lease/grant"],
+  },
+  leaseRevoke: {
+    kind: "unary",
+    request: "LeaseRevokeRequest",
+    response: "EmptyResponse",
+    grpcPath: `${LEASE}/LeaseRevoke`,
+    gatewayPaths: ["/lease/revoke", "/kv/lease/revoke"],
+  },
+  leaseKeepAlive: {
+    kind: "bidirectional",
+    request: "LeaseKeepAliveRequest",
+    response: "LeaseKeepAliveResponse",
+    grpcPath: `${LEASE}/LeaseKeepAlive`,
+    gatewayPaths: ["/lease/keepalive"],
+  },
+  leaseTimeToLive: {
+    kind: "unary",
+    request: "LeaseTimeToLiveRequest",
+    response: "LeaseTimeToLiveResponse",
+    grpcPath: `${LEASE}/LeaseTimeToLive`,
+    gatewayPaths: ["/lease/timetolive", "/kv/lease/timetolive"],
+  },
+  leaseLeases: {
+    kind: "unary",
+    request: "EmptyRequest",
+    response: "LeaseLeasesResponse",
+    grpcPath: `${LEASE}/LeaseLeases`,
+    gatewayPaths: ["/lease/leases", "/kv/lease/leases"],
+  },
+  lock: {
+    kind: "waiting",
+    request: "LockRequest",
+    response: "LockResponse",
+    grpcPath: `${LOCK}/Lock`,
+    gatewayPaths: ["/lock/lock"],
+  },
+  unlock: {
+    kind: "unary",
+    request: "UnlockRequest",
+    response: "EmptyResponse",
+    grpcPath: `${LOCK}/Unlock`,
+    gatewayPaths: ["/lock/unlock"],
+  },
+  campaign: {
+    kind: "waiting",
+    request: "CampaignRequest",
+    response: "CampaignResponse",
+    grpcPath: `${ELECTION}/Campaign`,
+    gatewayPaths: ["/election/campaign"],
+  },
+  proclaim: {
+    kind: "unary",
+    request: "ProclaimRequest",
+    response: "EmptyResponse",
+    grpcPath: `${ELECTION}/Proclaim`,
+    gatewayPaths: ["/election/proclaim"],
+  },
+  leader: {
+    kind: "unary",
+    request: "LeaderRequest",
+    response: "LeaderResponse",
+    grpcPath: `${ELECTION}/Leader`,
+    gatewayPaths: ["/election/leader"],
+  },
+  observe: {
+    kind: "serverStream",
+    request: "LeaderRequest",
+    response: "LeaderResponse",
+    grpcPath: `${ELECTION}/Observe`,
+    gatewayPaths: ["/election/observe"],
+  },
+  resign: {
+    kind: "unary",
+    request: "ResignRequest",
+    response: "EmptyResponse",
+    grpcPath: `${ELECTION}/Resign`,
+    gatewayPaths: ["/election/resign"],
+  },
+  memberList: {
+    kind: "unary",
+    request: "MemberListRequest",
+    response: "MemberListResponse",
+    grpcPath: `${CLUSTER}/MemberList`,
+    gatewayPaths: ["/cluster/member/list"],
+  },
+  status: {
+    kind: "unary",
+    request: "EmptyRequest",
+    response: "StatusResponse",
+    grpcPath: `${MAINTENANCE}/Status`,
+    gatewayPaths: ["/maintenance/status"],
+  },
+  alarm: {
+    kind: "unary",
+    request: "AlarmRequest",
+    response: "AlarmResponse",
+    grpcPath: `${MAINTENANCE}/Alarm`,
+    gatewayPaths: ["/maintenance/alarm"],
+  },
+  moveLeader: {
+    kind: "unary",
+    request: "MoveLeaderRequest",
+    response: "EmptyResponse",
+    grpcPath: `${MAINTENANCE}/MoveLeader`,
+    gatewayPaths: ["/maintenance/transfer-leadership"],
+  },
+  authenticate: {
+    kind: "unary",
+    request: "AuthenticateRequest",
+    response: "AuthenticateResponse",
+    grpcPath: `${AUTH}/Authenticate`,
+    gatewayPaths: ["/auth/authenticate"],
+  },
+  authStatus: {
+    kind: "unary",
+    request: "EmptyRequest",
+    response: "AuthStatusResponse",
+    grpcPath: `${AUTH}/AuthStatus`,
+    gatewayPaths: ["/auth/status"],
+  },
+  healthCheck: {
+    kind: "unary",
+    request: "HealthCheckRequest",
+    response: "HealthCheckResponse",
+    grpcPath: `${HEALTH}/Check`,
+    gatewayPaths: [],
+  },
+} as const satisfies Record<string, Method>;
+
+/** The name of a method. */
+export type MethodName = keyof typeof METHODS;
+
+/** Returns the message for a path without a method. It names the command that does the job, if one does. */
+export function unimplementedMessage(path: string): string {
+  const instead = INSTEAD.find(([pattern]) => pattern.test(path))?.[1];
+  return `raftkv: ${path} is not implemented${instead === undefined ? "" : `: ${instead}`}`;
+}
+
+/** Each pattern matches the path in gRPC and that in the gateway. */
+const INSTEAD: readonly (readonly [RegExp, string])[] = [
+  [/member\/?add$/i, "use raftkv member add"],
+  [/member\/?remove$/i, "use raftkv member remove"],
+  [/member\/?promote$/i, "use raftkv member promote"],
+  [/member\/?update$/i, "use raftkv member move"],
+  [/\/snapshot$/i, "use raftkv snapshot save"],
+  [/\/defragment$/i, "no file needs it, and raftkv snapshot take frees the log"],
+  [/\/hash(?:kv)?$/i, "the nodes compare their states by themselves; use raftkv status"],
+  [/\/downgrade$/i, "use raftkv serve --cluster-version-max before an upgrade"],
+  [/auth\/?enable$/i, "use raftkv auth enable"],
+  [/auth\/?disable$/i, "use raftkv auth disable"],
+  [/auth\/user/i, "use raftkv token; a user is a token's name, and its password the token"],
+  [/auth\/role/i, "use raftkv role"],
+];

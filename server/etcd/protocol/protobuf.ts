@@ -1,0 +1,233 @@
+/**
+ * Encodes and decodes etcd's messages as Protocol Buffers, each after the prefix that gRPC gives it.
+ *
+ * @module
+ */
+
+import protobufjs from "protobufjs/minimal.js";
+import { bytesOf, varintBytes } from "@raftkv/core/codec";
+import { PREFIX_BYTES } from "../../listener/grpc.ts";
+import {
+  type Field,
+  int64Of,
+  isWritten,
+  type Message,
+  type MessageType,
+  PIECE_BYTES,
+  sizeOf,
+  sizeOfValue,
+  WIRE,
+} from "./message_type.ts";
+import { ETCD_ERRORS, GrpcError, STATUS } from "./status.ts";
+
+/**
+ * Decodes a message without its prefix. Its bytes are parts of the given ones.
+ *
+ * @throws {GrpcError} if it is malformed, or has more parts than any valid request
+ */
+export function decode(type: MessageType, bytes: Uint8Array): Message {
+  try {
+    return new Decoder(bytes).message(type, 0);
+  } catch (error) {
+    if (error instanceof GrpcError) throw error;
+    const reason = (error as Error).message;
+    throw new GrpcError(STATUS.internal, `grpc: error unmarshalling request: ${reason}`);
+  }
+}
+
+/** A transaction has at most 128 levels, and two messages on each. */
+const DEPTH_MAX = 260;
+/** Most items in all lists of a message. */
+const ITEMS_MAX = 32_768;
+
+class Decoder {
+  readonly #reader: protobufjs.Reader;
+  #itemsLeft = ITEMS_MAX;
+
+  constructor(bytes: Uint8Array) {
+    this.#reader = new protobufjs.Reader(bytes);
+  }
+
+  /** Reads fields up to the reader's end. */
+  message(type: MessageType, depth: number): Message {
+    if (depth > DEPTH_MAX) throw ETCD_ERRORS.tooManyOperations;
+    const reader = this.#reader;
+    const message = { ...type.defaults };
+    let member: Field | null = null;
+    while (reader.pos < reader.len) {
+      const tag = reader.tag();
+      const field = type.byNumber[tag >>> 3];
+      if (field === undefined) reader.skipType(tag & 7, 0, tag >>> 3);
+      else if (field.isList) this.#addItems(message, field, { tag, depth });
+      else {
+        if (field.isMember && member !== null) delete message[member.name];
+        if (field.isMember) member = field;
+        message[field.name] = this.#value(checked(field, tag), depth);
+      }
+    }
+    return message;
+  }
+
+  #addItems(message: Message, field: Field, { tag, depth }: { tag: number; depth: number }): void {
+    if ((message[field.name] as unknown[]).length === 0) message[field.name] = [];
+    const items = message[field.name] as unknown[];
+    const isPacked = tag !== field.tag && (tag & 7) === WIRE.delimited;
+    const outerEnd = isPacked ? this.#enter() : 0;
+    if (!isPacked) checked(field, tag);
+    while (!isPacked || this.#reader.pos < this.#reader.len) {
+      if (--this.#itemsLeft < 0) throw ETCD_ERRORS.tooManyOperations;
+      items.push(this.#value(field, depth));
+      if (!isPacked) return;
+    }
+    this.#reader.len = outerEnd;
+  }
+
+  #value(field: Field, depth: number): unknown {
+    const reader = this.#reader;
+    switch (field.kind) {
+      case "message": {
+        const outerEnd = this.#enter();
+        const message = this.message(field.type!, depth + 1);
+        reader.len = outerEnd;
+        return message;
+      }
+      case "bytes":
+        return reader.bytes();
+      case "string":
+        return reader.string();
+      case "bool":
+        return reader.bool();
+      case "enum":
+        return reader.int32();
+      case "int64":
+        return integerOf(reader.int64());
+      case "uint64":
+        return integerOf(reader.uint64());
+    }
+  }
+
+  /** Reads a length, and ends the reader after so many bytes. Returns the end that it had. */
+  #enter(): number {
+    const reader = this.#reader;
+    const { len: outerEnd } = reader;
+    const end = reader.size() + reader.pos;
+    if (end > outerEnd) throw new RangeError("A field is longer than its message");
+    reader.len = end;
+    return outerEnd;
+  }
+}
+
+function checked(field: Field, tag: number): Field {
+  if (tag === field.tag) return field;
+  throw new TypeError(`Wrong wire type ${tag & 7} for field ${field.jsonName}`);
+}
+
+function integerOf({ low, high, unsigned }: protobufjs.Long): number | bigint {
+  if (high === 0) return low >>> 0;
+  return int64Of(BigInt(unsigned ? high >>> 0 : high) << 32n | BigInt(low >>> 0));
+}
+
+/** Encodes a message with its prefix; null if it is so large that it needs {@linkcode encodeInPieces}. */
+export function encode(type: MessageType, message: Message): Uint8Array | null {
+  const sizeBytes = sizeOf(type, message);
+  if (sizeBytes > PIECE_BYTES) return null;
+  writePrefix(sizeBytes);
+  writeMessage(type, message);
+  return writer.finish();
+}
+
+/**
+ * Encodes a message with its prefix, a piece in each step, so that no more than that is in memory. The
+ * first steps only measure it, and yield null.
+ */
+export function* encodeInPieces(type: MessageType, message: Message): Generator<Uint8Array | null> {
+  const parts: Part[] = [];
+  writePrefix(yield* split(type, message, parts));
+  for (const write of parts) {
+    write();
+    if (writer.pos < PIECE_BYTES / 2) continue;
+    yield writer.finish();
+    writer.pos = 0;
+  }
+  if (writer.pos > 0) yield writer.finish();
+}
+
+/** Writes a part of a message. */
+type Part = () => void;
+
+/** Adds the parts of a message to a list, and returns its size. */
+function* split(type: MessageType, message: Message, parts: Part[]): Generator<null, number> {
+  let sizeBytes = 0;
+  for (const field of type.fields) {
+    const value = message[field.name];
+    if (!isWritten(field, value)) continue;
+    const items = field.isList ? value as readonly unknown[] : [value];
+    for (let next = 0; next < items.length;) {
+      const first = next;
+      let runBytes = 0;
+      for (; next < items.length && runBytes <= PIECE_BYTES; next++) {
+        const itemBytes = sizeOfValue(field, items[next]);
+        if (itemBytes > PIECE_BYTES && field.kind === "message") break;
+        runBytes += itemBytes;
+      }
+      if (next === first) sizeBytes += yield* splitNested(field, items[next++] as Message, parts);
+      else {
+        const end = next;
+        parts.push(() => items.slice(first, end).forEach((item) => writeValue(field, item)));
+        sizeBytes += runBytes;
+        if (runBytes > PIECE_BYTES) yield null;
+      }
+    }
+  }
+  return sizeBytes;
+}
+
+function* splitNested(field: Field, message: Message, parts: Part[]): Generator<null, number> {
+  let sizeBytes = 0;
+  parts.push(() => writer.uint32(field.tag).uint32(sizeBytes));
+  sizeBytes = yield* split(field.type!, message, parts);
+  return varintBytes(field.tag) + varintBytes(sizeBytes) + sizeBytes;
+}
+
+/** Serves all messages, since each step empties it first. */
+const writer = new protobufjs.Writer();
+
+function writePrefix(sizeBytes: number): void {
+  const { buf } = writer;
+  buf[0] = 0;
+  for (let at = 1; at < PREFIX_BYTES; at++) buf[at] = sizeBytes >>> 8 * (4 - at);
+  writer.pos = PREFIX_BYTES;
+}
+
+function writeMessage(type: MessageType, message: Message): void {
+  for (const field of type.fields) {
+    const value = message[field.name];
+    if (!isWritten(field, value)) continue;
+    if (!field.isList) writeValue(field, value);
+    else for (const item of value as readonly unknown[]) writeValue(field, item);
+  }
+}
+
+function writeValue(field: Field, value: unknown): unknown {
+  writer.uint32(field.tag);
+  switch (field.kind) {
+    case "message":
+      writer.fork();
+      writeMessage(field.type!, value as Message);
+      return writer.ldelim();
+    case "bytes":
+      if (typeof value !== "string") return writer.bytes(value as Uint8Array);
+      return /[\x80-\xff]/.test(value) ? writer.bytes(bytesOf(value)) : writer.string(value);
+    case "string":
+      return writer.string((value as string).toWellFormed());
+    case "bool":
+      return writer.bool(value as boolean);
+    default:
+      return writer.int64(typeof value === "bigint" ? longOf(value) : value as number);
+  }
+}
+
+function longOf(value: bigint): protobufjs.Long {
+  const low = Number(BigInt.asIntN(32, value));
+  return { low, high: Number(BigInt.asIntN(32, value >> 32n)), unsigned: false };
+}

@@ -1,0 +1,202 @@
+/**
+ * etcd's JSON gateway: each method of its API as a POST.
+ *
+ * @module
+ */
+
+import { Buffer } from "node:buffer";
+import { Hono } from "hono";
+import {
+  checkSize,
+  type Dispatcher,
+  type Metadata,
+  type OpenCall,
+  unimplemented,
+} from "../etcd/protocol/dispatcher.ts";
+import { jsonPieces, parseJson, splitJson } from "../etcd/protocol/json.ts";
+import { type Message, PIECE_BYTES, sizeOf, typeOf } from "../etcd/protocol/message_type.ts";
+import { ETCD_VERSION, type Method, type MethodName, METHODS } from "../etcd/protocol/methods.ts";
+import { ETCD_ERRORS, type GrpcError, grpcErrorOf, httpStatusOf } from "../etcd/protocol/status.ts";
+import { textOfBody } from "../json/request_body.ts";
+import { scheduler } from "../scheduler.ts";
+import { messageOf } from "./adapter.ts";
+import type { ApiContext, ApiEnv } from "./context.ts";
+import { allow, metrics, withBody } from "./middleware.ts";
+import { pacedStream } from "./paced_stream.ts";
+import { reply, replyBytes } from "./response.ts";
+
+/** Creates the sub-app of the gateway. Older clients use the paths of its previews. */
+export function etcdRoutes(dispatcher: Dispatcher): Hono<ApiEnv> {
+  const app = new Hono<ApiEnv>();
+  const { monitor } = dispatcher.service;
+  const routes = new Map<string, (c: ApiContext) => Promise<unknown>>();
+  for (const [name, { gatewayPaths }] of Object.entries(METHODS)) {
+    for (const path of gatewayPaths) {
+      const measure = metrics(monitor.route("POST", `/v3${gatewayPaths[0]}`));
+      const handle = withBody((c) => serve(c, dispatcher, name as MethodName));
+      const respond = (c: ApiContext) => handle(c).catch((thrown) => fail(c, dispatcher, thrown));
+      routes.set(path, (c) => measure(c, async () => void (c.res = await respond(c))));
+    }
+  }
+  // Three routes in place of eighty, which the router would compile at every start and try for every path.
+  for (const version of ["/v3", "/v3beta", "/v3alpha"]) {
+    app.post(`${version}/*`, async (c) => {
+      const request = c.get("raftkv");
+      const { address } = request.caller;
+      const caller = dispatcher.callerOf(metadataOf(c), messageOf(c.req.raw) ?? { address });
+      c.set("raftkv", { ...request, caller });
+      const route = routes.get(request.path.slice(version.length));
+      if (route === undefined) return fail(c, dispatcher, unimplemented(request.path));
+      await route(c);
+      return c.res;
+    }).all(allow("POST"));
+  }
+  app.get("/version", (c) => reply(c, VERSIONS)).all(allow("GET"));
+  return app;
+}
+
+const VERSIONS = JSON.stringify({ etcdserver: ETCD_VERSION, etcdcluster: "3.5.0" });
+const JSON_TYPE = { type: "application/json" };
+
+function metadataOf({ req }: ApiContext): Metadata {
+  return { get: (name) => req.header(`grpc-metadata-${name}`) ?? req.header(name) };
+}
+
+/** Serves a call. The head of a stream waits for its first message, so that an error has its status. */
+async function serve(c: ApiContext, dispatcher: Dispatcher, name: MethodName): Promise<Response> {
+  const { caller, body } = c.get("raftkv");
+  const method: Method = METHODS[name];
+  const implementation = dispatcher.implementationOf(name);
+  const text = textOfBody(body);
+  const call = dispatcher.open(caller, metadataOf(c));
+  let isStreaming = false;
+  try {
+    const request = method.kind === "bidirectional"
+      ? requestsOf(method, { text, call })
+      : await requestOf(method, text);
+    if (method.kind === "unary") {
+      return replyMessage(c, method, await implementation(request, call));
+    }
+    whenClientLeaves(c, () => isStreaming || call.end(ETCD_ERRORS.canceled));
+    const result = implementation(request, call);
+    if (method.kind === "waiting") return replyMessage(c, method, await unlessEnded(call, result));
+    const responses = result[Symbol.asyncIterator]();
+    call.whenEnded(() => void responses.return?.().catch(() => {}));
+    const first = await unlessEnded(call, responses.next());
+    isStreaming = true;
+    const errorOf = (thrown: unknown) => dispatcher.errorOf(thrown, caller);
+    const lines = linesOf(method, { first, responses, call, errorOf });
+    return replyBytes(c, lines, { ...JSON_TYPE, isEndless: true });
+  } finally {
+    if (!isStreaming) call.end(ETCD_ERRORS.canceled);
+  }
+}
+
+async function requestOf({ request: name }: Method, text: string): Promise<Message> {
+  const request = await parseJson(typeOf(name), text);
+  if (text.length > PIECE_BYTES) {
+    checkSize(sizeOf(typeOf(name), request, { sizeBytesMax: Infinity }));
+  }
+  return request;
+}
+
+async function* requestsOf(
+  method: Method,
+  { text, call }: { readonly text: string; readonly call: OpenCall },
+): AsyncGenerator<Message> {
+  try {
+    for (const part of splitJson(text)) {
+      yield await requestOf(method, part);
+      if (part.length < text.length && scheduler.isSpent) await scheduler.pause();
+    }
+  } catch (thrown) {
+    call.end(grpcErrorOf(thrown, call.caller));
+  }
+  call.signal.throwIfAborted();
+}
+
+function whenClientLeaves({ req: { raw } }: ApiContext, onLeft: () => void): void {
+  const watchClient = messageOf(raw)?.watchClient;
+  if (watchClient === undefined) raw.signal.addEventListener("abort", onLeft);
+  else watchClient(onLeft);
+}
+
+/** Waits for a promise, or throws the reason for which the call ends first. */
+function unlessEnded<Value>({ signal }: OpenCall, promise: Promise<Value>): Promise<Value> {
+  return new Promise((resolve, reject) => {
+    const onAbort = () => reject(signal.reason);
+    if (signal.aborted) onAbort();
+    signal.addEventListener("abort", onAbort);
+    promise.then(resolve, reject).finally(() => signal.removeEventListener("abort", onAbort));
+  });
+}
+
+function replyMessage(c: ApiContext, { response: name }: Method, response: Message): Response {
+  const type = typeOf(name);
+  const pieces = jsonPieces(type, response);
+  if (sizeOf(type, response) <= PIECE_BYTES) return reply(c, [...pieces].join(""));
+  return replyBytes(
+    c,
+    pacedStream(pieces.map((piece) => Buffer.from(piece)), () => null),
+    JSON_TYPE,
+  );
+}
+
+/** A stream whose first response has come. */
+interface BegunStream {
+  readonly first: IteratorResult<Message>;
+  readonly responses: AsyncIterator<Message>;
+  readonly call: OpenCall;
+  readonly errorOf: (thrown: unknown) => GrpcError;
+}
+
+/** Sends each message as one line in one chunk: some clients parse each chunk by itself. */
+function linesOf(
+  { response: name }: Method,
+  { first, responses, call, errorOf }: BegunStream,
+): ReadableStream<Uint8Array> {
+  let ready: IteratorResult<Message> | null = first;
+  let isCanceled = false;
+  const nextLine = async (): Promise<Uint8Array | null> => {
+    const { done, value } = ready ?? await unlessEnded(call, responses.next());
+    ready = null;
+    if (done) return null;
+    const parts = [Buffer.from('{"result":')];
+    for (const piece of jsonPieces(typeOf(name), value)) {
+      if (scheduler.isSpent) await scheduler.pause("prompt");
+      parts.push(Buffer.from(piece));
+    }
+    return Buffer.concat([...parts, Buffer.from("}\n")]);
+  };
+  return new ReadableStream({
+    pull: async (controller) => {
+      let isLast = false;
+      const line = await nextLine().catch((thrown) => {
+        isLast = true;
+        return errorLineOf(errorOf(thrown));
+      });
+      if (isCanceled) return;
+      if (line !== null) controller.enqueue(line);
+      if (line !== null && !isLast) return;
+      controller.close();
+      call.end(ETCD_ERRORS.canceled);
+    },
+    cancel: () => {
+      isCanceled = true;
+      call.end(ETCD_ERRORS.canceled);
+    },
+  }, { highWaterMark: 0 });
+}
+
+/** Has the fields of both generations of etcd's gateway. */
+function errorLineOf({ code, message }: GrpcError): Uint8Array {
+  const error = { code, grpc_code: code, http_code: httpStatusOf(code), message };
+  return Buffer.from(`${JSON.stringify({ error })}\n`);
+}
+
+function fail(c: ApiContext, dispatcher: Dispatcher, thrown: unknown): Response {
+  const { code, message } = dispatcher.errorOf(thrown, c.get("raftkv").caller);
+  return reply(c, JSON.stringify({ error: message, code, message }), {
+    status: httpStatusOf(code),
+  });
+}

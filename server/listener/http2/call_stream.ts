@@ -1,0 +1,221 @@
+/**
+ * One call of gRPC on an HTTP/2 connection.
+ *
+ * @module
+ */
+
+import { SMALL_REQUEST_BYTES, UNRESERVED_BYTES } from "../../service/byte_budget.ts";
+import { heldBytesMaxOf } from "../connection.ts";
+import { GrpcError, type GrpcStream, PREFIX_BYTES, refuseCall, STATUS } from "../grpc.ts";
+import { ERROR, FLAG, FRAME, type Frame, u32At } from "./frames.ts";
+import type { RequestHead } from "./headers.ts";
+import { headerBlockOf } from "./hpack.ts";
+import { Http2Stream, NARROW_WINDOW_BYTES, requestSlab, type StreamHost } from "./stream.ts";
+
+/** Splits the request into messages. The window opens as the handler takes them, which paces the client. */
+export class CallStream extends Http2Stream implements GrpcStream {
+  readonly path: string;
+  readonly headers: ReadonlyMap<string, string>;
+  address = "";
+  isSecure = false;
+  commonName: string | null = null;
+  failure: GrpcError | null = null;
+  onEnded: GrpcStream["onEnded"] = null;
+  readonly #headBytes: number;
+  /** Holds the unread bytes from `#start` to `#end`. Those before them belong to the handler. */
+  #bytes: Uint8Array = NO_BYTES;
+  #start = 0;
+  #end = 0;
+  /** The bytes that were read, less those that the window has got back. */
+  #owedBytes = 0;
+  #isRequestEnded = false;
+  #isHeadSent = false;
+  #onReceived: () => void = IGNORE;
+
+  constructor(host: StreamHost, { id, head }: { readonly id: number; readonly head: RequestHead }) {
+    super(host, id);
+    this.path = head.headers.get(":path") ?? "";
+    this.headers = head.headers;
+    this.holdRequest(this.#headBytes = head.sizeBytes);
+    // Other failures concern the host and the length of the body, which mean nothing to a call.
+    if (head.failure?.code === "headers_too_large") this.failure = HEADERS_TOO_LARGE;
+    host.onRequest(this);
+  }
+
+  get url(): string {
+    return `${this.isSecure ? "https" : "http"}://${this.headers.get("host")}${this.path}`;
+  }
+
+  onData({ payload, sizeBytes }: Frame): void {
+    if (this.#isRequestEnded) return this.reset(ERROR.streamClosed);
+    if (this.host.heldBytes > heldBytesMaxOf(this.host.budget) / 2) return this.end(TOO_MUCH);
+    if (this.#end + payload.length > this.#bytes.length) this.#grow(payload.length);
+    this.#bytes.set(payload, this.#end);
+    this.#end += payload.length;
+    this.#consume(0, sizeBytes - payload.length);
+    this.#onReceived();
+  }
+
+  onEnd(): void {
+    if (this.#isRequestEnded) return this.reset(ERROR.streamClosed);
+    this.#isRequestEnded = true;
+    this.#onReceived();
+  }
+
+  respond(): Promise<void> {
+    if (this.failure !== null) return refuseCall(this, this.failure);
+    return this.host.handleGrpc!(this).catch(() => this.reset(ERROR.internal));
+  }
+
+  async receive(admit: (sizeBytes: number) => Promise<void>): Promise<Uint8Array | null> {
+    if (!this.#has(PREFIX_BYTES)) {
+      while (this.#unreadBytes === 0 && !this.#isRequestEnded) await this.#awaitData();
+      if (this.#unreadBytes === 0 && this.failure === null) return null;
+      await this.#awaitBytes(PREFIX_BYTES);
+    }
+    if (this.#bytes[this.#start] !== 0) throw compressionFailure(this.headers);
+    const sizeBytes = u32At(this.#bytes, this.#start + 1);
+    if (sizeBytes > SMALL_REQUEST_BYTES) await admit(sizeBytes);
+    const wholeBytes = PREFIX_BYTES + sizeBytes;
+    if (!this.#has(wholeBytes)) await this.#awaitMessage(wholeBytes);
+    const message = this.#bytes.subarray(this.#start + PREFIX_BYTES, this.#start + wholeBytes);
+    this.#consume(wholeBytes, 0);
+    return message;
+  }
+
+  send(bytes: Uint8Array): Promise<void> | null {
+    if (this.isClosed) return null;
+    if (!this.#isHeadSent) this.#sendHeaders(HEAD, 0);
+    this.#isHeadSent = true;
+    return this.sendBody(bytes, false);
+  }
+
+  end(failure: GrpcError | null): void {
+    if (this.isClosed) return;
+    const block = failure === null && this.#isHeadSent ? OK : headerBlockOf({
+      ...this.#isHeadSent ? {} : HEAD_FIELDS,
+      "grpc-status": `${failure?.code ?? STATUS.ok}`,
+      "grpc-message": percentEncoded(failure?.message ?? ""),
+    });
+    this.#sendHeaders(block, FLAG.endStream);
+    this.failure = failure;
+    // The client is to send no more (RFC 9113, section 8.1).
+    if (this.#isRequestEnded) this.close();
+    else this.reset(ERROR.none);
+  }
+
+  expire(): void {
+    this.end(this.receiveByMs < this.host.clock.nowMs ? SENDS_TOO_SLOWLY : READS_TOO_SLOWLY);
+  }
+
+  override close(): void {
+    if (this.isClosed) return;
+    this.failure ??= CANCELED;
+    super.close();
+    this.#onReceived();
+    this.onEnded?.(this.failure);
+  }
+
+  get #unreadBytes(): number {
+    return this.#end - this.#start;
+  }
+
+  #has(sizeBytes: number): boolean {
+    return this.#unreadBytes >= sizeBytes && this.failure === null;
+  }
+
+  /** Waits for the rest of a message. A large one first waits for room in the node's budget. */
+  async #awaitMessage(wholeBytes: number): Promise<void> {
+    const reservation = wholeBytes > UNRESERVED_BYTES ? this.host.budget?.reserve() : undefined;
+    try {
+      await reservation?.ready;
+      if (wholeBytes > NARROW_WINDOW_BYTES / 2 && !this.isClosed) {
+        this.widenWindow(this.#owedBytes + wholeBytes);
+        this.#owedBytes = -wholeBytes;
+      }
+      await this.#awaitBytes(wholeBytes);
+    } finally {
+      reservation?.end();
+    }
+  }
+
+  async #awaitBytes(sizeBytes: number): Promise<void> {
+    this.receiveByMs = this.host.clock.nowMs + this.host.limits.requestMsMax;
+    while (!this.#has(sizeBytes)) await this.#awaitData();
+    this.receiveByMs = Infinity;
+  }
+
+  #awaitData(): Promise<void> {
+    if (this.failure !== null) throw this.failure;
+    if (this.#isRequestEnded) throw CUT_OFF;
+    return new Promise((resolve) => this.#onReceived = resolve);
+  }
+
+  #grow(moreBytes: number): void {
+    const sizeBytes = this.#unreadBytes + Math.max(moreBytes, this.#unreadBytes);
+    const grown = requestSlab.keep(requestSlab.reserve(sizeBytes));
+    if (this.#unreadBytes > 0) grown.set(this.#bytes.subarray(this.#start, this.#end));
+    this.#bytes = grown;
+    this.#end -= this.#start;
+    this.#start = 0;
+  }
+
+  /** Notes bytes that the stream no longer holds, and gives them back to the window. */
+  #consume(readBytes: number, paddingBytes: number): void {
+    this.#start += readBytes;
+    if (this.#unreadBytes === 0) {
+      this.#bytes = NO_BYTES;
+      this.#start = this.#end = 0;
+    }
+    this.holdRequest(this.#headBytes + this.#unreadBytes);
+    this.#owedBytes += readBytes + paddingBytes;
+    if (this.#owedBytes < NARROW_WINDOW_BYTES / 2 || this.#isRequestEnded) return;
+    this.widenWindow(this.#owedBytes);
+    this.#owedBytes = 0;
+  }
+
+  #sendHeaders(block: Uint8Array, flags: number): void {
+    const head = { type: FRAME.headers, flags: flags | FLAG.endHeaders, streamId: this.id };
+    this.host.output.frame(head, block);
+  }
+}
+
+function compressionFailure(headers: ReadonlyMap<string, string>): GrpcError {
+  const encoding = headers.get("grpc-encoding") ?? "identity";
+  return encoding === "identity"
+    ? new GrpcError(STATUS.internal, "grpc: compressed flag set with identity or empty encoding")
+    : new GrpcError(
+      STATUS.unimplemented,
+      `grpc: Decompressor is not installed for grpc-encoding ${JSON.stringify(encoding)}`,
+    );
+}
+
+/** Encodes the message of a status. It is cut, so that the trailers fit in one frame. */
+function percentEncoded(message: string): string {
+  return message.slice(0, MESSAGE_LENGTH_MAX).trim().toWellFormed()
+    .replace(/[^ -$&-~]+/g, encodeURIComponent);
+}
+
+const MESSAGE_LENGTH_MAX = 800;
+const NO_BYTES = new Uint8Array();
+const IGNORE = () => {};
+
+const HEAD_FIELDS = { ":status": "200", "content-type": "application/grpc" };
+const HEAD = headerBlockOf(HEAD_FIELDS);
+const OK = headerBlockOf({ "grpc-status": `${STATUS.ok}` });
+
+const CANCELED = new GrpcError(STATUS.canceled, "context canceled");
+const CUT_OFF = new GrpcError(STATUS.internal, "grpc: the request ends inside a message");
+const HEADERS_TOO_LARGE = new GrpcError(
+  STATUS.resourceExhausted,
+  "grpc: the metadata exceeds the node's --header-bytes-max",
+);
+const TOO_MUCH = new GrpcError(STATUS.resourceExhausted, "grpc: the connection holds too much");
+const SENDS_TOO_SLOWLY = new GrpcError(
+  STATUS.unavailable,
+  "grpc: a message did not arrive within the node's --request-ms-max",
+);
+const READS_TOO_SLOWLY = new GrpcError(
+  STATUS.unavailable,
+  "grpc: a response was not read within the node's --answer-ms-max",
+);

@@ -1,0 +1,185 @@
+/**
+ * One request of an HTTP/2 connection, and its response.
+ *
+ * @module
+ */
+
+import { Buffer } from "node:buffer";
+import { ApiError } from "@raftkv/core/api";
+import { ByteWriter } from "@raftkv/core/codec";
+import { bodyBytesMaxOf, cancelBody, type HttpRequest, type HttpResponse } from "../message.ts";
+import { targetFailure, targetOf } from "../request_target.ts";
+import { heldBytesMaxOf } from "../connection.ts";
+import { asciiQueryOf } from "../http1/parser.ts";
+import { ERROR, type Frame } from "./frames.ts";
+import type { RequestHead } from "./headers.ts";
+import {
+  Http2Stream,
+  NARROW_WINDOW_BYTES,
+  requestSlab,
+  type StreamHost,
+  WIDE_WINDOW_BYTES,
+} from "./stream.ts";
+
+/** Receives a whole request, and then sends its response. */
+export class RequestStream extends Http2Stream {
+  readonly #head: RequestHead;
+  #failure: ApiError | null = null;
+  #body: ByteWriter | null = null;
+  /** The bytes that have used the window. */
+  #receivedBytes = 0;
+  #isRequestEnded = false;
+  #response: "none" | "begun" | "ended" = "none";
+  #reader: ReadableStreamDefaultReader<Uint8Array> | null = null;
+  #room: Promise<void> | null = null;
+  #onLeft: () => void = IGNORE;
+
+  constructor(host: StreamHost, { id, head }: { readonly id: number; readonly head: RequestHead }) {
+    super(host, id);
+    this.#head = head;
+    this.holdRequest(head.sizeBytes);
+    this.receiveByMs = host.clock.nowMs + host.limits.requestMsMax;
+    if (head.failure !== null) this.#arrive(head.failure);
+    else if (head.headers.get("expect")?.toLowerCase() === "100-continue") {
+      host.output.head(id, { status: 100, headers: {} }, { isLast: false });
+    }
+  }
+
+  onData({ payload, sizeBytes }: Frame): void {
+    if (this.#isRequestEnded) return this.reset(ERROR.streamClosed);
+    // A call of gRPC narrows the windows of all streams on its connection.
+    const wasSmall = this.#receivedBytes <= NARROW_WINDOW_BYTES / 2;
+    this.#receivedBytes += sizeBytes;
+    if (wasSmall && this.#receivedBytes > NARROW_WINDOW_BYTES / 2) {
+      this.widenWindow(WIDE_WINDOW_BYTES);
+    }
+    if (this.#failure !== null) return;
+    const bodyBytes = (this.#body?.sizeBytes ?? 0) + payload.length;
+    if (bodyBytes > bodyBytesMaxOf(this.#head.headers.get(":path") ?? "")) {
+      return this.#arrive(new ApiError("body_too_large"));
+    }
+    // A client may repeat a request that is refused so.
+    if (this.host.heldBytes > heldBytesMaxOf(this.host.budget) / 2) {
+      return this.reset(ERROR.refusedStream);
+    }
+    this.#body ??= new ByteWriter(requestSlab.keep(requestSlab.reserve(payload.length)));
+    this.#body.raw(payload);
+    this.holdRequest(this.#head.sizeBytes + bodyBytes);
+  }
+
+  onEnd(): void {
+    if (this.#isRequestEnded || this.isClosed) return this.reset(ERROR.streamClosed);
+    this.#isRequestEnded = true;
+    if (this.#response === "ended") this.close();
+    if (this.#failure !== null) return;
+    const sizeBytes = this.#body?.sizeBytes ?? 0;
+    const announcedBytes = Number(this.#head.headers.get("content-length") ?? sizeBytes);
+    if (announcedBytes === sizeBytes) this.#arrive(null);
+    else this.reset(ERROR.protocol);
+  }
+
+  /** Handles the request. Ends when the response is sent or, if that is a stream, has begun. */
+  async respond(): Promise<void> {
+    try {
+      const response = await this.host.handle(this.#request());
+      this.#body = null;
+      this.holdRequest(0);
+      const isHead = this.#head.headers.get(":method") === "HEAD";
+      if (this.isClosed || isHead) cancelBody(response);
+      if (this.isClosed) return;
+      const { status } = response;
+      const body = typeof response.body === "string"
+        ? Buffer.from(response.body)
+        : response.body ?? NO_BYTES;
+      const isStream = body instanceof ReadableStream;
+      if (this.#response === "none") {
+        const headers = { ...response.headers };
+        if (!isStream && status !== 204 && status !== 304) {
+          headers["content-length"] = `${body.length}`;
+        }
+        this.#begin({ status, headers }, isHead);
+      }
+      if (isHead) this.onSent();
+      else if (isStream) this.#sendStream(body).catch(() => this.reset(ERROR.internal));
+      else {
+        const blocked = this.sendBody(body, true);
+        if (blocked !== null) await blocked;
+      }
+    } catch {
+      this.reset(ERROR.internal);
+    } finally {
+      if (this.#room !== null) this.host.largeResponses.release();
+    }
+  }
+
+  expire(): void {
+    if (this.#isRequestEnded || this.#failure !== null) this.reset(ERROR.cancel);
+    else this.#arrive(new ApiError("request_timeout"));
+  }
+
+  override close(): void {
+    this.#reader?.cancel().catch(IGNORE);
+    this.#onLeft();
+    super.close();
+  }
+
+  protected override onSent(): void {
+    this.#response = "ended";
+    if (this.#isRequestEnded) return this.close();
+    // Many clients read the refusal of a body only after they have sent it all.
+    this.receiveByMs = this.host.clock.nowMs + this.host.limits.headersMsMax;
+  }
+
+  #arrive(failure: ApiError | null): void {
+    this.#failure = failure;
+    this.receiveByMs = Infinity;
+    this.host.onRequest(this);
+  }
+
+  #request(): HttpRequest {
+    const { headers } = this.#head;
+    const { path, query } = targetOf(headers.get(":path") ?? "/");
+    const method = headers.get(":method") ?? "";
+    return {
+      path,
+      query: asciiQueryOf(query),
+      headers,
+      method: method === "HEAD" ? "GET" : method,
+      body: this.#failure === null && this.#body !== null ? this.#body.finish() : NO_BYTES,
+      failure: this.#failure ?? targetFailure(path),
+      sendHead: (head) => this.#sendHead(head),
+      awaitRoom: () => this.#room ??= this.host.largeResponses.acquire(),
+      watchClient: (onLeft) => this.isClosed ? onLeft() : this.#onLeft = onLeft,
+    };
+  }
+
+  async #sendHead(head: Omit<HttpResponse, "body">): Promise<void> {
+    if (!this.isClosed) {
+      this.#begin(head, false);
+      this.host.output.confirm(() => this.resume());
+      await this.wait();
+    }
+    if (this.isClosed) throw new ApiError("request_timeout", "The client disconnected.");
+  }
+
+  #begin({ status, headers }: Omit<HttpResponse, "body">, isLast: boolean): void {
+    this.#response = "begun";
+    headers.date = this.host.clock.dateText;
+    this.host.output.head(this.id, { status, headers }, { isLast });
+  }
+
+  async #sendStream(body: ReadableStream<Uint8Array>): Promise<void> {
+    const reader = this.#reader = body.getReader();
+    this.isStreamed = true;
+    for (;;) {
+      const { done, value = NO_BYTES } = await reader.read();
+      if (this.isClosed) return;
+      const blocked = this.sendBody(value, done);
+      if (done) return;
+      if (blocked !== null) await blocked;
+    }
+  }
+}
+
+const NO_BYTES = new Uint8Array();
+const IGNORE = () => {};

@@ -1,0 +1,174 @@
+// The Protocol Buffers and the JSON of etcd's messages.
+
+import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import fc from "fast-check";
+import { jsonPieces, parseJson, splitJson } from "../../../../server/etcd/protocol/json.ts";
+import {
+  type Field,
+  int64Of,
+  type Message,
+  type MessageType,
+  typeOf,
+} from "../../../../server/etcd/protocol/message_type.ts";
+import { decode, encodeInPieces } from "../../../../server/etcd/protocol/protobuf.ts";
+import { type MessageName, MESSAGES } from "../../../../server/etcd/protocol/schema.ts";
+import { GrpcError } from "../../../../server/etcd/protocol/status.ts";
+import { framed } from "./grpc_client.ts";
+
+const hex = Uint8Array.fromHex;
+const TXN = typeOf("TxnRequest");
+
+/** Messages in the form that decoding gives. */
+function anyMessage(type: MessageType, depth = 0): fc.Arbitrary<Message> {
+  const entry = (field: Field) => {
+    if (field.kind === "message" && depth > 3) return fc.constant({});
+    const value = anyValue(field, depth);
+    return (field.isList ? fc.array(value, { maxLength: 3 }) : value).map((each) => ({
+      [field.name]: each,
+    }));
+  };
+  const members = type.fields.filter(({ isMember }) => isMember).map(entry);
+  const others = type.fields.filter(({ isMember }) => !isMember).map(entry);
+  return fc.tuple(fc.oneof(fc.constant({}), ...members), ...others)
+    .map((parts) => Object.assign({ ...type.defaults }, ...parts));
+}
+
+function anyValue({ kind, type }: Field, depth: number): fc.Arbitrary<unknown> {
+  const nearPower = fc.tuple(fc.bigInt(0n, 64n), fc.bigInt(-1n, 1n)).map(([bits, more]) =>
+    2n ** bits + more
+  );
+  switch (kind) {
+    case "message":
+      return anyMessage(type!, depth + 1);
+    case "bytes":
+      return fc.uint8Array({ maxLength: 150, size: "max" });
+    case "string":
+      return fc.string({ unit: "binary" });
+    case "bool":
+      return fc.boolean();
+    case "enum":
+      return fc.integer({ min: -1, max: 6 });
+    case "int64":
+      return nearPower.chain((n) => fc.constantFrom(n, -n)).map((n) =>
+        int64Of(BigInt.asIntN(64, n))
+      );
+    case "uint64":
+      return nearPower.map((n) => int64Of(BigInt.asUintN(64, n)));
+  }
+}
+
+async function assertSurvives(name: MessageName, message: Message): Promise<void> {
+  const type = typeOf(name);
+  const bytes = new Uint8Array(framed(name, message));
+  assertEquals(new DataView(bytes.buffer).getUint32(1), bytes.length - 5);
+  assertEquals(decode(type, bytes.subarray(5)), message);
+  assertEquals(await parseJson(type, [...jsonPieces(type, message)].join("")), message);
+}
+
+Deno.test("every message survives both encodings, with exact integers", async () => {
+  for (const name of Object.keys(MESSAGES) as MessageName[]) {
+    const survives = (message: Message) => assertSurvives(name, message);
+    await fc.assert(fc.asyncProperty(anyMessage(typeOf(name)), survives), { numRuns: 5 });
+  }
+});
+
+Deno.test("messages have the bytes that the wire format prescribes", () => {
+  const bytes = framed("WatchResponse", {
+    header: { clusterId: 2n ** 64n - 1n },
+    watchId: -1,
+    created: false,
+    events: [{ type: 1, kv: { key: "\xffa", modRevision: 300 } }],
+  });
+  const fields = [
+    "0a0b08ffffffffffffffffff01",
+    "10ffffffffffffffffff01",
+    "5a0b080112070a02ff6118ac02",
+  ];
+  assertEquals(bytes.toHex(), `0000000025${fields.join("")}`);
+  // Filters packed and not, and an unknown field of each wire type.
+  const create = hex("2a0200012801" + "7801" + "790000000000000000" + "7a0100" + "7d00000000");
+  assertEquals(decode(typeOf("WatchCreateRequest"), create).filters, [0, 1, 1]);
+  // The last member of a oneof counts, also if it is zero.
+  const { version, lease } = decode(typeOf("Compare"), hex("20054000"));
+  assertEquals([version, lease], [undefined, 0]);
+});
+
+Deno.test("a large response is encoded in small pieces, also inside a transaction", async () => {
+  const kvs = Array.from({ length: 90 }, (_, at) => ({
+    ...typeOf("KeyValue").defaults,
+    value: new Uint8Array(at === 50 ? 70_000 : 3_000).fill(at),
+  }));
+  const range = { responseRange: { kvs, more: true, count: 7 } };
+  const message = {
+    succeeded: true,
+    responses: [{ responseTxn: { succeeded: false, responses: [range] } }, { responsePut: {} }],
+  };
+  await assertSurvives("TxnResponse", message);
+  const type = typeOf("TxnResponse");
+  for (const piece of [...encodeInPieces(type, message), ...jsonPieces(type, message)]) {
+    assert((piece?.length ?? 0) < 170_000);
+  }
+});
+
+Deno.test("any bytes decode, or fail with a status", () => {
+  const valid = framed("TxnRequest", {
+    compare: [{ key: "a", modRevision: 7 }],
+    success: [{ requestTxn: { failure: [{ requestPut: { key: "a", value: "b", lease: -1 } }] } }],
+  }).subarray(5);
+  const damaged = fc.tuple(fc.nat(valid.length - 1), fc.nat(255), fc.nat(valid.length)).map((
+    [at, byte, end],
+  ) => valid.with(at, byte).subarray(0, end));
+  fc.assert(
+    fc.property(fc.oneof(fc.uint8Array(), damaged), (bytes) => {
+      try {
+        decode(TXN, bytes);
+      } catch (error) {
+        assert(error instanceof GrpcError && error.code === 13);
+      }
+    }),
+    { numRuns: 1_000 },
+  );
+  for (const malformed of ["0a", "0a05", "0801", "00", "0f", "0a021a05" + "7a03000000"]) {
+    assertThrows(() => decode(TXN, hex(malformed)), GrpcError, "error unmarshalling");
+  }
+});
+
+Deno.test("decoding bounds the levels and the items of a request", () => {
+  const nested = (levels: number): Message =>
+    levels === 0 ? {} : { success: [{ requestTxn: nested(levels - 1) }] };
+  decode(TXN, framed("TxnRequest", nested(128)).subarray(5));
+  const tooMany = [
+    [TXN, framed("TxnRequest", nested(131)).subarray(5)],
+    [TXN, hex("0a00".repeat(32_769))],
+    [typeOf("WatchCreateRequest"), hex("2a818002" + "00".repeat(32_769))],
+  ] as const;
+  for (const [type, bytes] of tooMany) {
+    assertThrows(() => decode(type, bytes), GrpcError, "too many operations");
+  }
+});
+
+Deno.test("JSON may have either spelling of names, enumerations, integers and base64", async () => {
+  const range = typeOf("RangeRequest");
+  assertEquals(
+    await parseJson(
+      range,
+      '{"range_end":"/w==","sort_order":"DESCEND","limit":"9007199254740993"}',
+    ),
+    await parseJson(
+      range,
+      '{"rangeEnd":"_w","sortOrder":2,"limit":9007199254740993,"key":null,"x":1}',
+    ),
+  );
+  assertEquals(await parseJson(range, " "), range.defaults);
+  const invalid = [
+    ...["[]", "null", '{"key":1}', '{"key":"a"}', '{"key":"a*b="}', '{"keys_only":"true"}'],
+    ...['{"limit":1.5}', '{"limit":[1]}', '{"limit":"9223372036854775808"}', '{"sort_order":"UP"}'],
+  ];
+  for (const text of invalid) await assertRejects(() => parseJson(range, text), GrpcError);
+  for (
+    const text of ['{"compare":{}}', '{"compare":[null]}', '{"compare":[{"version":1,"lease":1}]}']
+  ) {
+    await assertRejects(() => parseJson(TXN, text), GrpcError);
+  }
+  assertEquals([...splitJson('{"a":"}\\""} {"b":{}}\n{')], ['{"a":"}\\""}', ' {"b":{}}', "\n{"]);
+});
