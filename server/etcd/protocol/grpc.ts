@@ -91,10 +91,10 @@ class Exchange {
       }
       const request = decode(type, bytes);
       if (kind !== "unary") return void this.#serveLong(method, request, call);
-      const response = await (isLarge
-        ? this.#dispatcher.service.budget.hold(bytes.length, () =>
-          method(request, call))
-        : method(request, call));
+      const response = await method(request, call);
+      // A client that reads slowly must not keep others from sending.
+      if (heldBytes > 0) budget.release(heldBytes);
+      heldBytes = 0;
       const sending = this.#send(response);
       if (sending !== null) await sending;
       this.#count(200, (response as EmptyResponse).header?.revision);
