@@ -127,7 +127,7 @@ export const FAILURES: Readonly<Record<FailureCode, FailureRow>> = {
   auth_full: row(409, "The cluster would exceed 1,000 roles or 10,000 tokens."),
   members_outdated: retryable(
     409,
-    "All members must be upgraded and connected before the cluster first uses roles, tokens, auditing or Deno KV.",
+    "All members must be upgraded and connected before the cluster first uses roles, tokens, auditing, Deno KV or the writes of etcd's API.",
   ),
   forbidden_origin: row(403, "This node accepts no changes from web pages of this origin."),
   key_not_found: row(404, "There is no such key."),

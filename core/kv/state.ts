@@ -48,6 +48,8 @@ export interface KvState {
   revision: number;
   /** The first readable revision, or 0 if all are readable. */
   compactRevision: number;
+  /** The revision of the last compaction through etcd's API, or 0. */
+  etcdCompactRevision: number;
   /** The last revision whose unreadable versions are dropped; at most `compactRevision`. */
   sweptRevision: number;
   /** The last key for which this is done at the next revision, or empty. */
@@ -86,6 +88,7 @@ export function emptyState(): KvState {
     leaseLast: 0,
     revision: 1,
     compactRevision: 0,
+    etcdCompactRevision: 0,
     sweptRevision: 0,
     sweptKey: KEY_FIRST,
     marks: [],

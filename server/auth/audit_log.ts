@@ -67,8 +67,8 @@ export class AuditLog {
     if (command.kind === "auth") {
       this.add(author, { action: command.change.kind, ...detailOf(command.change), revision });
     }
-    if (command.kind === "compact") {
-      this.add(author, { action: "compact", compactRevision: command.revision });
+    if (result.kind === "compacted") {
+      this.add(author, { action: "compact", compactRevision: result.compactRevision });
     }
   }
 

@@ -5,7 +5,7 @@
  */
 
 import type { Hono } from "hono";
-import { ApiError, FAILURES, invariant } from "@raftkv/core";
+import { ApiError, invariant } from "@raftkv/core";
 import {
   ANONYMOUS,
   type Command,
@@ -15,6 +15,7 @@ import {
   type KvStateMachine,
   memoryJsonOf,
   STATE_VERSIONS,
+  versionOf,
   withCaller,
 } from "@raftkv/core/kv";
 import type { SnapshotMeta } from "@raftkv/core/raft";
@@ -34,7 +35,7 @@ import { NodeService, type NodeServiceOptions, type ReplicaRequest } from "./nod
 import { writeSpans } from "../service/response_info.ts";
 import { MachineFeed } from "../service/revision_feed.ts";
 import { WebSocketConnections } from "../websocket/websocket_connections.ts";
-import { VERSION_EXTENDED, VERSION_REPORTS } from "@raftkv/transport";
+import { ClusterVersion } from "./cluster_version.ts";
 import { AuditLog } from "../auth/audit_log.ts";
 import { AuthTasks } from "./auth_tasks.ts";
 import { Credentials } from "../auth/credentials.ts";
@@ -75,6 +76,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
   readonly #authTasks: AuthTasks | null;
   readonly #backups: ScheduledBackups | null;
   readonly #options: KvNodeServiceOptions;
+  readonly #version: ClusterVersion;
   readonly #reads: ConsistentReads;
   readonly #writes: WriteQueue;
   readonly #kvConnect: DenoKvOptions;
@@ -87,6 +89,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
   constructor(options: KvNodeServiceOptions) {
     super(options);
     this.#options = options;
+    this.#version = new ClusterVersion(this, options);
     this.events = options.events ?? new MachineFeed(options.machine);
     this.#reads = new ConsistentReads({
       reader: options.machine,
@@ -129,8 +132,8 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     const databases = {
       service: this,
       machine,
-      outdatedFailure: () => this.#outdatedFailure(),
-      isUpgrading: () => this.#isUpgrading(),
+      outdatedFailure: this.#version.outdatedFailure,
+      isUpgrading: this.#version.isUpgrading,
       onInternalError: onError,
     };
     this.#kvConnect = {
@@ -197,39 +200,19 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
   }
 
   proposeThen(command: Command, options: CallOptions, callbacks: Callbacks<CommandResult>): void {
+    const version = versionOf(command);
+    if (version > this.clusterVersion && !this.isStopping) {
+      return this.#version.await(version, options, {
+        resolve: (limit) => this.proposeThen(command, { ...options, ...limit }, callbacks),
+        reject: callbacks.reject,
+      });
+    }
     const isAuth = command.kind === "auth";
-    const failure = isAuth || command.kind === "atomic_write" ? this.#outdatedFailure() : null;
+    const failure = isAuth || command.kind === "atomic_write"
+      ? this.#version.outdatedFailure()
+      : null;
     if (failure !== null) return callbacks.reject(failure);
     this.#propose(command, options, callbacks, isAuth || this.guard.auth.isUsed);
-  }
-
-  /** Returns the members that have not said that they read all commands: they are away, or run an older release. */
-  readonly #outdatedMembers = (): readonly string[] => {
-    const { machine, host } = this.#options;
-    if (machine.isExtended || host === undefined) return [];
-    return this.members().map(({ id }) => id).filter((id) =>
-      id !== this.nodeId && host.versionOf(id) < VERSION_EXTENDED
-    );
-  };
-
-  /** Whether the cluster lacks the version of deadlines, although no member stands in its way. */
-  #isUpgrading(): boolean {
-    const { machine, host } = this.#options;
-    const { deadlines } = STATE_VERSIONS;
-    return machine.version < deadlines && host !== undefined &&
-      this.members().every(({ id }) =>
-        (id === this.nodeId || host.versionOf(id) >= VERSION_REPORTS) &&
-        (this.reports.get(id)?.stateVersion ?? deadlines) >= deadlines
-      );
-  }
-
-  #outdatedFailure(): ApiError | null {
-    const outdated = this.#outdatedMembers();
-    if (outdated.length === 0) return null;
-    return new ApiError(
-      "members_outdated",
-      `${FAILURES.members_outdated.meaning} Not so: ${outdated.join(", ")}.`,
-    );
   }
 
   /** Proposes a command, after its caller if all members read that. */
@@ -352,7 +335,8 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     }
     const memoryEvent = this.#memoryObserver.observe(this.memory, this.#options.nowMs());
     if (memoryEvent !== null) this.#options.host?.onEvent(memoryEvent);
-    this.#authTasks?.onTurn(this.#outdatedMembers);
+    this.#authTasks?.onTurn(this.#version.outdatedMembers);
+    this.#version.onTurn();
     this.#kvConnect.watches.onTurn();
     this.#etcd.onTurn(this.#options.nowMs);
     this.#writes.advance();
@@ -368,6 +352,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
   override beginStop(stop: { readonly isRemoved: boolean }): void {
     super.beginStop(stop);
     this.#etcd.stop();
+    this.#version.stop();
     this.#writes.stop();
     this.#kvConnect.watches.stop();
     this.events.stop();
@@ -378,6 +363,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     this.#writes.stop();
     super.close();
     this.#etcd.stop();
+    this.#version.stop();
     this.#kvConnect.watches.stop();
     this.#sockets.close();
   }

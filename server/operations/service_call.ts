@@ -278,6 +278,7 @@ function failureOfRefusal({ reason, revision = 0 }: Refused): Error {
     case "lease_not_found":
     case "lease_exists":
     case "lease_full":
+    case "key_not_found":
     case "unauthenticated":
     case "permission_denied":
     case "role_not_found":

@@ -5,9 +5,12 @@
  * @module
  */
 
-import { LIMITS } from "@raftkv/core";
 import {
   type Command,
+  ETCD_LIMITS,
+  type EtcdOperation,
+  type EtcdTxn,
+  isOneKey,
   type Key,
   keyAfter,
   type KeyRange,
@@ -38,7 +41,7 @@ export function writeCostOf(
 ): number {
   let cost = sizeBytes / UNIT_BYTES;
   if (command.kind === "auth") cost *= AUTH_TIMES;
-  if (command.kind === "commit") cost += txnCost(store, command);
+  if (command.kind === "commit" || command.kind === "etcd_txn") cost += txnCost(store, command);
   if (command.kind === "lease_revoke") cost += store.lease(command.lease)?.keys.length ?? 0;
   if (command.kind === "atomic_write") {
     cost += command.checks.length * COMPARED_KEY;
@@ -53,7 +56,7 @@ export function writeCostOf(
 
 function txnCost(
   store: KvReader,
-  { compares = [], operations, otherwise = [] }: TxnRequest,
+  { compares = [], operations, otherwise = [] }: TxnRequest | EtcdTxn,
 ): number {
   let cost = Math.max(branchCost(store, operations), branchCost(store, otherwise));
   for (const compare of compares) {
@@ -64,13 +67,13 @@ function txnCost(
   return cost;
 }
 
-function branchCost(store: KvReader, operations: readonly Operation[]): number {
+function branchCost(store: KvReader, operations: readonly (Operation | EtcdOperation)[]): number {
   let cost = 0;
   for (const operation of operations) cost += operationCost(store, operation);
   return cost;
 }
 
-function operationCost(store: KvReader, operation: Operation): number {
+function operationCost(store: KvReader, operation: Operation | EtcdOperation): number {
   switch (operation.kind) {
     case "commit":
       return txnCost(store, operation);
@@ -81,21 +84,27 @@ function operationCost(store: KvReader, operation: Operation): number {
     case "put":
     case "delete":
       return ("ttlMs" in operation ? EXPIRING_KEY : 1) +
-        (operation.prevKv === true ? keyReadCost(store, operation.key) : 0);
+        (operation.prevKv === true || ("ignoreValue" in operation && operation.ignoreValue)
+          ? keyReadCost(store, operation.key)
+          : 0);
     case "delete_range": {
       const keys = keysIn(store, operation);
       return keys * (operation.prevKv === true ? recordCost(store, operation) : 1);
     }
-    case "range":
-      if (operation.countOnly) return 1;
-      return Math.min(operation.limit, keysIn(store, operation)) * recordCost(store, operation);
+    case "range": {
+      const keys = keysIn(store, operation);
+      // A range by etcd's rules may visit all of its keys, whatever it returns.
+      const visits = "filter" in operation ? keys * COMPARED_KEY : 0;
+      if (operation.countOnly) return 1 + visits;
+      return visits + Math.min(operation.limit || keys, keys) * recordCost(store, operation);
+    }
   }
 }
 
 /** The store refuses a command that has more keys in a range, without visiting them. */
 function keysIn(store: KvReader, range: KeyRange): number {
-  if (range.end === keyAfter(range.start)) return 1;
-  return 1 + Math.min(store.count(range), LIMITS.commitRangeKeysMax);
+  if (isOneKey(range)) return 1;
+  return 1 + Math.min(store.count(range), ETCD_LIMITS.deletedKeysMax);
 }
 
 function keyReadCost(store: KvReader, key: Key): number {

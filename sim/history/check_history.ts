@@ -23,7 +23,8 @@ import {
 } from "./linearizability.ts";
 import { checkLocks, type FencedWrite, type LockHolding } from "./locks.ts";
 import { checkRealTime } from "./real_time.ts";
-import type { ModelStore, ReferenceExpiry } from "./model_store.ts";
+import type { ReferenceExpiry } from "./model_results.ts";
+import type { ModelStore } from "./model_store.ts";
 import { checkReads, replay } from "./replay.ts";
 import { checkBalance, type ConservedTotal } from "./bank.ts";
 import { checkWatch, observationsOf, type WatchRecord } from "./watch.ts";

@@ -8,6 +8,9 @@ import {
   type Command,
   type CommandResult,
   type Compare,
+  type EtcdCompare,
+  type EtcdOperation,
+  type EtcdTxn,
   type Key,
   keyAfter,
   type KeyRange,
@@ -99,6 +102,12 @@ function describeCommand(command: Command): string {
       return command.change.kind;
     case "commit":
       return describeBranches(command);
+    case "etcd_txn":
+      return `as etcd: ${describeBranches(command)}`;
+    case "etcd_compact":
+      return `as etcd: compact to ${command.revision}`;
+    case "raise_revision":
+      return `raise the revision to ${command.revision}`;
     case "atomic_write":
       return command.mutations.map(({ kind, key }) => `${kind} ${show(key)}`).join(", ");
     case "open_session":
@@ -114,6 +123,7 @@ function describeCommand(command: Command): string {
     case "maintain":
       return `maintain, compact to ${command.compactRevision}`;
     case "lease_grant":
+    case "etcd_lease_grant":
       return `grant lease ${command.lease} for ${command.ttlMs} ms`;
     case "lease_keep_alive":
       return `renew lease ${command.lease}`;
@@ -122,24 +132,26 @@ function describeCommand(command: Command): string {
   }
 }
 
-function describeBranches({ compares = [], operations, otherwise = [] }: TxnRequest): string {
+function describeBranches(
+  { compares = [], operations, otherwise = [] }: TxnRequest | EtcdTxn,
+): string {
   const steps = operations.map(describeStep).join(", ") || "nothing";
   if (compares.length === 0) return steps;
   const rest = otherwise.length === 0 ? "" : ` else ${otherwise.map(describeStep).join(", ")}`;
   return `if ${compares.map(describeCompare).join(" and ")} then ${steps}${rest}`;
 }
 
-function describeCompare(compare: Compare): string {
+function describeCompare(compare: Compare | EtcdCompare): string {
   const { target, relation } = compare;
   const operand = compare.target === "value" ? describeValue(compare.operand) : compare.operand;
   return `${target} of ${describeRange(compare)} ${relation} ${operand}`;
 }
 
-function describeStep(step: Step): string {
+function describeStep(step: Step | EtcdOperation): string {
   switch (step.kind) {
     case "put": {
-      const lease = step.lease === undefined ? "" : ` with lease ${step.lease}`;
-      const ttl = step.ttlMs === undefined ? "" : ` for ${step.ttlMs} ms`;
+      const lease = !step.lease ? "" : ` with lease ${step.lease}`;
+      const ttl = "ttlMs" in step ? ` for ${step.ttlMs} ms` : "";
       return `put ${show(step.key)} = ${describeValue(step.value)}${lease}${ttl}`;
     }
     case "delete":

@@ -13,7 +13,8 @@ import { type Finding, HISTORY_RULES } from "./finding.ts";
 import type { JournalEntry } from "./journal.ts";
 import { isRepeated } from "./kv_operation.ts";
 import type { ReferenceLease } from "./model_draft.ts";
-import type { ModelStore, ReferenceExpiry } from "./model_store.ts";
+import type { ReferenceExpiry } from "./model_results.ts";
+import type { ModelStore } from "./model_store.ts";
 
 /** Relation of true time to the log. */
 export interface TrueTime {

@@ -17,7 +17,7 @@ export * from "./linearizability.ts";
 export type { FencedWrite, LockHolding } from "./locks.ts";
 export * from "./operation.ts";
 export * from "./recorder.ts";
-export type { ReferenceExpiry } from "./model_store.ts";
+export type { ReferenceExpiry } from "./model_results.ts";
 export type { ConservedTotal } from "./bank.ts";
 export { timelinePage } from "./timeline.ts";
 export type { WatchedMessage, WatchRecord } from "./watch.ts";

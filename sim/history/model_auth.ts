@@ -9,6 +9,8 @@ import {
   type AuthRole,
   type AuthToken,
   type Command,
+  type EtcdOperation,
+  type EtcdTxn,
   type Key,
   type KeyRange,
   type LeaderCommand,
@@ -116,14 +118,22 @@ export class Grants {
         return true;
       case "auth":
         return this.#rights.includes("tokens");
+      case "raise_revision":
+        return this.#rights.includes("compaction") && this.#write.includes("" as Key);
       case "compact":
+      case "etcd_compact":
         return this.#rights.includes("compaction");
       case "lease_grant":
+      case "etcd_lease_grant":
       case "lease_keep_alive":
       case "lease_revoke":
         return this.#allowLease(command.lease);
       case "commit":
         return this.#allowOperation(command);
+      case "etcd_txn":
+        // One that names no key takes the right to write some key.
+        return this.#allowOperation({ ...command, kind: "commit" }) &&
+          (namesKey(command) || this.#write.length > 0);
       case "atomic_write": {
         const { checks, mutations } = command;
         const read = [...checks, ...mutations.filter((mutation) => "operand" in mutation)];
@@ -133,7 +143,7 @@ export class Grants {
     }
   }
 
-  #allowOperation(operation: Operation): boolean {
+  #allowOperation(operation: Operation | EtcdOperation): boolean {
     if (operation.kind === "commit") {
       const { compares = [], operations, otherwise = [] } = operation;
       return compares.every((compare) => covers(this.#read, compare)) &&
@@ -142,9 +152,9 @@ export class Grants {
     const mayRead = covers(this.#read, operation);
     if (operation.kind === "get" || operation.kind === "range") return mayRead;
     const reveals = operation.kind === "increment" || operation.prevKv === true;
-    const lease = operation.kind === "put" ? operation.lease : undefined;
+    const lease = operation.kind === "put" ? operation.lease ?? 0 : 0;
     return covers(this.#write, operation) && (mayRead || !reveals) &&
-      (lease === undefined || this.#allowLease(lease));
+      (lease === 0 || this.#allowLease(lease));
   }
 
   #allowLease(lease: number): boolean {
@@ -153,6 +163,11 @@ export class Grants {
     this.#leases.set(lease, isAllowed);
     return isAllowed;
   }
+}
+
+function namesKey({ compares, operations, otherwise }: EtcdTxn): boolean {
+  return compares.length > 0 ||
+    [...operations, ...otherwise].some((each) => each.kind !== "commit" || namesKey(each));
 }
 
 /** Whether a key, or each key of a range, has one of the prefixes. */

@@ -41,6 +41,17 @@ export interface ReferenceLease {
   readonly isPrivate: boolean;
   /** The revision that wrote its key, if it is a deadline. `expiresMs` is then a date. */
   readonly deadlineRevision?: number;
+  /** Its id for etcd's clients, if that differs. */
+  readonly alias?: bigint | undefined;
+}
+
+/** Returns the fields by which a record names its lease. */
+export function leaseFieldsOf(
+  { leases }: ModelSnapshot,
+  lease: number = 0,
+): Pick<KvRecord, "lease" | "leaseAlias"> {
+  const leaseAlias = leases.get(lease)?.alias;
+  return lease === 0 ? {} : leaseAlias === undefined ? { lease } : { lease, leaseAlias };
 }
 
 /** State that a commit finds. */
@@ -188,7 +199,9 @@ export class ReferenceDraft {
     this.#attached.set(lease, size);
     size.keys += added.length;
     size.bytes += keyBytesOf(added);
-    return size.keys <= LIMITS.leaseKeysMax && size.bytes <= LIMITS.leaseKeyBytesMax;
+    // The size counts only where keys of a transaction could reach it.
+    const isShort = size.keys * LIMITS.keyBytesMax <= LIMITS.leaseKeyBytesMax;
+    return size.keys <= LIMITS.leaseKeysMax && (isShort || size.bytes <= LIMITS.leaseKeyBytesMax);
   }
 
   #increment({ key, delta, min = INT64_MIN, max = INT64_MAX }: IncrementOperation):
@@ -220,7 +233,8 @@ export class ReferenceDraft {
     const modRevision = this.#store.revision + 1;
     const createRevision = before?.createRevision ?? modRevision;
     const place = { createRevision, modRevision, version: (before?.version ?? 0) + 1 };
-    this.written.set(key, { key, ...content, ...place });
+    const lease = leaseFieldsOf(this.#store, content.lease);
+    this.written.set(key, { key, ...content, ...lease, ...place });
     return place;
   }
 

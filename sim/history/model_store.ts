@@ -17,6 +17,8 @@ import {
   type AuthToken,
   type Command,
   type CommandResult,
+  type EtcdCommand,
+  type EtcdLeaseGrantCommand,
   isLeaderCommand,
   type Key,
   type KeyRange,
@@ -24,7 +26,6 @@ import {
   type LeaderCommand,
   type LeaseCommand,
   type Operation,
-  type RefusalReason,
   type SetTimeCommand,
   STATE_VERSIONS,
   type TxnRequest,
@@ -35,32 +36,15 @@ import { effectOf } from "./model_atomic_write.ts";
 import { ModelAuth } from "./model_auth.ts";
 import { ModelClock } from "./model_clock.ts";
 import { ReferenceDraft, type ReferenceLease } from "./model_draft.ts";
+import { EtcdDraft } from "./model_etcd.ts";
+import {
+  compactionOf,
+  type ReferenceChange,
+  type ReferenceExpiry,
+  refusedFor,
+} from "./model_results.ts";
 import { ReferenceMemory } from "./reference_memory.ts";
 import { isRelated } from "./key_model.ts";
-
-/** Change of one key by one revision. */
-export interface ReferenceChange {
-  /** Key. */
-  readonly key: Key;
-  /** New value; null if the key was deleted. */
-  readonly record: KvRecord | null;
-  /** Value before; null if there was none. */
-  readonly before: KvRecord | null;
-}
-
-/** A lease that the time of the log ended. */
-export interface ReferenceExpiry {
-  /** Lease. */
-  readonly lease: number;
-  /** The entry whose time did it. */
-  readonly index: number;
-  /** Remaining time by then, at most 0. */
-  readonly leftMs: number;
-  /** Time to live from its grant or last renewal, in milliseconds. */
-  readonly ttlMs: number;
-  /** Index of that in the log. */
-  readonly sinceIndex: number;
-}
 
 /** The number of expired leases and keys after which an entry leaves the rest to the next. */
 const EXPIRED_MAX = 1_024;
@@ -95,7 +79,17 @@ export class ModelStore {
   readonly passedDeadlines: (ReferenceLease & { readonly index: number })[] = [];
   readonly #versions = new Map<Key, { readonly revision: number; record: KvRecord | null }[]>();
   readonly #memory = new ReferenceMemory();
-  #hasDeadlines = false;
+  #version = STATE_VERSIONS.first;
+  #etcdCompaction = 0;
+
+  /** The first revision that etcd's clients may read. */
+  get etcdCompactRevision(): number {
+    return Math.max(this.compactRevision, this.#etcdCompaction);
+  }
+
+  get #hasDeadlines(): boolean {
+    return this.#version >= STATE_VERSIONS.deadlines;
+  }
 
   /** The time of the log, in milliseconds. */
   get nowMs(): number {
@@ -233,6 +227,11 @@ export class ModelStore {
       }
       case "atomic_write":
         return this.#write(command);
+      case "etcd_txn":
+      case "etcd_lease_grant":
+      case "etcd_compact":
+      case "raise_revision":
+        return this.#version < STATE_VERSIONS.etcd ? refusedFor("malformed") : this.#etcd(command);
       default:
         return this.#carryOutLease(command);
     }
@@ -243,7 +242,7 @@ export class ModelStore {
       case "maintain":
         return void this.#compact(command.compactRevision);
       case "set_version":
-        this.#hasDeadlines ||= command.version >= STATE_VERSIONS.deadlines;
+        this.#version = Math.max(this.#version, command.version);
         return;
       case "set_time":
         this.clock.set(command.timeMs);
@@ -259,10 +258,32 @@ export class ModelStore {
     const draft = new ReferenceDraft(this);
     const outcome = draft.carryOut(command);
     if (typeof outcome === "string") return { kind: "refused", reason: outcome };
-    this.revision++;
-    this.#settle(draft);
+    this.leaseLast = draft.leaseLast;
+    for (const lease of draft.granted) this.leases.set(lease.id, lease);
+    this.#settle(draft.written);
     const { succeeded, results } = outcome;
     return { kind: "committed", revision: this.revision, succeeded, results };
+  }
+
+  #etcd(command: EtcdCommand): CommandResult {
+    if (command.kind === "etcd_lease_grant") return this.#carryOutLease(command);
+    if (command.kind === "etcd_txn") {
+      const draft = new EtcdDraft(this);
+      const outcome = draft.execute(command);
+      if (typeof outcome === "string") return refusedFor(outcome);
+      if (draft.written.size > 0) this.#settle(draft.written);
+      return { ...outcome, kind: "committed", revision: this.revision };
+    }
+    const { revision: target } = command;
+    if (command.kind === "raise_revision") {
+      if (target > this.revision) this.revision = this.compactRevision = target;
+      return { kind: "compacted", compactRevision: this.compactRevision, revision: this.revision };
+    }
+    const result = compactionOf(target, [this.etcdCompactRevision, this.revision]);
+    if (result.kind === "compacted") {
+      [this.compactRevision, this.#etcdCompaction] = [target - 1, target];
+    }
+    return result;
   }
 
   #write({ checks, mutations }: AtomicWriteRequest): CommandResult {
@@ -291,14 +312,14 @@ export class ModelStore {
     return { kind: "committed", revision: this.revision, succeeded: true, results: [] };
   }
 
-  #settle(draft: ReferenceDraft): void {
-    this.leaseLast = draft.leaseLast;
-    for (const lease of draft.granted) this.leases.set(lease.id, lease);
-    const left = [...draft.written].map(([key, record]) => {
+  /** Takes the next revision for some changes. */
+  #settle(written: ReadonlyMap<Key, KvRecord | null>): void {
+    this.revision++;
+    const left = [...written].map(([key, record]) => {
       const lease = this.records.get(key)?.lease;
       return lease === record?.lease ? undefined : lease;
     });
-    this.#change(draft.written);
+    this.#change(written);
     for (const id of left) {
       // A lease that was made for one key goes with it.
       if (id !== undefined && this.leases.get(id)?.isPrivate === true) this.leases.delete(id);
@@ -321,18 +342,14 @@ export class ModelStore {
   }
 
   #compact(target: number): CommandResult {
-    const { revision, compactRevision } = this;
-    if (target > revision) return { kind: "refused", reason: "future_revision", revision };
-    if (target <= compactRevision) {
-      return { kind: "refused", reason: "compacted", revision: compactRevision };
-    }
-    this.compactRevision = target;
-    return { kind: "compacted", compactRevision: target, revision };
+    const result = compactionOf(target, [this.compactRevision, this.revision]);
+    if (result.kind === "compacted") this.compactRevision = target;
+    return result;
   }
 
-  #carryOutLease(command: LeaseCommand): CommandResult {
+  #carryOutLease(command: LeaseCommand | EtcdLeaseGrantCommand): CommandResult {
     const { index: sinceIndex } = this;
-    if (command.kind === "lease_grant") {
+    if ("ttlMs" in command) {
       if (this.leases.has(command.lease)) return refusedFor("lease_exists");
       const { ttlMs } = command;
       let lease = command.lease;
@@ -341,18 +358,19 @@ export class ModelStore {
         lease = this.leaseLast;
       }
       const expiresMs = this.nowMs + ttlMs;
-      this.leases.set(lease, { id: lease, ttlMs, expiresMs, sinceIndex, isPrivate: false });
+      const alias = "alias" in command ? command.alias : undefined;
+      this.leases.set(lease, { id: lease, ttlMs, expiresMs, sinceIndex, isPrivate: false, alias });
       return { kind: "lease_granted", lease, ttlMs, revision: this.revision };
     }
     const known = this.leases.get(command.lease);
     if (known === undefined) return refusedFor("lease_not_found");
-    const { id: lease, ttlMs, isPrivate } = known;
+    const { id: lease, ttlMs, isPrivate, alias } = known;
     if (command.kind === "lease_revoke") {
       const deleted = this.#endLeases([lease]);
       return { kind: "lease_revoked", lease, deleted, revision: this.revision };
     }
     const expiresMs = this.nowMs + ttlMs;
-    this.leases.set(lease, { id: lease, ttlMs, expiresMs, sinceIndex, isPrivate });
+    this.leases.set(lease, { id: lease, ttlMs, expiresMs, sinceIndex, isPrivate, alias });
     return { kind: "lease_renewed", lease, ttlMs, revision: this.revision };
   }
 
@@ -365,8 +383,4 @@ export class ModelStore {
     this.#change(new Map(keys.map((key) => [key, null])));
     return keys.length;
   }
-}
-
-function refusedFor(reason: RefusalReason): CommandResult {
-  return { kind: "refused", reason };
 }

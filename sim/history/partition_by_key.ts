@@ -5,12 +5,19 @@
  * Some of a history is no part of any key's: reads that need not be fresh, reads of the past,
  * conditions on revisions and leases, which a key alone knows nothing of. And keys that end with
  * leases have no part, since no client requested their end. Nor have the keys of atomic writes, whose
- * answers tell no values: the replay of the log checks them.
+ * answers tell no values, and those of etcd's transactions: the replay of the log checks them.
  *
  * @module
  */
 
-import type { Compare, Key, Operation as Step, OperationResult, TxnRequest } from "@raftkv/core/kv";
+import type {
+  Compare,
+  EtcdTxn,
+  Key,
+  Operation as Step,
+  OperationResult,
+  TxnRequest,
+} from "@raftkv/core/kv";
 import type { KeyChange, KeyOperation, KeyRequest, KeyResponse, KeyStep } from "./key_model.ts";
 import { isOneKey, isWithin, type KvOperation, type ReadRequest } from "./kv_operation.ts";
 import type { Outcome } from "./operation.ts";
@@ -26,6 +33,7 @@ export function partitionByKey(history: readonly KvOperation[]): ReadonlyMap<Key
         (kind === "delete_prefix" || kind === "set_versionstamped" ? prefixes : exempt).add(key);
       }
     }
+    if (request.kind === "etcd_txn") noteWrites(request, exempt, prefixes);
     if (request.kind === "commit") noteKeys(request, named, exempt);
     else if (request.kind === "read" && isOneKey(request)) named.add(request.start);
   }
@@ -40,6 +48,15 @@ export function partitionByKey(history: readonly KvOperation[]): ReadonlyMap<Key
     }
   }
   return parts;
+}
+
+/** Notes the keys that a transaction by etcd's rules may change. Its ranges are prefixes. */
+function noteWrites(txn: EtcdTxn, keys: Set<Key>, prefixes: Set<Key>): void {
+  for (const step of [...txn.operations, ...txn.otherwise]) {
+    if (step.kind === "commit") noteWrites(step, keys, prefixes);
+    if (step.kind === "put") keys.add(step.key);
+    if (step.kind === "delete_range") (isOneKey(step) ? keys : prefixes).add(step.start);
+  }
 }
 
 function noteKeys(branches: TxnRequest, named: Set<Key>, exempt: Set<Key>): void {

@@ -78,8 +78,8 @@ function checkRevision(operation: KvOperation, floor: Floor): Finding[] {
     const rule = answer.proof === "lease" ? HISTORY_RULES.freshByLease : HISTORY_RULES.fresh;
     return [findingOf(rule, operation, { floor, what })];
   }
-  // An atomic write whose check fails takes no revision.
-  const isNew = answer.result.kind === "committed" &&
+  // An atomic write whose check fails takes no revision, nor may a transaction by etcd's rules.
+  const isNew = answer.result.kind === "committed" && request.kind !== "etcd_txn" &&
     (answer.result.succeeded || request.kind !== "atomic_write");
   if (isNew ? revision > floor.value : revision >= floor.value) return [];
   const what = `took revision ${revision}, though ${floor.value} had been seen before`;

@@ -11,7 +11,8 @@ import type { KeyRange, KvEvent } from "@raftkv/core/kv";
 import { type Finding, HISTORY_RULES } from "./finding.ts";
 import { isSame, isWithin } from "./kv_operation.ts";
 import type { Moment } from "./operation.ts";
-import type { ModelStore, ReferenceChange } from "./model_store.ts";
+import type { ReferenceChange } from "./model_results.ts";
+import type { ModelStore } from "./model_store.ts";
 
 /** One watch, over all connections and nodes on which its client followed it. */
 export interface WatchRecord extends KeyRange {

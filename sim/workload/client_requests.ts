@@ -13,6 +13,7 @@ import {
   type CommandResult,
   decodeCommand,
   encodeCommand,
+  type EtcdOperation,
   type KvReader,
   type KvRecord,
   type Operation,
@@ -267,14 +268,15 @@ export function readPages(machine: KvReader, request: Omit<RangeRequest, "bytesM
 }
 
 /** Whether a command may take memory. A full store must accept all others. */
-function mayGrow(command: Command | Operation): boolean {
+function mayGrow(command: Command | Operation | EtcdOperation): boolean {
   switch (command.kind) {
+    case "etcd_txn":
     case "commit":
       return [...command.operations, ...command.otherwise ?? []].some(mayGrow);
     case "atomic_write":
       return command.mutations.some(({ kind }) => !kind.startsWith("delete"));
     default:
-      return ["put", "increment", "lease_grant", "auth"].includes(command.kind);
+      return ["put", "increment", "lease_grant", "etcd_lease_grant", "auth"].includes(command.kind);
   }
 }
 

@@ -9,6 +9,7 @@ import type { Command, Operation, RefusalReason } from "@raftkv/core/kv";
 import type { JournalEntry } from "../history/mod.ts";
 import { MUTATIONS } from "./atomic_writes.ts";
 import { AUTH_CHANGES } from "./auth_changes.ts";
+import { ETCD_OPERATIONS } from "./etcd.ts";
 import { ACTIONS } from "./generator.ts";
 
 const OPERATIONS: Readonly<Record<Operation["kind"], true>> = {
@@ -31,6 +32,7 @@ const REFUSALS: Readonly<Record<RefusalReason, "any" | "heavy" | "none">> = {
   out_of_range: "any",
   lease_not_found: "any",
   lease_exists: "any",
+  key_not_found: "any",
   unauthenticated: "any",
   permission_denied: "any",
   role_not_found: "any",
@@ -52,6 +54,7 @@ export const COMMAND_MARKS: readonly string[] = [
   ...Object.keys(ACTIONS).filter((kind) => kind !== "read").map((kind) => applied(kind)),
   ...Object.keys(OPERATIONS).map((kind) => applied("commit", kind)),
   ...Object.keys(MUTATIONS).map((kind) => applied("atomic_write", kind)),
+  ...Object.keys(ETCD_OPERATIONS).map((kind) => applied("etcd_txn", kind)),
   ...Object.keys(AUTH_CHANGES).map((kind) => applied("auth", kind)),
   ...refusalsOf("any"),
 ];
@@ -72,6 +75,8 @@ function marksOfParts(command: Command): readonly string[] {
       return [applied(command.kind, command.change.kind)];
     case "atomic_write":
       return command.mutations.map(({ kind }) => applied(command.kind, kind));
+    case "etcd_txn":
+      return command.operations.map(({ kind }) => applied(command.kind, kind));
     case "commit": {
       const puts = command.operations.filter((operation) => operation.kind === "put");
       return [

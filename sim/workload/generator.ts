@@ -10,6 +10,7 @@ import type { KvRequest } from "../history/mod.ts";
 import { atomicWrite, expiringWrite } from "./atomic_writes.ts";
 import { changeAuth } from "./auth_changes.ts";
 import { fillRange, longReply, wideTransaction } from "./bulk.ts";
+import { etcdCompact, etcdGrant, etcdLargePut, etcdTransaction, raiseRevision } from "./etcd.ts";
 import {
   accountKey,
   anyKey,
@@ -64,6 +65,10 @@ export const ACTIONS: Readonly<
   open_session: [{ weight: 1, happen: (client) => client.openSession() }],
   atomic_write: [{ weight: 30, happen: atomicWrite }, { weight: 10, happen: expiringWrite }],
   auth: [{ weight: 20, happen: changeAuth }],
+  etcd_txn: [{ weight: 40, happen: etcdTransaction }, { weight: 4, happen: etcdLargePut }],
+  etcd_lease_grant: [{ weight: 3, happen: etcdGrant }],
+  etcd_compact: [{ weight: 1, happen: etcdCompact }],
+  raise_revision: [{ weight: 0.3, happen: raiseRevision }],
   maintain: "leader",
   set_version: "leader",
   set_time: "leader",

@@ -124,7 +124,7 @@ class KvWorkload implements Workload {
     this.#marks = marks;
     this.#recorder = new HistoryRecorder(() => world.queue.nowMs);
     const recorder = this.#recorder;
-    const unused = OPTIONAL_KINDS.filter(() => random() < 0.5);
+    const unused = OPTIONAL_KINDS.filter(() => random() < 0.5).flat();
     const actions = [...actionsWithout(unused), ...isTight ? [HOARDING] : []];
     this.#actions = isHeavy ? withFavourites(actions, random) : actions;
     const hasCaller = !unused.includes("auth");
@@ -281,6 +281,7 @@ function summaryOf(machine: KvStateMachine): object {
     nextDeadlineMs,
     leases,
     access,
+    etcdCompactRevision: machine.etcdCompactRevision,
   };
 }
 
@@ -301,7 +302,11 @@ function isOfLaterTerm(
 const LIMITS = { ...DEFAULT_LIMITS, minimum: { commands: 0, reads: 0 } };
 
 /** Half of the runs leave out each of these, and do more of the rest. */
-const OPTIONAL_KINDS = ["auth", "atomic_write"] as const;
+const OPTIONAL_KINDS = [
+  ["auth"],
+  ["atomic_write"],
+  ["etcd_txn", "etcd_lease_grant", "etcd_compact", "raise_revision"],
+] as const;
 
 /** Share of actions that begin a time without requests. */
 const QUIET_RATE = 1 / 150;
@@ -314,7 +319,7 @@ const JANITOR_INTERVAL_MS = 3_000;
 /** All keys but those that other checks rely on: accounts, locks and what they guard. */
 const DISPENSABLE = [
   { start: EVERYTHING.start, end: ACCOUNTS.start },
-  ...["cold/", "deno/", "hot/", "leased/", "range/"].map(under),
+  ...["cold/", "deno/", "etcd/", "hot/", "leased/", "range/"].map(under),
 ];
 
 /**

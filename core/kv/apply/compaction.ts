@@ -130,7 +130,9 @@ export function compactionDue(
   // A tenth more than the limit, so that it is not one compaction for each write.
   const byCount = kept > policy.revisionsMax * 1.1 ? revision - policy.revisionsMax : 0;
   const oldMs = clock.at(time) - policy.ageMsMax;
-  const byAge = marks.findLast((mark) => mark.timeMs <= oldMs)?.revision ?? 0;
+  // etcd's clients watch from the revision that they have read, also in an idle store.
+  const idleMax = state.version < STATE_VERSIONS.etcd ? revision : revision - 1;
+  const byAge = Math.min(marks.findLast((mark) => mark.timeMs <= oldMs)?.revision ?? 0, idleMax);
   const usage = memoryUsageOf(state);
   const bytesMax = Math.min(policy.bytesMax, historyBytesMaxOf(usage, time.quotaBytes ?? Infinity));
   const isLarge = usage.history > bytesMax ||

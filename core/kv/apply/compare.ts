@@ -4,7 +4,7 @@
  * @module
  */
 
-import { keyAfter } from "../records/key.ts";
+import { isOneKey } from "../mvcc/range.ts";
 import type { Compare, Relation } from "../commands/operation.ts";
 import type { StoredRecord } from "../records/stored_record.ts";
 import type { TreeReader } from "../records/tree.ts";
@@ -28,7 +28,7 @@ export function costOf(
   for (const compare of compares) {
     const { start, end, target } = compare;
     if (target === "count") continue;
-    const isKey = end === keyAfter(start);
+    const isKey = isOneKey(compare);
     const count = isKey ? 1 : records.count(start, end);
     if (!isKey) keys += count;
     if (target === "value") valueBytes += count * compare.operand.length;
@@ -73,7 +73,7 @@ function evaluateFor(record: StoredRecord | null, compare: Compare): boolean {
 }
 
 /** Returns a negative number, 0 or a positive number if `a` is before, equal to or after `b`. */
-function compareBytes(a: Uint8Array, b: Uint8Array): number {
+export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const size = Math.min(a.length, b.length);
   for (let at = 0; at < size; at++) {
     const difference = a[at]! - b[at]!;
@@ -82,7 +82,12 @@ function compareBytes(a: Uint8Array, b: Uint8Array): number {
   return a.length - b.length;
 }
 
-function isRelated(left: number, relation: Relation, right: number): boolean {
+/** Whether a relation holds. Equal integers must be of one type. */
+export function isRelated(
+  left: number | bigint,
+  relation: Relation,
+  right: number | bigint,
+): boolean {
   switch (relation) {
     case "=":
       return left === right;

@@ -16,6 +16,7 @@ import { executeTxn } from "./txn.ts";
 import { type Caller, splitCaller } from "../auth/caller.ts";
 import { executeAtomicWrite } from "./atomic_write.ts";
 import { DecodeError } from "../../codec/decode_error.ts";
+import { executeEtcdCommand } from "../etcd/execute.ts";
 import { smallestOf } from "../memory/member_quotas.ts";
 import { type ReplyBudget, replyBudgetOf } from "../sessions/reply_budget.ts";
 
@@ -136,8 +137,10 @@ function execute(state: KvState, command: Command): CommandResult {
       raiseVersion(state, STATE_VERSIONS.extended);
       return { kind: "committed", revision: ++state.revision, succeeded: true, results: [] };
     }
-    default:
-      return unreachable(command);
+    default: {
+      const outcome = executeEtcdCommand(state, command);
+      return typeof outcome === "string" ? refused(outcome) : outcome;
+    }
   }
 }
 

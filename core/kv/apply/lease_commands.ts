@@ -6,6 +6,7 @@
 
 import type { QuorumTime } from "../../replica/state_machine.ts";
 import type { LeaseCommand } from "../commands/command.ts";
+import type { EtcdLeaseGrantCommand } from "../etcd/commands.ts";
 import { archiveVersion } from "./compaction.ts";
 import type { Lease } from "../leases/lease.ts";
 import type { LeaseAnswer, RefusalReason } from "../commands/result.ts";
@@ -17,14 +18,15 @@ const EXPIRY_STEPS = 1_024;
 /** Executes a lease command. */
 export function applyLeaseCommand(
   state: KvState,
-  command: LeaseCommand,
+  command: LeaseCommand | EtcdLeaseGrantCommand,
 ): LeaseAnswer | RefusalReason {
   const { leases, clock } = state;
-  if (command.kind === "lease_grant") {
+  if (command.kind === "lease_grant" || command.kind === "etcd_lease_grant") {
     if (leases.get(command.lease) !== undefined) return "lease_exists";
     const lease = command.lease === 0 ? nextLeaseId(state) : command.lease;
     const { ttlMs } = command;
-    leases.set({ id: lease, ttlMs, expiresMs: clock.nowMs + ttlMs, isImplicit: false });
+    const alias = "alias" in command ? { alias: command.alias } : {};
+    leases.set({ id: lease, ttlMs, expiresMs: clock.nowMs + ttlMs, isImplicit: false, ...alias });
     return { kind: "lease_granted", lease, ttlMs, revision: state.revision };
   }
   const lease = leases.get(command.lease);
@@ -34,8 +36,9 @@ export function applyLeaseCommand(
     return { kind: "lease_revoked", lease: lease.id, deleted, revision: state.revision };
   }
   // A renewal turns a deadline into a time to live.
-  const { id, ttlMs, isImplicit } = lease;
-  leases.set({ id, ttlMs, expiresMs: clock.nowMs + ttlMs, isImplicit });
+  const { id, ttlMs, isImplicit, alias } = lease;
+  const renewed = { id, ttlMs, expiresMs: clock.nowMs + ttlMs, isImplicit };
+  leases.set(alias === undefined ? renewed : { ...renewed, alias });
   return { kind: "lease_renewed", lease: id, ttlMs, revision: state.revision };
 }
 

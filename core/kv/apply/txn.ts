@@ -7,9 +7,9 @@
 import { unreachable } from "../../assert.ts";
 import { bytesOf, toBinaryString } from "../../codec/byte_string.ts";
 import { LIMITS } from "../../limits.ts";
-import { archiveVersion } from "./compaction.ts";
 import { costOf, evaluateCompare } from "./compare.ts";
 import { nextLeaseId } from "./lease_commands.ts";
+import { NO_LEASE, RevisionWrites } from "./revision_writes.ts";
 import type { Key } from "../records/key.ts";
 import type { Lease } from "../leases/lease.ts";
 import {
@@ -27,13 +27,12 @@ import type {
   NestedResult,
   OperationResult,
   RangeResult,
-  Written,
 } from "../commands/operation_result.ts";
-import { type KeyRange, readRange } from "../mvcc/range.ts";
+import { readRange } from "../mvcc/range.ts";
 import type { KvRecord } from "../records/record.ts";
 import type { RefusalReason, TxnResponse } from "../commands/result.ts";
 import type { KvState } from "../state.ts";
-import type { NewRecord, StoredRecord } from "../records/stored_record.ts";
+import type { StoredRecord } from "../records/stored_record.ts";
 
 /** Executes a transaction at the next revision. A failed one changes nothing. */
 export function executeTxn(state: KvState, request: TxnRequest): TxnResponse | RefusalReason {
@@ -56,33 +55,14 @@ export interface ExpiringPut extends PutOperation {
   readonly deadlineMs?: number | undefined;
 }
 
-/** The keys that a transaction attaches to a lease. */
-interface Attached {
-  keys: number;
-  bytes: number;
-}
-
-/** A key that the transaction has written. */
-interface Change {
-  readonly key: Key;
-  /** The previous record. */
-  readonly before: StoredRecord | undefined;
-  /** The new lease, or 0. */
-  readonly lease: number;
-}
-
-const NO_LEASE = 0;
-
 /** A transaction during its execution, with all that is needed to undo it. */
 class TxnExecution {
   readonly #state: KvState;
   readonly #leaseLast: number;
-  /** The written keys. Each occurs once, since `validateTxn` rejects duplicates. */
-  readonly #changes: Change[] = [];
+  /** Each key is written once, since `validateTxn` rejects duplicates. */
+  readonly #writes: RevisionWrites;
   /** Leases for single keys. They are added when the transaction succeeds. */
   #granted: Lease[] | null = null;
-  /** The new keys of each lease. */
-  #attached: Map<number, Attached> | null = null;
   #rangeKeys = 0;
   #rangeKeyBytes = 0;
   #comparedKeys = 0;
@@ -93,6 +73,7 @@ class TxnExecution {
   constructor(state: KvState) {
     this.#state = state;
     this.#leaseLast = state.leaseLast;
+    this.#writes = new RevisionWrites(state);
   }
 
   execute(
@@ -123,26 +104,15 @@ class TxnExecution {
 
   /** Undoes all changes. */
   undo(): void {
-    const { records, arena } = this.#state;
     this.#state.leaseLast = this.#leaseLast;
-    for (const { key, before } of this.#changes) {
-      const written = records.get(key);
-      if (before === undefined) records.delete(key);
-      else records.place(key, before.address);
-      if (written !== undefined) arena.free(written.address, written.sizeBytes);
-    }
+    this.#writes.undo();
   }
 
   /** Archives the replaced versions and updates the leases. */
   finish(): void {
     const { leases } = this.#state;
     if (this.#granted !== null) { for (const lease of this.#granted) leases.set(lease); }
-    for (const { key, before, lease } of this.#changes) {
-      archiveVersion(this.#state, key, before);
-      const leaseBefore = before?.lease ?? NO_LEASE;
-      if (leaseBefore !== NO_LEASE && leaseBefore !== lease) leases.detach(leaseBefore, key);
-      if (lease !== NO_LEASE) leases.attach(lease, key);
-    }
+    this.#writes.finish();
   }
 
   #executeOperation(operation: Operation): OperationResult | RefusalReason {
@@ -176,7 +146,7 @@ class TxnExecution {
     const before = this.#state.records.get(key);
     const lease = this.#leaseFor(operation, before);
     if (typeof lease === "string") return lease;
-    const { createRevision, modRevision, version } = this.#write(before, {
+    const { createRevision, modRevision, version } = this.#writes.put(before, {
       key,
       encoding,
       lease,
@@ -217,17 +187,11 @@ class TxnExecution {
 
   /** Attaches a key to a lease. Returns whether the lease has space for it. */
   #attach(lease: number, key: Key): boolean {
-    const { leases } = this.#state;
-    this.#attached ??= new Map();
-    const attached = this.#attached.get(lease) ?? { keys: 0, bytes: 0 };
-    this.#attached.set(lease, attached);
-    attached.keys++;
-    attached.bytes += key.length;
-    const keys = leases.countOf(lease) + attached.keys;
-    if (keys > LIMITS.leaseKeysMax) return false;
-    // So few that they cannot be too long need no looking at.
-    if (keys * LIMITS.keyBytesMax <= LIMITS.leaseKeyBytesMax) return true;
-    return leases.keyBytesOf(lease) + attached.bytes <= LIMITS.leaseKeyBytesMax;
+    const attached = this.#writes.attach(lease, key);
+    if (attached.keys > LIMITS.leaseKeysMax) return false;
+    // Old entries replay by this rule, also beside the longer keys of other commands.
+    if (attached.keys * LIMITS.keyBytesMax <= LIMITS.leaseKeyBytesMax) return true;
+    return attached.bytes <= LIMITS.leaseKeyBytesMax;
   }
 
   #increment(operation: IncrementOperation): OperationResult | RefusalReason {
@@ -235,7 +199,7 @@ class TxnExecution {
     const before = this.#state.records.get(key);
     const value = incremented(before, operation);
     if (typeof value === "string") return value;
-    const written = this.#write(before, {
+    const written = this.#writes.put(before, {
       key,
       encoding: "json",
       // A counter that was given a time to live keeps it, however often it is counted up.
@@ -245,44 +209,20 @@ class TxnExecution {
     return { kind: "increment", value, ...written };
   }
 
-  #write(
-    before: StoredRecord | undefined,
-    content: Pick<NewRecord, "key" | "encoding" | "lease" | "value">,
-  ): Written {
-    const { records, revision: modRevision } = this.#state;
-    const { key, encoding, lease, value } = content;
-    const createRevision = before === undefined ? modRevision : before.createRevision;
-    const version = before === undefined ? 1 : before.version + 1;
-    records.write({ key, encoding, createRevision, modRevision, version, lease, value });
-    this.#changes.push({ key, before, lease });
-    return { createRevision, modRevision, version };
-  }
-
   #deleteRange({ start, end, prevKv }: DeleteRangeOperation): DeleteResult | RefusalReason {
     this.#rangeKeys += this.#state.records.count(start, end);
     if (this.#rangeKeys > LIMITS.commitRangeKeysMax) return "range_too_large";
-    const found = this.#find({ start, end });
+    const found = this.#writes.find({ start, end });
     for (const { key } of found) this.#rangeKeyBytes += key.length;
     if (this.#rangeKeyBytes > LIMITS.commitRangeKeyBytesMax) return "range_too_large";
     return this.#delete(found, { prevKv: prevKv === true });
-  }
-
-  #find({ start, end }: KeyRange): StoredRecord[] {
-    const found: StoredRecord[] = [];
-    this.#state.records.scan(start, (key, record) => {
-      if (end !== null && key >= end) return false;
-      found.push(record);
-      return true;
-    });
-    return found;
   }
 
   #delete(
     found: readonly StoredRecord[],
     { prevKv }: { readonly prevKv: boolean },
   ): DeleteResult {
-    this.#state.records.deleteAll(found.map(({ key }) => key));
-    for (const before of found) this.#changes.push({ key: before.key, before, lease: NO_LEASE });
+    this.#writes.delete(found);
     const deleted = found.length;
     if (!prevKv) return { kind: "delete", deleted };
     const prevKvs: KvRecord[] = [];

@@ -8,8 +8,9 @@
 import type { Right } from "../../api/operations/access.ts";
 import type { Command } from "../commands/command.ts";
 import type { Operation, TxnRequest } from "../commands/operation.ts";
+import type { EtcdOperation, EtcdTxn } from "../etcd/txn.ts";
 import type { KeyRange } from "../mvcc/range.ts";
-import type { Key } from "../records/key.ts";
+import { type Key, KEY_FIRST } from "../records/key.ts";
 import type { AuthToken } from "./auth_change.ts";
 import type { AuthReader } from "./auth_table.ts";
 import { GrantedKeys } from "./granted_keys.ts";
@@ -59,21 +60,29 @@ export function authorize(
 export function permissionsOf(command: Command): readonly Permission[] {
   switch (command.kind) {
     case "commit":
+    case "etcd_txn":
     case "atomic_write": {
       const needed: Permission[] = [];
-      if (command.kind === "commit") addTxn(needed, command);
-      else addAtomicWrite(needed, command);
+      if (command.kind === "atomic_write") addAtomicWrite(needed, command);
+      else addTxn(needed, command);
       // Even an empty transaction takes a revision.
       return needed.length > 0 ? needed : [{ kind: "lease", mode: "write", lease: 0 }];
     }
     case "open_session":
       return [];
     case "compact":
+    case "etcd_compact":
     case "maintain":
     case "set_version":
     case "set_time":
     case "set_quotas":
       return [{ kind: "right", right: "compaction" }];
+    case "raise_revision":
+      return [
+        { kind: "right", right: "compaction" },
+        { kind: "range", mode: "write", range: { start: KEY_FIRST, end: null } },
+      ];
+    case "etcd_lease_grant":
     case "lease_grant":
     case "lease_keep_alive":
     case "lease_revoke":
@@ -95,14 +104,14 @@ function addAtomicWrite(needed: Permission[], { checks, mutations }: AtomicWrite
 
 function addTxn(
   needed: Permission[],
-  { compares = [], operations, otherwise = [] }: TxnRequest,
+  { compares = [], operations, otherwise = [] }: TxnRequest | EtcdTxn,
 ): void {
   for (const range of compares) needed.push({ kind: "range", mode: "read", range });
   for (const operation of operations) addOperation(needed, operation);
   for (const operation of otherwise) addOperation(needed, operation);
 }
 
-function addOperation(needed: Permission[], operation: Operation): void {
+function addOperation(needed: Permission[], operation: Operation | EtcdOperation): void {
   if (operation.kind === "commit") return addTxn(needed, operation);
   for (const mode of modesOf(operation)) {
     needed.push(
@@ -111,15 +120,17 @@ function addOperation(needed: Permission[], operation: Operation): void {
         : { kind: "range", mode, range: operation },
     );
   }
-  const lease = operation.kind === "put" ? operation.lease : undefined;
+  const lease = operation.kind === "put" ? operation.lease ?? 0 : 0;
   // The keys of a lease may lie in hundreds of ranges.
-  if (lease === undefined || needed.some((each) => each.kind === "lease" && each.lease === lease)) {
+  if (lease === 0 || needed.some((each) => each.kind === "lease" && each.lease === lease)) {
     return;
   }
   needed.push({ kind: "lease", mode: "write", lease });
 }
 
-function modesOf(operation: Exclude<Operation, { kind: "commit" }>): readonly AccessMode[] {
+function modesOf(
+  operation: Exclude<Operation | EtcdOperation, { kind: "commit" }>,
+): readonly AccessMode[] {
   switch (operation.kind) {
     case "get":
     case "range":

@@ -15,12 +15,12 @@
  *  10 set_version      version u8
  *  11 set_time         timeMs varint, revision varint
  *  12 set_quotas       quotas (member_quotas.ts)
+ *  13 etcd_txn, 14 etcd_lease_grant, 15 etcd_compact, 16 raise_revision (etcd/commands.ts)
  * ```
  *
  * @module
  */
 
-import { unreachable } from "../../assert.ts";
 import { ByteReader } from "../../codec/byte_reader.ts";
 import { ByteSlab } from "../../codec/byte_slab.ts";
 import { ByteWriter } from "../../codec/byte_writer.ts";
@@ -41,6 +41,7 @@ import {
   writeAtomicWrite,
 } from "./atomic_write.ts";
 import { type MemberQuota, readQuotas, writeQuotas } from "../memory/member_quotas.ts";
+import { type EtcdCommand, readEtcdCommand, writeEtcdCommand } from "../etcd/commands.ts";
 
 /** A command in the log. */
 export type Command =
@@ -50,7 +51,21 @@ export type Command =
   | LeaderCommand
   | LeaseCommand
   | AuthCommand
-  | AtomicWriteCommand;
+  | AtomicWriteCommand
+  | EtcdCommand;
+
+/** Returns the version of the state that a command needs before a node may propose it. */
+export function versionOf(command: Command): number {
+  switch (command.kind) {
+    case "etcd_txn":
+    case "etcd_lease_grant":
+    case "etcd_compact":
+    case "raise_revision":
+      return STATE_VERSIONS.etcd;
+    default:
+      return STATE_VERSIONS.first;
+  }
+}
 
 /** Executes a write of Deno KV. */
 export interface AtomicWriteCommand extends AtomicWriteRequest, Idempotent {
@@ -207,7 +222,7 @@ export function encodeCommand(command: Command): Uint8Array {
       writeAtomicWrite(writer, command);
       break;
     default:
-      unreachable(command);
+      writeEtcdCommand(writer, command);
   }
   return payloads.keep(writer.finish());
 }
@@ -259,7 +274,7 @@ function readCommand(reader: ByteReader): Command {
     case "atomic_write":
       return { kind, ...name, ...readAtomicWrite(reader) };
     default:
-      return unreachable(kind);
+      return readEtcdCommand(reader, kind);
   }
 }
 
@@ -295,7 +310,8 @@ function readTtlMs(reader: ByteReader): number {
 function sizeBytesExpected(command: Command): number {
   let size = HEADER_BYTES;
   if (command.kind === "atomic_write") return size + atomicWriteBytes(command);
-  if (command.kind !== "commit") return size;
+  if (command.kind !== "commit" && command.kind !== "etcd_txn") return size;
+  for (const { start } of command.compares ?? []) size += OPERATION_HEADER_BYTES + start.length;
   for (const operation of command.operations) {
     size += OPERATION_HEADER_BYTES;
     if (operation.kind === "put") size += operation.key.length + operation.value.length;
@@ -317,6 +333,10 @@ const KINDS: EnumCodec<Command["kind"]> = new EnumCodec({
   set_version: 10,
   set_time: 11,
   set_quotas: 12,
+  etcd_txn: 13,
+  etcd_lease_grant: 14,
+  etcd_compact: 15,
+  raise_revision: 16,
 });
 /** The kinds without a request key. */
 const UNNAMED = new Set<Command["kind"]>([
@@ -326,6 +346,10 @@ const UNNAMED = new Set<Command["kind"]>([
   "set_version",
   "set_time",
   "set_quotas",
+  "etcd_txn",
+  "etcd_lease_grant",
+  "etcd_compact",
+  "raise_revision",
 ]);
 const FAULTS: Readonly<Record<TxnFault, string>> = {
   too_many_operations: "Commit has too many operations",

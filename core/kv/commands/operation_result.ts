@@ -20,7 +20,7 @@ import { unreachable } from "../../assert.ts";
 import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";
 import { EnumCodec } from "../../codec/enum_codec.ts";
-import { LIMITS } from "../../limits.ts";
+import { ETCD_LIMITS } from "../etcd/limits.ts";
 import type { Operation } from "./operation.ts";
 import { type KvRecord, readLease, readRecord, writeRecord } from "../records/record.ts";
 
@@ -118,7 +118,7 @@ export function readResults(
   of: { readonly revision: number; readonly depth?: number },
 ): OperationResult[] {
   const { revision, depth = 1 } = of;
-  if (depth > LIMITS.commitDepthMax) reader.fail("Results are nested too deeply");
+  if (depth > ETCD_LIMITS.depthMax) reader.fail("Results are nested too deeply");
   const results: OperationResult[] = [];
   for (let left = reader.count(2); left > 0; left--) {
     results.push(readResult(reader, { revision, depth }));

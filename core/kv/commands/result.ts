@@ -133,6 +133,7 @@ export interface Refused extends Replayable {
  * - `lease_not_found`: the lease does not exist or has expired.
  * - `lease_exists`: the lease id is in use.
  * - `lease_full`: the lease would have too many keys.
+ * - `key_not_found`: a put would keep the value or the lease of a key that does not exist.
  */
 export type RefusalReason =
   | "session_expired"
@@ -145,6 +146,7 @@ export type RefusalReason =
   | "lease_not_found"
   | "lease_exists"
   | "lease_full"
+  | "key_not_found"
   | "idempotency_key_reused"
   | "unauthenticated"
   | "permission_denied"
@@ -186,6 +188,7 @@ function dependsOnState(reason: RefusalReason): boolean {
     case "lease_not_found":
     case "lease_exists":
     case "lease_full":
+    case "key_not_found":
       return true;
     // The past does not come back.
     case "compacted":
@@ -360,4 +363,5 @@ const REASONS = new EnumCodec<RefusalReason>({
   token_not_found: 15,
   token_exists: 16,
   auth_full: 17,
+  key_not_found: 18,
 });

@@ -9,6 +9,8 @@ import { LIMITS } from "../../limits.ts";
 import type { Key } from "../records/key.ts";
 import { KeySet } from "./key_set.ts";
 import type { Operation, TxnRequest } from "./operation.ts";
+import { ETCD_LIMITS } from "../etcd/limits.ts";
+import type { EtcdOperation, EtcdTxn } from "../etcd/txn.ts";
 import type { KeyRange } from "../mvcc/range.ts";
 
 /** The rule that a transaction breaks. */
@@ -25,11 +27,24 @@ export function validateTxn(txn: TxnRequest): TxnFault | null {
   return duplicateKey(txn) === null ? null : "duplicate_key";
 }
 
+/** Returns the first rule that a transaction by etcd's rules breaks, or null. */
+export function validateEtcdTxn(txn: EtcdTxn): TxnFault | null {
+  const { operations, compares, depth } = sizeOf(txn);
+  if (depth > ETCD_LIMITS.depthMax) return "nested_too_deep";
+  if (operations + compares > ETCD_LIMITS.operationsMax) return "too_many_operations";
+  const isDuplicate = [txn.operations, txn.otherwise].some((branch) =>
+    branch.length > 0 && (branch.length > 1 || branch[0]!.kind === "commit") &&
+    writesOf(branch, { deletionsMayOverlap: true }).duplicate !== null
+  );
+  return isDuplicate ? "duplicate_key" : null;
+}
+
 /**
  * Returns a key, or the start of a range of keys, that an execution could write twice. Null if none.
  */
 export function duplicateKey({ operations, otherwise = [] }: TxnRequest): Key | null {
-  return writesOf(operations).duplicate ?? writesOf(otherwise).duplicate;
+  const rule = { deletionsMayOverlap: false };
+  return writesOf(operations, rule).duplicate ?? writesOf(otherwise, rule).duplicate;
 }
 
 /** Whether the transaction is a single operation, which needs no check. Almost all are. */
@@ -44,7 +59,7 @@ interface CommitSize {
   readonly depth: number;
 }
 
-function sizeOf({ compares = [], operations, otherwise = [] }: TxnRequest): CommitSize {
+function sizeOf({ compares = [], operations, otherwise = [] }: TxnRequest | EtcdTxn): CommitSize {
   const size = { operations: 0, compares: compares.length, depth: 1 };
   for (const branch of [operations, otherwise]) {
     size.operations += branch.length;
@@ -63,13 +78,17 @@ function sizeOf({ compares = [], operations, otherwise = [] }: TxnRequest): Comm
 interface Writes {
   readonly keys: KeySet;
   readonly ranges: KeyRange[];
+  readonly deletionsMayOverlap: boolean;
   /** The first duplicate key, or null. */
   readonly duplicate: Key | null;
 }
 
 /** Returns the keys that a branch may write, up to the first duplicate. */
-function writesOf(operations: readonly Operation[]): Writes {
-  const writes = { keys: new KeySet(), ranges: [] };
+function writesOf(
+  operations: readonly (Operation | EtcdOperation)[],
+  { deletionsMayOverlap }: Pick<Writes, "deletionsMayOverlap">,
+): Writes {
+  const writes = { keys: new KeySet(), ranges: [], deletionsMayOverlap };
   for (const operation of operations) {
     const duplicate = addWrites(writes, operation);
     if (duplicate !== null) return { ...writes, duplicate };
@@ -77,10 +96,10 @@ function writesOf(operations: readonly Operation[]): Writes {
   return { ...writes, duplicate: null };
 }
 
-type Written = Pick<Writes, "keys" | "ranges">;
+type Written = Omit<Writes, "duplicate">;
 
 /** Adds the keys of an operation. Returns one that was written already, or null. */
-function addWrites(writes: Written, operation: Operation): Key | null {
+function addWrites(writes: Written, operation: Operation | EtcdOperation): Key | null {
   switch (operation.kind) {
     case "put":
     case "delete":
@@ -93,8 +112,8 @@ function addWrites(writes: Written, operation: Operation): Key | null {
       return null;
     case "commit": {
       // Only one of the two will be taken, so what they have in common is written once.
-      const taken = writesOf(operation.operations);
-      const other = writesOf(operation.otherwise ?? []);
+      const taken = writesOf(operation.operations, writes);
+      const other = writesOf(operation.otherwise ?? [], writes);
       const inside = taken.duplicate ?? other.duplicate;
       if (inside !== null) return inside;
       const keys = [...taken.keys.keys(), ...other.keys.keys()];
@@ -125,8 +144,8 @@ function isFree({ keys, ranges }: Written, key: Key): boolean {
 }
 
 /** Returns a key of the range that is written already, or null. */
-function keyWithin({ keys, ranges }: Written, range: KeyRange): Key | null {
-  const other = ranges.find((each) => overlap(each, range));
+function keyWithin({ keys, ranges, deletionsMayOverlap }: Written, range: KeyRange): Key | null {
+  const other = deletionsMayOverlap ? undefined : ranges.find((each) => overlap(each, range));
   if (other !== undefined) return other.start > range.start ? other.start : range.start;
   return keys.keys().find((key) => contains(range, key)) ?? null;
 }

@@ -7,8 +7,8 @@
 
 import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";
-import { LIMITS } from "../../limits.ts";
 import type { QuorumTime } from "../../replica/state_machine.ts";
+import { ETCD_LIMITS } from "../etcd/limits.ts";
 import { type Key, KEY_FIRST, prefixEnd } from "../records/key.ts";
 import { Tree, type TreeReader } from "../records/tree.ts";
 import { OVERHEAD_BYTES } from "../memory/overhead.ts";
@@ -25,6 +25,8 @@ export interface Lease {
   readonly isImplicit: boolean;
   /** The revision that set its deadline, if it has one. */
   readonly deadlineRevision?: number;
+  /** Its id for etcd's clients, if that is no id of the store. */
+  readonly alias?: bigint;
 }
 
 /** Read access to the leases or a view of them. */
@@ -193,6 +195,10 @@ export function writeLease(writer: ByteWriter, lease: Lease): void {
   writer.varint(lease.id);
   writer.varint(lease.ttlMs);
   writer.varint(lease.expiresMs);
+  if (lease.alias !== undefined) {
+    writer.u8(ALIAS);
+    return writer.i64(lease.alias);
+  }
   if (lease.deadlineRevision === undefined) return writer.flag(lease.isImplicit);
   writer.u8(DEADLINE);
   writer.varint(lease.deadlineRevision);
@@ -200,6 +206,9 @@ export function writeLease(writer: ByteWriter, lease: Lease): void {
 
 /** Stands in place of the flag of a lease, before the revision of its deadline. */
 const DEADLINE = 2;
+
+/** Stands in place of the flag of a lease, before its alias. */
+const ALIAS = 3;
 
 /**
  * Reads a lease.
@@ -209,7 +218,10 @@ const DEADLINE = 2;
 export function readLeaseEntry(reader: ByteReader): Lease {
   const [id, ttlMs, expiresMs] = [reader.varint(), reader.varint(), reader.varint()];
   if (id === 0) reader.fail("Lease has no id");
-  if (ttlMs === 0 || ttlMs > LIMITS.leaseTtlMsMax) reader.fail("Time to live is out of bounds");
+  if (ttlMs === 0 || ttlMs > ETCD_LIMITS.leaseTtlMsMax) {
+    reader.fail("Time to live is out of bounds");
+  }
+  if (reader.skip(ALIAS)) return { id, ttlMs, expiresMs, isImplicit: false, alias: reader.i64() };
   return reader.skip(DEADLINE)
     ? { id, ttlMs, expiresMs, isImplicit: true, deadlineRevision: reader.varint() }
     : { id, ttlMs, expiresMs, isImplicit: reader.flag() };

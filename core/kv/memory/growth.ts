@@ -8,6 +8,7 @@ import type { Admission, MemoryLimit } from "../../replica/state_machine.ts";
 import { isRepeated, parseRequest } from "../apply/execute.ts";
 import type { Command } from "../commands/command.ts";
 import type { Operation, TxnRequest } from "../commands/operation.ts";
+import type { EtcdOperation, EtcdTxn } from "../etcd/txn.ts";
 import type { Key } from "../records/key.ts";
 import type { KvState } from "../state.ts";
 import { OVERHEAD_BYTES } from "./overhead.ts";
@@ -52,6 +53,7 @@ export function admit(
 export function growthBytesOf(command: Command): number {
   switch (command.kind) {
     case "commit":
+    case "etcd_txn":
       return txnBytesOf(command);
     case "atomic_write":
       return sumOf(command.mutations, (mutation) => {
@@ -59,6 +61,7 @@ export function growthBytesOf(command: Command): number {
         return "operand" in mutation ? writeBytesOf(mutation.key, mutation.operand.value) : 0;
       });
     case "lease_grant":
+    case "etcd_lease_grant":
       return WRITE_BYTES;
     case "auth": {
       if (command.change.kind !== "put_role") return 0;
@@ -68,6 +71,8 @@ export function growthBytesOf(command: Command): number {
     }
     case "open_session":
     case "compact":
+    case "etcd_compact":
+    case "raise_revision":
     case "lease_keep_alive":
     case "lease_revoke":
     case "maintain":
@@ -78,11 +83,15 @@ export function growthBytesOf(command: Command): number {
   }
 }
 
-function txnBytesOf({ operations, otherwise = [] }: TxnRequest): number {
-  return Math.max(sumOf(operations, operationBytesOf), sumOf(otherwise, operationBytesOf));
+function txnBytesOf({ operations, otherwise = [] }: TxnRequest | EtcdTxn): number {
+  return Math.max(branchBytesOf(operations), branchBytesOf(otherwise));
 }
 
-function operationBytesOf(operation: Operation): number {
+function branchBytesOf(operations: readonly (Operation | EtcdOperation)[]): number {
+  return sumOf(operations, operationBytesOf);
+}
+
+function operationBytesOf(operation: Operation | EtcdOperation): number {
   switch (operation.kind) {
     case "put":
       return writeBytesOf(operation.key, operation.value);

@@ -66,6 +66,11 @@ export interface KeyRange {
   readonly end: Key | null;
 }
 
+/** Whether a range has room for exactly one key. */
+export function isOneKey({ start, end }: KeyRange): boolean {
+  return end === keyAfter(start);
+}
+
 /** A request for one page of a range. */
 export interface RangeRequest extends KeyRange {
   /** The revision to read. Default: the current one. */

@@ -8,6 +8,7 @@ import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";
 import { EnumCodec } from "../../codec/enum_codec.ts";
 import { LIMITS } from "../../limits.ts";
+import { ETCD_LIMITS } from "../etcd/limits.ts";
 import type { Key } from "./key.ts";
 
 /** The encoding of a value, as its writer named it: UTF-8 text, JSON in UTF-8, or other bytes. */
@@ -27,6 +28,8 @@ export interface KeyMetadata {
   readonly version: number;
   /** The lease that the key is attached to, if any. */
   readonly lease?: number;
+  /** etcd's id of that lease, if it differs. */
+  readonly leaseAlias?: bigint;
 }
 
 /** A key with its value and metadata. */
@@ -57,12 +60,18 @@ export function readKey(reader: ByteReader, sizeBytesMax: number = LIMITS.keyByt
   return key as Key;
 }
 
-/** Reads a value of at most 1 MiB, as a view of the reader's bytes. */
-export function readValue(reader: ByteReader): Uint8Array {
+/** Reads a value, as a view of the reader's bytes. */
+export function readValue(
+  reader: ByteReader,
+  sizeBytesMax: number = LIMITS.valueBytesMax,
+): Uint8Array {
   const value = reader.bytes();
-  if (value.length > LIMITS.valueBytesMax) reader.fail("Value is too large");
+  if (value.length > sizeBytesMax) reader.fail("Value is too large");
   return value;
 }
+
+/** Comes before the alias of a record's lease, after its key. No encoding has this code. */
+export const LEASE_ALIAS = 0x80;
 
 /** Reads the id of a lease, or 0 for none. */
 export function readLease(reader: ByteReader): { readonly lease?: number } {
@@ -73,6 +82,10 @@ export function readLease(reader: ByteReader): { readonly lease?: number } {
 /** Writes a record, as snapshots contain it. */
 export function writeRecord(writer: ByteWriter, record: KvRecord): void {
   writer.byteString(record.key);
+  if (record.leaseAlias !== undefined) {
+    writer.u8(LEASE_ALIAS);
+    writer.i64(record.leaseAlias);
+  }
   writer.u8(VALUE_ENCODINGS.tagOf(record.encoding));
   writer.varint(record.createRevision);
   writer.varint(record.modRevision);
@@ -88,16 +101,18 @@ export function writeRecord(writer: ByteWriter, record: KvRecord): void {
  */
 export function readRecord(reader: ByteReader): KvRecord {
   const key = readKey(reader, STORED_KEY_BYTES_MAX);
+  const leaseAlias = reader.skip(LEASE_ALIAS) ? reader.i64() : undefined;
   const encoding = readValueEncoding(reader);
   const createRevision = reader.varint();
   const modRevision = reader.varint();
   const version = reader.varint();
   const lease = readLease(reader);
-  const value = readValue(reader);
+  const value = readValue(reader, ETCD_LIMITS.valueBytesMax);
   if (version === 0) reader.fail("Record was never written");
   // One write at most for each revision from the first to the last.
   if (modRevision - createRevision < version - 1) {
     reader.fail("Version exceeds the number of revisions");
   }
-  return { key, value, encoding, createRevision, modRevision, version, ...lease };
+  const record = { key, value, encoding, createRevision, modRevision, version, ...lease };
+  return leaseAlias === undefined ? record : { ...record, leaseAlias };
 }

@@ -7,6 +7,7 @@
 import { invariant } from "../../assert.ts";
 import { LIMITS } from "../../limits.ts";
 import { FIELD_BYTES_MAX } from "../auth/caller.ts";
+import { ETCD_LIMITS } from "../etcd/limits.ts";
 import { STORED_KEY_BYTES_MAX } from "../records/record.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
 
@@ -27,7 +28,7 @@ export const REPLY_BYTES_MAX: number = LIMITS.commitAnswerBytesMax + FIELD_BYTES
 /** The largest item. A role, a token and the quotas are each at most as large as their command. */
 const ITEM_BYTES_MAX = Math.max(
   REPLY_BYTES_MAX,
-  STORED_KEY_BYTES_MAX + LIMITS.valueBytesMax + NUMBERS_BYTES_MAX,
+  STORED_KEY_BYTES_MAX + ETCD_LIMITS.valueBytesMax + NUMBERS_BYTES_MAX,
   LIMITS.commandBytesMax,
 );
 

@@ -21,6 +21,7 @@ export type SnapshotHead = Pick<
   | "version"
   | "revision"
   | "compactRevision"
+  | "etcdCompactRevision"
   | "sweptRevision"
   | "sweptKey"
   | "appliedIndex"
@@ -64,6 +65,7 @@ export function writeHead(writer: ByteWriter, head: SnapshotHead): void {
   if (head.version < SECTIONS.marks) writer.list(head.marks, (mark) => writeMark(writer, mark));
   writer.varint(head.leaseLast);
   if (head.version >= STATE_VERSIONS.deadlines) writeQuotas(writer, head.quotas);
+  if (head.version >= STATE_VERSIONS.etcd) writer.varint(head.etcdCompactRevision);
 }
 
 /** Reads what {@linkcode writeHead} wrote. */
@@ -90,6 +92,7 @@ export function readHead(reader: ByteReader): SnapshotHead {
     marks: version < SECTIONS.marks ? reader.list(2, readMark) : [],
     leaseLast: reader.varint(),
     quotas: version >= STATE_VERSIONS.deadlines ? readQuotas(reader) : [],
+    etcdCompactRevision: version >= STATE_VERSIONS.etcd ? reader.varint() : 0,
   };
 }
 

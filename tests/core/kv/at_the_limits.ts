@@ -54,7 +54,10 @@ export class Subject {
     const entry = this.log.entry(withCaller(encodeCommand(command), caller));
     const result = machine.apply(entry);
     const bytes = machine.encodeResult(result);
-    assertLessOrEqual(bytes.length, REPLY_BYTES_MAX);
+    assertLessOrEqual(
+      bytes.length,
+      command.kind === "etcd_txn" ? LIMITS.payloadBytesMax : REPLY_BYTES_MAX,
+    );
     assertSame(machine.encodeResult(machine.decodeResult(bytes)), bytes);
     if (this.#twin !== null) assertSame(machine.encodeResult(this.#twin.apply(entry)), bytes);
     return result;

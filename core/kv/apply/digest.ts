@@ -1,0 +1,59 @@
+/**
+ * The state hash, by which replicas notice that they differ.
+ *
+ * @module
+ */
+
+import { unreachable } from "../../assert.ts";
+import type { Entry } from "../../raft/entry.ts";
+import type { OperationResult } from "../commands/operation_result.ts";
+import type { CommandResult } from "../commands/result.ts";
+import type { RollingHash } from "../records/rolling_hash.ts";
+import type { KvState } from "../state.ts";
+
+/**
+ * Adds an entry and its result to the state hash. Two replicas whose states differ then have different
+ * hashes after the first result that differs.
+ */
+export function addToDigest(
+  { digest, revision }: KvState,
+  entry: Entry,
+  result: CommandResult,
+): void {
+  digest.addInteger(entry.index);
+  digest.addInteger(entry.term);
+  digest.addInteger(entry.timeMs);
+  digest.addBytes(entry.payload);
+  digest.addInteger(revision);
+  if (result.kind === "committed") addResults(digest, result);
+}
+
+function addResults(
+  digest: RollingHash,
+  { succeeded, results }: { succeeded: boolean; results: readonly OperationResult[] },
+): void {
+  digest.addInteger(succeeded ? 1 : 0);
+  for (const one of results) {
+    switch (one.kind) {
+      case "put":
+      case "increment":
+        digest.addInteger(one.createRevision);
+        digest.addInteger(one.version);
+        break;
+      case "delete":
+        digest.addInteger(one.deleted);
+        break;
+      case "get":
+        digest.addInteger(one.record?.modRevision ?? 0);
+        break;
+      case "range":
+        digest.addInteger(one.count);
+        break;
+      case "commit":
+        addResults(digest, one);
+        break;
+      default:
+        unreachable(one);
+    }
+  }
+}

@@ -1,0 +1,100 @@
+/**
+ * Chooses the branches of a transaction by etcd's rules: all of them before its first operation.
+ *
+ * @module
+ */
+
+import { compareBytes, isRelated } from "../apply/compare.ts";
+import type { NestedResult, OperationResult } from "../commands/operation_result.ts";
+import type { KvRecord } from "../records/record.ts";
+import { etcdLeaseIdOf } from "./lease_id.ts";
+import { WORK_UNIT_BYTES } from "./limits.ts";
+import { type EtcdReader, pagesOf, type Steps } from "./pages.ts";
+import { readEtcdRange, unreadableReason } from "./range.ts";
+import type { EtcdCompare, EtcdOperation, EtcdTxn, NestedEtcdTxn } from "./txn.ts";
+
+/** An operation that is no transaction. */
+export type PlainOperation = Exclude<EtcdOperation, NestedEtcdTxn>;
+
+/** The branches that a transaction takes. */
+export interface ChosenBranches {
+  /** Their operations, in order. */
+  readonly operations: readonly PlainOperation[];
+  /** Returns the result of the transaction, given those of the operations. */
+  readonly resultOf: (results: readonly OperationResult[]) => NestedResult;
+}
+
+/** A chosen branch. Each operation is its position among all chosen ones. */
+interface Branch {
+  readonly succeeded: boolean;
+  readonly parts: readonly (Branch | number)[];
+}
+
+/** Evaluates the comparisons of a transaction, and of the nested ones that they lead to. */
+export function* chooseBranches(reader: EtcdReader, txn: EtcdTxn): Steps<ChosenBranches> {
+  const operations: PlainOperation[] = [];
+  const branch = yield* choose(reader, txn, operations);
+  return { operations, resultOf: (results) => resultOf(branch, results) };
+}
+
+/** Executes a transaction that writes nothing. The values are views of the store's memory. */
+export function* readEtcdBranches(
+  reader: EtcdReader,
+  txn: EtcdTxn,
+): Steps<NestedResult | "compacted" | "future_revision"> {
+  const chosen = yield* chooseBranches(reader, txn);
+  const results: OperationResult[] = [];
+  for (const range of chosen.operations.filter((operation) => operation.kind === "range")) {
+    const reason = unreadableReason(reader, range.revision);
+    if (reason !== null) return reason;
+    results.push(yield* readEtcdRange(reader, range));
+  }
+  return chosen.resultOf(results);
+}
+
+function* choose(reader: EtcdReader, txn: EtcdTxn, chosen: PlainOperation[]): Steps<Branch> {
+  let succeeded = true;
+  for (const compare of txn.compares) succeeded &&= yield* evaluate(reader, compare);
+  const parts: (Branch | number)[] = [];
+  for (const operation of succeeded ? txn.operations : txn.otherwise) {
+    if (operation.kind === "commit") parts.push(yield* choose(reader, operation, chosen));
+    else parts.push(chosen.push(operation) - 1);
+  }
+  return { succeeded, parts };
+}
+
+function resultOf({ succeeded, parts }: Branch, all: readonly OperationResult[]): NestedResult {
+  const results = parts.map((part) => typeof part === "number" ? all[part]! : resultOf(part, all));
+  return { kind: "commit", succeeded, results };
+}
+
+function* evaluate(reader: EtcdReader, compare: EtcdCompare): Steps<boolean> {
+  const { start, end } = compare;
+  const keysOnly = compare.target !== "value";
+  let isEmpty = true;
+  for (const { records, work } of pagesOf(reader, { start, end, keysOnly, limit: Infinity })) {
+    yield work;
+    for (const record of records) {
+      if (!keysOnly) yield Math.min(record.value.length, compare.operand.length) / WORK_UNIT_BYTES;
+      if (!isTrueOf(record, compare)) return false;
+      isEmpty = false;
+    }
+  }
+  return !isEmpty || (keysOnly && isRelated(0, compare.relation, compare.operand));
+}
+
+function isTrueOf(record: KvRecord, compare: EtcdCompare): boolean {
+  const { relation } = compare;
+  switch (compare.target) {
+    case "value":
+      return isRelated(compareBytes(record.value, compare.operand), relation, 0);
+    case "version":
+      return isRelated(record.version, relation, compare.operand);
+    case "create":
+      return isRelated(record.createRevision, relation, compare.operand);
+    case "mod":
+      return isRelated(record.modRevision, relation, compare.operand);
+    case "lease":
+      return isRelated(etcdLeaseIdOf(record.lease, record.leaseAlias), relation, compare.operand);
+  }
+}

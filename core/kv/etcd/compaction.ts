@@ -1,0 +1,28 @@
+/**
+ * Compaction by etcd's rules. etcd keeps the events of its compact revision, and the store needs the
+ * revision before for them. So the store compacts to that one, and records the revision that was asked for.
+ *
+ * @module
+ */
+
+import { compact } from "../apply/compaction.ts";
+import type { CommandResult } from "../commands/result.ts";
+import type { KvState } from "../state.ts";
+
+/** Returns the first revision that etcd's clients may read, or 0 if they may read all. */
+export function etcdCompactRevisionOf(state: KvState): number {
+  return Math.max(state.compactRevision, state.etcdCompactRevision);
+}
+
+/** Compacts the history before a revision, and keeps the events of that revision. */
+export function executeEtcdCompaction(state: KvState, target: number): CommandResult {
+  const { revision } = state;
+  const compactRevision = etcdCompactRevisionOf(state);
+  if (target > revision) return { kind: "refused", reason: "future_revision", revision };
+  if (target <= compactRevision) {
+    return { kind: "refused", reason: "compacted", revision: compactRevision };
+  }
+  state.etcdCompactRevision = target;
+  if (target - 1 > state.compactRevision) compact(state, target - 1);
+  return { kind: "compacted", compactRevision: target, revision };
+}

@@ -1,0 +1,20 @@
+/**
+ * Transactions, ranges and leases by the rules of etcd's API.
+ *
+ * @module
+ */
+
+export { readEtcdBranches } from "./branches.ts";
+export {
+  type EtcdCommand,
+  type EtcdCompactCommand,
+  type EtcdLeaseGrantCommand,
+  type EtcdTxnCommand,
+  RAISED_REVISION_MAX,
+  type RaiseRevisionCommand,
+} from "./commands.ts";
+export { etcdLeaseIdOf, type Int64, leaseAliasOf, leaseIdOf } from "./lease_id.ts";
+export { ETCD_LIMITS } from "./limits.ts";
+export type { EtcdReader, Steps } from "./pages.ts";
+export { readEtcdRange, unreadableReason } from "./range.ts";
+export * from "./txn.ts";

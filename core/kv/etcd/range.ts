@@ -1,0 +1,121 @@
+/**
+ * Reads a range by etcd's rules: filtered, sorted, and with the number of its keys at any revision.
+ *
+ * @module
+ */
+
+import type { RangeResult } from "../commands/operation_result.ts";
+import type { KeyRange } from "../mvcc/range.ts";
+import { type Key, keyAfter } from "../records/key.ts";
+import type { KvRecord } from "../records/record.ts";
+import { type EtcdReader, PAGE_KEYS, pagesOf, type Steps } from "./pages.ts";
+import { SortedRecords } from "./sorted_records.ts";
+import type { EtcdRange, RevisionFilter } from "./txn.ts";
+
+/** The keys that are counted in the time of one visit. */
+const COUNTED_KEYS = 64;
+
+/** Returns the reason why a revision cannot be read, or null. 0 is the present one. */
+export function unreadableReason(
+  reader: Pick<EtcdReader, "revision" | "compactRevision">,
+  revision: number,
+): "compacted" | "future_revision" | null {
+  if (revision > reader.revision) return "future_revision";
+  return revision !== 0 && revision < reader.compactRevision ? "compacted" : null;
+}
+
+/** Reads a range at a readable revision. The values are views of the store's memory. */
+export function* readEtcdRange(reader: EtcdReader, range: EtcdRange): Steps<RangeResult> {
+  const { start, end, limit, sortTarget, sortOrder, keysOnly, filter } = range;
+  const revision = range.revision || reader.revision;
+  if (range.countOnly) {
+    const count = yield* countAt(reader, { start, end, revision });
+    return { kind: "range", records: [], count, more: false, keysOnly };
+  }
+  // One more than the limit shows whether there are more.
+  const kept = limit === 0 ? Infinity : limit + 1;
+  const descending = sortOrder === "descend";
+  const sorted = sortTarget === "key"
+    ? null
+    : new SortedRecords(sortTarget, { descending, limit: kept });
+  const pages = pagesOf(reader, {
+    start,
+    end,
+    revision,
+    descending: descending && sorted === null,
+    keysOnly: keysOnly && sortTarget !== "value",
+    limit: filter === null && (sorted === null || sortOrder === "none") ? kept : Infinity,
+  });
+  let records: KvRecord[] = [];
+  let [count, isCounted] = [0, false];
+  for (const page of pages) {
+    const passed = filter === null ? page.records : page.records.filter(passes(filter));
+    if (sorted === null) records.push(...passed);
+    else yield* sorted.add(passed);
+    count += page.records.length;
+    isCounted = page.isLast;
+    yield page.work;
+    if (records.length >= kept) break;
+  }
+  if (sorted !== null) records = yield* sorted.finish();
+  const more = records.length >= kept;
+  if (more) records.length = limit;
+  if (keysOnly && sortTarget === "value") records = records.map(withoutValue);
+  if (!isCounted) count = yield* countAt(reader, { start, end, revision });
+  return { kind: "range", records, count, more, keysOnly };
+}
+
+function passes({ modMin, modMax, createMin, createMax }: RevisionFilter) {
+  return ({ modRevision: mod, createRevision: create }: KvRecord) =>
+    mod >= modMin && mod <= modMax && create >= createMin && create <= createMax;
+}
+
+function withoutValue(record: KvRecord): KvRecord {
+  return { ...record, value: NO_VALUE };
+}
+
+/** A range of keys at a revision. */
+type KeysAt = KeyRange & { readonly revision: number };
+
+function* countAt(reader: EtcdReader, keys: KeysAt): Steps<number> {
+  const { revision } = keys;
+  let count = reader.count(keys);
+  yield count / COUNTED_KEYS;
+  if (revision === reader.revision) return count;
+  // The pages of a list are at a recent revision, after which few of its keys have changed.
+  const changed = reader.revision - revision <= count ? yield* changedSince(reader, keys) : null;
+  if (changed === null) return yield* countByPages(reader, keys);
+  for (const start of changed) {
+    const key = { start, end: keyAfter(start), revision };
+    count += (yield* countByPages(reader, key)) - reader.count(key);
+  }
+  return count;
+}
+
+function* countByPages(reader: EtcdReader, keys: KeysAt): Steps<number> {
+  let count = 0;
+  for (const { records, work } of pagesOf(reader, { ...keys, keysOnly: true, limit: Infinity })) {
+    count += records.length;
+    yield work;
+  }
+  return count;
+}
+
+/** Returns the keys of a range that changed after a revision, or null if the reader does not know. */
+function* changedSince(reader: EtcdReader, keys: KeysAt): Steps<Set<Key> | null> {
+  const { start, end } = keys;
+  const changed = new Set<Key>();
+  let visits = 0;
+  for (let revision = keys.revision + 1; revision <= reader.revision; revision++) {
+    const all = reader.keysAt?.(revision) ?? null;
+    if (all === null) return null;
+    for (const key of all) {
+      if (key >= start && (end === null || key < end)) changed.add(key);
+      if (++visits % PAGE_KEYS === 0) yield PAGE_KEYS;
+    }
+    if (++visits % PAGE_KEYS === 0) yield PAGE_KEYS;
+  }
+  return changed;
+}
+
+const NO_VALUE = new Uint8Array(0);

@@ -1,0 +1,83 @@
+/**
+ * Sorts the records of a range in steps: a stable merge sort that keeps only the first ones.
+ *
+ * @module
+ */
+
+import { compareBytes } from "../apply/compare.ts";
+import type { KvRecord } from "../records/record.ts";
+import { WORK_UNIT_BYTES } from "./limits.ts";
+import { PAGE_KEYS, type Steps } from "./pages.ts";
+import type { EtcdRange } from "./txn.ts";
+
+/** The work of comparing two numbers, in visits of a key. */
+const COMPARISON = 1 / 16;
+
+const FIELDS = { version: "version", create: "createRevision", mod: "modRevision" } as const;
+
+/** Sorted records, and the number of those that were merged into them. */
+interface Run {
+  readonly records: KvRecord[];
+  readonly weight: number;
+}
+
+/** The first records of an order. */
+export class SortedRecords {
+  readonly #field: keyof typeof FIELDS | "value";
+  readonly #sign: number;
+  readonly #limit: number;
+  /** The largest is first. */
+  readonly #runs: Run[] = [];
+  #work = 0;
+
+  /** Begins without records. */
+  constructor(
+    target: Exclude<EtcdRange["sortTarget"], "key">,
+    { descending, limit }: { readonly descending: boolean; readonly limit: number },
+  ) {
+    this.#field = target;
+    this.#sign = descending ? -1 : 1;
+    this.#limit = limit;
+  }
+
+  /** Adds records. Each comes after the equal ones that were added before it. */
+  *add(records: readonly KvRecord[]): Steps<void> {
+    const runs = this.#runs;
+    for (const record of records) {
+      runs.push({ records: [record], weight: 1 });
+      while (runs.at(-2)?.weight === runs.at(-1)!.weight) yield* this.#mergeLast();
+    }
+  }
+
+  /** Returns the records in order. */
+  *finish(): Steps<KvRecord[]> {
+    while (this.#runs.length > 1) yield* this.#mergeLast();
+    yield this.#work;
+    return this.#runs[0]?.records ?? [];
+  }
+
+  *#mergeLast(): Steps<void> {
+    const [later, earlier] = [this.#runs.pop()!, this.#runs.pop()!];
+    const size = Math.min(this.#limit, earlier.records.length + later.records.length);
+    const records: KvRecord[] = [];
+    for (let left = 0, right = 0; records.length < size;) {
+      const [a, b] = [earlier.records[left], later.records[right]];
+      const isLeft = b === undefined || (a !== undefined && this.#compare(a, b) <= 0);
+      records.push(isLeft ? earlier.records[left++]! : later.records[right++]!);
+      if (this.#work < PAGE_KEYS) continue;
+      yield this.#work;
+      this.#work = 0;
+    }
+    this.#runs.push({ records, weight: earlier.weight + later.weight });
+  }
+
+  #compare(a: KvRecord, b: KvRecord): number {
+    this.#work += COMPARISON;
+    if (this.#field !== "value") {
+      const field = FIELDS[this.#field];
+      return this.#sign * (a[field] - b[field]);
+    }
+    this.#work += Math.min(a.value.length, b.value.length) / WORK_UNIT_BYTES;
+    return this.#sign * compareBytes(a.value, b.value);
+  }
+}

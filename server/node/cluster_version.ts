@@ -1,0 +1,111 @@
+/**
+ * Keeps the commands of a newer release out of the log until every member reads them.
+ *
+ * @module
+ */
+
+import { ApiError, FAILURES } from "@raftkv/core";
+import { type KvStateMachine, STATE_VERSIONS } from "@raftkv/core/kv";
+import { VERSION_EXTENDED, VERSION_REPORTS } from "@raftkv/transport";
+import type { Callbacks, KvService, TimeLimit } from "../service/kv_service.ts";
+import type { NodeServiceOptions } from "./node_service.ts";
+
+/** The parts of a node that know versions. */
+export interface ClusterVersionOptions extends Pick<NodeServiceOptions<unknown>, "host" | "nowMs"> {
+  readonly machine: KvStateMachine;
+}
+
+/** A write that waits for a version. */
+interface Waiting extends Callbacks<TimeLimit> {
+  readonly version: number;
+  readonly sinceMs: number;
+  readonly timeoutMs: number;
+}
+
+/** The most writes that wait. */
+const WAITING_MAX = 256;
+
+/** The version of the cluster, as one node sees it. */
+export class ClusterVersion {
+  readonly #service: Pick<KvService, "nodeId" | "members" | "reports" | "status">;
+  readonly #options: ClusterVersionOptions;
+  readonly #waiting = new Set<Waiting>();
+
+  constructor(
+    service: Pick<KvService, "nodeId" | "members" | "reports" | "status">,
+    options: ClusterVersionOptions,
+  ) {
+    this.#service = service;
+    this.#options = options;
+  }
+
+  /** Returns the members that have not said that they read version 2: they are away, or run an older release. */
+  readonly outdatedMembers = (): readonly string[] => {
+    const { machine, host } = this.#options;
+    if (machine.isExtended || host === undefined) return [];
+    return this.#service.members().map(({ id }) => id).filter((id) =>
+      id !== this.#service.nodeId && host.versionOf(id) < VERSION_EXTENDED
+    );
+  };
+
+  /** Returns the failure of a command of version 2, or null if every member reads it. */
+  readonly outdatedFailure = (): ApiError | null => {
+    const outdated = this.outdatedMembers();
+    return outdated.length === 0 ? null : failureOf(outdated);
+  };
+
+  /** Whether the cluster lacks the version of deadlines, although no member stands in its way. */
+  readonly isUpgrading = (): boolean => {
+    const { machine, host } = this.#options;
+    const { nodeId, reports } = this.#service;
+    const { deadlines } = STATE_VERSIONS;
+    return machine.version < deadlines && host !== undefined &&
+      this.#service.members().every(({ id }) =>
+        (id === nodeId || host.versionOf(id) >= VERSION_REPORTS) &&
+        (reports.get(id)?.stateVersion ?? deadlines) >= deadlines
+      );
+  };
+
+  /**
+   * Calls back with the remaining time once the node has applied a version. A new cluster commits it when
+   * its last member has connected. The wait takes half of the time at most, so that the reason reaches a
+   * client whose own timer runs.
+   */
+  await(version: number, { timeoutMs }: TimeLimit, callbacks: Callbacks<TimeLimit>): void {
+    if (this.#waiting.size >= WAITING_MAX) return callbacks.reject(new ApiError("overloaded"));
+    this.#waiting.add({ ...callbacks, version, sinceMs: this.#options.nowMs(), timeoutMs });
+  }
+
+  /** Ends the waits that are over; to be called after each turn of the replica. */
+  onTurn(): void {
+    for (const waiting of this.#waiting) {
+      const { version, sinceMs, timeoutMs } = waiting;
+      const leftMs = sinceMs + timeoutMs - this.#options.nowMs();
+      const isReached = this.#options.machine.version >= version;
+      if (!isReached && leftMs > timeoutMs / 2) continue;
+      this.#waiting.delete(waiting);
+      if (isReached) waiting.resolve({ timeoutMs: Math.max(1, leftMs) });
+      else waiting.reject(this.#failureBefore(version));
+    }
+  }
+
+  /** Ends all waits: the node stops. */
+  stop(): void {
+    for (const { reject } of this.#waiting) reject(new ApiError("stopping"));
+    this.#waiting.clear();
+  }
+
+  #failureBefore(version: number): ApiError {
+    const outdated = this.#service.members().map(({ id }) => id)
+      .filter((id) => (this.#service.reports.get(id)?.stateVersion ?? 0) < version);
+    const hasLeader = this.#service.status().leaderId !== null;
+    return hasLeader && outdated.length > 0 ? failureOf(outdated) : new ApiError("no_leader");
+  }
+}
+
+function failureOf(outdated: readonly string[]): ApiError {
+  return new ApiError(
+    "members_outdated",
+    `${FAILURES.members_outdated.meaning} Not so: ${outdated.join(", ")}.`,
+  );
+}

@@ -1,0 +1,168 @@
+/**
+ * A transaction by etcd's rules in the reference store. It knows the limit of the response, and none of
+ * those that take a hundred thousand keys.
+ *
+ * @module
+ */
+
+import {
+  ETCD_LIMITS,
+  type EtcdCompare,
+  type EtcdOperation,
+  type EtcdPut,
+  type EtcdRange,
+  type EtcdTxn,
+  type Key,
+  type KeyRange,
+  type KvRecord,
+  type NestedResult,
+  type OperationResult,
+  type RefusalReason,
+} from "@raftkv/core/kv";
+import { isRelated, textOf } from "./key_model.ts";
+import { isWithin } from "./kv_operation.ts";
+import { leaseFieldsOf, type ModelSnapshot } from "./model_draft.ts";
+
+/** The state that a transaction finds. */
+export interface EtcdSnapshot extends ModelSnapshot {
+  /** The first revision that etcd's clients may read. */
+  readonly etcdCompactRevision: number;
+  /** Returns the values of a range before the transaction, or at an earlier revision. */
+  range(range: KeyRange, revision?: number): KvRecord[];
+}
+
+/** The changes of one transaction. */
+export class EtcdDraft {
+  /** New value: null for a deletion. */
+  readonly written: Map<Key, KvRecord | null> = new Map();
+  readonly #store: EtcdSnapshot;
+  #responseBytes = 0;
+
+  /** Begins without changes. */
+  constructor(store: EtcdSnapshot) {
+    this.#store = store;
+  }
+
+  /** Executes the branches that the comparisons choose, or says why that cannot be. */
+  execute(txn: EtcdTxn): NestedResult | RefusalReason {
+    const chosen = this.#chosen(txn);
+    const [refusal] = [
+      ...chosen.map((each) => each.kind === "put" ? this.#refusalOfPut(each) : null),
+      ...chosen.map((each) => each.kind === "range" ? this.#refusalOfRange(each) : null),
+    ].filter((reason) => reason !== null);
+    if (refusal !== undefined) return refusal;
+    const result = this.#do({ ...txn, kind: "commit" }) as NestedResult;
+    return this.#responseBytes > ETCD_LIMITS.responseBytesMax ? "range_too_large" : result;
+  }
+
+  #holds({ compares }: EtcdTxn): boolean {
+    return compares.every((compare) => {
+      const found = this.#store.range(compare);
+      return (found.length === 0 ? [null] : found).every((record) => isTrueOf(record, compare));
+    });
+  }
+
+  #chosen(txn: EtcdTxn): EtcdOperation[] {
+    return (this.#holds(txn) ? txn.operations : txn.otherwise)
+      .flatMap((each) => each.kind === "commit" ? this.#chosen(each) : [each]);
+  }
+
+  #refusalOfPut({ key, lease, ignoreValue, ignoreLease }: EtcdPut): RefusalReason | null {
+    const [before, known] = [this.#store.records.get(key), this.#store.leases.get(lease)];
+    if ((ignoreValue || ignoreLease) && before === undefined) return "key_not_found";
+    if (lease === 0 || before?.lease === lease) return null;
+    return known === undefined || known.isPrivate ? "lease_not_found" : null;
+  }
+
+  #refusalOfRange({ revision }: EtcdRange): RefusalReason | null {
+    if (revision > this.#store.revision) return "future_revision";
+    return revision > 0 && revision < this.#store.etcdCompactRevision ? "compacted" : null;
+  }
+
+  #do(operation: EtcdOperation): OperationResult {
+    switch (operation.kind) {
+      case "commit": {
+        const succeeded = this.#holds(operation);
+        const branch = succeeded ? operation.operations : operation.otherwise;
+        return { kind: "commit", succeeded, results: branch.map((each) => this.#do(each)) };
+      }
+      case "put":
+        return this.#put(operation);
+      case "range":
+        return this.#read(operation);
+      case "delete_range": {
+        const found = this.#present(operation);
+        for (const { key } of found) this.written.set(key, null);
+        const prevKvs = operation.prevKv === true ? { prevKvs: this.#shown(found) } : {};
+        return { kind: "delete", deleted: found.length, ...prevKvs };
+      }
+    }
+  }
+
+  #put(put: EtcdPut): OperationResult {
+    const { key } = put;
+    const before = this.#store.records.get(key);
+    const modRevision = this.#store.revision + 1;
+    const createRevision = before?.createRevision ?? modRevision;
+    const place = { createRevision, modRevision, version: (before?.version ?? 0) + 1 };
+    const { value, encoding } = put.ignoreValue ? before! : put;
+    const lease = leaseFieldsOf(this.#store, put.ignoreLease ? before!.lease : put.lease);
+    this.written.set(key, { key, value, encoding, ...place, ...lease });
+    if (!put.prevKv) return { kind: "put", ...place };
+    return { kind: "put", ...place, prevKv: this.#shown(before ? [before] : [])[0] ?? null };
+  }
+
+  #read(range: EtcdRange): OperationResult {
+    const { revision, sortTarget, sortOrder, keysOnly, filter } = range;
+    const limit = range.limit || Infinity;
+    const all = revision === 0 ? this.#present(range) : this.#store.range(range, revision);
+    const result = { kind: "range", count: all.length, keysOnly } as const;
+    if (range.countOnly) return { ...result, records: [], more: false };
+    const passed = filter === null
+      ? all.slice(0, sortOrder === "none" ? limit + 1 : Infinity)
+      : all.filter(({ modRevision: mod, createRevision: create }) =>
+        filter.modMin <= mod && mod <= filter.modMax && filter.createMin <= create &&
+        create <= filter.createMax
+      );
+    const records = passed.toSorted((a, b) => {
+      const [left, right] = [propertyOf(a, sortTarget), propertyOf(b, sortTarget)];
+      return (left < right ? -1 : left > right ? 1 : 0) * (sortOrder === "descend" ? -1 : 1);
+    }).slice(0, limit).map((each) => keysOnly ? { ...each, value: new Uint8Array(0) } : each);
+    return { ...result, records: this.#shown(records), more: passed.length > limit };
+  }
+
+  #present(range: KeyRange): KvRecord[] {
+    return [...new Map([...this.#store.records, ...this.written]).values()]
+      .filter((record) => record !== null)
+      .filter(({ key }) => isWithin(range, key))
+      .sort((a, b) => a.key < b.key ? -1 : 1);
+  }
+
+  #shown(records: KvRecord[]): KvRecord[] {
+    for (const { key, value } of records) {
+      this.#responseBytes += ETCD_LIMITS.recordBytes + key.length + value.length;
+    }
+    return records;
+  }
+}
+
+function propertyOf(
+  record: KvRecord,
+  target: EtcdRange["sortTarget"] | EtcdCompare["target"],
+): string | bigint {
+  if (target === "key") return record.key;
+  if (target === "value") return textOf(record.value);
+  const { version, createRevision: create, modRevision: mod, leaseAlias, lease = 0 } = record;
+  return BigInt({ version, create, mod, lease: leaseAlias ?? lease }[target]);
+}
+
+function isTrueOf(record: KvRecord | null, compare: EtcdCompare): boolean {
+  const { target, relation, operand } = compare;
+  if (record === null && target === "value") return false;
+  const property = record === null ? 0n : propertyOf(record, target);
+  return isRelated(
+    property,
+    relation,
+    typeof operand === "object" ? textOf(operand) : BigInt(operand),
+  );
+}

@@ -1,0 +1,180 @@
+/**
+ * Draws the commands of etcd's API. They use keys of their own, those of leases and those of Deno KV.
+ *
+ * @module
+ */
+
+import {
+  ETCD_LIMITS,
+  type EtcdCompare,
+  type EtcdOperation,
+  type EtcdPut,
+  type EtcdRange,
+  type EtcdTxn,
+  type Key,
+  type KeyRange,
+  leaseAliasOf,
+  leaseIdOf,
+  STORED_KEY_BYTES_MAX,
+  validateEtcdTxn,
+} from "@raftkv/core/kv";
+import { anyRange, denoKey, keyOf, leasedKey, only, under } from "./keyspace.ts";
+import type { KvClient } from "./kv_client.ts";
+
+/** Draws each kind of operation. `depth` is the number of levels that may still nest. */
+export const ETCD_OPERATIONS: Readonly<
+  Record<EtcdOperation["kind"], (client: KvClient, depth: number) => EtcdOperation>
+> = {
+  put: (client) => put(client, anyKey(client)),
+  range,
+  delete_range: (client) => {
+    const keys = client.random() < 0.7 ? only(anyKey(client)) : under(client.oneOf(PREFIXES));
+    return { kind: "delete_range", ...keys, ...client.random() < 0.5 ? { prevKv: true } : {} };
+  },
+  commit: (client, depth) => ({ kind: "commit", ...branches(client, depth - 1) }),
+};
+
+const MIXED = [...Object.values(ETCD_OPERATIONS), ETCD_OPERATIONS.put, ETCD_OPERATIONS.put];
+const PREFIXES = ["etcd/1", "etcd/2", "etcd/", "leased/"];
+
+/** Sends a transaction with any comparisons and operations, unless it could write a key twice. */
+export function etcdTransaction(client: KvClient): void {
+  const txn = branches(client, 3);
+  if (validateEtcdTxn(txn) === null) client.ask({ kind: "etcd_txn", ...txn });
+}
+
+/** Writes a key and a value of any size, and reads them back up to the limit of a response. */
+export function etcdLargePut(client: KvClient): void {
+  const { sizes } = client;
+  const key = keyOf(sizes.padded("etcd/1", STORED_KEY_BYTES_MAX, 3_000));
+  const reads = client.oneOf([0, 4, 64]);
+  const bytes = reads === 0
+    ? sizes.upTo(ETCD_LIMITS.valueBytesMax, 4_000)
+    : Math.ceil(sizes.around(ETCD_LIMITS.responseBytesMax, 500) / reads) - key.length -
+      ETCD_LIMITS.recordBytes;
+  const value = client.filledValue(Math.max(0, bytes));
+  const read = { ...WHOLE_RECORDS, ...only(key) };
+  let txn: EtcdTxn = {
+    ...NOTHING,
+    operations: [{ ...PLAIN_PUT, key, value }, ...Array.from({ length: reads }, () => read)],
+  };
+  for (let depth = sizes.upTo(ETCD_LIMITS.depthMax, 2); depth > 1; depth--) {
+    txn = { ...NOTHING, operations: [{ kind: "commit", ...txn }] };
+  }
+  client.ask({ kind: "etcd_txn", ...txn });
+}
+
+/** Grants a lease whose id has any size and sign. */
+export function etcdGrant(client: KvClient): void {
+  const id = anyLeaseId(client);
+  const alias = leaseAliasOf(id);
+  const ttlMs = client.random() < 0.1
+    ? client.sizes.upTo(ETCD_LIMITS.leaseTtlMsMax, 8_000)
+    : client.ttlMs();
+  const grant = { kind: "etcd_lease_grant", lease: leaseIdOf(id), ttlMs } as const;
+  client.ask(alias === undefined ? grant : { ...grant, alias });
+}
+
+/** Compacts to a revision near the present one. */
+export function etcdCompact(client: KvClient): void {
+  const revision = Math.max(0, client.hearsay.revision + 5 - Math.floor(client.random() * 45));
+  client.ask({ kind: "etcd_compact", revision });
+}
+
+/** Raises the revision, mostly by a little. The store may have passed it. */
+export function raiseRevision(client: KvClient): void {
+  client.ask({
+    kind: "raise_revision",
+    revision: client.hearsay.revision + client.sizes.upTo(3_000),
+  });
+}
+
+function branches(client: KvClient, depth: number): EtcdTxn {
+  const some = <T>(most: number, draw: () => T) =>
+    Array.from({ length: Math.floor(client.random() * (most + 1)) }, draw);
+  const operation = () => (depth > 1 ? client.oneOf(MIXED) : range)(client, depth);
+  return {
+    compares: some(2, () => compare(client)),
+    operations: some(3, operation),
+    otherwise: some(2, operation),
+  };
+}
+
+function anyKey({ random }: KvClient): Key {
+  const dice = random();
+  if (dice < 0.8) return keyOf(`etcd/${Math.floor(random() * random() * 30)}`);
+  return dice < 0.95 ? leasedKey(random) : denoKey(random);
+}
+
+function anyKeys(client: KvClient): KeyRange {
+  const dice = client.random();
+  if (dice < 0.4) return only(anyKey(client));
+  return dice < 0.85 ? under(client.oneOf(PREFIXES)) : anyRange(client.random);
+}
+
+function anyLeaseId(client: KvClient): number | bigint {
+  const small = 1 + Math.floor(client.random() * 4);
+  return client.oneOf([1_000 + small, -small, 2n ** 62n + BigInt(small)]);
+}
+
+function anyRevision({ hearsay, random }: KvClient): number {
+  return Math.max(1, hearsay.revision + 2 - Math.floor(random() * random() * 60));
+}
+
+function put(client: KvClient, key: Key): EtcdPut {
+  const { random } = client;
+  const [ignoreValue, ignoreLease] = [random() < 0.1, random() < 0.1];
+  const lease = ignoreLease || random() < 0.7 ? 0 : client.oneOf(client.hearsay.leases.slice(-3));
+  const value = ignoreValue ? new Uint8Array(0) : client.filledValue(client.sizes.upTo(2_000, 30));
+  const prevKv = random() < 0.5;
+  return { ...PLAIN_PUT, key, value, lease: lease ?? 1, prevKv, ignoreValue, ignoreLease };
+}
+
+function range(client: KvClient): EtcdRange {
+  const { random } = client;
+  const bound = (absent: number) => random() < 0.6 ? absent : anyRevision(client);
+  const { MAX_SAFE_INTEGER: most } = Number;
+  return {
+    kind: "range",
+    ...anyKeys(client),
+    revision: random() < 0.75 ? 0 : anyRevision(client),
+    limit: client.oneOf([0, 1, 3]),
+    sortTarget: client.oneOf(["key", "key", "version", "create", "mod", "value"]),
+    sortOrder: client.oneOf(["none", "ascend", "descend"]),
+    keysOnly: random() < 0.3,
+    countOnly: random() < 0.1,
+    filter: random() < 0.7
+      ? null
+      : { modMin: bound(0), modMax: bound(most), createMin: bound(0), createMax: bound(most) },
+  };
+}
+
+function compare(client: KvClient): EtcdCompare {
+  const keys = { ...anyKeys(client), relation: client.oneOf(["=", "!=", "<", ">"] as const) };
+  const target = client.oneOf(["value", "version", "create", "mod", "lease"] as const);
+  if (target === "value") return { ...keys, target, operand: client.filledValue(2) };
+  const any = target === "lease" ? anyLeaseId(client) : anyRevision(client);
+  return { ...keys, target, operand: client.oneOf([0, 1, any, any]) };
+}
+
+const NOTHING: EtcdTxn = { compares: [], operations: [], otherwise: [] };
+
+const PLAIN_PUT = {
+  kind: "put",
+  encoding: "text",
+  lease: 0,
+  prevKv: false,
+  ignoreValue: false,
+  ignoreLease: false,
+} as const;
+
+const WHOLE_RECORDS = {
+  kind: "range",
+  revision: 0,
+  limit: 0,
+  sortTarget: "key",
+  sortOrder: "none",
+  keysOnly: false,
+  countOnly: false,
+  filter: null,
+} as const;
