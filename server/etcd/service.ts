@@ -1,19 +1,27 @@
 /**
- * etcd's methods on the store of a node.
+ * etcd's v3 API on the store. The methods translate requests and responses, and keep no replicated state.
  *
  * @module
  */
 
-import type { KvService } from "../service/kv_service.ts";
 import { accessMethods } from "./access.ts";
+import { clusterMethods } from "./cluster.ts";
+import { concurrencyMethods } from "./concurrency.ts";
+import { kvMethods } from "./kv.ts";
+import { leaseMethods } from "./leases.ts";
 import type { EtcdService } from "./protocol/service.ts";
+import { type EtcdHost, EtcdStore } from "./store.ts";
+import { watchMethods } from "./watch_stream.ts";
 
 /** Returns the methods of a node. */
-export function createEtcdService(
-  { service }: { readonly service: KvService },
-): Partial<EtcdService> {
-  return accessMethods(service, () => {
-    const { revision, term } = service.status();
-    return { revision, raftTerm: term };
-  });
+export function createEtcdService(host: EtcdHost): EtcdService {
+  const store = new EtcdStore(host);
+  return {
+    ...kvMethods(store),
+    ...watchMethods(store),
+    ...leaseMethods(store),
+    ...concurrencyMethods(store),
+    ...clusterMethods(store),
+    ...accessMethods(host.service, () => store.header()),
+  };
 }

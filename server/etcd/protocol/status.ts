@@ -13,8 +13,16 @@ export { GrpcError, STATUS, type StatusCode };
 
 const etcdError = (code: StatusCode, text: string) => new GrpcError(code, `etcdserver: ${text}`);
 
-/** The errors that etcd's clients know. */
+const ownError = (code: StatusCode, text: string) => new GrpcError(code, `raftkv: ${text}`);
+
+/** The errors that etcd's clients know by their texts, and those of the limits that etcd lacks. */
 export const ETCD_ERRORS = {
+  keyMissing: etcdError(STATUS.invalidArgument, "key is not provided"),
+  keyNotFound: etcdError(STATUS.invalidArgument, "key not found"),
+  valueProvided: etcdError(STATUS.invalidArgument, "value is provided"),
+  leaseProvided: etcdError(STATUS.invalidArgument, "lease is provided"),
+  invalidSort: etcdError(STATUS.invalidArgument, "invalid sort option"),
+  ttlTooLarge: etcdError(STATUS.outOfRange, "too large lease TTL"),
   tooManyOperations: etcdError(STATUS.invalidArgument, "too many operations in txn request"),
   duplicateKey: etcdError(STATUS.invalidArgument, "duplicate key given in txn request"),
   requestTooLarge: etcdError(STATUS.invalidArgument, "request is too large"),
@@ -40,9 +48,31 @@ export const ETCD_ERRORS = {
   timedOut: etcdError(STATUS.unavailable, "request timed out"),
   deadlineExceeded: new GrpcError(STATUS.deadlineExceeded, "context deadline exceeded"),
   canceled: new GrpcError(STATUS.canceled, "context canceled"),
+  sessionExpired: new GrpcError(STATUS.unknown, "mutex: session is expired"),
+  notElected: new GrpcError(STATUS.unknown, "election: not leader"),
+  nobodyElected: new GrpcError(STATUS.unknown, "election: no leader"),
+  leaderMissing: new GrpcError(STATUS.unknown, '"leader" field must be provided'),
+  invalidCompare: ownError(STATUS.invalidArgument, "The target or result of a compare is unknown."),
+  keyTooLong: ownError(STATUS.invalidArgument, "The key is longer than 16,384 bytes."),
+  rangeTooLarge: ownError(
+    STATUS.invalidArgument,
+    "A write may delete 100,000 keys or 8 MiB of keys, read 131,072 keys and return 4 MB. " +
+      "Split the range, or use `raftkv del --prefix`.",
+  ),
+  leaseFull: ownError(
+    STATUS.failedPrecondition,
+    "A lease has 100,000 keys or 8 MiB of keys at most.",
+  ),
+  alarmByHand: ownError(
+    STATUS.unimplemented,
+    "Alarms follow the quota by themselves: see `raftkv health`, and `raftkv serve --quota-bytes`.",
+  ),
 } as const;
 
 const BY_FAILURE: Partial<Record<FailureCode, GrpcError>> = {
+  key_not_found: ETCD_ERRORS.keyNotFound,
+  range_too_large: ETCD_ERRORS.rangeTooLarge,
+  lease_full: ETCD_ERRORS.leaseFull,
   too_many_operations: ETCD_ERRORS.tooManyOperations,
   duplicate_key: ETCD_ERRORS.duplicateKey,
   body_too_large: ETCD_ERRORS.requestTooLarge,
@@ -77,7 +107,7 @@ export function grpcErrorOf(thrown: unknown, { credential }: Caller): GrpcError 
     : FAILURES[code].status === 400
     ? STATUS.invalidArgument
     : STATUS.failedPrecondition;
-  return BY_FAILURE[code] ?? new GrpcError(status, `raftkv: ${message}`);
+  return BY_FAILURE[code] ?? ownError(status, message);
 }
 
 /** Returns the HTTP status that stands for a status of gRPC, in the gateway and in metrics. */

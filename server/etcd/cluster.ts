@@ -1,0 +1,102 @@
+/**
+ * The parts of etcd's services Cluster and Maintenance that programs need: members, status, alarms and the
+ * transfer of the leadership.
+ *
+ * @module
+ */
+
+import { ApiError } from "@raftkv/core/api";
+import { isVoter, type NodeId } from "@raftkv/core/raft";
+import { ETCD_ERRORS } from "./protocol/status.ts";
+import { numericIdOf } from "./numeric_id.ts";
+import { AlarmAction, type AlarmMember, AlarmType } from "./protocol/messages.ts";
+import { ETCD_VERSION } from "./protocol/methods.ts";
+import type { EtcdService } from "./protocol/service.ts";
+import { type EtcdStore, timeoutOf } from "./store.ts";
+
+const TOKEN = { kind: "token" } as const;
+
+/** Returns the methods of the services Cluster and Maintenance. */
+export function clusterMethods(
+  store: EtcdStore,
+): Pick<EtcdService, "memberList" | "status" | "alarm" | "moveLeader"> {
+  const { service } = store;
+  return {
+    memberList({ linearizable }, call) {
+      const respond = () => ({
+        header: store.header(0),
+        members: service.members().map(({ id, url }) => ({
+          id: numericIdOf(id),
+          name: id,
+          peerUrls: [url],
+          clientUrls: [url],
+          isLearner: isLearner(store, id),
+        })).sort((a, b) => a.id - b.id),
+      });
+      return linearizable
+        ? store.read(call, { needs: TOKEN }, respond)
+        : store.execute(call, { kind: "node", needs: TOKEN, respond });
+    },
+
+    status: (_, call) =>
+      store.execute(call, { kind: "node", needs: TOKEN, respond: () => statusOf(store) }),
+
+    // An alarm lifts by itself, so there is never one to deactivate.
+    alarm: ({ action }, call) =>
+      store.read(call, { needs: TOKEN }, () => {
+        if (action === AlarmAction.ACTIVATE) throw ETCD_ERRORS.alarmByHand;
+        return {
+          header: store.header(),
+          alarms: action === AlarmAction.GET ? alarmsOf(store) : [],
+        };
+      }),
+
+    moveLeader({ targetId }, call) {
+      const member = service.members().find(({ id }) => numericIdOf(id) === targetId)?.id ?? null;
+      const timeoutMs = timeoutOf(call);
+      return store.execute(call, {
+        kind: "node",
+        needs: { kind: "right", right: "members" },
+        confirmMs: timeoutMs,
+        audited: { action: "move_leader", member },
+        respond: async () => {
+          if (member === null || isLearner(store, member)) throw ETCD_ERRORS.badTransferee;
+          const { leaderId } = await service.transferLeadership(member, { timeoutMs });
+          if (leaderId !== member) throw new ApiError("not_taken_over");
+          return {};
+        },
+      });
+    },
+  };
+}
+
+function statusOf(store: EtcdStore) {
+  const { service } = store;
+  const { leaderId, term, commitIndex, appliedIndex } = service.status();
+  const { usedBytes } = service.memory;
+  return {
+    header: store.header(),
+    version: ETCD_VERSION,
+    dbSize: usedBytes,
+    dbSizeInUse: usedBytes,
+    leader: leaderId === null ? 0 : numericIdOf(leaderId),
+    raftIndex: commitIndex,
+    raftTerm: term,
+    raftAppliedIndex: appliedIndex,
+    errors: [
+      ...leaderId === null ? ["etcdserver: no leader"] : [],
+      ...alarmsOf(store).map(({ memberId }) => `memberID:${memberId} alarm:NOSPACE `),
+    ],
+    isLearner: isLearner(store, service.nodeId),
+  };
+}
+
+/** Returns etcd's alarm for a store that has reached its quota, or a node whose disk is full. */
+function alarmsOf({ service, memberId }: EtcdStore): AlarmMember[] {
+  const isFull = service.memory.level === "full" || service.isShortOfRoom;
+  return isFull ? [{ memberId, alarm: AlarmType.NOSPACE }] : [];
+}
+
+function isLearner({ service }: EtcdStore, id: string): boolean {
+  return !isVoter(service.membership().configuration, id as NodeId);
+}

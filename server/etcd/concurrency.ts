@@ -1,0 +1,239 @@
+/**
+ * etcd's services Lock and Election. Each contender writes the key NAME/LEASE, and the oldest key wins, as
+ * in the package `concurrency` of etcd's Go client. Users of both therefore exclude each other.
+ *
+ * @module
+ */
+
+import { bytesEqual } from "@raftkv/core/bytes";
+import {
+  type EtcdCompare,
+  type EtcdPut,
+  type EtcdRange,
+  type Key,
+  keyAfter,
+  keyFromBytes,
+  type KeyRange,
+  keyToBytes,
+  type KvRecord,
+  prefixEnd,
+  STORED_KEY_BYTES_MAX,
+} from "@raftkv/core/kv";
+import { ETCD_ERRORS } from "./protocol/status.ts";
+import { readRange, write, writeOne } from "./kv.ts";
+import { grant } from "./leases.ts";
+import {
+  type CampaignRequest,
+  type Event,
+  EventType,
+  type Int64,
+  type LeaderResponse,
+  type ProclaimRequest,
+} from "./protocol/messages.ts";
+import type { Call, EtcdService } from "./protocol/service.ts";
+import { keyRangeOf, putOf } from "./requests.ts";
+import { keyValueOf } from "./responses.ts";
+import type { EtcdStore } from "./store.ts";
+import { Watcher } from "./watcher.ts";
+
+/** The time to live of the lease that a contender without one gets. */
+const TTL_SECONDS = 60;
+
+type Method = "lock" | "unlock" | "campaign" | "proclaim" | "leader" | "observe" | "resign";
+
+/** Returns the methods of the services Lock and Election. */
+export function concurrencyMethods(store: EtcdStore): Pick<EtcdService, Method> {
+  return {
+    async lock({ name, lease }, call) {
+      const won = await new Queue(store, name, call).join({ lease, value: EMPTY });
+      if (won === null) throw ETCD_ERRORS.sessionExpired;
+      return { header: store.header(won.revision), key: won.key };
+    },
+
+    async unlock({ key }, call) {
+      const { revision } = await writeOne(store, deletionOf(oneKey(key)), call);
+      return { header: store.header(revision) };
+    },
+
+    async campaign({ name, lease, value }, call) {
+      const won = await new Queue(store, name, call).join({ lease, value });
+      if (won === null) throw ETCD_ERRORS.notElected;
+      const leader = { name, key: won.key, rev: won.createRevision, lease: won.lease };
+      return { header: store.header(won.joinRevision), leader };
+    },
+
+    async proclaim({ leader, value }, call) {
+      if (leader === undefined) throw ETCD_ERRORS.leaderMissing;
+      const operations = [contenderPut(leader.key, { value, lease: leader.lease })];
+      const txn = { compares: [isLeader(leader)], operations, otherwise: [] };
+      const { succeeded, revision } = await write(store, txn, call);
+      if (!succeeded) throw ETCD_ERRORS.notElected;
+      return { header: store.header(revision) };
+    },
+
+    async leader({ name }, call) {
+      const { record, revision } = await new Queue(store, name, call).first();
+      if (record === undefined) throw ETCD_ERRORS.nobodyElected;
+      return { header: store.header(revision), kv: keyValueOf(record) };
+    },
+
+    observe: ({ name }, call) => new Queue(store, name, call).observe(),
+
+    async resign({ leader }, call) {
+      if (leader === undefined) throw ETCD_ERRORS.leaderMissing;
+      const operations = [deletionOf(oneKey(leader.key))];
+      const txn = { compares: [isLeader(leader)], operations, otherwise: [] };
+      return { header: store.header((await write(store, txn, call)).revision) };
+    },
+  };
+}
+
+/** The contender that is first in its queue. */
+interface Winner {
+  readonly key: Key;
+  readonly lease: Int64;
+  readonly createRevision: number;
+  /** The revision of the store when it joined. */
+  readonly joinRevision: number;
+  /** The revision at which it was seen to be first. */
+  readonly revision: number;
+}
+
+/** The contenders for one name, as one call sees them. */
+class Queue {
+  readonly #store: EtcdStore;
+  readonly #call: Call;
+  readonly #keys: KeyRange;
+
+  constructor(store: EtcdStore, name: Uint8Array, call: Call) {
+    this.#store = store;
+    this.#call = call;
+    if (name.length > STORED_KEY_BYTES_MAX) throw ETCD_ERRORS.keyTooLong;
+    const start = `${keyFromBytes(name)}/` as Key;
+    this.#keys = { start, end: prefixEnd(start) };
+  }
+
+  /** Returns the oldest key, and the revision of the read. */
+  first(): Promise<{ readonly record: KvRecord | undefined; readonly revision: number }> {
+    return this.#read({});
+  }
+
+  /** Joins the queue and waits to be first. Returns null if the lease has ended by then. */
+  async join(contender: Omit<CampaignRequest, "name">): Promise<Winner | null> {
+    const [store, call] = [this.#store, this.#call];
+    const lease = contender.lease || (await grant(store, { id: 0, ttl: TTL_SECONDS }, call)).id;
+    const bytes = keyToBytes(`${this.#keys.start}${lease.toString(16)}` as Key);
+    const put = contenderPut(bytes, { lease, value: contender.value });
+    const { key } = put;
+    const own = { start: key, end: keyAfter(key) };
+    const { revision: joinRevision, results: [found] } = await write(store, {
+      compares: [{ ...own, target: "create", relation: "=", operand: 0 }],
+      operations: [put],
+      otherwise: [{ ...ONE_RECORD, ...own }],
+    }, call);
+    const [before] = found?.kind === "range" ? found.records : [];
+    const createRevision = before?.createRevision ?? joinRevision;
+    const isOwn = { ...own, target: "create", relation: "=", operand: createRevision } as const;
+    try {
+      if (before !== undefined && !bytesEqual(before.value, put.value)) {
+        await write(store, { compares: [isOwn], operations: [put], otherwise: [] }, call);
+      }
+      await this.#awaitEarlier(createRevision);
+      const { record, revision } = await this.#read(own);
+      call.signal.throwIfAborted();
+      if (record?.createRevision !== createRevision) return null;
+      return { key, lease, createRevision, joinRevision, revision };
+    } catch (thrown) {
+      // The key would block the queue for as long as its client renews the lease.
+      const txn = { compares: [isOwn], operations: [deletionOf(own)], otherwise: [] };
+      const { caller, signal } = call;
+      const late = { caller, signal, timeoutMs: null, requiresLeader: false };
+      await write(store, txn, late).catch(() => {});
+      throw thrown;
+    }
+  }
+
+  /** Yields each leader, and each value that it proclaims. */
+  async *observe(): AsyncGenerator<LeaderResponse> {
+    const store = this.#store;
+    while (true) {
+      const { record, revision } = await this.first();
+      if (record === undefined) {
+        for await (const _ of this.#events(this.#keys, revision)) break;
+        continue;
+      }
+      yield { header: store.header(revision), kv: keyValueOf(record) };
+      const key = { start: record.key, end: keyAfter(record.key) };
+      for await (const { type, kv } of this.#events(key, revision)) {
+        if (type === EventType.DELETE) break;
+        yield { header: store.header(Number(kv!.modRevision)), kv };
+      }
+    }
+  }
+
+  /** Waits until no key is older than a revision. This node has them all, so it needs no leader. */
+  async #awaitEarlier(createRevision: number): Promise<void> {
+    const filter = { modMin: 0, modMax: Infinity, createMin: 0, createMax: createRevision - 1 };
+    while (true) {
+      const serializable = this.#store.machine.revision >= createRevision;
+      const { record, revision } = await this.#read({ sortOrder: "descend", filter }, serializable);
+      if (record === undefined) return;
+      const key = { start: record.key, end: keyAfter(record.key) };
+      for await (const { type } of this.#events(key, revision)) {
+        if (type === EventType.DELETE) break;
+      }
+    }
+  }
+
+  async #read(fields: Partial<EtcdRange>, serializable = false) {
+    const range = { ...ONE_RECORD, ...this.#keys, ...fields };
+    const options = { call: this.#call, serializable };
+    const { records: [record], revision } = await readRange(this.#store, range, options);
+    return { record, revision };
+  }
+
+  /** Yields the events after a revision. It ends if they are compacted, or the tokens no longer allow them. */
+  async *#events(range: KeyRange, after: number): AsyncGenerator<Event> {
+    const [store, { signal, caller }] = [this.#store, this.#call];
+    const options = { ...range, kinds: KINDS, revision: after + 1, prevKv: false };
+    for (const watcher = new Watcher(store, options); !watcher.isCompacted;) {
+      await watcher.wait({ waitMsMax: WAIT_MS, signal });
+      signal.throwIfAborted();
+      const events = await store.run(this.#call, watcher.read(store.machine.revision));
+      if (store.service.guard.check(caller, [{ kind: "range", mode: "read", range }])) return;
+      yield* events;
+    }
+  }
+}
+
+function contenderPut(key: Uint8Array, fields: Omit<CampaignRequest, "name">): EtcdPut {
+  return putOf({ key, ...fields, prevKv: false, ignoreValue: false, ignoreLease: false });
+}
+
+function isLeader({ key, rev }: NonNullable<ProclaimRequest["leader"]>): EtcdCompare {
+  return { ...oneKey(key), target: "create", relation: "=", operand: rev };
+}
+
+function oneKey(key: Uint8Array): KeyRange {
+  return keyRangeOf({ key, rangeEnd: EMPTY });
+}
+
+function deletionOf({ start, end }: KeyRange) {
+  return { kind: "delete_range", start, end } as const;
+}
+
+/** Reads the first record in the order of creation. */
+const ONE_RECORD = {
+  kind: "range",
+  revision: 0,
+  limit: 1,
+  sortTarget: "create",
+  sortOrder: "ascend",
+  keysOnly: false,
+  countOnly: false,
+  filter: null,
+} as const;
+
+const KINDS = ["put", "delete"] as const;
+const EMPTY = new Uint8Array(0);
+const WAIT_MS = 3_600_000;

@@ -1,0 +1,133 @@
+/**
+ * etcd's service KV. Each write is a transaction of the store, and a transaction that writes nothing is a
+ * read.
+ *
+ * @module
+ */
+
+import { ApiError } from "@raftkv/core/api";
+import {
+  type DeleteResult,
+  type EtcdOperation,
+  type EtcdRange,
+  type EtcdTxn,
+  isOneKey,
+  isReadOnly,
+  permissionsOf,
+  type PutResult,
+  type RangeResult,
+  readEtcdBranches,
+  readEtcdRange,
+  type Steps,
+  type TxnResponse,
+  unreadableReason,
+} from "@raftkv/core/kv";
+import type { RequestOp } from "./protocol/messages.ts";
+import type { Call, EtcdService } from "./protocol/service.ts";
+import { countOf, deletionOf, putOf, rangeOf, txnOf } from "./requests.ts";
+import { deleteResponse, putResponse, rangeResponse, txnResponse } from "./responses.ts";
+import type { EtcdStore } from "./store.ts";
+
+/** Returns the methods of the service KV. */
+export function kvMethods(
+  store: EtcdStore,
+): Pick<EtcdService, "range" | "put" | "deleteRange" | "txn" | "compact"> {
+  return {
+    async range(request, call) {
+      const { serializable } = request;
+      const result = await readRange(store, rangeOf(request), { call, serializable });
+      return rangeResponse(result, store.header(result.revision));
+    },
+
+    async put(request, call) {
+      const put = putOf(request);
+      try {
+        const { results, revision } = await writeOne(store, put, call);
+        return putResponse(results[0] as PutResult, store.header(revision));
+      } catch (thrown) {
+        // Outside a transaction, etcd looks for the lease before the key.
+        const lacksLease = thrown instanceof ApiError && thrown.code === "key_not_found" &&
+          put.lease !== 0 && store.machine.lease(put.lease) === null;
+        throw lacksLease ? new ApiError("lease_not_found") : thrown;
+      }
+    },
+
+    async deleteRange(request, call) {
+      const { results, revision } = await writeOne(store, deletionOf(request), call);
+      return deleteResponse(results[0] as DeleteResult, store.header(revision));
+    },
+
+    async txn(request, call) {
+      const txn = txnOf(request);
+      if (!isReadOnly(txn)) {
+        const result = await write(store, txn, call);
+        return txnResponse(result, store.header(result.revision));
+      }
+      const needs = permissionsOf({ kind: "etcd_txn", ...txn });
+      const serializable = [...request.success, ...request.failure].every(isSerializable);
+      return await store.read(call, { needs, serializable }, async () => {
+        const view = store.view();
+        const result = await store.run(call, readEtcdBranches(view, txn));
+        if (typeof result === "string") throw new ApiError(result);
+        return txnResponse(result, store.header(view.revision));
+      });
+    },
+
+    async compact(request, call) {
+      const command = { kind: "etcd_compact", revision: countOf(request.revision) } as const;
+      return { header: store.header((await store.propose(call, command)).revision) };
+    },
+  };
+}
+
+function isSerializable({ requestRange }: RequestOp): boolean {
+  return requestRange?.serializable === true;
+}
+
+/** Commits a transaction that may write. */
+export function write(store: EtcdStore, txn: EtcdTxn, call: Call): Promise<TxnResponse> {
+  const { compares, operations, otherwise } = txn;
+  const command = { kind: "etcd_txn", compares, operations, otherwise } as const;
+  return store.propose(call, command) as Promise<TxnResponse>;
+}
+
+/** Commits one operation. */
+export function writeOne(
+  store: EtcdStore,
+  operation: EtcdOperation,
+  call: Call,
+): Promise<TxnResponse> {
+  return write(store, { compares: NONE, operations: [operation], otherwise: NONE }, call);
+}
+
+/** The records of a range, and the revision of the store when they were read. */
+export type RangeAtRevision = RangeResult & { readonly revision: number };
+
+/** Reads a range. */
+export function readRange(
+  store: EtcdStore,
+  range: EtcdRange,
+  { call, serializable = false }: { readonly call: Call; readonly serializable?: boolean },
+): Promise<RangeAtRevision> {
+  const needs = { kind: "range", mode: "read", range } as const;
+  return store.read(call, { needs, serializable }, () => {
+    const { revision, etcdCompactRevision: compactRevision } = store.machine;
+    const reason = unreadableReason({ revision, compactRevision }, range.revision);
+    if (reason !== null) throw new ApiError(reason);
+    return store.run(call, stepsOf(store, range));
+  });
+}
+
+function* stepsOf(store: EtcdStore, range: EtcdRange): Steps<RangeAtRevision> {
+  const { machine, machine: { revision } } = store;
+  if (!isOneKey(range)) return { ...yield* readEtcdRange(store.view(), range), revision };
+  // A view would make the next write copy its path in the tree. One key needs no pause, so a copy will do.
+  const steps = readEtcdRange(machine, range);
+  let step = steps.next();
+  while (step.done !== true) step = steps.next();
+  const { count, more, keysOnly } = step.value;
+  const records = step.value.records.map((record) => ({ ...record, value: record.value.slice() }));
+  return { kind: "range", records, count, more, keysOnly, revision };
+}
+
+const NONE = [] as const;

@@ -1,0 +1,152 @@
+/**
+ * etcd's service Lease. Its leases are the store's, and a renewal is a command in the log.
+ *
+ * @module
+ */
+
+import { ApiError } from "@raftkv/core/api";
+import {
+  ETCD_LIMITS,
+  etcdLeaseIdOf,
+  leaseAliasOf,
+  type LeaseGranted,
+  leaseIdOf,
+  type Steps,
+} from "@raftkv/core/kv";
+import { ETCD_ERRORS } from "./protocol/status.ts";
+import type {
+  Int64,
+  LeaseGrantRequest,
+  LeaseKeepAliveResponse,
+  LeaseLeasesResponse,
+  LeaseStatus,
+} from "./protocol/messages.ts";
+import type { Call, EtcdService } from "./protocol/service.ts";
+import type { EtcdStore } from "./store.ts";
+
+/** etcd's shortest time to live with its default timing. */
+const TTL_SECONDS_MIN = 2;
+
+/** The renewals of one stream that are under way together. */
+const RENEWALS_MAX = 256;
+
+const PAGE_LEASES = 1_024;
+
+type LeaseMethod = `lease${"Grant" | "Revoke" | "KeepAlive" | "TimeToLive" | "Leases"}`;
+
+/** Returns the methods of the service Lease. */
+export function leaseMethods(store: EtcdStore): Pick<EtcdService, LeaseMethod> {
+  return {
+    leaseGrant: (request, call) => grant(store, request, call),
+
+    async leaseRevoke({ id }, call) {
+      const { revision } = await store.propose(call, {
+        kind: "lease_revoke",
+        lease: leaseIdOf(id),
+      });
+      return { header: store.header(revision) };
+    },
+
+    leaseKeepAlive: (requests, call) => mapInOrder(requests, ({ id }) => renew(store, id, call)),
+
+    leaseTimeToLive({ id, keys }, call) {
+      const lease = leaseIdOf(id);
+      const needs = keys ? { kind: "lease", mode: "read", lease } as const : TOKEN;
+      return store.read(call, { needs }, () => {
+        const [header, found] = [store.header(), store.machine.lease(lease)];
+        if (found === null) return { header, id, ttl: -1 };
+        // The store's clock moves only with entries.
+        const ttl = Math.floor(Math.max(0, found.leftMs - store.service.monitor.idleMs) / 1_000);
+        return {
+          header,
+          id,
+          ttl,
+          grantedTtl: secondsOf(found.ttlMs),
+          keys: keys ? found.keys : [],
+        };
+      });
+    },
+
+    leaseLeases: (_, call) =>
+      store.read(call, { needs: TOKEN }, () => store.run(call, list(store))),
+  };
+}
+
+/** Grants a lease. Without an id it draws one, so that no client's own choice meets it. */
+export async function grant(
+  store: EtcdStore,
+  request: LeaseGrantRequest,
+  call: Call,
+): Promise<{ readonly id: Int64 } & LeaseKeepAliveResponse> {
+  const ttl = Math.max(TTL_SECONDS_MIN, Number(request.ttl));
+  if (ttl * 1_000 > ETCD_LIMITS.leaseTtlMsMax) throw ETCD_ERRORS.ttlTooLarge;
+  const id = request.id || 2 ** 51 + Math.floor(Math.random() * 2 ** 51);
+  const alias = leaseAliasOf(id);
+  const { revision } = await store.propose(call, {
+    kind: "etcd_lease_grant",
+    lease: leaseIdOf(id),
+    ttlMs: ttl * 1_000,
+    ...alias === undefined ? {} : { alias },
+  });
+  return { header: store.header(revision), id, ttl };
+}
+
+/** Renews a lease. One that has ended has no time to live, which is no failure. */
+async function renew(store: EtcdStore, id: Int64, call: Call): Promise<LeaseKeepAliveResponse> {
+  try {
+    const command = { kind: "lease_keep_alive", lease: leaseIdOf(id) } as const;
+    const { revision, ttlMs } = await store.propose(call, command) as LeaseGranted;
+    return { header: store.header(revision), id, ttl: secondsOf(ttlMs) };
+  } catch (thrown) {
+    if (!(thrown instanceof ApiError && thrown.code === "lease_not_found")) throw thrown;
+    return { header: store.header(), id };
+  }
+}
+
+/** Lists the leases that live throughout, and some of those that begin or end meanwhile. */
+function* list(store: EtcdStore): Steps<LeaseLeasesResponse> {
+  const { machine } = store;
+  const leases: LeaseStatus[] = [];
+  for (let after = 0;;) {
+    const ids = machine.leaseIds(after, PAGE_LEASES);
+    if (ids.length === 0) return { header: store.header(), leases };
+    leases.push(...ids.map((id) => ({ id: etcdLeaseIdOf(id, machine.leaseAlias(id)) })));
+    after = ids.at(-1)!;
+    yield ids.length;
+  }
+}
+
+/** Starts the work for each request as it arrives, and yields the results in the order of the requests. */
+async function* mapInOrder<Request, Response>(
+  requests: AsyncIterable<Request>,
+  respond: (request: Request) => Promise<Response>,
+): AsyncGenerator<Response> {
+  const iterator = requests[Symbol.asyncIterator]();
+  const pending: Promise<{ readonly response: Response }>[] = [];
+  let next: Promise<IteratorResult<Request>> | null = handled(iterator.next());
+  while (next !== null || pending.length > 0) {
+    const mayRead: boolean = next !== null && pending.length < RENEWALS_MAX;
+    const first = await Promise.race([...pending.slice(0, 1), ...mayRead ? [next!] : []]);
+    if ("response" in first) {
+      void pending.shift();
+      yield first.response;
+    } else if (first.done === true) next = null;
+    else {
+      pending.push(handled(respond(first.value).then((response) => ({ response }))));
+      next = handled(iterator.next());
+    }
+  }
+}
+
+/** Returns a promise that may fail before it is awaited, or after the stream has ended. */
+function handled<T>(promise: Promise<T>): Promise<T> {
+  promise.catch(() => {});
+  return promise;
+}
+
+/** Rounds up, since a time to live of 0 tells a client that its lease has ended. */
+function secondsOf(ttlMs: number): number {
+  return Math.ceil(ttlMs / 1_000);
+}
+
+const TOKEN = { kind: "token" } as const;

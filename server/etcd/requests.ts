@@ -1,0 +1,167 @@
+/**
+ * Checks etcd's requests about keys, and turns them into the store's operations.
+ *
+ * @module
+ */
+
+import { isUtf8 } from "node:buffer";
+import { ApiError } from "@raftkv/core/api";
+import {
+  type DeleteRangeOperation,
+  type EtcdCompare,
+  type EtcdOperation,
+  type EtcdPut,
+  type EtcdRange,
+  type EtcdTxn,
+  type Key,
+  keyAfter,
+  keyFromBytes,
+  type KeyRange,
+  leaseIdOf,
+  STORED_KEY_BYTES_MAX,
+  validateEtcdTxn,
+} from "@raftkv/core/kv";
+import { ETCD_ERRORS } from "./protocol/status.ts";
+import type {
+  Compare,
+  DeleteRangeRequest,
+  Int64,
+  PutRequest,
+  RangeRequest,
+  RequestOp,
+  TxnRequest,
+} from "./protocol/messages.ts";
+
+/** etcd's limit of each list of a transaction. A nested one has what the longest list leaves. */
+const LIST_LENGTH_MAX = 128;
+
+// Each list is in the order of etcd's numbers.
+const SORT_ORDERS = ["none", "ascend", "descend"] as const;
+const SORT_TARGETS = ["key", "version", "create", "mod", "value"] as const;
+const RELATIONS = ["=", ">", "<", "!="] as const;
+const COMPARE_TARGETS = ["version", "create", "mod", "value", "lease"] as const;
+const OPERANDS = {
+  version: "version",
+  create: "createRevision",
+  mod: "modRevision",
+  lease: "lease",
+} as const;
+
+/** The fields by which etcd names a key or a range. */
+interface RangeFields {
+  readonly key: Uint8Array;
+  /** Empty for one key, and a zero byte for all keys from it on. */
+  readonly rangeEnd: Uint8Array;
+}
+
+/** Returns the keys that a request names. */
+export function keyRangeOf({ key, rangeEnd }: RangeFields): KeyRange {
+  if (key.length === 0) throw ETCD_ERRORS.keyMissing;
+  const start = boundOf(key);
+  if (rangeEnd.length === 0) return { start, end: keyAfter(start) };
+  if (rangeEnd.length > 1 || rangeEnd[0] !== 0) return { start, end: boundOf(rangeEnd) };
+  return { start, end: null };
+}
+
+/** Returns a bound. One byte more than the longest key orders it among all keys. */
+function boundOf(bytes: Uint8Array): Key {
+  const isLong = bytes.length > STORED_KEY_BYTES_MAX;
+  return keyFromBytes(isLong ? bytes.subarray(0, STORED_KEY_BYTES_MAX + 1) : bytes);
+}
+
+/** Returns an integer that is a revision or a count. Negative ones are 0, and no store reaches huge ones. */
+export function countOf(integer: Int64): number {
+  return Math.min(Math.max(0, Number(integer)), Number.MAX_SAFE_INTEGER);
+}
+
+/** Returns the operation of a request for a range. */
+export function rangeOf(request: RangeRequest): EtcdRange {
+  const { start, end } = keyRangeOf(request);
+  const [sortOrder, sortTarget] = [
+    SORT_ORDERS[request.sortOrder],
+    SORT_TARGETS[request.sortTarget],
+  ];
+  if (sortOrder === undefined || sortTarget === undefined) throw ETCD_ERRORS.invalidSort;
+  const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
+  const isFiltered = minModRevision !== 0 || maxModRevision !== 0 || minCreateRevision !== 0 ||
+    maxCreateRevision !== 0;
+  return {
+    kind: "range",
+    start,
+    end,
+    revision: countOf(request.revision),
+    limit: countOf(request.limit),
+    sortTarget,
+    sortOrder,
+    keysOnly: request.keysOnly,
+    countOnly: request.countOnly,
+    filter: !isFiltered ? null : {
+      modMin: countOf(minModRevision),
+      modMax: countOf(maxModRevision || Infinity),
+      createMin: countOf(minCreateRevision),
+      createMax: countOf(maxCreateRevision || Infinity),
+    },
+  };
+}
+
+/** Returns the operation of a put. A value that is valid UTF-8 is stored as text. */
+export function putOf(request: PutRequest): EtcdPut {
+  const { key, value, lease, prevKv, ignoreValue, ignoreLease } = request;
+  if (key.length === 0) throw ETCD_ERRORS.keyMissing;
+  if (ignoreValue && value.length > 0) throw ETCD_ERRORS.valueProvided;
+  if (ignoreLease && lease !== 0) throw ETCD_ERRORS.leaseProvided;
+  if (key.length > STORED_KEY_BYTES_MAX) throw ETCD_ERRORS.keyTooLong;
+  return {
+    kind: "put",
+    key: keyFromBytes(key),
+    value,
+    encoding: isUtf8(value) ? "text" : "bytes",
+    prevKv,
+    lease: leaseIdOf(lease),
+    ignoreValue,
+    ignoreLease,
+  };
+}
+
+/** Returns the operation of a deletion. */
+export function deletionOf(request: DeleteRangeRequest): DeleteRangeOperation {
+  const deletion = { kind: "delete_range", ...keyRangeOf(request) } as const;
+  return request.prevKv ? { ...deletion, prevKv: true } : deletion;
+}
+
+/** Returns the transaction of a request. */
+export function txnOf(request: TxnRequest): EtcdTxn {
+  const txn = branchesOf(request, LIST_LENGTH_MAX);
+  const fault = validateEtcdTxn(txn);
+  if (fault === null) return txn;
+  throw new ApiError(fault === "duplicate_key" ? fault : "too_many_operations");
+}
+
+function branchesOf({ compare, success, failure }: TxnRequest, lengthMax: number): EtcdTxn {
+  const left = lengthMax - Math.max(compare.length, success.length, failure.length);
+  if (left < 0) throw new ApiError("too_many_operations");
+  return {
+    compares: compare.map(compareOf),
+    operations: success.map((operation) => operationOf(operation, left)),
+    otherwise: failure.map((operation) => operationOf(operation, left)),
+  };
+}
+
+function operationOf(request: RequestOp, lengthMax: number): EtcdOperation {
+  const { requestRange, requestPut, requestDeleteRange, requestTxn } = request;
+  if (requestRange !== undefined) return rangeOf(requestRange);
+  if (requestPut !== undefined) return putOf(requestPut);
+  if (requestDeleteRange !== undefined) return deletionOf(requestDeleteRange);
+  if (requestTxn !== undefined) return { kind: "commit", ...branchesOf(requestTxn, lengthMax) };
+  // etcd has no better word for an empty operation.
+  throw new ApiError("key_not_found");
+}
+
+function compareOf(compare: Compare): EtcdCompare {
+  const { start, end } = keyRangeOf(compare);
+  const [relation, target] = [RELATIONS[compare.result], COMPARE_TARGETS[compare.target]];
+  if (relation === undefined || target === undefined) throw ETCD_ERRORS.invalidCompare;
+  return target === "value"
+    ? { start, end, relation, target, operand: compare.value ?? new Uint8Array(0) }
+    : { start, end, relation, target, operand: compare[OPERANDS[target]] ?? 0 };
+}

@@ -1,0 +1,84 @@
+/**
+ * Turns the store's records and results into etcd's responses.
+ *
+ * @module
+ */
+
+import { invariant } from "@raftkv/core";
+import {
+  type DeleteResult,
+  etcdLeaseIdOf,
+  type KvRecord,
+  type NestedResult,
+  type OperationResult,
+  type PutResult,
+  type RangeResult,
+} from "@raftkv/core/kv";
+import type {
+  DeleteRangeResponse,
+  KeyValue,
+  PutResponse,
+  RangeResponse,
+  ResponseHeader,
+  ResponseOp,
+  TxnResponse,
+} from "./protocol/messages.ts";
+
+/** Returns a record with etcd's id of its lease. Nearly all have that already. */
+export function keyValueOf(record: KvRecord): KeyValue {
+  const { lease, leaseAlias } = record;
+  return leaseAlias === undefined ? record : { ...record, lease: etcdLeaseIdOf(lease, leaseAlias) };
+}
+
+/** Returns the response to a range. */
+export function rangeResponse(
+  { records, more, count }: RangeResult,
+  header: ResponseHeader,
+): RangeResponse {
+  return { header, kvs: records.map(keyValueOf), more, count };
+}
+
+/** Returns the response to a put. */
+export function putResponse({ prevKv }: PutResult, header: ResponseHeader): PutResponse {
+  return prevKv ? { header, prevKv: keyValueOf(prevKv) } : { header };
+}
+
+/** Returns the response to a deletion. */
+export function deleteResponse(
+  { deleted, prevKvs }: DeleteResult,
+  header: ResponseHeader,
+): DeleteRangeResponse {
+  return { header, deleted, prevKvs: prevKvs?.map(keyValueOf) };
+}
+
+/** The result of a transaction. */
+export type TxnResult = Omit<NestedResult, "kind">;
+
+/**
+ * Returns the response to a transaction that ended at a revision. The responses before its first change
+ * have the revision before, and those of nested transactions have none.
+ */
+export function txnResponse(
+  result: TxnResult,
+  header: ResponseHeader & { readonly revision: number },
+): TxnResponse {
+  const { revision: last } = header;
+  let revision = result.results.some(isChange) ? last - 1 : last;
+  const branchOf = ({ succeeded, results }: TxnResult, header: ResponseHeader): TxnResponse => {
+    return { header, succeeded, responses: results.map(responseOf) };
+  };
+  const responseOf = (result: OperationResult): ResponseOp => {
+    if (result.kind === "commit") return { responseTxn: branchOf(result, {}) };
+    if (isChange(result)) revision = last;
+    if (result.kind === "put") return { responsePut: putResponse(result, { revision }) };
+    if (result.kind === "range") return { responseRange: rangeResponse(result, { revision }) };
+    invariant(result.kind === "delete", "etcd has no other operations");
+    return { responseDeleteRange: deleteResponse(result, { revision }) };
+  };
+  return branchOf(result, header);
+}
+
+function isChange(result: OperationResult): boolean {
+  if (result.kind === "commit") return result.results.some(isChange);
+  return result.kind === "put" || (result.kind === "delete" && result.deleted > 0);
+}

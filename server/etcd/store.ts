@@ -1,0 +1,148 @@
+/**
+ * The node as the methods of etcd's API use it: writes, reads, long work and the header of a response.
+ *
+ * @module
+ */
+
+import type { Command, EtcdReader, KvStateMachine, Permission, Steps } from "@raftkv/core/kv";
+import { Semaphore } from "../listener/semaphore.ts";
+import { type Accepted, type ServiceCall, start } from "../operations/service_call.ts";
+import { scheduler } from "../scheduler.ts";
+import type { KvService } from "../service/kv_service.ts";
+import { numericIdOf } from "./numeric_id.ts";
+import type { ResponseHeader } from "./protocol/messages.ts";
+import type { Call } from "./protocol/service.ts";
+
+/** The parts of a node that serve etcd's API. */
+export interface EtcdHost {
+  readonly service: KvService;
+  readonly machine: KvStateMachine;
+}
+
+/** The conditions of a read. */
+export interface ReadOptions {
+  readonly needs: Permission | readonly Permission[];
+  /** Whether the node's own state will do, without asking the leader. */
+  readonly serializable?: boolean;
+}
+
+/** etcd's time limit of a request. */
+const TIMEOUT_MS_MAX = 7_000;
+
+/** The work after which a read lets other requests in. A page of 500 keys takes less. */
+const SLICE_WORK = 1_024;
+
+/** The work after which a read waits for its turn. Its records take much memory until it ends. */
+const LARGE_WORK = 32_768;
+const LARGE_READS_MAX = 2;
+
+/** The store behind etcd's API. */
+export class EtcdStore {
+  readonly service: KvService;
+  readonly machine: KvStateMachine;
+  readonly #clusterId: number;
+  /** The node's id for etcd's clients. */
+  readonly memberId: number;
+  readonly #largeReads = new Semaphore(LARGE_READS_MAX);
+
+  constructor({ service, machine }: EtcdHost) {
+    this.service = service;
+    this.machine = machine;
+    this.#clusterId = numericIdOf(service.clusterId);
+    this.memberId = numericIdOf(service.nodeId);
+  }
+
+  /** Returns the header of a response at a revision. Default: the node's present one. */
+  header(revision: number = this.machine.revision): ResponseHeader & { readonly revision: number } {
+    const raftTerm = this.service.status().term;
+    return { clusterId: this.#clusterId, memberId: this.memberId, revision, raftTerm };
+  }
+
+  /** Executes a call of the node with the caller's permissions. */
+  execute<Result>({ caller }: Call, serviceCall: ServiceCall<Result>): Promise<Result> {
+    return new Promise((resolve, reject) =>
+      start(this.service, serviceCall, { caller, resolve, reject })
+    );
+  }
+
+  /**
+   * Proposes a command. It resolves once this node has the revision too, so that the client's next watch
+   * or serializable read here sees the write, as with etcd.
+   */
+  propose(call: Call, command: Command): Promise<Accepted> {
+    const timeoutMs = timeoutOf(call);
+    const respond = (result: Accepted) => result;
+    return this.execute(call, { kind: "propose", command, timeoutMs, respond }).then(
+      (result) =>
+        this.machine.revision >= result.revision ? result : this.service.events
+          .reached(result.revision, { waitMsMax: timeoutMs }).then(() => result),
+    );
+  }
+
+  /** Reads the node's state. `respond` must read it, or take a view, before it returns. */
+  read<Result>(
+    call: Call,
+    { needs, serializable = false }: ReadOptions,
+    respond: () => Result | Promise<Result>,
+  ): Promise<Result> {
+    const freshness = serializable ? STALE : LINEARIZABLE;
+    return this.execute(call, {
+      kind: "read",
+      needs,
+      freshness,
+      timeoutMs: timeoutOf(call),
+      respond,
+    });
+  }
+
+  /** Returns the present state. Later writes change neither it nor the values that it returns. */
+  view(): EtcdReader {
+    const { machine } = this;
+    const { revision, range, count } = machine.view();
+    const keysAt = (at: number) => at > machine.compactRevision ? machine.keysAt(at) : null;
+    return { revision, compactRevision: machine.etcdCompactRevision, range, count, keysAt };
+  }
+
+  /** Runs steps: the first ones at once, the others in the scheduler, until the call ends. */
+  run<Result>(call: Call, steps: Steps<Result>): Result | Promise<Result> {
+    const step = slice(steps);
+    return step.done === true ? step.value : this.#runLong(call, steps);
+  }
+
+  async #runLong<Result>({ signal }: Call, steps: Steps<Result>): Promise<Result> {
+    let [work, isLarge] = [0, false];
+    try {
+      while (true) {
+        if (scheduler.isSpent) await scheduler.pause();
+        signal.throwIfAborted();
+        const step = slice(steps);
+        if (step.done === true) return step.value;
+        work += step.value;
+        if (isLarge || work < LARGE_WORK) continue;
+        await this.#largeReads.acquire();
+        isLarge = true;
+      }
+    } finally {
+      if (isLarge) this.#largeReads.release();
+    }
+  }
+}
+
+/** Returns the time for which the node works on a request. */
+export function timeoutOf({ timeoutMs }: Call): number {
+  return Math.min(timeoutMs ?? Infinity, TIMEOUT_MS_MAX);
+}
+
+/** Runs steps until they end, or have done the work of a slice. */
+function slice<Result>(steps: Steps<Result>): IteratorResult<number, Result> {
+  let work = 0;
+  while (work < SLICE_WORK) {
+    const step = steps.next();
+    if (step.done === true) return step;
+    work += step.value;
+  }
+  return { value: work };
+}
+
+const STALE = { consistency: "stale" } as const;
+const LINEARIZABLE = { consistency: "linearizable" } as const;
