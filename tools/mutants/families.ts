@@ -8,6 +8,7 @@ import { CLIENT, CLIENT_EXCUSED } from "./families/client.ts";
 import { CONDUCT, CONDUCT_EXCUSED } from "./families/conduct.ts";
 import { DENO_KV } from "./families/deno_kv.ts";
 import { ELECTIONS, ELECTIONS_EXCUSED } from "./families/elections.ts";
+import { ETCD } from "./families/etcd.ts";
 import { FAILING_DISKS, FAILING_DISKS_EXCUSED } from "./families/failing_disks.ts";
 import { KV, KV_EXCUSED } from "./families/kv.ts";
 import { LIMITS } from "./families/limits.ts";
@@ -46,6 +47,7 @@ export const FAMILIES: Families = {
   limits: { title: "Sizes and quotas", mutants: LIMITS, excused: [] },
   access: { title: "Tokens, roles and the audit", mutants: ACCESS, excused: [] },
   deno_kv: { title: "Atomic writes", mutants: DENO_KV, excused: [] },
+  etcd: { title: "The commands of etcd's API", mutants: ETCD, excused: [] },
   time: { title: "Deadlines, clocks and upgrades", mutants: TIME, excused: [] },
   repair: { title: "Repair", mutants: REPAIR, excused: REPAIR_EXCUSED },
   client: { title: "The client", mutants: CLIENT, excused: CLIENT_EXCUSED },

@@ -86,7 +86,7 @@ Deno.test("a stream that ends leaves no watch behind", async () => {
   for (let at = 0; at < 50; at++) await stream.send({ createRequest: { key: `${at}` } }).next();
   const watches = async () => {
     const metrics = await (await fetch(`${store.kv.node.url}/metrics`)).text();
-    return Number(/^raftkv_watches\{transport="http"\} (\d+)$/m.exec(metrics)![1]);
+    return Number(/^raftkv_mvcc_watchers (\d+)$/m.exec(metrics)![1]);
   };
   assertEquals(await watches(), 50);
   stream.stream.close();

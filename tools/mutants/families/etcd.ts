@@ -1,0 +1,73 @@
+/**
+ * Bugs of the commands of etcd's API. Whichever read, watch or reply first meets the wrong value reports it.
+ *
+ * @module
+ */
+import type { Killer, Mutant } from "../mutant.ts";
+
+const SIMULATOR: Killer = {
+  harness: "sim",
+  seeds: 2_000,
+  plan: ["1 node"],
+  rules: ["I13", "I20", "I23", "I24", "I26", "I27", "I28", "I30", "I51", "I52"],
+};
+
+/** All of them. */
+export const ETCD: readonly Mutant[] = [
+  {
+    row: "own 90",
+    bug: "a transaction that changes nothing takes a revision",
+    file: "core/kv/etcd/execute_txn.ts",
+    anchor: " || writes.isEmpty) state.revision",
+    replacement: ") state.revision",
+    killer: SIMULATOR,
+  },
+  {
+    row: "own 91",
+    bug: "a read of the past misses the versions that its transaction has replaced",
+    file: "core/kv/etcd/execute_txn.ts",
+    anchor: "past[results.length] ?? ",
+    replacement: "",
+    killer: SIMULATOR,
+  },
+  {
+    row: "own 92",
+    bug: "a page of the past has the present number of keys",
+    file: "core/kv/etcd/range.ts",
+    anchor: "if (revision === reader.revision) return count;",
+    replacement: "if (revision <= reader.revision) return count;",
+    killer: SIMULATOR,
+  },
+  {
+    row: "own 93",
+    bug: "a sort reverses equal records",
+    file: "core/kv/etcd/sorted_records.ts",
+    anchor: "this.#compare(a, b) <= 0",
+    replacement: "this.#compare(a, b) < 0",
+    killer: SIMULATOR,
+  },
+  {
+    row: "own 94",
+    bug: "a renewal drops etcd's id of a lease",
+    file: "core/kv/apply/lease_commands.ts",
+    anchor: "alias === undefined ? renewed : { ...renewed, alias }",
+    replacement: "renewed",
+    killer: SIMULATOR,
+  },
+  {
+    row: "own 95",
+    bug: "a snapshot loses the revision of etcd's compaction",
+    file: "core/kv/snapshot/snapshot_head.ts",
+    anchor: "writer.varint(head.etcdCompactRevision)",
+    replacement: "writer.varint(0)",
+    killer: SIMULATOR,
+  },
+  {
+    row: "own 96",
+    bug: "a compaction drops the events of its revision",
+    file: "core/kv/etcd/compaction.ts",
+    anchor: "compact(state, target - 1);",
+    replacement: "compact(state, target);",
+    killer: SIMULATOR,
+  },
+];
