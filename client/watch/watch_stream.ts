@@ -91,7 +91,9 @@ async function* linesOf(
     for (;;) {
       const { done, value } = await reader.read();
       if (done) return;
-      const lines = (rest + decoder.decode(value, { stream: true })).split("\n");
+      // Only the new text is searched, since the line of one revision may have megabytes.
+      const lines = decoder.decode(value, { stream: true }).split("\n");
+      lines[0] = rest + lines[0];
       rest = lines.pop() ?? "";
       yield* lines.filter((line) => line !== "");
     }
