@@ -9,7 +9,8 @@
 import type { LeaderTime } from "../../replica/state_machine.ts";
 import { ChangeLog } from "../mvcc/change_log.ts";
 import { History } from "../mvcc/history.ts";
-import { type Key, KEY_FIRST } from "../records/key.ts";
+import { type Key, KEY_FIRST, keyAfter } from "../records/key.ts";
+import { lowerBound } from "../records/tree_node.ts";
 import type { StoredRecord } from "../records/stored_record.ts";
 import type { KvState } from "../state.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
@@ -97,7 +98,7 @@ export function sweep(state: KvState, stepsMax: number): void {
     const revision = state.sweptRevision + 1;
     left--;
     const keys = changes.keysAt(revision);
-    for (let at = placeBehind(keys, state.sweptKey); at < keys.length; at++, left--) {
+    for (let at = lowerBound(keys, keyAfter(state.sweptKey)); at < keys.length; at++, left--) {
       // A revision may have changed thousands of keys. The next entry continues after this one.
       if (left <= 0) return;
       const key = keys[at]!;
@@ -110,13 +111,6 @@ export function sweep(state: KvState, stepsMax: number): void {
     state.sweptRevision = revision;
     state.sweptKey = KEY_FIRST;
   }
-}
-
-/** Returns the position of the first key after `key` in a sorted list. */
-function placeBehind(keys: readonly Key[], key: Key): number {
-  if (key === KEY_FIRST) return 0;
-  const at = keys.findIndex((each) => each > key);
-  return at < 0 ? keys.length : at;
 }
 
 /** Returns the revision to which the leader should compact now, or null. */

@@ -7,12 +7,14 @@
 import type { Key } from "../records/key.ts";
 import { OVERHEAD_BYTES } from "../memory/overhead.ts";
 
-/** No key, one, or several without order. Most revisions change one, which needs no array. */
+/** No key, one, or several. Most revisions change one, which needs no array. */
 type ChangedKeys = Key | Key[] | undefined;
 
 /** The changed keys of all revisions after the last dropped one. */
 export class ChangeLog {
   readonly #chunks = new Map<number, ChangedKeys[]>();
+  /** The lists that are not in order yet. A large one is read many times, and sorted once. */
+  readonly #unsorted = new WeakSet<Key[]>();
   #size = 0;
   #keyBytes = 0;
 
@@ -37,8 +39,11 @@ export class ChangeLog {
     }
     const before = chunk[place];
     if (before === undefined) chunk[place] = key;
-    else if (typeof before === "string") chunk[place] = [before, key];
-    else before.push(key);
+    else if (typeof before === "string") chunk[place] = before < key ? [before, key] : [key, before];
+    else {
+      if (key < before.at(-1)!) this.#unsorted.add(before);
+      before.push(key);
+    }
     this.#size++;
     this.#keyBytes += key.length;
   }
@@ -55,7 +60,7 @@ export class ChangeLog {
     const changed = this.#chunks.get((revision - place) / CHUNK_REVISIONS)?.[place];
     if (changed === undefined) return NONE;
     if (typeof changed === "string") return [changed];
-    return changed.sort(compareKeys);
+    return this.#unsorted.delete(changed) ? changed.sort(compareKeys) : changed;
   }
 
   /** Drops `revision`. The caller must drop all revisions in order. */
