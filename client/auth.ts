@@ -25,6 +25,12 @@ export interface TokenOptions extends RequestOptions {
   readonly ttl?: number | undefined;
 }
 
+/** Options of {@linkcode Auth.bindCertificate}. */
+export interface CertificateOptions extends TokenOptions {
+  /** The common name (CN) of the certificates; the name of the token if not given. */
+  readonly commonName?: string | undefined;
+}
+
 /** Tokens, roles and the audit. The client retries a change only while it certainly had no effect. */
 export interface Auth {
   /**
@@ -105,6 +111,18 @@ export interface Auth {
   createToken(name: string, options: TokenOptions): Promise<NewTokenAnswer>;
 
   /**
+   * Creates a token without a secret. A client has it if it sends no other, and the node's CA has signed its
+   * certificate with this common name.
+   *
+   * @example
+   * ```ts
+   * declare const kv: { auth: Auth };
+   * await kv.auth.bindCertificate("shop", { roles: ["app"], commonName: "shop.example.com" });
+   * ```
+   */
+  bindCertificate(name: string, options: CertificateOptions): Promise<TokenJson>;
+
+  /**
    * Revokes a token.
    *
    * @example
@@ -141,6 +159,8 @@ export function authCalls(requester: Requester): Auth {
     tokens: async (options = {}) => (await requester.read(callOf("tokens", {}), options)).tokens,
     createToken: (name, { roles, ttl, ...options }) =>
       requester.admin(callOf("createToken", { name, roles, ttl }), options),
+    bindCertificate: (name, { roles, ttl, commonName, ...options }) =>
+      requester.admin(callOf("bindCertificate", { name, roles, ttl, commonName }), options),
     revokeToken: (name, options) => change(callOf("revokeToken", { name }), options),
     lastChange: (key, options = {}) => requester.read(callOf("lastChange", { key }), options),
   };

@@ -60,7 +60,7 @@ export type {
 export type { Fetch } from "./http/attempt.ts";
 export type { RequestOptions } from "./request_options.ts";
 export type { OpenSocket, SocketLike } from "./socket/socket.ts";
-export type { Auth, TokenOptions } from "./auth.ts";
+export type { Auth, CertificateOptions, TokenOptions } from "./auth.ts";
 export type { Timers } from "./http/timers.ts";
 export type {
   AnswerHeader,

@@ -166,6 +166,7 @@ export const CASES: Readonly<Record<string, readonly Case[]>> = {
   roles: [listOf(CLIENTS, newRole)],
   tokens: [listOf(2_000, newToken)],
   createToken: [{ isOnce: true, fields: (store) => ({ name: store.newName(), roles: ["root"] }) }],
+  bindCertificate: [{ isOnce: true, fields: (store) => ({ name: store.newName(), roles: [] }) }],
   revokeToken: [{ isOnce: true, fields: newToken }],
   deleteRole: [{ isOnce: true, fields: newRole }],
   auditLog: PLAIN,

@@ -1,20 +1,27 @@
 /**
- * `raftkv token`: creates, revokes and lists tokens.
+ * `raftkv token`: creates, binds, revokes and lists tokens.
  *
  * @module
  */
 
+import type { TokenOptions } from "@raftkv/client";
 import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
+import { printable } from "../terminal/printable.ts";
 import { textTable } from "../terminal/table.ts";
 import { secondsIn } from "../parse/units.ts";
 
-/** Creates, revokes and lists tokens. */
+const TOKEN_FLAGS = [
+  { name: "role", value: "ROLE", summary: "a role of the token; may be repeated" },
+  { name: "ttl", value: "TIME", summary: "lifetime, such as 8h or 90d (default: unlimited)" },
+];
+
+/** Creates, binds, revokes and lists tokens. */
 export const tokenCommand: Command = {
   name: "token",
-  summary: "Create, revoke and list tokens",
+  summary: "Manage tokens, and the roles of certificates",
   details: [
     "Tokens are required after raftkv auth enable. Commands read the token from RAFTKV_TOKEN or " +
     "--token-file.",
@@ -25,10 +32,7 @@ export const tokenCommand: Command = {
       summary: "Create a token",
       usage: "NAME",
       arity: [1, 1],
-      flags: [
-        { name: "role", value: "ROLE", summary: "a role of the token; may be repeated" },
-        { name: "ttl", value: "TIME", summary: "lifetime, such as 8h or 90d (default: unlimited)" },
-      ],
+      flags: TOKEN_FLAGS,
       details: [
         "The token is printed only once; the cluster stores only its hash.",
       ],
@@ -37,6 +41,30 @@ export const tokenCommand: Command = {
         meaning: "Create a token with all rights for a day's work",
       }],
       run: create,
+    },
+    {
+      name: "bind",
+      summary: "Give roles to a client certificate",
+      usage: "NAME",
+      arity: [1, 1],
+      flags: [
+        ...TOKEN_FLAGS,
+        {
+          name: "common-name",
+          value: "CN",
+          summary: "common name of the certificate (default: NAME)",
+        },
+      ],
+      details: [
+        "Creates a token without a secret. A client has it if it sends no other token, and its " +
+        "certificate has this common name and is signed by the node's --tls-ca. " +
+        "raftkv token revoke NAME takes the roles away.",
+      ],
+      examples: [{
+        line: "raftkv token bind kube-apiserver --role root",
+        meaning: "Give all rights to the certificate with CN=kube-apiserver",
+      }],
+      run: bind,
     },
     { name: "revoke", summary: "Revoke a token", usage: "NAME", arity: [1, 1], run: revoke },
     {
@@ -49,16 +77,31 @@ export const tokenCommand: Command = {
   ],
 };
 
-async function create(invocation: Invocation, name: string): Promise<ExitCode> {
-  const { flags, output } = invocation;
+function tokenOptionsOf({ flags }: Invocation): TokenOptions {
   const roles = flags.all("role").flatMap((names) => names.split(","));
   if (roles.length === 0) {
     throw new UsageError("A token needs a --role; raftkv role list shows them");
   }
-  const ttl = secondsIn(flags, "ttl");
+  return { roles, ttl: secondsIn(flags, "ttl") };
+}
+
+async function create(invocation: Invocation, name: string): Promise<ExitCode> {
+  const options = tokenOptionsOf(invocation);
   await using client = connectFor(invocation);
-  const created = await client.auth.createToken(name, { roles, ttl });
-  await output.result({ json: created, text: created.token });
+  const created = await client.auth.createToken(name, options);
+  await invocation.output.result({ json: created, text: created.token });
+  return EXIT.ok;
+}
+
+async function bind(invocation: Invocation, name: string): Promise<ExitCode> {
+  const options = {
+    ...tokenOptionsOf(invocation),
+    commonName: invocation.flags.get("common-name"),
+  };
+  await using client = connectFor(invocation);
+  const bound = await client.auth.bindCertificate(name, options);
+  const text = `bound CN=${printable(bound.commonName ?? name)} to ${bound.roles.join(", ")}`;
+  await invocation.output.result({ json: bound, text });
   return EXIT.ok;
 }
 
@@ -72,12 +115,13 @@ async function revoke(invocation: Invocation, name: string): Promise<ExitCode> {
 async function list(invocation: Invocation): Promise<ExitCode> {
   await using client = connectFor(invocation);
   const tokens = await client.auth.tokens();
-  const rows = tokens.map((
-    { name, roles, expires },
-  ) => [name, roles.join(" ") || "-", expires ?? "never"]);
+  const columns = tokens.some(({ commonName }) => commonName !== undefined) ? 4 : 3;
+  const rows = tokens.map(({ name, roles, expires, commonName = "-" }) =>
+    [name, roles.join(" ") || "-", expires ?? "never", printable(commonName)].slice(0, columns)
+  );
   await invocation.output.result({
     json: tokens,
-    text: await textTable(["TOKEN", "ROLES", "EXPIRES"], rows),
+    text: await textTable(["TOKEN", "ROLES", "EXPIRES", "CERTIFICATE"].slice(0, columns), rows),
   });
   return EXIT.ok;
 }

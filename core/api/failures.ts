@@ -123,7 +123,7 @@ export const FAILURES: Readonly<Record<FailureCode, FailureRow>> = {
   permission_denied: row(403, "No role of the token allows this request."),
   role_not_found: row(404, "There is no such role."),
   token_not_found: row(404, "There is no such token."),
-  token_exists: row(409, "A token with this name already exists."),
+  token_exists: row(409, "A token with this name or common name already exists."),
   auth_full: row(409, "The cluster would exceed 1,000 roles or 10,000 tokens."),
   members_outdated: retryable(
     409,

@@ -26,6 +26,7 @@ export type { AppliedCommand, ChangedKeys } from "./auth/audit.ts";
 export type { AuthChange, AuthRole, AuthToken } from "./auth/auth_change.ts";
 export { type Author, type AuthReader, ROOT_ROLE } from "./auth/auth_table.ts";
 export * from "./auth/authorize.ts";
+export { certificateCredential, commonNameOf } from "./auth/certificate.ts";
 export { ANONYMOUS, type Caller, splitCaller, VOUCHED, withCaller } from "./auth/caller.ts";
 export type { MutationFault } from "./apply/arithmetic.ts";
 export {

@@ -11,6 +11,8 @@ import {
   type AuthSource,
   type AuthToken,
   type Caller,
+  certificateCredential,
+  commonNameOf,
   keyAfter,
   type Permission,
   prefixEnd,
@@ -57,9 +59,15 @@ export class Guard {
     return this.auth.isEnabled || this.hasRootToken || this.isBehind;
   }
 
-  /** Returns the credential of a token. An open cluster ignores tokens of others, such as a proxy's. */
-  credentialOf(token: string | undefined): string {
-    if (token === undefined || token.length > TOKEN_LENGTH_MAX) return "";
+  /** Returns the credential of a request: that of its token, else that of its verified certificate. */
+  credentialOf(token: string | undefined, commonName: string | null = null): string {
+    if (token !== undefined) return this.#credentialOfToken(token);
+    return commonName === null ? "" : certificateCredential(commonName) ?? "";
+  }
+
+  /** An open cluster ignores tokens of others, such as a proxy's. */
+  #credentialOfToken(token: string): string {
+    if (token.length > TOKEN_LENGTH_MAX) return "";
     let hash = this.#hashes.get(token);
     if (hash === undefined) {
       if (this.#hashes.size === HASHES_MAX) this.#hashes.clear();
@@ -106,13 +114,18 @@ export class Guard {
     if (lacking.kind !== "token") {
       return new ApiError("permission_denied", `The token ${describe(lacking)}.`);
     }
-    return new ApiError(
-      "unauthenticated",
-      credential === ""
-        ? "The request needs a bearer token."
-        : "The token is unknown, has expired or was revoked.",
-    );
+    return new ApiError("unauthenticated", whyUnknown(credential));
   }
+}
+
+function whyUnknown(credential: string): string {
+  if (credential === "") return "The request needs a bearer token.";
+  const commonName = commonNameOf(credential);
+  return commonName === null
+    ? "The token is unknown, has expired or was revoked."
+    : `The request needs a bearer token, or roles for the certificate ${
+      JSON.stringify(commonName)
+    }.`;
 }
 
 /** Names only what the request has named. */

@@ -31,7 +31,7 @@ export function both(outer: MiddlewareHandler, inner: InnerMiddleware): Middlewa
 }
 
 /**
- * Identifies the caller by its bearer token, and refuses a malformed request. Permissions depend on the
+ * Identifies the caller by its bearer token or its certificate, and refuses a malformed request. Permissions depend on the
  * keys in a request, so `execute` checks them, for WebSockets too.
  */
 export function authenticate(service: KvService): InnerMiddleware {
@@ -56,13 +56,14 @@ export function authenticate(service: KvService): InnerMiddleware {
 /** Returns the caller of a request. */
 export function callerOf(
   { guard }: KvService,
-  { headers, address = "" }: {
+  { headers, address = "", commonName }: {
     readonly headers: Headers | ReadonlyMap<string, string>;
     readonly address?: string | undefined;
+    readonly commonName?: string | null;
   },
 ): Caller {
   return {
-    credential: guard.credentialOf(bearerIn(headers.get("authorization") ?? undefined)),
+    credential: guard.credentialOf(bearerIn(headers.get("authorization") ?? undefined), commonName),
     address,
     requestId: requestIdOf(headers.get("x-request-id") ?? headers.get("idempotency-key")),
   };

@@ -5,7 +5,7 @@
  */
 
 import type { AuthorJson, RoleJson, TokenJson } from "@raftkv/core/api";
-import type { Author, AuthRole, AuthToken } from "@raftkv/core/kv";
+import { type Author, type AuthRole, type AuthToken, commonNameOf } from "@raftkv/core/kv";
 import { keyText } from "./kv_json.ts";
 
 /** Returns the JSON of a role. */
@@ -14,8 +14,10 @@ export function roleJson({ name, read, write, rights }: AuthRole): RoleJson {
 }
 
 /** Returns the JSON of a token, without its hash. */
-export function tokenJson({ name, roles, expiresMs }: AuthToken): TokenJson {
-  return { name, roles, expires: expiresMs === 0 ? null : new Date(expiresMs).toISOString() };
+export function tokenJson({ name, hash, roles, expiresMs }: AuthToken): TokenJson {
+  const commonName = commonNameOf(hash);
+  const expires = expiresMs === 0 ? null : new Date(expiresMs).toISOString();
+  return { name, roles, expires, ...commonName === null ? {} : { commonName } };
 }
 
 /** Returns the JSON of an author. */

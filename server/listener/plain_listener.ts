@@ -16,7 +16,7 @@ export {
   parseListenAddress,
   urlOfAddress,
 } from "../config/listen_address.ts";
-export type { HttpHandler, HttpRequest, HttpResponse } from "./message.ts";
+export type { Client, HttpHandler, HttpRequest, HttpResponse } from "./message.ts";
 export { ByteBudget, type Reservation, SMALL_REQUEST_BYTES } from "../service/byte_budget.ts";
 export type { Listener };
 

@@ -5,7 +5,13 @@
  */
 
 import { ApiError, type AuthAnswer, type LastChangeAnswer, RIGHTS } from "@raftkv/core/api";
-import { type AuthChange, type Permission, ROOT_ROLE } from "@raftkv/core/kv";
+import {
+  type AuthChange,
+  type AuthToken,
+  certificateCredential,
+  type Permission,
+  ROOT_ROLE,
+} from "@raftkv/core/kv";
 import * as z from "zod";
 import { hashOf, newToken } from "../auth/tokens.ts";
 import { authorJson, roleJson, tokenJson } from "../json/auth_json.ts";
@@ -159,28 +165,46 @@ export const tokens = operation("tokens", {
     ),
 });
 
+const NEW_TOKEN = {
+  timeout,
+  name,
+  roles: listOf(name, ROLES_MAX).meta({ description: "The names of its roles." }),
+  ttl: integer(1, TEN_YEARS_SECONDS).optional().meta({
+    description: "Seconds until it expires; by default it does not.",
+  }),
+};
+
+const NEW_TOKEN_FAILURES = [
+  "members_outdated",
+  "role_not_found",
+  "token_exists",
+  "auth_full",
+] as const;
+
 /** Creates a token. */
 export const createToken = operation("createToken", {
+  fields: NEW_TOKEN,
+  failures: NEW_TOKEN_FAILURES,
+  call: (request) => {
+    const secret = newToken();
+    return newTokenCall({ ...request, hash: hashOf(secret) }, { token: secret });
+  },
+});
+
+/** Creates the token of a certificate. */
+export const bindCertificate = operation("bindCertificate", {
   fields: {
-    timeout,
-    name,
-    roles: listOf(name, ROLES_MAX).meta({ description: "The names of its roles." }),
-    ttl: integer(1, TEN_YEARS_SECONDS).optional().meta({
-      description: "Seconds until it expires; by default it does not.",
+    ...NEW_TOKEN,
+    commonName: text.optional().meta({
+      description: "The common name (CN) of the certificates; by default the name of the token.",
     }),
   },
-  failures: ["members_outdated", "role_not_found", "token_exists", "auth_full"],
-  call: ({ name, roles, ttl, ...request }) => {
-    const secret = newToken();
-    const until = (expiresMs: number) => {
-      const token = { name, roles, expiresMs, hash: hashOf(secret) };
-      return changeCall({ kind: "create_token", token }, request, {
-        ...tokenJson(token),
-        token: secret,
-      });
-    };
-    const call = until(0);
-    return ttl === undefined ? call : { ...call, atDate: (dateMs) => until(dateMs + ttl * 1_000) };
+  failures: NEW_TOKEN_FAILURES,
+  call: ({ commonName, ...request }) => {
+    const hash = certificateCredential(commonName ?? request.name);
+    if (hash !== null) return newTokenCall({ ...request, hash });
+    const reason = "The commonName must have 1 to 252 characters when it is percent-encoded.";
+    throw new ApiError("invalid_argument", reason);
   },
 });
 
@@ -210,6 +234,24 @@ export const lastChange = operation("lastChange", {
       return jsonResponse(response);
     }),
 });
+
+function newTokenCall(
+  { name, roles, hash, ttl, ...request }:
+    & CallFields
+    & Omit<AuthToken, "expiresMs">
+    & { readonly ttl?: number | undefined },
+  response: object = {},
+): ProposeCall {
+  const until = (expiresMs: number) => {
+    const token = { name, roles, expiresMs, hash };
+    return changeCall({ kind: "create_token", token }, request, {
+      ...tokenJson(token),
+      ...response,
+    });
+  };
+  const call = until(0);
+  return ttl === undefined ? call : { ...call, atDate: (dateMs) => until(dateMs + ttl * 1_000) };
+}
 
 function changeCall(change: AuthChange, fields: CallFields, response: object = {}): ProposeCall {
   return {

@@ -5,7 +5,7 @@
  */
 
 import { LIMITS } from "@raftkv/core";
-import { type AuthChange, type Key, ROOT_ROLE } from "@raftkv/core/kv";
+import { type AuthChange, certificateCredential, type Key, ROOT_ROLE } from "@raftkv/core/kv";
 import { keyOf } from "./keyspace.ts";
 import type { KvClient } from "./kv_client.ts";
 
@@ -14,6 +14,10 @@ const AUTH_MAX = { nameBytes: 64, prefixes: 64, roles: 16 };
 
 const ROLE_NAMES = ["r", "staff", "role".padEnd(AUTH_MAX.nameBytes, ".")];
 const TOKEN_NAMES = ["t", "ci", "app", "ops", "web", "token".padEnd(AUTH_MAX.nameBytes, ".")];
+
+/** Unlike a secret, the credential of a certificate may be taken, and may return after its revocation. */
+const CERTIFICATE = certificateCredential("system:Zoë".padEnd(247, "."))!;
+const BOUND_NAMES = TOKEN_NAMES.slice(-2);
 
 /** Prefixes that cover all, some or a part of the ranges that clients use. */
 const PREFIXES = ["hot/", "hot/1", "c", "cold/1", "bank/", "l", "leased/1", "deno/", "range/"];
@@ -38,9 +42,10 @@ export const AUTH_CHANGES: Readonly<Record<AuthChange["kind"], (client: KvClient
     create_token: (client) => {
       const { random, sizes } = client;
       const role = () => random() < 0.1 ? ROOT_ROLE.name : client.oneOf(ROLE_NAMES);
+      const [name, secret] = [client.oneOf(TOKEN_NAMES), client.uniqueName().padEnd(43, "_")];
       const token = {
-        name: client.oneOf(TOKEN_NAMES),
-        hash: client.uniqueName().padEnd(43, "_"),
+        name,
+        hash: BOUND_NAMES.includes(name) ? CERTIFICATE : secret,
         roles: Array.from({ length: sizes.upTo(AUTH_MAX.roles, 2) }, role),
         expiresMs: random() < 0.6 ? 0 : client.deadlineMs(),
       };

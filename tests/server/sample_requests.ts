@@ -17,6 +17,7 @@ const samplesOf = (
   compact: { revision: 2 },
   changeMembers: { remove: ["n3"] },
   createToken: { roles: [] },
+  bindCertificate: { roles: [] },
 });
 
 /** Returns a valid request of a route about a key. */

@@ -93,6 +93,16 @@ export const ACCESS_OPERATIONS = {
       token: "string",
     },
   },
+  bindCertificate: {
+    summary: "Creates a token without a secret, which client certificates with a common name have.",
+    method: "POST",
+    path: "/v1/certificates",
+    subject: "Access",
+    permission: "tokens",
+    query: "Timed",
+    body: { name: "string", roles: "string[]", ttl: "integer?", commonName: "string?" },
+    response: { "...": "Token & Revision" },
+  },
   revokeToken: {
     summary: "Revokes a token. Its watches end.",
     method: "DELETE",
@@ -150,6 +160,8 @@ export const ACCESS_SHAPES = {
     roles: "string[]",
     /** The time at which it expires (RFC 3339); null if it does not. */
     expires: "string | null",
+    /** The common name of the certificates that have it; left out if it has a secret. */
+    commonName: "string?",
   },
   AuthSettings: {
     /** Whether requests need a token. */

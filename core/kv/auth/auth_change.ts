@@ -36,7 +36,7 @@ export interface AuthRole {
 export interface AuthToken {
   /** Its name. */
   readonly name: string;
-  /** The SHA-256 of its secret, in base64url. */
+  /** The SHA-256 of its secret in base64url, or the credential of a certificate (`certificate.ts`). */
   readonly hash: string;
   /** The names of its roles. */
   readonly roles: readonly string[];

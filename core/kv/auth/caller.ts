@@ -14,7 +14,7 @@ import { ByteWriter } from "../../codec/byte_writer.ts";
 
 /** The sender of a request. Each field has at most 255 ASCII characters. */
 export interface Caller {
-  /** The hash of its token, or one of {@linkcode VOUCHED}; empty without a token. */
+  /** The hash of its token, the credential of its certificate, or one of {@linkcode VOUCHED}; else empty. */
   readonly credential: string;
   /** Its IP address, if it has one. */
   readonly address: string;

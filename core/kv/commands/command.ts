@@ -27,6 +27,7 @@ import { ByteWriter } from "../../codec/byte_writer.ts";
 import { EnumCodec } from "../../codec/enum_codec.ts";
 import { LIMITS } from "../../limits.ts";
 import type { QuorumTime } from "../../replica/state_machine.ts";
+import { commonNameOf } from "../auth/certificate.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
 import { readRequestKey, type RequestKey, writeRequestKey } from "./request_key.ts";
 import { type TxnFault, validateTxn } from "./validate_txn.ts";
@@ -62,6 +63,12 @@ export function versionOf(command: Command): number {
     case "etcd_compact":
     case "raise_revision":
       return STATE_VERSIONS.etcd;
+    case "auth": {
+      // An older node would store the token of a certificate, and admit nobody by it.
+      const { change } = command;
+      const isBinding = change.kind === "create_token" && commonNameOf(change.token.hash) !== null;
+      return isBinding ? STATE_VERSIONS.etcd : STATE_VERSIONS.first;
+    }
     default:
       return STATE_VERSIONS.first;
   }

@@ -50,10 +50,10 @@ export class Dispatcher {
   }
 
   /** Returns the sender of a call. etcd's clients send their token bare, and in either of two fields. */
-  callerOf(metadata: Metadata, { address = "" }: Client): Caller {
+  callerOf(metadata: Metadata, { address = "", commonName }: Client): Caller {
     const authorization = metadata.get("authorization");
     const token = metadata.get("token") ?? bearerIn(authorization) ?? authorization;
-    const credential = this.service.guard.credentialOf(token);
+    const credential = this.service.guard.credentialOf(token, commonName);
     return { credential, address, requestId: requestIdOf(metadata.get("x-request-id")) };
   }
 

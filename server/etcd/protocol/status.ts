@@ -5,7 +5,7 @@
  */
 
 import { type FailureCode, FAILURES } from "@raftkv/core/api";
-import type { Caller } from "@raftkv/core/kv";
+import { type Caller, commonNameOf } from "@raftkv/core/kv";
 import { GrpcError, STATUS, type StatusCode } from "../../listener/grpc.ts";
 import { failureOf } from "../../operations/error_response.ts";
 
@@ -98,7 +98,8 @@ export function grpcErrorOf(thrown: unknown, { credential }: Caller): GrpcError 
   if (thrown instanceof GrpcError) return thrown;
   const { code, message, retryable } = failureOf(thrown);
   if (code === "unauthenticated") {
-    return credential === "" ? ETCD_ERRORS.userEmpty : ETCD_ERRORS.invalidToken;
+    if (credential === "") return ETCD_ERRORS.userEmpty;
+    return ETCD_ERRORS[commonNameOf(credential) === null ? "invalidToken" : "permissionDenied"];
   }
   const status = code === "internal"
     ? STATUS.internal

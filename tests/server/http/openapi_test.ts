@@ -128,6 +128,7 @@ Deno.test("each response is as the table of operations declares it", async () =>
   await hold("putRole", "PUT /v1/roles/r", { read: ["a"], rights: ["audit"] });
   await hold("roles", "GET /v1/roles");
   await hold("createToken", "POST /v1/tokens", { name: "t", roles: ["r"], ttl: 9 });
+  await hold("bindCertificate", "POST /v1/certificates", { name: "c", roles: ["r"] });
   await hold("tokens", "GET /v1/tokens");
   await hold("revokeToken", "DELETE /v1/tokens/t");
   await hold("deleteRole", "DELETE /v1/roles/r");

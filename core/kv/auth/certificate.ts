@@ -1,0 +1,23 @@
+/**
+ * The credentials of client certificates. A certificate is bound to roles by a token that has no secret: in
+ * place of a hash it has the credential of a common name. No hash has that form, so only a node that has
+ * verified the certificate can present it.
+ *
+ * @module
+ */
+
+import { FIELD_BYTES_MAX } from "./caller.ts";
+
+/** Returns the credential of a common name; null if that is empty, too long or no Unicode. */
+export function certificateCredential(commonName: string): string | null {
+  if (commonName === "" || !commonName.isWellFormed()) return null;
+  const credential = PREFIX + encodeURI(commonName);
+  return credential.length > FIELD_BYTES_MAX ? null : credential;
+}
+
+/** Returns the common name in a credential; null if it is not that of a certificate. */
+export function commonNameOf(credential: string): string | null {
+  return credential.startsWith(PREFIX) ? decodeURI(credential.slice(PREFIX.length)) : null;
+}
+
+const PREFIX = "cn:";
