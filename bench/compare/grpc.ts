@@ -8,54 +8,49 @@
 import { concatBytes } from "@raftkv/core/bytes";
 import type { IncomingHttpHeaders } from "node:http";
 import { type ClientHttp2Session, connect, constants } from "node:http2";
+import { typeOf } from "../../server/etcd/protocol/message_type.ts";
+import type { Encodable } from "../../server/etcd/protocol/messages.ts";
+import { type MethodName, METHODS } from "../../server/etcd/protocol/methods.ts";
+import { encode, encodeInPieces } from "../../server/etcd/protocol/protobuf.ts";
 import type { Pairs } from "./system.ts";
 
-/** A call of the KV service. */
+/** A call of etcd's API. */
 export interface GrpcCall {
   readonly path: string;
-  /** The message in its frame. */
-  readonly body: Uint8Array<ArrayBuffer>;
+  /** The message after its prefix. */
+  readonly body: Uint8Array;
+  /** The least size of its response, if it succeeds. */
+  readonly responseBytesMin: number;
 }
 
-/** A write of one key. */
+/** Returns a call of a method. */
+export function callOf<Name extends MethodName>(
+  name: Name,
+  request: Encodable<typeof METHODS[Name]["request"]>,
+): GrpcCall {
+  const type = typeOf(METHODS[name].request);
+  const body = encode(type, request) ??
+    concatBytes([...encodeInPieces(type, request)].filter((piece) => piece !== null));
+  return { path: METHODS[name].grpcPath, body, responseBytesMin: HEADER_BYTES_MIN };
+}
+
+/** A write of one key. Keys and values are ASCII. */
 export function putCall(key: string, value: string): GrpcCall {
-  return callOf("Put", putRequest(key, value));
+  return callOf("put", { key, value });
 }
 
 /** A linearizable read of one key. */
 export function rangeCall(key: string): GrpcCall {
-  return callOf("Range", field(1, textBytes(key)));
+  return callOf("range", { key });
 }
 
 /** A transaction that writes many keys. */
 export function putAllCall(pairs: Pairs): GrpcCall {
-  const puts = pairs.map(([key, value]) => field(2, field(2, putRequest(key, value))));
-  return callOf("Txn", concatBytes(puts));
+  return callOf("txn", { success: pairs.map(([key, value]) => ({ requestPut: { key, value } })) });
 }
 
-function putRequest(key: string, value: string): Uint8Array {
-  return concatBytes([field(1, textBytes(key)), field(2, textBytes(value))]);
-}
-
-/** Returns a call whose frame has one byte for no compression, and the length in four. */
-function callOf(method: string, message: Uint8Array): GrpcCall {
-  const length = new Uint8Array(5);
-  new DataView(length.buffer).setUint32(1, message.length);
-  return { path: `/etcdserverpb.KV/${method}`, body: concatBytes([length, message]) };
-}
-
-/** A length-delimited field. */
-function field(number: number, content: Uint8Array): Uint8Array {
-  return concatBytes([new Uint8Array([number << 3 | 2, ...varint(content.length)]), content]);
-}
-
-function varint(value: number): number[] {
-  return value < 128 ? [value] : [value & 127 | 128, ...varint(value >>> 7)];
-}
-
-function textBytes(text: string): Uint8Array {
-  return new TextEncoder().encode(text);
-}
+/** A response with nothing but a header is no smaller. */
+const HEADER_BYTES_MIN = 20;
 
 /** A client of one node, whose calls share a connection. */
 export class GrpcClient {

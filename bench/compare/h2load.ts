@@ -1,6 +1,6 @@
 /**
- * A closed loop of gRPC clients for etcd: `h2load` from Debian's package `nghttp2-client`. It sends
- * one body, so all calls are of one key, which if anything favours etcd.
+ * A closed loop of gRPC clients: `h2load` from Debian's package `nghttp2-client`. It sends one body, so all
+ * calls are of one key.
  *
  * @module
  */
@@ -9,7 +9,11 @@ import type { GrpcCall } from "./grpc.ts";
 import { type Load, type LoadResult, runGenerator } from "./load.ts";
 import { quantile } from "./statistics.ts";
 
-/** Loads one node of etcd with a call that is known to succeed: h2load ignores `grpc-status`. */
+/**
+ * Loads one node.
+ *
+ * @throws if calls fail. h2load ignores `grpc-status`, but it counts the bytes of responses.
+ */
 export async function grpcLoop(
   url: string,
   { call, clients, inFlight, seconds }: Omit<Load, "operation"> & { readonly call: GrpcCall },
@@ -24,6 +28,11 @@ export async function grpcLoop(
       ...[`--log-file=${log}`, url + call.path],
     ];
     const { said, generatorCores } = await runGenerator("h2load", { args, seconds });
+    const [, calls] = /(\d+) succeeded/.exec(said) ?? [];
+    const [, sizeBytes] = /\((\d+)\) data/.exec(said) ?? [];
+    if (Number(sizeBytes) < Number(calls) * call.responseBytesMin) {
+      throw new Error(`Cannot use a load: Calls have failed: ${said}`);
+    }
     return { ...resultOf(said, await Deno.readTextFile(log)), generatorCores };
   } finally {
     await Deno.remove(directory, { recursive: true });
