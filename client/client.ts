@@ -1,10 +1,27 @@
 /**
- * The methods of the client that browse the store and operate the cluster. Each is one request.
+ * The methods of the client that browse the store and operate the cluster.
  *
  * @module
  */
 
-import type { OperationName, RequestOf, ResponseOf } from "@raftkv/core/api";
+import {
+  type OperationName,
+  type RequestOf,
+  type ResponseOf,
+  specOf,
+  type TypeOf,
+} from "@raftkv/core/api";
+import {
+  applyRollback,
+  type BulkOptions,
+  deletePrefix,
+  planRollback,
+  type PrefixDeleted,
+  type RollbackOptions,
+  type RollbackPlan,
+  type RollbackResult,
+  type Send,
+} from "./bulk/mod.ts";
 import type { ClusterMethods } from "./cluster.ts";
 import { callOf, fieldsIn } from "./http/operation.ts";
 import type { Requester } from "./http/requester.ts";
@@ -98,6 +115,77 @@ export interface Client extends Kv {
   diff(options: OptionsOf<"diff">): Promise<ResponseOf<"diff">>;
 
   /**
+   * Reads a page of a range without its values.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Client;
+   * const { items, cursor } = await kv.listKeys({ prefix: "db/" });
+   * ```
+   */
+  listKeys(
+    options?: Omit<OptionsOf<"range">, "keysOnly" | "countOnly">,
+  ): Promise<TypeOf<"KeyPage">>;
+
+  /**
+   * Lists the writes and deletions of one key, newest first, with their times and values.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Client;
+   * const { versions } = await kv.history({ key: "db/host" });
+   * ```
+   */
+  history(options: OptionsOf<"history">): Promise<ResponseOf<"history">>;
+
+  /**
+   * Returns the revision that was current at `timeMs`, or `agoMs` before now. Rejects with `compacted`
+   * if the history begins later.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Client;
+   * await kv.put("db/port", 5432);
+   * const { revision } = await kv.revisionAt({ timeMs: Date.now() });
+   * ```
+   */
+  revisionAt(options: OptionsOf<"revisionAt">): Promise<ResponseOf<"revisionAt">>;
+
+  /**
+   * Finds the writes that bring a prefix back to an earlier state. It changes nothing.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Client;
+   * const { changes, skipped } = await kv.planRollback({ prefix: "db/", to: 1 });
+   * ```
+   */
+  planRollback(options: RollbackOptions): Promise<RollbackPlan>;
+
+  /**
+   * Writes the changes of a plan as new revisions, in several transactions. It skips keys that have
+   * changed since the plan.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Client;
+   * const { restored } = await kv.applyRollback(await kv.planRollback({ prefix: "db/", to: 1 }));
+   * ```
+   */
+  applyRollback(plan: RollbackPlan, options?: BulkOptions): Promise<RollbackResult>;
+
+  /**
+   * Deletes all keys with a prefix, in several transactions if one cannot take them.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Client;
+   * const { deleted, batches } = await kv.deletePrefix("cache/");
+   * ```
+   */
+  deletePrefix(prefix: string, options?: BulkOptions): Promise<PrefixDeleted>;
+
+  /**
    * Streams the whole state as a backup file. `timeoutMs` limits the wait for its start. The stream
    * fails if the connection breaks, the signal is aborted or the client is closed.
    *
@@ -168,14 +256,23 @@ export interface Client extends Kv {
 /** The methods that {@linkcode plainMethods} creates. */
 export type PlainMethods = Omit<Client, keyof Kv | "tryLock" | "withLock"> & ClusterMethods;
 
-/** Creates the methods that only send their arguments. */
+/** Creates the methods that need nothing but requests. */
 export function plainMethods(requester: Requester): PlainMethods {
   /** Creates a method that reads, and takes the operation's fields among its options. */
   const read =
     <Name extends OperationName>(op: Name, prefer?: "any") =>
     async (options: RequestOptions = {}) =>
       await requester.read(callOf(op, fieldsIn(op, options), prefer), options);
+  const send: Send = (op, fields) =>
+    requester[specOf(op).method === "GET" ? "read" : "write"](callOf(op, fields), {});
   return {
+    listKeys: (options = {}) =>
+      read("range")({ ...options, keysOnly: true } as RequestOptions) as Promise<TypeOf<"KeyPage">>,
+    history: read("history"),
+    revisionAt: read("revisionAt"),
+    planRollback: (options) => planRollback(send, options),
+    applyRollback: (plan, options) => applyRollback(send, plan, options),
+    deletePrefix: (prefix, options) => deletePrefix(send, prefix, options),
     folder: read("folder"),
     search: read("search"),
     changes: read("changes"),

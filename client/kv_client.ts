@@ -34,6 +34,7 @@ import type { Compacted, Deleted, Elected, Found, LeaseTime, ListPage } from "./
 import { rawOf } from "./http/raw_json.ts";
 import { EndpointPicker } from "./http/endpoint_picker.ts";
 import type { Lease } from "./lease/lease.ts";
+import { ELECTIONS, LOCKS } from "./lease/claim_keys.ts";
 import { Leases } from "./lease/leases.ts";
 import { callOf } from "./http/operation.ts";
 import {
@@ -75,10 +76,6 @@ import type { WatchEvent, WatchOptions } from "./watch/watch_event.ts";
 import { httpWatch, type OpenWatch } from "./watch/watch_stream.ts";
 import { type Auth, authCalls } from "./auth.ts";
 import { transportOf } from "./http/transport.ts";
-
-/** The prefixes of the queues of locks and elections. */
-const LOCKS = "raftkv/locks/";
-const ELECTIONS = "raftkv/elections/";
 
 /** Implements {@linkcode Client} over HTTP and WebSockets. */
 class KvClient implements Omit<Client, keyof PlainMethods> {

@@ -15,6 +15,18 @@
 
 export type { Claim, ClaimOptions } from "./lease/mutex.ts";
 export type { Client, OptionsOf } from "./client.ts";
+export {
+  type BulkOptions,
+  type PastEntry,
+  type PrefixDeleted,
+  type RollbackChange,
+  type RollbackOptions,
+  type RollbackPlan,
+  type RollbackResult,
+  SKIP_REASONS,
+  type SkippedKey,
+  type SkipReason,
+} from "./bulk/mod.ts";
 export type { ClusterMethods } from "./cluster.ts";
 export type { Collection, EntryStore } from "./collection/collection.ts";
 export * from "./txn/compare.ts";

@@ -86,6 +86,8 @@ export const CASES: Readonly<Record<string, readonly Case[]>> = {
   search: [{ fields: { ...SCAN, contains: "vvvvx", values: true }, failure: "timeout|overloaded" }],
   changes: [{ fields: SCAN, failure: "timeout|overloaded" }],
   diff: [scanFrom("from", {})],
+  history: [{ fields: { key: "large/0", limit } }],
+  revisionAt: [{ fields: { agoMs: 1_000 }, failure: "compacted" }],
   watch: [
     { fields: async (store) => ({ revision: await store.earlyRevision(), prevKv: true }) },
     { ...FULL_FRAME, fields: { prefix: "", bookmark: 1 } },

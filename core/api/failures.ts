@@ -256,8 +256,8 @@ export class CompactedFailure extends ApiError {
   readonly compactRevision: number;
 
   /** Creates the failure. */
-  constructor(compactRevision: number) {
-    super("compacted", `Revisions before ${compactRevision} were compacted.`);
+  constructor(compactRevision: number, message?: string) {
+    super("compacted", message ?? `Revisions before ${compactRevision} were compacted.`);
     this.compactRevision = compactRevision;
   }
 }

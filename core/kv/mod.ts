@@ -11,8 +11,17 @@ export type { DeleteEvent, KvEvent, PutEvent } from "./mvcc/events.ts";
 export * from "./records/key.ts";
 export type { RetentionPolicy } from "./apply/compaction.ts";
 export { DEFAULT_RETENTION_POLICY } from "./apply/compaction.ts";
-export type { KeyRange, KvReader, LeaseTime, RangePage, RangeRequest } from "./mvcc/range.ts";
 export { isOneKey } from "./mvcc/range.ts";
+export type {
+  KeyRange,
+  KvReader,
+  KvView,
+  LeaseTime,
+  RangePage,
+  RangeRequest,
+} from "./mvcc/range.ts";
+export type { KeyChange } from "./mvcc/key_change.ts";
+export type { RevisionTimesReader } from "./mvcc/revision_times.ts";
 export type { KeyMetadata, KvRecord, ValueEncoding } from "./records/record.ts";
 export type { IdempotencyKeyRef, RequestKey, SessionRef } from "./commands/request_key.ts";
 export { isIdempotencyKey } from "./commands/request_key.ts";

@@ -15,6 +15,7 @@ import { IdempotencyTable } from "./sessions/idempotency.ts";
 import { type Key, KEY_FIRST } from "./records/key.ts";
 import { LeaseTable } from "./leases/lease.ts";
 import { RecordTable } from "./mvcc/record_table.ts";
+import { RevisionTimes } from "./mvcc/revision_times.ts";
 import { SessionTable } from "./sessions/session.ts";
 import { STATE_VERSIONS } from "./state_version.ts";
 import type { MemberQuota } from "./memory/member_quotas.ts";
@@ -54,7 +55,9 @@ export interface KvState {
   sweptRevision: number;
   /** The last key for which this is done at the next revision, or empty. */
   sweptKey: Key;
-  /** Times of revisions, about one a minute, oldest first. */
+  /** The dates of the readable revisions; empty before version 4. */
+  times: RevisionTimes;
+  /** The replicated time of about one revision a minute, oldest first. Compaction by age uses it. */
   marks: readonly TimeMark[];
   /** The last applied entry, or 0. */
   appliedIndex: number;
@@ -91,6 +94,7 @@ export function emptyState(): KvState {
     etcdCompactRevision: 0,
     sweptRevision: 0,
     sweptKey: KEY_FIRST,
+    times: new RevisionTimes(),
     marks: [],
     appliedIndex: 0,
     clock: new ReplicatedClock(),

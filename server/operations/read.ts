@@ -225,7 +225,8 @@ export function readableRevision(reader: KvReader, requested: number | undefined
   const { revision, compactRevision } = reader;
   if (requested === undefined) return revision;
   if (requested > revision) {
-    throw new ApiError("future_revision", `The store is at revision ${revision}.`);
+    const message = `The store is at revision ${revision}, and has not reached ${requested}.`;
+    throw new ApiError("future_revision", message);
   }
   if (requested < compactRevision) throw new CompactedFailure(compactRevision);
   return requested;

@@ -15,6 +15,7 @@ import {
 } from "@raftkv/core/api";
 import * as auth from "./auth.ts";
 import * as browse from "./browse/browse.ts";
+import * as past from "./browse/past.ts";
 import * as cluster from "./cluster.ts";
 import * as leases from "./leases.ts";
 import * as members from "./members.ts";
@@ -40,7 +41,7 @@ type OwnName = Exclude<OperationName, keyof typeof PROTOCOL_OPERATIONS>;
 /** Each module exports its operations under their names in the table. */
 const IMPLEMENTATIONS: Readonly<Record<OwnName, Route["schema"]>> = {
   ...{ ...auth, ...browse, ...cluster, ...leases, ...members },
-  ...{ ...node, ...read, ...store, ...watch, ...write },
+  ...{ ...node, ...past, ...read, ...store, ...watch, ...write },
   delete: write.remove,
 };
 

@@ -63,6 +63,7 @@ export const GROUPS: readonly Group[] = [
       "docs/memory.md",
       "docs/configuration.md",
       "docs/backup.md",
+      "docs/history.md",
       "docs/operations.md",
       "docs/troubleshooting.md",
       "CHANGELOG.md",

@@ -69,6 +69,37 @@ export const STORE_OPERATIONS = {
     },
     response: "Diff",
   },
+  history: {
+    summary: "Lists the writes and deletions of one key that the history has, newest first.",
+    method: "GET",
+    path: "/v1/history",
+    subject: "Keys",
+    permission: "read",
+    query: { "...": "Read", key: "string", revision: "integer?", limit: "integer?" },
+    response: {
+      "...": "Revision",
+      /** The changes of this page, newest first. */
+      versions: "KeyVersion[]",
+      /** The `revision` of the next page; null on the last. */
+      next: "integer | null",
+      /** The first readable revision, or 0 if all are readable. */
+      compactRevision: "integer",
+    },
+  },
+  revisionAt: {
+    summary: "Returns the revision that was current at a time.",
+    method: "GET",
+    path: "/v1/revision",
+    subject: "Store",
+    permission: "token",
+    query: { "...": "Read", timeMs: "integer?", agoMs: "integer?" },
+    response: {
+      /** The last revision that was written up to that time. */
+      revision: "integer",
+      /** That time, in milliseconds since 1970. */
+      timeMs: "integer",
+    },
+  },
   leaseGrant: {
     summary: "Grants a lease.",
     method: "POST",
@@ -216,8 +247,19 @@ export const STORE_SHAPES = {
     /** Its `modRevision` at the later revision; 0 if it did not exist. */
     after: "integer",
   },
+  Dated: {
+    /** The time of the revision, in milliseconds since 1970; left out if it is not known. */
+    timeMs: "integer?",
+  },
+  KeyVersion: {
+    "...": "Dated",
+    /** The revision of the change. */
+    revision: "integer",
+    /** The entry that it wrote; null if it deleted the key. */
+    kv: "KeyValue | null",
+  },
   Diff: {
-    "...": "Revision",
+    "...": "Revision & Dated",
     /** The keys that differ, or as many of them as the limit allows. */
     changes: "Change[]",
     /** The number of all keys that differ. */

@@ -11,6 +11,7 @@ import { ChangeLog } from "../mvcc/change_log.ts";
 import { History } from "../mvcc/history.ts";
 import { type Key, KEY_FIRST, keyAfter } from "../records/key.ts";
 import { lowerBound } from "../records/tree_node.ts";
+import { RevisionTimes } from "../mvcc/revision_times.ts";
 import type { StoredRecord } from "../records/stored_record.ts";
 import type { KvState } from "../state.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
@@ -55,8 +56,9 @@ export function sweepStepsOf(
   return version < STATE_VERSIONS.deadlines ? steps : Math.max(steps, 2 * changes);
 }
 
-/** Records the time of the current revision, once a minute. */
+/** Records the dates of new revisions, and once a minute the replicated time of the current one. */
 export function recordRevisionTime(state: KvState): void {
+  if (state.version >= STATE_VERSIONS.etcd) state.times.advance(state, state.clock.dateMs);
   const { marks, clock: { nowMs: timeMs }, revision } = state;
   const last = marks.at(-1);
   if (last !== undefined && (timeMs - last.timeMs < MARK_MS || revision === last.revision)) return;
@@ -76,6 +78,7 @@ export function withoutPast(state: KvState, revision: number): KvState {
     ...state,
     history: new History(state.arena),
     changes: new ChangeLog(),
+    times: new RevisionTimes(),
     marks: [],
     revision,
     compactRevision: revision,

@@ -42,7 +42,10 @@ function isTimeDue(
 ): boolean {
   if (version < STATE_VERSIONS.deadlines) return false;
   if (leases.firstPassed(quorumTime).length > 0) return true;
-  const needsDate = clock.isSet || auth.isUsed || leases.nextDeadlineMs < Infinity;
+  // Revisions have the leader's timestamps as their dates, unless a quorum sets another date.
+  const isLeaderWrong = version >= STATE_VERSIONS.etcd &&
+    Math.abs(now.timeMs - quorumTime.timeMs) > LEADER_SKEW_MS_MAX;
+  const needsDate = isLeaderWrong || clock.isSet || auth.isUsed || leases.nextDeadlineMs < Infinity;
   return needsDate && !clock.agreesWith(quorumTime.timeMs, now);
 }
 
@@ -56,5 +59,8 @@ function isLeaseDue({ leases, clock }: KvState, now: LeaderTime): boolean {
     (!clock.knows(now.term) ||
       Math.min(first.expiresMs, clock.nowMs + CHECKPOINT_MS) <= clock.at(now));
 }
+
+/** More than the age of the reports from which the time of a quorum comes. */
+const LEADER_SKEW_MS_MAX = 4_000;
 
 const CHECKPOINT_MS = 10_000;

@@ -12,7 +12,7 @@ import { OVERHEAD_BYTES } from "./overhead.ts";
 export interface MemoryUsage {
   /** The present keys and values. */
   readonly records: number;
-  /** Old versions and the change log. */
+  /** Old versions, the change log, and the dates of revisions. */
   readonly history: number;
   /** Sessions, idempotency keys and their replies. */
   readonly replies: number;
@@ -25,7 +25,8 @@ export interface MemoryUsage {
 /** Returns the memory of a state. */
 export function memoryUsageOf(state: KvState): MemoryUsage {
   const { arena, records, history, changes, sessions, idempotency, leases, auth } = state;
-  const revisionBytes = (state.revision - state.sweptRevision) * OVERHEAD_BYTES.revision;
+  const revisionBytes = (state.revision - state.sweptRevision) * OVERHEAD_BYTES.revision +
+    state.times.memoryBytes;
   return {
     records: arena.liveBytes - history.recordBytes + records.indexBytes,
     history: history.recordBytes + history.indexBytes + changes.memoryBytes + revisionBytes,

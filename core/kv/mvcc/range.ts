@@ -7,6 +7,8 @@
 import { invariant } from "../../assert.ts";
 import type { HistoryReader } from "./history.ts";
 import { type Key, KEY_FIRST, keyAfter } from "../records/key.ts";
+import { type KeyChange, lastChangeOf } from "./key_change.ts";
+import type { RevisionTimesReader } from "./revision_times.ts";
 import type { LeaseReader } from "../leases/lease.ts";
 import type { KvRecord } from "../records/record.ts";
 import type { StoredRecord } from "../records/stored_record.ts";
@@ -43,7 +45,16 @@ export interface KvReader {
   leaseIds(after: number, limit: number): readonly number[];
 
   /** Returns a view of the present state in constant time. Later entries do not affect it. */
-  view(): KvReader;
+  view(): KvView;
+}
+
+/** The state of the store at one moment, with its past. */
+export interface KvView extends KvReader {
+  /** The dates of its revisions. */
+  readonly times: RevisionTimesReader;
+
+  /** Returns the last change of a key up to a revision; undefined if the history has none. */
+  lastChange(key: Key, revision: number): KeyChange | undefined;
 }
 
 /** A lease and its remaining time. */
@@ -108,9 +119,11 @@ export interface ReadSource {
 }
 
 /** Creates a reader of an immutable state. */
-export function readerOf(source: ReadSource): KvReader {
+export function readerOf(source: ReadSource, times: RevisionTimesReader): KvView {
   const { revision, compactRevision, records } = source;
-  const reader: KvReader = {
+  const reader: KvView = {
+    times,
+    lastChange: (key, revision) => lastChangeOf(source, key, { revision }),
     revision,
     compactRevision,
     size: records.size,

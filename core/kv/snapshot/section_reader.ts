@@ -88,6 +88,13 @@ export class SectionReader {
         const mark = readMark(reader);
         return this.#builder?.addMark(mark);
       }
+      case "times": {
+        const { revision, compactRevision } = this.#head;
+        const first = revision + 1 - this.#sections[0]!.left;
+        if (first < Math.max(1, compactRevision)) reader.fail("Date is of no readable revision");
+        const timeMs = reader.varint();
+        return this.#builder?.addTime(timeMs);
+      }
       default:
         return unreachable(section);
     }

@@ -42,6 +42,7 @@ const SECTIONS = {
   auth: STATE_VERSIONS.extended,
   authors: STATE_VERSIONS.extended,
   marks: STATE_VERSIONS.deadlines,
+  times: STATE_VERSIONS.etcd,
 };
 
 /** A run of frames with items of one kind. */

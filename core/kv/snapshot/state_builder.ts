@@ -9,6 +9,7 @@ import type { AuthChange } from "../auth/auth_change.ts";
 import type { Author } from "../auth/author_table.ts";
 import type { Lease } from "../leases/lease.ts";
 import type { PastRecord } from "../mvcc/history.ts";
+import { RevisionTimes } from "../mvcc/revision_times.ts";
 import type { Key } from "../records/key.ts";
 import type { KeyMetadata } from "../records/record.ts";
 import { StoredRecord } from "../records/stored_record.ts";
@@ -22,6 +23,7 @@ import type { SnapshotHead } from "./snapshot_head.ts";
 export class StateBuilder {
   readonly #state = emptyState();
   readonly #marks: TimeMark[] = [];
+  readonly #timesMs: number[] = [];
   #pastLast: PastRecord | null = null;
 
   setHead(head: SnapshotHead): void {
@@ -74,10 +76,15 @@ export class StateBuilder {
     this.#marks.push(mark);
   }
 
+  addTime(timeMs: number): void {
+    this.#timesMs.push(timeMs);
+  }
+
   /** Returns the state after the last item. */
   finish(): KvState {
     this.#noteDeletion(null);
     this.#state.marks = this.#state.marks.concat(this.#marks);
+    this.#state.times = RevisionTimes.upTo(this.#state.revision, this.#timesMs);
     return this.#state;
   }
 

@@ -11,7 +11,7 @@ import {
   CompactedFailure,
   type DiffAnswer,
 } from "@raftkv/core/api";
-import type { Key, KeyRange, KvReader } from "@raftkv/core/kv";
+import type { Key, KeyRange, KvReader, KvView } from "@raftkv/core/kv";
 import { keyText } from "../../json/kv_json.ts";
 import { keyOf } from "../watch_message.ts";
 import type { Scan } from "./scan.ts";
@@ -46,7 +46,7 @@ export async function readDiff(
     }
   }
   const changes = keys.sort().map((key) => changeOf(view, key, { from, to }));
-  return { changes, count, revision: to };
+  return { changes, count, ...dated(view, to) };
 }
 
 /** Returns the last `limit` revisions up to `to` that changed the range. */
@@ -66,13 +66,22 @@ export async function readChanges(
         before: event.before?.modRevision ?? 0,
         after: event.kind === "put" ? revision : 0,
       }));
-      revisions.push({ changes, count: events.length, revision });
+      revisions.push({ changes, count: events.length, ...dated(view, revision) });
     }
   } catch (error) {
     // The list ends where the history ends by now.
     if (!(error instanceof CompactedFailure)) throw error;
   }
   return { revisions, next: null, revision: to };
+}
+
+/** Returns a revision with its time, if that is known. */
+export function dated(
+  { times }: KvView,
+  revision: number,
+): { readonly revision: number; readonly timeMs?: number } {
+  const timeMs = times.timeOf(revision);
+  return timeMs === undefined ? { revision } : { revision, timeMs };
 }
 
 function changeOf(view: KvReader, key: Key, { from, to }: Interval): ChangeJson {

@@ -11,6 +11,7 @@ import type {
   KvEvent,
   KvReader,
   KvRecord,
+  KvView,
   RangeRequest,
   WatchSource,
 } from "@raftkv/core/kv";
@@ -23,7 +24,7 @@ const PAGE_BYTES = 131_072;
 /** One long read. Its methods fail with `timeout` once its time is over. */
 export class Scan {
   /** The store at the start of the scan. */
-  readonly view: KvReader;
+  readonly view: KvView;
   readonly #history: WatchSource;
   readonly #deadlineMs: number;
 

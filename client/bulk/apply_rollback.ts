@@ -1,0 +1,90 @@
+/**
+ * Carries out the plan of a rollback, in transactions that write only keys that are unchanged since.
+ *
+ * @module
+ */
+
+import { KvError, type KvErrorCode } from "../kv_error.ts";
+import { when } from "../txn/compare.ts";
+import { put, remove } from "../txn/txn_operation.ts";
+import type { RollbackChange, RollbackPlan, SkippedKey, SkipReason } from "./plan_rollback.ts";
+import { type BulkOptions, forEachConcurrently, type Send } from "./send.ts";
+
+/** The result of a rollback. */
+export interface RollbackResult {
+  /** The number of keys that it wrote or deleted. */
+  readonly restored: number;
+  /** The keys that it left as they are, including those of the plan. */
+  readonly skipped: readonly SkippedKey[];
+  /** The revision of its last write; that of the plan if it wrote nothing. */
+  readonly revision: number;
+}
+
+/** The most operations of a transaction. */
+const BATCH_KEYS = 128;
+/** The characters of keys and values that fill a transaction. Each is at most six bytes in JSON. */
+const BATCH_LENGTH = 200_000;
+/** The transactions in flight: enough to hide round trips, few enough to leave room for others. */
+const WIDTH = 4;
+
+/** The refusals that one key of a transaction can cause. */
+const REFUSALS: Partial<Record<KvErrorCode, SkipReason>> = {
+  lease_not_found: "lease_ended",
+  lease_full: "lease_full",
+};
+
+/** Writes the changes of a plan as new revisions. After a failure, some of them may be written. */
+export async function applyRollback(
+  send: Send,
+  plan: RollbackPlan,
+  { signal, onProgress }: BulkOptions = {},
+): Promise<RollbackResult> {
+  const skipped = [...plan.skipped];
+  let [restored, revision] = [0, plan.revision];
+  /** Writes a batch. If one of its keys stands in the way, halves it until that key is alone. */
+  const work = async (batch: readonly RollbackChange[]): Promise<void> => {
+    const outcome = await commit(send, batch);
+    if (typeof outcome === "number") {
+      restored += batch.length;
+      revision = Math.max(revision, outcome);
+    } else if (batch.length === 1) skipped.push({ key: batch[0]!.key, reason: outcome });
+    else {
+      await work(batch.slice(0, batch.length / 2));
+      await work(batch.slice(batch.length / 2));
+    }
+    onProgress?.(restored + skipped.length - plan.skipped.length);
+  };
+  await forEachConcurrently(batchesOf(plan.changes), { width: WIDTH, signal, work });
+  return { restored, skipped, revision };
+}
+
+function* batchesOf(changes: readonly RollbackChange[]): Generator<RollbackChange[]> {
+  let batch: RollbackChange[] = [];
+  let length = 0;
+  for (const change of changes) {
+    const own = 2 * change.key.length + (change.past?.raw.json.length ?? 0);
+    if (batch.length === BATCH_KEYS || (batch.length > 0 && length + own > BATCH_LENGTH)) {
+      yield batch;
+      [batch, length] = [[], 0];
+    }
+    batch.push(change);
+    length += own;
+  }
+  if (batch.length > 0) yield batch;
+}
+
+/** Writes all changes or none. Returns their revision, or the reason for none. */
+async function commit(send: Send, batch: readonly RollbackChange[]): Promise<number | SkipReason> {
+  const compare = batch.map(({ key, modRevision }) => when(key).modRevision("=", modRevision).json);
+  const success = batch.map(({ key, past }) =>
+    (past === null ? remove(key) : put(key, past.raw, past.lease ? { lease: past.lease } : {})).json
+  );
+  try {
+    const { succeeded, revision } = await send("txn", { compare, success });
+    return succeeded ? revision : "changed";
+  } catch (error) {
+    const reason = error instanceof KvError ? REFUSALS[error.code] : undefined;
+    if (reason === undefined) throw error;
+    return reason;
+  }
+}

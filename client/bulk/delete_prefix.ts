@@ -1,0 +1,66 @@
+/**
+ * Deletes a prefix with any number of keys.
+ *
+ * @module
+ */
+
+import type { TypeOf } from "@raftkv/core/api";
+import { orNull } from "../kv_error.ts";
+import { under } from "../txn/selection.ts";
+import { type BulkOptions, KEY_BYTES_MAX, PAGE_KEYS, type Send } from "./send.ts";
+
+/** The result of the deletion of a prefix. */
+export interface PrefixDeleted {
+  /** The number of deleted keys. */
+  readonly deleted: number;
+  /** The number of transactions. The deletion was atomic only if it is 1. */
+  readonly batches: number;
+  /** The revision of the first transaction: the one before it has all the keys. */
+  readonly firstRevision: number;
+  /** The revision of the last transaction. */
+  readonly revision: number;
+}
+
+/**
+ * Deletes all keys with a prefix: in one transaction if that can take them, else in several, in order
+ * of the keys. No key has the prefix at the last revision.
+ *
+ * @throws {TypeError} if the prefix is empty
+ */
+export async function deletePrefix(
+  send: Send,
+  prefix: string,
+  { signal, onProgress }: BulkOptions = {},
+): Promise<PrefixDeleted> {
+  const all = under(prefix);
+  let [deleted, batches, firstRevision, limit] = [0, 0, Infinity, PAGE_KEYS];
+  for (let isFirst = true;; isFirst = false) {
+    signal?.throwIfAborted();
+    const end = isFirst ? null : await boundAfter(send, { prefix, limit });
+    const deleting = send("deleteRange", end === null ? all : { start: prefix, end });
+    const done = limit === 1 ? await deleting : await orNull("range_too_large", deleting);
+    if (done === null) {
+      // The keys are too long for so many.
+      if (!isFirst) limit = Math.ceil(limit / 2);
+      continue;
+    }
+    deleted += done.deleted;
+    batches++;
+    firstRevision = Math.min(firstRevision, done.revision);
+    onProgress?.(deleted);
+    if (end === null) return { deleted, batches, firstRevision, revision: done.revision };
+  }
+}
+
+/** Returns a bound after about the first `limit` keys; null if they are all, or none separates them. */
+async function boundAfter(
+  send: Send,
+  { prefix, limit }: { readonly prefix: string; readonly limit: number },
+): Promise<string | null> {
+  const page = await send("range", { prefix, limit, keysOnly: true }) as TypeOf<"KeyPage">;
+  if (page.cursor === null) return null;
+  // Keys of Deno KV and of etcd can be longer than a bound.
+  const key = page.items.at(-1)!.key;
+  const bound = key.slice(0, new TextEncoder().encodeInto(key, new Uint8Array(KEY_BYTES_MAX)).read);
+  return page.items[0]!.key.startsWith(bound) ? null : bound;
+}

@@ -1,0 +1,11 @@
+/**
+ * Changes of more keys than one transaction takes: rollbacks, and the deletion of a prefix. A `Client`
+ * has them as methods. These functions need only a way to send single requests.
+ *
+ * @module
+ */
+
+export { applyRollback, type RollbackResult } from "./apply_rollback.ts";
+export { deletePrefix, type PrefixDeleted } from "./delete_prefix.ts";
+export * from "./plan_rollback.ts";
+export type { BulkOperation, BulkOptions, Send } from "./send.ts";

@@ -1,0 +1,191 @@
+/**
+ * Finds the writes that bring a prefix back to an earlier state.
+ *
+ * @module
+ */
+
+import type { TypeOf } from "@raftkv/core/api";
+import { rawOf, type RawValue } from "../http/raw_json.ts";
+import { orNull } from "../kv_error.ts";
+import { isClaimKey } from "../lease/claim_keys.ts";
+import {
+  type BulkOptions,
+  forEachConcurrently,
+  KEY_BYTES_MAX,
+  PAGE_KEYS,
+  type Send,
+} from "./send.ts";
+
+/** A key as it was. */
+export interface PastEntry {
+  /** The key. */
+  readonly key: string;
+  /** Its exact value. */
+  readonly raw: RawValue;
+  /** Its lease, if it had one; null for a lease of another cluster, which counts as ended. */
+  readonly lease?: string | null | undefined;
+}
+
+/** The keys to roll back, and the state to give them. */
+export interface RollbackOptions extends BulkOptions {
+  /** The prefix of the keys; empty for all. */
+  readonly prefix: string;
+  /** A revision, or all entries that the prefix should have, in the order of their keys' bytes. */
+  readonly to: number | Iterable<PastEntry>;
+  /**
+   * The last revision to undo; the current one if not given. Keys that changed after it are skipped.
+   * To resume a rollback, pass the `until` of its plan.
+   */
+  readonly until?: number | undefined;
+}
+
+/** The write that rolls one key back. */
+export interface RollbackChange {
+  /** The key. */
+  readonly key: string;
+  /** The effect on the key as it is now. */
+  readonly kind: "create" | "update" | "delete";
+  /** The entry to write; null to delete the key. */
+  readonly past: PastEntry | null;
+  /** The revision of the key's last change, which must still hold; 0 if it does not exist. */
+  readonly modRevision: number;
+}
+
+/** The reason why a rollback leaves a key as it is. */
+export type SkipReason = "changed" | "lock" | "lease_ended" | "lease_full" | "too_large";
+
+/** The meaning of each reason, for people. */
+export const SKIP_REASONS: Readonly<Record<SkipReason, string>> = {
+  changed: "it changed meanwhile",
+  lock: "it belongs to a lock or an election",
+  lease_ended: "its lease has ended",
+  lease_full: "its lease has too many keys",
+  too_large: "it is too large for a transaction",
+};
+
+/** A key that a rollback does not restore. */
+export interface SkippedKey {
+  /** The key. */
+  readonly key: string;
+  /** The reason. */
+  readonly reason: SkipReason;
+}
+
+/** The writes of a rollback. It holds the values to restore, so a compaction does not affect it. */
+export interface RollbackPlan {
+  /** The revision from which the writes start. A rollback to it undoes this one. */
+  readonly revision: number;
+  /** The last revision that the writes undo. */
+  readonly until: number;
+  /** The writes, in order of their keys. */
+  readonly changes: readonly RollbackChange[];
+  /** The keys that differ, but are left as they are. */
+  readonly skipped: readonly SkippedKey[];
+}
+
+/** Compares a prefix with an earlier state. It changes nothing. */
+export async function planRollback(send: Send, options: RollbackOptions): Promise<RollbackPlan> {
+  const { prefix, to, signal, onProgress } = options;
+  const { revision } = await send("range", { prefix, countOnly: true });
+  const { until = revision } = options;
+  const list = (revision: number) => entriesAt(send, { prefix, revision, signal });
+  const lists = [typeof to === "number" ? list(to) : to, list(revision)];
+  if (until !== revision) lists.push(list(until));
+  const changes: RollbackChange[] = [];
+  const skipped: SkippedKey[] = [];
+  let keys = 0;
+  for await (const { key, entries } of byKey<PastEntry & { modRevision?: number }>(lists)) {
+    if (++keys % PAGE_KEYS === 0) onProgress?.(keys);
+    const [past = null, present = null] = entries;
+    const undone = entries.at(-1) ?? null;
+    if (isSame(past, present) || isSame(past, undone)) continue;
+    const kind = past === null ? "delete" : present === null ? "create" : "update";
+    const change = { key, kind, past, modRevision: present?.modRevision ?? 0 } as const;
+    const reason = isClaimKey(key, past?.lease ?? present?.lease)
+      ? "lock"
+      : undone?.modRevision !== present?.modRevision
+      ? "changed"
+      : isTooLarge(change)
+      ? "too_large"
+      : null;
+    if (reason === null) changes.push(change);
+    else skipped.push({ key, reason });
+  }
+  const ended = await endedLeases(send, changes, signal);
+  const hasEnded = ({ past }: RollbackChange) => ended.has(past?.lease);
+  for (const { key } of changes.filter(hasEnded)) skipped.push({ key, reason: "lease_ended" });
+  return { revision, until, changes: changes.filter((change) => !hasEnded(change)), skipped };
+}
+
+async function* entriesAt(
+  send: Send,
+  { signal, ...range }: { prefix: string; revision: number; signal: AbortSignal | undefined },
+): AsyncGenerator<PastEntry & { readonly modRevision: number }> {
+  let cursor: string | null | undefined;
+  while (cursor !== null) {
+    signal?.throwIfAborted();
+    const page = await send("range", { ...range, cursor, limit: PAGE_KEYS }) as TypeOf<"Page">;
+    for (const item of page.items) {
+      yield { key: item.key, raw: rawOf(item), lease: item.lease, modRevision: item.modRevision };
+    }
+    cursor = page.cursor;
+  }
+}
+
+/** Merges sorted lists: yields each key with its entry in each list, or undefined. */
+async function* byKey<T extends { readonly key: string }>(
+  lists: readonly (AsyncIterable<T> | Iterable<T>)[],
+): AsyncGenerator<{ readonly key: string; readonly entries: readonly (T | undefined)[] }> {
+  const iterators = lists.map((list) =>
+    Symbol.asyncIterator in list ? list[Symbol.asyncIterator]() : list[Symbol.iterator]()
+  );
+  const next = async (at: number): Promise<T | undefined> => (await iterators[at]!.next()).value;
+  const heads: (T | undefined)[] = await Promise.all(lists.map((_, at) => next(at)));
+  for (;;) {
+    const [key] = heads.flatMap((head) => head?.key ?? []).sort(compareBytes);
+    if (key === undefined) return;
+    const entries = heads.map((head) => head?.key === key ? head : undefined);
+    yield { key, entries };
+    for (const [at, entry] of entries.entries()) if (entry) heads[at] = await next(at);
+  }
+}
+
+/** Compares as the store does. The order of UTF-8 is that of code points, unlike that of UTF-16. */
+function compareBytes(a: string, b: string): number {
+  let at = 0;
+  while (at < a.length && a[at] === b[at]) at++;
+  return (a.codePointAt(at) ?? -1) - (b.codePointAt(at) ?? -1);
+}
+
+function isSame(a: PastEntry | null, b: PastEntry | null): boolean {
+  return a?.raw.json === b?.raw.json && a?.raw.encoding === b?.raw.encoding &&
+    a?.lease === b?.lease;
+}
+
+/** Whether a node would refuse the write. etcd's API and Deno KV store more than a transaction takes. */
+function isTooLarge({ key, past }: RollbackChange): boolean {
+  const exceeds = (text: string, bytesMax: number) =>
+    3 * text.length > bytesMax && new TextEncoder().encode(text).length > bytesMax;
+  if (exceeds(key, KEY_BYTES_MAX)) return true;
+  if (past === null || !exceeds(past.raw.json, VALUE_BYTES_MAX)) return false;
+  return past.raw.bytes.length > VALUE_BYTES_MAX || exceeds(past.raw.json, VALUE_JSON_BYTES_MAX);
+}
+
+const VALUE_BYTES_MAX = 1_048_576;
+/** The largest request, without room for the key twice with escapes. */
+const VALUE_JSON_BYTES_MAX = 1_572_864 - 13 * KEY_BYTES_MAX;
+
+async function endedLeases(
+  send: Send,
+  changes: readonly RollbackChange[],
+  signal: AbortSignal | undefined,
+): Promise<ReadonlySet<PastEntry["lease"]>> {
+  const ended = new Set<PastEntry["lease"]>([null]);
+  const work = async (lease: string) => {
+    const found = await orNull("lease_not_found", send("leaseTimeToLive", { lease }));
+    if (found === null) ended.add(lease);
+  };
+  const leases = new Set(changes.flatMap(({ past }) => past?.lease ?? []));
+  await forEachConcurrently(leases, { width: 32, signal, work });
+  return ended;
+}

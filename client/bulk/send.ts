@@ -1,0 +1,52 @@
+/**
+ * The part of a client that changes of many keys need.
+ *
+ * @module
+ */
+
+import type { RequestOf, ResponseOf } from "@raftkv/core/api";
+
+/** The operations that changes of many keys send. */
+export type BulkOperation = "range" | "txn" | "deleteRange" | "leaseTimeToLive";
+
+/** Sends an operation, and resolves to its response. Rejects with a `KvError`. */
+export type Send = <Name extends BulkOperation>(
+  op: Name,
+  fields: RequestOf<Name>,
+) => Promise<ResponseOf<Name>>;
+
+/** The options of work that takes many requests. */
+export interface BulkOptions {
+  /** Ends the work between two requests. It then rejects with the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
+  /** Called after each request with the number of keys so far. */
+  readonly onProgress?: (keys: number) => void;
+}
+
+/** The longest key or bound of a request, in bytes. */
+export const KEY_BYTES_MAX = 2_048;
+
+/** The most keys in a page. */
+export const PAGE_KEYS = 1_000;
+
+/** Works on all items, `width` at a time. After a failure it starts no more, and awaits the others. */
+export async function forEachConcurrently<T>(
+  items: Iterable<T>,
+  { width, signal, work }: {
+    readonly width: number;
+    readonly signal: AbortSignal | undefined;
+    readonly work: (item: T) => Promise<void>;
+  },
+): Promise<void> {
+  // A loop that throws closes the generator for all loops.
+  const shared = (function* () {
+    yield* items;
+  })();
+  const results = await Promise.allSettled(Array.from({ length: width }, async () => {
+    for (const item of shared) {
+      signal?.throwIfAborted();
+      await work(item);
+    }
+  }));
+  for (const result of results) if (result.status === "rejected") throw result.reason;
+}

@@ -1,0 +1,105 @@
+/**
+ * Operations on the past: the history of one key, and the revision of a time.
+ *
+ * @module
+ */
+
+import { LIMITS } from "@raftkv/core";
+import { ApiError, CompactedFailure } from "@raftkv/core/api";
+import { type Key, type KeyChange, type KvView, STATE_VERSIONS } from "@raftkv/core/kv";
+import { enclosed, joined, startText, type TextChunks } from "../../json/chunked_text.ts";
+import { itemJson } from "../../json/kv_json.ts";
+import { integer, key, revision } from "../fields.ts";
+import { operation } from "../operation.ts";
+import { limit, READ, readableRevision, readCall } from "../read.ts";
+import { dated } from "./changes.ts";
+
+/** Lists the changes of a key. */
+export const history = operation("history", {
+  fields: { key, revision, limit, ...READ },
+  failures: ["compacted", "future_revision"],
+  call: ({ key, limit = LIMITS.listItemsDefault, ...request }) =>
+    readCall(request, { kind: "key", mode: "read", key }, (reader) => {
+      const revision = readableRevision(reader, request.revision);
+      return { json: startText(historyJson(reader.view(), { key, revision, limit })), revision };
+    }),
+});
+
+function* historyJson(
+  view: KvView,
+  { key, revision, limit }: {
+    readonly key: Key;
+    readonly revision: number;
+    readonly limit: number;
+  },
+): TextChunks {
+  const { compactRevision } = view;
+  const changes: KeyChange[] = [];
+  let change = view.lastChange(key, revision);
+  for (let bytes = 0; change && changes.length < limit && bytes < LIMITS.listBytesMax;) {
+    changes.push(change);
+    bytes += key.length + (change.record?.value.length ?? 0);
+    change = view.lastChange(key, change.revision - 1);
+  }
+  // The oldest version may have been written before the first readable revision.
+  const next = change === undefined ? null : Math.max(change.revision, compactRevision);
+  const versions = yield* joined(
+    changes,
+    ({ revision, record }) =>
+      enclosed(record === null ? "null" : itemJson(record, { keysOnly: false }), [
+        `${JSON.stringify(dated(view, revision)).slice(0, -1)},"kv":`,
+        "}",
+      ]),
+  );
+  return `{"versions":[${versions}],${
+    JSON.stringify({ next, compactRevision, revision }).slice(1)
+  }`;
+}
+
+/** Finds the revision of a time. */
+export const revisionAt = operation("revisionAt", {
+  fields: {
+    timeMs: integer(0).optional().meta({ description: "The time, in milliseconds since 1970." }),
+    agoMs: integer(0).optional().meta({
+      description: "The time, in milliseconds before the present by the clocks of the members.",
+    }),
+    ...READ,
+  },
+  failures: ["compacted"],
+  call: ({ timeMs: given, agoMs, ...request }) => {
+    if (given !== undefined && agoMs !== undefined) {
+      throw new ApiError("invalid_argument", "Specify either timeMs or agoMs, not both.");
+    }
+    return readCall(request, { kind: "token" }, (reader, { service }) => {
+      const nowMs = Math.round(service.guard.dateMs());
+      const timeMs = given ?? Math.max(0, nowMs - (agoMs ?? 0));
+      if (timeMs > nowMs + FUTURE_MS_MAX) {
+        const message = `The time is in the future: the cluster's is ${isoOf(nowMs)}.`;
+        throw new ApiError("invalid_argument", message);
+      }
+      const view = reader.view();
+      const revision = timeMs >= nowMs ? view.revision : view.times.revisionAt(timeMs) ??
+        refuseTime(view, { timeMs, version: service.clusterVersion });
+      return { json: JSON.stringify({ revision, timeMs }) };
+    });
+  },
+});
+
+/** A client whose clock is ahead by less than this means the present. */
+const FUTURE_MS_MAX = 5_000;
+
+function refuseTime(
+  { compactRevision, times: { earliestMs } }: KvView,
+  { timeMs, version }: { readonly timeMs: number; readonly version: number },
+): never {
+  const reason = version < STATE_VERSIONS.etcd
+    ? `Revisions have times only from cluster version ${STATE_VERSIONS.etcd} on`
+    : earliestMs === Infinity
+    ? "The history has no times yet"
+    : `The history begins at ${isoOf(earliestMs)}, after ${isoOf(timeMs)}`;
+  throw new CompactedFailure(compactRevision, `${reason}.`);
+}
+
+function isoOf(timeMs: number): string {
+  return new Date(timeMs).toISOString();
+}
