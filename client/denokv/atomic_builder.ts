@@ -8,7 +8,6 @@
 import { fromHex, toHex } from "@raftkv/core/bytes";
 import {
   type Check,
-  type KvValue,
   type Mutation,
   MUTATION_TYPE,
   RELATIONS,
@@ -20,14 +19,18 @@ import type {
   AtomicOperation,
   KvCommitError,
   KvCommitResult,
+  KvEnqueueOptions,
   KvKey,
   KvMutation,
   KvSetOptions,
 } from "./deno_kv.ts";
 import { encodeKey } from "./key_codec.ts";
 import { KvU64 } from "./kv_u64.ts";
+import type { Message } from "./queue/layout.ts";
+import { parseMessage, SIGNAL } from "./queue/queue_writer.ts";
 import { limited, refusal } from "./refusal.ts";
-import { encodeValue } from "./value_codec.ts";
+import { passFor } from "./runtime.ts";
+import { decodeValue, type Encoded, encodeValue } from "./value_codec.ts";
 
 /** The key part that stands for the versionstamp of its write. */
 export const COMMIT_VERSIONSTAMP: symbol = Symbol("KvCommitVersionstamp");
@@ -35,15 +38,23 @@ export const COMMIT_VERSIONSTAMP: symbol = Symbol("KvCommitVersionstamp");
 interface Change {
   readonly type: keyof typeof MUTATION_TYPE;
   readonly key: KvKey;
-  readonly value?: Required<KvValue>;
+  readonly value?: Encoded;
   readonly expireIn?: number | undefined;
 }
+
+interface Enqueued {
+  readonly message: Encoded;
+  readonly options: KvEnqueueOptions;
+}
+
+type Inspect = (value: unknown, options: unknown) => string;
 
 /** Implements {@linkcode AtomicOperation}. */
 export class AtomicBuilder implements AtomicOperation {
   readonly #database: Database;
   readonly #checks: AtomicCheck[] = [];
   readonly #changes: Change[] = [];
+  readonly #messages: Enqueued[] = [];
 
   constructor(database: Database) {
     this.#database = database;
@@ -86,25 +97,77 @@ export class AtomicBuilder implements AtomicOperation {
     return this;
   }
 
-  enqueue(): never {
-    throw refusal("queue");
+  enqueue(value: unknown, options?: KvEnqueueOptions): this {
+    const given = { ...options };
+    this.#messages.push({ message: encodeValue(parseMessage(value, given)), options: given });
+    return this;
   }
 
-  async commit(): Promise<KvCommitResult | KvCommitError> {
-    const nowMs = Date.now();
-    const { status, versionstamp = "" } = await this.#database.write({
-      checks: limited(this.#checks, "checks").map(encodeCheck),
-      mutations: limited(this.#changes, "mutations").map((each) => encodeChange(each, nowMs)),
+  commit(): Promise<KvCommitResult | KvCommitError> {
+    return this.#database.use(async (connection) => {
+      const { queueWriter } = this.#database;
+      const nowMs = connection.dateMs();
+      const checks = limited(this.#checks, "checks").map(encodeCheck);
+      const [changes, messages] = [[...this.#changes], [...this.#messages]];
+      const mutations: Mutation[] = [];
+      for (const change of limited(changes, "mutations")) {
+        const value = change.value instanceof Promise ? await change.value : change.value;
+        mutations.push(encodeChange(change, { value, nowMs }));
+      }
+      for (const { message, options: { delay = 0, keysIfUndelivered = [] } } of messages) {
+        const value = message instanceof Promise ? await message : message;
+        limited(value.data, "messageBytes");
+        keysIfUndelivered.forEach(writtenKey);
+        mutations.push(queueWriter.waiting(value, delay));
+      }
+      if (messages.length > 0) mutations.push(SIGNAL);
+      const { status, versionstamp = "" } = await connection.write({
+        checks,
+        mutations: limited(mutations, "mutations"),
+      });
+      return status === STATUS.success
+        ? { ok: true, versionstamp: toHex(versionstamp) }
+        : { ok: false };
     });
-    return status === STATUS.success
-      ? { ok: true, versionstamp: toHex(versionstamp) }
-      : { ok: false };
   }
 
   /** Fails an `await` of the operation itself, which would write nothing. */
   then(): never {
     throw refusal("notCommitted");
   }
+
+  /** Shows the calls that it has collected, as `Deno.AtomicOperation` does. */
+  [Symbol.for("Deno.customInspect")](inspect: Inspect, options: unknown): string {
+    const call = (name: string, ...given: unknown[]) =>
+      `\n  ${name}(${given.map((each) => inspect(each, options)).join(", ")})`;
+    const calls = [
+      ...this.#checks.map(({ relation, ...check }) =>
+        call("check", relation === "=" ? check : { ...check, relation })
+      ),
+      ...this.#changes.map(({ type, key, value, expireIn }) =>
+        call(
+          type,
+          key,
+          ...value ? [shown(value)] : [],
+          ...expireIn === undefined ? [] : [{ expireIn }],
+        )
+      ),
+      ...this.#messages.map(({ message, options: given }) =>
+        call(
+          "enqueue",
+          (shown(message) as Message).value,
+          ...Object.keys(given).length > 0 ? [given] : [],
+        )
+      ),
+    ];
+    return `AtomicOperation${calls.join("") || " (empty)"}`;
+  }
+}
+
+passFor("AtomicOperation", AtomicBuilder);
+
+function shown(value: Encoded): unknown {
+  return value instanceof Promise ? value : decodeValue(value.data, value.encoding);
 }
 
 function changeOf(mutation: KvMutation): Change {
@@ -140,7 +203,10 @@ function encodeCheck({ key, versionstamp = null, relation = "=" }: AtomicCheck):
   };
 }
 
-function encodeChange({ type, key, value, expireIn }: Change, nowMs: number): Mutation {
+function encodeChange(
+  { type, key, expireIn }: Change,
+  { value, nowMs }: { readonly value: Awaited<Encoded> | undefined; readonly nowMs: number },
+): Mutation {
   const target = {
     mutationType: MUTATION_TYPE[type],
     key: type === "deletePrefix" ? encodeKey(key) : writtenKey(key),

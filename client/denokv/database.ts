@@ -1,107 +1,63 @@
 /**
- * Exchanges messages with one database of a cluster.
+ * A database from its opening to its close.
  *
  * @module
  */
 
-import { KvError, type KvErrorCode } from "@raftkv/client";
-import type { KvConnectClient } from "@raftkv/client/kv-connect";
-import {
-  ATOMIC_WRITE,
-  ATOMIC_WRITE_OUTPUT,
-  type AtomicWrite,
-  type AtomicWriteOutput,
-  type KvEntry,
-  type ReadRange,
-  type ReadRangeOutput,
-  SNAPSHOT_READ,
-  SNAPSHOT_READ_OUTPUT,
-  WATCH,
-  WATCH_OUTPUT,
-} from "@raftkv/core/kv-connect";
-import { limited } from "./refusal.ts";
+import type { KvEntry, ReadRange, ReadRangeOutput } from "@raftkv/core/kv-connect";
+import type { Connection } from "./connection.ts";
+import { QueueWriter } from "./queue/queue_writer.ts";
+import { badResource } from "./runtime.ts";
 
-/** Failures whose cause is the request itself. `Deno.Kv` reports these as a `TypeError`. */
-const WRONG_REQUEST: ReadonlySet<KvErrorCode> = new Set([
-  "invalid_argument",
-  "invalid_body",
-  "invalid_key",
-  "not_an_integer",
-  "out_of_range",
-  "range_too_large",
-  "body_too_large",
-  "value_too_large",
-]);
-
-/** One database, with the client that it owns. */
+/** Admits work while it is open, and closes its connection when that work has ended. */
 export class Database {
-  readonly #client: KvConnectClient;
-  readonly #name: string;
+  /** Builds the mutations that put messages into its queue. */
+  readonly queueWriter: QueueWriter;
+  readonly #connection: Connection;
   readonly #pending = new Set<Promise<unknown>>();
-  #isClosed = false;
+  readonly #closing = new AbortController();
 
-  constructor(client: KvConnectClient, name: string) {
-    this.#client = client;
-    this.#name = name;
+  constructor(connection: Connection) {
+    this.#connection = connection;
+    this.queueWriter = new QueueWriter(connection.dateMs);
+  }
+
+  /** Aborted when the close begins. */
+  get closing(): AbortSignal {
+    return this.#closing.signal;
+  }
+
+  /** Runs work, for which a close waits. */
+  async use<T>(work: (connection: Connection) => Promise<T>): Promise<T> {
+    this.#checkOpen();
+    const result = work(this.#connection);
+    this.#pending.add(result);
+    try {
+      return await result;
+    } finally {
+      this.#pending.delete(result);
+    }
   }
 
   /** Reads ranges at one revision. */
-  async read(ranges: readonly ReadRange[]): Promise<readonly ReadRangeOutput[]> {
-    this.checkOpen();
-    for (const { start = "", end = "" } of limited(ranges, "ranges")) {
-      for (const bound of [start, end]) limited(bound, "readKeyBytes");
-    }
-    const response = this.#client.read(this.#name, SNAPSHOT_READ.encode({ ranges }));
-    return SNAPSHOT_READ_OUTPUT.decode(await this.#track(response)).ranges ?? [];
+  read(ranges: readonly ReadRange[]): Promise<readonly ReadRangeOutput[]> {
+    return this.use((connection) => connection.read(ranges));
   }
 
-  /** Applies a write at most once. */
-  async write(write: AtomicWrite): Promise<AtomicWriteOutput> {
-    this.checkOpen();
-    const response = this.#client.write(this.#name, ATOMIC_WRITE.encode(write));
-    return ATOMIC_WRITE_OUTPUT.decode(await this.#track(response));
+  /** Yields the states of keys until the signal is aborted or the database closed. */
+  watch(keys: readonly string[], signal: AbortSignal): AsyncGenerator<(KvEntry | undefined)[]> {
+    this.#checkOpen();
+    return this.#connection.watch(keys, signal);
   }
 
-  /** Yields the states of keys, with undefined for each that does not exist. */
-  async *watch(
-    keys: readonly string[],
-    signal: AbortSignal,
-  ): AsyncGenerator<(KvEntry | undefined)[]> {
-    const message = WATCH.encode({ keys: keys.map((key) => ({ key })) });
-    for await (const frame of this.#client.watch(this.#name, message, { signal })) {
-      if (frame.length === 0) continue;
-      yield (WATCH_OUTPUT.decode(frame).keys ?? []).map(({ entryIfChanged }) => entryIfChanged);
-    }
-  }
-
-  /** Finishes the current requests, then closes the client. */
+  /** Finishes the current work, then closes the connection. */
   async close(): Promise<void> {
-    this.#isClosed = true;
+    this.#closing.abort();
     await Promise.allSettled(this.#pending);
-    await this.#client.close();
+    await this.#connection.close();
   }
 
-  /** Throws an error with the name `BadResource` if the database is closed. */
-  checkOpen(): void {
-    if (!this.#isClosed) return;
-    throw Object.assign(new Error("The database is closed"), { name: "BadResource" });
+  #checkOpen(): void {
+    if (this.closing.aborted) throw badResource("The database is closed");
   }
-
-  async #track(response: Promise<Uint8Array>): Promise<Uint8Array> {
-    this.#pending.add(response);
-    try {
-      return await response;
-    } catch (cause) {
-      if (!(cause instanceof KvError && WRONG_REQUEST.has(cause.code))) throw cause;
-      throw new TypeError(cause.message.replace(/\.$/, ""), { cause });
-    } finally {
-      this.#pending.delete(response);
-    }
-  }
-}
-
-/** Whether a request failed because its range has too many keys or bytes. */
-export function isRangeTooLarge(error: unknown): boolean {
-  return error instanceof TypeError && error.cause instanceof KvError &&
-    error.cause.code === "range_too_large";
 }

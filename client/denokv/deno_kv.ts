@@ -99,6 +99,52 @@ export interface KvCommitError {
   ok: false;
 }
 
+/** Options of a message. */
+export interface KvEnqueueOptions {
+  /** Milliseconds until it is due, up to 30 days; 0 if not given. */
+  delay?: number;
+  /** Up to five pauses between attempts, each of up to an hour; 100 ms to a minute if not given. */
+  backoffSchedule?: readonly number[];
+  /** Up to ten keys that are set to the message when its last attempt has failed. */
+  keysIfUndelivered?: readonly KvKey[];
+}
+
+/** Extension: options of a listener. */
+export interface KvListenOptions {
+  /** Most handlers that run at a time; 100 if not given. */
+  concurrency?: number;
+  /** Milliseconds until its messages return once it has died or hangs; 10,000 if not given. */
+  leaseMs?: number;
+  /** Stops it from taking more messages. */
+  signal?: AbortSignal;
+  /** Called with what a handler throws, or with the failure to write its result; logs if not given. */
+  onError?: (error: unknown) => void;
+}
+
+/** The numbers of messages in a queue, at one revision. */
+export interface KvQueueStats {
+  /** Those that are due and wait for a listener. */
+  ready: number;
+  /** Those that are not due yet, also between two attempts. */
+  delayed: number;
+  /** Those that a listener has taken. */
+  running: number;
+  /** Those whose last attempt has failed. */
+  failed: number;
+  /** The time since which the oldest ready message waits; null if there is none. */
+  readySince: Date | null;
+}
+
+/** A message whose last attempt has failed. Deleting its key removes it. */
+export interface KvFailedMessage<T> extends KvEntry<T> {
+  /** The number of its attempts. */
+  attempts: number;
+  /** The error of the last attempt, as text. */
+  error: string;
+  /** The time of that failure. */
+  failedAt: Date;
+}
+
 /** Up to 100 checks and 1,000 mutations that are applied together or not at all. */
 export interface AtomicOperation {
   /** Adds conditions. They see the state before the write. */
@@ -117,8 +163,8 @@ export interface AtomicOperation {
   delete(key: KvKey): this;
   /** Extension: deletes the keys below a prefix. The commit rejects if there are more than 4,096. */
   deletePrefix(prefix: KvKey): this;
-  /** Throws a `TypeError`: RaftKV has no queues. */
-  enqueue(value: unknown, options?: object): this;
+  /** Adds a message to the queue. Each counts as a mutation, and all together as one more. */
+  enqueue(value: unknown, options?: KvEnqueueOptions): this;
   /** Sends the write. */
   commit(): Promise<KvCommitResult | KvCommitError>;
 }
@@ -226,10 +272,57 @@ export interface DenoKv extends Disposable, AsyncDisposable {
    * ```
    */
   commitVersionstamp(): symbol;
-  /** Rejects with a `TypeError`: RaftKV has no queues. */
-  enqueue(value: unknown, options?: object): Promise<KvCommitResult>;
-  /** Rejects with a `TypeError`: RaftKV has no queues. */
-  listenQueue(handler: (value: never) => unknown): Promise<void>;
+
+  /**
+   * Adds a message of up to 128 KiB to the queue of the database.
+   *
+   * @example
+   * ```ts
+   * declare const db: DenoKv;
+   * await db.enqueue({ remind: "ada" }, { delay: 60_000 });
+   * ```
+   */
+  enqueue(value: unknown, options?: KvEnqueueOptions): Promise<KvCommitResult>;
+
+  /**
+   * Calls `handler` with messages of the queue. Each message goes to one listener, and comes again
+   * if the handler throws or its process dies. Once it has begun, it continues through outages.
+   *
+   * Resolves when the database is closed, or after `signal` when the running handlers have ended.
+   *
+   * @example
+   * ```ts
+   * declare const db: DenoKv;
+   * const signal = AbortSignal.timeout(100);
+   * await db.listenQueue((message) => console.info(message), { concurrency: 4, signal });
+   * ```
+   */
+  // deno-lint-ignore no-explicit-any -- the type of `Deno.Kv`, which handlers rely on
+  listenQueue(handler: (value: any) => unknown, options?: KvListenOptions): Promise<void>;
+
+  /**
+   * Extension: counts the messages of the queue.
+   *
+   * @example
+   * ```ts
+   * declare const db: DenoKv;
+   * const { ready, running, failed } = await db.queueStats();
+   * ```
+   */
+  queueStats(): Promise<KvQueueStats>;
+
+  /**
+   * Extension: reads the messages whose last attempt has failed in the last seven days, oldest first.
+   *
+   * @example
+   * ```ts
+   * declare const db: DenoKv;
+   * for await (const { key, value } of db.failedMessages()) {
+   *   await db.atomic().delete(key).enqueue(value).commit();
+   * }
+   * ```
+   */
+  failedMessages<T = unknown>(options?: KvListOptions): KvCursorIterator<KvFailedMessage<T>>;
 
   /**
    * Extension: counts the keys of a range.
@@ -254,7 +347,8 @@ export interface DenoKv extends Disposable, AsyncDisposable {
   keys(selector: KvListSelector, options?: KvListOptions): KvCursorIterator<KvKeyEntry>;
 
   /**
-   * Extension: deletes the keys below a prefix. More than 4,096 keys take several writes.
+   * Extension: deletes the keys below a prefix. More than 4,096 keys take several writes. The
+   * empty prefix also empties the queue.
    *
    * @example
    * ```ts
@@ -276,7 +370,7 @@ export interface DenoKv extends Disposable, AsyncDisposable {
   expiresAt(key: KvKey): Promise<Date | null>;
 
   /**
-   * Refuses new requests, finishes the current ones, and ends all watches.
+   * Refuses new requests, finishes the current ones, and ends all watches and listeners.
    *
    * @example
    * ```ts

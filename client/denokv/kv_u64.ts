@@ -36,6 +36,10 @@ const PortableKvU64 = class KvU64 {
   toString(): string {
     return `${this.value}`;
   }
+
+  [Symbol.for("Deno.customInspect")](): string {
+    return `[${TAG}: ${this.value}n]`;
+  }
 };
 
 /** Creates a {@linkcode KvU64}. It is `Deno.KvU64` itself where the runtime has that class. */

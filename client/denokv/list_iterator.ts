@@ -5,10 +5,13 @@
  */
 
 import type { KvEntry, ReadRange } from "@raftkv/core/kv-connect";
-import { type Database, isRangeTooLarge } from "./database.ts";
+import { isRangeTooLarge } from "./connection.ts";
+import type { Database } from "./database.ts";
 import type { KvCursorIterator, KvListOptions } from "./deno_kv.ts";
 import { encodeCursor, parseSelector, rangeOf, restOf, type Selector } from "./key_range.ts";
+import { QUEUE_RANGE, spansQueue } from "./queue/layout.ts";
 import { MAX, refusal } from "./refusal.ts";
+import { passFor } from "./runtime.ts";
 
 const BATCH_SIZE_DEFAULT = 100;
 /** The greatest size of a batch that is derived from the limit. */
@@ -69,16 +72,24 @@ export class ListIterator<Item> implements KvCursorIterator<Item> {
   ): AsyncGenerator<Item, undefined> {
     if (this.#batchSize > MAX.entries) throw refusal("entries");
     const range = rangeOf(selector);
-    let batch: readonly KvEntry[];
-    do {
-      const bounds = restOf(range, { cursor: this.#cursor, reverse });
-      batch = await this.#readBatch(database, { ...bounds, reverse, keysOnly });
-      for (const entry of batch) {
+    const isHidden = ({ key = "" }: KvEntry) =>
+      spansQueue(range) && key >= QUEUE_RANGE.start && key < QUEUE_RANGE.end;
+    for (let bounds = restOf(range, { cursor: this.#cursor, reverse });;) {
+      const batch = await this.#readBatch(database, { ...bounds, reverse, keysOnly });
+      const queueAt = batch.findIndex(isHidden);
+      for (const entry of queueAt < 0 ? batch : batch.slice(0, queueAt)) {
         this.#cursor = encodeCursor(range, entry.key ?? "");
         yield itemOf(entry);
         if (++this.#count === limit) return;
       }
-    } while (batch.length === this.#batchSize);
+      if (queueAt >= 0) {
+        bounds = {
+          ...bounds,
+          ...reverse ? { end: QUEUE_RANGE.start } : { start: QUEUE_RANGE.end },
+        };
+      } else if (batch.length < this.#batchSize) break;
+      else bounds = restOf(range, { cursor: this.#cursor, reverse });
+    }
     this.#cursor = "";
   }
 
@@ -95,6 +106,8 @@ export class ListIterator<Item> implements KvCursorIterator<Item> {
     }
   }
 }
+
+passFor("KvListIterator", ListIterator);
 
 function checkCount(name: string, count: number): void {
   if (Number.isInteger(count) && count > 0) return;

@@ -8,25 +8,34 @@ import type { ConnectOptions } from "@raftkv/client";
 import { checkDatabaseName, KvConnectClient } from "@raftkv/client/kv-connect";
 import type { ReadRange } from "@raftkv/core/kv-connect";
 import { AtomicBuilder, COMMIT_VERSIONSTAMP } from "./atomic_builder.ts";
-import { Database, isRangeTooLarge } from "./database.ts";
+import { Connection, isRangeTooLarge } from "./connection.ts";
+import { Database } from "./database.ts";
 import type {
   AtomicOperation,
   DenoKv,
   KvCommitResult,
   KvCursorIterator,
+  KvEnqueueOptions,
   KvEntry,
   KvEntryMaybe,
+  KvFailedMessage,
   KvKey,
   KvKeyEntry,
+  KvListenOptions,
   KvListOptions,
   KvListSelector,
+  KvQueueStats,
   KvSetOptions,
 } from "./deno_kv.ts";
 import { entryMaybeOf, entryOf, keyEntryOf } from "./entry.ts";
 import { encodeKey } from "./key_codec.ts";
 import { parseSelector, rangeOf } from "./key_range.ts";
 import { ListIterator } from "./list_iterator.ts";
-import { refusal } from "./refusal.ts";
+import { Consumer } from "./queue/consumer.ts";
+import { QUEUE, QUEUE_RANGE, spansQueue } from "./queue/layout.ts";
+import { failedMessageOf, statsOf } from "./queue/stats.ts";
+import { passFor } from "./runtime.ts";
+import { checkSerializer } from "./serializer.ts";
 import { watchStream } from "./watch_stream.ts";
 
 /** Options of {@linkcode openKv}: those of the client, and a database. */
@@ -38,7 +47,8 @@ export interface OpenKvOptions extends Omit<ConnectOptions, "webSocket"> {
 /**
  * Opens a database. It connects at the first request.
  *
- * @throws {TypeError} if an endpoint, the name of the database, the token or a certificate is wrong
+ * @throws {TypeError} if an endpoint, the name of the database, the token or a certificate is wrong,
+ *   or the runtime is not based on V8
  */
 export function openKv(options: OpenKvOptions): Promise<DenoKv> {
   return new Promise((resolve) => {
@@ -47,7 +57,8 @@ export function openKv(options: OpenKvOptions): Promise<DenoKv> {
     }
     const { database = "default" } = options;
     checkDatabaseName(database);
-    resolve(new ClusterKv(new Database(new KvConnectClient(options), database)));
+    checkSerializer();
+    resolve(new ClusterKv(new Database(new Connection(new KvConnectClient(options), database))));
   });
 }
 
@@ -56,7 +67,8 @@ const DELETE_BATCH_SIZE = 200;
 
 type Entries<T> = { [K in keyof T]: KvEntryMaybe<T[K]> };
 
-class ClusterKv implements DenoKv {
+/** Implements {@linkcode DenoKv}. */
+export class ClusterKv implements DenoKv {
   readonly #database: Database;
 
   constructor(database: Database) {
@@ -102,8 +114,11 @@ class ClusterKv implements DenoKv {
 
   async count(selector: KvListSelector): Promise<number> {
     const { start, end } = rangeOf(parseSelector(selector));
-    const [range] = await this.#database.read([{ start, end, limit: 1, countOnly: true }]);
-    return range?.count ?? 0;
+    const ranges = [{ start, end }, ...spansQueue({ start, end }) ? [QUEUE_RANGE] : []];
+    const [all, queue] = await this.#database.read(
+      ranges.map((range) => ({ ...range, limit: 1, countOnly: true })),
+    );
+    return (all?.count ?? 0) - (queue?.count ?? 0);
   }
 
   async expiresAt(key: KvKey): Promise<Date | null> {
@@ -117,6 +132,7 @@ class ClusterKv implements DenoKv {
       await this.atomic().deletePrefix(prefix).commit();
     } catch (error) {
       if (!isRangeTooLarge(error)) throw error;
+      if (prefix.length === 0) await this.deletePrefix([QUEUE]);
       await this.#deleteInBatches(prefix);
     }
   }
@@ -136,12 +152,32 @@ class ClusterKv implements DenoKv {
     return COMMIT_VERSIONSTAMP;
   }
 
-  enqueue(): Promise<never> {
-    return Promise.reject(refusal("queue"));
+  async enqueue(value: unknown, options?: KvEnqueueOptions): Promise<KvCommitResult> {
+    return await this.atomic().enqueue(value, options).commit() as KvCommitResult;
   }
 
-  listenQueue(): Promise<never> {
-    return Promise.reject(refusal("queue"));
+  async listenQueue(
+    handler: (value: never) => unknown,
+    options: KvListenOptions = {},
+  ): Promise<void> {
+    const { closing, queueWriter: writer } = this.#database;
+    if (closing.aborted) throw new Error("Queue already closed");
+    await this.#database.use((connection) =>
+      new Consumer({ connection, writer, handler, options, closing }).run()
+    );
+  }
+
+  queueStats(): Promise<KvQueueStats> {
+    return this.#database.use(statsOf);
+  }
+
+  failedMessages<T>(options: KvListOptions = {}): KvCursorIterator<KvFailedMessage<T>> {
+    return new ListIterator(this.#database, {
+      selector: { prefix: [QUEUE, "failed"] },
+      options,
+      keysOnly: false,
+      itemOf: (entry) => failedMessageOf(entry) as KvFailedMessage<T>,
+    });
   }
 
   close(): Promise<void> {
@@ -167,6 +203,8 @@ class ClusterKv implements DenoKv {
     } while (cursor !== "");
   }
 }
+
+passFor("Kv", ClusterKv);
 
 function rangeOfKey(key: KvKey): ReadRange {
   const start = encodeKey(key);

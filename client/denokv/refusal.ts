@@ -13,6 +13,10 @@ export const MAX = {
   ...REQUEST_MAX,
   writeKeyBytes: 2_048,
   valueBytes: LIMITS.valueBytesMax,
+  // A failed message and its copies must fit into one write.
+  messageBytes: 131_072,
+  undeliveredKeys: 10,
+  backoffs: 5,
 } as const;
 
 const MESSAGES = {
@@ -40,7 +44,15 @@ const MESSAGES = {
   endOutside: "End key is not in the keyspace defined by prefix",
   startAfterEnd: "Start key is greater than end key",
   notCommitted: "'Deno.AtomicOperation' is not a promise: did you forget to call 'commit()'",
-  queue: "Queues are not supported: RaftKV has neither enqueue nor listenQueue",
+  messageBytes: `Enqueue payload too large (max ${MAX.messageBytes} bytes)`,
+  undeliveredKeys: `Too many keysIfUndelivered (max ${MAX.undeliveredKeys})`,
+  backoffs: `Invalid backoffSchedule, max ${MAX.backoffs} intervals allowed`,
+  delayType: "Delay cannot be NaN",
+  delayNegative: "Delay must be >= 0",
+  delaySize: "Delay cannot be greater than 30 days",
+  handler: "The handler of a queue must be a function",
+  concurrency: "concurrency must be a positive integer",
+  leaseMs: "leaseMs must be a finite number of at least 100",
 } as const;
 
 /** Returns the error of a request that breaks a rule. */

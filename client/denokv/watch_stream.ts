@@ -20,7 +20,6 @@ export function watchStream(
   database: Database,
   { keys, raw }: { readonly keys: readonly KvKey[]; readonly raw: boolean },
 ): ReadableStream<KvEntryMaybe<unknown>[]> {
-  database.checkOpen();
   const encoded = limited(keys, "watchedKeys").map((key) =>
     limited(encodeKey(key), "readKeyBytes")
   );

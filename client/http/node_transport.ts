@@ -15,7 +15,8 @@ interface Https {
   };
 }
 
-interface Incoming extends AsyncIterable<Uint8Array> {
+/** A response of `node:https`. */
+export interface Incoming extends AsyncIterable<Uint8Array> {
   readonly statusCode: number;
   readonly headers: Record<string, string>;
   destroy(): void;
@@ -42,7 +43,10 @@ export function nodeTransport(
   return { fetch, webSocket: false, close: () => agent.destroy() };
 }
 
-function bodyOf(incoming: Incoming): ReadableStream<Uint8Array> {
+/** Returns the content of a stream of Node. */
+export function bodyOf(
+  incoming: Pick<Incoming, "destroy" | typeof Symbol.asyncIterator>,
+): ReadableStream<Uint8Array> {
   const chunks = incoming[Symbol.asyncIterator]();
   return new ReadableStream({
     async pull(controller) {

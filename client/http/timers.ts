@@ -8,6 +8,8 @@
 export interface Timers {
   /** Returns milliseconds since any fixed time; never decreases. */
   nowMs(): number;
+  /** Returns milliseconds since 1970; `Date.now` if not given. */
+  dateMs?(): number;
   /**
    * Calls back once after `delayMs`, never if infinite, unless the returned function is called
    * before.

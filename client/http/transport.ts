@@ -65,9 +65,17 @@ function defaultTransport(): Transport {
 }
 
 /** The parts of Deno and Node that take certificates. */
-interface Runtime {
+export interface Runtime {
   readonly Deno?: { createHttpClient(options: object): { close(): void } };
   readonly process?: { getBuiltinModule?(name: string): unknown };
+}
+
+/** Creates an HTTP client of Deno. */
+export function denoClientOf(
+  deno: NonNullable<Runtime["Deno"]>,
+  { ca, ...own }: TlsOptions & { readonly http1?: boolean; readonly http2?: boolean },
+): { close(): void } {
+  return deno.createHttpClient({ ...own, caCerts: ca === undefined ? [] : [ca] });
 }
 
 function tlsTransport(tls: TlsOptions): Transport {
@@ -85,8 +93,7 @@ function tlsTransport(tls: TlsOptions): Transport {
       "Cannot use tls: It needs Deno or Node 20.16; a browser has its own settings",
     );
   }
-  const { ca, ...own } = tls;
-  const client = deno.createHttpClient({ ...own, caCerts: ca === undefined ? [] : [ca] });
+  const client = denoClientOf(deno, tls);
   return {
     fetch: (url, init) => globalThis.fetch(url, { ...init, client } as RequestInit),
     webSocket: (url, protocol) => new WebSocket(url, { protocols: [protocol], client } as never),

@@ -6,10 +6,12 @@
  */
 
 import { isDatabaseName, OPERATIONS } from "@raftkv/core/api";
-import { httpSender } from "../http/attempt.ts";
+import { type Fetch, httpSender } from "../http/attempt.ts";
 import { Discovery } from "../http/discovery.ts";
 import { EndpointPicker } from "../http/endpoint_picker.ts";
-import { RequestScope } from "../http/request_scope.ts";
+import { Limiter } from "../http/limiter.ts";
+import { onAbort, RequestScope } from "../http/request_scope.ts";
+import type { Call } from "../http/operation.ts";
 import { Requester } from "../http/requester.ts";
 import { hasShape, isStream } from "../http/response_checks.ts";
 import { backoffMs } from "../http/retry.ts";
@@ -17,10 +19,15 @@ import { systemTimers, type Timers } from "../http/timers.ts";
 import { transportOf } from "../http/transport.ts";
 import type { ConnectOptions } from "../options.ts";
 import { TIMEOUT_MS_DEFAULT, timeoutMsOf } from "../request_options.ts";
-import { framesOf } from "./watch_frames.ts";
+import { framesOf, latestOf } from "./watch_frames.ts";
+import { WatchLanes } from "./watch_lanes.ts";
+
+export { backoffMs, onAbort };
 
 /** The time after which a client leaves a node that hangs: about the length of an election. */
 const ATTEMPT_STEP_MS = 1_500;
+/** The number of reads, of writes and of opening watches in flight. Each may take a connection. */
+const IN_FLIGHT_MAX = 64;
 
 /** The response to a metadata exchange, as far as this client reads it. */
 export interface DatabaseMetadata {
@@ -30,10 +37,16 @@ export interface DatabaseMetadata {
 
 /** A connection to the databases of a cluster. Its requests reject with a `KvError`. */
 export class KvConnectClient implements AsyncDisposable {
+  /** Its clock and timers. */
+  readonly timers: Timers;
+  /** Returns random numbers in [0, 1). */
+  readonly random: () => number;
   readonly #closing = new AbortController();
+  readonly #requesterOn: (fetch: Fetch) => Requester;
   readonly #requester: Requester;
-  readonly #timers: Timers;
-  readonly #random: () => number;
+  readonly #timeoutMs: number;
+  readonly #limiters: Readonly<Record<"reads" | "writes" | "watches", Limiter>>;
+  readonly #lanes: WatchLanes;
   readonly #release: () => Promise<void>;
   #released: Promise<void> | undefined;
 
@@ -49,15 +62,15 @@ export class KvConnectClient implements AsyncDisposable {
     const { fetch, close } = transportOf(options);
     const shared = { send: httpSender(fetch), timers, endpoints, closed: this.#closing.signal };
     const discovery = new Discovery({ ...shared, isLearning });
-    this.#timers = timers;
-    this.#random = random;
-    this.#requester = new Requester({
-      ...shared,
-      random,
-      discovery,
-      timeoutMs,
-      attemptStepMs: ATTEMPT_STEP_MS,
-    });
+    const context = { ...shared, random, discovery, timeoutMs, attemptStepMs: ATTEMPT_STEP_MS };
+    const limiter = () => new Limiter({ timers, places: IN_FLIGHT_MAX });
+    this.timers = timers;
+    this.random = random;
+    this.#timeoutMs = timeoutMs;
+    this.#requesterOn = (fetch) => new Requester({ ...context, send: httpSender(fetch) });
+    this.#requester = this.#requesterOn(fetch);
+    this.#limiters = { reads: limiter(), writes: limiter(), watches: limiter() };
+    this.#lanes = new WatchLanes(options, fetch);
     this.#release = async () => {
       await discovery.settled();
       close();
@@ -68,25 +81,28 @@ export class KvConnectClient implements AsyncDisposable {
   /** Sends the request of a metadata exchange. */
   metadata(database: string, message: Uint8Array): Promise<DatabaseMetadata> {
     const call = { op: "kvConnect", fields: { database }, message, prefer: "any" } as const;
-    return this.#requester.read({ ...call, check: isMetadata }, {});
+    return this.#read({ ...call, check: isMetadata });
   }
 
   /** Sends a `SnapshotRead`, and returns the `SnapshotReadOutput`. */
   read(database: string, message: Uint8Array): Promise<Uint8Array> {
     const call = { op: "snapshotRead", fields: { database }, message, prefer: "leader" } as const;
-    return this.#requester.read({ ...call, check: isBytes }, {});
+    return this.#read({ ...call, check: isBytes });
   }
 
   /** Sends an `AtomicWrite` that is not applied, and rejects if it would fail now. */
   async dryRun(database: string, message: Uint8Array): Promise<void> {
     const call = { op: "dryRun", fields: { database }, message, prefer: "leader" } as const;
-    await this.#requester.read({ ...call, check: isBytes }, {});
+    await this.#read({ ...call, check: isBytes });
   }
 
   /** Sends an `AtomicWrite`, and returns the `AtomicWriteOutput`. */
   write(database: string, message: Uint8Array): Promise<Uint8Array> {
     const call = { op: "atomicWrite", fields: { database }, message, prefer: "leader" } as const;
-    return this.#requester.write({ ...call, check: isBytes }, {});
+    return this.#limiters.writes.run(
+      { timeoutMs: this.#timeoutMs },
+      (timeoutMs) => this.#requester.write({ ...call, check: isBytes }, { timeoutMs }),
+    );
   }
 
   /**
@@ -99,23 +115,24 @@ export class KvConnectClient implements AsyncDisposable {
     options: { readonly signal: AbortSignal },
   ): AsyncGenerator<Uint8Array, void, undefined> {
     const call = { op: "watchKeys", fields: { database }, message, prefer: "any" } as const;
-    const scope = new RequestScope(this.#timers, Infinity, [this.#closing.signal, options.signal]);
-    const { signal } = scope;
-    const open = (limit = {}) =>
-      this.#requester.read({ ...call, check: isStream }, { signal, ...limit });
-    try {
-      let failures = 0;
-      for (let stream = await open();; stream = await open({ timeoutMs: Infinity })) {
-        for await (const frame of framesOf(stream, { signal, timers: this.#timers })) {
-          failures = 0;
-          yield frame;
-        }
-        await scope.sleep(backoffMs(++failures, this.#random()));
-      }
-    } catch (error) {
-      if (!signal.aborted) throw error;
-    } finally {
+    const left = new AbortController();
+    const signals = [this.#closing.signal, options.signal, left.signal];
+    const scope = new RequestScope(this.timers, Infinity, signals);
+    if (scope.signal.aborted) return scope.dispose();
+    const lane = this.#lanes.enter();
+    // A caller that reads no more never reaches the end of this function.
+    onAbort(scope.signal, () => {
       scope.dispose();
+      lane.leave();
+    });
+    try {
+      const requester = this.#requesterOn(lane.fetch);
+      const frames = this.#follow({ ...call, check: isStream }, { requester, scope });
+      yield* lane.isShared ? latestOf(frames) : frames;
+    } catch (error) {
+      if (!scope.signal.aborted) throw error;
+    } finally {
+      left.abort();
     }
   }
 
@@ -128,6 +145,34 @@ export class KvConnectClient implements AsyncDisposable {
   /** Closes the client. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  #read<T>(call: Call<T>): Promise<T> {
+    return this.#limiters.reads.run(
+      { timeoutMs: this.#timeoutMs },
+      (timeoutMs) => this.#requester.read(call, { timeoutMs }),
+    );
+  }
+
+  /** Yields the frames of a watch, from one node after another. */
+  async *#follow(
+    call: Call<ReadableStream<Uint8Array>>,
+    { requester, scope }: { readonly requester: Requester; readonly scope: RequestScope },
+  ): AsyncGenerator<Uint8Array, void, undefined> {
+    const { signal } = scope;
+    const open = (limitMs: number) =>
+      this.#limiters.watches.run(
+        { timeoutMs: limitMs, signal },
+        (timeoutMs) => requester.read(call, { signal, timeoutMs }),
+      );
+    let failures = 0;
+    for (let stream = await open(this.#timeoutMs);; stream = await open(Infinity)) {
+      for await (const frame of framesOf(stream, { signal, timers: this.timers })) {
+        failures = 0;
+        yield frame;
+      }
+      await scope.sleep(backoffMs(++failures, this.random()));
+    }
   }
 }
 

@@ -63,3 +63,32 @@ async function* chunksOf(
     await stop();
   }
 }
+
+/**
+ * Reads frames as fast as they come, and yields the latest one whenever the caller asks. Each frame
+ * but a ping has the whole state. The caller must end the source when it stops iterating.
+ */
+export async function* latestOf(
+  frames: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  let latest: Uint8Array | undefined;
+  let hasEnded = false;
+  let wake = () => {};
+  const reading = (async () => {
+    for await (const frame of frames) {
+      if (frame.length > 0 || latest === undefined) latest = frame;
+      wake();
+    }
+  })();
+  void reading.catch(() => {}).then(() => {
+    hasEnded = true;
+    wake();
+  });
+  while (latest !== undefined || !hasEnded) {
+    const frame = latest;
+    latest = undefined;
+    if (frame !== undefined) yield frame;
+    else await new Promise<void>((resolve) => wake = resolve);
+  }
+  await reading;
+}

@@ -195,3 +195,23 @@ Deno.test("a Hono app serves its store to those who have the password", async ()
   assertMatch(await read("Bearer secret"), /"value":1/);
   assertEquals(await read("Bearer guess"), "Unauthorized");
 });
+
+Deno.test("a worker sends each welcome mail, shows the one that fails, and ends on SIGTERM", async () => {
+  await using stage = await Stage.open();
+  const run = async (...args: string[]) => {
+    const program = stage.start("background_jobs", { args });
+    assertEquals((await program.ended).code, 0, program.stderr);
+    return program.stdout;
+  };
+  const worker = stage.start("background_jobs", { args: ["work"] });
+  assertMatch(await run("sign-up", "a@b", "a@b", "nobody"), /a@b: exists already/);
+  await until("three attempts", () => worker.stdout.split("Cannot send").length === 4);
+  worker.signal("SIGTERM");
+  assertEquals([(await worker.ended).code, worker.stdout.match(/sent to .*/g)], [0, [
+    "sent to a@b",
+  ]]);
+  assertEquals(
+    await run("status"),
+    "0 waiting, 0 running\nnobody failed 3 times: Error: Cannot send to nobody\n",
+  );
+});

@@ -43,7 +43,6 @@ export const GROUPS: readonly Group[] = [
       "docs/guides/election.md",
       "docs/guides/services.md",
       "docs/guides/deno-kv.md",
-      "docs/guides/deno-kv-client.md",
       "docs/guides/other-languages.md",
       "docs/guides/embedding.md",
       "docs/guides/hono.md",

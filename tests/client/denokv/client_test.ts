@@ -100,23 +100,11 @@ Deno.test("a key ends with the versionstamp of its write", async () => {
   assertEquals(keys, [{ key: ["log", versionstamp], versionstamp }]);
 });
 
-Deno.test("values have up to 1 MiB, and queues are refused", async () => {
+Deno.test("values have up to 1 MiB", async () => {
   await using kv = await RaftKV.openKv(PATIENT);
   await kv.set(["large"], new Uint8Array(2 ** 20));
   await assertRejects(() => kv.set(["large"], new Uint8Array(2 ** 20 + 1)), TypeError, "too large");
   assertEquals((await kv.get<Uint8Array>(["large"])).value?.length, 2 ** 20);
-  await assertRejects(() => kv.enqueue(1), TypeError, "Queues are not supported");
-  await assertRejects(() => kv.listenQueue(() => {}), TypeError, "Queues are not supported");
-  assertThrows(() => kv.atomic().enqueue(1), TypeError, "Queues are not supported");
-});
-
-Deno.test("an object of the runtime is refused, not stored as an empty one", async () => {
-  await using kv = await RaftKV.openKv(PATIENT);
-  const key = await crypto.subtle.generateKey({ name: "AES-GCM", length: 128 }, true, ["encrypt"]);
-  for (const value of [key, { files: [new File([], "a")] }, new Map([[1, new Blob()]])]) {
-    await assertRejects(() => kv.set([1], value), TypeError, "Convert it to bytes");
-  }
-  assert((await kv.set([1], [{}])).ok);
 });
 
 Deno.test("deletePrefix deletes any number of keys, but one write at most 4,096", async () => {

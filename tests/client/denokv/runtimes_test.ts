@@ -20,10 +20,22 @@ const COPY = `import { KvU64, openKv } from "./denokv.mjs";
   for (const wrong of [1, -1n, 2n ** 64n]) {
     try { new KvU64(wrong); } catch (error) { console.log(error.name); }
   }
-  await Promise.all([from.close(), to.close()]);`;
+  const watches = Array.from({ length: 200 }, (_, at) => to.watch([["watched", at]]).getReader());
+  await Promise.all(watches.map((reader) => reader.read()));
+  // An unread watch must not block those that share its connection.
+  for (let at = 0; at < 8; at++) await to.set(["watched", 198], new Uint8Array(2 ** 20));
+  await to.set(["watched", 199], "watched");
+  console.log((await watches[199].read()).value[0].value);
+  await Promise.all(Array.from({ length: 500 }, (_, at) => to.get([at])));
+  const metrics = await (await fetch(url + "/metrics")).text();
+  console.log(Number(/^raftkv_network_connections (.*)/m.exec(metrics)[1]) < 150);
+  await to.deletePrefix(["watched"]);
+  await to.enqueue(new Date(0));
+  await from.close();
+  await to.listenQueue((date) => { console.log(date.getTime()); to.close(); });`;
 
 needs("node").test(
-  "Node, and Deno without its flag, exchange values with the built-in client",
+  "Node, and Deno without its flag, exchange values with the built-in client, over few connections",
   async (t) => {
     using directory = new TemporaryDirectory();
     const bundle = [
@@ -43,8 +55,12 @@ needs("node").test(
       const options = { cwd: directory.path, env: { NO_COLOR: "1" } };
       await using program = new Program(executable, [...flags, "copy.mjs", url, name], options);
       assertEquals((await program.ended).code, 0, program.stderr);
-      assertEquals(program.stdout, `true ${2n ** 64n - 1n}\nTypeError\nRangeError\nRangeError\n`);
+      assertEquals(
+        program.stdout,
+        `true ${2n ** 64n - 1n}\nTypeError\nRangeError\nRangeError\nwatched\ntrue\n0\n`,
+      );
       using copy = await openRemote(`${url}/deno/${name}`);
+      for await (const { key } of copy.list({ prefix: ["raftkv:queue"] })) await copy.delete(key);
       assertEquals(await contentOf(copy), await contentOf(original));
     };
     await t.step("Deno", () => copyWith("deno", [Deno.execPath(), "run", "--allow-net=127.0.0.1"]));

@@ -1,0 +1,100 @@
+/**
+ * Exchanges messages with one database of a cluster.
+ *
+ * @module
+ */
+
+import { KvError, type KvErrorCode, type Timers } from "@raftkv/client";
+import type { KvConnectClient } from "@raftkv/client/kv-connect";
+import {
+  ATOMIC_WRITE,
+  ATOMIC_WRITE_OUTPUT,
+  type AtomicWrite,
+  type AtomicWriteOutput,
+  type KvEntry,
+  type ReadRange,
+  type ReadRangeOutput,
+  SNAPSHOT_READ,
+  SNAPSHOT_READ_OUTPUT,
+  WATCH,
+  WATCH_OUTPUT,
+} from "@raftkv/core/kv-connect";
+import { limited } from "./refusal.ts";
+
+/** Failures whose cause is the request itself. `Deno.Kv` reports these as a `TypeError`. */
+const WRONG_REQUEST: ReadonlySet<KvErrorCode> = new Set([
+  "invalid_argument",
+  "invalid_body",
+  "invalid_key",
+  "not_an_integer",
+  "out_of_range",
+  "range_too_large",
+  "body_too_large",
+  "value_too_large",
+]);
+
+/** One database, with the client that it owns. */
+export class Connection {
+  readonly timers: Timers;
+  /** Returns random numbers in [0, 1). */
+  readonly random: () => number;
+  /** Returns milliseconds since 1970. */
+  readonly dateMs: () => number;
+  readonly #client: KvConnectClient;
+  readonly #name: string;
+
+  constructor(client: KvConnectClient, name: string) {
+    this.timers = client.timers;
+    this.random = client.random;
+    this.dateMs = () => client.timers.dateMs?.() ?? Date.now();
+    this.#client = client;
+    this.#name = name;
+  }
+
+  /** Reads ranges at one revision. */
+  async read(ranges: readonly ReadRange[]): Promise<readonly ReadRangeOutput[]> {
+    for (const { start = "", end = "" } of limited(ranges, "ranges")) {
+      for (const bound of [start, end]) limited(bound, "readKeyBytes");
+    }
+    const response = this.#client.read(this.#name, SNAPSHOT_READ.encode({ ranges }));
+    return SNAPSHOT_READ_OUTPUT.decode(await withTypeErrors(response)).ranges ?? [];
+  }
+
+  /** Applies a write at most once. */
+  async write(write: AtomicWrite): Promise<AtomicWriteOutput> {
+    const response = this.#client.write(this.#name, ATOMIC_WRITE.encode(write));
+    return ATOMIC_WRITE_OUTPUT.decode(await withTypeErrors(response));
+  }
+
+  /** Yields the states of keys, with undefined for each that does not exist. */
+  async *watch(
+    keys: readonly string[],
+    signal: AbortSignal,
+  ): AsyncGenerator<(KvEntry | undefined)[]> {
+    const message = WATCH.encode({ keys: keys.map((key) => ({ key })) });
+    for await (const frame of this.#client.watch(this.#name, message, { signal })) {
+      if (frame.length === 0) continue;
+      yield (WATCH_OUTPUT.decode(frame).keys ?? []).map(({ entryIfChanged }) => entryIfChanged);
+    }
+  }
+
+  /** Closes the client. */
+  close(): Promise<void> {
+    return this.#client.close();
+  }
+}
+
+async function withTypeErrors(response: Promise<Uint8Array>): Promise<Uint8Array> {
+  try {
+    return await response;
+  } catch (cause) {
+    if (!(cause instanceof KvError && WRONG_REQUEST.has(cause.code))) throw cause;
+    throw new TypeError(cause.message.replace(/\.$/, ""), { cause });
+  }
+}
+
+/** Whether a request failed because its range has too many keys or bytes. */
+export function isRangeTooLarge(error: unknown): boolean {
+  return error instanceof TypeError && error.cause instanceof KvError &&
+    error.cause.code === "range_too_large";
+}

@@ -1,0 +1,259 @@
+/**
+ * One call of `listenQueue`: claims due messages while it has room, and sleeps until the signal key
+ * changes or the next message is due.
+ *
+ * @module
+ */
+
+import { KvError } from "@raftkv/client";
+import { backoffMs, onAbort } from "@raftkv/client/kv-connect";
+import { toHex } from "@raftkv/core/bytes";
+import { STATUS } from "@raftkv/core/kv-connect";
+import type { Connection } from "../connection.ts";
+import type { KvListenOptions } from "../deno_kv.ts";
+import { decodeKey } from "../key_codec.ts";
+import { MAX, refusal } from "../refusal.ts";
+import { encodeValue } from "../value_codec.ts";
+import { Alarm, isPassing, RETRY_MS } from "./alarm.ts";
+import { Deliveries } from "./deliveries.ts";
+import {
+  copy,
+  delayedAt,
+  keyIn,
+  rangeIn,
+  remove,
+  set,
+  SIGNAL_KEY,
+  type Stored,
+  storedIn,
+  timeMsOf,
+} from "./layout.ts";
+import { WRITE_BYTES_MAX } from "./outbox.ts";
+import type { QueueWriter } from "./queue_writer.ts";
+import { Reaper } from "./reaper.ts";
+
+/** The options of a {@linkcode Consumer}. */
+export interface ConsumerContext {
+  readonly connection: Connection;
+  readonly writer: QueueWriter;
+  readonly handler: (value: never) => unknown;
+  readonly options: KvListenOptions;
+  /** Aborted when the database is closed. */
+  readonly closing: AbortSignal;
+}
+
+const CONCURRENCY_DEFAULT = 100;
+const LEASE_MS_DEFAULT = 10_000;
+const LEASE_MS_MIN = 100;
+/** The messages of one claim. A reaper checks each of them, and their lease. */
+const CLAIM_MESSAGES_MAX = MAX.checks - 1;
+/** Pauses stop growing after so many conflicts, so that a consumer that has lost often is not starved. */
+const CONFLICTS_COUNTED_MAX = 3;
+
+/** A consumer of a queue. */
+export class Consumer {
+  readonly #context: ConsumerContext;
+  readonly #concurrency: number;
+  readonly #leaseMs: number;
+  /** Aborted when it claims no more messages. */
+  readonly #stopped = new AbortController();
+  /** Aborted when it waits for no more handlers. */
+  readonly #closed = new AbortController();
+  readonly #signalled: Alarm;
+  readonly #progressed: Alarm;
+  readonly #pause: Alarm;
+  readonly #deliveries: Deliveries;
+  readonly #reaper: Reaper;
+  #isSignalled = false;
+  /** The number of claims in a row that other consumers have overtaken. */
+  #conflicts = 0;
+  /** The number of messages that the last claim took, and how many of their size a write takes. */
+  #last = { count: 0, countMax: CLAIM_MESSAGES_MAX };
+
+  /** @throws {TypeError} if an argument is wrong */
+  constructor(context: ConsumerContext) {
+    const { connection: { timers }, options, handler } = context;
+    const { concurrency = CONCURRENCY_DEFAULT, leaseMs = LEASE_MS_DEFAULT } = options;
+    if (typeof handler !== "function") throw refusal("handler");
+    if (!Number.isInteger(concurrency) || concurrency < 1) {
+      throw refusal("concurrency", `received ${concurrency}`);
+    }
+    if (!Number.isFinite(leaseMs) || leaseMs < LEASE_MS_MIN) {
+      throw refusal("leaseMs", `received ${leaseMs}`);
+    }
+    const { onError = (error) => console.error("Exception in queue handler", error) } = options;
+    const [stopped, closing] = [this.#stopped.signal, this.#closed.signal];
+    this.#context = context;
+    this.#concurrency = concurrency;
+    this.#leaseMs = leaseMs;
+    this.#signalled = new Alarm(timers, stopped);
+    this.#pause = new Alarm(timers, stopped);
+    this.#progressed = new Alarm(timers);
+    const onProgress = () => this.#progressed.ring();
+    this.#deliveries = new Deliveries({ ...context, leaseMs, closing, onError, onProgress });
+    const isOwn = (key: string) => this.#deliveries.holds(key);
+    this.#reaper = new Reaper({ ...context, leaseMs, stopped, isOwn });
+  }
+
+  /** Runs until it is stopped or closed, or until a failure that no retry mends. */
+  async run(): Promise<void> {
+    const { closing, options: { signal } } = this.#context;
+    const deliveries = this.#deliveries;
+    const unlisten = [
+      whenAborted(signal, () => this.#stop()),
+      whenAborted(closing, () => this.#close()),
+    ];
+    const renewals = deliveries.renew();
+    const ends = await Promise.allSettled(
+      [this.#watch(), this.#claimAll(), this.#reaper.run()].map((loop) =>
+        loop.catch((error) => {
+          if (this.#stopped.signal.aborted) return;
+          this.#close();
+          throw error;
+        })
+      ),
+    );
+    const isClosed = () => this.#closed.signal.aborted;
+    while (deliveries.unwritten > 0 || (deliveries.running > 0 && !isClosed())) {
+      await this.#progressed.wait();
+    }
+    deliveries.end();
+    this.#close();
+    await renewals;
+    for (const each of unlisten) each();
+    for (const end of ends) if (end.status === "rejected") throw end.reason;
+  }
+
+  #stop(): void {
+    this.#stopped.abort();
+    this.#progressed.ring();
+  }
+
+  #close(): void {
+    this.#closed.abort();
+    this.#stop();
+  }
+
+  async #watch(): Promise<void> {
+    for await (const _ of this.#context.connection.watch([SIGNAL_KEY], this.#stopped.signal)) {
+      this.#isSignalled = true;
+      this.#signalled.ring();
+    }
+  }
+
+  get #room(): number {
+    return this.#concurrency - this.#deliveries.running;
+  }
+
+  async #claimAll(): Promise<void> {
+    // The first state of the watch begins the work.
+    for (let idleMs = Infinity;;) {
+      if (!this.#isSignalled && idleMs > 0) await this.#signalled.wait(idleMs);
+      await this.#until(() => this.#room > 0);
+      if (this.#stopped.signal.aborted) return;
+      this.#isSignalled = false;
+      try {
+        idleMs = await this.#claimNext();
+      } catch (error) {
+        // If the claim was written after all, nobody renews its lease, and a reaper ends it.
+        if (!isPassing(error)) throw error;
+        await this.#pause.wait(RETRY_MS);
+        idleMs = 0;
+      }
+    }
+  }
+
+  /** Claims the first due messages. Returns the time until there are more, as far as it knows. */
+  async #claimNext(): Promise<number> {
+    const { connection } = this.#context;
+    const { count, countMax } = this.#last;
+    // After a conflict it takes a random part of a longer head, which others are less likely to take.
+    const limit = Math.min(countMax, Math.max(this.#room, count) * 4 ** this.#conflicts);
+    const { due, later } = delayedAt(connection.dateMs());
+    const [ready = [], delayed = [], [next] = [], leases = []] = (await connection.read([
+      { ...rangeIn("ready"), limit },
+      { ...due, limit },
+      { ...later, limit: 1, keysOnly: true },
+      { ...rangeIn("leases"), limit: 1, keysOnly: true },
+    ])).map(storedIn);
+    if (leases.length > 0) this.#reaper.onLeases();
+    const head = delayed.length === 0 ? ready : [...ready, ...delayed].sort(byTime);
+    if (head.length === 0 || this.#stopped.signal.aborted) {
+      this.#conflicts = 0;
+      return next === undefined ? Infinity : timeMsOf(next) - connection.dateMs();
+    }
+    const size = Math.min(this.#room, CLAIM_MESSAGES_MAX);
+    const part = this.#conflicts === 0 ? 0 : connection.random() * Math.ceil(head.length / size);
+    const first = Math.floor(part) * size;
+    await this.#claim(this.#fitting(head.slice(first, first + size)));
+    return 0;
+  }
+
+  /** Returns the first entries that one write takes. */
+  #fitting(entries: readonly Stored[]): readonly Stored[] {
+    let sizeBytes = 0;
+    const fitting = entries.filter(({ value }, at) =>
+      (sizeBytes += value.length) <= WRITE_BYTES_MAX || at === 0
+    );
+    const countMax = Math.ceil(WRITE_BYTES_MAX * entries.length / sizeBytes);
+    this.#last = { count: fitting.length, countMax: Math.min(countMax, CLAIM_MESSAGES_MAX) };
+    return fitting;
+  }
+
+  async #claim(entries: readonly Stored[]): Promise<void> {
+    const { connection } = this.#context;
+    // Only one claim takes this version of the first message, so no other has this name.
+    const name = [...decodeKey(entries[0]!.key).slice(3), toHex(entries[0]!.versionstamp)].join(
+      "-",
+    );
+    const lease = { key: keyIn("leases", name), value: await encodeValue(this.#leaseMs) };
+    const messages = entries.map((entry, at) => ({
+      entry,
+      key: keyIn("running", name, `${at}`.padStart(2, "0")),
+    }));
+    const output = await connection.write({
+      checks: entries.map(({ key, versionstamp }) => ({ key, versionstamp })),
+      mutations: [
+        ...messages.flatMap(({ entry, key }) => [remove(entry.key), copy(entry, key)]),
+        set(lease.key, lease.value),
+      ],
+    }).catch((error) => {
+      if (error instanceof KvError && error.code === "quota_exceeded") return null;
+      throw error;
+    });
+    if (output === null) return await this.#deliverUnclaimed(entries);
+    if (output.status === STATUS.success) {
+      this.#conflicts = 0;
+      return this.#deliveries.begin({ lease, messages });
+    }
+    this.#conflicts = Math.min(this.#conflicts + 1, CONFLICTS_COUNTED_MAX);
+    await this.#pause.wait(backoffMs(this.#conflicts, connection.random()));
+  }
+
+  /**
+   * A full store takes only deletions, and the backlog may be what fills it. So the consumer works
+   * without a claim, at the price that other consumers may get the same messages.
+   */
+  async #deliverUnclaimed(entries: readonly Stored[]): Promise<void> {
+    const deliveries = this.#deliveries;
+    if (this.#stopped.signal.aborted) return;
+    let left = entries.length;
+    for (const entry of entries) deliveries.beginUnclaimed(entry, () => left--);
+    await this.#until(() => deliveries.running + deliveries.unwritten === 0);
+    if (left > 0) await this.#pause.wait(RETRY_MS);
+  }
+
+  async #until(holds: () => boolean): Promise<void> {
+    while (!holds() && !this.#stopped.signal.aborted) await this.#progressed.wait();
+  }
+}
+
+function byTime(one: Stored, other: Stored): number {
+  return timeMsOf(one) - timeMsOf(other);
+}
+
+/** Calls back once a signal is aborted, unless the returned function is called before. */
+function whenAborted(signal: AbortSignal | undefined, callback: () => void): () => void {
+  if (signal?.aborted) callback();
+  return signal === undefined ? () => {} : onAbort(signal, callback);
+}

@@ -1,0 +1,128 @@
+/**
+ * The queue of a database as keys below `["raftkv:queue"]`. Each message is at exactly one place,
+ * and moves to the next in one atomic write.
+ *
+ * ```text
+ * "ready",   time, serial, versionstamp   a message that waits for a consumer since that time
+ * "delayed", time, serial, versionstamp   a message that is due at that time
+ * "running", lease, index                 a message that a consumer has claimed
+ * "leases",  lease                        the length of that claim; written again to renew it
+ * "failed",  time, serial, versionstamp   a message without attempts left, until it expires
+ * "signal"                                written with each waiting message; consumers watch it
+ * ```
+ *
+ * A message without a delay is ready whatever the clock of a consumer says. Serial and versionstamp
+ * make keys unique, and keep one client's messages in order.
+ *
+ * @module
+ */
+
+import { type KvEntry, type KvValue, type Mutation, MUTATION_TYPE } from "@raftkv/core/kv-connect";
+import type { KvKey } from "../deno_kv.ts";
+import { decodeKey, encodeKey } from "../key_codec.ts";
+import type { Bounds } from "../key_range.ts";
+import { decodeValue } from "../value_codec.ts";
+
+/** The first part of all keys of the queue. */
+export const QUEUE = "raftkv:queue";
+
+/** A message as it is stored. */
+export interface Message {
+  readonly value: unknown;
+  /** The pauses between attempts; the default ones if not given. */
+  readonly backoffSchedule?: readonly number[];
+  readonly keysIfUndelivered?: readonly KvKey[];
+  /** The number of attempts that have failed. */
+  readonly attempts?: number;
+  /** The number of claims that ended without a result. */
+  readonly losses?: number;
+  /** The reason for which it has failed for good. */
+  readonly error?: string;
+}
+
+/** An entry of a response. */
+export type Stored = Required<Pick<KvEntry, "key" | "value" | "encoding" | "versionstamp">>;
+
+/** The second part of a key. */
+export type Folder = "ready" | "delayed" | "running" | "leases" | "failed";
+
+/** The key that consumers watch. */
+export const SIGNAL_KEY: string = encodeKey([QUEUE, "signal"]);
+/** All keys of the queue. */
+export const QUEUE_RANGE: Bounds = below(encodeKey([QUEUE]));
+
+/** Whether a range holds the whole queue, and so must skip it. One within the queue shows its keys. */
+export function spansQueue({ start, end }: Bounds): boolean {
+  return start < QUEUE_RANGE.start && end > QUEUE_RANGE.end;
+}
+
+/** Returns an encoded key of the queue. */
+export function keyIn(folder: Folder, ...parts: readonly string[]): string {
+  return encodeKey([QUEUE, folder, ...parts]);
+}
+
+/** Returns the keys below a key of the queue. */
+export function rangeIn(folder: Folder, ...parts: readonly string[]): Bounds {
+  return below(keyIn(folder, ...parts));
+}
+
+/** Returns the delayed messages that are due at a time, and the others. */
+export function delayedAt(dateMs: number): { readonly due: Bounds; readonly later: Bounds } {
+  const { start, end } = rangeIn("delayed");
+  const border = keyIn("delayed", timePart(dateMs + 1));
+  return { due: { start, end: border }, later: { start: border, end } };
+}
+
+/** Returns a time as a key part that sorts by it. */
+export function timePart(dateMs: number): string {
+  return new Date(Math.ceil(dateMs)).toISOString();
+}
+
+/** Returns the time in the key of a waiting or failed message. */
+export function timeMsOf({ key }: Stored): number {
+  return Date.parse(String(decodeKey(key)[2]));
+}
+
+/** Returns the entries of a range. */
+export function storedIn(range: { readonly values?: readonly KvEntry[] } = {}): readonly Stored[] {
+  const defaults = { key: "", value: new Uint8Array(), encoding: 0, versionstamp: "" };
+  return (range.values ?? []).map((entry) => ({ ...defaults, ...entry }));
+}
+
+/** Returns the message of an entry. One that this runtime cannot read has its bytes and an `error`. */
+export function messageOf({ value, encoding }: Stored): Message {
+  try {
+    const message = decodeValue(value, encoding);
+    if ("value" in Object(message)) return message as Message;
+    return {
+      value: message,
+      backoffSchedule: [],
+      error: "Cannot read the message: It has another form",
+    };
+  } catch (error) {
+    return {
+      value: new Uint8Array(value),
+      backoffSchedule: [],
+      error: `Cannot read the message: ${error}`,
+    };
+  }
+}
+
+/** Returns the mutation that sets a key. */
+export function set(key: string, value: KvValue): Mutation {
+  return { mutationType: MUTATION_TYPE.set, key, value };
+}
+
+/** Returns the mutation that copies the value of an entry to a key. */
+export function copy({ value: data, encoding }: Stored, key: string): Mutation {
+  return set(key, { data, encoding });
+}
+
+/** Returns the mutation that deletes a key. */
+export function remove(key: string): Mutation {
+  return { mutationType: MUTATION_TYPE.delete, key };
+}
+
+function below(prefix: string): Bounds {
+  return { start: `${prefix}\0`, end: `${prefix}\xff` };
+}

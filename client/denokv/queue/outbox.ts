@@ -1,0 +1,100 @@
+/**
+ * Sends the small changes of a consumer together: those that arrive during a write are the next.
+ *
+ * @module
+ */
+
+import { type Check, type Mutation, STATUS } from "@raftkv/core/kv-connect";
+import type { Connection } from "../connection.ts";
+import { MAX } from "../refusal.ts";
+import { Alarm, isPassing, RETRY_MS } from "./alarm.ts";
+
+/** Mutations that are applied together. Applying them twice must do no harm. */
+export interface Change {
+  /** If it does not hold, the change is dropped. */
+  readonly check?: Check;
+  readonly mutations: readonly Mutation[];
+}
+
+interface Pending extends Change {
+  readonly resolve: () => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/** The size of the keys and values in a write of a consumer, unless one message needs more. */
+export const WRITE_BYTES_MAX = 524_288;
+
+/** The changes that a consumer has yet to write, in order. */
+export class Outbox {
+  readonly #connection: Connection;
+  readonly #closing: AbortSignal;
+  readonly #pause: Alarm;
+  readonly #waiting: Pending[] = [];
+  #isSending = false;
+
+  /** @param closing Ends the retries. */
+  constructor(connection: Connection, closing: AbortSignal) {
+    this.#connection = connection;
+    this.#closing = closing;
+    this.#pause = new Alarm(connection.timers, closing);
+  }
+
+  /** Writes a change, also through an outage. Rejects if the store refuses it. */
+  send(change: Change): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#waiting.push({ ...change, resolve, reject });
+      if (this.#isSending) return;
+      this.#isSending = true;
+      queueMicrotask(() => void this.#sendAll());
+    });
+  }
+
+  async #sendAll(): Promise<void> {
+    while (this.#waiting.length > 0) {
+      await this.#write(this.#waiting.splice(0, fittingCount(this.#waiting)));
+    }
+    this.#isSending = false;
+  }
+
+  async #write(batch: readonly Pending[]): Promise<void> {
+    while (batch.length > 0) {
+      try {
+        const checked = batch.filter(({ check }) => check !== undefined);
+        const { status, failedChecks = [] } = await this.#connection.write({
+          checks: checked.map(({ check }) => check!),
+          mutations: batch.flatMap(({ mutations }) => mutations),
+        });
+        const ended = status === STATUS.success ? batch : failedChecks.map((at) => checked[at]);
+        for (const change of ended) change?.resolve();
+        batch = batch.filter((change) => !ended.includes(change));
+      } catch (error) {
+        if (!isPassing(error)) return await this.#isolate(batch, error);
+        if (this.#closing.aborted) {
+          return [...batch, ...this.#waiting.splice(0)].forEach(({ reject }) => reject(error));
+        }
+        await this.#pause.wait(RETRY_MS);
+      }
+    }
+  }
+
+  /** Finds the changes that the store refuses, and writes the others. */
+  async #isolate(batch: readonly Pending[], error: unknown): Promise<void> {
+    if (batch.length === 1) return batch[0]!.reject(error);
+    await this.#write(batch.slice(0, batch.length >> 1));
+    await this.#write(batch.slice(batch.length >> 1));
+  }
+}
+
+/** Returns the number of changes at the front that one write takes: at least one. */
+function fittingCount(changes: readonly Change[]): number {
+  let [checks, count, sizeBytes] = [0, 0, 0];
+  const firstExcess = changes.findIndex(({ check, mutations }) => {
+    checks += check === undefined ? 0 : 1;
+    count += mutations.length;
+    for (const { key = "", value } of mutations) {
+      sizeBytes += key.length + (value?.data?.length ?? 0);
+    }
+    return checks > MAX.checks || count > MAX.mutations || sizeBytes > WRITE_BYTES_MAX;
+  });
+  return firstExcess < 0 ? changes.length : Math.max(1, firstExcess);
+}

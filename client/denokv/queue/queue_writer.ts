@@ -1,0 +1,76 @@
+/**
+ * Builds the mutations that put messages into a queue.
+ *
+ * @module
+ */
+
+import { ENCODING, type KvValue, type Mutation, MUTATION_TYPE } from "@raftkv/core/kv-connect";
+import type { KvEnqueueOptions } from "../deno_kv.ts";
+import { MAX, refusal } from "../refusal.ts";
+import { type Folder, keyIn, type Message, set, SIGNAL_KEY, timePart } from "./layout.ts";
+
+/** The mutation that wakes the consumers. Every write with a waiting message has it. */
+export const SIGNAL: Mutation = set(SIGNAL_KEY, {
+  data: new Uint8Array(),
+  encoding: ENCODING.bytes,
+});
+
+const DAY_MS = 86_400_000;
+const DELAY_MS_MAX = 30 * DAY_MS;
+const BACKOFF_MS_MAX = 3_600_000;
+/** The time for which a failed message is kept. */
+const FAILED_MS = 7 * DAY_MS;
+
+/** Gives the messages of one client their keys. */
+export class QueueWriter {
+  readonly #dateMs: () => number;
+  #serial = 0;
+
+  constructor(dateMs: () => number) {
+    this.#dateMs = dateMs;
+  }
+
+  /** Returns the mutation that adds an encoded message to those that wait. */
+  waiting(value: KvValue, delayMs: number): Mutation {
+    return this.#append(delayMs > 0 ? "delayed" : "ready", { value, delayMs });
+  }
+
+  /** Returns the mutation that adds an encoded message to the failed ones. */
+  failed(value: KvValue): Mutation {
+    const expireAtMs = Math.ceil(this.#dateMs() + FAILED_MS);
+    return { ...this.#append("failed", { value, delayMs: 0 }), expireAtMs };
+  }
+
+  #append(folder: Folder, { value, delayMs }: { value: KvValue; delayMs: number }): Mutation {
+    const serial = (this.#serial++).toString(36).padStart(8, "0");
+    const key = keyIn(folder, timePart(this.#dateMs() + delayMs), serial);
+    return { mutationType: MUTATION_TYPE.setVersionstampedKey, key, value };
+  }
+}
+
+/**
+ * Returns the message for the arguments of `enqueue`.
+ *
+ * @throws {TypeError} if an option is out of range
+ */
+export function parseMessage(value: unknown, options: KvEnqueueOptions): Message {
+  const { delay = 0, backoffSchedule, keysIfUndelivered = [] } = options;
+  if (typeof delay !== "number" || Number.isNaN(delay)) throw refusal("delayType");
+  if (delay < 0) throw refusal("delayNegative", `received ${delay}`);
+  if (delay > DELAY_MS_MAX) throw refusal("delaySize", `received ${delay}`);
+  if (keysIfUndelivered.length > MAX.undeliveredKeys) throw refusal("undeliveredKeys");
+  if (backoffSchedule !== undefined) checkBackoffs(backoffSchedule);
+  return {
+    value,
+    ...backoffSchedule === undefined ? {} : { backoffSchedule },
+    ...keysIfUndelivered.length === 0 ? {} : { keysIfUndelivered },
+  };
+}
+
+function checkBackoffs(schedule: readonly number[]): void {
+  if (!Array.isArray(schedule) || schedule.length > MAX.backoffs) throw refusal("backoffs");
+  const at = schedule.findIndex((ms) =>
+    !(typeof ms === "number" && ms >= 0 && ms <= BACKOFF_MS_MAX)
+  );
+  if (at >= 0) throw new TypeError(`Invalid backoffSchedule, interval at index ${at} is invalid`);
+}

@@ -1,0 +1,129 @@
+/**
+ * V8's serialization, with the objects of the Web API where the runtime allows it.
+ *
+ * Deno's `node:v8` writes a `CryptoKey` or a `Blob` as an empty object. The serializer of `Deno.Kv`
+ * keeps them, but it is internal, so this module uses it only if it has the known form. For a
+ * `Blob` it writes a reference into the memory of the process, which this module replaces with the
+ * bytes.
+ *
+ * @module
+ */
+
+import { Buffer } from "node:buffer";
+import v8 from "node:v8";
+import { partsOf } from "./trim_views.ts";
+
+type Deserializers = Readonly<Record<string, (data: never) => unknown>>;
+
+/** The parts of Deno's core in use. */
+interface DenoCore {
+  /** The method that returns the data of an object of the Web API. */
+  readonly hostObjectBrand: symbol;
+  serialize(value: unknown, options: { forStorage: true }): Uint8Array;
+  deserialize(
+    bytes: Uint8Array,
+    options: { forStorage: true; deserializers: Deserializers },
+  ): unknown;
+  getCloneableDeserializers(): Deserializers;
+}
+
+/** A `Blob`, or with a name a `File`. */
+interface StoredBlob {
+  readonly type: "RaftKV.Blob";
+  readonly bytes: ArrayBuffer;
+  readonly mimeType: string;
+  readonly name?: string;
+  readonly lastModified?: number;
+}
+
+/** The bytes of `{}` in V8's format. */
+const EMPTY_OBJECT = "o{\0";
+const WEB_TYPES = ["Blob", "File", "CryptoKey", "DOMException"];
+
+const core = denoCore();
+const CLONED = core?.getCloneableDeserializers() ?? {};
+const STORED: Deserializers = {
+  ...CLONED,
+  "RaftKV.Blob": ({ bytes, mimeType: type, name, lastModified = 0 }: StoredBlob) =>
+    name === undefined
+      ? new Blob([bytes], { type })
+      : new File([bytes], name, { type, lastModified }),
+};
+
+/**
+ * Serializes a value.
+ *
+ * @throws {TypeError} if it has a part that cannot be stored
+ */
+export function serialize(value: unknown): Uint8Array {
+  try {
+    return core?.serialize(value, { forStorage: true }) ?? serializeBuiltInTypes(value);
+  } catch (cause) {
+    if (cause instanceof TypeError) throw cause;
+    throw new TypeError(cause instanceof Error ? cause.message : String(cause), { cause });
+  }
+}
+
+/** Deserializes a value: a stored one, or with `isClone` one that this process has just serialized. */
+export function deserialize(bytes: Uint8Array, { isClone = false } = {}): unknown {
+  if (core === undefined) return v8.deserialize(bytes);
+  return core.deserialize(bytes, { forStorage: true, deserializers: isClone ? CLONED : STORED });
+}
+
+/** Whether a serialized value may refer to a `Blob` of this process. */
+export function mayHaveBlob({ buffer, byteOffset, length }: Uint8Array): boolean {
+  return core !== undefined && Buffer.from(buffer, byteOffset, length).includes("mimeType");
+}
+
+/** Makes the blobs in a clone serialize with their bytes. Returns null if it has none. */
+export function readBlobs(clone: unknown): Promise<unknown> | null {
+  const blobs = [...partsOf(clone)].filter((part) => part instanceof Blob);
+  if (core === undefined || blobs.length === 0) return null;
+  return Promise.all(blobs.map(async (blob) => {
+    const file = blob instanceof File ? { name: blob.name, lastModified: blob.lastModified } : {};
+    const bytes = await blob.arrayBuffer();
+    const stored: StoredBlob = { type: "RaftKV.Blob", bytes, mimeType: blob.type, ...file };
+    Object.defineProperty(blob, core.hostObjectBrand, { value: () => stored });
+  }));
+}
+
+/**
+ * Checks that the runtime has V8's serialization.
+ *
+ * @throws {TypeError} in Bun and workerd
+ */
+export function checkSerializer(): void {
+  try {
+    if (deserialize(Uint8Array.of(0xff, 15, 0x54)) === true && serialize(true)[2] === 0x54) return;
+  } catch {
+    // The runtime has only the names.
+  }
+  throw new TypeError(
+    "Cannot open the database: This runtime lacks V8's serialization, the format of Deno KV's " +
+      "values; use Deno, Node or @raftkv/client",
+  );
+}
+
+function serializeBuiltInTypes(value: unknown): Uint8Array {
+  // `v8.serialize` writes typed arrays in a form of Node's own, which Deno KV cannot read.
+  const serializer = new v8.Serializer();
+  serializer.writeHeader();
+  serializer.writeValue(value);
+  const serialized = serializer.releaseBuffer();
+  if (!serialized.includes(EMPTY_OBJECT)) return serialized;
+  for (const part of partsOf(value)) {
+    const type = Reflect.get(part, Symbol.toStringTag);
+    if (WEB_TYPES.includes(type)) {
+      throw new TypeError(`Cannot store a ${type}: Convert it to bytes`);
+    }
+  }
+  return serialized;
+}
+
+function denoCore(): DenoCore | undefined {
+  const deno = Object(Reflect.get(globalThis, "Deno"));
+  const found: Partial<DenoCore> | undefined = deno[deno.internal]?.core;
+  const isKnown = found?.serialize && found.deserialize && found.getCloneableDeserializers &&
+    found.hostObjectBrand;
+  return isKnown ? found as DenoCore : undefined;
+}

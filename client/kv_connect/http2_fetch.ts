@@ -1,0 +1,77 @@
+/**
+ * A `fetch` with one HTTP/2 connection for each node, with or without TLS.
+ *
+ * @module
+ */
+
+import type { Fetch } from "../http/attempt.ts";
+import { bodyOf, type Incoming } from "../http/node_transport.ts";
+import { denoClientOf, type Runtime } from "../http/transport.ts";
+import type { TlsOptions } from "../options.ts";
+
+/** A `fetch`, and the end of its connections. */
+export interface Http2Fetch {
+  readonly fetch: Fetch;
+  readonly close: () => void;
+}
+
+/** The parts of `node:http2` in use. */
+interface Http2 {
+  connect(origin: string, options: object): Session;
+}
+
+interface Session {
+  readonly closed: boolean;
+  readonly destroyed: boolean;
+  on(event: "error", listener: () => void): Session;
+  request(headers: object, options: object): Stream;
+  destroy(): void;
+}
+
+interface Stream extends Pick<Incoming, "destroy" | typeof Symbol.asyncIterator> {
+  on(event: "response", listener: (headers: Record<string, string>) => void): Stream;
+  on(event: "error" | "close", listener: (error?: Error) => void): Stream;
+  end(body: unknown): void;
+}
+
+/** Returns a new `fetch`; null if the runtime has no HTTP/2 on request. */
+export function http2Fetch(tls: TlsOptions = {}): Http2Fetch | null {
+  const { Deno: deno, process: node } = globalThis as Runtime;
+  if (deno === undefined) {
+    const http2 = node?.getBuiltinModule?.("node:http2") as Http2 | undefined;
+    return http2 === undefined ? null : nodeFetch(http2, tls);
+  }
+  const client = denoClientOf(deno, { ...tls, http1: false, http2: true });
+  return {
+    fetch: (url, init) => globalThis.fetch(url, { ...init, client } as RequestInit),
+    close: () => client.close(),
+  };
+}
+
+function nodeFetch(http2: Http2, tls: TlsOptions): Http2Fetch {
+  const sessions = new Map<string, Session>();
+  const sessionOf = (origin: string) => {
+    const known = sessions.get(origin);
+    if (known !== undefined && !known.closed && !known.destroyed) return known;
+    // Each of its streams reports the error.
+    const session = http2.connect(origin, tls).on("error", () => {});
+    sessions.set(origin, session);
+    return session;
+  };
+  const fetch: Fetch = (url, { method, headers, signal, body }) =>
+    new Promise((resolve, reject) => {
+      const { origin, pathname, search } = new URL(url);
+      const head = { ...headers, ":method": method, ":path": pathname + search };
+      const fail = (cause?: Error) => reject(new TypeError("Cannot send the request", { cause }));
+      const stream = sessionOf(origin).request(head, { signal }).on("error", fail).on(
+        "close",
+        fail,
+      );
+      stream.on("response", ({ ":status": status, ...fields }) => {
+        resolve(
+          new Response(bodyOf(stream), { status: Number(status), headers: Object.entries(fields) }),
+        );
+      }).end(body);
+    });
+  return { fetch, close: () => sessions.forEach((session) => session.destroy()) };
+}

@@ -1,0 +1,74 @@
+/**
+ * Spreads watches over a bounded number of connections. Over HTTP/1.1 each watch takes a connection,
+ * so only the first few use the client's usual `fetch`, and further ones share HTTP/2 connections.
+ *
+ * @module
+ */
+
+import type { Fetch } from "../http/attempt.ts";
+import { transportOf } from "../http/transport.ts";
+import type { ConnectOptions } from "../options.ts";
+import { http2Fetch } from "./http2_fetch.ts";
+
+/** The connections of some watches. */
+export interface Lane {
+  readonly fetch: Fetch;
+  /** Whether its watches share connections, so that an unread one would block the others. */
+  readonly isShared: boolean;
+  /** Gives up the place of one watch. */
+  leave(): void;
+}
+
+const UNSHARED_WATCHES_MAX = 16;
+/** A node takes 4,096 streams on a connection. */
+const SHARED_WATCHES_MAX = 4_000;
+
+/** The lanes of one client. */
+export class WatchLanes {
+  readonly #options: ConnectOptions;
+  readonly #usual: Lane;
+  /** The number of watches in each lane. */
+  readonly #counts = new Map<Lane, number>();
+
+  /** @param fetch The usual `fetch`. */
+  constructor(options: ConnectOptions, fetch: Fetch) {
+    this.#options = options;
+    this.#usual = { fetch, isShared: false, leave: () => this.#count(this.#usual, -1) };
+    this.#counts.set(this.#usual, 0);
+  }
+
+  /** Returns the lane of a new watch. */
+  enter(): Lane {
+    const [lane = this.#open()] =
+      [...this.#counts].find(([{ isShared }, count]) =>
+        count < (isShared ? SHARED_WATCHES_MAX : UNSHARED_WATCHES_MAX)
+      ) ?? [];
+    this.#count(lane, 1);
+    return lane;
+  }
+
+  #open(): Lane {
+    const { endpoints, token, tls, fetch: custom } = this.#options;
+    // A custom `fetch` must receive all requests.
+    const shared = custom === undefined ? http2Fetch(tls) : null;
+    if (shared === null) return this.#usual;
+    const { fetch } = transportOf({ endpoints, token, fetch: shared.fetch });
+    const lane: Lane = {
+      // A proxy may speak only HTTP/1.1.
+      fetch: (url, init) => fetch(url, init).catch(() => this.#usual.fetch(url, init)),
+      isShared: true,
+      leave: () => {
+        if (this.#count(lane, -1) > 0) return;
+        this.#counts.delete(lane);
+        shared.close();
+      },
+    };
+    return lane;
+  }
+
+  #count(lane: Lane, change: number): number {
+    const count = (this.#counts.get(lane) ?? 0) + change;
+    this.#counts.set(lane, count);
+    return count;
+  }
+}

@@ -1,0 +1,98 @@
+// What a program for `Deno.Kv` relies on beside the methods.
+
+/// <reference lib="deno.unstable" />
+
+import { fileURLToPath } from "node:url";
+import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { RaftKV } from "@raftkv/embed";
+import { Program } from "../../../tools/harness/program.ts";
+import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { slow } from "../../support/needs.ts";
+
+const PATIENT = { timeoutMs: 60_000 };
+
+Deno.test("the objects are instances of Deno's classes, and an operation prints as Deno's does", async () => {
+  using local = await Deno.openKv(":memory:");
+  const kv = await RaftKV.openKv(PATIENT);
+  assert(kv instanceof Deno.Kv && kv.atomic() instanceof Deno.AtomicOperation);
+  assert(kv.list({ prefix: [] }) instanceof Deno.KvListIterator);
+  const printed = (each: Deno.Kv) =>
+    [
+      each.atomic(),
+      each.atomic().check({ key: [1], versionstamp: null }).set([1], { a: 1 }, { expireIn: 5 })
+        .delete([2]).sum([3], 4n).enqueue("a").enqueue("b", { delay: 6 }),
+    ].map((operation) => Deno.inspect(operation));
+  assertEquals(printed(kv), printed(local));
+  await kv.close();
+  await assertRejects(() => kv.get([1]), Deno.errors.BadResource);
+});
+
+Deno.test("objects of the Web API are stored with their content", async () => {
+  await using kv = await RaftKV.openKv(PATIENT);
+  const key = await crypto.subtle.generateKey({ name: "AES-GCM", length: 128 }, true, ["encrypt"]);
+  const file = new File(["content"], "a.txt", { type: "text/plain", lastModified: 5 });
+  const value = { key, file, blobs: new Set([new Blob(["b"])]), error: new DOMException("c", "D") };
+  await kv.set([1], value);
+  const read = (await kv.get<typeof value>([1])).value!;
+  const exported = (each: CryptoKey) => crypto.subtle.exportKey("jwk", each);
+  assertEquals(await exported(read.key), await exported(key));
+  const { name, type, lastModified } = read.file;
+  assertEquals([name, type, lastModified, read.error.name], ["a.txt", "text/plain", 5, "D"]);
+  assertEquals(await Promise.all([read.file, ...read.blobs].map((each) => each.text())), [
+    "content",
+    "b",
+  ]);
+  // A reference into this process would be shorter than the content.
+  await assertRejects(
+    () => kv.set([2], new Blob([new Uint8Array(2 ** 20)])),
+    TypeError,
+    "too large",
+  );
+});
+
+const APP = `
+  const kv = await Deno.openKv();
+  console.log(kv instanceof Deno.Kv, kv.atomic() instanceof Deno.AtomicOperation);
+  await kv.atomic().set(["from"], "main").sum(["runs"], 1n).enqueue("job", { delay: 10 }).commit();
+  console.log((await kv.get(["runs"])).value instanceof Deno.KvU64);
+  for (const name of Deno.args) {
+    const worker = new Worker(import.meta.resolve(name), { type: "module" });
+    console.log((await new Promise((resolve) => worker.onmessage = resolve)).data);
+    worker.terminate();
+  }
+  await kv.listenQueue((message) => { console.log(message); kv.close(); });`;
+const WORKER = `
+  const kv = await Deno.openKv?.();
+  postMessage(\`\${(await kv?.get(["from"]))?.value} \${typeof kv?.queueStats}\`);`;
+
+slow.test("with the preload, a program and its workers open the database of the cluster", async () => {
+  using directory = new TemporaryDirectory();
+  const preload = import.meta.resolve("@raftkv/denokv/preload");
+  directory.write("app.ts", APP);
+  directory.write("plain.ts", WORKER);
+  directory.write("importing.ts", `import "${preload}";${WORKER}`);
+  await using store = await RaftKV.openKv({ ...PATIENT, listen: "127.0.0.1:0", database: "app" });
+  const run = async (flags: readonly string[], endpoints: string) => {
+    const config = fileURLToPath(import.meta.resolve("../../../deno.json"));
+    const args = ["run", "-A", "--config", config, "--preload", preload, ...flags, "app.ts"];
+    const env = {
+      RAFTKV_ENDPOINTS: endpoints,
+      RAFTKV_DATABASE: "app",
+      DENO_KV_ACCESS_TOKEN: "any",
+    };
+    const options = { cwd: directory.path, env };
+    await using program = new Program(
+      Deno.execPath(),
+      [...args, "./plain.ts", "./importing.ts"],
+      options,
+    );
+    await program.ended;
+    return program.stdout + program.stderr;
+  };
+  for (const [flags, plain] of [[["--unstable-kv"], "main"], [[], "undefined"]] as const) {
+    const expected = `true true\ntrue\n${plain} undefined\nmain function\njob\n`;
+    assertEquals(await run(flags, store.node.url), expected);
+  }
+  assertEquals((await store.get(["runs"])).value, new Deno.KvU64(2n));
+  assertStringIncludes(await run([], ""), "Set RAFTKV_ENDPOINTS");
+});
