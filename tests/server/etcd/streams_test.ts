@@ -33,7 +33,10 @@ async function untilProgress(stream: ClientCall<"watch">) {
 Deno.test("progress comes after all events up to its revision, and before any later one", async () => {
   await using store = await startStore();
   const { grpc } = store;
-  await Promise.all(Array.from({ length: 1_500 }, (_, at) => store.kv.put(`a/${at}`, at)));
+  // More revisions than a watch reads in one turn.
+  for (let batch = 0; batch < 20; batch++) {
+    await Promise.all(Array.from({ length: 20 }, (_, at) => grpc.call("put", { key: `a/${at}` })));
+  }
   const stream = grpc.open("watch");
   stream.send({ createRequest: { key: "idle", startRevision: 2 } });
   stream.send({ createRequest: { key: "a/", rangeEnd: "a0", startRevision: 2 } });
