@@ -89,8 +89,9 @@ function fieldOf(name: string, [number, declared, jsonName]: Declared): Field {
 /** Whether the value of a field is written. Absent and default ones are left out. */
 export function isWritten(field: Field, value: unknown): boolean {
   if (value === undefined) return false;
-  if (field.isMember) return true;
-  return typeof value === "object" ? (value as { length?: number }).length !== 0 : Boolean(value);
+  if (field.isList) return (value as readonly unknown[]).length > 0;
+  if (field.isMember || field.kind === "message") return true;
+  return field.kind === "bytes" ? (value as Uint8Array | string).length > 0 : Boolean(value);
 }
 
 /** The size above which a result need only be some larger number. */

@@ -8,7 +8,7 @@ import { Buffer } from "node:buffer";
 import { DecodeError } from "@raftkv/core/codec";
 import { scheduler } from "../../scheduler.ts";
 import { type ByteStream, type Connection, type ConnectionOptions, end } from "../connection.ts";
-import { HpackDecoder } from "./hpack.ts";
+import { type Field, HpackDecoder } from "./hpack.ts";
 import {
   ERROR,
   FLAG,
@@ -19,7 +19,7 @@ import {
   PAYLOAD_BYTES_MAX,
   u32At,
 } from "./frames.ts";
-import { requestHeadOf } from "./headers.ts";
+import { type RequestHead, requestHeadOf } from "./headers.ts";
 import { Http2Output } from "./output.ts";
 import { CallStream } from "./call_stream.ts";
 import { RequestStream } from "./request_stream.ts";
@@ -44,6 +44,8 @@ export class Http2Connection implements Connection {
   /** The number of handlers at work. One whose client has reset its stream still counts. */
   #handling = 0;
   #lastId = 0;
+  /** The fields of the last request, which the next one may repeat. */
+  #last: { readonly fields: readonly Field[]; readonly head: RequestHead } | null = null;
   #reader: FrameReader | null = null;
   /** The bytes of bodies that the connection's window has not got back. */
   #receivedBytes = 0;
@@ -200,7 +202,10 @@ export class Http2Connection implements Connection {
       return isLast ? stream?.onEnd() : stream?.reset(ERROR.protocol);
     }
     this.#lastId = id;
-    const head = requestHeadOf(fields, this.#host.limits.headerBytesMax);
+    const head = fields === this.#last?.fields
+      ? this.#last.head
+      : requestHeadOf(fields, this.#host.limits.headerBytesMax);
+    this.#last = head !== null && head.sizeBytes <= KEPT_HEAD_BYTES_MAX ? { fields, head } : null;
     if (head === null || this.#state !== "open" || this.#streams.size >= STREAMS_MAX) {
       const code = head === null ? ERROR.protocol : ERROR.refusedStream;
       return this.#output.control({ type: FRAME.reset, streamId: id }, [code]);
@@ -319,6 +324,8 @@ export class Http2Connection implements Connection {
 const STREAMS_MAX = 4_096;
 /** Most requests that are handled, or whose response is unsent, at a time. Further ones wait. */
 const HANDLERS_MAX = 128;
+/** An idle connection keeps no larger head. */
+const KEPT_HEAD_BYTES_MAX = 4_096;
 const LARGE_RESPONSES_MAX = 4;
 /** At most a quarter of a window, since clients renew it when half is used. */
 const RESERVED_BYTES = 1_048_576;

@@ -22,9 +22,25 @@ export class HpackDecoder {
   #sizeBytes = 0;
   #sizeBytesMax = TABLE_BYTES_MAX;
 
-  /** @throws {DecodeError} if the block is malformed; the connection cannot go on then */
+  /** The last block and its fields, if it is small and has left the table as it was. */
+  #last: { readonly block: string; readonly fields: readonly Field[] } | null = null;
+
+  /**
+   * Decodes a block. Many clients repeat their last one, and get the same list again.
+   *
+   * @throws {DecodeError} if the block is malformed; the connection cannot go on then
+   */
   decode(block: Uint8Array): readonly Field[] {
-    const reader = new ByteReader(block);
+    if (this.#last !== null && isText(block, this.#last.block)) return this.#last.fields;
+    const [newest, sizeBytes] = [this.#table[0], this.#sizeBytes];
+    const fields = this.#readFields(new ByteReader(block));
+    const isRepeatable = block.length <= REPEATED_BYTES_MAX && this.#table[0] === newest &&
+      this.#sizeBytes === sizeBytes;
+    this.#last = isRepeatable ? { block: toBinaryString(block), fields } : null;
+    return fields;
+  }
+
+  #readFields(reader: ByteReader): readonly Field[] {
     const fields: Field[] = [];
     while (reader.remainingBytes > 0) {
       const first = reader.u8();
@@ -106,12 +122,19 @@ function readString(reader: ByteReader): string {
     : decodeHuffman(bytes) ?? reader.fail("Huffman code is invalid");
 }
 
+function isText(bytes: Uint8Array, text: string): boolean {
+  if (bytes.length !== text.length) return false;
+  for (let at = 0; at < bytes.length; at++) if (bytes[at] !== text.charCodeAt(at)) return false;
+  return true;
+}
+
 function sizeOf({ name, value }: Field): number {
   return name.length + value.length + 32;
 }
 
 /** Sets the size of the table to 0, which fits whatever size the client has asked for. */
 const NO_TABLE = 0x20;
+const REPEATED_BYTES_MAX = 256;
 const TABLE_BYTES_MAX = 4_096;
 const NAME = /^:?[a-z\d_!#$%&'*+.^`|~-]{1,256}$/;
 const BAD_VALUE = /[^\t\x20-\x7e\x80-\xff]|^[ \t]|[ \t]$/;

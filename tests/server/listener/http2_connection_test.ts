@@ -207,3 +207,16 @@ Deno.test("random headers arrive as nghttp2 has compressed them", async () => {
   await new Promise<void>((resolve) => session.close(resolve));
   await listener.close();
 });
+
+Deno.test("a repeated block is decoded again if it has changed the table", () => {
+  const decoder = new HpackDecoder();
+  const valuesOf = (block: number[]) =>
+    decoder.decode(Uint8Array.from(block)).map(({ value }) => value);
+  const add = (value: string) => literal("x", value).with(0, 0x40);
+  const NEWEST = 0x80 | 62;
+  valuesOf(add("a"));
+  assertEquals([valuesOf([NEWEST]), valuesOf([NEWEST])], [["a"], ["a"]]);
+  assertEquals(valuesOf([NEWEST, ...add("b")]), ["a", "b"]);
+  assertEquals(valuesOf([NEWEST, ...add("b")]), ["b", "b"]);
+  assertEquals(valuesOf([NEWEST]), ["b"]);
+});
