@@ -16,6 +16,7 @@ x-node: &node
 x-environment: &environment
   RAFTKV_CLUSTER: n1=http://n1:8001,n2=http://n2:8002,n3=http://n3:8003
   RAFTKV_BACKUP_DIR: /raftkv/backups
+  RAFTKV_HEAL: "on"
   RAFTKV_SECRET_FILE: /raftkv/secret/cluster
 
 services:

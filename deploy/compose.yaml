@@ -13,6 +13,7 @@ x-node: &node
 x-environment: &environment
   RAFTKV_CLUSTER: n1=https://n1:8001,n2=https://n2:8002,n3=https://n3:8003
   RAFTKV_BACKUP_DIR: /raftkv/backups
+  RAFTKV_HEAL: "on"
   RAFTKV_SECRET_FILE: /raftkv/secret/secret
   RAFTKV_ROOT_TOKEN_FILE: /raftkv/secret/root.token
   RAFTKV_TLS_CA: /raftkv/secret/ca.crt

@@ -64,6 +64,7 @@ spec:
             - { name: RAFTKV_ADVERTISE, value: "https://$(POD).nodes.raftkv.svc:8001" }
             - name: RAFTKV_CLUSTER
               value: raftkv-0=https://raftkv-0.nodes.raftkv.svc:8001,raftkv-1=https://raftkv-1.nodes.raftkv.svc:8001,raftkv-2=https://raftkv-2.nodes.raftkv.svc:8001
+            - { name: RAFTKV_HEAL, value: "on" }
             # The root of a volume belongs to root, and may hold lost+found.
             - { name: RAFTKV_DATA, value: /raftkv/data/node }
             - { name: RAFTKV_BACKUP_DIR, value: /raftkv/backups/node }

@@ -53,6 +53,7 @@ export {
   UnsupportedFormatError,
 } from "@raftkv/storage";
 export type { NamedFile, TlsFiles } from "./config/credential_files.ts";
+export { recoveredMembers } from "./node/recovered_state.ts";
 export type { CertificateUse } from "./config/certificate_check.ts";
 export type { SecurityConfig, TlsConfig, TlsMode } from "./config/security.ts";
 export type { MemoryConfig } from "./config/memory_settings.ts";

@@ -15,18 +15,18 @@ export const recoverCommand: Command = {
   flags: [
     { name: "force-new-cluster", summary: "required: start a new cluster" },
     { name: "data", value: "DIR", summary: "data directory of the member; its node must not run" },
-    { name: "id", value: "ID", summary: "id of the member" },
+    { name: "id", value: "ID", summary: "id or name of the member (default: that of DIR)" },
     {
       name: "advertise",
       value: "URL",
-      summary: "URL of the member (default: the one in its snapshot)",
+      summary: "URL of the member (default: the one in DIR)",
     },
     { name: "yes", summary: "do not ask for confirmation" },
   ],
   details: [
     "Use this only if a majority of the members is lost for good. Choose the member with the " +
     "longest log; raftkv wal verify shows its end. All its data is kept. Writes that only the " +
-    "other members had are lost.",
+    "other members had are lost. The command prints the last revision that it keeps.",
     "The member becomes the only voter of a cluster with a new id, so members of the old " +
     "cluster cannot connect to it. An entry in the log records the recovery, and the old files " +
     "stay in the directory under other names. The command refuses a directory that is damaged " +
@@ -34,9 +34,8 @@ export const recoverCommand: Command = {
   ],
   examples: [
     {
-      line:
-        "raftkv recover --force-new-cluster --data /var/lib/raftkv --id n2 --advertise http://10.0.0.2:8001",
-      meaning: "Continue with n2 alone, after asking for confirmation",
+      line: "raftkv recover --force-new-cluster --data /var/lib/raftkv",
+      meaning: "Continue with this member alone, after asking for confirmation",
     },
   ],
   run: recover,

@@ -24,7 +24,7 @@ export const serveCommand: Command = {
     "--join adds a new node to a running cluster, through any member that you name. The " +
     "cluster gives it an id, and it becomes a voter when it has caught up. With --replaces, it " +
     "takes the place of a member. A node that lost its data directory is a new node, too: it " +
-    "must replace the old one.",
+    "must replace the old one. With --heal on, it does so by itself and keeps its name.",
     "Each setting comes from its flag, from an environment variable such as " +
     "RAFTKV_HEARTBEAT_MS, or from the --config file (heartbeatMs), in this order. " +
     "docs/configuration.md describes all settings.",

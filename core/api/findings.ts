@@ -5,6 +5,7 @@
  * @module
  */
 
+import { describeAge, isBackupOverdue } from "./backups.ts";
 import { CLOCK_SKEW_MS_MAX, type ClusterStatusAnswer } from "./json.ts";
 import { describeMemory } from "./memory.ts";
 
@@ -22,7 +23,7 @@ export interface Finding {
     | "sync"
     | "backup"
     | "open_port";
-  /** `critical` if requests fail already, or will within days. */
+  /** `critical` if requests fail already or will within days, or if data is at risk. */
   readonly level: "warning" | "critical";
   /** The condition, as a sentence. */
   readonly problem: string;
@@ -50,6 +51,7 @@ const CHECKS: readonly Check[] = [
   quota,
   disk,
   syncs,
+  backups,
   openPort,
 ];
 
@@ -90,7 +92,9 @@ function clocks({ nodes, nodeId }: ClusterStatusAnswer): readonly Finding[] {
       return {
         kind: "clock",
         level: "warning",
-        problem: `The clock of ${ahead} is ${span(clockSkewMs)} ahead of that of ${behind}.`,
+        problem: `The clock of ${ahead} is ${
+          describeAge(Math.abs(clockSkewMs))
+        } ahead of that of ${behind}.`,
         remedy: "Check NTP on both hosts.",
       };
     },
@@ -102,7 +106,9 @@ function certificate({ host, nodeId }: ClusterStatusAnswer): readonly Finding[] 
   const { subject, expiresMs } = host.certificate;
   const leftMs = expiresMs - host.timeMs;
   if (leftMs >= EXPIRY_WARNING_MS) return [];
-  const when = leftMs > 0 ? `expires in ${span(leftMs)}` : `expired ${span(leftMs)} ago`;
+  const when = leftMs > 0
+    ? `expires in ${describeAge(leftMs)}`
+    : `expired ${describeAge(-leftMs)} ago`;
   return [{
     kind: "certificate",
     level: leftMs < EXPIRY_CRITICAL_MS ? "critical" : "warning",
@@ -163,6 +169,25 @@ function syncs({ host, nodeId }: ClusterStatusAnswer): readonly Finding[] {
   }];
 }
 
+function backups({ backups, host }: ClusterStatusAnswer): readonly Finding[] {
+  const finding = { kind: "backup", level: "warning" } as const;
+  if (backups === undefined) {
+    // A cluster that only its own machine can reach is a trial.
+    if (host?.isReachable !== true) return [];
+    const remedy = "Start the nodes with --backup-dir.";
+    return [{ ...finding, problem: "No member writes scheduled backups.", remedy }];
+  }
+  const failures = backups.failures.map(({ nodeId, reason }) => ({
+    ...finding,
+    problem: `${nodeId} cannot save backups: ${reason}.`,
+    remedy: "Check the space and the owner of its --backup-dir.",
+  }));
+  if (!isBackupOverdue(backups)) return failures;
+  const problem = `The newest backup is ${describeAge(backups.last!.ageMs)} old.`;
+  const remedy = "Save one with raftkv snapshot save, and read the logs of the nodes.";
+  return [{ ...finding, level: "critical", problem, remedy }, ...failures];
+}
+
 function openPort({ host, nodeId }: ClusterStatusAnswer): readonly Finding[] {
   return (host?.lacks ?? []).map((lack) => ({
     kind: "open_port",
@@ -172,12 +197,4 @@ function openPort({ host, nodeId }: ClusterStatusAnswer): readonly Finding[] {
       ? "Give it a certificate from raftkv certs, with --tls-mode required."
       : "Run raftkv auth enable.",
   }));
-}
-
-/** Returns the length of a time in the largest unit of which it has two. */
-function span(ms: number): string {
-  const length = Math.abs(ms);
-  const units = [["days", DAY_MS], ["h", 3_600_000], ["min", 60_000]] as const;
-  const [name, unitMs] = units.find(([, each]) => length >= 2 * each) ?? ["s", 1_000];
-  return `${Math.round(length / unitMs)} ${name}`;
 }

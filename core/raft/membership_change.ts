@@ -7,8 +7,9 @@
 
 import { encodeConfiguration } from "../codec/configuration_codec.ts";
 import { type Configuration, isJoint } from "./configuration.ts";
-import type { LogPosition } from "./ids.ts";
+import type { LogPosition, NodeId } from "./ids.ts";
 import { appendEntry, hasCommittedInTerm, sendHeartbeat, trackMembers } from "./leader.ts";
+import { isSuccessorId } from "./member_name.ts";
 import {
   leaveJoint,
   type MembershipChange,
@@ -60,6 +61,9 @@ export function proposeChange<Token>(
     hasCaughtUp: (id) => hasCaughtUp(state, role.progress.get(id)),
   });
   if (typeof next === "string") return { kind: "refused", reason: next };
+  if (succeedsLivingMember(state, role, change)) {
+    return { kind: "refused", reason: "already_member" };
+  }
   if (isJoint(next) && !canDecide(state, role, next)) {
     return { kind: "refused", reason: "voters_unreachable" };
   }
@@ -108,18 +112,31 @@ function appendConfiguration<Token>(
   return { index, term };
 }
 
+/** Whether a node that says it has lost its directory would displace a member that still answers. */
+function succeedsLivingMember(
+  state: NodeState<unknown>,
+  leader: LeaderState<unknown>,
+  { add, remove }: MembershipChange,
+): boolean {
+  return add.some(({ id, replaces }) =>
+    isSuccessorId(id) &&
+    [...remove, replaces].some((old) => old !== null && answers(state, leader, old))
+  );
+}
+
+/** Whether a member is the leader, or has answered it recently. */
+function answers(state: NodeState<unknown>, leader: LeaderState<unknown>, id: NodeId): boolean {
+  const progress = leader.progress.get(id);
+  return id === state.id || (progress !== undefined && isRecentlyActive(state, progress));
+}
+
 /** Whether a majority of the new voters has answered recently. */
 function canDecide(
   state: NodeState<unknown>,
   leader: LeaderState<unknown>,
   { voters }: Configuration,
 ): boolean {
-  const active = voters.filter((id) => {
-    if (id === state.id) return true;
-    const progress = leader.progress.get(id);
-    return progress !== undefined && isRecentlyActive(state, progress);
-  });
-  return active.length >= majorityOf(voters.length);
+  return voters.filter((id) => answers(state, leader, id)).length >= majorityOf(voters.length);
 }
 
 function hasCaughtUp(state: NodeState<unknown>, progress: Progress | undefined): boolean {

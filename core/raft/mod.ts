@@ -11,6 +11,7 @@ export * from "./ids.ts";
 export type { Inspection } from "./inspection.ts";
 export * from "./instant.ts";
 export type { ProposeResult } from "./leader.ts";
+export * from "./member_name.ts";
 export type { MembershipChange, MembershipRefusal, NewMember } from "./membership.ts";
 export * from "./message.ts";
 export { RaftNode } from "./node.ts";

@@ -4,6 +4,7 @@
  * @module
  */
 
+export * from "./healing.ts";
 export * from "./messages.ts";
 export type { ReplicaOptions, Reporting } from "./options.ts";
 export type { RaftView } from "./raft_view.ts";

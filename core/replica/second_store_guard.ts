@@ -6,6 +6,7 @@
 
 import type { Member } from "../raft/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
+import { hasName } from "../raft/member_name.ts";
 import { areTwoStores, provesLoss, RESTORED_INDEX_MIN, type Roster } from "../raft/roster.ts";
 import type { Input } from "./messages.ts";
 import type { Replica } from "./replica.ts";
@@ -86,7 +87,8 @@ export class SecondStoreGuard {
 
   /** Takes the answer from the URL of a member that was asked; null if there was none. */
   onAnswer(member: NodeId, answer: RosterAnswer | null): void {
-    const kind = answer?.nodeId === member ? objectionIn(answer, this.roster) : null;
+    const isFromMember = answer !== null && hasName(answer.nodeId, member);
+    const kind = isFromMember ? objectionIn({ ...answer, nodeId: member }, this.roster) : null;
     if (kind !== null) return this.#fence({ kind, witness: member });
     this.#awaited.delete(member);
     if (this.#awaited.size === 0) this.onWaitOver();
@@ -121,5 +123,6 @@ function objectionIn(answer: RosterAnswer, own: Roster): Fence["kind"] | null {
     // Any other cluster may stem from a mistake in that member's list, which it can still correct.
     return answer.index >= RESTORED_INDEX_MIN ? "restored" : null;
   }
-  return answer.members.some(({ id }) => id === own.nodeId) ? null : "removed";
+  if (answer.members.some(({ id }) => id === own.nodeId)) return null;
+  return answer.members.some(({ id }) => hasName(id, own.nodeId)) ? "other_directory" : "removed";
 }

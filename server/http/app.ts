@@ -9,6 +9,7 @@ import { ApiError } from "@raftkv/core/api";
 import { Origins } from "../config/origins.ts";
 import type { Dispatcher } from "../etcd/protocol/dispatcher.ts";
 import { failureResponse } from "../listener/message.ts";
+import { EMPTY_HEADER } from "../membership/members_client.ts";
 import { failureOf } from "../operations/error_response.ts";
 import { ROUTES } from "../operations/routes.ts";
 import type { KvService } from "../service/kv_service.ts";
@@ -71,10 +72,11 @@ export function createApp(
 /**
  * Creates the app of a node that is still starting, or replicates another state machine. It has `/livez`.
  *
- * @param otherwise The failure for a path without a route.
+ * @param otherwise The failure for a path without a route. `empty` is `no_leader`, from a node that
+ *   tells other members that it has no data.
  */
 export function createProbeApp(
-  otherwise: "no_leader" | "route_not_found",
+  otherwise: "no_leader" | "empty" | "route_not_found",
   origins: Origins = new Origins(),
 ): Hono {
   const app = new Hono({ getPath });
@@ -83,7 +85,11 @@ export function createProbeApp(
     return failure ? Promise.reject(failure) : next();
   });
   app.all("/livez", (c) => replyProbe(c));
-  app.notFound((c) => newResponse(c, failureResponse(new ApiError(otherwise))));
+  app.notFound((c) => {
+    const response = failureResponse(new ApiError(otherwise === "empty" ? "no_leader" : otherwise));
+    const mark = otherwise === "empty" ? { [EMPTY_HEADER]: "true" } : {};
+    return newResponse(c, { ...response, headers: { ...response.headers, ...mark } });
+  });
   app.onError((error, c) => newResponse(c, failureResponse(failureOf(error))));
   return app;
 }

@@ -126,14 +126,19 @@ function callReader(host: DatabaseHost): (c: ApiContext) => DatabaseCall {
 async function exchangeMetadata(c: ApiContext, call: DatabaseCall): Promise<Response> {
   const { base, path, body } = c.get("raftkv");
   const isSecure = c.req.url.startsWith("https:") || c.req.header("x-forwarded-proto") === "https";
-  const endpoint = `${base}/deno/${call.database.name}`;
-  // `app.mount` hides its path from the app, so only a relative URL leads back there.
-  const isBaseKnown = base !== "" || c.env?.isAtRoot;
+  const endpoint = `/deno/${call.database.name}`;
+  const prefix = /^(?:\/[\w.~%-]+)+(?=\/?$)/.exec(c.req.header("x-forwarded-prefix") ?? "")?.[0] ??
+    "";
+  const known = prefix + base;
+  // A proxy or `app.mount` may hide its path from the app, so only a relative URL leads back there.
+  const root = prefix !== "" || path === ""
+    ? known
+    : `.${"/..".repeat(path.split("/").length - 2)}`;
   const metadata = await metadataOf(call, {
     body,
     token: bearerIn(c.req.header("authorization")),
-    absoluteUrl: `${isSecure ? "https" : "http"}://${hostOf(c)}${endpoint}`,
-    relativeUrl: isBaseKnown ? endpoint : `.${"/..".repeat(path.split("/").length - 2)}${endpoint}`,
+    absoluteUrl: `${isSecure ? "https" : "http"}://${hostOf(c)}${known}${endpoint}`,
+    relativeUrl: root + endpoint,
   });
   return replyBytes(c, metadata, { type: "application/json" });
 }

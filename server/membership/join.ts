@@ -40,6 +40,8 @@ export interface JoinRequest extends MembersClientOptions {
   readonly url: string;
   /** The voter that the node replaces, or null. */
   readonly replaces: NodeId | null;
+  /** Whether it also replaces a member at its own URL, whose directory is lost. */
+  readonly heals?: boolean;
   readonly onEvent: (event: NodeEvent) => void;
 }
 
@@ -65,6 +67,10 @@ export async function joinCluster(request: JoinRequest): Promise<Joined> {
     const { answer } = result;
     const hidden = answer.members.find((member) => !isDialable(member.url));
     if (hidden !== undefined) return hiddenProblem(hidden);
+    const isLost = answer.members.some((member) =>
+      member.url === own && member.incarnation !== undefined && member.id !== replaces
+    );
+    if (isLost && request.heals === true) return await askToHeal(url, request);
     const member = ownMember(request, answer);
     if (member !== null) {
       // An uncommitted change can still be undone, and with it the node's id.
@@ -76,10 +82,29 @@ export async function joinCluster(request: JoinRequest): Promise<Joined> {
     const change = await askMembers(url, { ...request, timeoutMs: REQUEST_MS, body });
     if (change.kind !== "answered") return problemOf(change);
     const added = ownMember(request, change.answer);
-    return added === null
-      ? "The cluster has removed the new member again"
-      : joinedAs(added, change.answer);
+    return added === null ? REMOVED_AGAIN : joinedAs(added, change.answer);
   });
+}
+
+/**
+ * Asks a member to put this node in the place of its former self. Each request gives it another id.
+ *
+ * @returns The problem, as a text, if the node should ask again
+ * @throws {JoinRefusedError} if the cluster refuses to add it
+ */
+export async function askToHeal(
+  memberUrl: string,
+  request: MembersClientOptions & { readonly url: string; readonly name?: string },
+): Promise<Joined | string> {
+  const { url, name } = request;
+  const body = { heal: name === undefined ? { url } : { url, name } };
+  const result = await askMembers(memberUrl, { ...request, timeoutMs: REQUEST_MS, body });
+  if (result.kind === "refused" && result.error.code === "invalid_body") {
+    return `Its release may be too old for --heal: ${result.error.message}`;
+  }
+  if (result.kind !== "answered") return problemOf(result);
+  const added = unusedMemberAt(url, result.answer);
+  return added === undefined ? REMOVED_AGAIN : joinedAs(added, result.answer);
 }
 
 /**
@@ -120,9 +145,14 @@ async function retry<T>(
       if (problem !== reported) onEvent({ kind: "joining", url, problem: result });
       reported = problem;
     }
-    const pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** round);
-    await delay(pauseMs, undefined, { signal }).catch(() => signal.throwIfAborted());
+    await pauseAfter(round, signal);
   }
+}
+
+/** Waits longer after each round of attempts. Rejects with the reason of the signal. */
+export async function pauseAfter(round: number, signal: AbortSignal): Promise<void> {
+  const pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** round);
+  await delay(pauseMs, undefined, { signal }).catch(() => signal.throwIfAborted());
 }
 
 /** Explains a member whose URL is an address to listen on, such as 0.0.0.0. */
@@ -138,18 +168,22 @@ function hiddenProblem({ id, url }: MemberJson): string {
  */
 function ownMember(
   { url, replaces }: JoinRequest,
-  { members }: MembersAnswer,
+  answer: MembersAnswer,
 ): MemberJson | null {
-  const here = members.filter((member) => member.url === url);
-  const unused = here.find(({ role, incarnation }) =>
-    (role === "learner" || role === "candidate") && incarnation === undefined
-  );
+  const unused = unusedMemberAt(url, answer);
   if (unused !== undefined) return unused;
-  const other = here.find(({ id }) => id !== replaces);
+  const other = answer.members.find((member) => member.url === url && member.id !== replaces);
   if (other === undefined) return null;
   throw new JoinRefusedError(
     `${url} is the URL of member ${other.id}, whose data is not in this directory: start it on its ` +
       `data or, if the data is lost, start this node with --replaces ${other.id}`,
+  );
+}
+
+function unusedMemberAt(url: string, { members }: MembersAnswer): MemberJson | undefined {
+  return members.find((member) =>
+    member.url === url && member.incarnation === undefined &&
+    (member.role === "learner" || member.role === "candidate")
   );
 }
 
@@ -163,10 +197,10 @@ function joinedAs({ id }: MemberJson, answer: MembersAnswer): Joined {
  * @throws {JoinRefusedError} if it is not
  */
 function problemOf(result: Exclude<MembersResult, { kind: "answered" }>): string {
-  if (result.kind === "silent") return result.reason;
+  if (result.kind !== "refused") return result.reason;
   const { code, message, retryable } = result.error;
   // An earlier attempt of this node may have been added: the next request shows that.
-  if (retryable || code === "already_member") return message;
+  if (retryable || code === "already_member" || code === "configuration_changed") return message;
   const isDenied = code === "unauthenticated" || code === "permission_denied";
   throw new JoinRefusedError(
     isDenied
@@ -174,6 +208,8 @@ function problemOf(result: Exclude<MembersResult, { kind: "answered" }>): string
       : message,
   );
 }
+
+const REMOVED_AGAIN = "The cluster has removed the new member again";
 
 const REQUEST_MS = 5_000;
 const PAUSE_MS_MIN = 100;

@@ -6,7 +6,13 @@
  * @module
  */
 
-import { type Member, type NodeId, provesLoss, RESTORED_INDEX_MIN } from "@raftkv/core/raft";
+import {
+  hasName,
+  type Member,
+  type NodeId,
+  provesLoss,
+  RESTORED_INDEX_MIN,
+} from "@raftkv/core/raft";
 import { clearUnusedLog, type NodeIdentity } from "@raftkv/storage";
 import { setTimeout as delay } from "node:timers/promises";
 import { ConfigError } from "../config/config_sources.ts";
@@ -63,7 +69,7 @@ export async function checkCluster(
   if (listed.length === 0 || clusterId === await clusterIdOf(listed)) return true;
   if (snapshotIndex >= RESTORED_INDEX_MIN) return true;
   const others = new Map([...listed, ...known].map((member) => [member.url, member]));
-  for (const { id, url } of [...listed, ...known]) if (id === nodeId) others.delete(url);
+  for (const { id, url } of [...listed, ...known]) if (hasName(nodeId, id)) others.delete(url);
   const results = await Promise.all([...others.values()].map(async (member) => {
     const result = await askMembers(member.url, {
       ...client,

@@ -6,6 +6,7 @@
 
 import type { FailureBody, MembersAnswer, MembersBody } from "@raftkv/core/api";
 import type { Member, NodeId } from "@raftkv/core/raft";
+import type { RosterAnswer } from "@raftkv/core/replica";
 import * as z from "zod";
 import { parseBaseUrl, parseNodeId } from "../config/cluster_list.ts";
 import { explainTlsFailure } from "../config/tls_failure.ts";
@@ -21,7 +22,11 @@ export type MembersResult =
     readonly error: FailureBody["error"];
     readonly from: NodeId | null;
   }
-  | { readonly kind: "silent"; readonly reason: string };
+  /** `empty`: the node has no data directory yet, and asks the others before it makes one. */
+  | { readonly kind: "silent" | "empty"; readonly reason: string };
+
+/** The header by which such a node marks its responses. */
+export const EMPTY_HEADER = "raftkv-empty";
 
 /** The node that asks. */
 export interface MembersClientOptions {
@@ -54,7 +59,9 @@ export async function askMembers(
       signal: AbortSignal.any([signal, AbortSignal.timeout(timeoutMs + TRANSFER_MS)]),
     });
     const from = parseNodeId(response.headers.get("raftkv-node") ?? "");
-    return parseResult(await response.text(), from);
+    const text = await response.text();
+    if (response.headers.has(EMPTY_HEADER)) return { kind: "empty", reason: "It has no data" };
+    return parseResult(text, from);
   } catch (error) {
     signal.throwIfAborted();
     // The cause says what is wrong with a connection or a certificate.
@@ -75,6 +82,13 @@ export async function isNodeAt(
   const result = await askMembers(url, { ...client, isStale: true });
   return result.kind === "answered" && result.from === nodeId &&
     result.answer.clusterId === clusterId;
+}
+
+/** Returns the roster in a result; null if the node did not send one. */
+export function rosterIn(result: MembersResult): RosterAnswer | null {
+  if (result.kind !== "answered" || result.from === null) return null;
+  const { clusterId, index } = result.answer;
+  return { clusterId, nodeId: result.from, index, members: membersIn(result.answer) };
 }
 
 /** Converts the members of an answer to those of a configuration. */

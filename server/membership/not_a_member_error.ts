@@ -69,6 +69,9 @@ export function explainFence({ kind, witness }: Fence, { id, url }: Member): str
   }
 }
 
-const REMOVED = "It was removed. To add it again, start it with --join and an empty directory";
-const RECOVER = "raftkv recover --force-new-cluster";
+const REMOVED = "It was removed, or replaced. To add it again, start it with --join and an empty " +
+  "directory; with --heal on, an empty directory is enough";
+
+/** The command that continues with a minority. */
+export const RECOVER = "raftkv recover --force-new-cluster";
 const MANUAL = 'see "Lost volumes" in operations.md';

@@ -84,7 +84,7 @@ export class RemovalCheck {
           await this.#updateUrl(url, result.answer);
           break;
         }
-        const from = result.kind === "silent" ? null : result.from;
+        const from = "from" in result ? result.from : null;
         if (from !== null && from !== replica.id) onFound({ id: from, url });
       }
     }

@@ -14,7 +14,7 @@ import {
 import { type NodeIdentity, readFence, writeFence } from "@raftkv/storage";
 import { MESH_LIMITS } from "@raftkv/transport";
 import { setTimeout as delay } from "node:timers/promises";
-import { askMembers, type MembersClientOptions, membersIn } from "./members_client.ts";
+import { askMembers, type MembersClientOptions, rosterIn } from "./members_client.ts";
 import { explainFence, NotAMemberError } from "./not_a_member_error.ts";
 
 /** Dependencies of the guard of a node. */
@@ -58,10 +58,7 @@ export async function checkNotFenced(directory: string, owner: NodeIdentity): Pr
 
 /** Asks in a way that every release answers, also without a leader. */
 async function rosterAt(url: string, client: MembersClientOptions): Promise<RosterAnswer | null> {
-  const result = await askMembers(url, { ...client, timeoutMs: REQUEST_MS, isStale: true });
-  if (result.kind !== "answered" || result.from === null) return null;
-  const { clusterId, index } = result.answer;
-  return { clusterId, nodeId: result.from, index, members: membersIn(result.answer) };
+  return rosterIn(await askMembers(url, { ...client, timeoutMs: REQUEST_MS, isStale: true }));
 }
 
 function onFenced(fence: Fence, options: SecondStoreOptions): void {

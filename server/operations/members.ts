@@ -7,11 +7,16 @@
 import { ApiError, type LeaderAnswer, type MemberJson, type MembersAnswer } from "@raftkv/core/api";
 import {
   type Configuration,
+  hasName,
   isJoint,
   type Member,
   type MembershipChange,
+  NAME_LENGTH_MAX,
+  nameOf,
   type NodeId,
+  successorId,
 } from "@raftkv/core/raft";
+import { healingChange } from "@raftkv/core/replica";
 import * as z from "zod";
 import { parseNodeId, parseNodeUrl } from "../config/cluster_list.ts";
 import type { KvService, Membership } from "../service/kv_service.ts";
@@ -34,6 +39,11 @@ const URL_CHARACTERS_MAX = 512;
 const member: z.ZodType<NodeId, string> = text.transform((value, context) =>
   parseNodeId(value) ?? refuse(context, "must be the id of a member")
 ).meta({ description: "The id of a member.", override: { type: "string" } });
+
+const name = member.refine(
+  ({ length }) => length <= NAME_LENGTH_MAX,
+  rule(`must have at most ${NAME_LENGTH_MAX} characters`),
+).meta({ description: "The name of a member.", override: { type: "string" } });
 
 const url: z.ZodType<string, string> = text.transform((value, context) => {
   const parsed = value.length > URL_CHARACTERS_MAX ? null : parseNodeUrl(value);
@@ -83,6 +93,11 @@ export const changeMembers = operation("changeMembers", {
     remove: listOf(member, "Members to remove."),
     promote: listOf(member, "Learners that become voters."),
     move: listOf(memberUrl, "Members with a new URL."),
+    heal: z.strictObject({ url, name: name.optional() }, rule("must be an object")).optional().meta(
+      {
+        description: "A node that lost its data directory, and replaces its former self.",
+      },
+    ),
     expectedIndex: integer(0).optional().meta({
       description: "The `index` of the member list that the caller has read.",
     }),
@@ -106,7 +121,17 @@ export const changeMembers = operation("changeMembers", {
       ...add.map(({ url, voter = true }) => ({ url, votes: voter, replaces: null })),
       ...replace.map(({ id, url }) => ({ url, votes: true, replaces: id })),
     ];
-    checkOnce([...replace.map(({ id }) => id), ...remove, ...promote, ...move.map(({ id }) => id)]);
+    const named = [
+      ...replace.map(({ id }) => id),
+      ...remove,
+      ...promote,
+      ...move.map(({ id }) => id),
+    ];
+    const { heal } = request;
+    if (heal !== undefined && (named.length + add.length > 0 || expectedIndex !== null)) {
+      throw new ApiError("invalid_body", "The field heal allows no other field.");
+    }
+    checkOnce(named);
     const change: MembershipChange = {
       add: joining.map((node) => ({ id: randomNodeId(), ...node })),
       remove,
@@ -117,9 +142,12 @@ export const changeMembers = operation("changeMembers", {
       kind: "node",
       needs: { kind: "right", right: "members" },
       confirmMs: timeoutMs,
-      audited: { action: "change_members", ...change },
+      audited: { action: "change_members", ...heal === undefined ? change : { heal } },
       respond: async (service) => {
-        const membership = await service.changeMembership({ change, expectedIndex }, { timeoutMs });
+        const request = { change: withIds(change, service), expectedIndex };
+        const membership = heal === undefined
+          ? await service.changeMembership(request, { timeoutMs })
+          : await healMember(service, { ...heal, timeoutMs });
         return { json: JSON.stringify(membersResponse(service, membership)) };
       },
     };
@@ -141,8 +169,9 @@ export const moveLeader = operation("moveLeader", {
     confirmMs: timeoutMs,
     audited: { action: "move_leader", member },
     respond: async (service) => {
-      const { leaderId, term } = await service.transferLeadership(member, { timeoutMs });
-      if (member !== null && leaderId !== member) {
+      const target = member === null ? null : idOf(member, service);
+      const { leaderId, term } = await service.transferLeadership(target, { timeoutMs });
+      if (target !== null && leaderId !== target) {
         const message = `${leaderId} won the election in term ${term}, and leads.`;
         throw new ApiError("not_taken_over", message, "unknown");
       }
@@ -152,6 +181,50 @@ export const moveLeader = operation("moveLeader", {
     },
   }),
 });
+
+/** Adds the successor of a member that lost its directory, unless the members change meanwhile. */
+async function healMember(
+  service: KvService,
+  { url, name: given, timeoutMs }: { url: string; name?: string | undefined; timeoutMs: number },
+): Promise<Membership> {
+  const { configuration, index } = service.membership();
+  const former = configuration.members.find((member) => member.url === url)?.id;
+  const name = given ?? nameOf(former ?? randomNodeId()).slice(0, NAME_LENGTH_MAX);
+  const change = healingChange(configuration, { id: successorId(name, systemRandom), url });
+  try {
+    return await service.changeMembership({ change, expectedIndex: index }, { timeoutMs });
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.code !== "already_member") throw error;
+    throw new ApiError(
+      error.code,
+      `The leader still hears ${name}, so no node may take its place.`,
+    );
+  }
+}
+
+function systemRandom(): number {
+  return crypto.getRandomValues(new Uint32Array(1))[0]! / 2 ** 32;
+}
+
+/** Returns a change with ids in place of names. */
+function withIds(
+  { add, remove, promote, move }: MembershipChange,
+  service: KvService,
+): MembershipChange {
+  const id = (name: NodeId) => idOf(name, service);
+  return {
+    add: add.map((node) => ({ ...node, replaces: node.replaces && id(node.replaces) })),
+    remove: remove.map(id),
+    promote: promote.map(id),
+    move: move.map((node) => ({ ...node, id: id(node.id) })),
+  };
+}
+
+/** Returns the id of the only member with a name, or else the name itself. */
+function idOf(name: NodeId, service: KvService): NodeId {
+  const [only, other] = service.members().filter(({ id }) => hasName(id, name));
+  return only === undefined || other !== undefined ? name : only.id;
+}
 
 /** Creates an id that no node has ever had: a node under the id of an old one could vote twice. */
 function randomNodeId(): NodeId {

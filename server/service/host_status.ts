@@ -26,6 +26,7 @@ export async function hostStatusOf({ monitor, guard }: KvService): Promise<HostS
     timeMs: Date.now(),
     unusable,
     faults,
+    isReachable,
     lacks: isReachable ? lacks : [],
     ...certificate === null ? {} : { certificate },
     ...disk === null ? {} : { disk },

@@ -15,8 +15,18 @@ import {
   type Instant,
   type Member,
   type NodeId,
+  successorId,
 } from "@raftkv/core/raft";
-import { type Input, Replica, type RosterAnswer, SecondStoreGuard } from "@raftkv/core/replica";
+import {
+  healingChange,
+  type Input,
+  nextHealingStep,
+  Replica,
+  type Reply,
+  type RosterAnswer,
+  SecondStoreGuard,
+  type Survey,
+} from "@raftkv/core/replica";
 import { type Mesh, openMeshOver } from "@raftkv/transport/links";
 import { incarnationFrom } from "../clock/chance.ts";
 import { SimulatedDisk } from "../storage/disk.ts";
@@ -29,14 +39,20 @@ export interface VolumeHostOptions {
   readonly random: Random;
   /** All hosts of the cluster. */
   readonly hosts: readonly VolumeHost[];
-  /** Called when a host answers a linearizable read, with the number of its keys. */
-  readonly onRead: (host: VolumeHost, keyCount: number) => void;
+  /** Whether an empty host replaces its former self. */
+  readonly heals: boolean;
+  /** Called when a host gets a linearizable read. Returns the receiver of the number of its keys. */
+  readonly beginRead: (host: VolumeHost) => (keyCount: number) => void;
 }
 
 interface Volume {
   readonly disk: SimulatedDisk;
   readonly incarnation: string;
   isFenced: boolean;
+  /** The id of its node; null until the first start has found one. */
+  id: NodeId | null;
+  /** The members when the cluster added the node; null for a founder. */
+  joined: readonly Member[] | null;
 }
 
 interface Process {
@@ -44,6 +60,7 @@ interface Process {
   readonly replica: Replica<CommandResult>;
   readonly guard: SecondStoreGuard;
   readonly mesh: Mesh;
+  readonly pending: Map<number, (reply: Reply<CommandResult>) => void>;
 }
 
 /** One member of a cluster, running or not. */
@@ -52,6 +69,8 @@ export class VolumeHost {
   readonly #options: VolumeHostOptions;
   #volume: Volume;
   #process: Process | null = null;
+  /** Identifies the present attempt of an empty node to find its place. */
+  #search: object | null = null;
   #requestId = 0;
 
   constructor(id: NodeId, options: VolumeHostOptions) {
@@ -65,21 +84,39 @@ export class VolumeHost {
     return this.#volume.isFenced;
   }
 
-  /** Whether it has a key, and knows the directories of all members. */
+  /** The id of the node on the present volume; null while it has none. */
+  get id(): NodeId | null {
+    return this.#volume.id;
+  }
+
+  /** Identifies the present volume. */
+  get incarnation(): string {
+    return this.#volume.incarnation;
+  }
+
+  /** Whether it has a key, and knows the present nodes of all hosts as the only members and voters. */
   get isSettled(): boolean {
-    return this.#process !== null && this.#process.machine.size > 0 &&
-      this.#process.replica.members.every(({ incarnation }) => incarnation !== undefined);
+    if (this.#process === null || this.#process.machine.size === 0) return false;
+    const { hosts } = this.#options;
+    const { configuration: { members, voters }, isConfigurationCommitted } = this.#process.replica;
+    return isConfigurationCommitted && members.length === hosts.length &&
+      hosts.every(({ id, incarnation }) =>
+        voters.includes(id!) && members.some((each) => each.incarnation === incarnation)
+      );
   }
 
   /** Starts the node. An old release shows no roster in its handshakes. */
   start({ isOldRelease = false } = {}): void {
-    const { hosts, random } = this.#options;
+    const { heals, hosts, random } = this.#options;
+    if (heals && this.#volume.id === null) return this.#survey(this.#search = {});
+    const id = this.#volume.id ??= this.member.id;
+    const founders = this.#volume.joined === null ? hosts.map(({ member }) => member) : [];
     const { disk, incarnation } = this.#volume;
     const machine = new KvStateMachine();
     const replica = new Replica({
-      ...{ id: this.member.id, incarnation, machine, random, now: this.#now() },
+      ...{ id, incarnation, machine, random, now: this.#now() },
       ...{ timing: DEFAULT_TIMING, windows: DEFAULT_FLOW_CONTROL, snapshotLogBytesMin: 1 << 20 },
-      initialConfiguration: configurationOf(hosts.map(({ member }) => member)),
+      initialConfiguration: configurationOf(founders),
       recovered: disk.recover(),
     });
     const guard = new SecondStoreGuard({
@@ -90,7 +127,8 @@ export class VolumeHost {
         this.#after(0, () => this.stop());
       },
     });
-    this.#process = { machine, replica, guard, mesh: this.#openMesh(guard, isOldRelease) };
+    const mesh = this.#openMesh(guard, isOldRelease);
+    this.#process = { machine, replica, guard, mesh, pending: new Map() };
     for (const { id } of guard.membersToAsk) this.#ask(id);
     this.#after(DEFAULT_TIMING.electionTimeoutMsMin, () => guard.onWaitOver());
     this.#tick();
@@ -99,7 +137,7 @@ export class VolumeHost {
   /** Ends the node if it runs. */
   stop(): void {
     void this.#process?.mesh.close();
-    this.#process = null;
+    this.#process = this.#search = null;
   }
 
   /** Ends the node, and gives the host an empty volume. */
@@ -108,17 +146,80 @@ export class VolumeHost {
     this.#volume = emptyVolume(this.#options.random);
   }
 
-  /** Sends the node a command, or without one a linearizable read. */
-  request(payload?: Uint8Array): void {
-    const asked = { requestId: ++this.#requestId, deadlineMs: this.#now().monotonicMs + 1_000 };
-    if (payload === undefined) this.#push({ kind: "read", mode: "linearizable", ...asked });
-    else this.#push({ kind: "propose", payload, ...asked });
+  /** Sends the node a linearizable read. */
+  request(): void {
+    const onRead = this.#options.beginRead(this);
+    this.#call((asked) => ({ kind: "read", mode: "linearizable", ...asked }), ({ kind }) => {
+      if (kind === "readable") onRead(this.#process!.machine.size);
+    });
+  }
+
+  /** Sends the node a command. */
+  propose(payload: Uint8Array, onApplied: () => void): void {
+    this.#call((asked) => ({ kind: "propose", payload, ...asked }), ({ kind }) => {
+      if (kind === "applied") onApplied();
+    });
+  }
+
+  /** Returns a stopped host with the same settings and an empty volume. */
+  emptyTwin(): VolumeHost {
+    return new VolumeHost(this.member.id, this.#options);
+  }
+
+  #call(
+    inputOf: (asked: { requestId: number; deadlineMs: number }) => Input,
+    onReply: (reply: Reply<CommandResult>) => void,
+  ): void {
+    const requestId = ++this.#requestId;
+    this.#process?.pending.set(requestId, onReply);
+    this.#push(inputOf({ requestId, deadlineMs: this.#now().monotonicMs + REQUEST_MS }));
+  }
+
+  /** Asks the other hosts, each at another moment, and takes the next step. Some answers are lost. */
+  #survey(search: object): void {
+    const { hosts, link: { queue }, random } = this.#options;
+    const whileSearching = (delayMs: number, work: () => void) =>
+      queue.after(delayMs, () => this.#search === search && work());
+    const surveys: Survey[] = [];
+    for (const host of hosts.filter((each) => each !== this)) {
+      whileSearching(random() * SURVEY_MS, () => {
+        const answer = host.#search === null ? host.#response() : "empty";
+        surveys.push({ member: host.member, answer: random() < LOST_SHARE ? null : answer });
+      });
+    }
+    const startAs = (place: Pick<Volume, "id" | "joined">) => {
+      Object.assign(this.#volume, place);
+      this.#search = null;
+      this.start();
+    };
+    whileSearching(SURVEY_MS, () => {
+      const step = nextHealingStep({ ...this.member, clusterId: CLUSTER_ID }, surveys);
+      if (step.kind === "first_start") return startAs({ id: this.member.id, joined: null });
+      whileSearching(step.kind === "wait" ? 0 : REQUEST_MS, () => this.#survey(search));
+      if (step.kind === "wait") return;
+      const successor = { ...this.member, id: successorId(this.member.id, random) };
+      hosts.find(({ member }) => member === step.witnesses[0])!.#add(successor, (joined) => {
+        if (random() >= LOST_SHARE) whileSearching(0, () => startAs({ id: successor.id, joined }));
+      });
+    });
+  }
+
+  #add(successor: Member, onAdded: (members: readonly Member[]) => void): void {
+    if (this.#process === null) return;
+    const { configuration, configurationIndex: expectedIndex } = this.#process.replica;
+    const change = healingChange(configuration, successor);
+    this.#call(
+      (asked) => ({ kind: "change_membership", change, expectedIndex, ...asked }),
+      (reply) => {
+        if (reply.kind === "membership_changed") onAdded(reply.configuration.members);
+      },
+    );
   }
 
   #openMesh(guard: SecondStoreGuard, isOldRelease: boolean): Mesh {
     const { hosts, link, random } = this.#options;
     return openMeshOver({
-      ...{ clusterId: CLUSTER_ID, nodeId: this.member.id, random },
+      ...{ clusterId: CLUSTER_ID, nodeId: this.#volume.id!, random },
       ...isOldRelease ? {} : { rosters: guard },
       incarnation: this.#volume.incarnation,
       timers: { setTimer: (delayMs, ring) => later(link.queue, delayMs, ring) },
@@ -157,7 +258,7 @@ export class VolumeHost {
   }
 
   #push(input: Input): void {
-    this.#after(0, ({ machine, mesh, replica }) => {
+    this.#after(0, ({ mesh, pending, replica }) => {
       replica.step(this.#now(), input);
       const { persist, replies, sendAfterPersist, sendNow } = replica.drain();
       if (persist !== null) {
@@ -167,9 +268,21 @@ export class VolumeHost {
       for (const { to, message } of [...sendNow, ...sendAfterPersist]) {
         mesh.send(to, encodeMessage(message));
       }
-      if (input.kind === "tick" || persist !== null) mesh.setPeers(replica.peers);
-      if (replies.some(({ kind }) => kind === "readable")) this.#options.onRead(this, machine.size);
+      if (input.kind === "tick" || persist !== null) mesh.setPeers(this.#peersOf(replica));
+      for (const reply of replies) {
+        pending.get(reply.requestId)?.(reply);
+        pending.delete(reply.requestId);
+      }
     });
+  }
+
+  /** A new member also connects to those that it was told of, until its log names it. */
+  #peersOf({ id, members, peers }: Replica<CommandResult>): readonly Member[] {
+    const told = members.some((member) => member.id === id) ? [] : this.#volume.joined ?? [];
+    return [
+      ...peers,
+      ...told.filter((each) => each.id !== id && !peers.some((peer) => peer.id === each.id)),
+    ];
   }
 
   /** Does something later, if the present process still runs then. */
@@ -186,6 +299,16 @@ export class VolumeHost {
   }
 }
 
+const REQUEST_MS = 1_000;
+const SURVEY_MS = 300;
+const LOST_SHARE = 0.1;
+
 function emptyVolume(random: Random): Volume {
-  return { disk: new SimulatedDisk(), incarnation: incarnationFrom(random), isFenced: false };
+  return {
+    disk: new SimulatedDisk(),
+    incarnation: incarnationFrom(random),
+    isFenced: false,
+    id: null,
+    joined: null,
+  };
 }

@@ -36,7 +36,7 @@ Deno.test("health lists a node's findings, which need a token and fail only --st
 
   const { code, stdout } = await health(...token);
   assertEquals(code, 0);
-  assertMatch(stdout, /^critical: The certificate "CN=n1" .* expires in 24 h\.\n {2}Renew it/m);
+  assertMatch(stdout, /^critical: The certificate "CN=n1" .* expires in 23 h\.\n {2}Renew it/m);
   assertEquals((await health(...token, "--strict")).code, 1);
   const [{ findings }] = JSON.parse((await health(...token, "--json")).stdout);
   assertEquals(findings[0].kind, "certificate");

@@ -127,7 +127,7 @@ Deno.test("without a person and without --yes nothing is done", () =>
     const lines = [
       ["recover", "--data", data, "--id", "n2", "--yes"],
       ["recover", "--force-new-cluster", "--id", "n2", "--yes"],
-      ["recover", "--force-new-cluster", "--data", data, "--yes"],
+      [...lineFor(data), "--yes", "--id", "n/2"],
       [...lineFor(data), "--yes", "--advertise", "n2:8001"],
     ];
     for (const line of lines) assertEquals((await raftkv(line)).code, 2, `${line}`);

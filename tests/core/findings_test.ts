@@ -5,7 +5,7 @@ import { findingsOf } from "@raftkv/core/api/findings";
 const [DAY_MS, MIB] = [86_400_000, 2 ** 20];
 const N1 = { id: "n1", url: "http://n1", reachable: true, clusterVersionMax: 4, clockSkewMs: 0 };
 const HOST = {
-  ...{ timeMs: 100 * DAY_MS, unusable: [], faults: [], lacks: [], syncMs: 100 },
+  ...{ timeMs: 100 * DAY_MS, unusable: [], faults: [], isReachable: false, lacks: [], syncMs: 100 },
   certificate: { subject: "CN=ca", expiresMs: 130 * DAY_MS },
   disk: { usedBytes: 50 * MIB, boundBytes: 200 * MIB, freeBytes: 150 * MIB },
 };
@@ -19,6 +19,9 @@ const SOUND: ClusterStatusAnswer = {
 
 const withPeer = (peer: object) => ({ nodes: [N1, { ...N1, id: "n2", ...peer }] });
 const withHost = (host: object) => ({ host: { ...HOST, ...host } });
+const withBackup = (ageMs: number, failures: { nodeId: string; reason: string }[] = []) => ({
+  backups: { intervalMs: DAY_MS, last: { nodeId: "n1", ageMs, revision: 1 }, failures },
+});
 const expiringOn = (day: number) =>
   withHost({ certificate: { subject: "CN=ca", expiresMs: day * DAY_MS } });
 
@@ -26,9 +29,9 @@ const TROUBLES: readonly (readonly [Partial<ClusterStatusAnswer>, RegExp])[] = [
   [withPeer({ reachable: false }), /^member warning n2 does not respond/],
   [withPeer({ clusterVersionMax: 3 }), /^version warning n2 holds the cluster at version 3/],
   [withPeer({ clockSkewMs: -5_000 }), /^clock warning The clock of n1 is 5 s ahead of that of n2/],
-  [expiringOn(129), /^certificate warning .*"CN=ca".* expires in 29 days/],
+  [expiringOn(129), /^certificate warning .*"CN=ca".* expires in 29 d/],
   [expiringOn(101), /^certificate critical .* expires in 24 h/],
-  [expiringOn(97), /^certificate critical .* expired 3 days ago/],
+  [expiringOn(97), /^certificate critical .* expired 3 d ago/],
   [withHost({ unusable: ["secret"] }), /^credentials warning n1 cannot use its new secret/],
   [withHost({ faults: ["It is odd"] }), /^credentials warning n1 reports: It is odd\./],
   [{ memory: { ...MEMORY, level: "high" } }, /^quota warning .* at 9 MiB .* 10 MiB\. Delete/],
@@ -36,6 +39,12 @@ const TROUBLES: readonly (readonly [Partial<ClusterStatusAnswer>, RegExp])[] = [
   [withHost({ disk: { ...HOST.disk, freeBytes: 149 * MIB } }), /^disk warning .* 149 MiB free/],
   [{ shortOfRoom: true }, /^disk critical/],
   [withHost({ syncMs: 101 }), /^sync warning .* 101 ms/],
+  [withHost({ isReachable: true }), /^backup warning No member writes/],
+  [withBackup(2 * DAY_MS + 1), /^backup critical The newest backup is 2 d old/],
+  [
+    withBackup(2 * DAY_MS, [{ nodeId: "n2", reason: "Full" }]),
+    /^backup warning n2 cannot .*: Full/,
+  ],
   [withHost({ lacks: ["tokens"] }), /^open_port warning .* raftkv auth enable/],
   [withHost({ lacks: ["tls"] }), /^open_port warning .* without TLS/],
 ];

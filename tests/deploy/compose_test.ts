@@ -3,10 +3,10 @@
 import { assert, assertEquals } from "@std/assert";
 import { validate } from "dockerfile-utils";
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
-import { read } from "../../tools/harness/checkout.ts";
+import { CHECKOUT, read } from "../../tools/harness/checkout.ts";
 import { readServices } from "./compose_file.ts";
 import { buildImage } from "./image.ts";
-import { NETWORK_NAMESPACES, runScenario } from "./namespaces.ts";
+import { NETWORK_NAMESPACES, runScenario, shell } from "./namespaces.ts";
 import type { Stage } from "./scenario.ts";
 import { needs } from "../support/needs.ts";
 
@@ -27,6 +27,19 @@ Deno.test("the image has the Deno that the tests are run with", () => {
   const [, tests] = /\bdeno@(\S+)/.exec(read(".ci/run")) ?? [];
   assertEquals(image, tests);
   assert(tests !== undefined);
+});
+
+needs("docker-compose").test("Compose accepts both files, and each node heals", async () => {
+  for (const file of ["compose.yaml", "deploy/compose.yaml"]) {
+    // A warning would spoil the JSON.
+    const { services } = JSON.parse(
+      await shell(`docker-compose -f ${file} config --format json`, CHECKOUT),
+    );
+    for (const name of ["n1", "n2", "n3"]) {
+      assertEquals(services[name].environment, readServices(file)[name]!.environment);
+      assertEquals(services[name].environment.RAFTKV_HEAL, "on");
+    }
+  }
 });
 
 needs(NETWORK_NAMESPACES).test("three nodes of the image", async (t) => {

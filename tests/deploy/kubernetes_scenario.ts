@@ -1,5 +1,5 @@
 /**
- * A scenario for `deploy/kubernetes.yaml` and docs/kubernetes.md: start, a lost volume, an update.
+ * A scenario for `deploy/kubernetes.yaml` and docs/kubernetes.md: start, one lost volume, two.
  *
  * @module
  */
@@ -14,11 +14,12 @@ import type { Stage } from "./scenario.ts";
 import type { StatefulSet } from "./stateful_set.ts";
 
 const { image, services, volumes, template }: Stage & StatefulSet = JSON.parse(Deno.args[0] ?? "");
-const [start = "", replace = ""] = readBlocks("docs/kubernetes.md");
+const blocks = readBlocks("docs/kubernetes.md");
+const [start = ""] = blocks;
 const { fsGroup } = template.securityContext;
 const engine = new Engine(image, { services, volumes });
 const hosts = Object.keys(services);
-const [first = "", second = ""] = hosts;
+const [first = "", second = "", third = ""] = hosts;
 const pods = new Map<string, Container>();
 
 try {
@@ -31,7 +32,8 @@ try {
   for (const host of hosts) await untilReady(host);
   await raftkv(first, ["put", "name", "RaftKV"]);
   await checkClosed();
-  await replaceSecond();
+  await healSecond();
+  await recoverFirst();
 } catch (error) {
   for (const [name, { log }] of pods) console.error(`${name}:\n${log}`);
   throw error;
@@ -74,26 +76,38 @@ async function checkClosed(): Promise<void> {
   assertMatch(await shell(`${curl} https://${service}/kv/name`, volumes), /unauthenticated/);
 }
 
-/** Replaces a node with the variables of `kubectl set env`, which all pods get in the end. */
-async function replaceSecond(): Promise<void> {
-  const changes = Object.fromEntries(
-    [...replace.matchAll(/(RAFTKV_\w+)(?:-|=(\S+))/g)].map((
-      [, name, value],
-    ) => [name, value ?? null]),
-  );
-  await pods.get(second)?.end("SIGKILL");
-  Deno.removeSync(`${volumes}/${second}`, { recursive: true });
-  await createVolume(second);
-  pods.set(second, await engine.start(second, changes));
+async function loseVolume(host: string): Promise<void> {
+  await pods.get(host)?.end("SIGKILL");
+  Deno.removeSync(`${volumes}/${host}`, { recursive: true });
+  await createVolume(host);
+  pods.set(host, await engine.start(host));
+}
+
+async function healSecond(): Promise<void> {
+  await loseVolume(second);
   await untilReady(second);
   await until(
     "the old member to leave",
     async () => !(await raftkv(first, ["member", "list", "--json"])).includes('"raftkv-1"'),
   );
-  for (const host of hosts.toReversed()) {
-    assertEquals((await pods.get(host)?.end("SIGTERM"))?.code, 0);
-    pods.set(host, await engine.start(host, { ...changes, RAFTKV_REPLACES: null }));
-    await untilReady(host);
-  }
   assertEquals(await raftkv(second, ["get", "name", "--raw"]), "RaftKV");
+}
+
+/** Follows the manual's `set env` and `exec`. */
+async function recoverFirst(): Promise<void> {
+  const lines = blocks.find((block) => block.includes(" recover "))!;
+  const [paused, resumed] = [...lines.matchAll(/(RAFTKV_\w+)=(\S+)/g)]
+    .map(([, name = "", value = ""]) => ({ [name]: value }));
+  const restartAll = async (changes = {}) => {
+    for (const host of hosts) await pods.get(host)?.end("SIGTERM");
+    for (const host of hosts) pods.set(host, await engine.start(host, changes));
+  };
+  for (const host of [second, third]) await loseVolume(host);
+  await until("advice", () => pods.get(third)!.log.includes("raftkv recover"));
+  await restartAll(paused);
+  await until("an idle pod", () => pods.get(first)!.log.includes("not running"));
+  await raftkv(first, /raftkv\.js (recover .*)/.exec(lines)![1]!.split(" "));
+  await restartAll(resumed);
+  for (const host of hosts) await untilReady(host);
+  assertEquals(await raftkv(third, ["get", "name", "--raw"]), "RaftKV");
 }

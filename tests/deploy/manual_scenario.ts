@@ -9,13 +9,10 @@ import { connect } from "@raftkv/client";
 import { until } from "../../tools/harness/until.ts";
 import { type Answer, ask, type Question } from "./ask.ts";
 import { bootHosts, HOSTS, logOf, operate } from "./hosts.ts";
+import type { Installation } from "./installation.ts";
 
 /** Input of the scenario, as JSON in its first argument. */
-export interface Manual {
-  /** A copy of the checkout with the bundle, in a directory of its own. */
-  readonly checkout: string;
-  /** The blocks after the one that makes the bundle. */
-  readonly blocks: string[];
+export interface Manual extends Installation {
   /** The lines of docs/guides/deno-kv.md. */
   readonly denoKvGuide: string;
 }

@@ -24,7 +24,7 @@ Deno.test("all objects fit the types and schemas of Kubernetes", async () => {
 });
 
 needs(NETWORK_NAMESPACES).test(
-  "the pods start closed, get ready, and replace one that lost its volume",
+  "the pods start closed, get ready, and come back after lost volumes",
   async () => {
     using directory = new TemporaryDirectory();
     // Other users must be able to enter it.

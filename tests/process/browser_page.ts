@@ -37,9 +37,9 @@ export class BrowserPage implements AsyncDisposable {
     });
   }
 
-  static async open(url: string): Promise<BrowserPage> {
+  static async open(url: string, options: { ignoreHTTPSErrors?: true } = {}): Promise<BrowserPage> {
     await using stack = new AsyncDisposableStack();
-    const page = new BrowserPage(await stack.use(await launchBrowser()).newPage());
+    const page = new BrowserPage(await stack.use(await launchBrowser()).newPage(options));
     await page.#page.route(({ pathname }: URL) => PAGE_PATH.test(pathname), serveFreshFile);
     await page.#page.goto(url);
     stack.move();

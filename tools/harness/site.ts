@@ -10,6 +10,8 @@ type Flags = Readonly<Record<string, string>>;
 /** Owns files, nodes and clients until the end of a test. */
 export class Site implements AsyncDisposable {
   readonly #owned = new AsyncDisposableStack();
+  /** Ends the starts that wait for a cluster. */
+  readonly #ended = new AbortController();
   readonly files = this.#owned.use(new TemporaryDirectory());
   readonly events: NodeEvent[] = [];
   readonly closed: Flags = { "root-token-file": this.path("root.token") };
@@ -54,6 +56,7 @@ export class Site implements AsyncDisposable {
     };
     const node = await startNode(loadNodeConfig({ flags, env: {}, file: null }), {
       onEvent: (event) => this.events.push(event),
+      signal: this.#ended.signal,
     });
     return this.#owned.adopt(node, () => node.close());
   }
@@ -74,6 +77,7 @@ export class Site implements AsyncDisposable {
   }
 
   [Symbol.asyncDispose](): Promise<void> {
+    this.#ended.abort();
     return this.#owned.disposeAsync();
   }
 }

@@ -7,8 +7,8 @@
 import type { Invocation } from "../../command.ts";
 import { CommandFailure, UsageError } from "../../failures.ts";
 import { KvStateMachine } from "@raftkv/core/kv";
-import type { Member, NodeId } from "@raftkv/core/raft";
-import { parseNodeId, parseNodeUrl } from "@raftkv/server";
+import { hasName, type Member, type NodeId } from "@raftkv/core/raft";
+import { parseNodeId, parseNodeUrl, recoveredMembers } from "@raftkv/server";
 import { type DirectoryReport, inspectDirectory } from "@raftkv/storage/inspect";
 import { recoverAsNewCluster } from "@raftkv/storage/recover";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
@@ -20,10 +20,11 @@ import { counted } from "../../parse/units.ts";
 export async function forceNewCluster(invocation: Invocation): Promise<ExitCode> {
   const { flags } = invocation;
   const settings = settingsOf(invocation);
-  const { directory, id } = settings;
+  const { directory } = settings;
   const verifier = () => new KvStateMachine().verifier();
   const found = await inspectDirectory(directory, { verifier });
   if (found.outlook.kind === "refused") throw found.outlook.error;
+  const id = idIn(found, settings.id);
   const explanation = explain(found);
   if (!flags.has("yes") && !await confirm(invocation, { explanation, word: id })) {
     throw new CommandFailure("Nothing was changed", { code: "not_agreed" });
@@ -35,8 +36,7 @@ export async function forceNewCluster(invocation: Invocation): Promise<ExitCode>
     nodeId: id,
     verifier,
     rebuild: async (store) => {
-      const { snapshot } = store.recovered;
-      const member = memberFrom(settings, snapshot?.configuration.members ?? []);
+      const member = memberFrom({ ...settings, id }, recoveredMembers(store.recovered) ?? []);
       rebuilt = await rebuildFrom(store, { clusterId, member, nowMs });
       return rebuilt.initialData;
     },
@@ -47,6 +47,14 @@ export async function forceNewCluster(invocation: Invocation): Promise<ExitCode>
     kept: rescue.kept,
   });
   return EXIT.ok;
+}
+
+/** Returns the id of the directory's member if it has the given name, or if none is given. */
+function idIn({ identity }: DirectoryReport, name: NodeId | null): NodeId {
+  const owner = identity?.nodeId;
+  if (owner !== undefined && hasName(owner, name ?? owner)) return owner;
+  if (name === null) throw new UsageError("Cannot recover: The directory has no member's data");
+  return name;
 }
 
 /** Returns the explanation that is shown before the question. */
@@ -66,13 +74,14 @@ function explain(report: DirectoryReport): string {
 
 interface Settings {
   readonly directory: string;
-  readonly id: NodeId;
+  readonly id: NodeId | null;
   readonly url: string | null;
 }
 
 function settingsOf({ flags }: Invocation): Settings {
   const directory = flags.get("data");
-  const id = parseNodeId(flags.get("id") ?? "");
+  const name = flags.get("id");
+  const id = name === undefined ? null : parseNodeId(name);
   const advertise = flags.get("advertise");
   const url = advertise === undefined ? null : parseNodeUrl(advertise);
   if (!flags.has("force-new-cluster")) {
@@ -81,15 +90,17 @@ function settingsOf({ flags }: Invocation): Settings {
   if (directory === undefined) {
     throw new UsageError("Missing --data: The data directory of the member");
   }
-  if (id === null) throw new UsageError("Missing --id: The id of the member");
+  if (name !== undefined && id === null) {
+    throw new UsageError(`Cannot read --id: Expected the id of a member: "${name}"`);
+  }
   if (advertise !== undefined && url === null) {
     throw new UsageError(`Cannot read --advertise: Expected a URL: "${advertise}"`);
   }
   return { directory, id, url };
 }
 
-/** Returns the member with the URL in its snapshot, unless `--advertise` gives one. */
-function memberFrom({ id, url }: Settings, known: readonly Member[]): Member {
+/** Returns the member with the URL in its directory, unless `--advertise` gives one. */
+function memberFrom({ id, url }: Settings & { id: NodeId }, known: readonly Member[]): Member {
   const address = url ?? known.find((member) => member.id === id)?.url;
   if (address !== undefined) return { id, url: address };
   throw new UsageError("Missing --advertise: The directory does not contain the URL of the member");
@@ -103,13 +114,14 @@ async function report(
     readonly kept: readonly string[];
   },
 ): Promise<void> {
-  const { machine, initialData: { identity, entries } } = rebuilt;
+  const { machine, lastRevision, initialData: { identity, entries } } = rebuilt;
   const trace = entries.at(-1)!;
   await output.result({
     json: {
       clusterIdBefore: before,
       ...identity,
       revision: machine.revision,
+      lastRevisionKept: lastRevision,
       keys: machine.size,
       trace: { index: trace.index, term: trace.term, timeMs: trace.timeMs },
       kept,
@@ -118,6 +130,7 @@ async function report(
       `node ${identity.nodeId} is the only voter of the new cluster ${identity.clusterId}`,
       `${counted(machine.size, "key")} at revision ${machine.revision}; recorded in entry ` +
       `${trace.index} of term ${trace.term}`,
+      `the last revision kept is ${lastRevision}; later writes may be gone, even acknowledged ones`,
       "old files, which you can delete when you no longer need them:",
       ...kept.map((name) => `  ${name}`),
     ].join("\n"),

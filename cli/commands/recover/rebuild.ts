@@ -30,6 +30,8 @@ export interface Rebuilt {
   readonly initialData: Omit<InitialData, "sequence">;
   /** The state in it. */
   readonly machine: KvStateMachine;
+  /** The last revision of the old cluster that it has. */
+  readonly lastRevision: number;
 }
 
 /**
@@ -52,6 +54,7 @@ export async function rebuildFrom(
   for (const entry of entries) {
     if (entry.index > from.index && entry.kind === "command") machine.apply(entry);
   }
+  const lastRevision = machine.revision;
   machine.bumpRevision(REVISION_LEAP);
   const { index, term } = entries.at(-1) ?? from;
   const point = newPoint(
@@ -68,6 +71,7 @@ export async function rebuildFrom(
   const identity = { clusterId, nodeId: member.id };
   return {
     machine,
+    lastRevision,
     initialData: {
       identity,
       point,

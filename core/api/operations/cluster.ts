@@ -116,6 +116,8 @@ export const CLUSTER_OPERATIONS = {
       promote: "string[]?",
       /** Members whose URL changes. */
       move: "MemberUrl[]?",
+      /** A node that lost its data directory, and replaces its former self; allows no other field. */
+      heal: "EmptyMember?",
       /** Refuses the change unless the current configuration has this log index. */
       expectedIndex: "integer?",
     },
@@ -228,6 +230,12 @@ export const CLUSTER_SHAPES = {
     /** Whether it becomes a voter as soon as it has caught up; true if not given. */
     voter: "boolean?",
   },
+  EmptyMember: {
+    /** Its base URL. */
+    url: "string",
+    /** The name that its new id begins with; if not given, that of the member at this URL. */
+    name: "string?",
+  },
   MemberUrl: {
     /** The member's id. */
     id: "string",
@@ -281,6 +289,8 @@ export const CLUSTER_SHAPES = {
     unusable: "string[]",
     /** The faults of the credentials that the node uses, each with its cause. */
     faults: "string[]",
+    /** Whether other machines can reach the port. */
+    isReachable: "boolean",
     /** The protections that are off although other machines can reach the port. */
     lacks: "Protection[]",
     /** Its disk; left out for a node without a data directory. */

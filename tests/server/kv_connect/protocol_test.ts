@@ -53,7 +53,7 @@ Deno.test("the metadata has the newest common version, and an id for each databa
   assertEquals([first.version, first.endpoints[0].url], [1, `${node.url}/deno/app`]);
   assertEquals([second.version, second.endpoints[0].url, second.databaseId], [
     2,
-    "/deno/app",
+    "./../deno/app",
     first.databaseId,
   ]);
   assertNotEquals((await open("other")).databaseId, first.databaseId);

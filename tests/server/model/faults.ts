@@ -271,6 +271,7 @@ const BAD_FIELDS: Readonly<Record<string, Bad>> = {
   "changeMembers.remove": invalid(LIST_TYPES),
   "changeMembers.promote": invalid(LIST_TYPES),
   "changeMembers.move": invalid(LIST_TYPES),
+  "changeMembers.heal": invalid(["1", "[]", "{}", '{"url":"http://a:1","name":""}']),
   "changeMembers.expectedIndex": invalid(jsonIntegersBut(0)),
 };
 

@@ -1,0 +1,137 @@
+/**
+ * The first step of a start: finds out which member of which cluster a node is.
+ *
+ * @module
+ */
+
+import { hasName, type NodeId } from "@raftkv/core/raft";
+import {
+  DirectoryUnusableError,
+  type NodeIdentity,
+  readIdentity,
+  readJoining,
+  writeJoining,
+} from "@raftkv/storage";
+import type { Credentials } from "../auth/credentials.ts";
+import { NODE_ID_DEFAULT, type NodeConfig } from "../config/config.ts";
+import { urlOfAddress } from "../config/listen_address.ts";
+import { type Listener, PortTakenError } from "../listener/options.ts";
+import { healEmptyNode } from "../membership/heal.ts";
+import { joinCluster, type Joined } from "../membership/join.ts";
+import { clusterIdOf, ownerUnder } from "../membership/listed_cluster.ts";
+import { checkNotFenced } from "../membership/second_store.ts";
+import type { NodeEvent } from "../monitor/node_events.ts";
+
+/** A node that starts. */
+export interface PlaceOptions {
+  readonly config: NodeConfig;
+  readonly credentials: Credentials;
+  readonly onEvent: (event: NodeEvent) => void;
+  readonly signal: AbortSignal;
+}
+
+/** The place of a node in its cluster. */
+export interface Place {
+  readonly nodeId: NodeId;
+  /** The owner of its data directory; null if that is new. */
+  readonly saved: NodeIdentity | null;
+  /** The URLs in its directory, if an earlier start has joined a cluster. */
+  readonly joinUrls: readonly string[] | null;
+  /** URLs of nodes that may know the members. */
+  readonly urls: readonly string[];
+  /** The cluster's answer, if it has just added the node. */
+  readonly joined: Joined | null;
+  /** The port, if the node had to open it: a member that cannot serve must not count. */
+  readonly listener: Listener | null;
+}
+
+/** Opens the port. With `isEmpty`, its responses tell other members that the node has no data. */
+export type OpenPort = (options: { readonly isEmpty: boolean }) => Listener;
+
+/**
+ * Reads the node's identity from its directory. A node with a new directory takes it from the
+ * settings, or waits until a cluster has given it one.
+ *
+ * @param openPort Null for a node without a port.
+ * @throws as `startNode`
+ */
+export async function findPlace(options: PlaceOptions, openPort: OpenPort | null): Promise<Place> {
+  const { config } = options;
+  const { saved, joinUrls } = await readDirectory(config);
+  const urls = [...new Set([...config.join, ...joinUrls ?? []])];
+  const given = config.id ?? saved?.nodeId ?? NODE_ID_DEFAULT;
+  const place: Place = { nodeId: given, saved, joinUrls, urls, joined: null, listener: null };
+  if (saved !== null) {
+    return hasName(saved.nodeId, given) ? { ...place, nodeId: saved.nodeId } : place;
+  }
+  const { dataDirectory: directory, heals = false, members } = config;
+  if (directory === null) return place;
+  const isHealing = heals && members.length > 1;
+  if (!isHealing && urls.length === 0) {
+    if (openPort !== null) checkPortIsFree(config);
+    return place;
+  }
+  if (openPort === null) throw new TypeError("Cannot join a cluster without a port");
+  if (!isHealing && members.length > 0) {
+    const reason = "Its node joins a cluster, but --cluster begins a new one";
+    throw new DirectoryUnusableError(directory, reason);
+  }
+  const listener = openPort({ isEmpty: isHealing });
+  const joined = isHealing
+    ? await heal(options, { directory, name: given })
+    : await join(options, { directory, urls, listener });
+  return { ...place, nodeId: joined?.nodeId ?? given, joined, listener };
+}
+
+/**
+ * Reads to whom the data directory belongs, and the URLs of `--join` if its node joined a cluster. The
+ * directory belongs to no node if it is new, or if its log is unused and the list of members changed.
+ */
+async function readDirectory(
+  { dataDirectory, members }: NodeConfig,
+): Promise<Pick<Place, "saved" | "joinUrls">> {
+  if (dataDirectory === null) return { saved: null, joinUrls: null };
+  const joinUrls = await readJoining(dataDirectory);
+  const saved = await readIdentity(dataDirectory);
+  const owner = saved === null || joinUrls !== null
+    ? saved
+    : await ownerUnder(members, { dataDirectory, found: saved });
+  if (owner !== null) await checkNotFenced(dataDirectory, owner);
+  return { saved: owner, joinUrls };
+}
+
+async function join(
+  { config, ...client }: PlaceOptions,
+  { directory, urls, listener }: {
+    readonly directory: string;
+    readonly urls: readonly string[];
+    readonly listener: Listener;
+  },
+): Promise<Joined> {
+  const { replaces, heals = false } = config;
+  await writeJoining(directory, urls);
+  const url = config.url ?? client.credentials.secured(urlOfAddress(listener));
+  return await joinCluster({ ...client, urls, url, replaces, heals });
+}
+
+/** Leaves the directory empty while the node waits, so that an operator can restore a backup into it. */
+async function heal(
+  { config: { members }, ...client }: PlaceOptions,
+  { directory, name }: { readonly directory: string; readonly name: NodeId },
+): Promise<Joined | null> {
+  const node = { ...members.find(({ id }) => id === name)!, clusterId: await clusterIdOf(members) };
+  const others = members.filter(({ id }) => id !== name);
+  const joined = await healEmptyNode({ ...client, node, others });
+  if (joined !== null) await writeJoining(directory, others.map(({ url }) => url));
+  return joined;
+}
+
+/** Tries the port before a new data directory is made, which a failed start would leave behind. */
+function checkPortIsFree({ host, port }: NodeConfig): void {
+  if (port === 0) return;
+  try {
+    Deno.listen({ hostname: host, port }).close();
+  } catch (error) {
+    throw error instanceof Deno.errors.AddrInUse ? new PortTakenError(host, port) : error;
+  }
+}

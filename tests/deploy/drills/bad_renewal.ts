@@ -1,0 +1,31 @@
+/**
+ * The drill of docs/tls.md for the renewal of a certificate.
+ *
+ * @module
+ */
+
+import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
+import { until } from "../../../tools/harness/until.ts";
+import { HOSTS, logOf, operate } from "../hosts.ts";
+import type { ManualCluster } from "./manual_cluster.ts";
+
+/** The operator renews a certificate for a wrong address, learns of it, and corrects it. */
+export async function badRenewal(cluster: ManualCluster): Promise<void> {
+  const renew = async (address: string, outcome: string) => {
+    const from = logOf(HOSTS[0]).length;
+    await cluster.follow("docs/tls.md", "--renew", (lines) => lines.replace(HOSTS[0], address));
+    await until(outcome, () => logOf(HOSTS[0]).includes(outcome, from));
+    return await operate("raftkv health");
+  };
+  const load = await cluster.underLoad(async () => {
+    const warning = /warning: n1\S* cannot use its new certificates/;
+    assertMatch(await renew("10.0.0.9", "keeps the old certificates: It is for 10.0.0.9"), warning);
+    // A new link shows that the old certificate is still in use.
+    await operate("ssh root@10.0.0.3 systemctl restart raftkv; ready 3");
+    await until("a link to n1", () => logOf(HOSTS[2]).includes("connected to n1"));
+    assertNotMatch(await renew(HOSTS[0], "uses the new certificates"), warning);
+    await operate("ssh root@10.0.0.1 systemctl restart raftkv; ready 1");
+  });
+  assertEquals(load.failures, []);
+  await cluster.assertKept(load);
+}

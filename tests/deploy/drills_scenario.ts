@@ -1,0 +1,39 @@
+/**
+ * A scenario that installs the cluster of docs/deployment.md, and runs each drill by the manual's
+ * lines. Every drill leaves three voters for the next.
+ *
+ * @module
+ */
+
+import { assert } from "@std/assert";
+import { badRenewal } from "./drills/bad_renewal.ts";
+import { oneVolumeTwice, twoVolumes } from "./drills/lost_volumes.ts";
+import { ManualCluster } from "./drills/manual_cluster.ts";
+import { bootHosts, HOSTS, logOf, operate } from "./hosts.ts";
+import type { Installation } from "./installation.ts";
+
+const DRILLS = [
+  badRenewal,
+  oneVolumeTwice,
+  twoVolumes,
+];
+
+const { checkout, blocks }: Installation = JSON.parse(Deno.args[0] ?? "");
+const chosen = DRILLS.filter(({ name }) => name === (Deno.env.get("DRILL") ?? name));
+assert(chosen.length > 0, `DRILL must be one of ${DRILLS.map(({ name }) => name).join(", ")}`);
+
+await bootHosts(checkout);
+try {
+  const count = blocks.findIndex((block) => block.includes("systemctl enable")) + 1;
+  await operate(blocks.slice(0, count).join("\n"));
+  const cluster = new ManualCluster(checkout);
+  for (const drill of chosen) {
+    console.error(`drill ${drill.name}`);
+    await drill(cluster);
+  }
+} catch (error) {
+  for (const host of HOSTS) console.error(`${host}:\n${logOf(host)}`);
+  throw error;
+}
+// All its child processes end with it.
+Deno.exit(0);
