@@ -8,12 +8,14 @@ import type { Command } from "./command.ts";
 import { clusterCommand } from "./commands/cluster.ts";
 import { compactCommand } from "./commands/compact.ts";
 import { completionCommand } from "./commands/completion.ts";
+import { countCommand } from "./commands/count.ts";
 import { delCommand } from "./commands/del.ts";
 import { diffCommand } from "./commands/diff.ts";
 import { electCommand } from "./commands/elect.ts";
 import { exportCommand } from "./commands/export.ts";
 import { getCommand } from "./commands/get.ts";
 import { healthCommand } from "./commands/health.ts";
+import { historyCommand } from "./commands/history.ts";
 import { importCommand } from "./commands/import.ts";
 import { incrementCommand } from "./commands/increment.ts";
 import { leaseCommand } from "./commands/lease.ts";
@@ -24,6 +26,7 @@ import { moveLeaderCommand } from "./commands/move_leader.ts";
 import { proxyCommand } from "./commands/proxy.ts";
 import { putCommand } from "./commands/put.ts";
 import { recoverCommand } from "./commands/recover.ts";
+import { rollbackCommand } from "./commands/rollback.ts";
 import { serveCommand } from "./commands/serve.ts";
 import { snapshotCommand } from "./commands/snapshot.ts";
 import { statusCommand } from "./commands/status.ts";
@@ -44,12 +47,20 @@ export const COMMAND_GROUPS: Readonly<Record<string, readonly Command[]>> = {
     getCommand,
     delCommand,
     listCommand,
+    countCommand,
     incrementCommand,
     txnCommand,
     watchCommand,
   ],
   "Leases and locks": [leaseCommand, lockCommand, electCommand],
-  "History, import and export": [diffCommand, compactCommand, importCommand, exportCommand],
+  "History, import and export": [
+    historyCommand,
+    diffCommand,
+    rollbackCommand,
+    compactCommand,
+    importCommand,
+    exportCommand,
+  ],
   "State and members of a cluster": [
     statusCommand,
     healthCommand,

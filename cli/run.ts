@@ -15,6 +15,7 @@ import {
 import type { LeafCommand } from "./command.ts";
 import { COMMANDS } from "./commands.ts";
 import { EXIT } from "./exit_code.ts";
+import { withSubject } from "./refusals.ts";
 import { describeCommand, describeProgram, helpWidthOf } from "./terminal/help.ts";
 import { Output } from "./terminal/output.ts";
 import { type CliContext, OutputClosed } from "./context.ts";
@@ -65,5 +66,9 @@ async function dispatch(context: CliContext, output: Output): Promise<number> {
     await output.note(`${found.path} takes no argument; "${parsed.positionals[0]}" is ignored`);
   }
   const invocation = { ...parsed, output, context, commands: COMMANDS };
-  return await command.run(invocation, ...parsed.positionals);
+  try {
+    return await command.run(invocation, ...parsed.positionals);
+  } catch (error) {
+    throw withSubject(error, { ...parsed, path: found.path });
+  }
 }

@@ -34,6 +34,9 @@ export const clusterCommand: Command = {
     "Each node is a process with its own data directory inside DIR. A node that crashes is " +
     "restarted. Ctrl-C stops all nodes; the same command starts them again with their data.",
   ],
+  mistakes: {
+    arguments: "cluster starts nodes; raftkv status, health and member work on running ones",
+  },
   examples: [
     { line: "raftkv cluster", meaning: "Run three nodes on ports 8001, 8002 and 8003" },
     {

@@ -7,26 +7,27 @@
 import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { parseCount } from "../parse/units.ts";
+import { MOMENT_HELP, parseMoment, revisionAt } from "../parse/moment.ts";
 
 /** Deletes the history before a revision. */
 export const compactCommand: Command = {
   name: "compact",
   summary: "Delete the history before a revision",
-  usage: "REV",
+  usage: "WHEN",
   arity: [1, 1],
   details: [
-    "Revisions before REV can no longer be read or watched. The cluster also compacts by " +
+    "Revisions before WHEN can no longer be read or watched. The cluster also compacts by " +
     "itself: it keeps the last hour of history, but not more than 100,000 revisions or 256 MiB.",
+    MOMENT_HELP,
   ],
   examples: [{ line: "raftkv compact 1200", meaning: "Delete the history before revision 1200" }],
   run: compact,
 };
 
 async function compact(invocation: Invocation, text: string): Promise<ExitCode> {
-  const revision = parseCount(text, "REV", { min: 1 });
+  const moment = parseMoment(text, "WHEN");
   await using client = connectFor(invocation);
-  const response = await client.compact(revision);
+  const response = await client.compact(await revisionAt(client, moment));
   await invocation.output.result({
     json: response,
     text: `revisions ${response.compactRevision} to ${response.revision} are kept`,

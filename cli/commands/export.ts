@@ -8,7 +8,7 @@ import type { StoredEntry } from "@raftkv/client";
 import type { Command, Invocation } from "../command.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { writePages } from "./list.ts";
-import { STALE_FLAG } from "../parse/read_options.ts";
+import { AT_FLAG, STALE_FLAG } from "../parse/read_options.ts";
 import { DATABASE_FLAG } from "./deno_kv/location.ts";
 import { CommandFailure, UsageError } from "../failures.ts";
 import { anyAborted, stopSignal } from "../stop_signal.ts";
@@ -20,7 +20,7 @@ export const exportCommand: Command = {
   summary: "Write keys and values as NDJSON, or for Deno KV",
   usage: "[PREFIX]",
   arity: [0, 1],
-  flags: [STALE_FLAG, {
+  flags: [AT_FLAG, STALE_FLAG, {
     name: "deno-kv",
     value: "FILE|URL",
     summary: "write a Deno KV database to a new file or a server",
@@ -28,18 +28,22 @@ export const exportCommand: Command = {
   details: [
     'Each line is {"key": …, "value": …}, as raftkv import reads it. Bytes also have ' +
     '"encoding", and keys that are attached to a lease have "lease"; import skips the latter. ' +
-    "Keys that change during the export may or may not be in it.",
+    "The export shows one revision.",
     "With --deno-kv it copies one database to a file that Deno.openKv opens, or to a server of " +
     "Deno KV, whose token is DENO_KV_ACCESS_TOKEN.",
   ],
   examples: [
     { line: "raftkv export > backup.ndjson", meaning: "Export all keys to a file" },
     { line: "raftkv export db.", meaning: "Export the keys that start with db." },
+    { line: "raftkv export db. --at 10m", meaning: "Export them as they were ten minutes ago" },
     { line: "raftkv export --deno-kv copy.sqlite3", meaning: "Write a file for Deno.openKv" },
   ],
   run: async (invocation) => {
     const location = invocation.flags.get("deno-kv");
     if (location === undefined) return await exportPairs(invocation);
+    if (invocation.flags.get(AT_FLAG.name) !== undefined) {
+      throw new UsageError("Cannot use --at with --deno-kv: Export the prefix deno/NAME/ instead");
+    }
     const { exportDatabase } = await import("./deno_kv/export_database.ts");
     return await exportDatabase(invocation, location);
   },
@@ -58,7 +62,11 @@ async function exportPairs(invocation: Invocation): Promise<ExitCode> {
   // A reader that takes nothing must not keep the command from ending.
   await Promise.race([
     anyAborted(stop.signal),
-    writePages(invocation, { line, signal: stop.signal }),
+    writePages(invocation, {
+      read: (client, page) => client.listPage(page),
+      line,
+      signal: stop.signal,
+    }),
   ]);
   if (stop.signal.aborted) {
     const message = `Interrupted after at most ${counted(count, "key")}: The export is incomplete`;

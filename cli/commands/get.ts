@@ -34,6 +34,10 @@ export const getCommand: Command = {
     { line: "raftkv get db.host --at 1200", meaning: "Show the value at an earlier revision" },
     { line: "raftkv get tls.cert --raw > cert.pem", meaning: "Write the value to a file" },
   ],
+  mistakes: {
+    "--prefix": "raftkv list PREFIX reads all keys of a prefix",
+    arguments: "get reads one key; raftkv list PREFIX reads several",
+  },
   run: get,
 };
 
@@ -41,7 +45,7 @@ async function get(invocation: Invocation): Promise<ExitCode> {
   const { positionals: [argument = ""], flags, output, context } = invocation;
   await using client = connectFor(invocation);
   const key = await keyIn(client, argument);
-  const response = await client.get(key, readOptionsOf(flags));
+  const response = await client.get(key, await readOptionsOf(client, flags));
   if (response === null) throw notFound(key);
   const { stdout } = context;
   if (output.isJson || !flags.has("raw")) {

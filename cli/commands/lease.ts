@@ -4,13 +4,14 @@
  * @module
  */
 
+import type { LeaseTime } from "@raftkv/client";
 import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { CommandFailure, UsageError } from "../failures.ts";
-import { printable } from "../terminal/printable.ts";
+import { printableKey } from "../terminal/printable.ts";
 import { anyAborted, stopSignal } from "../stop_signal.ts";
-import { parseSeconds } from "../parse/units.ts";
+import { counted, parseSeconds } from "../parse/units.ts";
 
 /** Grants, renews, revokes and shows leases. */
 export const leaseCommand: Command = {
@@ -54,7 +55,14 @@ export const leaseCommand: Command = {
       meaning: "Show the remaining time of the lease and its keys",
     }],
     run: show,
-  }, { name: "list", summary: "List the ids of all leases", ignoresArgument: true, run: list }],
+  }, {
+    name: "list",
+    summary: "List all leases, with their times and keys",
+    ignoresArgument: true,
+    flags: [{ name: "long", summary: "print times and keys also into a pipe" }],
+    details: ["A pipe gets the ids alone, unless --long or --json is given."],
+    run: list,
+  }],
 };
 
 async function grant(invocation: Invocation, text: string): Promise<ExitCode> {
@@ -92,21 +100,40 @@ async function show(invocation: Invocation, id: string): Promise<ExitCode> {
   const found = await client.leaseTime(checked(id));
   if (found === null) {
     const detail = { code: "lease_not_found", exitCode: EXIT.notFound };
-    throw new CommandFailure(`No such lease: ${id}`, detail);
+    throw new CommandFailure(`No such lease: ${id}; raftkv lease list shows the leases`, detail);
   }
   const { ttl, grantedTtl, keys } = found;
-  const text = [`lease ${id}: ${ttl} of ${grantedTtl} s left`, ...keys.map(printable)].join("\n");
+  const text = [`lease ${id}: ${ttl} of ${grantedTtl} s left`, ...keys.map(printableKey)].join(
+    "\n",
+  );
   await invocation.output.result({ json: found, text });
   return EXIT.ok;
 }
 
 async function list(invocation: Invocation): Promise<ExitCode> {
   await using client = connectFor(invocation);
-  const { output } = invocation;
-  for await (const id of client.leases()) {
-    await output.result({ json: { lease: id }, text: id });
+  const { output, flags, context } = invocation;
+  const ids = await Array.fromAsync(client.leases());
+  if (!output.isJson && !flags.has("long") && !context.stdout.isTerminal) {
+    if (ids.length > 0) await output.write(ids.join("\n"));
+    return EXIT.ok;
+  }
+  for (let at = 0; at < ids.length; at += LEASES_AT_ONCE) {
+    const asked = ids.slice(at, at + LEASES_AT_ONCE);
+    for (const found of await Promise.all(asked.map((id) => client.leaseTime(id)))) {
+      // It may have ended since the list.
+      if (found !== null) await output.result({ json: found, text: lineOf(found) });
+    }
   }
   return EXIT.ok;
+}
+
+const LEASES_AT_ONCE = 32;
+
+function lineOf({ lease, ttl, grantedTtl, keys: [first, ...others] }: LeaseTime): string {
+  const more = others.length === 0 ? "" : ` and ${counted(others.length, "more key")}`;
+  const keys = first === undefined ? "no keys" : printableKey(first) + more;
+  return `${lease}  ${Math.ceil(ttl)} of ${grantedTtl} s left  ${keys}`;
 }
 
 /**

@@ -4,15 +4,15 @@
  * @module
  */
 
-import type { StoredEntry } from "@raftkv/client";
+import type { Client, ListPageOptions } from "@raftkv/client";
 import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { DENO_KEY_HELP, prefixIn } from "../parse/keys.ts";
 import { AT_FLAG, readOptionsOf, STALE_FLAG } from "../parse/read_options.ts";
 import { countIn } from "../parse/units.ts";
-import { responseJson } from "../terminal/output.ts";
+import { type Output, responseJson } from "../terminal/output.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { listedPair } from "../terminal/printable.ts";
+import { listedPair, printableKey } from "../terminal/printable.ts";
 
 /** Lists keys and values in the order of the keys' bytes. */
 export const listCommand: Command = {
@@ -22,14 +22,14 @@ export const listCommand: Command = {
   arity: [0, 1],
   flags: [
     { name: "limit", value: "N", summary: "list at most N keys (default: all)" },
+    { name: "keys-only", summary: "print the keys without their values" },
     AT_FLAG,
     STALE_FLAG,
   ],
   details: [
     "Keys are sorted by their bytes. With --json, each key is one line of JSON that includes " +
     "its revisions. On a terminal, long values are truncated; get, --json and pipes show them in full.",
-    "Keys that change while the list is read may or may not be in it. With --at, it shows " +
-    "exactly one revision.",
+    "The list shows one revision, however long it takes to read.",
     DENO_KEY_HELP,
   ],
   examples: [
@@ -40,41 +40,66 @@ export const listCommand: Command = {
 };
 
 async function list(invocation: Invocation): Promise<ExitCode> {
-  const { isJson } = invocation.output;
-  await writePages(invocation, {
-    line: isJson ? responseJson : (item) => listedPair(item, invocation.context.stdout),
-    countMax: countIn(invocation.flags, "limit", { min: 1 }),
-  });
+  const { flags, output, context, positionals: [prefix = ""] } = invocation;
+  const countMax = countIn(flags, "limit", { min: 1 });
+  const count = flags.has("keys-only")
+    ? await writePages(invocation, {
+      read: (client, options) => client.listKeys(options),
+      line: output.isJson ? responseJson : ({ key }) => printableKey(key),
+      countMax,
+    })
+    : await writePages(invocation, {
+      read: (client, options) => client.listPage(options),
+      line: output.isJson ? responseJson : (item) => listedPair(item, context.stdout),
+      countMax,
+    });
+  if (count === 0) await noteWildcard(output, prefix);
   return EXIT.ok;
+}
+
+/** Explains an empty result for a prefix that looks like a pattern. */
+export async function noteWildcard(output: Output, prefix: string): Promise<void> {
+  if (!prefix.includes("*")) return;
+  const start = prefix.slice(0, prefix.indexOf("*"));
+  const way = start === "" ? "leave it out for all keys" : `use ${printableKey(start)}`;
+  await output.note(`no key starts with ${printableKey(prefix)}: * is no wildcard here; ${way}`);
 }
 
 /** The number of keys in a request: few enough for memory, enough to hide the round trips. */
 const PAGE_KEYS = 500;
 
-/** Writes a line for each key that starts with the first argument, for at most `countMax` keys. */
-export async function writePages(
+/**
+ * Writes a line for each key that starts with the first argument, for at most `countMax` keys. Returns
+ * their number.
+ */
+export async function writePages<Item>(
   invocation: Invocation,
-  { line, countMax, ...request }: {
+  { read, line, countMax = Infinity, ...request }: {
     readonly signal?: AbortSignal;
-    readonly line: (item: StoredEntry) => string;
+    readonly read: (
+      client: Client,
+      options: ListPageOptions,
+    ) => Promise<{ readonly items: readonly Item[]; readonly cursor: string | null }>;
+    readonly line: (item: Item) => string;
     readonly countMax?: number | undefined;
   },
-): Promise<void> {
-  const options = readOptionsOf(invocation.flags);
+): Promise<number> {
   await using client = connectFor(invocation, { isLong: true });
+  const options = await readOptionsOf(client, invocation.flags);
   const prefix = await prefixIn(client, invocation.positionals[0] ?? "");
-  let left = countMax ?? Infinity;
+  let count = 0;
   let cursor: string | null | undefined;
-  while (cursor !== null && left > 0) {
-    const page = await client.listPage({
+  while (cursor !== null && count < countMax) {
+    const page = await read(client, {
       ...options,
       ...request,
       prefix,
-      limit: Math.min(PAGE_KEYS, left),
+      limit: Math.min(PAGE_KEYS, countMax - count),
       ...cursor === undefined ? {} : { cursor },
     });
     if (page.items.length > 0) await invocation.output.write(page.items.map(line).join("\n"));
-    left -= page.items.length;
+    count += page.items.length;
     cursor = page.cursor;
   }
+  return count;
 }

@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { WatchEvent, WatchOptions } from "@raftkv/client";
+import type { Client, WatchEvent, WatchOptions } from "@raftkv/client";
 import { responseJson } from "../terminal/output.ts";
 import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
@@ -19,7 +19,8 @@ import {
 } from "../terminal/printable.ts";
 import { stopSignal } from "../stop_signal.ts";
 import { DENO_KEY_HELP, keyIn, prefixIn } from "../parse/keys.ts";
-import { counted, countIn } from "../parse/units.ts";
+import { type Moment, momentIn, revisionAt } from "../parse/moment.ts";
+import { counted } from "../parse/units.ts";
 
 /** Prints changes of keys until it is stopped. */
 export const watchCommand: Command = {
@@ -29,7 +30,11 @@ export const watchCommand: Command = {
   arity: [0, 1],
   flags: [
     { name: "key", value: "KEY", summary: "watch only this key" },
-    { name: "from", value: "REV", summary: "start with this revision (default: the next one)" },
+    {
+      name: "from",
+      value: "WHEN",
+      summary: "start with this revision, or at a time such as 10m (default: now)",
+    },
     { name: "initial", summary: "print the current keys first" },
     { name: "prev", summary: "print the previous value of each key, too" },
   ],
@@ -56,17 +61,16 @@ async function watch(invocation: Invocation): Promise<ExitCode> {
   const { flags, output, context } = invocation;
   const [prefix = ""] = invocation.positionals;
   const key = flags.get("key");
-  const revision = countIn(flags, "from", { min: 1 });
+  const from = momentIn(flags, "from");
   if (key !== undefined && invocation.positionals.length > 0) {
     throw new UsageError("Cannot use PREFIX together with --key");
   }
-  if (revision !== undefined && flags.has("initial")) {
+  if (from !== undefined && flags.has("initial")) {
     throw new UsageError("Cannot use --initial together with --from");
   }
   const stop = stopSignal(context);
   await using client = connectFor(invocation, { isLong: true });
   const options: WatchOptions = {
-    ...revision === undefined ? {} : { revision },
     initial: flags.has("initial"),
     prevKv: flags.has("prev"),
     signal: stop.signal,
@@ -77,7 +81,9 @@ async function watch(invocation: Invocation): Promise<ExitCode> {
     const keys = key === undefined
       ? { prefix: await prefixIn(client, prefix) }
       : { key: await keyIn(client, key) };
-    for await (const event of client.watch({ ...keys, ...options })) {
+    for await (
+      const event of client.watch({ ...keys, ...options, ...await startOf(client, from) })
+    ) {
       await output.write(output.isJson ? responseJson(event) : describeEvent(event));
     }
   } catch (error) {
@@ -86,6 +92,12 @@ async function watch(invocation: Invocation): Promise<ExitCode> {
     stop[Symbol.dispose]();
   }
   return EXIT.ok;
+}
+
+async function startOf(client: Client, from: Moment | undefined): Promise<WatchOptions> {
+  if (from === undefined) return {};
+  // The revision that was current at a time was written before it.
+  return "revision" in from ? from : { revision: await revisionAt(client, from) + 1 };
 }
 
 function describeEvent(event: WatchEvent): string {

@@ -7,7 +7,7 @@
 import { type Client, connect, type ConnectOptions, KvError } from "@raftkv/client";
 import { clientTransport } from "./client_transport.ts";
 import type { Invocation } from "../command.ts";
-import { asUsage } from "../failures.ts";
+import { asUsage, UsageError } from "../failures.ts";
 import { proxyHint } from "./proxies.ts";
 import { describeSeconds, durationMsIn } from "../parse/units.ts";
 import { credentialsOf, hasCertificates } from "./credentials.ts";
@@ -36,6 +36,11 @@ export function endpointsOf(invocation: Invocation): readonly string[] {
 /** Returns an address as a URL: `http` if it has no scheme, or with certificates `https`. */
 export function withScheme(invocation: Invocation, address: string): string {
   if (address.includes("://")) return address;
+  // A URL would take the number for an IPv4 address.
+  if (/^:?\d+$/.test(address)) {
+    const example = `localhost:${address.replace(":", "")}`;
+    throw new UsageError(`Cannot use "${address}" as a node: Name its host too, as in ${example}`);
+  }
   return `${hasCertificates(invocation) ? "https" : "http"}://${address}`;
 }
 

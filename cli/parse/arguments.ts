@@ -125,6 +125,8 @@ export async function parseLine(
   const { values, words, unknown } = parse(args, { flags: known, stopEarly: false });
   if (unknown !== undefined) {
     const [flag] = unknown.split("=");
+    const advice = command.subcommands === undefined ? command.mistakes?.[flag!] : undefined;
+    if (advice !== undefined) throw new UsageError(`Unknown flag "${flag}"; ${advice}`);
     const isOfSibling = parent && (await flagsOf(parent)).some(({ name }) => flag === `--${name}`);
     throw isOfSibling
       ? new UsageError(`Flag ${flag} does not apply to ${path}`)
@@ -154,7 +156,9 @@ export function checkArity(found: FoundCommand, positionals: readonly string[]):
   }
   const extra = positionals[command.ignoresArgument ? 1 : max];
   if (extra === undefined) return command;
-  const hint = max === 0 ? "" : "; put arguments with spaces in quotes";
+  const advice = command.mistakes?.arguments ??
+    (max === 0 ? null : "put arguments with spaces in quotes");
+  const hint = advice === null ? "" : `; ${advice}`;
   throw new UsageError(`Unexpected argument "${extra}"${hint}`);
 }
 
@@ -236,6 +240,12 @@ function unknownFlag(flag: string, known: readonly Flag[]): UsageError {
   const name = /^--([^=]*)/.exec(flag)?.[1];
   if (name === undefined) {
     return new UsageError(`Unknown flag "${flag}"; put -- before arguments that start with a dash`);
+  }
+  if (name === "token") {
+    const reason = "other users of the machine could read it";
+    return new UsageError(
+      `Unknown flag "--token": ${reason}; set RAFTKV_TOKEN, or use --token-file`,
+    );
   }
   const near = closestString(name, known.map((each) => each.name));
   const question = near === undefined ? "" : `; did you mean --${near}?`;

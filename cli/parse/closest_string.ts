@@ -13,6 +13,7 @@ const SYNONYMS: readonly (readonly string[])[] = [
   ["status", "endpoint", "info"],
   ["show", "get", "info", "status", "inspect", "verify", "check", "timetolive"],
   ["increment", "incr"],
+  ["rollback", "undo", "revert"],
   ["token", "user"],
   ["health", "ping"],
   ["cluster", "start"],

@@ -4,15 +4,15 @@
  * @module
  */
 
-import type { ReadOptions } from "@raftkv/client";
+import type { Client, ReadOptions } from "@raftkv/client";
 import type { Flag, FlagValues } from "../command.ts";
-import { countIn } from "./units.ts";
+import { momentIn, revisionAt } from "./moment.ts";
 
-/** Reads the store as it was at an earlier revision. */
+/** Reads the store as it was at an earlier revision or time. */
 export const AT_FLAG: Flag = {
   name: "at",
-  value: "REV",
-  summary: "read at this revision, if it is not compacted",
+  value: "WHEN",
+  summary: "read at a revision or time within the history, such as 1200, 10m or 09:30",
 };
 
 /** Reads from any node, even from one without a connection to the others. */
@@ -22,10 +22,9 @@ export const STALE_FLAG: Flag = {
 };
 
 /** Returns the options that `--at` and `--stale` stand for. */
-export function readOptionsOf(flags: FlagValues): ReadOptions {
-  const revision = countIn(flags, AT_FLAG.name, { min: 1 });
-  return {
-    consistency: flags.has(STALE_FLAG.name) ? "stale" : "linearizable",
-    ...revision === undefined ? {} : { revision },
-  };
+export async function readOptionsOf(client: Client, flags: FlagValues): Promise<ReadOptions> {
+  const moment = momentIn(flags, AT_FLAG.name);
+  const consistency = flags.has(STALE_FLAG.name) ? "stale" : "linearizable";
+  if (moment === undefined) return { consistency };
+  return { consistency, revision: await revisionAt(client, moment, { consistency }) };
 }

@@ -7,6 +7,7 @@
 import { KvError, RawValue } from "@raftkv/client";
 import { CommandFailure, reasonOf, saysRefused, UsageError } from "../failures.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
+import { REMEDIES } from "./remedies.ts";
 import { type Style, styleOf } from "./style.ts";
 import type { CliContext } from "../context.ts";
 
@@ -135,7 +136,9 @@ function reportOfRequest({ code, message, retryable, outcome }: KvError): Report
   return {
     ...report,
     exitCode: MISSING.has(code) ? EXIT.notFound : EXIT.failed,
-    hint: isRefused ? "no node is running there; start a cluster with raftkv cluster" : "",
+    hint: isRefused
+      ? "no node is running there; start a cluster with raftkv cluster"
+      : REMEDIES[code] ?? "",
   };
 }
 

@@ -70,3 +70,21 @@ export class ProgressBar {
       .catch(() => {});
   }
 }
+
+/** Runs work that reports a count, and shows that count until the work ends. */
+export async function withProgress<T>(
+  sink: Sink,
+  { unit = "keys", total }: { readonly unit?: string; readonly total?: number },
+  work: (onProgress: (count: number) => void) => Promise<T>,
+): Promise<T> {
+  const bar = new ProgressBar(sink);
+  const startedMs = performance.now();
+  try {
+    return await work((count) => {
+      const elapsedMs = performance.now() - startedMs;
+      bar.paint({ count, unit, bytes: count, bytesTotal: total, elapsedMs });
+    });
+  } finally {
+    await bar.clear();
+  }
+}

@@ -59,8 +59,8 @@ async function boundAfter(
 ): Promise<string | null> {
   const page = await send("range", { prefix, limit, keysOnly: true }) as TypeOf<"KeyPage">;
   if (page.cursor === null) return null;
-  // Keys of Deno KV and of etcd can be longer than a bound.
-  const key = page.items.at(-1)!.key;
+  // Keys of Deno KV and of etcd can be longer than a bound, and the latter need not be UTF-8.
+  const [key = ""] = page.items.at(-1)!.key.split(/\p{Surrogate}/u, 1);
   const bound = key.slice(0, new TextEncoder().encodeInto(key, new Uint8Array(KEY_BYTES_MAX)).read);
   return page.items[0]!.key.startsWith(bound) ? null : bound;
 }

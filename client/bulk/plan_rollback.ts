@@ -52,7 +52,13 @@ export interface RollbackChange {
 }
 
 /** The reason why a rollback leaves a key as it is. */
-export type SkipReason = "changed" | "lock" | "lease_ended" | "lease_full" | "too_large";
+export type SkipReason =
+  | "changed"
+  | "lock"
+  | "lease_ended"
+  | "lease_full"
+  | "too_large"
+  | "not_text";
 
 /** The meaning of each reason, for people. */
 export const SKIP_REASONS: Readonly<Record<SkipReason, string>> = {
@@ -61,6 +67,7 @@ export const SKIP_REASONS: Readonly<Record<SkipReason, string>> = {
   lease_ended: "its lease has ended",
   lease_full: "its lease has too many keys",
   too_large: "it is too large for a transaction",
+  not_text: "it is not UTF-8, so that only etcd's API can write it",
 };
 
 /** A key that a rollback does not restore. */
@@ -105,9 +112,7 @@ export async function planRollback(send: Send, options: RollbackOptions): Promis
       ? "lock"
       : undone?.modRevision !== present?.modRevision
       ? "changed"
-      : isTooLarge(change)
-      ? "too_large"
-      : null;
+      : obstacleOf(change);
     if (reason === null) changes.push(change);
     else skipped.push({ key, reason });
   }
@@ -142,33 +147,45 @@ async function* byKey<T extends { readonly key: string }>(
   const next = async (at: number): Promise<T | undefined> => (await iterators[at]!.next()).value;
   const heads: (T | undefined)[] = await Promise.all(lists.map((_, at) => next(at)));
   for (;;) {
-    const [key] = heads.flatMap((head) => head?.key ?? []).sort(compareBytes);
-    if (key === undefined) return;
+    const keys = heads.flatMap((head) => head?.key ?? []);
+    if (keys.length === 0) return;
+    const key = keys.reduce((a, b) => a === b || bytesOf(a) < bytesOf(b) ? a : b);
     const entries = heads.map((head) => head?.key === key ? head : undefined);
     yield { key, entries };
     for (const [at, entry] of entries.entries()) if (entry) heads[at] = await next(at);
   }
 }
 
-/** Compares as the store does. The order of UTF-8 is that of code points, unlike that of UTF-16. */
-function compareBytes(a: string, b: string): number {
-  let at = 0;
-  while (at < a.length && a[at] === b[at]) at++;
-  return (a.codePointAt(at) ?? -1) - (b.codePointAt(at) ?? -1);
+/**
+ * Returns a key with one character for each byte, so that `<` compares as the store does. A node shows
+ * each byte that is not UTF-8 as a lone surrogate.
+ */
+function bytesOf(key: string): string {
+  return key.replace(
+    /\P{ASCII}/gu,
+    (character) =>
+      character.isWellFormed()
+        ? String.fromCharCode(...encoder.encode(character))
+        : String.fromCharCode(character.charCodeAt(0) & 0xff),
+  );
 }
+
+const encoder = new TextEncoder();
 
 function isSame(a: PastEntry | null, b: PastEntry | null): boolean {
   return a?.raw.json === b?.raw.json && a?.raw.encoding === b?.raw.encoding &&
     a?.lease === b?.lease;
 }
 
-/** Whether a node would refuse the write. etcd's API and Deno KV store more than a transaction takes. */
-function isTooLarge({ key, past }: RollbackChange): boolean {
+/** Returns the reason why a node would refuse the write. etcd's API and Deno KV store more than it takes. */
+function obstacleOf({ key, past }: RollbackChange): SkipReason | null {
+  if (!key.isWellFormed()) return "not_text";
   const exceeds = (text: string, bytesMax: number) =>
-    3 * text.length > bytesMax && new TextEncoder().encode(text).length > bytesMax;
-  if (exceeds(key, KEY_BYTES_MAX)) return true;
-  if (past === null || !exceeds(past.raw.json, VALUE_BYTES_MAX)) return false;
-  return past.raw.bytes.length > VALUE_BYTES_MAX || exceeds(past.raw.json, VALUE_JSON_BYTES_MAX);
+    3 * text.length > bytesMax && encoder.encode(text).length > bytesMax;
+  const isTooLarge = exceeds(key, KEY_BYTES_MAX) ||
+    (past !== null && exceeds(past.raw.json, VALUE_BYTES_MAX) &&
+      (past.raw.bytes.length > VALUE_BYTES_MAX || exceeds(past.raw.json, VALUE_JSON_BYTES_MAX)));
+  return isTooLarge ? "too_large" : null;
 }
 
 const VALUE_BYTES_MAX = 1_048_576;

@@ -9,7 +9,7 @@ import { isFailureBody, parseJson } from "./response_checks.ts";
 import { httpRequestOf, isTimed, type OperationRequest } from "./operation.ts";
 import { classifyNetworkError } from "./network_failure.ts";
 import { type RequestScope, TIMED_OUT } from "./request_scope.ts";
-import type { AttemptFailure } from "./retry.ts";
+import { type AttemptFailure, silence } from "./retry.ts";
 
 /** The part of `fetch` that the client uses; any implementation will do. */
 export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
@@ -68,11 +68,7 @@ export function httpSender(fetch: Fetch): SendRequest {
       const result = await scope.limit(limitMs, async (signal) => {
         return await resultOf(await fetch(endpoint + target, { ...init, signal }), op);
       });
-      if (result === TIMED_OUT) {
-        const message = `No response within ${Math.round(limitMs)} ms`;
-        return noResponse({ kind: "lost", message });
-      }
-      return result;
+      return result === TIMED_OUT ? noResponse(silence(limitMs)) : result;
     } catch (error) {
       scope.signal.throwIfAborted();
       return noResponse(classifyNetworkError(error));

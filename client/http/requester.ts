@@ -9,6 +9,7 @@ import type { OperationName, Outcome } from "@raftkv/core/api";
 import { isStream } from "./response_checks.ts";
 import { type SendRequest, unrecognized } from "./attempt.ts";
 import type { Discovery } from "./discovery.ts";
+import { FailedAttempts } from "./failed_attempts.ts";
 import { copied, RawValue } from "./raw_json.ts";
 import { KvError } from "../kv_error.ts";
 import { type Call, callOf, type OperationFields } from "./operation.ts";
@@ -72,23 +73,7 @@ interface History {
   mayBeApplied: boolean;
   /** The endpoint of the last attempt. */
   endpoint: string | undefined;
-  /** The failure that says most about the reason. */
-  explained?: FailedAttempt;
-}
-
-interface FailedAttempt {
-  readonly endpoint: string;
-  readonly failure: AttemptFailure;
-}
-
-/** Whether a failure says at least as much as an earlier one. A node's reason holds while the node is up. */
-function explainsMore(
-  { endpoint, failure }: FailedAttempt,
-  earlier: FailedAttempt | undefined,
-): boolean {
-  if (failure.kind === "lost") return false;
-  if (earlier?.failure.kind !== "responded" || earlier.failure.code === "timeout") return true;
-  return failure.kind === "responded" ? failure.code !== "timeout" : endpoint === earlier.endpoint;
+  readonly failures: FailedAttempts;
 }
 
 /** Sends requests until they succeed, fail permanently, or time out. */
@@ -212,11 +197,17 @@ export class Requester {
   /** Sends a request and retries it; one with a session slot is a write. */
   async #repeat<T>(scope: RequestScope, call: Call<T>, slot?: SessionSlot): Promise<T> {
     const request = slot !== undefined ? "write" : call.kind ?? "read";
-    const history: History = { attempts: 0, mayBeApplied: false, endpoint: undefined };
+    const history: History = {
+      attempts: 0,
+      mayBeApplied: false,
+      endpoint: undefined,
+      failures: new FailedAttempts(),
+    };
     for (;;) {
       const result = await this.#attempt(scope, withKey(call, slot), history);
       if (result.kind === "success") return result.response;
       const { failure } = result;
+      history.failures.add(history.endpoint!, failure);
       const decision = decideRetry({
         failure,
         request,
@@ -232,7 +223,7 @@ export class Requester {
         case "unknown":
           throw errorOf(failure, "unknown");
         case "timeout":
-          throw timeoutOf(failure, { scope, history, outcome: decision.outcome });
+          throw timeoutOf(scope, history, decision.outcome);
         case "retry_in_new_session":
           await slot?.renew();
           break;
@@ -243,7 +234,7 @@ export class Requester {
       await scope.sleep(decision.afterMs);
       if (scope.remainingMs <= 0) {
         const outcome = history.mayBeApplied ? "unknown" : "not_applied";
-        throw timeoutOf(failure, { scope, history, outcome });
+        throw timeoutOf(scope, history, outcome);
       }
     }
   }
@@ -260,13 +251,7 @@ export class Requester {
       : Math.min(attemptLimitMs(scope.remainingMs), attemptStepMs * history.attempts);
     const result = await send(endpoint, { operation: call, scope, limitMs });
     discovery.note(endpoint, result);
-    if (result.kind === "failure") {
-      const { failure } = result;
-      if (explainsMore({ endpoint, failure }, history.explained)) {
-        history.explained = { endpoint, failure };
-      }
-      return result;
-    }
+    if (result.kind === "failure") return result;
     const isRead = call.kind === undefined && call.fields["idempotencyKey"] === undefined;
     if (isRead) this.#demandOneCluster("not_applied");
     if (call.check(result.body)) {
@@ -307,30 +292,15 @@ function errorOf(failure: AttemptFailure, outcome: Outcome): KvError {
 }
 
 function timeoutOf(
-  last: AttemptFailure,
-  { scope, history, outcome }: {
-    readonly scope: RequestScope;
-    readonly history: History;
-    readonly outcome: Outcome;
-  },
+  { timeoutMs }: RequestScope,
+  { attempts, failures }: History,
+  outcome: Outcome,
 ): KvError {
-  const tries = history.attempts === 1 ? "one attempt" : `${history.attempts} attempts`;
-  const { endpoint, failure } = history.explained ?? { endpoint: history.endpoint, failure: last };
-  const isResponse = failure !== last && failure.kind === "responded";
-  const end = `the last ${isResponse ? "response from" : "at"} ${endpoint}: ${failure.message}`;
-  const hint = failure.kind === "responded" ? "" : corsHint(endpoint);
+  const tries = attempts === 1 ? "one attempt" : `${attempts} attempts`;
   return new KvError(
-    `Gave up after ${scope.timeoutMs} ms and ${tries}, ${end}${hint}`,
+    `Gave up after ${timeoutMs} ms and ${tries}, ${failures.describe()}`,
     { code: "timeout", retryable: true, outcome },
   );
-}
-
-/** Names the flag that a web page may need: browsers report a refused origin as a network error. */
-function corsHint(endpoint: string | undefined): string {
-  const origin = (globalThis as { location?: { origin: string } }).location?.origin;
-  return origin === undefined || `${endpoint}/`.startsWith(`${origin}/`)
-    ? ""
-    : `; if the nodes are running, allow this page with --cors-origin ${origin}`;
 }
 
 function named<T>(call: Call<T>, { requestId }: RequestOptions): Call<T> {

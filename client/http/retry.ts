@@ -23,7 +23,12 @@ export type AttemptFailure =
   /** No connection was established, so the request was certainly not sent. */
   | { readonly kind: "refused"; readonly message: string }
   /** The connection broke, or no response came in time: the request may have been applied. */
-  | { readonly kind: "lost"; readonly message: string }
+  | {
+    readonly kind: "lost";
+    readonly message: string;
+    /** The time for which the client waited, if no response came. */
+    readonly silentMs?: number;
+  }
   /** The server responded with a failure. */
   | {
     readonly kind: "responded";
@@ -34,6 +39,15 @@ export type AttemptFailure =
   }
   /** The response is not of RaftKV's API. */
   | { readonly kind: "unrecognized"; readonly message: string; readonly status: number };
+
+/** Returns the failure of an attempt that got no response within its time. */
+export function silence(limitMs: number): AttemptFailure {
+  return {
+    kind: "lost",
+    message: `No response within ${Math.round(limitMs)} ms`,
+    silentMs: limitMs,
+  };
+}
 
 /** The state of a request after a failed attempt. */
 export interface RetryQuestion {

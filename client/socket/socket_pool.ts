@@ -19,6 +19,7 @@ import {
 import { isTimed } from "../http/operation.ts";
 import { TIMED_OUT } from "../http/request_scope.ts";
 import { type OpenSocket, Socket, type SocketMessage } from "./socket.ts";
+import { silence } from "../http/retry.ts";
 import type { Timers } from "../http/timers.ts";
 
 /** The options of a {@linkcode SocketPool}. */
@@ -181,7 +182,7 @@ export class SocketPool {
       if (response === TIMED_OUT) {
         // If no other message arrived either, the connection is dead.
         if (socket.heardMs < sentMs) socket.close();
-        return lost(`No response within ${Math.round(limitMs)} ms`);
+        return { kind: "failure", failure: silence(limitMs), from: null };
       }
       return response === null ? lost("The connection broke") : resultOf(response, socket);
     } finally {

@@ -99,8 +99,8 @@ export class MemberReports {
     const { requestId } = message;
     if (message.type === "report_request") {
       this.#output.send(from, { type: "report_response", requestId, ...this.#own(now) });
-      const backups = this.#reporting.backupsFor?.(known?.stateVersion ?? 0) ?? null;
-      if (backups !== null) this.#output.send(from, { type: "backup_report", ...backups });
+      const backups = known && this.#reporting.backupsFor?.(known.stateVersion);
+      if (backups) this.#output.send(from, { type: "backup_report", ...backups });
       return;
     }
     const sent = this.#peers.get(from);

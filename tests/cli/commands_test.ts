@@ -241,7 +241,8 @@ Deno.test("a write that was certainly refused has exit code 1", () =>
     assertEquals(told(await run(["put", "a", "1"])), {
       code: 1,
       stdout: "",
-      stderr: "error: The value is larger than 1,048,576 bytes.\n",
+      stderr: "error: put a: The value is larger than 1,048,576 bytes. " +
+        "(split the value across keys, or store it elsewhere)\n",
     });
   }));
 

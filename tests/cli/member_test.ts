@@ -147,10 +147,16 @@ Deno.test("what a node has asked for by itself is done, and told as that", async
     0,
     `n-4 at ${url} is already a member; it becomes a voter when it has caught up\n`,
   ]);
-  const refused = [1, "error: A member already has this URL.\n"];
-  assertEquals(await run("already_member", "add", url, "--learner"), refused);
-  assertEquals(await run("already_member", "add", url, "--expected-index", "12"), refused);
-  assertEquals(await run("already_member", "replace", "n2", url), refused);
+  const refused = (
+    line: string,
+  ) => [
+    1,
+    `error: member ${line} ${url}: A member already has this URL. ` +
+    "(raftkv member list shows the members)\n",
+  ];
+  assertEquals(await run("already_member", "add", url, "--learner"), refused("add"));
+  assertEquals(await run("already_member", "add", url, "--expected-index", "12"), refused("add"));
+  assertEquals(await run("already_member", "replace", "n2", url), refused("replace n2"));
   cluster.members = [{ ...joined, role: "voter" }, { id: "n1", url: other, role: "voter" }];
   const votes = `n-4 at ${url} is already a member and a voter\n`;
   assertEquals(await run("already_member", "add", url), [0, votes]);
@@ -252,5 +258,9 @@ Deno.test("the leadership goes to a member, or to anyone", async () => {
   assertEquals(cluster.orders, [{ member: "n2" }, {}]);
   cluster.failures = ["not_a_voter"];
   const { code, stderr } = await cluster.run(["move-leader", "n2"]);
-  assertEquals([code, stderr], [1, `error: ${FAILURES.not_a_voter.meaning}\n`]);
+  const remedy = "raftkv member list shows the roles";
+  assertEquals([code, stderr], [
+    1,
+    `error: move-leader n2: ${FAILURES.not_a_voter.meaning} (${remedy})\n`,
+  ]);
 });

@@ -45,3 +45,9 @@ Deno.test("a node has the flags of V8 that the user chose, else its own", async 
   assertMatch(chosen, /^run .*main\.ts\n$/);
   assertEquals(chosen.includes("v8-flags"), false);
 });
+
+Deno.test("a node may also write to its directory of backups", () => {
+  const [data, backups] = [Deno.cwd(), import.meta.dirname!];
+  const flag = nodePermissions(data, backups).find((each) => each.startsWith("--allow-write"));
+  assertEquals(flag, `--allow-write=${data},${backups}`);
+});

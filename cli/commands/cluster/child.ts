@@ -37,7 +37,9 @@ export type SpawnNode = (node: {
 /** Returns a function that starts nodes from a script, or from this binary if it is compiled. */
 export function spawnerOf(script: string): SpawnNode {
   return ({ dataDir, args }) => {
-    const { executable, args: all } = nodeInvocation(script, { dataDir, args });
+    // The nodes inherit the variable.
+    const backupDir = Deno.env.get("RAFTKV_BACKUP_DIR");
+    const { executable, args: all } = nodeInvocation(script, { dataDir, backupDir, args });
     const child = new Deno.Command(executable, {
       args: [...all],
       // Never written to: when this process ends, even by a crash, the node reads the end and

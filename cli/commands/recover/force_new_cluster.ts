@@ -11,6 +11,7 @@ import { hasName, type Member, type NodeId } from "@raftkv/core/raft";
 import { parseNodeId, parseNodeUrl, recoveredMembers } from "@raftkv/server";
 import { type DirectoryReport, inspectDirectory } from "@raftkv/storage/inspect";
 import { recoverAsNewCluster } from "@raftkv/storage/recover";
+import { confirm } from "../../terminal/confirm.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { describeOutlook, describeOwner } from "../wal/dump_lines.ts";
 import { rebuildFrom, type Rebuilt } from "./rebuild.ts";
@@ -135,31 +136,4 @@ async function report(
       ...kept.map((name) => `  ${name}`),
     ].join("\n"),
   });
-}
-
-/**
- * Writes an explanation to standard error, and returns whether the user typed `word` to confirm.
- *
- * @throws {UsageError} if standard input is not a terminal
- */
-async function confirm(
-  { context, output }: Invocation,
-  { explanation, word }: { readonly explanation: string; readonly word: string },
-): Promise<boolean> {
-  const { stderr, stdin, isInteractive } = context;
-  if (!isInteractive || output.isJson) {
-    throw new UsageError("Cannot ask for confirmation without a terminal: Add --yes to continue");
-  }
-  await stderr.write(`${explanation}\n\nType ${word} to continue: `);
-  return await firstLine(stdin) === word;
-}
-
-async function firstLine(stream: ReadableStream<Uint8Array>): Promise<string> {
-  let text = "";
-  for await (const part of stream.pipeThrough(new TextDecoderStream())) {
-    text += part;
-    const end = text.indexOf("\n");
-    if (end >= 0) return text.slice(0, end).trim();
-  }
-  return text.trim();
 }

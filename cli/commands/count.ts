@@ -1,0 +1,36 @@
+/**
+ * `raftkv count`: counts keys.
+ *
+ * @module
+ */
+
+import type { Command, Invocation } from "../command.ts";
+import { connectFor } from "../connect/connection.ts";
+import { EXIT, type ExitCode } from "../exit_code.ts";
+import { prefixIn } from "../parse/keys.ts";
+import { AT_FLAG, readOptionsOf, STALE_FLAG } from "../parse/read_options.ts";
+import { noteWildcard } from "./list.ts";
+
+/** Prints the number of keys with a prefix. */
+export const countCommand: Command = {
+  name: "count",
+  summary: "Count keys",
+  usage: "[PREFIX]",
+  arity: [0, 1],
+  flags: [AT_FLAG, STALE_FLAG],
+  examples: [
+    { line: "raftkv count", meaning: "Count all keys" },
+    { line: "raftkv count db. --at 10m", meaning: "Count the keys of db. as of ten minutes ago" },
+  ],
+  run: count,
+};
+
+async function count(invocation: Invocation, argument = ""): Promise<ExitCode> {
+  const { flags, output } = invocation;
+  await using client = connectFor(invocation);
+  const options = await readOptionsOf(client, flags);
+  const count = await client.count({ ...options, prefix: await prefixIn(client, argument) });
+  await output.result({ json: { count }, text: `${count}` });
+  if (count === 0) await noteWildcard(output, argument);
+  return EXIT.ok;
+}

@@ -1,0 +1,79 @@
+/**
+ * `raftkv history`: shows the changes of one key.
+ *
+ * @module
+ */
+
+import type { ResponseOf, StoredEntry } from "@raftkv/client";
+import type { Command, Invocation } from "../command.ts";
+import { connectFor } from "../connect/connection.ts";
+import type { Sink } from "../context.ts";
+import { EXIT, type ExitCode } from "../exit_code.ts";
+import { DENO_KEY_HELP, keyIn } from "../parse/keys.ts";
+import { describeTime } from "../parse/moment.ts";
+import { AT_FLAG, readOptionsOf, STALE_FLAG } from "../parse/read_options.ts";
+import { countIn } from "../parse/units.ts";
+import { printableKey, printablePair, shortened } from "../terminal/printable.ts";
+import { notFound } from "./get.ts";
+
+/** Prints the writes and deletions of a key. */
+export const historyCommand: Command = {
+  name: "history",
+  summary: "Show the changes of a key",
+  usage: "KEY",
+  arity: [1, 1],
+  flags: [
+    { name: "limit", value: "N", summary: "show at most N changes (default: all)" },
+    AT_FLAG,
+    STALE_FLAG,
+  ],
+  details: [
+    "Prints a line for each write and deletion, newest first, with its time and revision. The " +
+    "history has the last hour by default, and the value from before it. Exits with code 4 if " +
+    "it has nothing of the key.",
+    DENO_KEY_HELP,
+  ],
+  examples: [{ line: "raftkv history db.host", meaning: "Show when the key had which value" }],
+  run: history,
+};
+
+const PAGE_VERSIONS = 500;
+
+async function history(invocation: Invocation, argument: string): Promise<ExitCode> {
+  const { flags, output, context } = invocation;
+  let left = countIn(flags, "limit", { min: 1 }) ?? Infinity;
+  await using client = connectFor(invocation, { isLong: true });
+  const options = await readOptionsOf(client, flags);
+  const key = await keyIn(client, argument);
+  let revision: number | null | undefined = options.revision;
+  while (revision !== null && left > 0) {
+    const limit = Math.min(PAGE_VERSIONS, left);
+    const { versions, next }: Page = await client.history({ ...options, key, revision, limit });
+    if (versions.length === 0) throw notFound(key);
+    for (const version of versions) {
+      await output.result({ json: version, text: lineOf(version, { key, sink: context.stdout }) });
+    }
+    left -= versions.length;
+    revision = next;
+  }
+  return EXIT.ok;
+}
+
+type Page = ResponseOf<"history">;
+
+function lineOf(
+  { revision, timeMs, kv }: Page["versions"][number],
+  { key, sink }: { readonly key: string; readonly sink: Sink },
+): string {
+  const time = timeMs === undefined
+    ? "earlier".padEnd(describeTime(0).length)
+    : describeTime(timeMs);
+  const change = kv === null
+    ? `delete ${printableKey(key)}`
+    : `put ${printablePair(kv as StoredEntry)}`;
+  const line = `${time} ${revision} ${change}`;
+  return sink.isTerminal ? shortened(line, Math.max(sink.columns, key.length + COLUMNS_MIN)) : line;
+}
+
+/** Room for the time, the revision and the beginning of a value. */
+const COLUMNS_MIN = 64;

@@ -1,0 +1,54 @@
+/**
+ * `raftkv rollback`: gives the keys of a prefix their earlier values.
+ *
+ * @module
+ */
+
+import type { Command } from "../command.ts";
+import { MOMENT_HELP } from "../parse/moment.ts";
+
+/** Rolls a prefix back on the running cluster. */
+export const rollbackCommand: Command = {
+  name: "rollback",
+  summary: "Bring the keys of a prefix back to an earlier state",
+  usage: "PREFIX --to WHEN",
+  arity: [0, 1],
+  flags: [
+    { name: "to", value: "WHEN", summary: "the revision or time to go back to" },
+    {
+      name: "until",
+      value: "WHEN",
+      summary: "undo only the changes up to then, and keep later ones (default: now)",
+    },
+    {
+      name: "from",
+      value: "FILE|DIR",
+      summary: "take the keys from a backup, or from a directory of scheduled backups",
+    },
+    { name: "all", summary: "roll back all keys, in place of PREFIX" },
+    { name: "dry-run", summary: "list every change, and write nothing" },
+    { name: "yes", summary: "do not ask for confirmation" },
+  ],
+  details: [
+    "Shows what it would change, and asks. It then restores deleted and changed keys with their " +
+    "exact values, and deletes keys that were created since. These are new revisions, which " +
+    "watches see and another rollback can undo. More than 128 keys take several transactions.",
+    "It skips and lists keys that change meanwhile, locks and elections, keys whose lease has " +
+    "ended, and keys or values that are too large for a transaction. If it is interrupted, " +
+    "resume it with the command that it has printed.",
+    MOMENT_HELP,
+  ],
+  examples: [
+    { line: "raftkv rollback shop/ --to 10m", meaning: "Undo the last ten minutes below shop/" },
+    {
+      line: "raftkv rollback shop/ --to 1199 --until 1200",
+      meaning: "Undo revision 1200 alone",
+    },
+    {
+      line: "raftkv rollback shop/ --from monday.backup",
+      meaning: "Take the keys below shop/ from a backup",
+    },
+  ],
+  run: async (invocation, prefix) =>
+    (await import("./rollback/run_rollback.ts")).rollback(invocation, prefix),
+};

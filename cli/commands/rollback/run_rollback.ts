@@ -1,0 +1,164 @@
+/**
+ * Plans a rollback, shows it, and carries it out.
+ *
+ * @module
+ */
+
+import {
+  type Client,
+  type PastEntry,
+  type RollbackChange,
+  type RollbackPlan,
+  type RollbackResult,
+  SKIP_REASONS,
+  type SkippedKey,
+} from "@raftkv/client";
+import type { Invocation } from "../../command.ts";
+import { connectFor } from "../../connect/connection.ts";
+import { EXIT, type ExitCode } from "../../exit_code.ts";
+import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
+import { prefixIn } from "../../parse/keys.ts";
+import { describeTime, momentIn, revisionAt } from "../../parse/moment.ts";
+import { counted } from "../../parse/units.ts";
+import { stopSignal } from "../../stop_signal.ts";
+import { confirm } from "../../terminal/confirm.ts";
+import { printableKey } from "../../terminal/printable.ts";
+import { withProgress } from "../../terminal/progress.ts";
+import { rollbackLine } from "./command_line.ts";
+
+/** The state to go back to. */
+interface Target {
+  readonly revision: number;
+  readonly timeMs?: number | undefined;
+  /** The backup that has it, and its keys; the store's history has it otherwise. */
+  readonly from?: string;
+  readonly entries?: Iterable<PastEntry>;
+}
+
+/** A rollback that is ready to be carried out. */
+interface Planned {
+  readonly prefix: string;
+  readonly target: Target;
+  readonly plan: RollbackPlan;
+}
+
+/** Runs the command. */
+export async function rollback(invocation: Invocation, argument = ""): Promise<ExitCode> {
+  const { flags, output, context } = invocation;
+  checkUsage(invocation, argument);
+  await using client = connectFor(invocation, { isLong: true });
+  const planned = await planOf(invocation, client, argument);
+  const { prefix, target, plan } = planned;
+  if (flags.has("dry-run") || plan.changes.length === 0) {
+    const changes = plan.changes.map(({ key, kind }) => ({ key, kind }));
+    await output.result({
+      json: { to: target.revision, until: plan.until, restored: 0, changes, skipped: plan.skipped },
+      text: describePlan(planned, Infinity),
+    });
+    return EXIT.ok;
+  }
+  const explanation = describePlan(planned, SHOWN_KEYS);
+  const isAsked = !flags.has("yes") && context.isInteractive;
+  if (!isAsked && !output.isJson) await context.stderr.write(`${explanation}\n`);
+  if (!flags.has("yes") && !await confirm(invocation, { explanation, word: "yes" })) {
+    throw new CommandFailure("Nothing was changed", { code: "not_agreed" });
+  }
+  const { restored, skipped, revision } = await apply(invocation, client, planned);
+  const undo = rollbackLine({ prefix, to: plan.revision, until: revision });
+  await output.result({
+    json: { to: target.revision, until: plan.until, restored, skipped, revision, undo },
+    text: [
+      ...skipped.map(describeSkipped),
+      `rolled back ${
+        counted(restored, "key")
+      } and skipped ${skipped.length}, at revision ${revision}`,
+    ].join("\n"),
+  });
+  if (restored > 0) await output.note(`to undo this: ${undo}`);
+  return EXIT.ok;
+}
+
+function checkUsage({ flags }: Invocation, argument: string): void {
+  // An unset variable of the shell must not mean the whole store.
+  if (flags.has("all") !== (argument === "")) {
+    throw new UsageError("Name the keys to roll back: Either a PREFIX or --all");
+  }
+  if (flags.get("to") === undefined && flags.get("from") === undefined) {
+    throw new UsageError("Missing --to: The revision or time to go back to, such as 1200 or 10m");
+  }
+  if (flags.get("from") === "-" && !flags.has("yes") && !flags.has("dry-run")) {
+    throw new UsageError("Cannot ask for confirmation with --from -: Add --yes or --dry-run");
+  }
+}
+
+async function planOf(invocation: Invocation, client: Client, argument: string): Promise<Planned> {
+  const { flags, context } = invocation;
+  const [moment, last, path] = [momentIn(flags, "to"), momentIn(flags, "until"), flags.get("from")];
+  const prefix = await prefixIn(client, argument, { isWrite: true });
+  const target: Target = path !== undefined
+    ? await (await import("./backup_source.ts"))
+      .backupSource({ context, client }, { path, prefix, moment })
+    : "revision" in moment!
+    ? moment
+    : await client.revisionAt(moment!);
+  const until = last === undefined ? undefined : await revisionAt(client, last);
+  if (until !== undefined && until < target.revision && path === undefined) {
+    throw new UsageError(
+      `Cannot use --until: Revision ${until} is before --to, ${target.revision}`,
+    );
+  }
+  const to = target.entries ?? target.revision;
+  const plan = await withProgress(
+    context.stderr,
+    { unit: "keys compared" },
+    (onProgress) => client.planRollback({ prefix, to, until, onProgress }),
+  );
+  return { prefix, target, plan };
+}
+
+async function apply(
+  { context, output }: Invocation,
+  client: Client,
+  { prefix, target: { revision: to, from }, plan }: Planned,
+): Promise<RollbackResult> {
+  const resume = rollbackLine({ prefix, to, until: plan.until, from });
+  await output.note(`to resume after an interruption: ${resume}`);
+  using stop = stopSignal(context);
+  const total = plan.changes.length;
+  let done = 0;
+  try {
+    return await withProgress(context.stderr, { total }, (show) => {
+      const onProgress = (keys: number) => show(done = keys);
+      return client.applyRollback(plan, { signal: stop.signal, onProgress });
+    });
+  } catch (error) {
+    const message = `The rollback stopped after ${done} of ${counted(total, "key")}: ` +
+      `${reasonOf(error).replace(/\.$/, "")}; resume with ${resume}`;
+    throw new CommandFailure(message, { code: "incomplete", exitCode: EXIT.unknown });
+  }
+}
+
+/** The number of changes that a person sees before the question. */
+const SHOWN_KEYS = 20;
+
+function describePlan({ prefix, target, plan }: Planned, shown: number): string {
+  const { changes, skipped } = plan;
+  const count = (kind: RollbackChange["kind"]) => changes.filter((one) => one.kind === kind).length;
+  const keys = prefix === "" ? "all keys" : printableKey(prefix);
+  const time = target.timeMs === undefined ? "" : ` (as of ${describeTime(target.timeMs)})`;
+  const place = target.from === undefined ? "" : ` of ${target.from}`;
+  const listed = <T>(items: readonly T[], describe: (item: T) => string) => [
+    ...items.slice(0, shown).map(describe),
+    ...items.length > shown ? [`… and ${items.length - shown} more; --dry-run lists all`] : [],
+  ];
+  return [
+    ...listed(changes, ({ key, kind }) => `${kind} ${printableKey(key)}`),
+    ...listed(skipped, describeSkipped),
+    `${keys} back to revision ${target.revision}${place}${time}: ${count("create")} to create, ` +
+    `${count("update")} to update, ${count("delete")} to delete, ${skipped.length} to skip`,
+  ].join("\n");
+}
+
+function describeSkipped({ key, reason }: SkippedKey): string {
+  return `skip ${printableKey(key)}: ${SKIP_REASONS[reason]}`;
+}

@@ -1,0 +1,41 @@
+/**
+ * Adds to the refusal of a node what it cannot know: its subject on the command line.
+ *
+ * @module
+ */
+
+import { KvError, type KvErrorCode } from "@raftkv/client";
+import { FAILURES } from "@raftkv/core/api";
+import type { Invocation } from "./command.ts";
+import { printable, shortened } from "./terminal/printable.ts";
+import { REMEDIES } from "./terminal/remedies.ts";
+
+/** The flags that name the subject of a refusal. */
+const SUBJECT_FLAGS: Readonly<Partial<Record<KvErrorCode, string>>> = {
+  lease_full: "lease",
+  lease_not_found: "lease",
+  precondition_failed: "if-revision",
+  role_not_found: "role",
+};
+
+/** Puts the command and its subject before a refusal whose message names neither. */
+export function withSubject(
+  error: unknown,
+  { path, positionals, flags }: Pick<Invocation, "positionals" | "flags"> & {
+    readonly path: string;
+  },
+): unknown {
+  if (!(error instanceof KvError) || !(error.code in REMEDIES)) return error;
+  const { code, message } = error;
+  const isGeneric = code === "precondition_failed" ||
+    message === FAILURES[code as keyof typeof FAILURES].meaning;
+  if (!isGeneric) return error;
+  const flag = SUBJECT_FLAGS[code];
+  const named = flag === undefined ? [] : flags.all(flag).map((value) => `--${flag} ${value}`);
+  // Subcommands take only names. The second argument of another command may be a value.
+  const words = [...path.includes(" ") ? positionals : positionals.slice(0, 1), ...named];
+  const subject = [path, ...words.map((word) => shortened(printable(word), WORD_COLUMNS_MAX))];
+  return new KvError(`${subject.join(" ")}: ${message}`, error);
+}
+
+const WORD_COLUMNS_MAX = 80;

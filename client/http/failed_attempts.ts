@@ -1,0 +1,67 @@
+/**
+ * Chooses the failure that explains why a request timed out. That of the last attempt often does not:
+ * the attempt may have had only a millisecond left.
+ *
+ * @module
+ */
+
+import type { AttemptFailure } from "./retry.ts";
+
+interface FailedAttempt {
+  readonly endpoint: string;
+  readonly failure: AttemptFailure;
+}
+
+/** A wait after which silence says something about a node. */
+const SILENT_MS_MIN = 500;
+
+/** The failures of one request. */
+export class FailedAttempts {
+  #last: FailedAttempt | undefined;
+  /** The failure that says most about the reason, apart from silence. */
+  #telling: FailedAttempt | undefined;
+  /** The endpoints that did not respond at their last attempt. */
+  #silent: readonly string[] = [];
+
+  /** Records the failure of the next attempt. */
+  add(endpoint: string, failure: AttemptFailure): void {
+    const attempt = { endpoint, failure };
+    const silentMs = failure.kind === "lost" ? failure.silentMs : undefined;
+    if (silentMs !== undefined && silentMs < SILENT_MS_MIN && this.#last !== undefined) return;
+    this.#last = attempt;
+    this.#silent = this.#silent.filter((each) => each !== endpoint);
+    if (silentMs !== undefined) this.#silent = [...this.#silent, endpoint];
+    else if (explainsMore(attempt, this.#telling)) this.#telling = attempt;
+  }
+
+  /** Returns the end of the sentence "Gave up after …". */
+  describe(): string {
+    const others = this.#silent.filter((each) => each !== this.#telling?.endpoint);
+    const silent = `no response from ${others.join(", ")}`;
+    if (this.#telling === undefined) return `with ${silent}${corsHint(others[0])}`;
+    const { endpoint, failure } = this.#telling;
+    const isResponse = failure.kind === "responded";
+    const which = isResponse && this.#telling !== this.#last ? "response from" : "at";
+    const told = `the last ${which} ${endpoint}: ${failure.message}`;
+    if (isResponse) return told;
+    return `${told}${others.length === 0 ? "" : `; ${silent}`}${corsHint(endpoint)}`;
+  }
+}
+
+/** Whether a failure says at least as much as an earlier one. A node's reason holds while the node is up. */
+function explainsMore(
+  { endpoint, failure }: FailedAttempt,
+  earlier: FailedAttempt | undefined,
+): boolean {
+  if (failure.kind === "lost") return earlier === undefined || earlier.failure.kind === "lost";
+  if (earlier?.failure.kind !== "responded" || earlier.failure.code === "timeout") return true;
+  return failure.kind === "responded" ? failure.code !== "timeout" : endpoint === earlier.endpoint;
+}
+
+/** Names the flag that a web page may need: browsers report a refused origin as a network error. */
+function corsHint(endpoint: string | undefined): string {
+  const origin = (globalThis as { location?: { origin: string } }).location?.origin;
+  return origin === undefined || `${endpoint}/`.startsWith(`${origin}/`)
+    ? ""
+    : `; if the nodes are running, allow this page with --cors-origin ${origin}`;
+}

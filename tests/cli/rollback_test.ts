@@ -1,0 +1,160 @@
+// Going back in time on the command line: times, history, rollback, and the deletion of large prefixes.
+
+import { assert, assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
+import { type Kv, put, rawJson } from "@raftkv/client";
+import { rollbackLine } from "../../cli/commands/rollback/command_line.ts";
+import { parseMoment } from "../../cli/parse/moment.ts";
+import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { until } from "../../tools/harness/until.ts";
+import { withNode } from "./in_process_node.ts";
+
+/** Returns a time after all writes so far, and before the next. */
+async function timeBetween(kv: Kv): Promise<string> {
+  await until("times", async () => (await kv.status()).clusterVersion === 4);
+  // A leader's timestamps follow this clock.
+  const nowMs = () => Math.round(performance.timeOrigin + performance.now());
+  const timeMs = nowMs() + 1;
+  await until("the clocks to pass it", () => Math.min(nowMs(), Date.now()) > timeMs + 1);
+  return new Date(timeMs).toISOString();
+}
+
+/** Returns the arguments of the command that a note names after these words. */
+function advised(stderr: string, words: string): string {
+  const line = stderr.split("\n").find((each) => each.includes(words)) ?? "";
+  return line.slice(line.lastIndexOf("raftkv ") + "raftkv ".length);
+}
+
+Deno.test("a moment is a revision, a time ago, or a time that exists", () => {
+  const parse = (text: string) => parseMoment(text, "--at");
+  assertEquals(["12", "90s", "1.5h", "now"].map(parse), [
+    ...[{ revision: 12 }, { agoMs: 90_000 }, { agoMs: 5_400_000 }, { agoMs: 0 }],
+  ]);
+  for (const text of ["2027-01-04T09:30:00Z", "2027-01-04 04:30-05:00", "2027-01-04T10:30+01:00"]) {
+    assertEquals(parse(text), { timeMs: Date.UTC(2027, 0, 4, 9, 30) }, text);
+  }
+  assertEquals(parse("2027-01-04T09:30"), { timeMs: new Date(2027, 0, 4, 9, 30).getTime() });
+  assertEquals(new Date((parse("09:30") as { timeMs: number }).timeMs).getHours(), 9);
+  for (
+    const text of ["0", "1.5", "-5m", "10min", "2027-02-30", "25:00", "yesterday", "1960-01-01"]
+  ) {
+    assertThrows(() => parse(text), Error, "Cannot read --at", text);
+  }
+});
+
+Deno.test("the line of a rollback is safe to paste", () => {
+  const line = (prefix: string) => rollbackLine({ prefix, to: 1, until: 2 }).slice(16);
+  assertEquals(["a/", "", "it's $x", "-a"].map(line), [
+    ...["a/ --to 1 --until 2", "--all --to 1 --until 2", "'it'\\''s $x' --to 1 --until 2"],
+    "--to 1 --until 2 -- -a",
+  ]);
+});
+
+Deno.test("every command that reads at a revision reads at a time", () =>
+  withNode(async ({ kv, command }) => {
+    await timeBetween(kv);
+    await kv.put("a/1", rawJson("12345678901234567890"));
+    await kv.put("a/10", "other");
+    const at = await timeBetween(kv);
+    await kv.deleteRange({ prefix: "a/" });
+    const printed = async (line: string) => (await command(line)).stdout;
+    assertEquals(await printed(`get a/1 --at ${at}`), "a/1 = 12345678901234567890\n");
+    assertEquals(await printed(`list a/ --keys-only --at ${at}`), "a/1\na/10\n");
+    assertEquals([await printed(`count a/ --at ${at}`), await printed("count")], ["2\n", "0\n"]);
+    assertStringIncludes(await printed(`export a/ --at ${at}`), '"value":12345678901234567890}');
+    assertEquals(await printed(`diff ${at} now a/10`), "- a/10 = other\n");
+    const watched = await command(`watch --from ${at}`, { stdoutBytesMax: 14 });
+    assertEquals(watched.stdout, "4 delete a/1\n");
+    assertMatch(
+      await printed("history a/1"),
+      /^2\S+Z 4 delete a\/1\n2\S+Z 2 put a\/1 = 12345678901234567890\n$/,
+    );
+    assertStringIncludes(await printed(`history a/1 --at ${at} --json`), ":12345678901234567890,");
+    assertEquals((await command("history a/")).code, 4);
+    assertEquals(await printed(`compact ${at}`), "revisions 3 to 4 are kept\n");
+    const early = await command("get a/1 --at 1h");
+    assertMatch(early.stderr, /^error: The history begins at 2.*rollback --from/);
+  }));
+
+Deno.test("a rollback shows its changes, asks, and prints the line that undoes it", () =>
+  withNode(async ({ kv, command }) => {
+    await kv.txn().then(put("s/gone", 1), put("s/changed", 1), put("s/ttl", 1, { ttl: 600 }))
+      .commit();
+    const line = `rollback s/ --to ${await timeBetween(kv)}`;
+    await kv.deleteRange({ prefix: "s/" });
+    await kv.txn().then(put("s/changed", 2), put("s/new", 2)).commit();
+    const listed = async () => (await command("list")).stdout;
+    const before = await listed();
+    assertMatch(
+      (await command(`${line} --dry-run`)).stdout,
+      /^update s\/changed\ncreate s\/gone\ndelete s\/new\nskip s\/ttl: its lease has ended\ns\/ back to revision 2 \(as of \S+\): 1 to create, 1 to update, 1 to delete, 1 to skip\n$/,
+    );
+    assertEquals((await command(line)).code, 2);
+    assertEquals((await command(line, { isTerminal: true, stdin: "no\n" })).code, 1);
+    for (
+      const wrong of ["rollback --to 2 --yes", "rollback s/ --yes", "rollback s/ --to 3 --until 2"]
+    ) {
+      assertEquals((await command(wrong)).code, 2, wrong);
+    }
+    assertEquals(await listed(), before);
+
+    const done = await command(line, { isTerminal: true, stdin: "yes\n" });
+    assertEquals(
+      done.stdout,
+      "skip s/ttl: its lease has ended\nrolled back 3 keys and skipped 1, at revision 5\n",
+    );
+    assertEquals(await listed(), "s/changed = 1\ns/gone = 1\n");
+    assertStringIncludes((await command(advised(done.stderr, "to resume"))).stdout, "0 to create");
+    assertEquals((await command(`${advised(done.stderr, "to undo")} --yes`)).code, 0);
+    assertEquals(await listed(), before);
+  }));
+
+Deno.test("a large prefix is deleted in batches, and comes back by the printed line", () =>
+  withNode(async ({ kv, command }) => {
+    for (let batch = 0; batch < 33; batch++) {
+      const puts = Array.from({ length: 128 }, (_, at) => put(`c/${batch}/${at}`, at));
+      await kv.txn().then(...puts).commit();
+    }
+    assertEquals((await command("del --prefix c/ --dry-run")).stdout, "would delete 4224 keys\n");
+    const { stdout, stderr } = await command("del --prefix c/");
+    assertMatch(stdout, /^deleted 4224 keys at revision \d+\n$/);
+    assertStringIncludes(stderr, "not atomically");
+    const back = await command(`${advised(stderr, "to undo")} --yes --json`);
+    assertEquals([JSON.parse(back.stdout).restored, await kv.count()], [4_224, 4_224]);
+  }));
+
+Deno.test("beyond the history, a rollback finds its moment in a directory of backups", () =>
+  withNode(async ({ kv, command }) => {
+    using folder = new TemporaryDirectory();
+    const save = async (hour: number, revision: number) => {
+      const file = `${folder.path}/raftkv-20000101T0${hour}0000Z-${revision}-ab.backup`;
+      assertEquals((await command(`snapshot save ${file}`)).code, 0);
+      await kv.compact(revision);
+      return file;
+    };
+    const lease = await kv.lease({ ttl: 600 });
+    await kv.put("k/bytes", Uint8Array.of(255));
+    await kv.put("k/leased", "\ufeffé\n", { lease });
+    const write = async (value: number) => (await kv.put("k/n", value)).revision;
+    const first = await save(1, await write(1));
+    const [lost, kept, exact] = [await write(2), await write(3), await write(4)];
+    await kv.compact(kept);
+    const exported = (await command("export")).stdout;
+    await write(5);
+    await save(2, (await kv.deleteRange({ prefix: "k/" })).revision);
+
+    assertMatch((await command(`rollback k/ --to ${exact} --yes`)).stderr, /compacted.*--from/);
+    await command(`rollback k/ --from ${folder.path} --to ${exact} --yes`);
+    assertEquals((await command("export")).stdout, exported);
+    const { stderr } = await command(`rollback k/ --from ${folder.path} --to ${lost} --yes`);
+    assertStringIncludes(stderr, `back to revision ${lost - 1} of ${first}`);
+    assertEquals((await kv.get("k/n"))?.value, 1);
+    const early = await command(`rollback k/ --from ${first} --to 1999-01-01 --yes`);
+    assert(early.code === 1 && early.stderr.includes("use an older backup"), early.stderr);
+
+    // The id of a lease means another one in another cluster.
+    await withNode(async (other) => {
+      assertEquals((await other.kv.lease({ ttl: 600 })).id, lease.id);
+      const { stdout } = await other.command(`rollback --all --from ${first} --yes`);
+      assertMatch(stdout, /^skip k\/leased: its lease has ended\nrolled back 2 keys/);
+    });
+  }));
