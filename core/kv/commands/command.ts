@@ -31,7 +31,7 @@ import { commonNameOf } from "../auth/certificate.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
 import { readRequestKey, type RequestKey, writeRequestKey } from "./request_key.ts";
 import { type TxnFault, validateTxn } from "./validate_txn.ts";
-import type { TxnRequest } from "./operation.ts";
+import type { Operation, TxnRequest } from "./operation.ts";
 import { readTxn, writeTxn } from "./operation_codec.ts";
 import { type AuthChange, readAuthChange, writeAuthChange } from "../auth/auth_change.ts";
 import { splitCaller } from "../auth/caller.ts";
@@ -42,6 +42,7 @@ import {
   writeAtomicWrite,
 } from "./atomic_write.ts";
 import { type MemberQuota, readQuotas, writeQuotas } from "../memory/member_quotas.ts";
+import type { EtcdOperation } from "../etcd/txn.ts";
 import { type EtcdCommand, readEtcdCommand, writeEtcdCommand } from "../etcd/commands.ts";
 
 /** A command in the log. */
@@ -319,9 +320,15 @@ function sizeBytesExpected(command: Command): number {
   if (command.kind === "atomic_write") return size + atomicWriteBytes(command);
   if (command.kind !== "commit" && command.kind !== "etcd_txn") return size;
   for (const { start } of command.compares ?? []) size += OPERATION_HEADER_BYTES + start.length;
-  for (const operation of command.operations) {
+  return size + branchBytesExpected(command.operations) + branchBytesExpected(command.otherwise);
+}
+
+function branchBytesExpected(operations: readonly (Operation | EtcdOperation)[] = []): number {
+  let size = 0;
+  for (const operation of operations) {
     size += OPERATION_HEADER_BYTES;
     if (operation.kind === "put") size += operation.key.length + operation.value.length;
+    else if (operation.kind === "range") size += operation.start.length;
   }
   return size;
 }
