@@ -6,13 +6,13 @@
  * @module
  */
 
-import { Buffer } from "node:buffer";
+import { bytesOf, ByteWriter } from "@raftkv/core/codec";
 import { typeOf } from "../../server/etcd/protocol/message_type.ts";
 import { CompareTarget, type Decoded } from "../../server/etcd/protocol/messages.ts";
 import { METHODS } from "../../server/etcd/protocol/methods.ts";
 import { decode } from "../../server/etcd/protocol/protobuf.ts";
 import { PREFIX_BYTES } from "../../server/listener/grpc.ts";
-import { FLAG, FRAME } from "../../server/listener/http2/frames.ts";
+import { FLAG, FRAME, u32At } from "../../server/listener/http2/frames.ts";
 import { headerBlockOf } from "../../server/listener/http2/hpack.ts";
 import { callOf } from "./grpc.ts";
 import { type Load, type LoadResult, measured, VALUE } from "./load.ts";
@@ -27,7 +27,7 @@ export function updateLoop(
   { clients, seconds }: Pick<Load, "clients" | "seconds">,
 ): Promise<LoadResult> {
   const untilMs = performance.now() + seconds * 1_000;
-  const value = Buffer.from(VALUE);
+  const value = bytesOf(VALUE);
   return measured(async (latencies) => {
     await Promise.all(Array.from({ length: clients }, async () => {
       using connection = await Connection.open(new URL(url));
@@ -51,10 +51,11 @@ export function updateLoop(
 class Connection implements Disposable {
   readonly #socket: Deno.TcpConn;
   readonly #head: Uint8Array;
-  readonly #space = Buffer.alloc(16_384);
+  readonly #space = new Uint8Array(16_384);
   #unread = this.#space.subarray(0, 0);
   /** The frames that leave with the next request. */
-  #frames: Uint8Array[] = [Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")];
+  readonly #frames = new ByteWriter(1_024);
+  readonly #response = new ByteWriter(1_024);
   #streamId = -1;
 
   static async open({ hostname, port, host }: URL): Promise<Connection> {
@@ -68,33 +69,33 @@ class Connection implements Disposable {
       ...{ ":method": "POST", ":scheme": "http", ":path": METHODS.txn.grpcPath },
       ...{ ":authority": host, "content-type": "application/grpc", te: "trailers" },
     });
+    this.#frames.raw(bytesOf("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"));
     this.#add([FRAME.settings, 0, 0], new Uint8Array());
     this.#add([FRAME.windowUpdate, 0, 0], Uint8Array.of(0x40, 0, 0, 0));
   }
 
-  /** Sends a request, and returns the response without its prefix. */
+  /** Sends a request, and returns the response without its prefix, valid until the next call. */
   async call(body: Uint8Array): Promise<Uint8Array> {
     this.#streamId += 2;
     this.#add([FRAME.headers, FLAG.endHeaders, this.#streamId], this.#head);
     this.#add([FRAME.data, FLAG.endStream, this.#streamId], body);
-    await this.#socket.write(Buffer.concat(this.#frames.splice(0)));
-    const parts: Uint8Array[] = [];
+    await this.#socket.write(this.#frames.peek(0));
+    this.#frames.clear();
+    this.#response.clear();
     for (;;) {
-      while (this.#unread.length < 9 || this.#unread.length < 9 + this.#unread.readUIntBE(0, 3)) {
-        await this.#read();
-      }
-      const [type, flags = 0] = this.#unread.subarray(3, 5);
-      const payload = this.#unread.subarray(9, 9 + this.#unread.readUIntBE(0, 3));
+      while (this.#unread.length < 9 + (u32At(this.#unread, 0) >>> 8)) await this.#read();
+      const [type, flags] = [this.#unread[3]!, this.#unread[4]!];
+      const payload = this.#unread.subarray(9, 9 + (u32At(this.#unread, 0) >>> 8));
       this.#unread = this.#unread.subarray(9 + payload.length);
-      if (type === FRAME.data) parts.push(Buffer.from(payload));
+      if (type === FRAME.data) this.#response.raw(payload);
       if ((type === FRAME.settings || type === FRAME.ping) && (flags & FLAG.ack) === 0) {
-        this.#add([type, FLAG.ack, 0], Buffer.from(type === FRAME.ping ? payload : []));
+        this.#add([type, FLAG.ack, 0], type === FRAME.ping ? payload : new Uint8Array());
       }
       if (type === FRAME.headers && (flags & FLAG.endStream) !== 0) break;
     }
     // A call that fails has no message.
-    if (parts.length === 0) throw new Error("Cannot use a load: A call has failed");
-    return Buffer.concat(parts).subarray(PREFIX_BYTES);
+    if (this.#response.sizeBytes === 0) throw new Error("Cannot use a load: A call has failed");
+    return this.#response.peek(PREFIX_BYTES);
   }
 
   [Symbol.dispose](): void {
@@ -102,17 +103,19 @@ class Connection implements Disposable {
   }
 
   async #read(): Promise<void> {
-    const keptBytes = this.#unread.copy(this.#space);
+    const keptBytes = this.#unread.length;
+    this.#space.set(this.#unread);
     const sizeBytes = await this.#socket.read(this.#space.subarray(keptBytes));
     if (sizeBytes === null) throw new Error("Cannot use a load: The node has closed a connection");
     this.#unread = this.#space.subarray(0, keptBytes + sizeBytes);
   }
 
   #add([type, flags, streamId]: readonly [number, number, number], payload: Uint8Array): void {
-    const head = Buffer.allocUnsafe(9);
-    head.writeUInt32BE(payload.length << 8 | type);
-    head[4] = flags;
-    head.writeUInt32BE(streamId, 5);
-    this.#frames.push(head, payload);
+    const frames = this.#frames;
+    for (let shift = 16; shift >= 0; shift -= 8) frames.u8(payload.length >>> shift & 255);
+    frames.u8(type);
+    frames.u8(flags);
+    for (let shift = 24; shift >= 0; shift -= 8) frames.u8(streamId >>> shift & 255);
+    frames.raw(payload);
   }
 }

@@ -8,7 +8,7 @@ import { SMALL_REQUEST_BYTES, UNRESERVED_BYTES } from "../../service/byte_budget
 import { heldBytesMaxOf } from "../connection.ts";
 import { GrpcError, type GrpcStream, PREFIX_BYTES, refuseCall, STATUS } from "../grpc.ts";
 import { ERROR, FLAG, FRAME, type Frame, u32At } from "./frames.ts";
-import type { RequestHead } from "./headers.ts";
+import { type RequestHead, USUAL_HEAD_BYTES_MAX } from "./headers.ts";
 import { headerBlockOf } from "./hpack.ts";
 import { Http2Stream, NARROW_WINDOW_BYTES, requestSlab, type StreamHost } from "./stream.ts";
 
@@ -36,7 +36,9 @@ export class CallStream extends Http2Stream implements GrpcStream {
     super(host, id);
     this.path = head.headers.get(":path") ?? "";
     this.headers = head.headers;
-    this.holdRequest(this.#headBytes = head.sizeBytes);
+    // An idle watch must not count among the clients that are disconnected for what they hold.
+    this.#headBytes = head.sizeBytes > USUAL_HEAD_BYTES_MAX ? head.sizeBytes : 0;
+    this.holdRequest(this.#headBytes);
     // Other failures concern the host and the length of the body, which mean nothing to a call.
     if (head.failure?.code === "headers_too_large") this.failure = HEADERS_TOO_LARGE;
     host.onRequest(this);

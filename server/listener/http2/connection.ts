@@ -19,7 +19,7 @@ import {
   PAYLOAD_BYTES_MAX,
   u32At,
 } from "./frames.ts";
-import { type RequestHead, requestHeadOf } from "./headers.ts";
+import { type RequestHead, requestHeadOf, USUAL_HEAD_BYTES_MAX } from "./headers.ts";
 import { Http2Output } from "./output.ts";
 import { CallStream } from "./call_stream.ts";
 import { RequestStream } from "./request_stream.ts";
@@ -205,7 +205,7 @@ export class Http2Connection implements Connection {
     const head = fields === this.#last?.fields
       ? this.#last.head
       : requestHeadOf(fields, this.#host.limits.headerBytesMax);
-    this.#last = head !== null && head.sizeBytes <= KEPT_HEAD_BYTES_MAX ? { fields, head } : null;
+    this.#last = head !== null && head.sizeBytes <= USUAL_HEAD_BYTES_MAX ? { fields, head } : null;
     if (head === null || this.#state !== "open" || this.#streams.size >= STREAMS_MAX) {
       const code = head === null ? ERROR.protocol : ERROR.refusedStream;
       return this.#output.control({ type: FRAME.reset, streamId: id }, [code]);
@@ -324,8 +324,6 @@ export class Http2Connection implements Connection {
 const STREAMS_MAX = 4_096;
 /** Most requests that are handled, or whose response is unsent, at a time. Further ones wait. */
 const HANDLERS_MAX = 128;
-/** An idle connection keeps no larger head. */
-const KEPT_HEAD_BYTES_MAX = 4_096;
 const LARGE_RESPONSES_MAX = 4;
 /** At most a quarter of a window, since clients renew it when half is used. */
 const RESERVED_BYTES = 1_048_576;

@@ -17,6 +17,9 @@ export interface RequestHead {
   readonly sizeBytes: number;
 }
 
+/** A head up to this size may be kept for as long as its connection lasts. */
+export const USUAL_HEAD_BYTES_MAX = 4_096;
+
 /** Returns the head of a request, or null if HTTP/2 forbids it. */
 export function requestHeadOf(fields: readonly Field[], sizeBytesMax: number): RequestHead | null {
   const headers = new Map<string, string>();
