@@ -279,9 +279,10 @@ export class ModelStore {
       if (target > this.revision) this.revision = this.compactRevision = target;
       return { kind: "compacted", compactRevision: this.compactRevision, revision: this.revision };
     }
-    const result = compactionOf(target, [this.etcdCompactRevision, this.revision]);
+    // etcd compacts a new store to revision 0, too.
+    const result = compactionOf(target, [this.etcdCompactRevision || -1, this.revision]);
     if (result.kind === "compacted") {
-      [this.compactRevision, this.#etcdCompaction] = [target - 1, target];
+      [this.compactRevision, this.#etcdCompaction] = [Math.max(0, target - 1), target];
     }
     return result;
   }

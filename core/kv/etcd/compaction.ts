@@ -19,7 +19,7 @@ export function executeEtcdCompaction(state: KvState, target: number): CommandRe
   const { revision } = state;
   const compactRevision = etcdCompactRevisionOf(state);
   if (target > revision) return { kind: "refused", reason: "future_revision", revision };
-  if (target <= compactRevision) {
+  if (target <= compactRevision && compactRevision > 0) {
     return { kind: "refused", reason: "compacted", revision: compactRevision };
   }
   state.etcdCompactRevision = target;

@@ -39,7 +39,7 @@ export class ChangeLog {
     }
     const before = chunk[place];
     if (before === undefined) chunk[place] = key;
-    else if (typeof before === "string") chunk[place] = before < key ? [before, key] : [key, before];
+    else if (typeof before === "string") chunk[place] = [before, key].sort(compareKeys);
     else {
       if (key < before.at(-1)!) this.#unsorted.add(before);
       before.push(key);
