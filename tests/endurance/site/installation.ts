@@ -6,6 +6,7 @@
 
 import { pathToFileURL } from "node:url";
 import { assert } from "@std/assert";
+import { issue } from "../../../cli/commands/certs/x509.ts";
 import { Program } from "../../../tools/harness/program.ts";
 import type { Finished } from "../../process/raftkv.ts";
 import { ServedNode } from "../../../tools/harness/served_node.ts";
@@ -33,6 +34,12 @@ export class Installation {
     this.#pki = `${directory}/pki`;
     this.ca = Deno.readTextFileSync(`${this.#pki}/ca.crt`);
     this.rootToken = Deno.readTextFileSync(`${this.#pki}/root.token`).trim();
+  }
+
+  /** Returns the TLS options of a client with a new certificate. */
+  certify(name: string): { ca: string; cert: string; key: string } {
+    const authorityKey = Deno.readTextFileSync(`${this.#pki}/ca.key`);
+    return { ca: this.ca, ...issue(authorityKey, { name, hosts: [], days: 30 }) };
   }
 
   /** Returns a node with default settings, TLS and tokens, whose log goes to `NAME.log`. */

@@ -1,21 +1,21 @@
 /**
- * Roles and tokens that are created, narrowed and revoked.
+ * Roles, tokens and bound certificates that are created, narrowed and revoked.
  *
  * @module
  */
 
 import { assertEquals } from "@std/assert";
-import { connect, KvError } from "@raftkv/client";
+import { connect, type ConnectOptions, KvError } from "@raftkv/client";
 import type { User } from "../user.ts";
 import type { Workload } from "../workload.ts";
 
 const KEY = "own/guarded";
 const KEPT_MAX = 6;
 
-/** A token with a role of the same name, and the answer that it must get. */
+/** A token or a certificate with a role of the same name, and the answer that it must get. */
 interface Grant {
   readonly name: string;
-  readonly token: string;
+  readonly credentials: Pick<ConnectOptions, "token" | "tls">;
   readonly answer: "allowed" | "permission_denied" | "unauthenticated";
 }
 
@@ -24,7 +24,7 @@ export const ACCESS: Workload = {
   users: 3,
   pauseMs: 2_000,
   isRoot: true,
-  create() {
+  create({ installation }) {
     const kept: Grant[] = [];
     return {
       async step(user) {
@@ -35,13 +35,18 @@ export const ACCESS: Workload = {
           () => draw.word().padEnd(draw.size(2_048), "k"),
         );
         await auth.putRole(name, { read: [KEY, ...others], write: others });
-        const { token } = await auth.createToken(name, { roles: [name] });
-        await check(user, { name, token, answer: "allowed" });
+        const roles = [name];
+        const credentials = draw.pick([true, false])
+          ? { token: (await auth.createToken(name, { roles })).token }
+          : await auth.bindCertificate(name, { roles }).then(() => ({
+            tls: installation.certify(name),
+          }));
+        await check(user, { name, credentials, answer: "allowed" });
         const answer = draw.pick(["allowed", "permission_denied", "unauthenticated"] as const);
         if (answer === "permission_denied") await auth.putRole(name, { read: others });
         if (answer === "unauthenticated") await auth.revokeToken(name);
-        await check(user, { name, token, answer });
-        kept.push({ name, token, answer });
+        await check(user, { name, credentials, answer });
+        kept.push({ name, credentials, answer });
         for (const old of kept.splice(0, kept.length - KEPT_MAX)) {
           await auth.deleteRole(old.name);
           if (old.answer !== "unauthenticated") await auth.revokeToken(old.name);
@@ -54,8 +59,11 @@ export const ACCESS: Workload = {
   },
 };
 
-async function check(user: User, { name, token, answer }: Grant): Promise<void> {
-  await using kv = connect({ ...user.connectOptions, token });
+async function check(user: User, { name, credentials, answer }: Grant): Promise<void> {
+  const { token: _, fetch, ...common } = user.connectOptions;
+  // The user's own connections have no certificate.
+  const transport = fetch === undefined || credentials.tls !== undefined ? {} : { fetch };
+  await using kv = connect({ ...common, ...transport, ...credentials });
   const got = await kv.get(KEY).then(() => "allowed", (error) => {
     if (error instanceof KvError && !error.retryable) return error.code;
     throw error;
