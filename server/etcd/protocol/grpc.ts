@@ -6,6 +6,7 @@
 
 import type { Caller } from "@raftkv/core/kv";
 import { type GrpcHandler, type GrpcStream, refuseCall } from "../../listener/grpc.ts";
+import { Semaphore } from "../../listener/semaphore.ts";
 import type { Observation, RouteMonitor } from "../../monitor/route_monitor.ts";
 import { authenticationOf, execute } from "../../operations/service_call.ts";
 import { scheduler } from "../../scheduler.ts";
@@ -30,11 +31,14 @@ interface Route {
   readonly request: MessageType;
   readonly response: MessageType;
   readonly monitor: RouteMonitor;
+  /** The bytes of large requests that all methods may work on. */
+  readonly largeRequests: Semaphore;
 }
 
 /** Returns the handler of a node's calls. */
 export function grpcHandler(dispatcher: Dispatcher): GrpcHandler {
   const routes = new Map<string, Route>();
+  const largeRequests = new Semaphore(LARGE_REQUESTS_BYTES_MAX);
   for (const [name, { kind, request, response, grpcPath }] of Object.entries(METHODS)) {
     routes.set(grpcPath, {
       name: name as MethodName,
@@ -42,6 +46,7 @@ export function grpcHandler(dispatcher: Dispatcher): GrpcHandler {
       request: typeOf(request),
       response: typeOf(response),
       monitor: dispatcher.service.monitor.route("POST", grpcPath),
+      largeRequests,
     });
   }
   return (stream) => {
@@ -74,35 +79,42 @@ class Exchange {
   async serve(): Promise<void> {
     const stream = this.#stream;
     const { name, kind, request: type } = this.#route;
-    const { budget } = this.#dispatcher.service;
-    let heldBytes = 0;
     try {
       const method = this.#dispatcher.implementationOf(name);
       const call = this.#dispatcher.open(this.#caller, stream.headers);
       stream.onEnded = (reason) => call.end(reason);
       if (kind === "bidirectional") return void this.#serveLong(method, this.#requests(), call);
       const bytes = await stream.receive(this.#admit);
-      if (bytes === null) throw NOT_ONE_MESSAGE;
-      if (await stream.receive(refuseSecond) !== null) throw NOT_ONE_MESSAGE;
-      if (bytes.length > SMALL_REQUEST_BYTES) {
-        // Further large messages wait for this room before they are read.
-        budget.take(heldBytes = bytes.length);
-        await scheduler.pause();
+      if (bytes === null || await stream.receive(refuseSecond) !== null) throw NOT_ONE_MESSAGE;
+      const isLarge = bytes.length > SMALL_REQUEST_BYTES;
+      if (kind !== "unary") {
+        if (isLarge) await scheduler.pause();
+        return void this.#serveLong(method, decode(type, bytes), call);
       }
-      const request = decode(type, bytes);
-      if (kind !== "unary") return void this.#serveLong(method, request, call);
-      const response = await method(request, call);
-      // A client that reads slowly must not keep others from sending.
-      if (heldBytes > 0) budget.release(heldBytes);
-      heldBytes = 0;
+      const respond = () => method(decode(type, bytes), call);
+      const response = await (isLarge ? this.#inTurn(bytes.length, respond) : respond());
       const sending = this.#send(response);
       if (sending !== null) await sending;
       this.#count(200, (response as EmptyResponse).header?.revision);
       stream.end(null);
     } catch (thrown) {
       this.#fail(thrown);
+    }
+  }
+
+  /** Works on a large request in its turn. Further ones wait for its room in the budget before they are read. */
+  async #inTurn(sizeBytes: number, work: () => Promise<Message>): Promise<Message> {
+    const { budget } = this.#dispatcher.service;
+    const { largeRequests } = this.#route;
+    budget.take(sizeBytes);
+    try {
+      await largeRequests.tryAcquire(sizeBytes, Infinity);
+      await scheduler.pause();
+      if (this.#stream.failure !== null) throw this.#stream.failure;
+      return await work();
     } finally {
-      if (heldBytes > 0) budget.release(heldBytes);
+      largeRequests.release(sizeBytes);
+      budget.release(sizeBytes);
     }
   }
 
@@ -185,6 +197,8 @@ class Exchange {
   }
 }
 
+/** Less than the smallest queue of writes takes before it refuses one: etcd's clients retry no write. */
+const LARGE_REQUESTS_BYTES_MAX = 8_388_608;
 /** The work of any message, as the size of one that takes as long. */
 const MESSAGE_WORK_BYTES = 1_024;
 const NOT_ONE_MESSAGE = new GrpcError(

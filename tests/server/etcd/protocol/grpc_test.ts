@@ -112,12 +112,12 @@ Deno.test("the largest messages wait for room in the budget, and none fails", as
       held--;
       return put(request, call);
     },
-  }, { budgetBytes: 8 * 2 ** 20 });
+  }, { budgetBytes: 32 * 2 ** 20 });
   await node.grpc.call("put", {});
   const value = new Uint8Array(1_572_860);
   const calls = Array.from({ length: 20 }, () => node.grpc.call("put", { value }));
   for (const { header } of await Promise.all(calls)) assertEquals(header?.revision, value.length);
-  assert(heldMax <= 6, `${heldMax} at a time`);
+  assert(heldMax <= 5, `${heldMax} at a time`);
   // A plain request on the same connection is not held to the narrow window.
   const plain = node.grpc.session.request({ ":method": "PUT", ":path": "/kv/a" });
   const [head] = await once(plain.end(`{"value":"${"x".repeat(300_000)}"}`).resume(), "response");
