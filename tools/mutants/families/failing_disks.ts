@@ -131,6 +131,30 @@ export const FAILING_DISKS: readonly Mutant[] = [
     replacement: "if (isOnPurpose && provesLoss",
     killer: { harness: "sim", seeds: 300, plan: ["lost_volumes"], rules: ["I55"] },
   },
+  {
+    row: "own 120",
+    bug: "healing nodes found a second store while the member with the data is silent",
+    file: "core/replica/healing.ts",
+    anchor: "if (answer === null) unknown ??= member;",
+    replacement: "if (answer === null) continue;",
+    killer: { harness: "sim", seeds: 300, plan: ["healed_volumes"], rules: ["I56"] },
+  },
+  {
+    row: "own 121",
+    bug: "an empty node replaces a member that still answers",
+    file: "core/raft/membership_change.ts",
+    anchor: "if (succeedsLivingMember(state, role, change))",
+    replacement: "if (change.add.length < 0 && succeedsLivingMember(state, role, change))",
+    killer: { harness: "sim", seeds: 300, plan: ["healed_volumes"], rules: ["I56"] },
+  },
+  {
+    row: "own 122",
+    bug: "the learner of an interrupted healing blocks the next one",
+    file: "core/replica/healing.ts",
+    anchor: "former.filter((id) => learners.includes(id))",
+    replacement: "former.filter((id) => learners.includes(id) && voters.includes(id))",
+    killer: { harness: "sim", seeds: 300, plan: ["healed_volumes"], rules: ["I56"] },
+  },
 ];
 
 /** Rows without a mutant. */
