@@ -22,9 +22,8 @@ export const healthCommand: Command = {
     "Exits with code 1 unless all nodes respond, can serve requests and belong to the same " +
     "cluster. A node with a full disk or memory quota still serves reads and deletes.",
     "Then lists the findings, each with its remedy: silent members, versions, clocks, " +
-    "certificates, quota, disks, slow syncs, backups and open ports. Only a node itself knows " +
-    "its certificate, disk and port, so name all nodes. Findings need a token, if the cluster " +
-    "requires one.",
+    "certificates, quota, disks, slow syncs, backups and open ports. Findings cover all members, " +
+    "and need a token if the cluster requires one.",
   ],
   examples: [
     {
@@ -48,8 +47,9 @@ async function health(invocation: Invocation): Promise<ExitCode> {
     ...await examine(client),
   }));
   const answers = nodes.flatMap((node) => "error" in node ? [] : [node]);
-  // Every node reports what concerns the whole cluster.
-  const findings = new Map(answers.flatMap((node) => node.findings).map((f) => [f.problem, f]));
+  // Each node reports on all members, and their figures differ a little.
+  const subjectOf = ({ problem }: Finding) => problem.replaceAll(/ \d+ /g, " ");
+  const findings = new Map(answers.flatMap((node) => node.findings).map((f) => [subjectOf(f), f]));
   const reasons = new Set(answers.flatMap(({ unchecked }) => unchecked ?? []));
   const lines = [
     ...nodes.map((node) => describeNodeHealth(node, output.style)),

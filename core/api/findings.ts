@@ -6,7 +6,7 @@
  */
 
 import { describeAge, isBackupOverdue } from "./backups.ts";
-import { CLOCK_SKEW_MS_MAX, type ClusterStatusAnswer } from "./json.ts";
+import { CLOCK_SKEW_MS_MAX, type ClusterStatusAnswer, type HostJson } from "./json.ts";
 import { describeMemory } from "./memory.ts";
 
 /** A condition that harms the cluster, or will. */
@@ -31,29 +31,31 @@ export interface Finding {
   readonly remedy: string;
 }
 
-/**
- * Returns the findings in one node's status, critical ones first. Those about certificates, disk and
- * port concern that node alone.
- */
+/** Returns the findings in the status of a cluster, critical ones first. */
 export function findingsOf(status: ClusterStatusAnswer): readonly Finding[] {
-  const all = CHECKS.flatMap((check) => check(status));
+  const all = [
+    ...[silentMembers, versions, clocks, quota, backups].flatMap((check) => check(status)),
+    ...[certificate, credentials, disk, syncs, openPort].flatMap((check) =>
+      machinesOf(status).flatMap(check)
+    ),
+  ];
   return ["critical", "warning"].flatMap((level) => all.filter((each) => each.level === level));
 }
 
-type Check = (status: ClusterStatusAnswer) => readonly Finding[];
+/** A node and what is known of its machine. */
+interface Machine {
+  readonly nodeId: string;
+  readonly host: HostJson | undefined;
+  readonly shortOfRoom: boolean;
+}
 
-const CHECKS: readonly Check[] = [
-  silentMembers,
-  versions,
-  clocks,
-  certificate,
-  credentials,
-  quota,
-  disk,
-  syncs,
-  backups,
-  openPort,
-];
+function machinesOf({ nodes, nodeId, shortOfRoom = false }: ClusterStatusAnswer): Machine[] {
+  // A node of an earlier release tells only of its own disk.
+  return nodes.map(({ id, host }) => ({
+    ...{ nodeId: id, host },
+    shortOfRoom: host?.shortOfRoom ?? (id === nodeId && shortOfRoom),
+  }));
+}
 
 const DAY_MS = 86_400_000;
 const EXPIRY_WARNING_MS = 30 * DAY_MS;
@@ -101,7 +103,7 @@ function clocks({ nodes, nodeId }: ClusterStatusAnswer): readonly Finding[] {
   );
 }
 
-function certificate({ host, nodeId }: ClusterStatusAnswer): readonly Finding[] {
+function certificate({ host, nodeId }: Machine): readonly Finding[] {
   if (host?.certificate === undefined) return [];
   const { subject, expiresMs } = host.certificate;
   const leftMs = expiresMs - host.timeMs;
@@ -117,7 +119,7 @@ function certificate({ host, nodeId }: ClusterStatusAnswer): readonly Finding[] 
   }];
 }
 
-function credentials({ host, nodeId }: ClusterStatusAnswer): readonly Finding[] {
+function credentials({ host, nodeId }: Machine): readonly Finding[] {
   const { unusable = [], faults = [] } = host ?? {};
   const finding = { kind: "credentials", level: "warning" } as const;
   return [
@@ -145,9 +147,9 @@ function quota({ memory }: ClusterStatusAnswer): readonly Finding[] {
   }];
 }
 
-function disk({ host, nodeId, shortOfRoom }: ClusterStatusAnswer): readonly Finding[] {
+function disk({ host, nodeId, shortOfRoom }: Machine): readonly Finding[] {
   const remedy = "Extend its file system, or delete keys and other files.";
-  if (shortOfRoom === true) {
+  if (shortOfRoom) {
     return [{ kind: "disk", level: "critical", problem: `The disk of ${nodeId} is full.`, remedy }];
   }
   if (host?.disk?.freeBytes === undefined) return [];
@@ -159,7 +161,7 @@ function disk({ host, nodeId, shortOfRoom }: ClusterStatusAnswer): readonly Find
   return [{ kind: "disk", level: "warning", problem, remedy }];
 }
 
-function syncs({ host, nodeId }: ClusterStatusAnswer): readonly Finding[] {
+function syncs({ host, nodeId }: Machine): readonly Finding[] {
   if (host?.syncMs === undefined || host.syncMs <= SYNC_MS_MAX) return [];
   return [{
     kind: "sync",
@@ -169,11 +171,11 @@ function syncs({ host, nodeId }: ClusterStatusAnswer): readonly Finding[] {
   }];
 }
 
-function backups({ backups, host }: ClusterStatusAnswer): readonly Finding[] {
+function backups({ backups, nodes }: ClusterStatusAnswer): readonly Finding[] {
   const finding = { kind: "backup", level: "warning" } as const;
   if (backups === undefined) {
     // A cluster that only its own machine can reach is a trial.
-    if (host?.isReachable !== true) return [];
+    if (!nodes.some(({ host }) => host?.isReachable)) return [];
     const remedy = "Start the nodes with --backup-dir.";
     return [{ ...finding, problem: "No member writes scheduled backups.", remedy }];
   }
@@ -188,7 +190,7 @@ function backups({ backups, host }: ClusterStatusAnswer): readonly Finding[] {
   return [{ ...finding, level: "critical", problem, remedy }, ...failures];
 }
 
-function openPort({ host, nodeId }: ClusterStatusAnswer): readonly Finding[] {
+function openPort({ host, nodeId }: Machine): readonly Finding[] {
   return (host?.lacks ?? []).map((lack) => ({
     kind: "open_port",
     level: "warning",

@@ -66,6 +66,8 @@ export interface MembersBody extends TypeOf<typeof OPERATIONS.changeMembers.body
 export interface MoveLeaderBody extends TypeOf<typeof OPERATIONS.moveLeader.body> {}
 /** One node as `GET /cluster/status` shows it. */
 export interface NodeStatusJson extends TypeOf<"NodeStatus"> {}
+/** The machine of a node. */
+export interface HostJson extends TypeOf<"Host"> {}
 /** Response to `GET /cluster/status`. */
 export interface ClusterStatusAnswer extends ResponseOf<"status"> {}
 /** Response to `GET /health`: status 200 if the node can serve requests, 503 if not. */

@@ -137,4 +137,5 @@ const REPLICA_TYPES = new EnumCodec<ReplicaMessage["type"]>({
   report_request: 44,
   report_response: 45,
   backup_report: 48,
+  host_report: 49,
 });

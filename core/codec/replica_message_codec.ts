@@ -22,7 +22,7 @@ import type {
   RepairSnapshotChunk,
   SnapshotOffset,
 } from "../raft/repair_message.ts";
-import type { BackupReport } from "../raft/report_message.ts";
+import type { BackupReport, HostReport } from "../raft/report_message.ts";
 import type { ByteReader } from "./byte_reader.ts";
 import type { ByteWriter } from "./byte_writer.ts";
 import { ENTRY_BYTES_MIN, readEntry, writeEntry } from "./entry_codec.ts";
@@ -51,7 +51,8 @@ type MessageWithoutId =
   | EntriesRequest
   | EntriesResponse
   | RepairSnapshotChunk
-  | BackupReport;
+  | BackupReport
+  | HostReport;
 
 /** Writes the fields of a message, without its type. */
 export function writeReplicaMessage(writer: ByteWriter, message: ReplicaMessage): void {
@@ -69,6 +70,8 @@ export function writeReplicaMessage(writer: ByteWriter, message: ReplicaMessage)
       return writeSnapshotChunk(writer, message.chunk);
     case "backup_report":
       return writeBackupReport(writer, message);
+    case "host_report":
+      return writer.text(message.host);
     default:
       return writeServiceMessage(writer, message);
   }
@@ -162,6 +165,8 @@ export function readReplicaMessage(
         last: reader.flag() ? { ageMs: reader.varint(), revision: reader.varint() } : null,
         failure: reader.flag() ? reader.text() : null,
       };
+    case "host_report":
+      return { type, host: reader.text() };
     case "snapshot_supply":
       return { type, chunk: readSnapshotChunk(reader) };
     default:

@@ -45,3 +45,11 @@ export interface BackupReport extends BackupState {
   /** The type of the message. */
   readonly type: "backup_report";
 }
+
+/** Follows a {@linkcode ReportResponse} with the state of the member's machine. */
+export interface HostReport {
+  /** The type of the message. */
+  readonly type: "host_report";
+  /** A description for operators, on which no replica acts. */
+  readonly host: string;
+}

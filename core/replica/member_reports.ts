@@ -11,6 +11,7 @@ import { type Instant, systemMsOf } from "../raft/instant.ts";
 import { quorumValue } from "../raft/quorum.ts";
 import type {
   BackupReport,
+  HostReport,
   MemberReport,
   ReportRequest,
   ReportResponse,
@@ -88,12 +89,13 @@ export class MemberReports {
   /** Answers a request, or keeps the report of a response. */
   onMessage(
     from: NodeId,
-    message: ReportRequest | ReportResponse | BackupReport,
+    message: ReportRequest | ReportResponse | BackupReport | HostReport,
     now: Instant,
   ): void {
     const known = this.#latest.get(from);
-    if (message.type === "backup_report") {
-      if (known !== undefined) this.#latest.set(from, { ...known, backups: message });
+    if (message.type === "backup_report" || message.type === "host_report") {
+      const part = message.type === "host_report" ? { host: message.host } : { backups: message };
+      if (known !== undefined) this.#latest.set(from, { ...known, ...part });
       return;
     }
     const { requestId } = message;
@@ -101,6 +103,8 @@ export class MemberReports {
       this.#output.send(from, { type: "report_response", requestId, ...this.#own(now) });
       const backups = known && this.#reporting.backupsFor?.(known.stateVersion);
       if (backups) this.#output.send(from, { type: "backup_report", ...backups });
+      const host = known && this.#reporting.hostFor?.(known.stateVersion);
+      if (host) this.#output.send(from, { type: "host_report", host });
       return;
     }
     const sent = this.#peers.get(from);

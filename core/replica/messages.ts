@@ -248,6 +248,8 @@ export interface ReceivedReport extends MemberReport {
   readonly skewMs: number;
   /** The state of a peer's scheduled backups, if it writes any. */
   readonly backups?: BackupState;
+  /** The description of a peer's machine, if it sends one. */
+  readonly host?: string;
 }
 
 /** The output of a replica, for the host to carry out. */

@@ -5,6 +5,7 @@
  */
 
 import type { ChainExpiry } from "../config/certificate_check.ts";
+import { DiskGauge } from "./disk_gauge.ts";
 import { Histogram } from "./prometheus.ts";
 import { RecentEvents } from "./recent_events.ts";
 import { type RequestLog, RouteMonitor } from "./route_monitor.ts";
@@ -43,6 +44,7 @@ export interface StoreGauges {
 export class Monitor implements RequestLog {
   readonly fsync = new Histogram();
   readonly apply = new Histogram();
+  readonly disk = new DiskGauge();
   readonly recentEvents = new RecentEvents();
   readonly sampler: Sampler = new Sampler(this);
   /** The time of the monotonic clock at which the node last applied an entry; null before the first. */
@@ -52,6 +54,8 @@ export class Monitor implements RequestLog {
   streamedWatches = 0;
   onRequest: RequestLog["onRequest"] = null;
   host: (() => HostGauges) | null = null;
+  /** Returns the status of the node's machine as JSON, for its peers. */
+  hostReport: (() => string) | null = null;
   store: (() => StoreGauges) | null = null;
   /** Null if the node writes no backups. */
   backups: (() => BackupState) | null = null;

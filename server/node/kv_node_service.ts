@@ -18,6 +18,7 @@ import {
   versionOf,
   withCaller,
 } from "@raftkv/core/kv";
+import { hostStatusOf } from "../service/host_status.ts";
 import type { SnapshotMeta } from "@raftkv/core/raft";
 import { createApp } from "../http/app.ts";
 import type { HttpRequest } from "../listener/message.ts";
@@ -121,12 +122,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     machine.onAudited = (applied) => this.auditLog?.addCommand(applied);
     this.#authTasks = host === undefined ? null : new AuthTasks(this, host);
     this.monitor = host?.monitor ?? new Monitor();
-    this.monitor.store = () => ({
-      keys: machine.size,
-      sizeBytes: machine.sizeBytes,
-      memory: machine.memory,
-      socketWatches: this.#sockets.watchCount,
-    });
+    this.#feedMonitor(machine);
     this.#backups = this.#startBackups();
     if (host?.config.logLevel === "debug") logRequests(this, machine, host.onEvent);
     const databases = {
@@ -165,6 +161,16 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     this.monitor.backups = () => backups.state;
     backups.start();
     return backups;
+  }
+
+  #feedMonitor(machine: KvStateMachine): void {
+    this.monitor.store = () => ({
+      keys: machine.size,
+      sizeBytes: machine.sizeBytes,
+      memory: machine.memory,
+      socketWatches: this.#sockets.watchCount,
+    });
+    this.monitor.hostReport = () => JSON.stringify(hostStatusOf(this));
   }
 
   acceptClient(socket: ClientSocket, request: HttpRequest): void {

@@ -11,9 +11,10 @@ import {
   type NodeStatusJson,
   type TakenSnapshotAnswer,
 } from "@raftkv/core/api";
-import type { MemberStatus, ReceivedReport } from "@raftkv/core/replica";
+import type { MemberStatus } from "@raftkv/core/replica";
 import { hostStatusOf } from "../service/host_status.ts";
 import { clusterBackups } from "../service/cluster_backups.ts";
+import type { KvService } from "../service/kv_service.ts";
 import { timeout, TIMEOUT_MS_DEFAULT } from "./fields.ts";
 import { operation, requestSchema } from "./operation.ts";
 
@@ -28,7 +29,6 @@ export const status = operation("status", {
     needs: { kind: "token" },
     respond: async (service) => {
       const members = await service.clusterStatus({ timeoutMs });
-      const host = await hostStatusOf(service);
       const { leaderId, term } = service.status();
       const backups = clusterBackups(service);
       const response: ClusterStatusAnswer = {
@@ -36,11 +36,10 @@ export const status = operation("status", {
         nodeId: service.nodeId,
         leaderId,
         term,
-        nodes: members.map((each) => nodeStatus(each, service.reports.get(each.member.id))),
+        nodes: members.map((each) => nodeStatus(each, service)),
         clusterVersion: service.clusterVersion,
         memory: service.memory,
         ...(service.isShortOfRoom ? { shortOfRoom: true } : {}),
-        ...(host === undefined ? {} : { host }),
         ...(backups === null ? {} : { backups }),
       };
       return { json: JSON.stringify(response) };
@@ -97,9 +96,11 @@ export const takeSnapshot = operation("takeSnapshot", {
 
 function nodeStatus(
   { member: { id, url }, status }: MemberStatus,
-  report: ReceivedReport | undefined,
+  service: KvService,
 ): NodeStatusJson {
   if (status === null) return { id, url, reachable: false };
+  const report = service.reports.get(id);
+  const host = id === service.nodeId ? hostStatusOf(service) : JSON.parse(report?.host ?? "null");
   return {
     id,
     url,
@@ -115,5 +116,6 @@ function nodeStatus(
     ...(report === undefined
       ? {}
       : { clusterVersionMax: report.stateVersion, clockSkewMs: report.skewMs }),
+    ...(host === null ? {} : { host }),
   };
 }

@@ -6,7 +6,8 @@
 
 import { cpuUsage } from "node:process";
 import { scheduler } from "../scheduler.ts";
-import { diskBoundBytesOf, sizeBytesOf } from "./host_status.ts";
+import { sizeBytesOf } from "../monitor/disk_gauge.ts";
+import { diskBoundBytesOf } from "./host_status.ts";
 import { clusterBackups } from "./cluster_backups.ts";
 import type { KvService } from "./kv_service.ts";
 import type { HostGauges, Monitor, StoreGauges } from "../monitor/monitor.ts";

@@ -8,6 +8,7 @@ import {
 import { RaftKV } from "@raftkv/embed";
 import { Site } from "../../tools/harness/site.ts";
 import { until } from "../../tools/harness/until.ts";
+import { Hosts, IDS } from "../server/membership/hosts.ts";
 import { raftkv } from "./fake_surroundings.ts";
 
 Deno.test("health warns for as long as the memory quota is full", async () => {
@@ -42,9 +43,16 @@ Deno.test("health lists a node's findings, which need a token and fail only --st
   assertEquals(findings[0].kind, "certificate");
 });
 
-Deno.test("a node knows its disk, and that only this machine can reach it", async () => {
-  await using site = new Site();
-  const { host } = await site.connect(await site.start()).status();
-  assertEquals(host?.lacks, []);
-  assert(host!.disk!.usedBytes > 0 && host!.disk!.freeBytes! > 0);
+Deno.test("any node knows the disks and certificates of all", async () => {
+  await using hosts = new Hosts();
+  await hosts.found("key", IDS);
+  const client = hosts.client("n1");
+  const { nodes } = await until("all reports", async () => {
+    const status = await client.status();
+    return status.nodes.every(({ host }) => host?.disk !== undefined) && status;
+  });
+  for (const { host } of nodes) {
+    assertEquals([host?.lacks, host?.certificate?.subject], [[], "CN=n1"]);
+    assert(host!.disk!.usedBytes > 0 && host!.disk!.freeBytes! > 0);
+  }
 });

@@ -5,7 +5,15 @@ import { findingsOf } from "@raftkv/core/api/findings";
 const [DAY_MS, MIB] = [86_400_000, 2 ** 20];
 const N1 = { id: "n1", url: "http://n1", reachable: true, clusterVersionMax: 4, clockSkewMs: 0 };
 const HOST = {
-  ...{ timeMs: 100 * DAY_MS, unusable: [], faults: [], isReachable: false, lacks: [], syncMs: 100 },
+  ...{
+    timeMs: 100 * DAY_MS,
+    unusable: [],
+    faults: [],
+    isReachable: false,
+    shortOfRoom: false,
+    lacks: [],
+    syncMs: 100,
+  },
   certificate: { subject: "CN=ca", expiresMs: 130 * DAY_MS },
   disk: { usedBytes: 50 * MIB, boundBytes: 200 * MIB, freeBytes: 150 * MIB },
 };
@@ -13,12 +21,12 @@ const MEMORY = { usedBytes: 9 * MIB, historyBytes: 0, quotaBytes: 10 * MIB, leve
 
 /** Every figure is at the limit of its check. */
 const SOUND: ClusterStatusAnswer = {
-  ...{ clusterId: "c", nodeId: "n1", leaderId: "n1", term: 1, host: HOST, memory: MEMORY },
-  nodes: [N1, { ...N1, id: "n2", clockSkewMs: -1_000 }],
+  ...{ clusterId: "c", nodeId: "n1", leaderId: "n1", term: 1, memory: MEMORY },
+  nodes: [N1, { ...N1, id: "n2", clockSkewMs: -1_000, host: HOST }],
 };
 
 const withPeer = (peer: object) => ({ nodes: [N1, { ...N1, id: "n2", ...peer }] });
-const withHost = (host: object) => ({ host: { ...HOST, ...host } });
+const withHost = (host: object) => withPeer({ host: { ...HOST, ...host } });
 const withBackup = (ageMs: number, failures: { nodeId: string; reason: string }[] = []) => ({
   backups: { intervalMs: DAY_MS, last: { nodeId: "n1", ageMs, revision: 1 }, failures },
 });
@@ -32,12 +40,13 @@ const TROUBLES: readonly (readonly [Partial<ClusterStatusAnswer>, RegExp])[] = [
   [expiringOn(129), /^certificate warning .*"CN=ca".* expires in 29 d/],
   [expiringOn(101), /^certificate critical .* expires in 24 h/],
   [expiringOn(97), /^certificate critical .* expired 3 d ago/],
-  [withHost({ unusable: ["secret"] }), /^credentials warning n1 cannot use its new secret/],
-  [withHost({ faults: ["It is odd"] }), /^credentials warning n1 reports: It is odd\./],
+  [withHost({ unusable: ["secret"] }), /^credentials warning n2 cannot use its new secret/],
+  [withHost({ faults: ["It is odd"] }), /^credentials warning n2 reports: It is odd\./],
   [{ memory: { ...MEMORY, level: "high" } }, /^quota warning .* at 9 MiB .* 10 MiB\. Delete/],
   [{ memory: { ...MEMORY, level: "full" } }, /^quota critical The store is full/],
   [withHost({ disk: { ...HOST.disk, freeBytes: 149 * MIB } }), /^disk warning .* 149 MiB free/],
-  [{ shortOfRoom: true }, /^disk critical/],
+  [{ shortOfRoom: true }, /^disk critical The disk of n1/],
+  [withHost({ shortOfRoom: true }), /^disk critical The disk of n2/],
   [withHost({ syncMs: 101 }), /^sync warning .* 101 ms/],
   [withHost({ isReachable: true }), /^backup warning No member writes/],
   [withBackup(2 * DAY_MS + 1), /^backup critical The newest backup is 2 d old/],
@@ -51,7 +60,7 @@ const TROUBLES: readonly (readonly [Partial<ClusterStatusAnswer>, RegExp])[] = [
 
 Deno.test("a sound cluster has no finding, nor has the status of an earlier release", () => {
   assertEquals(findingsOf(SOUND), []);
-  const { host: _host, memory: _memory, ...earlier } = SOUND;
+  const { memory: _memory, ...earlier } = SOUND;
   assertEquals(findingsOf({ ...earlier, nodes: [{ id: "n1", url: "", reachable: true }] }), []);
 });
 

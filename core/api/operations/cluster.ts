@@ -61,8 +61,6 @@ export const CLUSTER_OPERATIONS = {
       memory: "Memory?",
       /** Whether the responding node's disk is full; left out if it is not. */
       shortOfRoom: "boolean?",
-      /** The machine of the responding node; nodes of earlier releases leave it out. */
-      host: "Host?",
       /** The scheduled backups; left out if no connected member has `--backup-dir`. */
       backups: "Backups?",
     },
@@ -269,6 +267,8 @@ export const CLUSTER_SHAPES = {
     clusterVersionMax: "integer?",
     /** The least by which its clock is ahead of the responding node's; negative if it is behind. */
     clockSkewMs: "integer?",
+    /** Its machine; left out until it has reported that, and by earlier releases. */
+    host: "Host?",
   },
   Memory: {
     /** The memory of everything that the store keeps. */
@@ -293,7 +293,9 @@ export const CLUSTER_SHAPES = {
     isReachable: "boolean",
     /** The protections that are off although other machines can reach the port. */
     lacks: "Protection[]",
-    /** Its disk; left out for a node without a data directory. */
+    /** Whether its disk is full. */
+    shortOfRoom: "boolean",
+    /** Its disk as last measured; left out before that, and without a data directory. */
     disk: "Disk?",
     /** The typical time of a sync in the last five minutes; left out after few syncs. */
     syncMs: "number?",

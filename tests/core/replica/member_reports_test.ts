@@ -10,6 +10,7 @@ const configuration = members(3);
 
 const BACKUPS = { intervalMs: 9, last: null, failure: null };
 const backupsFor = (stateVersion: number) => stateVersion < 4 ? null : BACKUPS;
+const hostFor = (stateVersion: number) => stateVersion < 4 ? null : "{}";
 
 /** The reports of the leader n1, whose clock shows 50,000 at the start. */
 class Harness {
@@ -22,7 +23,7 @@ class Harness {
   constructor(isUnderstoodBy = (_: NodeId) => true) {
     const own = { id: n1, machine: this.machine, timing: DEFAULT_TIMING, random: pcg32(1) };
     this.reports = new MemberReports(
-      { ...own, reporting: { stateVersion: 3, isUnderstoodBy, backupsFor } },
+      { ...own, reporting: { stateVersion: 3, isUnderstoodBy, backupsFor, hostFor } },
       this.#output,
     );
     for (const peer of [n2, n3]) this.reports.onPeerUp(peer);
@@ -75,14 +76,14 @@ Deno.test("a version needs the word of every member on its present connection", 
   assertEquals(version(), 0);
 });
 
-Deno.test("only a peer that has said that it reads them gets reports of backups", () => {
+Deno.test("only a peer that has said that it reads them gets reports of backups and machines", () => {
   const harness = new Harness();
   assertEquals(harness.askedBy(n2), ["report_response"]);
   harness.askAt(0);
   harness.answer(n2, { stateVersion: 3 });
   harness.answer(n3, { stateVersion: 4 });
   assertEquals(harness.askedBy(n2), ["report_response"]);
-  assertEquals(harness.askedBy(n3), ["report_response", "backup_report"]);
+  assertEquals(harness.askedBy(n3), ["report_response", "backup_report", "host_report"]);
 });
 
 Deno.test("a peer of an older release gets no request", () => {
