@@ -9,6 +9,7 @@ import { Buffer } from "node:buffer";
 import type { Key, KvRecord, Permission } from "@raftkv/core/kv";
 import { STATUS, type Watch, WATCH_OUTPUT } from "@raftkv/core/kv-connect";
 import { scheduler } from "../scheduler.ts";
+import type { StartTimer } from "../service/revision_feed.ts";
 import { type DatabaseCall, type DatabaseHost, read } from "./call.ts";
 import { entryOf } from "./entries.ts";
 import { Pace, type Steps } from "./pace.ts";
@@ -25,17 +26,19 @@ interface Watcher {
 /** The watches of one node, by key. A write costs only the watches of its keys. */
 export class Watches {
   readonly #host: DatabaseHost;
+  readonly #startTimer: StartTimer;
   readonly #all = new Set<Watcher>();
   readonly #byKey = new Map<Key, Set<Watcher>>();
   /** The encoded states of keys, which watches of one kind of client share until a change or ping. */
   readonly #states = new Map<Key, Map<boolean, Promise<Uint8Array>>>();
   #revision = 0;
   #authGeneration: object | null = null;
-  #pings: ReturnType<typeof setInterval> | undefined;
+  #stopPings = () => {};
   /** Whether the node had no leader at the last ping. It may miss writes, so its clients must go. */
   #isCutOff = false;
 
-  constructor(host: DatabaseHost) {
+  constructor(host: DatabaseHost, startTimer: StartTimer) {
+    this.#startTimer = startTimer;
     this.#host = host;
   }
 
@@ -97,7 +100,7 @@ export class Watches {
 
   /** Ends all watches: the node stops. */
   stop(): void {
-    clearInterval(this.#pings);
+    this.#stopPings();
     this.#wakeAll();
   }
 
@@ -129,14 +132,17 @@ export class Watches {
     return sizeBytes > COPIED_BYTES_MAX ? [length, ...parts] : [Buffer.concat([length, ...parts])];
   }
 
+  #pingLater(): void {
+    this.#stopPings = this.#startTimer(() => {
+      this.#pingLater();
+      this.#isCutOff = this.#host.service.status().leaderId === null;
+      this.#wakeAll();
+    }, PING_MS);
+  }
+
   #add(watcher: Watcher): void {
     const { service } = this.#host;
-    if (this.#all.size === 0) {
-      this.#pings = setInterval(() => {
-        this.#isCutOff = service.status().leaderId === null;
-        this.#wakeAll();
-      }, PING_MS);
-    }
+    if (this.#all.size === 0) this.#pingLater();
     this.#all.add(watcher);
     service.monitor.streamedWatches++;
     for (const { key } of watcher.keys) {
@@ -146,7 +152,7 @@ export class Watches {
 
   #remove(watcher: Watcher): void {
     if (!this.#all.delete(watcher)) return;
-    if (this.#all.size === 0) clearInterval(this.#pings);
+    if (this.#all.size === 0) this.#stopPings();
     this.#host.service.monitor.streamedWatches--;
     for (const { key } of watcher.keys) {
       const others = this.#byKey.get(key);

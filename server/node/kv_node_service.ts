@@ -135,7 +135,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     this.#kvConnect = {
       host: databases,
       writes: new AtomicWrites(databases),
-      watches: new Watches(databases),
+      watches: new Watches(databases, this.events.startTimer),
     };
     this.#etcd = new Dispatcher({
       service: this,

@@ -25,7 +25,8 @@ interface Waiter {
 /** The revisions of one state machine. */
 export class MachineFeed implements RevisionFeed {
   readonly #machine: KvStateMachine;
-  readonly #startTimer: StartTimer;
+  /** Starts the timers of the node's watches. */
+  readonly startTimer: StartTimer;
   readonly #waiting = new Set<Waiter>();
   readonly #reads = new Map<number, Set<Waiter>>();
   readonly #watches = new RangeIndex<Waiter>();
@@ -38,7 +39,7 @@ export class MachineFeed implements RevisionFeed {
 
   constructor(machine: KvStateMachine, startTimer: StartTimer = startRealTimer) {
     this.#machine = machine;
-    this.#startTimer = startTimer;
+    this.startTimer = startTimer;
     this.#seen = machine.revision;
     this.#authGeneration = machine.auth.generation;
   }
@@ -116,7 +117,7 @@ export class MachineFeed implements RevisionFeed {
         else scheduler.defer(() => resolve(next));
       };
       const waiter = { revision, range, wake };
-      const cancelTimer = this.#startTimer(wake, waitMsMax);
+      const cancelTimer = this.startTimer(wake, waitMsMax);
       signal?.addEventListener("abort", wake);
       this.#waiting.add(waiter);
       if (range !== null) this.#watches.add(waiter, range);

@@ -7,6 +7,7 @@ import { ElectionChecker } from "./checkers/election_checker.ts";
 import { isAlarming } from "./checkers/failures.ts";
 import { type Contents, digestOf, Ledger } from "./checkers/ledger.ts";
 import { MemoryChecker } from "./checkers/memory_checker.ts";
+import { QueueChecker } from "./checkers/queue_checker.ts";
 import { Tally } from "./checkers/tally.ts";
 import { WatchChecker } from "./checkers/watch_checker.ts";
 import { allEnded, drive } from "./workload.ts";
@@ -164,4 +165,22 @@ Deno.test("drawn values reach from one byte to their limit", () => {
   const draw = new Draw(1);
   const sizes = Array.from({ length: 300 }, () => parseInt(digestOf(draw.value(4_096))));
   assertEquals([Math.min(...sizes), Math.max(...sizes)], [1, 4_096]);
+});
+
+Deno.test("the queue checker finds a lost, an invented and a repeated message, unless a fault explains it", () => {
+  const checked = (isApplied: boolean, deliveries: number, { faultMs = -Infinity } = {}) => () => {
+    const checker = new QueueChecker();
+    checker.settle(checker.reserve(1), isApplied);
+    const logs = Array.from({ length: deliveries }, () => checker.addConsumer());
+    logs.forEach((log, at) => log.onMessage(0, at * 10_000));
+    logs[0]?.onFault(faultMs);
+    checker.check();
+  };
+  checked(true, 1)();
+  checked(true, 2, { faultMs: 1_000 })();
+  assertThrows(checked(true, 0), Error, "lost");
+  assertThrows(checked(false, 1), Error, "refused");
+  assertThrows(checked(true, 2), Error, "twice");
+  assertThrows(checked(true, 2, { faultMs: 15_000 }), Error, "twice");
+  assertThrows(checked(true, 3, { faultMs: 1_000 }), Error, "twice");
 });

@@ -14,13 +14,15 @@ import { Site } from "./site/site.ts";
 export interface RunPlan {
   readonly minutes: number;
   readonly seed: number;
+  /** The number of messages that must pass the queue. */
+  readonly messages: number;
   /** The checkout that nodes and command line run. */
   readonly checkout: string;
   /** An empty directory for credentials, data and logs. */
   readonly directory: string;
 }
 
-const { minutes, seed, checkout, directory }: RunPlan = JSON.parse(Deno.args[0] ?? "");
+const { minutes, seed, messages, checkout, directory }: RunPlan = JSON.parse(Deno.args[0] ?? "");
 const journal = new Journal(`${directory}/journal.log`);
 journal.note(`seed ${seed}, nodes of ${checkout}, files in ${directory}`);
 addEventListener("unhandledrejection", (event) => {
@@ -32,12 +34,12 @@ let round = 0;
 {
   await using site = new Site(new Installation(checkout, directory), journal);
   const run = async () => {
-    const rounds = new Rounds(site, { seed, journal });
+    const rounds = new Rounds(site, { seed, journal, messages });
     await rounds.start();
     do {
       journal.note(`round ${++round}, minute ${Math.floor(elapsedMinutes())} of ${minutes}`);
       await rounds.run(round);
-    } while (journal.findings.size === 0 && elapsedMinutes() < minutes);
+    } while (journal.findings.size === 0 && (elapsedMinutes() < minutes || rounds.isUnfinished));
   };
   await Promise.race([run(), site.crashed]).catch((error) => journal.fail("round", error));
   journal.note(`${site.memory}`);

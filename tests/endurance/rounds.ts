@@ -36,13 +36,25 @@ export class Rounds {
   readonly #workloads: readonly Running[];
   #token = "";
 
-  constructor(site: Site, { seed, journal }: { readonly seed: number; readonly journal: Journal }) {
+  constructor(
+    site: Site,
+    { seed, journal, messages }: {
+      readonly seed: number;
+      readonly journal: Journal;
+      readonly messages: number;
+    },
+  ) {
     this.#site = site;
     this.#journal = journal;
     this.#draw = new Draw(seed);
-    const context = { ledger: this.#ledger, installation: site.installation };
+    const context = { ledger: this.#ledger, installation: site.installation, messages };
     this.#workloads = Object.entries(WORKLOADS)
       .map(([name, workload]) => ({ name, ...workload, ...workload.create(context) }));
+  }
+
+  /** Whether a workload needs another round. */
+  get isUnfinished(): boolean {
+    return this.#workloads.some((each) => each.isUnfinished?.());
   }
 
   /** Starts the cluster, turns the audit on, and creates the token of the programs. */
@@ -92,7 +104,10 @@ export class Rounds {
         onStep: (result) => counts.set(result, (counts.get(result) ?? 0) + 1),
       }).catch((error) => this.#journal.fail(`${workload.name} over ${transport}`, error));
     }));
-    return `${workload.name}: ${[...counts].map(([result, n]) => `${n} ${result}`).join(", ")}`;
+    const steps = [...counts].map(([result, n]) => `${n} ${result}`);
+    return `${workload.name}: ${
+      [...steps, ...workload.summary ? [workload.summary()] : []].join(", ")
+    }`;
   }
 
   async #injectFaults(passes: number): Promise<void> {

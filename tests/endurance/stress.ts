@@ -15,11 +15,12 @@ const TASK = "stress endurance";
 const HELP = `deno task stress endurance [flags]
 
 --minutes N      begin new rounds for so long (0: one short round)
+--messages N     also until so many messages have passed the queue, at a higher rate (0)
 --seed N         decides the requests and the faults, but not their timing (1)
 --checkout DIR   the checkout that nodes and command line run (this one)`;
 
 const flags = parseArgs(Deno.args, {
-  string: ["minutes", "seed", "checkout"],
+  string: ["minutes", "messages", "seed", "checkout"],
   boolean: ["help"],
   unknown: (flag) => usageError(TASK, `Cannot take ${flag}`),
 });
@@ -29,8 +30,9 @@ if (flags.help) {
   Deno.exit(0);
 }
 
-const { minutes, seed } = readFlags(TASK, () => ({
+const { minutes, messages, seed } = readFlags(TASK, () => ({
   minutes: parseInteger("minutes", { text: flags.minutes, base: 0 }),
+  messages: parseInteger("messages", { text: flags.messages, base: 0 }),
   seed: parseInteger("seed", { text: flags.seed, base: 1 }),
 }));
 const checkout = resolve(flags.checkout ?? ".");
@@ -39,7 +41,7 @@ if (!existsSync(`${checkout}/cli/main.ts`)) {
 }
 
 const directory = Deno.makeTempDirSync({ prefix: "raftkv_endurance_" });
-if (await launch({ minutes, seed, checkout, directory })) {
+if (await launch({ minutes, messages, seed, checkout, directory })) {
   Deno.removeSync(directory, { recursive: true });
 } else {
   console.log(`Journal, logs and data: ${directory}`);

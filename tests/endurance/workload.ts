@@ -27,7 +27,15 @@ export interface Workload {
   /** Whether its users have the root token, not one for the prefixes above. */
   readonly isRoot?: boolean;
   /** Creates the state that its users share through all rounds. */
-  create(context: { readonly ledger: Ledger; readonly installation: Installation }): Scenario;
+  create(context: WorkloadContext): Scenario;
+}
+
+/** The parts of a run that workloads share. */
+export interface WorkloadContext {
+  readonly ledger: Ledger;
+  readonly installation: Installation;
+  /** The number of messages that must pass the queue. */
+  readonly messages: number;
 }
 
 /** A workload in a run. */
@@ -36,6 +44,10 @@ export interface Scenario {
   step(user: User): Promise<void>;
   /** Checks what the ledger does not, as root at one node, after each stage of a round's end. */
   verify?(user: User): Promise<void>;
+  /** Whether the run needs another round for it. */
+  isUnfinished?(): boolean;
+  /** Returns its own figures for the journal. */
+  summary?(): string;
 }
 
 /** The pace and the end of a user's steps. */

@@ -15,6 +15,12 @@ export function spendBudget(): Disposable & { questions: number } {
   return spent;
 }
 
+/** Lets long work run without a pause until the result is disposed of, as virtual time needs it. */
+export function neverPause(): Disposable {
+  Object.defineProperty(scheduler, "isSpent", { configurable: true, value: false });
+  return { [Symbol.dispose]: () => void Reflect.deleteProperty(scheduler, "isSpent") };
+}
+
 /** Calls back before each slice that is queued until the result is disposed of. */
 export function onEachSlice(callback: () => void): Disposable {
   const defer = scheduler.defer.bind(scheduler);

@@ -44,3 +44,8 @@ export const RETRY_MS = 500;
 export function isPassing(error: unknown): boolean {
   return error instanceof KvError && (error.retryable || error.code === "session_expired");
 }
+
+/** Whether the store has refused a write because it has reached its quota. */
+export function isFull(error: unknown): boolean {
+  return error instanceof KvError && error.code === "quota_exceeded";
+}

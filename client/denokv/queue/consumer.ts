@@ -5,7 +5,6 @@
  * @module
  */
 
-import { KvError } from "@raftkv/client";
 import { backoffMs, onAbort } from "@raftkv/client/kv-connect";
 import { toHex } from "@raftkv/core/bytes";
 import { STATUS } from "@raftkv/core/kv-connect";
@@ -14,11 +13,12 @@ import type { KvListenOptions } from "../deno_kv.ts";
 import { decodeKey } from "../key_codec.ts";
 import { MAX, refusal } from "../refusal.ts";
 import { encodeValue } from "../value_codec.ts";
-import { Alarm, isPassing, RETRY_MS } from "./alarm.ts";
-import { Deliveries } from "./deliveries.ts";
+import { Alarm, isFull, isPassing, RETRY_MS } from "./alarm.ts";
+import { type Claim, Deliveries } from "./deliveries.ts";
 import {
   copy,
   delayedAt,
+  exists,
   keyIn,
   rangeIn,
   remove,
@@ -156,7 +156,7 @@ export class Consumer {
         idleMs = await this.#claimNext();
       } catch (error) {
         // If the claim was written after all, nobody renews its lease, and a reaper ends it.
-        if (!isPassing(error)) throw error;
+        if (!isPassing(error) && !isFull(error)) throw error;
         await this.#pause.wait(RETRY_MS);
         idleMs = 0;
       }
@@ -211,23 +211,29 @@ export class Consumer {
       entry,
       key: keyIn("running", name, `${at}`.padStart(2, "0")),
     }));
+    const sentMs = connection.timers.nowMs();
     const output = await connection.write({
       checks: entries.map(({ key, versionstamp }) => ({ key, versionstamp })),
       mutations: [
         ...messages.flatMap(({ entry, key }) => [remove(entry.key), copy(entry, key)]),
         set(lease.key, lease.value),
       ],
-    }).catch((error) => {
-      if (error instanceof KvError && error.code === "quota_exceeded") return null;
-      throw error;
-    });
+    }).catch((error) => isFull(error) ? null : Promise.reject(error));
     if (output === null) return await this.#deliverUnclaimed(entries);
     if (output.status === STATUS.success) {
       this.#conflicts = 0;
-      return this.#deliveries.begin({ lease, messages });
+      const isLate = connection.timers.nowMs() - sentMs > this.#leaseMs / 2;
+      if (!isLate || await this.#confirm(lease)) this.#deliveries.begin({ lease, messages });
+      return;
     }
     this.#conflicts = Math.min(this.#conflicts + 1, CONFLICTS_COUNTED_MAX);
     await this.#pause.wait(backoffMs(this.#conflicts, connection.random()));
+  }
+
+  /** Renews a lease that may have ended while its claim was under way. Returns whether it exists. */
+  async #confirm({ key, value }: Claim["lease"]): Promise<boolean> {
+    const write = { checks: [exists(key)], mutations: [set(key, value)] };
+    return (await this.#context.connection.write(write)).status === STATUS.success;
   }
 
   /**

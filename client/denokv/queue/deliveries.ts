@@ -6,12 +6,12 @@
  */
 
 import { inspect } from "node:util";
-import { type KvValue, type Mutation, RELATIONS } from "@raftkv/core/kv-connect";
+import type { KvValue, Mutation } from "@raftkv/core/kv-connect";
 import type { Connection } from "../connection.ts";
 import { encodeKey } from "../key_codec.ts";
 import { encodeValue } from "../value_codec.ts";
 import { Alarm } from "./alarm.ts";
-import { copy, messageOf, remove, set, type Stored } from "./layout.ts";
+import { copy, exists, messageOf, remove, set, type Stored } from "./layout.ts";
 import { type Change, Outbox } from "./outbox.ts";
 import { type QueueWriter, SIGNAL } from "./queue_writer.ts";
 import { BEATS_PER_LEASE } from "./reaper.ts";
@@ -67,7 +67,7 @@ export class Deliveries {
   begin({ lease, messages }: Claim): void {
     if (this.#context.closing.aborted) {
       const moves = messages.flatMap(({ entry, key }) => [remove(key), copy(entry, entry.key)]);
-      const check = { key: messages[0]!.key, ...EXISTS };
+      const check = exists(messages[0]!.key);
       return void this.#write(() => ({ check, mutations: [...moves, remove(lease.key), SIGNAL] }));
     }
     this.#leases.set(lease.key, lease.value);
@@ -164,12 +164,9 @@ export class Deliveries {
       for (const each of keysIfUndelivered ?? []) mutations.push(set(encodeKey(each), value));
       mutations.push(writer.failed(await encodeValue({ ...message, error })));
     } else mutations.push(writer.waiting(await encodeValue(message), delayMs), SIGNAL);
-    return { check: { key, ...EXISTS }, mutations };
+    return { check: exists(key), mutations };
   }
 }
-
-/** The condition that a key exists: no reaper has moved its message. */
-const EXISTS = { versionstamp: "", relation: RELATIONS.indexOf("!=") };
 
 function textOf(error: unknown): string {
   const text = error instanceof Error ? `${error.name}: ${error.message}` : inspect(error);

@@ -17,7 +17,14 @@
  * @module
  */
 
-import { type KvEntry, type KvValue, type Mutation, MUTATION_TYPE } from "@raftkv/core/kv-connect";
+import {
+  type Check,
+  type KvEntry,
+  type KvValue,
+  type Mutation,
+  MUTATION_TYPE,
+  RELATIONS,
+} from "@raftkv/core/kv-connect";
 import type { KvKey } from "../deno_kv.ts";
 import { decodeKey, encodeKey } from "../key_codec.ts";
 import type { Bounds } from "../key_range.ts";
@@ -106,6 +113,11 @@ export function messageOf({ value, encoding }: Stored): Message {
       error: `Cannot read the message: ${error}`,
     };
   }
+}
+
+/** Returns the condition that a key exists: no reaper has deleted it. */
+export function exists(key: string): Check {
+  return { key, versionstamp: "", relation: RELATIONS.indexOf("!=") };
 }
 
 /** Returns the mutation that sets a key. */

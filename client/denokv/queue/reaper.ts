@@ -8,13 +8,12 @@
  * @module
  */
 
-import { KvError } from "@raftkv/client";
 import type { Mutation } from "@raftkv/core/kv-connect";
 import type { Connection } from "../connection.ts";
 import { decodeKey } from "../key_codec.ts";
 import { MAX } from "../refusal.ts";
 import { decodeValue, encodeValue } from "../value_codec.ts";
-import { Alarm, isPassing } from "./alarm.ts";
+import { Alarm, isFull, isPassing } from "./alarm.ts";
 import { messageOf, rangeIn, remove, type Stored, storedIn } from "./layout.ts";
 import { type QueueWriter, SIGNAL } from "./queue_writer.ts";
 
@@ -65,8 +64,7 @@ export class Reaper {
       try {
         await this.#sweep(pauseMs);
       } catch (error) {
-        const isFull = error instanceof KvError && error.code === "quota_exceeded";
-        if (!isPassing(error) && !isFull) throw error;
+        if (!isPassing(error) && !isFull(error)) throw error;
         this.#silences.clear();
         this.#isWanted = true;
       }

@@ -198,6 +198,25 @@ Deno.test("a claim whose outcome is unknown returns its messages", async () => {
   assertEquals(seen, ["a"]);
 });
 
+Deno.test("a consumer drops a claim that has ended before its response arrived", async () => {
+  await using kv = await RaftKV.openKv(PATIENT);
+  await kv.enqueue("a");
+  const seen: string[] = [];
+  const stop = new AbortController();
+  await using slow = await clientOf(kv, {
+    intercept: async (url, send) => {
+      const response = await send();
+      if (!url.includes("atomic_write") || stop.signal.aborted) return response;
+      void kv.listenQueue(() => void seen.push("other"), { leaseMs: 100 });
+      await until("the other consumer", () => seen.length > 0);
+      stop.abort();
+      return response;
+    },
+  });
+  await slow.listenQueue(() => void seen.push("slow"), { leaseMs: 100, signal: stop.signal });
+  assertEquals(seen.filter((name) => name === "slow"), []);
+});
+
 Deno.test("a signal ends a listener after its handlers, and a close puts back what it has just claimed", async () => {
   await using kv = await RaftKV.openKv(PATIENT);
   await fill(kv, numbers(3));

@@ -13,6 +13,7 @@ import { EXPIRY } from "./expiry.ts";
 import { LEASES } from "./leases.ts";
 import { LOCKS } from "./locks.ts";
 import { PLAIN_HTTP } from "./plain_http.ts";
+import { QUEUES } from "./queues.ts";
 import { LARGE_VALUES, SMALL_VALUES } from "./registers.ts";
 import { SCANS } from "./scans.ts";
 import { TRANSACTIONS } from "./transactions.ts";
@@ -35,6 +36,7 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   "locks": LOCKS,
   "Deno.openKv": BUILT_IN_DENO_KV,
   "@raftkv/denokv": OWN_DENO_KV,
+  "queues": QUEUES,
   "access": ACCESS,
   "command line": COMMAND_LINE,
   "upkeep": UPKEEP,

@@ -48,7 +48,7 @@ export class HttpAdapter {
 
   /** Called when the node may have applied entries. */
   onTurn(): void {
-    this.#service.events.onTurn();
+    this.#service.onTurn();
   }
 }
 
@@ -73,7 +73,9 @@ function timerIn({ queue }: World): StartTimer {
   return (ring, delayMs) => {
     let isCancelled = false;
     queue.after(delayMs, () => {
-      if (!isCancelled) ring();
+      if (isCancelled) return;
+      queue.owesTurn = true;
+      ring();
     });
     // The feed cancels the timer of each call that it wakes.
     return () => isCancelled = queue.owesTurn = true;
