@@ -7,6 +7,7 @@
 
 import { assert } from "@std/assert";
 import { badRenewal } from "./drills/bad_renewal.ts";
+import { allVolumes, deletedByMistake } from "./drills/going_back.ts";
 import { oneVolumeTwice, twoVolumes } from "./drills/lost_volumes.ts";
 import { ManualCluster } from "./drills/manual_cluster.ts";
 import { bootHosts, HOSTS, logOf, operate } from "./hosts.ts";
@@ -16,6 +17,8 @@ const DRILLS = [
   badRenewal,
   oneVolumeTwice,
   twoVolumes,
+  deletedByMistake,
+  allVolumes,
 ];
 
 const { checkout, blocks }: Installation = JSON.parse(Deno.args[0] ?? "");

@@ -28,6 +28,7 @@ export async function runScenario(module: URL, input: unknown): Promise<void> {
     args: [...NAMESPACES, ...run, JSON.stringify(input)],
     // The machine's proxy is not in that network.
     env: { NO_PROXY: "*", no_proxy: "*" },
+    stdout: "inherit",
   }).output();
   assert(success, new TextDecoder().decode(stderr));
 }

@@ -7,7 +7,9 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { assertEquals } from "@std/assert";
+import { listScheduled } from "@raftkv/server/backup-files";
 import type { ServedNode } from "../../tools/harness/served_node.ts";
+import { until } from "../../tools/harness/until.ts";
 import { within } from "./deadline.ts";
 import { Draw } from "./draw.ts";
 import { drawVictims, FAULTS } from "./faults.ts";
@@ -76,7 +78,7 @@ export class Rounds {
     await this.#stage("snapshot", () => this.#snapshot());
     await this.#stage("restart of all", () => this.#restart());
     await this.#stage("new member", () => this.#replaceFollower());
-    await this.#stage("backup restored elsewhere", () => this.#restore());
+    await this.#stage("backup restored elsewhere", () => this.#restore(round));
     this.#journal.check("memory", () => this.#site.memory.check());
   }
 
@@ -151,14 +153,27 @@ export class Rounds {
     await this.#compare(await this.#site.replace(old));
   }
 
-  async #restore(): Promise<void> {
+  async #restore(round: number): Promise<void> {
     const { installation, urls } = this.#site;
     const backup = `${installation.directory}/store.backup`;
-    await installation.operate(["snapshot", "save", backup], [this.#draw.pick(urls)]);
+    if (round % 2 === 1) await Deno.copyFile(await this.#nextScheduledBackup(), backup);
+    else await installation.operate(["snapshot", "save", backup], [this.#draw.pick(urls)]);
     const node = await this.#site.restore(backup);
     await this.#compare(node);
     await this.#site.discard(node);
     await Deno.remove(backup);
+  }
+
+  /** Waits for a scheduled backup that has all writes so far, and returns its path. */
+  async #nextScheduledBackup(): Promise<string> {
+    const { client } = (await this.#site.leader()).node;
+    const { clusterId } = await client.status();
+    const { revision } = await client.listPage({ limit: 1 });
+    return await until("a scheduled backup", async () => {
+      const listed = await listScheduled(this.#site.installation.backups);
+      const newest = listed.findLast((backup) => backup.clusterId === clusterId);
+      return newest !== undefined && newest.revision >= revision && newest.path;
+    });
   }
 
   /** Compares the state of one node with all that was acknowledged. */

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { connect, type ConnectOptions, type Kv, KvError } from "@raftkv/client";
+import { type Client, connect, type ConnectOptions, KvError } from "@raftkv/client";
 import type { Draw } from "./draw.ts";
 import { unanswered } from "./checkers/failures.ts";
 
@@ -30,7 +30,7 @@ export interface PlainRequest extends RequestInit {
 export class User implements AsyncDisposable {
   readonly options: UserOptions;
   readonly draw: Draw;
-  readonly kv: Kv;
+  readonly kv: Client;
   /** Whatever else the program has opened, which is closed with the user. */
   readonly resources = new AsyncDisposableStack();
   readonly #http: Deno.HttpClient;

@@ -22,6 +22,8 @@ export interface NodePlan {
 /** A checkout, and the directory of one run. */
 export class Installation {
   readonly directory: string;
+  /** The directory of scheduled backups, which all nodes share. */
+  readonly backups: string;
   readonly ca: string;
   readonly rootToken: string;
   readonly #checkout: string;
@@ -30,6 +32,8 @@ export class Installation {
   /** Reads the credentials from `pki` in the directory. */
   constructor(checkout: string, directory: string) {
     this.directory = directory;
+    this.backups = `${directory}/backups`;
+    Deno.mkdirSync(this.backups, { recursive: true });
     this.#checkout = checkout;
     this.#pki = `${directory}/pki`;
     this.ca = Deno.readTextFileSync(`${this.#pki}/ca.crt`);
@@ -42,7 +46,7 @@ export class Installation {
     return { ca: this.ca, ...issue(authorityKey, { name, hosts: [], days: 30 }) };
   }
 
-  /** Returns a node with default settings, TLS and tokens, whose log goes to `NAME.log`. */
+  /** Returns a node with default settings, TLS, tokens and backups, whose log goes to `NAME.log`. */
   node(name: string, { url, origin, onLine }: NodePlan): ServedNode {
     const files = {
       "tls-cert": "node.crt",
@@ -56,8 +60,11 @@ export class Installation {
       url,
       origin,
       dataDir: `${this.directory}/${name}`,
-      flags: Object.entries(files).flatMap(([flag, file]) => [`--${flag}`, `${this.#pki}/${file}`]),
-      runtimeFlags: [`--allow-read=${this.#pki}`],
+      flags: [
+        ...Object.entries(files).flatMap(([flag, file]) => [`--${flag}`, `${this.#pki}/${file}`]),
+        ...["--backup-dir", this.backups, "--backup-interval-ms", "20000", "--backup-keep", "3"],
+      ],
+      runtimeFlags: [`--allow-read=${this.#pki},${this.backups}`, `--allow-write=${this.backups}`],
       main: this.#main,
       credentials: { token: this.rootToken, tls: { ca: this.ca } },
       onLine: (line) => {

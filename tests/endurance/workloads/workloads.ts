@@ -15,6 +15,7 @@ import { LOCKS } from "./locks.ts";
 import { PLAIN_HTTP } from "./plain_http.ts";
 import { QUEUES } from "./queues.ts";
 import { LARGE_VALUES, SMALL_VALUES } from "./registers.ts";
+import { ROLLBACKS } from "./rollbacks.ts";
 import { SCANS } from "./scans.ts";
 import { TRANSACTIONS } from "./transactions.ts";
 import { UPDATES } from "./updates.ts";
@@ -39,5 +40,6 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   "queues": QUEUES,
   "access": ACCESS,
   "command line": COMMAND_LINE,
+  "rollbacks": ROLLBACKS,
   "upkeep": UPKEEP,
 };

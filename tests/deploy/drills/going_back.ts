@@ -1,0 +1,77 @@
+/**
+ * The drills of docs/history.md and docs/backup.md: a deletion by mistake, and the loss of everything.
+ *
+ * @module
+ */
+
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { put } from "@raftkv/client";
+import { until } from "../../../tools/harness/until.ts";
+import { operate } from "../hosts.ts";
+import type { ManualCluster } from "./manual_cluster.ts";
+
+const KEYS = 50_000;
+const BATCH_KEYS = 125;
+
+/** Somebody deletes 50,000 keys, which a rollback brings back exactly. No other write fails. */
+export async function deletedByMistake(cluster: ManualCluster): Promise<void> {
+  await using kv = cluster.root();
+  for (let first = 0; first < KEYS; first += BATCH_KEYS) {
+    const puts = Array.from({ length: BATCH_KEYS }, (_, at) => first + at).map((id) =>
+      put(`shop/orders/${id}`, { id, note: "n".repeat(200) })
+    );
+    await kv.txn().then(...puts).commit();
+  }
+  const digest = () => operate("raftkv export shop/ | sha256sum");
+  const before = await digest();
+  const load = await cluster.underLoad(async () => {
+    const time = new Date().toISOString();
+    assertStringIncludes(await operate("raftkv del --prefix shop/"), `deleted ${KEYS} keys`);
+    const startMs = performance.now();
+    const output = await cluster.follow(
+      "docs/history.md",
+      "--to 10m --yes",
+      (lines) => lines.replaceAll("10m", time),
+    );
+    const seconds = ((performance.now() - startMs) / 1_000).toFixed(1);
+    console.log(`The dry run and the rollback of ${KEYS} keys took ${seconds} s`);
+    assert(output.includes(`rolled back ${KEYS} keys and skipped 0`), output.slice(-500));
+  });
+  assertEquals([await digest(), load.failures], [before, []]);
+  await cluster.assertKept(load);
+  // Later drills need not carry them.
+  await kv.compact((await kv.deletePrefix("shop/")).revision);
+}
+
+/** All hosts lose their data and start an empty store. A scheduled backup brings the old one back. */
+export async function allVolumes(cluster: ManualCluster): Promise<void> {
+  let revokedAfter = 0;
+  const load = await cluster.underLoad(async () => {
+    await using kv = cluster.root();
+    await kv.auth.createToken("leaked", { roles: [] });
+    const { revision } = await kv.revisionAt({});
+    // Without a backup of this hour, the node writes one.
+    await operate("ssh root@10.0.0.1 'rm -f /var/lib/raftkv-backups/*.backup'");
+    await until("a new backup on the first host", async () => {
+      const last = (await kv.status()).backups?.last;
+      return last?.nodeId === "n1" && last.revision >= revision;
+    });
+    revokedAfter = (await kv.revisionAt({})).revision;
+    await kv.auth.revokeToken("leaked");
+    await Promise.all([1, 2, 3].map((host) => cluster.loseVolume(host)));
+  });
+  await operate(`for n in 1 2 3; do ssh root@10.0.0.$n systemctl start raftkv; done
+    until raftkv status | grep 'last backup'; do sleep 1; done`);
+
+  await cluster.follow("docs/backup.md", "> latest.backup");
+  const output = await cluster.follow("docs/backup.md", "< latest.backup");
+  const [, last] = /the last revision kept is (\d+), .*later writes may be gone/.exec(output) ?? [];
+  assert(last !== undefined, output);
+  assertStringIncludes(output, "tokens revoked since are valid again");
+  await cluster.settled();
+  await cluster.assertKept(load, Number(last));
+  // The next hour may have begun, with a backup after the revocation.
+  if (Number(last) <= revokedAfter) {
+    assertStringIncludes(await operate("raftkv token list"), "leaked");
+  }
+}
