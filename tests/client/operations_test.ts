@@ -14,7 +14,10 @@ async function useEachMethod(kv: Client): Promise<void> {
   const { folders, items } = await kv.folder({ prefix: "app/", timeoutMs: 60_000 });
   assertEquals([folders, items.length], [[{ prefix: "app/db/", count: 1 }], 1]);
   assertEquals((await kv.search({ contains: "sho", values: true })).items, items);
-  assertEquals((await kv.changes({ limit: 1 })).revisions, [{ changes, count: 1, revision }]);
+  const { revisions } = await kv.changes({ limit: 1 });
+  assertEquals(revisions.map(({ timeMs: _, ...rest }) => rest), [{ changes, count: 1, revision }]);
+  assertEquals((await kv.history({ key: "app/name" })).versions[0]?.kv?.value, "shop");
+  assertEquals((await kv.revisionAt({ agoMs: 0 })).revision, revision);
   assertEquals((await kv.diff({ from })).changes, changes);
   await assertRejects(() => kv.diff({ from: revision + 1 }), KvError, "The store is at revision");
   assertEquals((await kv.describeNode()).revision, revision);

@@ -6,7 +6,7 @@
 // another format adds a folder of its own, and its name to `GOLDEN_SETS`.
 
 import { fileURLToPath } from "node:url";
-import { assertEquals, assertGreater } from "@std/assert";
+import { assertEquals, assertGreater, assertMatch } from "@std/assert";
 import { connect, type Kv } from "@raftkv/client";
 import { ServedNode } from "../../tools/harness/served_node.ts";
 import { Ports } from "../../tools/harness/ports.ts";
@@ -48,7 +48,8 @@ for (const format of GOLDEN_SETS) {
       const origin = ["--id", id, "--cluster", members];
       const args = ["snapshot", "restore", backup, "--data", dataDir, ...origin];
       const { code, stderr } = await raftkv(args);
-      assertEquals([code, stderr], [0, ""]);
+      assertEquals(code, 0, stderr);
+      assertMatch(stderr, /^note: the last revision kept is \d+/);
       nodes.start({ id, url, dataDir, origin });
     }
     // The members and the cluster are new; the revisions continue, without a history.

@@ -56,10 +56,15 @@ function* historyJson(
   }`;
 }
 
+/** The latest time that a `Date` can hold. */
+const DATE_MS_MAX = 8_640_000_000_000_000;
+
 /** Finds the revision of a time. */
 export const revisionAt = operation("revisionAt", {
   fields: {
-    timeMs: integer(0).optional().meta({ description: "The time, in milliseconds since 1970." }),
+    timeMs: integer(0, DATE_MS_MAX).optional().meta({
+      description: "The time, in milliseconds since 1970.",
+    }),
     agoMs: integer(0).optional().meta({
       description: "The time, in milliseconds before the present by the clocks of the members.",
     }),

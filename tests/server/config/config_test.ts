@@ -87,6 +87,9 @@ Deno.test("flags go before the environment, the environment before the file, for
     "lease-drift-ms": ["1", "2", "3"],
     "snapshot-log-bytes-min": ["1", "2", "3"],
     "cluster-version-max": ["2", "3", "2"],
+    "backup-dir": ["a", "b", "c"],
+    "backup-interval-ms": ["1001", "1002", "1003"],
+    "backup-keep": ["1", "2", "3"],
     "memory-bytes": ["2000001", "2000002", "2000003"],
     "quota-bytes": ["2000001", "2000002", "2000003"],
     "history-ms-max": ["60001", "60002", "60003"],
@@ -113,6 +116,8 @@ Deno.test("flags go before the environment, the environment before the file, for
     // Nobody is replaced by a node that joins nobody.
     const rest = name === "replaces"
       ? { join: "http://a.test" }
+      : name.startsWith("backup-") && name !== "backup-dir"
+      ? { "backup-dir": "backups" }
       : name.startsWith("tls-")
       ? { "tls-cert": "x", "tls-key": "x", "tls-ca": "x", [name]: undefined }
       : {};
@@ -130,6 +135,13 @@ Deno.test("flags go before the environment, the environment before the file, for
       name === "secret" || name === "cluster-version-max" ? 3 : 4,
     );
   }
+});
+
+Deno.test("backups are refused in the data directory, with which they would be lost", () => {
+  for (const directory of ["d", "./d/backups"]) {
+    assertRefused({ flags: { data: "d", "backup-dir": directory } }, "--backup-dir");
+  }
+  assertEquals(load({ flags: { data: "d", "backup-dir": "d2" } }).backups?.directory, "d2");
 });
 
 Deno.test("a secret is not taken from the command line, where others can read it", () => {

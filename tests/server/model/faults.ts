@@ -84,7 +84,7 @@ const BAD_QUERY: Readonly<Record<string, readonly string[]>> = {
   contains: ["", ...BOUNDS],
   values: FLAGS,
   from: integersBut(1),
-  timeMs: integersBut(0, 1_000_000_000_000),
+  timeMs: integersBut(0, 8_640_000_000_000_000),
   agoMs: integersBut(0),
   key: ["", ...BOUNDS],
   cursor: ["", "x", "AA", "Ag==", "!!", long(2_048_000)],
