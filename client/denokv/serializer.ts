@@ -11,6 +11,7 @@
 
 import { Buffer } from "node:buffer";
 import v8 from "node:v8";
+import { withoutNodeForms } from "@raftkv/core/deno-kv";
 import { partsOf } from "./trim_views.ts";
 
 type Deserializers = Readonly<Record<string, (data: never) => unknown>>;
@@ -67,7 +68,23 @@ export function serialize(value: unknown): Uint8Array {
 /** Deserializes a value: a stored one, or with `isClone` one that this process has just serialized. */
 export function deserialize(bytes: Uint8Array, { isClone = false } = {}): unknown {
   if (core === undefined) return v8.deserialize(bytes);
-  return core.deserialize(bytes, { forStorage: true, deserializers: isClone ? CLONED : STORED });
+  try {
+    return core.deserialize(bytes, { forStorage: true, deserializers: isClone ? CLONED : STORED });
+  } catch {
+    return deserializeFromNode(bytes);
+  }
+}
+
+/** Reads the forms of Node: `node:v8` knows its typed arrays, but not the errors of Node 20. */
+function deserializeFromNode(bytes: Uint8Array): unknown {
+  try {
+    return v8.deserialize(bytes);
+  } catch {
+    const steps = withoutNodeForms(bytes);
+    for (let step = steps.next();; step = steps.next()) {
+      if (step.done === true) return v8.deserialize(step.value);
+    }
+  }
 }
 
 /** Whether a serialized value may refer to a `Blob` of this process. */

@@ -4,6 +4,7 @@
  * @module
  */
 
+import { asFormat15 } from "@raftkv/core/deno-kv";
 import { ENCODING, type KvValue } from "@raftkv/core/kv-connect";
 import { isKvU64, KvU64 } from "./kv_u64.ts";
 import { deserialize, mayHaveBlob, readBlobs, serialize } from "./serializer.ts";
@@ -55,10 +56,4 @@ function mayHaveView(serialized: Uint8Array): boolean {
     if (VIEW_TYPES.includes(String.fromCharCode(serialized[at + 1] ?? 0))) return true;
   }
   return false;
-}
-
-/** Relabels V8's format 16, which Node 20 refuses. The two differ only in buffers beyond 4 GiB. */
-function asFormat15(serialized: Uint8Array): Uint8Array {
-  if (serialized[1] === 16) serialized[1] = 15;
-  return serialized;
 }

@@ -2,8 +2,11 @@
 
 /// <reference lib="deno.unstable" />
 
+import { Buffer } from "node:buffer";
 import { fileURLToPath } from "node:url";
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { ENCODING } from "@raftkv/core/kv-connect";
+import { decodeValue } from "../../../client/denokv/value_codec.ts";
 import { RaftKV } from "@raftkv/embed";
 import { Program } from "../../../tools/harness/program.ts";
 import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
@@ -48,6 +51,14 @@ Deno.test("objects of the Web API are stored with their content", async () => {
     TypeError,
     "too large",
   );
+});
+
+Deno.test("values that Node 20 has serialized are read", () => {
+  const read = (hex: string) => decodeValue(Uint8Array.fromHex(hex), ENCODING.v8) as unknown[];
+  assertEquals(read("ff0f41025c0a01015c0302feff240002"), [Buffer.of(1), Int16Array.of(-2)]);
+  const [bytes, error] = read("ff0f41025c0a0101726d22024e6f634906732201732e240002");
+  assert(error instanceof Error);
+  assertEquals([bytes, error.message, error.cause], [Uint8Array.of(1), "No", 3]);
 });
 
 const APP = `
