@@ -17,8 +17,7 @@ export function printableValue({ json, encoding }: Pick<RawValue, "json" | "enco
   if (!json.startsWith('"')) return printableJsonText(readableJson(json));
   const text: string = JSON.parse(json);
   if (encoding === "base64") return `base64:${text}`;
-  // Half a surrogate pair would be shown as another character.
-  return text.isWellFormed() ? printable(text) : printableJsonText(json);
+  return printable(text);
 }
 
 /** Returns the same JSON in one line and with the fewest escapes. */

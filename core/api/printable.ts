@@ -7,9 +7,10 @@
 /**
  * Returns text unchanged, or as a JSON string if it has control characters or characters that
  * change the direction of writing: those could break the line, control a terminal or show `gpj.exe`
- * as `exe.jpg`.
+ * as `exe.jpg`. So does text with a lone surrogate, which would be shown as another character.
  */
 export function printable(text: string): string {
+  if (!text.isWellFormed()) return printableJson(text);
   // deno-lint-ignore no-control-regex -- finding control characters is what this is for
   if (!/[\x00-\x1f\x7f-\x9f\u2028\u2029\u202a-\u202e\u2066-\u2069]/.test(text)) return text;
   return printableJson(text);

@@ -5,6 +5,7 @@
  * @module
  */
 
+import { escapeBytes } from "@raftkv/core/codec";
 import { type Key, keyToBytes, type KvRecord } from "@raftkv/core/kv";
 import { type ChunkedText, enclosed, joined, type TextChunks } from "./chunked_text.ts";
 
@@ -88,9 +89,11 @@ export function keyJson(key: Key): string {
   return JSON.stringify(keyText(key));
 }
 
-/** A key as text. Keys are valid UTF-8, so decoding cannot fail; ASCII needs none. */
+/** A key as text. Only etcd's clients write keys that are not UTF-8, and those keep every byte. */
 export function keyText(key: Key): string {
-  return ASCII.test(key) ? key : textOf(keyToBytes(key));
+  if (ASCII.test(key)) return key;
+  const text = lenient.decode(keyToBytes(key));
+  return text.includes("\ufffd") ? escapeBytes(key) : text;
 }
 
 function textOf(bytes: Uint8Array): string {

@@ -4,21 +4,17 @@
  * @module
  */
 
+import * as z from "zod";
 import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
-import {
-  type Key,
-  KEY_FIRST,
-  keyFromBytes,
-  type KvRecord,
-  STORED_KEY_BYTES_MAX,
-} from "@raftkv/core/kv";
+import { unescapeBytes } from "@raftkv/core/codec";
+import { type Key, KEY_FIRST, type KvRecord, STORED_KEY_BYTES_MAX } from "@raftkv/core/kv";
 import { readChanges, readDiff } from "./changes.ts";
 import { readFolder } from "./folder.ts";
 import { Scan } from "./scan.ts";
 import { searchKeys } from "./search.ts";
 import { keyItemJson, keyJson } from "../../json/kv_json.ts";
-import { bound, callOf, flag, integer, revision, rule, text } from "../fields.ts";
+import { bound, callOf, flag, integer, revision, rule } from "../fields.ts";
 import { RANGE, rangeOf } from "../keys.ts";
 import { operation } from "../operation.ts";
 import { limit, READ, readableRevision, readCall, type ReadFields, toRead } from "../read.ts";
@@ -26,11 +22,11 @@ import type { ReadCall } from "../service_call.ts";
 
 const SCAN = { prefix: RANGE.prefix, revision, limit, ...READ };
 const failures = ["compacted", "future_revision"] as const;
-// A page may end at a key of Deno KV, which can be longer than a bound.
-const startAfter = text.transform((value) => new TextEncoder().encode(value)).refine(
-  ({ length }) => length <= STORED_KEY_BYTES_MAX,
+// A page may end at a key of Deno KV or etcd, which can be longer than a bound, and need not be UTF-8.
+const startAfter = z.string(rule("must be a string")).transform(unescapeBytes).refine(
+  (bytes) => bytes !== null && bytes.length <= STORED_KEY_BYTES_MAX,
   rule("must not exceed the maximum key length"),
-).transform((bytes) => keyFromBytes(bytes)).optional().meta({
+).transform((bytes) => bytes as Key).optional().meta({
   description: "The `next` of the previous page.",
 });
 const part = bound.refine((bytes) => bytes !== "", rule("must not be empty"));
