@@ -220,6 +220,17 @@ export interface Client extends Kv {
   takeSnapshot(options?: RequestOptions): Promise<ResponseOf<"takeSnapshot">>;
 
   /**
+   * Raises the revision of the store, if it is lower, and then compacts all history.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Client;
+   * const { revision } = await kv.raiseRevision(2);
+   * ```
+   */
+  raiseRevision(revision: number, options?: RequestOptions): Promise<ResponseOf<"raiseRevision">>;
+
+  /**
    * Returns the revisions and latest events of one node, and this client's permissions.
    *
    * @example
@@ -291,6 +302,8 @@ export function plainMethods(requester: Requester): PlainMethods {
     backup: (options = {}) => requester.stream("snapshot", options),
     auditLog: (options = {}) => requester.stream("auditLog", options),
     takeSnapshot: (options = {}) => requester.admin(callOf("takeSnapshot", {}, "any"), options),
+    raiseRevision: (revision, options = {}) =>
+      requester.idempotentWrite(callOf("raiseRevision", { revision }), options),
     changeMembers: (change, options = {}) =>
       requester.admin(callOf("changeMembers", { ...change }), options),
     moveLeader: (member, options = {}) =>

@@ -179,4 +179,8 @@ export const CASES: Readonly<Record<string, readonly Case[]>> = {
     fields: async (store) => ({ revision: (await store.ask("GET /v1/node")).revision }),
     failure: "compacted",
   }],
+  raiseRevision: [{
+    fields: async (store) => ({ revision: Number((await store.ask("GET /v1/node")).revision) + 1 }),
+    failure: "range_too_large",
+  }],
 };

@@ -63,7 +63,8 @@ export interface OperationSpec {
     | "read"
     | "write"
     | "read and write"
-    | "read or write";
+    | "read or write"
+    | "compaction and write";
   /** Whether the node responds without asking others, so that their failures cannot occur. */
   readonly isLocal?: true;
   /** Whether a WebSocket does not offer it, although it has a `response`. */

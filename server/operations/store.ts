@@ -1,11 +1,12 @@
 /**
- * Operations on the store as a whole: compaction and sessions.
+ * Operations on the store as a whole: its revisions, and sessions.
  *
  * @module
  */
 
 import type { SessionAnswer } from "@raftkv/core/api";
-import { unexpected } from "./service_call.ts";
+import { RAISED_REVISION_MAX } from "@raftkv/core/kv";
+import { type Accepted, unexpected } from "./service_call.ts";
 import { CALL, callOf, integer, timeout, TIMEOUT_MS_DEFAULT } from "./fields.ts";
 import { idempotencyKey, requestKeyOf, writeResponse } from "./idempotency_key.ts";
 import { operation } from "./operation.ts";
@@ -22,13 +23,30 @@ export const compact = operation("compact", {
     kind: "propose",
     command: { kind: "compact", ...requestKeyOf(request), revision: request.revision },
     ...callOf(request),
-    respond: (accepted) => {
-      if (accepted.kind !== "compacted") return unexpected(accepted);
-      const { compactRevision, revision } = accepted;
-      return writeResponse(accepted, JSON.stringify({ compactRevision, revision }));
-    },
+    respond: compactedResponse,
   }),
 });
+
+/** Lets the revisions continue above those of another store. A repetition changes nothing. */
+export const raiseRevision = operation("raiseRevision", {
+  fields: {
+    ...CALL,
+    revision: integer(1, RAISED_REVISION_MAX).meta({ description: "The lowest revision to have." }),
+  },
+  failures: ["range_too_large"],
+  call: (request) => ({
+    kind: "propose",
+    command: { kind: "raise_revision", revision: request.revision },
+    ...callOf(request),
+    respond: compactedResponse,
+  }),
+});
+
+function compactedResponse(accepted: Accepted) {
+  if (accepted.kind !== "compacted") return unexpected(accepted);
+  const { compactRevision, revision } = accepted;
+  return writeResponse(accepted, JSON.stringify({ compactRevision, revision }));
+}
 
 /** Opens a session, within which a repeated write takes effect once. */
 export const openSession = operation("openSession", {

@@ -7,6 +7,7 @@ import {
   encodeCommand,
   type KvReader,
   KvStateMachine,
+  versionOf,
 } from "@raftkv/core/kv";
 import {
   type Configuration,
@@ -94,16 +95,23 @@ export class FakeService implements KvService {
     if (this.failure !== null) throw this.failure;
     this.proposals.push({ command, timeoutMs });
     if (this.result !== null) return this.result;
-    const result = this.#machine.apply({
+    if (command.kind === "raise_revision") {
+      this.#apply({ kind: "set_version", version: versionOf(command) });
+    }
+    const result = this.#apply(command);
+    this.events.onTurn();
+    this.onTurn();
+    return result;
+  }
+
+  #apply(command: Command): CommandResult {
+    return this.#machine.apply({
       index: ++this.#index as LogIndex,
       term: 7 as Term,
       kind: "command",
       timeMs: this.#timeMs,
       payload: encodeCommand(command),
     });
-    this.events.onTurn();
-    this.onTurn();
-    return result;
   }
 
   /** Lets time pass in the log, and everything happen that is due by then. */

@@ -15,6 +15,7 @@ const samplesOf = (
   diff: { from: 2 },
   leaseGrant: { ttl: 60 },
   compact: { revision: 2 },
+  raiseRevision: { revision: 1 },
   changeMembers: { remove: ["n3"] },
   createToken: { roles: [] },
   bindCertificate: { roles: [] },

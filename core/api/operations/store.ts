@@ -170,6 +170,20 @@ export const STORE_OPERATIONS = {
       compactRevision: "integer",
     },
   },
+  raiseRevision: {
+    summary: "Raises the revision to the given one, if it is lower, and then compacts all history.",
+    method: "POST",
+    path: "/v1/raise-revision",
+    subject: "Store",
+    permission: "compaction and write",
+    query: "Call",
+    body: { revision: "integer" },
+    response: {
+      "...": "Revision",
+      /** The first revision that can still be read. */
+      compactRevision: "integer",
+    },
+  },
   openSession: {
     summary: "Opens a session, within which a write takes effect once however often it is sent.",
     method: "POST",

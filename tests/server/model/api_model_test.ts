@@ -5,6 +5,7 @@ import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { LIMITS } from "@raftkv/core";
 import type { FailureCode } from "@raftkv/core/api";
+import { ETCD_LIMITS } from "@raftkv/core/kv";
 import { type Route, ROUTES as ALL_ROUTES } from "../../../server/operations/routes.ts";
 import type { Call } from "./actions.ts";
 import { type Fault, faultsOf } from "./faults.ts";
@@ -77,7 +78,7 @@ slow.test("random requests of every route, right ones and wrong ones, are answer
   );
 });
 
-/** Fills a store, and a lease, to where they are full. */
+/** Fills a store, a lease and the history to where they are full. */
 async function overfill(subject: Subject): Promise<void> {
   const write = async (method: string, target: string, body: string | null = null) => {
     const [path = "", raw] = target.split("?");
@@ -97,6 +98,10 @@ async function overfill(subject: Subject): Promise<void> {
   await write("PUT", "/v1/key?key=more&lease=7", '{"value":1}');
   await write("DELETE", "/v1/kv?prefix=f");
   await write("POST", "/v1/txn", '{"success":[{"delete":{"prefix":"f"}}]}');
+  for (let keys = 0; keys <= ETCD_LIMITS.workMax; keys += 128) {
+    await write("POST", "/v1/txn", puts(10_000, ""));
+  }
+  await write("POST", "/v1/raise-revision", '{"revision":9999}');
 }
 
 /** Asks for missing keys and sessions, reused idempotency keys, and revisions beyond the history. */

@@ -95,6 +95,7 @@ Deno.test("each route needs the permission that the table declares, and no other
     [{ read: [""] }, "read", "read or write"],
     [{ write: [""] }, "write"],
     [{ read: [""], write: [""] }, "read", "write", "read or write", "read and write"],
+    [{ write: [""], rights: ["compaction"] }, "write", "compaction", "compaction and write"],
     ...api.RIGHTS.map((right): [api.RoleBody, string] => [{ rights: [right] }, right]),
   ];
   for (const [role, ...granted] of roles) {
