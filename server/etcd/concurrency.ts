@@ -5,6 +5,7 @@
  * @module
  */
 
+import { ApiError } from "@raftkv/core/api";
 import { bytesEqual } from "@raftkv/core/bytes";
 import {
   type EtcdCompare,
@@ -66,7 +67,7 @@ export function concurrencyMethods(store: EtcdStore): Pick<EtcdService, Method> 
       if (leader === undefined) throw ETCD_ERRORS.leaderMissing;
       const operations = [contenderPut(leader.key, { value, lease: leader.lease })];
       const txn = { compares: [isLeader(leader)], operations, otherwise: [] };
-      const { succeeded, revision } = await write(store, txn, call);
+      const { succeeded, revision } = await write(store, txn, call).catch(rethrowAsContender);
       if (!succeeded) throw ETCD_ERRORS.notElected;
       return { header: store.header(revision) };
     },
@@ -130,7 +131,7 @@ class Queue {
       compares: [{ ...own, target: "create", relation: "=", operand: 0 }],
       operations: [put],
       otherwise: [{ ...ONE_RECORD, ...own }],
-    }, call);
+    }, call).catch(rethrowAsContender);
     const [before] = found?.kind === "range" ? found.records : [];
     const createRevision = before?.createRevision ?? joinRevision;
     const isOwn = { ...own, target: "create", relation: "=", operand: createRevision } as const;
@@ -204,6 +205,11 @@ class Queue {
       yield* events;
     }
   }
+}
+
+function rethrowAsContender(thrown: unknown): never {
+  const lacksLease = thrown instanceof ApiError && thrown.code === "lease_not_found";
+  throw lacksLease ? ETCD_ERRORS.contenderLeaseNotFound : thrown;
 }
 
 function contenderPut(key: Uint8Array, fields: Omit<CampaignRequest, "name">): EtcdPut {

@@ -48,6 +48,8 @@ export const ETCD_ERRORS = {
   timedOut: etcdError(STATUS.unavailable, "request timed out"),
   deadlineExceeded: new GrpcError(STATUS.deadlineExceeded, "context deadline exceeded"),
   canceled: new GrpcError(STATUS.canceled, "context canceled"),
+  /** The services Lock and Election pass this failure on without its status. */
+  contenderLeaseNotFound: etcdError(STATUS.unknown, "requested lease not found"),
   sessionExpired: new GrpcError(STATUS.unknown, "mutex: session is expired"),
   notElected: new GrpcError(STATUS.unknown, "election: not leader"),
   nobodyElected: new GrpcError(STATUS.unknown, "election: no leader"),
