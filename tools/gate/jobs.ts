@@ -27,7 +27,8 @@ const LOADER = new URL("./load_tests.ts", import.meta.url).href;
 const FILES_PER_JOB = 12;
 
 /** Folders with long tests. They start first, in small jobs, so that all cores finish together. */
-const LONG_FOLDER = /^tests\/(?:compat|deploy|docs|process|sim|storage|tools|web)\b/;
+const LONG_FOLDER =
+  /^tests\/(?:compat|deploy|docs|process|server\/etcd\/programs|sim|storage|tools|web)\b/;
 const FILES_PER_LONG_JOB = 4;
 
 /** The checks of `test:system`: each of them checks most types once more. */

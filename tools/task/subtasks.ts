@@ -37,6 +37,10 @@ export const SUBTASKS = {
     endurance: ["Use every interface at once under faults", "run -A tests/endurance/stress.ts"],
     kill: ["Kill nodes while clients write", "run -A tests/process/stress_kill.ts"],
     locks: ["Kill lock holders, leaders and clusters", "run -A tests/process/stress_locks.ts"],
+    kubernetes: [
+      "Kill nodes while Kubernetes updates 10,000 objects",
+      "run -A tests/server/etcd/programs/stress_kubernetes.ts",
+    ],
     disk: [
       "Kill the store and cut the power of a real disk: --kills 500 --cuts 100",
       "test -A tests/storage/real_disk_test.ts --",

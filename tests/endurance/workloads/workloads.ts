@@ -9,6 +9,7 @@ import { ACCESS } from "./access.ts";
 import { COMMAND_LINE } from "./command_line.ts";
 import { COUNTERS } from "./counters.ts";
 import { BUILT_IN_DENO_KV, OWN_DENO_KV } from "./deno_kv.ts";
+import { ETCD } from "./etcd.ts";
 import { EXPIRY } from "./expiry.ts";
 import { LEASES } from "./leases.ts";
 import { LOCKS } from "./locks.ts";
@@ -38,6 +39,7 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   "Deno.openKv": BUILT_IN_DENO_KV,
   "@raftkv/denokv": OWN_DENO_KV,
   "queues": QUEUES,
+  "etcd": ETCD,
   "access": ACCESS,
   "command line": COMMAND_LINE,
   "rollbacks": ROLLBACKS,

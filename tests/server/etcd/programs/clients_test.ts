@@ -1,0 +1,70 @@
+/**
+ * etcd's clients for Go, Python and Node, unchanged, against a cluster.
+ *
+ * @module
+ */
+
+import { assertEquals } from "@std/assert";
+import { Program } from "../../../../tools/harness/program.ts";
+import { TemporaryDirectory } from "../../../../tools/harness/temporary_directory.ts";
+import { NODE_CLIENT } from "../../../support/etcd/grpc.ts";
+import { Servers } from "../../../support/etcd/servers.ts";
+import { installLargePackage } from "../../../support/large_package.ts";
+import { needs, probe } from "../../../support/needs.ts";
+import { outputOf, whyFailing } from "./output.ts";
+
+const HERE = import.meta.dirname;
+/** Debian's Go and Python, which find Debian's libraries. */
+const [GO, GOPATH, PYTHON] = ["/usr/bin/go", "/usr/share/gocode", "/usr/bin/python3"];
+
+const GO_CLIENT = await probe(() =>
+  whyFailing("golang-etcd-server-dev 3.4", ["test", "-d", `${GOPATH}/src/go.etcd.io/etcd/clientv3`])
+);
+const PYTHON_CLIENTS = await probe(() =>
+  whyFailing("python3-etcd3 or python3-etcd3gw", [PYTHON, "-c", "import etcd3, etcd3gw"])
+);
+
+async function linesOf(program: Program): Promise<string[]> {
+  return (await outputOf(program)).split("\n");
+}
+
+needs(GO, GO_CLIENT).test("Go's locks, elections and STM lose no update", async () => {
+  using directory = new TemporaryDirectory();
+  const binary = `${directory.path}/concurrency`;
+  const env = { GOPATH, GO111MODULE: "off", CGO_ENABLED: "0" };
+  await outputOf(new Program(GO, ["build", "-o", binary, `${HERE}/concurrency.go`], { env }));
+  await using servers = await Servers.start({ isSteady: true });
+  assertEquals(
+    (await linesOf(new Program(binary, servers.urls))).toSorted(),
+    ["Election service: 40", "Election: 40", "Lock service: 40", "Mutex: 40", "STM: 40"],
+  );
+});
+
+needs(PYTHON_CLIENTS).test("Python's etcd3 and etcd3gw write, watch and lock", async () => {
+  await using servers = await Servers.start({ size: 1 });
+  const { port } = new URL(servers.urls[0] ?? "");
+  assertEquals(await linesOf(new Program(PYTHON, [`${HERE}/clients.py`, port])), [
+    "True False",
+    "[(b'grpc/session', b'\\xff'), (b'grpc/host', b'pg2')]",
+    "600 [b'grpc/session']",
+    "['PutEvent', 'PutEvent', 'PutEvent', 'DeleteEvent']",
+    "True 1",
+    "True False",
+    "[b'pg', b'up'] 600 [b'json/session']",
+    "['PUT', 'PUT', 'DELETE']",
+    "True 1",
+  ]);
+});
+
+needs("node").test("Node's etcd3 writes, watches, locks and elects", async () => {
+  using directory = new TemporaryDirectory();
+  installLargePackage(NODE_CLIENT, directory.path);
+  await using servers = await Servers.start({ size: 1 });
+  const args = [`${HERE}/client.cjs`, ...servers.urls];
+  assertEquals(await linesOf(new Program("node", args, { cwd: directory.path })), [
+    'true {"host":"pg","port":"5432","session":"up"}',
+    "up",
+    "3",
+    "ada",
+  ]);
+});
