@@ -1,5 +1,5 @@
 /**
- * `raftkv import`: imports keys and values from a file.
+ * `raftkv import`: imports keys and values from a file or a server.
  *
  * @module
  */
@@ -7,11 +7,14 @@
 import { KvError } from "@raftkv/client";
 import { BadLine, CommandFailure, reasonOf, UsageError } from "../failures.ts";
 import type { Command, Invocation } from "../command.ts";
-import { connectFor } from "../connect/connection.ts";
+import { connectFor, timeoutMsOf } from "../connect/connection.ts";
 import { DATABASE_FLAG, isServerUrl, isSqlite } from "./deno_kv/location.ts";
+import { ETCD_FLAGS, etcdFlagIn, isEtcdServer } from "./etcd/location.ts";
+import type { EtcdTarget } from "./etcd/target.ts";
+import { beyondLimits } from "./import/beyond_limits.ts";
 import { counted, countIn, describeSeconds } from "../parse/units.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { type Format, FORMATS } from "./import/pair.ts";
+import { type Format, FORMATS, type Pair } from "./import/pair.ts";
 import type { Input } from "./import/input.ts";
 import { type ImportFailure, importPairs } from "./import/importer.ts";
 import { printable, printablePair, shortened } from "../terminal/printable.ts";
@@ -23,7 +26,7 @@ const FORMAT_NAMES = [...FORMATS, "deno-kv"] as const;
 /** Imports files of `raftkv export`, of other stores, and of spreadsheets. */
 export const importCommand: Command = {
   name: "import",
-  summary: "Import keys and values from a file, or from Deno KV",
+  summary: "Import keys and values from a file, etcd or Deno KV",
   usage: "FILE|URL|-",
   arity: [1, 1],
   flags: [
@@ -31,6 +34,7 @@ export const importCommand: Command = {
     { name: "dry-run", summary: "read the whole file and show its first keys, but store nothing" },
     { name: "skip", value: "N", summary: "skip the first N keys" },
     DATABASE_FLAG,
+    ...ETCD_FLAGS,
   ],
   details: [
     "Reads what raftkv export, etcdctl (JSON) and consul kv export write, CSV, .env files, and " +
@@ -38,15 +42,18 @@ export const importCommand: Command = {
     "mark. docs/guides/moving.md shows how to move from each store.",
     "It also reads the SQLite file of Deno.openKv, and the URL of a Deno KV server, whose token " +
     "is DENO_KV_ACCESS_TOKEN. Their keys go into the database that --database names.",
+    "From the URL of a running etcd it copies all keys of one revision, with their leases. The " +
+    "revisions of the cluster then continue above those of etcd, and its history is compacted.",
     `If the format is not detected, specify it with --format: ${FORMAT_NAMES.join(", ")}.`,
     "The import stops at the first key that cannot be stored, and at Ctrl-C. All keys before " +
     "it are stored. Continue with --skip, or run the whole import again.",
-    "Keys that were attached to a lease are not imported, because nothing would delete them. " +
+    "Keys of a file that had a lease are not imported, because nothing would delete them. " +
     "The same is true of the holders of locks and elections.",
   ],
   examples: [
     { line: "raftkv import backup.ndjson", meaning: "Import a file" },
     { line: "raftkv import backup.ndjson --dry-run", meaning: "Show what would be imported" },
+    { line: "raftkv import http://etcd1:2379", meaning: "Import a running etcd" },
     {
       line: "raftkv export --node http://localhost:8001 | raftkv import - --node http://db2:8001",
       meaning: "Copy one cluster to another",
@@ -63,8 +70,17 @@ async function importFile(invocation: Invocation): Promise<ExitCode> {
   const { flags, positionals: [path = "-"], context } = invocation;
   const format = formatIn(invocation);
   const skip = countIn(flags, "skip") ?? 0;
-  if (isServerUrl(path) && (format ?? "deno-kv") === "deno-kv") {
-    return await importDenoKv(invocation, path);
+  if (isServerUrl(path)) {
+    const kind = format ?? (await isEtcdServer(invocation, path) ? "etcd" : "deno-kv");
+    if (kind === "deno-kv") return await importDenoKv(invocation, path);
+    if (kind === "etcd") {
+      const { importEtcd } = await import("./etcd/import_etcd.ts");
+      return await importEtcd(invocation, path);
+    }
+  }
+  const etcdFlag = etcdFlagIn(invocation);
+  if (etcdFlag !== undefined) {
+    throw new UsageError(`Cannot use --${etcdFlag}: "${path}" is not the URL of an etcd`);
   }
   const { stream, sizeBytes } = path === "-"
     ? { stream: context.stdin, sizeBytes: undefined }
@@ -109,13 +125,24 @@ async function store(
   },
 ): Promise<ExitCode> {
   await using client = connectFor(invocation, { isLong: true });
+  await using owned = new AsyncDisposableStack();
+  let etcd: Promise<EtcdTarget> | undefined;
+  const openEtcd = async () => {
+    const { EtcdTarget } = await import("./etcd/target.ts");
+    return owned.use(new EtcdTarget(invocation, { timeoutMs: timeoutMsOf(invocation), signal }));
+  };
+  const put = async (pair: Pair) => {
+    const large = format === "raftkv" || format === "etcd" ? beyondLimits(pair) : null;
+    if (large === null) await client.put(pair.key, pair.value);
+    else await (await (etcd ??= openEtcd())).put([large]);
+  };
   const painter = new ProgressBar(invocation.context.stderr);
   const startedMs = performance.now();
   const { stored, leased, failure } = await importPairs({
     pairs,
     skip,
     signal,
-    put: ({ key, value }) => client.put(key, value),
+    put,
     onStored: (count, bytes) => {
       const elapsedMs = performance.now() - startedMs;
       painter.paint({ count, bytes, bytesTotal: end, elapsedMs });
@@ -206,7 +233,11 @@ function failureOf(
     : "nothing was stored";
   const isUnknown = error instanceof KvError && error.outcome === "unknown";
   return new CommandFailure(isUnknown && before + stored === 0 ? what : `${what}; ${rest}`, {
-    code: isStopped ? "interrupted" : error instanceof KvError ? error.code : "bad_line",
+    code: isStopped
+      ? "interrupted"
+      : error instanceof KvError || error instanceof CommandFailure
+      ? error.code
+      : "bad_line",
     exitCode: isUnknown ? EXIT.unknown : EXIT.failed,
   });
 }

@@ -21,8 +21,26 @@ export interface ClientCredentials {
  * @throws {UsageError} if a file cannot be used
  */
 export function credentialsOf(invocation: Invocation): ClientCredentials {
+  return usable(() => ({ token: tokenOf(invocation), tls: tlsOf(invocation, TLS_FLAGS) }));
+}
+
+/** The flags that name an authority, a client certificate and its key. */
+type TlsFlags = readonly [ca: string, cert: string, key: string];
+
+const TLS_FLAGS: TlsFlags = ["cacert", "client-cert", "client-key"];
+
+/**
+ * Reads the certificates for another server, which has flags of its own.
+ *
+ * @throws {UsageError} if a file cannot be used
+ */
+export function certificatesOf(invocation: Invocation, names: TlsFlags): TlsOptions | undefined {
+  return usable(() => tlsOf(invocation, names));
+}
+
+function usable<T>(read: () => T): T {
   try {
-    return { token: tokenOf(invocation), tls: tlsOf(invocation) };
+    return read();
   } catch (error) {
     throw new UsageError(reasonOf(error));
   }
@@ -49,13 +67,11 @@ function tokenOf(invocation: Invocation): string | undefined {
   return file === null ? undefined : readToken(file);
 }
 
-function tlsOf(invocation: Invocation): TlsOptions | undefined {
-  const [ca = null, cert = null, key = null] = ["cacert", "client-cert", "client-key"].map((name) =>
-    fileOf(invocation, name)
-  );
+function tlsOf(invocation: Invocation, names: TlsFlags): TlsOptions | undefined {
+  const [ca = null, cert = null, key = null] = names.map((name) => fileOf(invocation, name));
   if (cert !== null && key !== null) return readCertificates({ ca, cert, key });
   if (cert !== key) {
-    throw new UsageError("A client certificate needs both --client-cert and --client-key");
+    throw new UsageError(`A client certificate needs both --${names[1]} and --${names[2]}`);
   }
   return ca === null ? undefined : { ca: readChain(ca) };
 }

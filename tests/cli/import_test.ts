@@ -43,7 +43,7 @@ Deno.test("bytes that are no UTF-8 and lines without end are refused with their 
   const broken = new Uint8Array([...encoder.encode("{}\n"), 0x22, 0xff, 0x22, 0x0a]);
   const bad = await assertRejects(() => Array.fromAsync(readLines(chunked(broken, 2))), BadLine);
   assertEquals([bad.line, bad.message.split(":")[0]], [2, "Byte 2 (0xFF) is not UTF-8"]);
-  const endless = "{}\n".padEnd(4_000_000, "x");
+  const endless = "{}\n".padEnd(11_000_000, "x");
   const long = await assertRejects(
     () => Array.fromAsync(readLines(chunked(endless, 9_999))),
     BadLine,

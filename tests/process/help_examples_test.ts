@@ -53,6 +53,7 @@ async function prepare(directory: string, cluster: Cluster): Promise<Record<stri
   return {
     "http://localhost:8001": first,
     "http://db2:8001": first,
+    "http://etcd1:2379": `${first} --format etcd --dry-run`,
     " --listen 4512": "",
     "raftkv proxy": "raftkv proxy --listen 0",
     "--at 1200": `--at ${last}`,

@@ -74,6 +74,7 @@ export const GROUPS: readonly Group[] = [
       "docs/HTTP.md",
       "docs/WEBSOCKET.md",
       "docs/deno-kv.md",
+      "docs/etcd.md",
       "docs/command-line.md",
       "docs/commands.md",
       "bench/README.md",

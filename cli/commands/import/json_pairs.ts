@@ -7,6 +7,7 @@
 import { RawValue } from "@raftkv/client";
 import { checkJson } from "../../parse/json_check.ts";
 import { jsonParts } from "@raftkv/core/api/json-scanner";
+import { escapeBytes, toBinaryString } from "@raftkv/core/codec";
 import { BadLine } from "../../failures.ts";
 import { bytesValue, type Pair } from "./pair.ts";
 
@@ -73,7 +74,7 @@ export function pairOf(
         throw new BadLine(line, "Expected a base64 key and value of etcd");
       }
       const isLeased = !/^"?0?"?$/.test(fields.get("lease") ?? "");
-      return { key: utf8Key(key, line), value: bytesValue(value), line, isLeased };
+      return { key: escapeBytes(toBinaryString(key)), value: bytesValue(value), line, isLeased };
     }
     case "consul": {
       const key = textIn(consulField(fields, "key"));
@@ -128,10 +129,4 @@ function bytesIn(json: string | undefined): Uint8Array | null {
   } catch {
     return null;
   }
-}
-
-function utf8Key(key: Uint8Array, line: number): string {
-  const { json, encoding } = bytesValue(key);
-  if (encoding === undefined) return JSON.parse(json);
-  throw new BadLine(line, `The key is not UTF-8 text: ${json} in base64`);
 }

@@ -17,8 +17,8 @@ export interface NumberedLine {
   readonly endBytes: number;
 }
 
-/** Twice the largest request, because a value may be written with escapes. */
-export const LINE_BYTES_MAX: number = 2 * 1_572_864;
+/** The largest value of etcd and its key, if each byte is written as an escape of six. */
+export const LINE_BYTES_MAX: number = 10 * 1_048_576;
 
 const LINE_FEED = 10;
 

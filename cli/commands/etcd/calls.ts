@@ -1,0 +1,18 @@
+/**
+ * The limits and the failures of calls over gRPC.
+ *
+ * @module
+ */
+
+/** The time limit of each call, and the signal that ends all. */
+export interface CallLimits {
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal;
+}
+
+const STATUS = { notFound: 5, resourceExhausted: 8, failedPrecondition: 9, unavailable: 14 };
+
+/** Whether a call has failed with a status of gRPC. */
+export function hasStatus(error: unknown, status: keyof typeof STATUS): boolean {
+  return !(error instanceof DOMException) && (error as { code?: unknown }).code === STATUS[status];
+}

@@ -1,0 +1,28 @@
+/**
+ * Pairs of an export that only etcd's API can write: larger ones, and keys that are not UTF-8.
+ *
+ * @module
+ */
+
+import { LIMITS } from "@raftkv/core";
+import { bytesOf, unescapeBytes } from "@raftkv/core/codec";
+import type { EtcdPair } from "@raftkv/server/etcd-client";
+import type { Pair } from "./pair.ts";
+
+/** Leaves room for the key in a request. */
+const JSON_BYTES_MAX = 1_500_000;
+
+/** Returns a pair in the form of etcd; null if the native API takes it, or neither does. */
+export function beyondLimits({ key: name, value: raw }: Pair): EtcdPair | null {
+  // A character has at most three bytes for each of its units.
+  const isSmall = 3 * name.length <= LIMITS.keyBytesMax &&
+    3 * raw.json.length <= LIMITS.valueBytesMax;
+  if ((isSmall && name.isWellFormed()) || !raw.json.startsWith('"')) return null;
+  const [key, encoder] = [unescapeBytes(name), new TextEncoder()];
+  const text: string = JSON.parse(raw.json);
+  if (key === null || !text.isWellFormed()) return null;
+  const value = raw.encoding === undefined ? encoder.encode(text) : raw.bytes;
+  const fits = name.isWellFormed() && key.length <= LIMITS.keyBytesMax &&
+    value.length <= LIMITS.valueBytesMax && encoder.encode(raw.json).length <= JSON_BYTES_MAX;
+  return fits ? null : { key: bytesOf(key), value, createRevision: 0, lease: 0 };
+}

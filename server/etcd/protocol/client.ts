@@ -1,0 +1,191 @@
+/**
+ * A gRPC client with the few calls that copy one store into another.
+ *
+ * @module
+ */
+
+import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from "node:http2";
+import { unescape } from "node:querystring";
+import { concatBytes } from "@raftkv/core/bytes";
+import { PREFIX_BYTES } from "../../listener/grpc.ts";
+import { typeOf } from "./message_type.ts";
+import type { Decoded, Encodable } from "./messages.ts";
+import { type MethodName, METHODS } from "./methods.ts";
+import { decode, encodeInPieces } from "./protobuf.ts";
+import { GrpcError, STATUS, type StatusCode } from "./status.ts";
+
+/** A key of etcd. */
+export interface EtcdPair {
+  /** The key. */
+  readonly key: Uint8Array;
+  /** Its value. */
+  readonly value: Uint8Array;
+  /** The revision that created it. */
+  readonly createRevision: number | bigint;
+  /** The id of its lease, or 0. */
+  readonly lease: number | bigint;
+}
+
+/** Some keys in their order, from a first one on. */
+export interface EtcdPage {
+  /** The keys. */
+  readonly pairs: readonly EtcdPair[];
+  /** The number of all keys from the first one on. */
+  readonly count: number;
+  /** The present revision of the store. */
+  readonly revision: number;
+}
+
+/** The credentials and the limits of a client. */
+export interface EtcdClientOptions {
+  /** A token of the store. */
+  readonly token?: string | undefined;
+  /** The authority, and the client's certificate and key, in PEM. */
+  readonly tls?:
+    | { readonly ca?: string | undefined; readonly cert?: string; readonly key?: string }
+    | undefined;
+  /** The time limit of a call. */
+  readonly timeoutMs: number;
+  /** Ends all calls. */
+  readonly signal: AbortSignal;
+}
+
+/** Bounds the memory of one call. */
+const RESPONSE_BYTES_MAX = 64 * 1_048_576;
+const TOO_LARGE = new GrpcError(STATUS.resourceExhausted, "The response is larger than 64 MiB");
+/** As a key it is the smallest one, and as the end of a range it means that there is none. */
+const ZERO = "\0";
+
+/** One node of etcd or RaftKV. A failed call throws an error with the status of gRPC as its `code`. */
+export class EtcdClient implements Disposable {
+  /** The URL of the node. */
+  readonly url: string;
+  readonly #options: EtcdClientOptions;
+  #token: string | undefined;
+  #session: ClientHttp2Session | undefined;
+
+  /** Creates a client, which connects at its first call, and again if the connection is lost. */
+  constructor(url: string, options: EtcdClientOptions) {
+    this.url = url;
+    this.#options = options;
+    this.#token = options.token;
+  }
+
+  /** Gets a token for all further calls. */
+  async authenticate(name: string, password: string): Promise<void> {
+    this.#token = undefined;
+    this.#token = (await this.#call("authenticate", { name, password })).token;
+  }
+
+  /** Reads up to `limit` keys after a key or from the first, at a revision or the present one. */
+  async page(
+    options: { readonly after?: Uint8Array | undefined; limit: number; revision?: number },
+  ): Promise<EtcdPage> {
+    const { after, limit, revision } = options;
+    const key = after === undefined ? ZERO : concatBytes([after, new Uint8Array(1)]);
+    const { header, kvs, count } = await this.#call("range", {
+      key,
+      rangeEnd: ZERO,
+      limit,
+      revision,
+    });
+    return { pairs: kvs, count: Number(count), revision: Number(header?.revision) };
+  }
+
+  /** Stores keys at one revision, and returns it. */
+  async put(pairs: readonly EtcdPair[]): Promise<number> {
+    const puts = pairs.map(({ key, value, lease }) => ({ key, value, lease }));
+    // A transaction adds a few bytes, for which the largest value has no room.
+    const { header } = puts.length === 1
+      ? await this.#call("put", puts[0]!)
+      : await this.#call("txn", { success: puts.map((requestPut) => ({ requestPut })) });
+    return Number(header?.revision);
+  }
+
+  /** Returns the seconds for which a lease was granted; null if there is no such lease. */
+  async grantedSeconds(id: number | bigint): Promise<number | null> {
+    const { grantedTtl } = await this.#call("leaseTimeToLive", { id });
+    return grantedTtl > 0 ? Number(grantedTtl) : null;
+  }
+
+  /** Creates a lease. */
+  async grant(id: number | bigint, seconds: number): Promise<void> {
+    await this.#call("leaseGrant", { id, ttl: seconds });
+  }
+
+  /** Closes the connection. */
+  [Symbol.dispose](): void {
+    this.#session?.destroy();
+  }
+
+  async #call<Name extends MethodName>(
+    name: Name,
+    request: Encodable<typeof METHODS[Name]["request"]>,
+  ): Promise<Decoded<typeof METHODS[Name]["response"]>> {
+    const method = METHODS[name];
+    const pieces = [...encodeInPieces(typeOf(method.request), request)];
+    const body = concatBytes(pieces.filter((piece) => piece !== null));
+    const response = await this.#exchange(method.grpcPath, body);
+    return decode(typeOf(method.response), response.subarray(PREFIX_BYTES)) as never;
+  }
+
+  async #exchange(path: string, body: Uint8Array): Promise<Uint8Array> {
+    const { signal, timeoutMs } = this.#options;
+    signal.throwIfAborted();
+    const session = this.#connected();
+    const stream = session.request({
+      ":method": "POST",
+      ":path": path,
+      "content-type": "application/grpc",
+      "te": "trailers",
+      ...this.#token === undefined ? {} : { token: this.#token },
+    });
+    const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>();
+    const chunks: Uint8Array[] = [];
+    const headers: IncomingHttpHeaders = {};
+    let sizeBytes = 0;
+    stream.on("response", (more) => Object.assign(headers, more));
+    stream.on("trailers", (more) => Object.assign(headers, more));
+    stream.on("data", (chunk: Uint8Array) => {
+      if ((sizeBytes += chunk.length) > RESPONSE_BYTES_MAX) reject(TOO_LARGE);
+      else chunks.push(chunk);
+    });
+    stream.on("error", ({ cause, message }: Error) => {
+      reject(new GrpcError(STATUS.unavailable, cause instanceof Error ? cause.message : message));
+    });
+    stream.on("close", () => {
+      if (headers["grpc-status"] === "0") resolve(concatBytes(chunks));
+      else reject(failureOf(headers));
+    });
+    const abort = () => reject(signal.reason);
+    signal.addEventListener("abort", abort);
+    const timer = setTimeout(() => {
+      reject(new GrpcError(STATUS.unavailable, `No response within ${timeoutMs} ms`));
+      session.destroy();
+    }, timeoutMs);
+    stream.end(body);
+    return await promise.finally(() => {
+      clearTimeout(timer);
+      signal.removeEventListener("abort", abort);
+      stream.destroy();
+    });
+  }
+
+  #connected(): ClientHttp2Session {
+    if (this.#session === undefined || this.#session.closed || this.#session.destroyed) {
+      // The streams of a session report its errors.
+      this.#session = connect(this.url, { ...this.#options.tls }).on("error", () => {});
+    }
+    return this.#session;
+  }
+}
+
+function failureOf(headers: IncomingHttpHeaders): GrpcError {
+  const { ":status": http, "grpc-status": status, "grpc-message": message = "" } = headers;
+  if (status !== undefined) {
+    return new GrpcError(Number(status) as StatusCode, unescape(`${message}`));
+  }
+  return http === undefined || `${http}` === "200"
+    ? new GrpcError(STATUS.unavailable, "The connection was closed")
+    : new GrpcError(STATUS.unimplemented, `It does not speak gRPC: HTTP ${http}`);
+}
