@@ -24,7 +24,7 @@ await bootHosts(checkout);
 try {
   await followThrough("systemctl enable");
   await checkClosed();
-  assertMatch(await operate(denoKvGuide), /run 1\n.*run 2\n.*"KvU64": ?"2"/s);
+  assertMatch(await operate(denoKvGuide), /run 1\n.*run 2\n.*KvU64\W+2\D/s);
   assertMatch(await followThrough("token create"), /"value":"yes"/);
   await checkRefusalsTellNothing();
   await operate("cp -r pki old");

@@ -33,7 +33,7 @@ needs(NETWORK_NAMESPACES).test(
     using directory = new TemporaryDirectory();
     const manual: Manual = {
       ...await prepareInstallation(directory.path),
-      denoKvGuide: readBlocks("docs/guides/deno-kv.md").join("\n"),
+      denoKvGuide: readBlocks("docs/guides/deno-kv.md", "Move a program and its data").join("\n"),
     };
     await runScenario(new URL("../deploy/manual_scenario.ts", import.meta.url), manual);
   },

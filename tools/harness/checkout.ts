@@ -15,7 +15,12 @@ export function read(path: string): string {
   return Deno.readTextFileSync(CHECKOUT + path);
 }
 
-/** Reads the code blocks of a document, in their order. */
-export function readBlocks(path: string): string[] {
-  return blocksOf(new Map([[path, read(path)]])).map(({ text }) => text);
+/** Reads the code blocks of a document in their order, or those under one heading of level 2. */
+export function readBlocks(path: string, heading?: string): string[] {
+  const whole = read(path);
+  const text = heading === undefined
+    ? whole
+    : whole.split("\n## ").find((section) => section.startsWith(`${heading}\n`));
+  if (text === undefined) throw new Error(`Cannot find "${heading}" in ${path}`);
+  return blocksOf(new Map([[path, text]])).map(({ text }) => text);
 }
