@@ -69,6 +69,7 @@ Deno.test("flags go before the environment, the environment before the file, for
     cluster: ["n1=http://a.test", "n1=http://b.test", "n1=http://c.test"],
     join: ["http://a.test", "http://b.test", "http://c.test"],
     replaces: ["a", "b", "c"],
+    heal: ["on", "off", "on"],
     secret: ["not a flag", `${SECRET} 2`, `${SECRET} 3`],
     "secret-file": [
       files.write("a", `${SECRET} 1`),
@@ -132,7 +133,7 @@ Deno.test("flags go before the environment, the environment before the file, for
     assertEquals(shown, alone, name);
     assertEquals(
       new Set([...shown, name.startsWith("tls-") ? JSON.stringify(load({})) : show({})]).size,
-      name === "secret" || name === "cluster-version-max" ? 3 : 4,
+      name === "heal" ? 2 : name === "secret" || name === "cluster-version-max" ? 3 : 4,
     );
   }
 });
