@@ -108,8 +108,8 @@ export class Kubernetes implements AsyncDisposable {
     assert(!this.#apiServer.hasEnded, this.log.slice(-4_000));
   }
 
-  /** Starts kube-controller-manager, with the controllers that make and collect pods. */
-  startControllers(): void {
+  /** Writes the file with which a program reaches kube-apiserver, and returns its path. */
+  kubeconfig(): string {
     const path = this.#servers.path("kubeconfig");
     const cluster = { "server": this.#url, "certificate-authority": this.#servers.path("ca.crt") };
     Deno.writeTextFileSync(
@@ -121,7 +121,13 @@ export class Kubernetes implements AsyncDisposable {
         "current-context": "test",
       }),
     );
-    const flags = ["--secure-port=0", "--leader-elect=false", `--controllers=${CONTROLLERS}`];
+    return path;
+  }
+
+  /** Starts kube-controller-manager; by default with the controllers that make and collect pods. */
+  startControllers(controllers: readonly string[] = CONTROLLERS): void {
+    const path = this.kubeconfig();
+    const flags = ["--secure-port=0", "--leader-elect=false", `--controllers=${controllers}`];
     this.#owned.use(new Program("kube-controller-manager", [`--kubeconfig=${path}`, ...flags]));
   }
 

@@ -1,0 +1,65 @@
+// deploy/kubernetes.yaml and its manual, with kubectl and the control plane. No worker runs the pods.
+
+import { assertEquals, assertNotMatch } from "@std/assert";
+import { CHECKOUT, readBlocks } from "../../tools/harness/checkout.ts";
+import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { until } from "../../tools/harness/until.ts";
+import { Kubernetes, PATIENCE, PROGRAMS } from "../server/etcd/programs/kubernetes.ts";
+import { Servers } from "../support/etcd/servers.ts";
+import { needs } from "../support/needs.ts";
+import { shell } from "./namespaces.ts";
+
+const PAGE = "docs/kubernetes.md";
+
+/** Returns the lines of a block that need no running container. */
+function withoutContainers(block: string): string {
+  return block.split("\n").filter((line) => !/ (?:exec|logs|rollout) /.test(line)).join("\n");
+}
+
+needs("kubectl", ...PROGRAMS).test(
+  "Kubernetes accepts the manifest and the manual's lines",
+  async () => {
+    using directory = new TemporaryDirectory();
+    await using servers = await Servers.start({ size: 1, hasTls: true });
+    await using kubernetes = new Kubernetes(servers, []);
+    await kubernetes.ready();
+    Deno.symlinkSync(`${CHECKOUT}deploy`, `${directory.path}/deploy`);
+    const kubeconfig = kubernetes.kubeconfig();
+    kubernetes.startControllers(["statefulset", "serviceaccount", "pvc-protection"]);
+    const run = (lines: string) =>
+      shell(
+        `raftkv() { "${Deno.execPath()}" run -A "${CHECKOUT}cli/main.ts" "$@"; }
+      kubectl() { command kubectl --kubeconfig "${kubeconfig}" --cache-dir cache "$@"; }
+      ${withoutContainers(lines)}`,
+        directory.path,
+      );
+    /** Waits for three pods with two volumes each, and returns the ids of all by kind and name. */
+    const objects = () =>
+      until("three pods and their volumes", async () => {
+        const columns = "KIND:.kind,NAME:.metadata.name,UID:.metadata.uid";
+        const text = await run(
+          `kubectl -n raftkv get pods,pvc --no-headers -o custom-columns=${columns}`,
+        );
+        const rows = text.trim().split("\n").map((line) => line.split(/ +/));
+        return rows.length === 9 && new Map(rows.map(([, name, uid]) => [name, uid]));
+      }, PATIENCE);
+
+    assertNotMatch(await run(readBlocks(PAGE, "Start").join("\n")), /warning/i);
+    const first = await objects();
+    const strictest =
+      "kubectl label namespace raftkv pod-security.kubernetes.io/enforce=restricted";
+    assertNotMatch(await run(strictest), /warning/i);
+
+    const [oneLost = "", twoLost = ""] = readBlocks(PAGE, "Lost volumes");
+    await run(oneLost);
+    const renewed = [...await objects()].filter(([name, uid]) => first.get(name) !== uid);
+    assertEquals(renewed.map(([name]) => name), ["raftkv-1", "data-raftkv-1"]);
+
+    // Each step ends when the pods are there again.
+    for (const step of twoLost.split(/(?<=delete pod .*)\n/)) {
+      await run(step);
+      await objects();
+    }
+    assertEquals(await run("kubectl diff -f deploy/kubernetes.yaml"), "");
+  },
+);
