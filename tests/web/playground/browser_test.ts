@@ -25,12 +25,12 @@ const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
   "a newcomer kills the leader and is told why nothing was lost": async (page) => {
     await page.goto(await page.evaluate("location.origin"));
     await page.click("Playground");
-    await page.shows("#headline", /^n1 leads term 1\. 2 more nodes may fail/);
+    await page.shows("#headline", /^n1 leads term 1\. The cluster can lose 2 more nodes/);
     await page.select("Speed", "16");
     await page.click("Write");
     await page.shows("#requests", /x=2 at n1: acknowledged/);
     await page.click("Kill the leader");
-    const [, leader] = await page.shows("#headline", /^(n[2-5]) leads term \d+\. 1 more node/);
+    const [, leader] = await page.shows("#headline", /^(n[2-5]) leads term \d+\. .* 1 more node/);
     await page.click("Pause");
     await page.shows("#events", new RegExp(`${leader} leads term \\d+ with the votes of`));
     await page.shows(
@@ -67,7 +67,7 @@ const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
 
   "every lesson plays from end to end, and the reader takes over": async (page) => {
     await page.click("Lessons");
-    await page.click("An election");
+    await page.click("Why three machines?");
     for (const [number, { title, steps }] of [...LESSONS.values()].entries()) {
       if (number > 0) await page.click("Next lesson");
       await page.shows("#guide h2", new RegExp(title));
@@ -134,6 +134,11 @@ const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
     await page.shows("main", /Cannot open this link\s+There is no lesson "<img src=x>"/);
   },
 
+  "the header leads back to the dashboard": async (page) => {
+    await page.click("Dashboard");
+    await page.shows("#summary", /n\d leads/);
+  },
+
   "any web server can serve the folder, and the page asks no other": async (page) => {
     using folder = new TemporaryDirectory();
     await writeFolder(`${folder.path}/raft`, await readModule("playground"));
@@ -141,6 +146,7 @@ const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
     const url = `http://127.0.0.1:${server.addr.port}/raft/`;
     await page.goto(`${url}#bug=double-vote`);
     await page.shows("#guide", /election\.ts/);
+    assertEquals(await page.offers("Dashboard"), false);
     const asked = await page.evaluate<string[]>(
       `performance.getEntriesByType("resource").map((it) => it.name)`,
     );

@@ -125,7 +125,7 @@ function liveRun(stop: string, ...nodes: readonly object[]): Run {
 
 Deno.test("what if: the run begins with the live leader and term, and a node behind cannot win", () => {
   const run = liveRun("c", { id: "a", lastIndex: 10 }, { id: "b" }, { id: "c", role: "leader" });
-  assertEquals(headlineOf(run.frames[0]!), "c leads term 7. 1 more node may fail.");
+  assertEquals(headlineOf(run.frames[0]!), "c leads term 7. The cluster can lose 1 more node.");
   assertEquals(leaderOf(endOf(run))?.id, "b");
   assertEquals(endOf(run).requests.at(-1)?.outcome, "ok");
 });

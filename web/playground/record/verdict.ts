@@ -25,7 +25,8 @@ export function headlineOf(frame: Frame): string {
   }
   const spare = spareVoters(frame, leader);
   if (spare < 0) return `${leads}, but has no working majority.`;
-  return `${leads}. ${spare === 0 ? "No" : spare} more ${spare === 1 ? "node" : "nodes"} may fail.`;
+  if (spare === 0) return `${leads}. The cluster cannot lose another node.`;
+  return `${leads}. The cluster can lose ${spare} more ${spare === 1 ? "node" : "nodes"}.`;
 }
 
 /** Returns the working voters that a node reaches beyond a majority; negative without one. */

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { holdersOf } from "../record/frame.ts";
+import { holdersOf, leaderOf } from "../record/frame.ts";
 import type { Scenario, Script } from "../run/scenario.ts";
 import {
   answered,
@@ -19,14 +19,53 @@ import {
   told,
 } from "./conditions.ts";
 
+const COPIES: Scenario = {
+  title: "Why three machines?",
+  intro:
+    "A machine can fail at any moment, so three of them keep a copy of the same number, x. Each circle is one machine, called a node. Raft is the method by which they agree. One node, the leader, wears a crown and decides the order of all changes.",
+  setup: led(3),
+  steps: [{
+    text:
+      "A program asks the leader to set x to 2. The leader adds this change to its list of changes, the log, and sends it to the others. It reports success once two of the three have saved it: a majority.",
+    rule: "C-1",
+    script: ["write n1", told("write", 2), converged],
+  }, {
+    question: {
+      text: "Now the leader, n1, loses its power. Is x=2 gone?",
+      choices: ["Yes", "No"],
+      answer: "No",
+    },
+    text:
+      "The other two notice that it is gone, and vote for one of themselves as the new leader. Both have x=2, so the program can go on.",
+    rule: "E-2",
+    script: ["kill n1", (frame) => leaderOf(frame) !== undefined, converged],
+  }, {
+    question: {
+      text:
+        "n3 fails too. A program asks n2, the last node, to set x to 3. Does n2 report success?",
+      choices: ["Yes", "No"],
+      answer: "No",
+    },
+    text:
+      "One of three is no majority. n2 cannot tell whether the others have failed, or are working on without it. It lets the program wait, so that two different values of x can never both count.",
+    rule: "C-1",
+    script: ["kill n3", "write n2", is("n2", "follower"), told("write", 3, { outcome: "waiting" })],
+  }, {
+    text:
+      "n1 starts again, with what it had saved. Two nodes are a majority: they choose a leader, both save x=3, and the program hears of its success. Then n3 returns, and gets what it has missed. The next lessons show how voting and saving work.",
+    rule: "R-2",
+    script: ["restart n1", told("write", 3), "restart n3", converged],
+  }],
+};
+
 const ELECTION: Scenario = {
   title: "An election",
   intro:
-    "Three nodes start as followers. The ring around each is its election timer, set to a random length. Only a leader's messages keep it from running out.",
+    "Three nodes start without a leader, as followers. Elections are numbered, and the time from one to the next is a term. The ring around each is its election timer, set to a random length. Only a leader's messages keep it from running out.",
   setup: fresh(3),
   steps: [{
     text:
-      "The timer of n1 runs out first. It asks who would vote for it. This pre-vote changes no term, so a node that cannot win disturbs nobody.",
+      "The timer of n1 runs out first. It asks who would vote for it. This trial, the pre-vote, starts no new term, so a node that cannot win disturbs nobody.",
     rule: "E-3",
     script: ["timeout n1", is("n1", "candidate")],
   }, {
@@ -268,6 +307,7 @@ const STALE_READ: Scenario = {
 
 /** The lessons in their order, by their names in links. */
 export const LESSONS: ReadonlyMap<string, Scenario> = new Map([
+  ["copies", COPIES],
   ["election", ELECTION],
   ["write", WRITE],
   ["split-brain", SPLIT_BRAIN],

@@ -34,6 +34,9 @@ const MENUS = [{
   })),
 }];
 
+/** Whether a node serves the page. As a static folder it has no dashboard beside it. */
+const IS_ON_NODE = location.pathname.endsWith("/playground");
+
 /** The header of the page. */
 export function Header({ session, hasMotion, onMotion }: {
   readonly session: Session | null;
@@ -59,6 +62,7 @@ export function Header({ session, hasMotion, onMotion }: {
             {each.title}
           </button>
         ))}
+        {IS_ON_NODE && <a href="./">Dashboard</a>}
       </nav>
       <label>
         <input type="checkbox" checked={hasMotion} onChange={() => onMotion(!hasMotion)} />Motion
