@@ -232,12 +232,6 @@ class Parser {
       flags = this.#string();
       this.#expect(")");
     }
-    try {
-      // A program could not read a value with an invalid one. This one never runs.
-      Reflect.construct(RegExp, [source, flags]);
-    } catch {
-      this.#fail("The regular expression is invalid");
-    }
     return { kind: "regexp", source, flags };
   }
 

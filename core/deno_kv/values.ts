@@ -76,6 +76,7 @@ export function* piecesOfValue(stored: EncodedValue): Generator<string, void, un
 export function parseValue(text: string): EncodedValue {
   if (text.trimStart().startsWith("KvU64")) return parseU64(text.trim());
   const tokens = parseNotation(text);
+  tokens.forEach(checkRegExp);
   const [first] = tokens;
   if (!isPrimitive(first) && first.kind === "binary" && first.type === "Uint8Array") {
     return wrapOpaque(first.bytes, ENCODING.bytes);
@@ -87,6 +88,11 @@ export function parseValue(text: string): EncodedValue {
   const readable = step.value &&
     { encoding: step.value.encoding, value: bytesOf(encodeUtf8(step.value.text)) };
   return readable !== null && u64Of(readable) === null ? readable : wrapOpaque(v8, ENCODING.v8);
+}
+
+/** Throws the engine's `SyntaxError` for an expression that would make the value unreadable. */
+function checkRegExp(token: Token): void {
+  if (!isPrimitive(token) && token.kind === "regexp") new RegExp(token.source, token.flags);
 }
 
 function parseU64(text: string): EncodedValue {

@@ -48,7 +48,10 @@ function faultsIn(path: string, code: string): string[] {
     Identifier({ name, parent }) {
       const isCalled = name === "RegExp" &&
         ["NewExpression", "CallExpression"].includes(parent.type);
-      if (isCalled) faults.push(`${path}: only a literal can be checked`);
+      // An expression that is discarded at once is only checked for its syntax, and never runs.
+      const isDiscarded = parent.type === "NewExpression" &&
+        parent.parent.type === "ExpressionStatement";
+      if (isCalled && !isDiscarded) faults.push(`${path}: only a literal can be checked`);
     },
   });
   Deno.lint.runPlugin({ name: "regexps", rules: { collect: { create } } }, path, code);
@@ -81,4 +84,5 @@ Deno.test("the check finds backtracking, repeated searches and computed expressi
     assertEquals(faultsIn("a.ts", `use(${literal});`), [`a.ts: ${literal} is ${verdict}`]);
   }
   assertEquals(faultsIn("a.ts", "let a: RegExp = new RegExp(b) ?? RegExp(c);").length, 2);
+  assertEquals(faultsIn("a.ts", "new RegExp(a); new RegExp(b).test(c);").length, 1);
 });

@@ -100,7 +100,7 @@ Deno.test("a file moves in with its log, its expiry and a word on its queue, and
   const before = here.files();
   assertMatch(
     await here.raftkv(["import", here.file, "--dry-run"]),
-    /^0 \[ "sample", .*would store 13 keys/s,
+    /^0 \["sample", .*would store 13 keys/s,
   );
   assertEquals(await contentOf(here.kv), []);
   assertMatch(
@@ -226,7 +226,7 @@ Deno.test("an export that cannot be whole writes nothing", async () => {
   for (const target of [here.file, there.url]) {
     assertMatch(
       await exportTo(target),
-      /^1 .*\[ true, "film" \]: .*65537 bytes.*nothing was written/,
+      /^1 .*\[true, "film"\]: .*65537 bytes.*nothing was written/,
     );
   }
   assertMatch(await exportTo(`${here.file}/a`), /^1 .*no such directory/);

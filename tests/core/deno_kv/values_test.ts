@@ -208,7 +208,7 @@ Deno.test("a mistake in the notation is refused with its place", () => {
     "<ref *1> 5": "Expected an object",
     "Uint8Array [256]": "Expected an element",
     "BigInt64Array [1]": "Expected an element",
-    "/(/": "is invalid",
+    "/(/": "Invalid regular expression",
     "[length: 1]": "exists already",
     "[0: 1]": "no name",
     "[<4294967296 empty items>]": "too long",
