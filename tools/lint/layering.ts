@@ -18,7 +18,7 @@ const MAY_IMPORT: Readonly<Record<Member, readonly string[]>> = {
   "web/playground": ["core", "sim"],
   "client/denokv": ["client", "core"],
   "server/embed": ["server", "client", "denokv", "core"],
-  "web/dashboard": ["core/api", "client/bulk", "client/node-connection"],
+  "web/dashboard": ["core/api", "core/deno-kv", "client/bulk", "client/node-connection"],
 };
 
 /** The parts of `server/`. Each imports only those before it. */

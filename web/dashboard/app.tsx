@@ -6,6 +6,8 @@
 
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
+import type { NodeAnswer } from "@raftkv/core/api";
+import { AccessPage } from "./access/access_page.tsx";
 import { type Commit, hasCode, read, send } from "./api/store.ts";
 import { switchToken, token } from "./api/token.ts";
 import { ChangesPage } from "./changes/changes_page.tsx";
@@ -50,7 +52,7 @@ export function App(): JSX.Element {
           <img src="ui/icon.svg" alt="" />RaftKV <small>{nodeId}</small>
         </h1>
         <nav hidden={refusal !== undefined}>
-          {Object.entries(PAGES).map(([name, title]) => (
+          {pagesFor(node).map(([name, title]) => (
             <a key={name} href={`#${name}`} aria-current={name === page && "page"}>{title}</a>
           ))}
         </nav>
@@ -75,11 +77,17 @@ export function App(): JSX.Element {
             {page === "keys" && <KeysPage />}
             {page === "changes" && <ChangesPage />}
             {page === "leases" && <LeasesPage />}
+            {page === "access" && <AccessPage />}
           </SessionContext.Provider>
         )}
       </main>
     </>
   );
+}
+
+function pagesFor(node: NodeAnswer | undefined): [name: string, title: string][] {
+  const mayManage = node?.permissions.rights.includes("tokens");
+  return Object.entries(PAGES).filter(([name]) => name !== "access" || mayManage);
 }
 
 async function loadCluster(previous?: Cluster): Promise<Cluster> {

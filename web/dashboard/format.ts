@@ -34,3 +34,14 @@ export function duration(ms: number): string {
 export function listed(names: readonly string[]): string {
   return new Intl.ListFormat("en-GB").format(names);
 }
+
+/** Returns a number of bytes in the largest binary unit of which it has at least one. */
+export function size(bytes: number): string {
+  const power = [3, 2, 1].find((each) => bytes >= 1_024 ** each) ?? 0;
+  return `${rounded(bytes / 1_024 ** power)} ${["B", "KiB", "MiB", "GiB"][power]}`;
+}
+
+/** Returns the beginning of a text that is longer than `length`, and an ellipsis. */
+export function shortened(text: string, length: number): string {
+  return text.length <= length ? text : `${text.slice(0, length).toWellFormed()}…`;
+}

@@ -4,19 +4,22 @@
  * @module
  */
 
+import { folderOf } from "./keys/names.ts";
+
 /** The titles of the pages. */
 export const PAGES = {
   cluster: "Cluster",
   keys: "Keys",
   changes: "Changes",
   leases: "Leases",
+  access: "Access",
 } as const;
 
 /** A view. */
 export interface Route {
   readonly page: keyof typeof PAGES;
   readonly prefix?: string | undefined;
-  /** The key that is open. */
+  /** The key that is open, or whose history is. */
   readonly key?: string | undefined;
   /** The text to search for. */
   readonly search?: string | undefined;
@@ -56,7 +59,7 @@ export function hrefOf({ page, ...fields }: Route): string {
 
 /** Returns the link to a key in its folder. */
 export function hrefOfKey(key: string, revision?: number): string {
-  return hrefOf({ page: "keys", prefix: key.slice(0, key.lastIndexOf("/") + 1), key, revision });
+  return hrefOf({ page: "keys", prefix: folderOf(key), key, revision });
 }
 
 /** Returns a query with its question mark, without the fields that are undefined or empty. */

@@ -4,6 +4,7 @@ import { assertEquals } from "@std/assert";
 import { BrowserPage } from "../../process/browser_page.ts";
 import { Cluster } from "../../../tools/harness/cluster.ts";
 import { CLUSTER_STEPS } from "./cluster_steps.ts";
+import { DATA_STEPS } from "./data_steps.ts";
 import { STORE_STEPS } from "./store_steps.ts";
 import { needs } from "../../support/needs.ts";
 
@@ -17,7 +18,7 @@ needs("chromium").test("the dashboard of a follower", async (test) => {
   await using page = await BrowserPage.open(`${node.url}/`);
   await page.emulate({ width: 1440 });
   const show = (fragment: string) => page.evaluate(`location.hash = ${JSON.stringify(fragment)}`);
-  for (const [name, step] of Object.entries({ ...STORE_STEPS, ...CLUSTER_STEPS })) {
+  for (const [name, step] of Object.entries({ ...STORE_STEPS, ...DATA_STEPS, ...CLUSTER_STEPS })) {
     // A step begins where the one before it has ended.
     if (!await test.step(name, () => step({ cluster, node, page, show }))) return;
   }

@@ -15,6 +15,7 @@ export const CLUSTER_STEPS: Steps = {
     await page.click("Cluster");
     await page.shows("#summary", /^Healthy: n\d leads, and the cluster can lose 1 node\./);
     await page.shows("#charts", /^Writes applied\s+[\d.]+\/s\s+Peak (?!0\/)/);
+    await page.shows("#store", /Keys\s+5,0\d\d\s+Memory\s+[\d.]+ MiB of[^]*Version\s+\d+\.\d/);
     const before = await page.textOf("#write");
     await page.click("Trace a write");
     await page.waitFor(`document.querySelector("#write").innerText !== ${JSON.stringify(before)}`);

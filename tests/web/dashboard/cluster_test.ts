@@ -2,6 +2,7 @@
 
 import { assertEquals, assertMatch } from "@std/assert";
 import type { NodeStatusJson } from "@raftkv/core/api";
+import { findingsOf } from "@raftkv/core/api/findings";
 import { type Cluster, clusterOf, differenceOf } from "../../../web/dashboard/cluster/cluster.ts";
 import { healthOf } from "../../../web/dashboard/cluster/health.ts";
 import { memberChanges } from "../../../web/dashboard/cluster/member_changes.ts";
@@ -38,12 +39,6 @@ Deno.test("a follower is behind if it lacks entries of the last poll, and gets a
   assertEquals(healthOf(polled(at(6_000, 5_900, 3_000, 4_500), before)).details, [
     "n3 is 3,000 entries behind and will catch up in about 3 s.",
     "n4 is 1,500 entries behind and not gaining: if that lasts, check its disk and network.",
-  ]);
-});
-
-Deno.test("the advice for an absent learner names a change that is offered", () => {
-  assertEquals(healthOf(polled([{}, { role: "learner", reachable: false }])).details, [
-    "n2 does not respond: start it, with --join if it is new, or remove it.",
   ]);
 });
 
@@ -88,11 +83,21 @@ Deno.test("the disks of a write work side by side, between queue and apply", () 
   ]);
 });
 
-Deno.test("a store near its quota is a warning, and a full one is bad", () => {
+Deno.test("the findings of raftkv health are listed, and a critical one is bad", () => {
+  const cluster = polled([{}]);
   const memory = { usedBytes: 7 * 2 ** 20, historyBytes: 0, quotaBytes: 8 * 2 ** 20 };
-  const healths = (["ok", "high", "full"] as const).map((level) =>
-    healthOf({ ...polled([{}]), memory: { ...memory, level } })
-  );
-  assertEquals(healths.map(({ level }) => level), ["good", "warning", "bad"]);
-  assertMatch(healths[1]!.details[0]!, /nearly full, at 7 MiB .* of 8 MiB: delete keys/);
+  const cases = [
+    [{ memory: { ...memory, level: "ok" } }, "good", /^Healthy/],
+    [{ memory: { ...memory, level: "high" } }, "warning", /^Needs attention/],
+    [{ memory: { ...memory, level: "full" } }, "bad", /^Full/],
+    [{ shortOfRoom: true }, "bad", /^Needs attention/],
+  ] as const;
+  for (const [fields, level, headline] of cases) {
+    const status = { ...cluster.status, ...fields };
+    const health = healthOf({ ...cluster, status });
+    assertEquals(health.level, level);
+    assertMatch(health.headline, headline);
+    const findings = findingsOf(status).map(({ problem, remedy }) => `${problem} ${remedy}`);
+    if (level !== "good") assertEquals(health.details, findings);
+  }
 });

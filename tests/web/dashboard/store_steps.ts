@@ -35,7 +35,7 @@ export const STORE_STEPS: Steps = {
     await show("keys?prefix=many/");
     await page.shows("#folder", /1,000 keys in all\s+100\/\s+5 keys/);
     await page.click("Next page");
-    await page.shows("#folder", /in all\s+200\/[^]*299\/\s+5 keys\s+First page$/);
+    await page.shows("#folder", /in all\s+200\/[^]*299\/\s+5 keys\s+First page\s+Folder history/);
     await page.fill("Text in keys or values", "777");
     await page.press("Enter");
     await page.shows("#folder", /1 match\s+277\/777/);

@@ -2,6 +2,7 @@
 
 import { assertEquals, assertThrows } from "@std/assert";
 import fc from "fast-check";
+import { linesOfPrefixes, prefixesOfLines } from "../../../web/dashboard/access/prefixes.ts";
 import {
   display,
   draftOf,
@@ -24,26 +25,31 @@ Deno.test("a value that is edited without a change is stored as it was", async (
   const values = fc.oneof(
     fc.string({ unit: fc.constantFrom(...'a"\\\r\n\t\0\ufeff\u202e') }).map(stored("text")),
     fc.json().map((json) => `{"b":${json},"1":1e400,"b":12345678901234567890}`).map(stored("json")),
+    fc.constant(stored("json")('{"a":[1.5,"é"]}')),
     fc.uint8Array({ size: "medium" }).map((bytes) => ({ bytes, encoding: "bytes" as const })),
   );
-  await fc.assert(fc.asyncProperty(values, async (value) => {
-    const { text, encoding } = draftOf(value);
-    // A text area changes line breaks.
-    await put(
-      "/v1/kv/a",
-      `{${valueFields(parseDraft({ text: text.replace(/\r\n?/g, "\n"), encoding }))}}`,
-    );
-    const response = await request("/v1/kv/a", { headers: { accept: "application/octet-stream" } });
-    assertEquals(await response.bytes(), value.bytes);
-    assertEquals(response.headers.get("raftkv-encoding"), value.encoding);
-  }));
+  await fc.assert(
+    fc.asyncProperty(values, fc.constantFrom("a", "deno/a/'b'"), async (value, key) => {
+      const { text, form } = draftOf(value, key);
+      // A text area changes line breaks.
+      await put(
+        "/v1/kv/a",
+        `{${valueFields(parseDraft({ text: text.replace(/\r\n?/g, "\n"), form }))}}`,
+      );
+      const response = await request("/v1/kv/a", {
+        headers: { accept: "application/octet-stream" },
+      });
+      assertEquals(await response.bytes(), value.bytes);
+      assertEquals(response.headers.get("raftkv-encoding"), value.encoding);
+    }),
+  );
 });
 
 Deno.test("a draft that is not of its encoding is refused", () => {
   for (const text of ["0", "zz"]) {
-    assertThrows(() => parseDraft({ text, encoding: "bytes" }), SyntaxError, "hexadecimal");
+    assertThrows(() => parseDraft({ text, form: "bytes" }), SyntaxError, "hexadecimal");
   }
-  assertThrows(() => parseDraft({ text: `1,"ttl":1`, encoding: "json" }), SyntaxError, "not JSON");
+  assertThrows(() => parseDraft({ text: `1,"ttl":1`, form: "json" }), SyntaxError, "not JSON");
 });
 
 Deno.test("characters that reorder a value are shown as escapes", () => {
@@ -73,4 +79,14 @@ Deno.test("the oldest key of a queue holds the lock", () => {
 Deno.test("the prefixes of a token are offered without overlap", () => {
   assertEquals(coveredParts(["b", "a/x/", "a/"], ""), ["a/", "b"]);
   assertEquals(coveredParts(["b", "a/"], "a/y/"), ["a/y/"]);
+});
+
+Deno.test("the prefixes of a role that is edited without a change stay as they are", () => {
+  const prefix = fc.oneof(
+    fc.string({ unit: fc.constantFrom(...'a* "\n\r\\') }),
+    fc.constantFrom("deno/a/[1]", "deno/a/'b'/"),
+  );
+  fc.assert(fc.property(fc.array(prefix), (prefixes) => {
+    assertEquals(prefixesOfLines(linesOfPrefixes(prefixes)), prefixes);
+  }));
 });

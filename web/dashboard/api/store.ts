@@ -29,8 +29,8 @@ export interface Write {
   readonly key: string;
   /** The `modRevision` that the key must have; 0 if it must not exist. */
   readonly expected: number;
-  /** The new value; null deletes the key. */
-  readonly value: (Value & Pick<Entry, "lease">) | null;
+  /** The new value; null deletes the key. Its `ttl` is in seconds. */
+  readonly value: (Value & Pick<Entry, "lease"> & { readonly ttl?: number | undefined }) | null;
 }
 
 /** A committed transaction. */
@@ -105,5 +105,6 @@ export async function commit(writes: readonly Write[], idempotencyKey: string): 
 function operationOf({ key, value }: Write): string {
   if (value === null) return JSON.stringify({ delete: { key } });
   const lease = value.lease === null ? "" : `,"lease":"${value.lease}"`;
-  return `{"put":{"key":${JSON.stringify(key)},${valueFields(value)}${lease}}}`;
+  const ttl = value.ttl === undefined ? "" : `,"ttl":${value.ttl}`;
+  return `{"put":{"key":${JSON.stringify(key)},${valueFields(value)}${lease}${ttl}}}`;
 }

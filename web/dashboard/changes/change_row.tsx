@@ -7,8 +7,8 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { ChangeJson } from "@raftkv/core/api";
-import { printable } from "@raftkv/core/api/printable";
 import { readEntry } from "../api/store.ts";
+import { nameOfKey } from "../keys/names.ts";
 import { Loaded } from "../ui/loaded.tsx";
 import { useQuery } from "../ui/use_query.ts";
 import { ValueDiff } from "./value_diff.tsx";
@@ -20,18 +20,26 @@ export interface ChangeProps {
   readonly to: number;
 }
 
+const TAGS = {
+  create: ["created", "good"],
+  update: ["changed", "warning"],
+  delete: ["deleted", "bad"],
+} as const;
+
+/** Names the kind of a change. */
+export function ChangeTag({ kind }: { readonly kind: keyof typeof TAGS }): JSX.Element {
+  const [word, level] = TAGS[kind];
+  return <span class={`tag ${level}`}>{word}</span>;
+}
+
 /** Names a change in a word and a key. */
 export function ChangeLabel(
   { change: { key, before, after } }: Pick<ChangeProps, "change">,
 ): JSX.Element {
-  const [word, level] = before === 0
-    ? ["created", "good"]
-    : after === 0
-    ? ["deleted", "bad"]
-    : ["changed", "warning"];
+  const kind = before === 0 ? "create" : after === 0 ? "delete" : "update";
   return (
     <>
-      <span class={`tag ${level}`}>{word}</span> <code>{printable(key)}</code>
+      <ChangeTag kind={kind} /> <code>{nameOfKey(key)}</code>
     </>
   );
 }
@@ -44,7 +52,9 @@ export function ChangeRow(props: ChangeProps & { readonly startsOpen: boolean })
       <summary>
         <ChangeLabel change={props.change} />
       </summary>
-      {isOpen && <Values {...props} />}
+      {isOpen && (props.change.key.isWellFormed()
+        ? <Values {...props} />
+        : <p class="quiet">This key is not UTF-8, so the dashboard cannot read it.</p>)}
     </details>
   );
 }
@@ -58,7 +68,7 @@ function Values({ change, from, to }: ChangeProps): JSX.Element {
     ]);
   return (
     <Loaded query={useQuery(load, { key: [change] })}>
-      {([before, after]) => <ValueDiff before={before} after={after} />}
+      {([before, after]) => <ValueDiff name={key} before={before} after={after} />}
     </Loaded>
   );
 }

@@ -5,34 +5,46 @@
  */
 
 import type { JSX } from "preact";
-import { read } from "../api/store.ts";
 import { WriteCard } from "../cluster/write_card.tsx";
-import { grouped } from "../format.ts";
-import { hrefOf, queryOf } from "../route.ts";
+import { nameOfKey, nameOfPrefix, prefixOfText } from "../keys/names.ts";
+import { hrefOf, hrefOfKey, queryOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
-import { Form } from "../ui/form.tsx";
-import { Loaded } from "../ui/loaded.tsx";
-import { Pager } from "../ui/pager.tsx";
+import { Form, type FormFields } from "../ui/form.tsx";
 import { Readable } from "../ui/readable.tsx";
-import { useStoreQuery } from "../ui/use_query.ts";
-import { ChangeLabel } from "./change_row.tsx";
 import { DiffCard } from "./diff_card.tsx";
+import { KeyHistory, PrefixHistory } from "./revision_list.tsx";
 
-/** Shows the history. */
+/** Shows the history of a prefix, or of one key. */
 export function ChangesPage(): JSX.Element {
   const { route, lastCommit } = useSession();
-  const { prefix, from, revision } = route;
+  const { prefix = "", key, from, revision } = route;
+  const shown = nameOfPrefix(prefix);
+  const show = ({ prefix: typed = "", ...fields }: FormFields) => {
+    const subject = key ? { key } : { prefix: typed === shown ? prefix : prefixOfText(typed) };
+    location.hash = `#changes${queryOf({ ...subject, ...fields })}`;
+  };
   return (
     <>
       <Form
         key={hrefOf(route)}
         class="card toolbar"
-        onSubmit={(fields) => location.hash = `#changes${queryOf(fields)}`}
+        onSubmit={show}
       >
-        <label>
-          Prefix <input name="prefix" defaultValue={prefix} placeholder="all keys" />
-        </label>
+        {key === undefined
+          ? (
+            <label>
+              Prefix <input name="prefix" defaultValue={shown} placeholder="all keys" />
+            </label>
+          )
+          : (
+            <p>
+              Key{" "}
+              <a href={hrefOfKey(key)}>
+                <code>{nameOfKey(key)}</code>
+              </a>
+            </p>
+          )}
         <label>
           From revision <input name="from" type="number" min={1} defaultValue={from} />
         </label>
@@ -43,10 +55,14 @@ export function ChangesPage(): JSX.Element {
         <button type="submit">Show</button>
       </Form>
       <div class="columns">
-        <Card id="revisions" title="Latest changes">
-          <Readable>
-            <RevisionList />
-          </Readable>
+        <Card id="revisions" title={key === undefined ? "Latest changes" : "History of this key"}>
+          {key === undefined
+            ? (
+              <Readable>
+                <PrefixHistory />
+              </Readable>
+            )
+            : <KeyHistory name={key} />}
         </Card>
         <div class="stack">
           {from === undefined
@@ -56,44 +72,5 @@ export function ChangesPage(): JSX.Element {
         </div>
       </div>
     </>
-  );
-}
-
-function RevisionList(): JSX.Element {
-  const { route } = useSession();
-  const { prefix } = route;
-  const newest = Number(route.after) || undefined;
-  const load = () => read("changes", { prefix, revision: newest, limit: 50 });
-  return (
-    <Loaded query={useStoreQuery(load, { key: [prefix], revision: newest })}>
-      {({ revisions, next }) => (
-        <>
-          {revisions.length === 0 && <p class="quiet">The history has no change of these keys.</p>}
-          <ol class="list">
-            {revisions.map(({ revision, changes, count }) => (
-              <li key={revision}>
-                <a
-                  href={hrefOf({ ...route, from: revision - 1, revision })}
-                  aria-current={revision === route.revision}
-                >
-                  <div>
-                    {changes.map((change) => (
-                      <p key={change.key} class="inline">
-                        <ChangeLabel change={change} />
-                      </p>
-                    ))}
-                    {count > changes.length && (
-                      <small>and {grouped(count - changes.length)} more</small>
-                    )}
-                  </div>
-                  <small>{grouped(revision)}</small>
-                </a>
-              </li>
-            ))}
-          </ol>
-          <Pager next={next === null ? null : `${next}`} />
-        </>
-      )}
-    </Loaded>
   );
 }

@@ -6,12 +6,14 @@
 
 import type { JSX } from "preact";
 import { useEffect } from "preact/hooks";
+import type { DiffAnswer } from "@raftkv/core/api";
 import { read } from "../api/store.ts";
 import { counted, grouped } from "../format.ts";
 import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import { Loaded } from "../ui/loaded.tsx";
+import { Time } from "../ui/time.tsx";
 import { useQuery } from "../ui/use_query.ts";
 import { ChangeRow } from "./change_row.tsx";
 import { Undo, UNDO_KEYS_MAX } from "./undo.tsx";
@@ -20,14 +22,16 @@ const OPEN_ROWS = 3;
 
 /** Compares `from` with the revision of the view. It stands still: an undo covers what was seen. */
 export function DiffCard({ from }: { readonly from: number }): JSX.Element {
-  const { prefix, revision } = useSession().route;
+  const { prefix, key, revision } = useSession().route;
   const fields = { prefix, from, revision, limit: UNDO_KEYS_MAX };
-  const query = useQuery(() => read("diff", fields), { key: [fields] });
+  const query = useQuery(() => key === undefined ? read("diff", fields) : diffOfKey(key, fields), {
+    key: [key, fields],
+  });
   const to = query.value?.revision ?? revision;
   useEffect(() => document.querySelector<HTMLElement>("#diff h2")?.focus(), [from, revision]);
   const controls = query.value && (
     <div class="row">
-      <a href={hrefOf({ page: "keys", prefix, revision: from })}>Keys before</a>
+      <a href={hrefOf({ page: "keys", prefix, key, revision: from })}>Keys before</a>
       <Undo diff={query.value} from={from} />
     </div>
   );
@@ -38,9 +42,14 @@ export function DiffCard({ from }: { readonly from: number }): JSX.Element {
       controls={controls}
     >
       <Loaded query={query}>
-        {({ changes, count, revision }) => (
+        {({ changes, count, revision, timeMs }) => (
           <>
             <p class="quiet">
+              {timeMs !== undefined && (
+                <>
+                  As of <Time ms={timeMs} />,{" "}
+                </>
+              )}
               {counted(count, "key differs", "keys differ")}.
               {count > changes.length &&
                 ` Here are ${changes.length}; a longer prefix shows others.`}
@@ -59,4 +68,18 @@ export function DiffCard({ from }: { readonly from: number }): JSX.Element {
       </Loaded>
     </Card>
   );
+}
+
+async function diffOfKey(
+  key: string,
+  { from, revision }: { readonly from: number; readonly revision: number | undefined },
+): Promise<DiffAnswer> {
+  // The diff of a prefix has longer keys too. It fixes the present revision, and has its time.
+  const dated = await read("diff", { prefix: key, from, revision, limit: 1 });
+  const [before = 0, after = 0] = await Promise.all([from, dated.revision].map(async (revision) => {
+    const page = await read("range", { prefix: key, revision, keysOnly: true, limit: 1 });
+    return "items" in page ? page.items.find((item) => item.key === key)?.modRevision : undefined;
+  }));
+  const changes = before === after ? [] : [{ key, before, after }];
+  return { ...dated, changes, count: changes.length };
 }

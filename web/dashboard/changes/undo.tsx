@@ -1,5 +1,5 @@
 /**
- * The undo of changes as one transaction.
+ * The undo of changes: as one transaction, or as a rollback if they are too many.
  *
  * @module
  */
@@ -12,18 +12,23 @@ import { counted, grouped } from "../format.ts";
 import { covers } from "../permissions.ts";
 import { useSession } from "../session.ts";
 import { Dialog } from "../ui/dialog.tsx";
+import { Rollback } from "./rollback.tsx";
 
 /** The most operations of a transaction. */
 export const UNDO_KEYS_MAX = 128;
 
-/** Offers to restore the keys of a difference, if all are listed and the token may write them. */
+/** Offers to restore the keys of a difference, if the token may write them. */
 export function Undo(
-  { diff: { changes, count }, from }: { readonly diff: DiffAnswer; readonly from: number },
+  { diff: { changes, count, revision }, from }: {
+    readonly diff: DiffAnswer;
+    readonly from: number;
+  },
 ): JSX.Element | null {
-  const { node: { permissions }, route: { prefix } } = useSession();
+  const { node: { permissions }, route: { prefix = "" } } = useSession();
   const [isAsking, setAsking] = useState(false);
-  const mayWrite = changes.every(({ key }) => covers(permissions.write, key));
-  if (count === 0 || count > changes.length || !mayWrite) return null;
+  const isAtomic = count === changes.length;
+  const written = isAtomic ? changes.map(({ key }) => key) : [prefix];
+  if (count === 0 || !written.every((key) => covers(permissions.write, key))) return null;
 
   async function undo(idempotencyKey: string): Promise<Commit> {
     const writes = await Promise.all(changes.map(async ({ key, before, after }) => (
@@ -35,7 +40,15 @@ export function Undo(
   return (
     <>
       <button type="button" onClick={() => setAsking(true)}>Undo</button>
-      {isAsking && (
+      {isAsking && !isAtomic && (
+        <Rollback
+          prefix={prefix}
+          to={from}
+          until={revision}
+          onClose={() => setAsking(false)}
+        />
+      )}
+      {isAsking && isAtomic && (
         <Dialog
           title={`Undo the change of ${counted(count, "key")}?`}
           verb="Undo"

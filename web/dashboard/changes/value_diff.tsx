@@ -7,38 +7,61 @@
 import { diffArrays } from "diff";
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
+import { denoKeyOf } from "@raftkv/core/deno-kv";
 import type { Entry } from "../api/store.ts";
-import { display, ENCODINGS } from "../keys/value.ts";
+import { counted, shortened } from "../format.ts";
+import { display, ENCODINGS, formOf } from "../keys/value.ts";
+import { SHOWN_LENGTH_MAX } from "../keys/value_view.tsx";
 
 /** Values that differ in more lines are shown one after the other. */
 const EDITS_MAX = 500;
+/** The unchanged lines that are shown before and after a change. */
+const CONTEXT_LINES = 10;
+const PART_LENGTH_MIN = 2_000;
+const SIGNS = { added: ["ins", "+"], removed: ["del", "−"], kept: ["span", " "] } as const;
 
 /** Shows the lines, lease and encoding that differ. Null stands for a key that does not exist. */
 export function ValueDiff(
-  { before, after }: { readonly before: Entry | null; readonly after: Entry | null },
+  { name, before, after }: {
+    readonly name: string;
+    readonly before: Entry | null;
+    readonly after: Entry | null;
+  },
 ): JSX.Element {
-  const parts = useMemo(() => {
-    const [old, next] = [linesOf(before), linesOf(after)];
-    return diffArrays(old, next, { maxEditLength: EDITS_MAX }) ??
-      [{ value: old, removed: true, added: false }, { value: next, removed: false, added: true }];
-  }, [before?.modRevision, after?.modRevision]);
+  const lines = useMemo(
+    () => compared(linesOf(before, name), linesOf(after, name)),
+    [before?.modRevision, after?.modRevision],
+  );
   const [leaseBefore, leaseAfter] = [before, after].map((entry) => entry?.lease ?? "none");
   return (
     <>
-      <pre tabIndex={0}>
-      {parts.map(({ value, added, removed }, at) => {
-        const [Tag, sign] = added ? ["ins", "+"] as const : removed ? ["del", "−"] as const : ["span", " "] as const;
-        return <Tag key={at}>{value.map((line) => `${sign} ${line}`).join("\n")}</Tag>;
-      })}
-      </pre>
+      <pre tabIndex={0}>{lines}</pre>
       {leaseBefore !== leaseAfter && <p>Lease: {leaseBefore} before, {leaseAfter} after</p>}
-      {before && after && before.encoding !== after.encoding && (
+      {before && after && before.encoding !== after.encoding && denoKeyOf(name) === null && (
         <p>Stored as: {ENCODINGS[before.encoding]} before, {ENCODINGS[after.encoding]} after</p>
       )}
     </>
   );
 }
 
-function linesOf(entry: Entry | null): string[] {
-  return entry === null ? [] : display(entry).split("\n");
+function compared(old: string[], next: string[]): JSX.Element[] {
+  const parts = diffArrays(old, next, { maxEditLength: EDITS_MAX }) ??
+    [{ value: old, removed: true, added: false }, { value: next, removed: false, added: true }];
+  const lengthMax = Math.max(PART_LENGTH_MIN, Math.floor(SHOWN_LENGTH_MAX / parts.length));
+  return parts.map(({ value, added, removed }, at) => {
+    const [Tag, sign] = SIGNS[added ? "added" : removed ? "removed" : "kept"];
+    const lines = added || removed ? value : abridged(value);
+    const text = lines.map((line) => `${sign} ${line}`).join("\n");
+    return <Tag key={at}>{shortened(text, lengthMax)}</Tag>;
+  });
+}
+
+function linesOf(entry: Entry | null, key: string): string[] {
+  return entry === null ? [] : display(entry, formOf(entry, key)).split("\n");
+}
+
+function abridged(unchanged: string[]): string[] {
+  const count = unchanged.length - 2 * CONTEXT_LINES;
+  if (count < CONTEXT_LINES) return unchanged;
+  return unchanged.toSpliced(CONTEXT_LINES, count, `… ${counted(count, "unchanged line")} …`);
 }

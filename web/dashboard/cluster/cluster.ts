@@ -42,9 +42,8 @@ export interface Cluster {
   readonly configurationIndex: number | undefined;
   /** Whether a change of voters is under way. */
   readonly isJoint: boolean;
-  /** Whether the disk of the node that serves the page is nearly full. */
-  readonly isShortOfRoom: boolean;
-  readonly memory: ClusterStatusAnswer["memory"];
+  /** The status as the node sent it. */
+  readonly status: ClusterStatusAnswer;
 }
 
 /** The answers of one poll. */
@@ -105,7 +104,6 @@ export function clusterOf(
     leader: members.find(({ id }) => id === leader?.id),
     configurationIndex: configuration?.index,
     isJoint: configuration?.joint === true,
-    isShortOfRoom: status.shortOfRoom === true,
-    memory: status.memory,
+    status,
   };
 }

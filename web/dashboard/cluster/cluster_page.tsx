@@ -1,5 +1,5 @@
 /**
- * The first page: nodes, leader, rates and events.
+ * The first page: nodes, leader, store, rates and events.
  *
  * @module
  */
@@ -14,6 +14,7 @@ import type { Cluster } from "./cluster.ts";
 import { describeEvent } from "./events.ts";
 import { LeaderCard } from "./leader_card.tsx";
 import { NodeTable } from "./node_table.tsx";
+import { StoreCard } from "./store_card.tsx";
 import { WriteCard } from "./write_card.tsx";
 
 /** Shows the cluster. */
@@ -25,6 +26,7 @@ export function ClusterPage({ cluster }: { readonly cluster: Cluster }): JSX.Ele
         <NodeTable cluster={cluster} />
         <LeaderCard cluster={cluster} />
       </div>
+      <StoreCard status={cluster.status} />
       {permissions.rights.includes("metrics") && <Charts nodeId={cluster.nodeId} />}
       <div class="columns">
         <Card id="events" title="Recent events">

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { describeMemory } from "@raftkv/core/api/memory";
+import { findingsOf } from "@raftkv/core/api/findings";
 import { counted, duration, listed } from "../format.ts";
 import { type Cluster, type Member, quorumOf } from "./cluster.ts";
 
@@ -32,11 +32,13 @@ export function healthOf(cluster: Cluster): Health {
       details: [`Start ${listed(down)}, or repair the network. The keys here may be out of date.`],
     };
   }
-  const details = problemsOf(cluster);
+  const findings = findingsOf(cluster.status);
+  const lagging = cluster.members.flatMap((member) => problemOf(member, leader) ?? []);
+  const details = [...findings.map(({ problem, remedy }) => `${problem} ${remedy}`), ...lagging];
   if (leader === undefined) {
     return { level: "warning", headline: "No leader: writes wait for an election.", details };
   }
-  if (cluster.memory?.level === "full") {
+  if (cluster.status.memory?.level === "full") {
     return {
       level: "bad",
       headline: "Full: the store accepts only reads, deletes and renewals.",
@@ -51,32 +53,23 @@ export function healthOf(cluster: Cluster): Health {
     ? `the cluster can lose ${counted(spare, "node")}`
     : "the cluster has no voter to spare";
   const state = `${leader.id} leads, and ${margin}.`;
-  if (details.length > 0) return { level: "warning", headline: `Degraded: ${state}`, details };
+  if (details.length > 0) {
+    const isDegraded = lagging.length > 0 || findings.some(({ kind }) => kind === "member");
+    const level = findings[0]?.level === "critical" ? "bad" : "warning";
+    return { level, headline: `${isDegraded ? "Degraded" : "Needs attention"}: ${state}`, details };
+  }
   const advice = spare > 0
     ? "Every node is up to date. There is nothing to do."
     : "Add members: three voters survive the loss of one.";
   return { level: "good", headline: `Healthy: ${state}`, details: [advice] };
 }
 
-function problemsOf({ members, leader, nodeId, isShortOfRoom, memory }: Cluster): string[] {
-  const problems = members.flatMap((member) => problemOf(member, leader) ?? []);
-  if (isShortOfRoom) problems.push(`The disk of ${nodeId} is nearly full: free some space.`);
-  if (memory !== undefined && memory.level !== "ok") {
-    problems.push(`The ${describeMemory(memory)}.`);
-  }
-  return problems;
-}
-
+/** Returns what only successive polls, or a comparison with the leader, show of a member. */
 function problemOf(
-  { id, reachable, isVoter, leaderId, lag }: Member,
+  { id, reachable, leaderId, lag }: Member,
   leader: Member | undefined,
 ): string | null {
-  if (!reachable) {
-    const advice = isVoter
-      ? "or replace it if its disk is lost"
-      : "with --join if it is new, or remove it";
-    return `${id} does not respond: start it, ${advice}.`;
-  }
+  if (!reachable) return null;
   if (leader !== undefined && leaderId !== leader.id) {
     return `${id} does not hear the leader: check the network between them.`;
   }

@@ -56,9 +56,15 @@ function Ring({ cluster: { members, leader } }: { readonly cluster: Cluster }): 
           class={member === leader ? "leader" : member.reachable ? "" : "bad"}
         >
           <circle r="19" />
-          <text>{member.id.length > 4 ? `…${member.id.slice(-2)}` : member.id}</text>
+          <text>{labelOf(member)}</text>
         </g>
       ))}
     </svg>
   );
+}
+
+/** Returns the few characters that fit in a circle. A member that lost its disk has a suffix after a dot. */
+function labelOf({ id }: Member): string {
+  const [name = id] = id.split(".");
+  return name.length > 4 ? `…${name.slice(-2)}` : name;
 }

@@ -24,11 +24,15 @@ export function Summary({ cluster: { value, error }, isLive }: {
       {health && <Icon name={health.level} />}
       <div>
         <p role="status">{health?.headline ?? "Asking the node…"}</p>
-        <p>
-          {!isLive && <b>Updates are paused.</b>}
-          {health?.details.join(" ")}
-          {others?.map(({ id, url }) => <a key={id} href={url}>Open {id}</a>)}
-        </p>
+        {!isLive && (
+          <p>
+            <b>Updates are paused.</b>
+          </p>
+        )}
+        <ul>{health?.details.map((detail) => <li key={detail}>{detail}</li>)}</ul>
+        {others && (
+          <p class="row">{others.map(({ id, url }) => <a key={id} href={url}>Open {id}</a>)}</p>
+        )}
       </div>
     </div>
   );

@@ -5,8 +5,8 @@
  */
 
 import type { JSX } from "preact";
-import { useEffect, useMemo, useState } from "preact/hooks";
-import { printable } from "@raftkv/core/api/printable";
+import { useEffect, useState } from "preact/hooks";
+import { HIDDEN_KEY_WARNING, isHiddenFromPrograms } from "@raftkv/core/deno-kv";
 import { commit, type Entry, readEntry } from "../api/store.ts";
 import { counted, grouped } from "../format.ts";
 import { LeaseCountdown } from "../leases/countdown.tsx";
@@ -15,15 +15,36 @@ import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import { Dialog } from "../ui/dialog.tsx";
-import { Choice } from "../ui/form.tsx";
+import { Fact } from "../ui/fact.tsx";
 import { Loaded } from "../ui/loaded.tsx";
+import { RevisionTime } from "../ui/time.tsx";
 import { useStoreQuery } from "../ui/use_query.ts";
 import { Author } from "./author.tsx";
 import { Editor } from "./editor.tsx";
-import { display, type Encoding, ENCODINGS } from "./value.ts";
+import { nameOfKey } from "./names.ts";
+import { ENCODINGS } from "./value.ts";
+import { ValueView } from "./value_view.tsx";
+
+/** The largest key and value of the HTTP API. Deno KV and etcd's API can write larger ones. */
+const [KEY_BYTES_MAX, VALUE_BYTES_MAX] = [2_048, 1_048_576];
 
 /** Shows a key, and the changes that the token allows. */
 export function KeyCard({ name }: { readonly name: string }): JSX.Element {
+  // The card is a whole list away from its link, for a keyboard and on a phone.
+  useEffect(() => document.querySelector<HTMLElement>("#key h2")?.focus(), []);
+  const sizeBytes = new TextEncoder().encode(name).length;
+  if (sizeBytes <= KEY_BYTES_MAX) return <OpenKey name={name} />;
+  return (
+    <Card id="key" title={<code>{nameOfKey(name)}</code>}>
+      <p>
+        This key has {counted(sizeBytes, "byte")}. The dashboard opens keys of up to{" "}
+        {grouped(KEY_BYTES_MAX)}: use the client that wrote it, or <code>raftkv list</code>.
+      </p>
+    </Card>
+  );
+}
+
+function OpenKey({ name }: { readonly name: string }): JSX.Element {
   const { route: { revision }, node } = useSession();
   const query = useStoreQuery((known?: Entry | null) => readEntry(name, revision, { known }), {
     key: [name],
@@ -33,30 +54,31 @@ export function KeyCard({ name }: { readonly name: string }): JSX.Element {
   const [toDelete, setToDelete] = useState<Entry | null>(null);
   const entry = query.value ?? null;
   const mayWrite = entry !== null && revision === undefined && covers(node.permissions.write, name);
-  // The card is a whole list away from its link, for a keyboard and on a phone.
-  useEffect(() => document.querySelector<HTMLElement>("#key h2")?.focus(), []);
+  const mayEdit = mayWrite && entry.bytes.length <= VALUE_BYTES_MAX;
   const controls = (
     <div class="row">
-      <a href={hrefOf({ page: "changes", prefix: name })}>History</a>
+      <a href={hrefOf({ page: "changes", key: name })}>History</a>
       {mayWrite && <button type="button" onClick={() => setToDelete(entry)}>Delete</button>}
-      {mayWrite && (
+      {mayEdit && (
         <button type="button" class="primary" onClick={() => setEditing(true)}>Edit</button>
       )}
     </div>
   );
   return (
-    <Card id="key" title={<code>{printable(name)}</code>} controls={controls}>
+    <Card id="key" title={<code>{nameOfKey(name)}</code>} controls={controls}>
       <Loaded query={query}>
         {(entry) =>
           entry
-            ? <EntryView entry={entry} />
+            ? <EntryView name={name} entry={entry} />
             : <p class="quiet">This key does not exist{revision && " at this revision"}.</p>}
       </Loaded>
+      {entry && isHiddenFromPrograms(name) && <p class="notice warning">{HIDDEN_KEY_WARNING}</p>}
+      {mayWrite && !mayEdit && <p class="quiet">The dashboard edits values of up to 1 MiB.</p>}
       {entry && revision === undefined && <Author name={name} modRevision={entry.modRevision} />}
       {isEditing && <Editor name={name} latest={entry} onClose={() => setEditing(false)} />}
       {toDelete && (
         <Dialog
-          title={`Delete ${printable(name)}?`}
+          title={`Delete ${nameOfKey(name)}?`}
           verb="Delete"
           onClose={() => setToDelete(null)}
           change={(id) => commit([{ key: name, expected: toDelete.modRevision, value: null }], id)}
@@ -68,35 +90,22 @@ export function KeyCard({ name }: { readonly name: string }): JSX.Element {
   );
 }
 
-function EntryView({ entry }: { readonly entry: Entry }): JSX.Element {
+function EntryView({ name, entry }: { readonly name: string; readonly entry: Entry }): JSX.Element {
   const { revision } = useSession().route;
   const { bytes, encoding, modRevision, version, lease } = entry;
-  const [shownAs = encoding, showAs] = useState<Encoding>();
-  const text = useMemo(() => display(entry, shownAs), [modRevision, shownAs]);
   return (
     <>
-      <Choice legend="Show as" options={ENCODINGS} chosen={shownAs} onChoose={showAs} />
-      <pre tabIndex={0}>{text}</pre>
+      <ValueView name={name} entry={entry} />
       <dl>
-        <div>
-          <dt>Stored as</dt>
-          <dd>{ENCODINGS[encoding]}, {counted(bytes.length, "byte")}</dd>
-        </div>
-        <div>
-          <dt>Version</dt>
-          <dd>{grouped(version)}</dd>
-        </div>
-        <div>
-          <dt>Changed at</dt>
-          <dd>revision {grouped(modRevision)}</dd>
-        </div>
-        {lease !== null && revision === undefined && (
-          <div>
-            <dt>Lease {lease}</dt>
-            <dd>
-              <LeaseCountdown id={lease} />
-            </dd>
-          </div>
+        <Fact name="Stored as">{ENCODINGS[encoding]}, {counted(bytes.length, "byte")}</Fact>
+        <Fact name="Version">{grouped(version)}</Fact>
+        <Fact name="Changed at" note={<RevisionTime revision={modRevision} prefix={name} />}>
+          revision {grouped(modRevision)}
+        </Fact>
+        {revision === undefined && (
+          <Fact name="Time to live" note={lease && `lease ${lease}`}>
+            {lease === null ? "unlimited" : <LeaseCountdown id={lease} />}
+          </Fact>
         )}
       </dl>
     </>

@@ -4,9 +4,8 @@
  * @module
  */
 
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import type { FolderAnswer, SearchAnswer } from "@raftkv/core/api";
-import { printable } from "@raftkv/core/api/printable";
 import { read } from "../api/store.ts";
 import { counted } from "../format.ts";
 import { hrefOf } from "../route.ts";
@@ -15,6 +14,7 @@ import { Icon } from "../ui/icon.tsx";
 import { Loaded } from "../ui/loaded.tsx";
 import { Pager } from "../ui/pager.tsx";
 import { useQuery, useStoreQuery } from "../ui/use_query.ts";
+import { nameWithin } from "./names.ts";
 
 /** Lists the folder of the view. */
 export function FolderList(): JSX.Element {
@@ -57,30 +57,44 @@ export function SearchList(): JSX.Element {
 function Rows({ folders = [], items, next }: SearchAnswer & Partial<FolderAnswer>): JSX.Element {
   const { route } = useSession();
   const { prefix: parent = "", revision } = route;
-  const nameOf = (key: string) => printable(key.slice(parent.lastIndexOf("/") + 1) || key);
   return (
     <>
       <ul class="list">
         {folders.map(({ prefix, count }) => (
-          <li key={prefix}>
-            <a href={hrefOf({ page: "keys", prefix, revision })}>
-              <Icon name="folder" />
-              <code>{nameOf(prefix)}</code>
-              <small>{counted(count, "key")}</small>
-            </a>
-          </li>
+          <Row key={prefix} name={prefix} href={hrefOf({ page: "keys", prefix, revision })}>
+            <Icon name="folder" />
+            <code>{nameWithin(parent, prefix, { isFolder: true })}</code>
+            <small>{counted(count, "key")}</small>
+          </Row>
         ))}
         {items.map(({ key, lease }) => (
-          <li key={key}>
-            <a href={hrefOf({ ...route, key })} aria-current={key === route.key}>
-              <Icon name="key" />
-              <code>{nameOf(key)}</code>
-              {lease && <small>lease {lease}</small>}
-            </a>
-          </li>
+          <Row key={key} name={key} href={hrefOf({ ...route, key })}>
+            <Icon name="key" />
+            <code>{nameWithin(parent, key)}</code>
+            {lease && <small>expires</small>}
+          </Row>
         ))}
       </ul>
       <Pager next={next} />
     </>
+  );
+}
+
+/** Links to a key or folder. No request can name one that is not UTF-8, as etcd's API may write. */
+function Row({ name, href, children }: {
+  readonly name: string;
+  readonly href: string;
+  readonly children: ComponentChildren;
+}): JSX.Element {
+  const isOpen = name === useSession().route.key;
+  return (
+    <li>
+      {name.isWellFormed() ? <a href={href} aria-current={isOpen}>{children}</a> : (
+        <a>
+          {children}
+          <small>not UTF-8</small>
+        </a>
+      )}
+    </li>
   );
 }

@@ -6,7 +6,7 @@
 
 import { useLayoutEffect, useState } from "preact/hooks";
 import type { JSX } from "preact";
-import { printable } from "@raftkv/core/api/printable";
+import { Rollback } from "../changes/rollback.tsx";
 import { WriteCard } from "../cluster/write_card.tsx";
 import { coveredParts, covers } from "../permissions.ts";
 import { hrefOf } from "../route.ts";
@@ -14,9 +14,12 @@ import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import { Form } from "../ui/form.tsx";
 import { Readable } from "../ui/readable.tsx";
+import { RevisionTime } from "../ui/time.tsx";
+import { DeleteFolder } from "./delete_folder.tsx";
 import { Editor } from "./editor.tsx";
 import { KeyCard } from "./key_card.tsx";
 import { FolderList, SearchList } from "./key_list.tsx";
+import { crumbsOf } from "./names.ts";
 
 /** Shows the keys. */
 export function KeysPage(): JSX.Element {
@@ -56,6 +59,7 @@ export function KeysPage(): JSX.Element {
               <button type="submit">Search</button>
             </Form>
             {search === undefined ? <FolderList /> : <SearchList />}
+            {search === undefined && <FolderActions key={`actions ${prefix}`} />}
           </Readable>
         </Card>
         <div class="stack">
@@ -76,18 +80,37 @@ export function KeysPage(): JSX.Element {
   );
 }
 
+/** Offers the changes of all keys in the folder. */
+function FolderActions(): JSX.Element {
+  const { route: { prefix = "", revision }, node: { permissions } } = useSession();
+  const [open, setOpen] = useState<"rollback" | "delete" | null>(null);
+  const mayWrite = covers(permissions.write, prefix);
+  const onClose = () => setOpen(null);
+  return (
+    <div class="row">
+      <a href={hrefOf({ page: "changes", prefix })}>Folder history</a>
+      {mayWrite && <button type="button" onClick={() => setOpen("rollback")}>Roll back…</button>}
+      {mayWrite && prefix !== "" && revision === undefined && (
+        <button
+          type="button"
+          onClick={() => setOpen("delete")}
+        >
+          Delete folder…
+        </button>
+      )}
+      {open === "rollback" && <Rollback prefix={prefix} to={revision} onClose={onClose} />}
+      {open === "delete" && <DeleteFolder prefix={prefix} onClose={onClose} />}
+    </div>
+  );
+}
+
 function Breadcrumbs(): JSX.Element {
   const { prefix = "", revision } = useSession().route;
   return (
     <span class="row breadcrumbs">
       <a href={hrefOf({ page: "keys", revision })}>All keys</a>
-      {[...prefix.matchAll(/[^/]*\/|[^/]+/g)].map(({ 0: name, index }) => (
-        <a
-          key={index}
-          href={hrefOf({ page: "keys", prefix: prefix.slice(0, index) + name, revision })}
-        >
-          {printable(name)}
-        </a>
+      {crumbsOf(prefix).map(({ prefix, name }) => (
+        <a key={prefix} href={hrefOf({ page: "keys", prefix, revision })}>{name}</a>
       ))}
     </span>
   );
@@ -124,6 +147,7 @@ function RevisionPicker(): JSX.Element {
         : (
           <p class="row end">
             <b>The past, read-only</b>
+            <RevisionTime revision={revision} prefix={prefix} />
             <a href={hrefOf({ page: "changes", prefix, from: revision })}>Changes since</a>
             <a href={hrefOf({ ...route, revision: undefined })}>Back to now</a>
           </p>

@@ -1,11 +1,12 @@
 /**
- * Values as text, JSON and hexadecimal bytes. No conversion changes a byte or a digit.
+ * Values as text, JSON, hexadecimal bytes and in the notation of Deno KV. No conversion changes a byte or a digit.
  *
  * @module
  */
 
 import { jsonTokens } from "@raftkv/core/api/json-scanner";
 import { printable, printableJson, printableJsonText } from "@raftkv/core/api/printable";
+import { denoKeyOf, parseValue, printValue } from "@raftkv/core/deno-kv";
 
 /** The names of the encodings. */
 export const ENCODINGS = { text: "Text", json: "JSON", bytes: "Bytes" } as const;
@@ -19,36 +20,69 @@ export interface Value {
   readonly encoding: Encoding;
 }
 
+/** The ways to show and type a value: an encoding, or as a program of Deno KV sees it. */
+export type ValueForm = Encoding | "deno";
+
 /** A value as it is edited. */
 export interface Draft {
   readonly text: string;
-  readonly encoding: Encoding;
+  readonly form: ValueForm;
 }
 
-/** Returns a value for reading, with escapes for characters that could mislead. */
-export function display({ bytes, encoding }: Value, as: Encoding = encoding): string {
+/** Returns the names of the forms to offer. */
+export function formsOf(isOfDeno: boolean): Readonly<Partial<Record<ValueForm, string>>> {
+  return isOfDeno ? { deno: "Deno KV", ...ENCODINGS } : ENCODINGS;
+}
+
+/** Returns the form in which the value of a key is best read. */
+export function formOf(value: Value, key: string): ValueForm {
+  const isOfDeno = denoKeyOf(key) !== null && displayForDeno(value, 0) !== null;
+  return isOfDeno ? "deno" : value.encoding;
+}
+
+/**
+ * Returns a value for reading, with escapes for characters that could mislead.
+ *
+ * @param lengthMax The length after which the rest may be left out.
+ */
+export function display(
+  value: Value,
+  as: ValueForm = value.encoding,
+  lengthMax = Infinity,
+): string {
+  const { bytes } = value;
+  if (as === "deno") return displayForDeno(value, lengthMax) ?? display(value, "bytes", lengthMax);
   if (as === "bytes") {
-    return bytes.toHex().replace(/..(?!$)/g, (pair, at) => pair + (at % 32 === 30 ? "\n" : " "));
+    return bytes.subarray(0, lengthMax).toHex()
+      .replace(/..(?!$)/g, (pair, at) => pair + (at % 32 === 30 ? "\n" : " "));
   }
   const text = decode(bytes);
-  if (as === "text") return text.replace(/[^\n\t]+/g, printable);
+  if (as === "text") return text.slice(0, lengthMax + 1).replace(/[^\n\t]+/g, printable);
   return jsonErrorOf(text) === null ? printableJsonText(indent(text)) : printableJson(text);
 }
 
-/** Returns a value for editing. Text that a field would change or hide becomes a JSON string. */
-export function draftOf(value: Value): Draft {
+/** Returns the value of a key for editing. Text that a field would change or hide becomes JSON. */
+export function draftOf(value: Value, key: string): Draft {
   const { bytes, encoding } = value;
-  const text = display(value);
-  if (encoding !== "text" || text === decode(bytes)) return { text, encoding };
-  return { text: printableJson(decode(bytes)), encoding: "json" };
+  // A program would round the numbers of JSON that another client wrote.
+  const isExact = encoding !== "json" ||
+    JSON.stringify(JSON.parse(decode(bytes))) === decode(bytes);
+  const form = isExact ? formOf(value, key) : encoding;
+  const text = display(value, form);
+  if (form !== "text" || text === decode(bytes)) return { text, form };
+  return { text: printableJson(decode(bytes)), form: "json" };
 }
 
 /**
  * Reads what the user has typed.
  *
- * @throws {SyntaxError} if it is not of its encoding
+ * @throws {SyntaxError} if it is not of its form
  */
-export function parseDraft({ text, encoding }: Draft): Value {
+export function parseDraft({ text, form: encoding }: Draft): Value {
+  if (encoding === "deno") {
+    const stored = parseValue(text);
+    return { bytes: stored.value, encoding: stored.encoding };
+  }
   if (encoding === "bytes") {
     const hex = text.replace(/\s/g, "");
     if (hex.length % 2 === 0 && !/[^\da-f]/i.test(hex)) {
@@ -65,6 +99,10 @@ export function parseDraft({ text, encoding }: Draft): Value {
 export function valueFields({ bytes, encoding }: Value): string {
   if (encoding === "bytes") return `"value":"${bytes.toBase64()}","encoding":"base64"`;
   return `"value":${encoding === "json" ? decode(bytes) : JSON.stringify(decode(bytes))}`;
+}
+
+function displayForDeno({ bytes, encoding }: Value, lengthMax: number): string | null {
+  return printValue({ value: bytes, encoding }, { columns: COLUMNS, lengthMax });
 }
 
 function decode(bytes: Uint8Array): string {
@@ -91,4 +129,5 @@ function indent(json: string): string {
   }).join("");
 }
 
+const COLUMNS = 60;
 const INDENT_LEVELS_MAX = 16;

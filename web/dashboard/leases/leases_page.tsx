@@ -5,9 +5,9 @@
  */
 
 import type { JSX } from "preact";
-import { printable } from "@raftkv/core/api/printable";
 import { read } from "../api/store.ts";
 import { grouped } from "../format.ts";
+import { nameOfKey } from "../keys/names.ts";
 import { covers } from "../permissions.ts";
 import { hrefOfKey } from "../route.ts";
 import { useSession } from "../session.ts";
@@ -72,7 +72,7 @@ function Row({ id }: { readonly id: string }): JSX.Element {
       <td>
         {first === undefined ? "–" : (
           <a href={hrefOfKey(first)}>
-            <code>{printable(first)}</code>
+            <code>{nameOfKey(first)}</code>
           </a>
         )}
         {others.length > 0 && <small>and {grouped(others.length)} more</small>}

@@ -10,28 +10,30 @@ import type { Commit } from "../api/store.ts";
 import { Form, type FormFields } from "./form.tsx";
 import { useAction } from "./use_action.tsx";
 
-/** Shows a modal form, which closes once its change has succeeded. */
-export function Dialog({ title, verb, change, onClose, children }: {
+/** Shows a modal form, which closes once its change has succeeded. Without a change it only informs. */
+export function Dialog({ title, verb, change, staysOpen, onClose, children }: {
   readonly title: string;
   /** The text of the button that makes the change. */
-  readonly verb: string;
-  readonly change: (idempotencyKey: string, fields: FormFields) => Promise<Commit | undefined>;
+  readonly verb?: string;
+  readonly change?: (idempotencyKey: string, fields: FormFields) => Promise<Commit | undefined>;
+  /** Whether it stays after its change, for its owner to show the next step. */
+  readonly staysOpen?: boolean;
   readonly onClose: () => void;
   readonly children: ComponentChildren;
 }): JSX.Element {
   const dialog = useRef<HTMLDialogElement>(null);
   const close = () => dialog.current?.close();
-  const { run, dropRepeat, outcome } = useAction(close);
+  const { run, dropRepeat, outcome } = useAction(staysOpen ? undefined : close);
   useLayoutEffect(() => dialog.current?.showModal(), []);
   return (
     <dialog ref={dialog} aria-label={title} onClose={onClose} onInput={dropRepeat}>
-      <Form class="stack" onSubmit={(fields) => run((key) => change(key, fields))}>
+      <Form class="stack" onSubmit={(fields) => change && run((key) => change(key, fields))}>
         <h2>{title}</h2>
         {children}
         {outcome}
         <div class="row end">
-          <button type="button" onClick={close}>Cancel</button>
-          <button type="submit" class="primary">{verb}</button>
+          <button type="button" onClick={close}>{change ? "Cancel" : "Close"}</button>
+          {change && <button type="submit" class="primary">{verb}</button>}
         </div>
       </Form>
     </dialog>

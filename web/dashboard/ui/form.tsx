@@ -32,7 +32,7 @@ export function Form({ onSubmit, ...props }: {
 /** Offers one of a few options, each with its label. */
 export function Choice<Option extends string>({ legend, options, chosen, onChoose }: {
   readonly legend: string;
-  readonly options: Readonly<Record<Option, string>>;
+  readonly options: Readonly<Partial<Record<Option, string>>>;
   readonly chosen: Option;
   readonly onChoose: (option: Option) => void;
 }): JSX.Element {
@@ -54,3 +54,56 @@ export function Choice<Option extends string>({ legend, options, chosen, onChoos
     </fieldset>
   );
 }
+
+/** Offers any number of options. A form has one such field, which {@linkcode checkedIn} reads. */
+export function Checks({ legend, options, checked = [] }: {
+  readonly legend: string;
+  readonly options: readonly string[];
+  readonly checked?: readonly string[];
+}): JSX.Element {
+  return (
+    <fieldset class="row">
+      <legend>{legend}</legend>
+      {options.map((option) => (
+        <label key={option} class="inline">
+          <input type="checkbox" name={CHECK + option} defaultChecked={checked.includes(option)} />
+          {option}
+        </label>
+      ))}
+    </fieldset>
+  );
+}
+
+/** Returns the options that are checked in a form. */
+export function checkedIn(fields: FormFields): string[] {
+  return Object.keys(fields).filter((name) => name.startsWith(CHECK))
+    .map((name) => name.slice(CHECK.length));
+}
+
+/** Asks for a number and a unit of time. A form has one such field, which {@linkcode secondsIn} reads. */
+export function DurationField({ label }: { readonly label: string }): JSX.Element {
+  return (
+    <div class="duration">
+      <label>
+        {label} <input name="amount" type="number" min={1} required />
+      </label>
+      <select name="unit" aria-label="Unit">
+        {Object.keys(UNIT_SECONDS).map((unit) => <option key={unit}>{unit}</option>)}
+      </select>
+    </div>
+  );
+}
+
+/** Returns the duration in a form; undefined if it has no such field. */
+export function secondsIn({ amount, unit = "" }: FormFields): number | undefined {
+  return amount === undefined ? undefined : Number(amount) * UNIT_SECONDS[unit]!;
+}
+
+const CHECK = "check:";
+/** The first is the default. */
+const UNIT_SECONDS: Readonly<Record<string, number>> = {
+  minutes: 60,
+  hours: 3_600,
+  days: 86_400,
+  seconds: 1,
+};

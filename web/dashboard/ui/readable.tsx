@@ -5,7 +5,7 @@
  */
 
 import type { ComponentChildren } from "preact";
-import { printable } from "@raftkv/core/api/printable";
+import { nameOfPrefix } from "../keys/names.ts";
 import { coveredParts, covers } from "../permissions.ts";
 import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
@@ -25,7 +25,7 @@ export function Readable(
           <li key={prefix}>
             <a href={hrefOf({ ...route, prefix })}>
               <Icon name="folder" />
-              <code>{printable(prefix)}</code>
+              <code>{nameOfPrefix(prefix)}</code>
             </a>
           </li>
         ))}

@@ -1,0 +1,41 @@
+/**
+ * The page of tokens and roles.
+ *
+ * @module
+ */
+
+import type { JSX } from "preact";
+import { send } from "../api/store.ts";
+import { useSession } from "../session.ts";
+import { Loaded } from "../ui/loaded.tsx";
+import { useQuery } from "../ui/use_query.ts";
+import { RolesCard } from "./roles_card.tsx";
+import { TokensCard } from "./tokens_card.tsx";
+
+/** Shows tokens and roles, if the token of the page may manage them. */
+export function AccessPage(): JSX.Element {
+  const { node: { permissions }, tick } = useSession();
+  const mayManage = permissions.rights.includes("tokens");
+  const load = async () =>
+    mayManage ? await Promise.all([send("auth", {}), send("tokens", {}), send("roles", {})]) : null;
+  return (
+    <Loaded query={useQuery(load, { key: [mayManage], version: tick })}>
+      {(answers) => {
+        if (answers === null) return <p class="quiet">This page needs the right tokens.</p>;
+        const [{ enabled, token }, { tokens }, { roles }] = answers;
+        return (
+          <>
+            {!enabled && (
+              <p class="notice warning">
+                Authentication is off: anybody who reaches a node may do anything. Create a token
+                with the role root, then run <code>raftkv auth enable</code> with it.
+              </p>
+            )}
+            <TokensCard tokens={tokens} roles={roles} own={token?.name} />
+            <RolesCard roles={roles} tokens={tokens} />
+          </>
+        );
+      }}
+    </Loaded>
+  );
+}

@@ -1,0 +1,138 @@
+/**
+ * The roles, and the dialogs that write and delete one.
+ *
+ * @module
+ */
+
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import type { Right, RoleJson, TokenJson } from "@raftkv/core/api";
+import { send } from "../api/store.ts";
+import { counted } from "../format.ts";
+import { nameOfPrefix } from "../keys/names.ts";
+import { useSession } from "../session.ts";
+import { Card } from "../ui/card.tsx";
+import { Dialog } from "../ui/dialog.tsx";
+import { checkedIn, Checks, type FormFields } from "../ui/form.tsx";
+import { linesOfPrefixes, prefixesOfLines } from "./prefixes.ts";
+
+/** The built-in role. It has all rights, and cannot be changed. */
+const ROOT = "root";
+const EMPTY: RoleJson = { name: "", read: [], write: [], rights: [] };
+
+/** Lists the roles. */
+export function RolesCard(
+  { roles, tokens }: { readonly roles: readonly RoleJson[]; readonly tokens: readonly TokenJson[] },
+): JSX.Element {
+  const [toEdit, setToEdit] = useState<RoleJson | null>(null);
+  const [toDelete, setToDelete] = useState<string | null>(null);
+  const holders = tokens.filter((token) => token.roles.includes(toDelete!)).length;
+  return (
+    <Card
+      id="roles"
+      title="Roles"
+      controls={<button type="button" onClick={() => setToEdit(EMPTY)}>New role</button>}
+    >
+      <table class="records">
+        <thead>
+          <tr>
+            {["Role", "Reads", "Writes", "Rights"].map((title) => <th key={title}>{title}</th>)}
+            <th class="number">Actions</th>
+          </tr>
+        </thead>
+        <tbody>
+          {roles.map((role) => (
+            <Row
+              key={role.name}
+              role={role}
+              onEdit={() => setToEdit(role)}
+              onDelete={() => setToDelete(role.name)}
+            />
+          ))}
+        </tbody>
+      </table>
+      {toEdit && <RoleEditor role={toEdit} roles={roles} onClose={() => setToEdit(null)} />}
+      {toDelete !== null && (
+        <Dialog
+          title={`Delete the role ${toDelete}?`}
+          verb="Delete"
+          change={async () => void await send("deleteRole", { name: toDelete })}
+          onClose={() => setToDelete(null)}
+        >
+          <p>{counted(holders, "token loses", "tokens lose")} it at once.</p>
+        </Dialog>
+      )}
+    </Card>
+  );
+}
+
+function Row({ role: { name, read, write, rights }, onEdit, onDelete }: {
+  readonly role: RoleJson;
+  readonly onEdit: () => void;
+  readonly onDelete: () => void;
+}): JSX.Element {
+  const cell = (prefixes: readonly string[]) =>
+    prefixes.length === 0
+      ? "–"
+      : prefixes.map((prefix) => (
+        <p key={prefix}>{prefix === "" ? "all keys" : <code>{nameOfPrefix(prefix)}</code>}</p>
+      ));
+  return (
+    <tr>
+      <th scope="row">{name}{name === ROOT && <small>built in</small>}</th>
+      <td data-title="Reads">{cell(read)}</td>
+      <td data-title="Writes">{cell(write)}</td>
+      <td data-title="Rights">{rights.join(", ") || "–"}</td>
+      <td>
+        {name !== ROOT && (
+          <div class="row end">
+            <button type="button" aria-label={`Edit ${name}`} onClick={onEdit}>Edit</button>
+            <button type="button" aria-label={`Delete ${name}`} onClick={onDelete}>Delete</button>
+          </div>
+        )}
+      </td>
+    </tr>
+  );
+}
+
+function RoleEditor({ role, roles, onClose }: {
+  readonly role: RoleJson;
+  readonly roles: readonly RoleJson[];
+  readonly onClose: () => void;
+}): JSX.Element {
+  const { permissions } = useSession().node;
+  const rights = roles.find(({ name }) => name === ROOT)?.rights ?? permissions.rights;
+
+  async function save(_: string, fields: FormFields): Promise<undefined> {
+    const { name = role.name, read = "", write = "" } = fields;
+    if (role === EMPTY && roles.some((each) => each.name === name)) {
+      throw new Error(`Nothing was changed: The role ${name} exists already`);
+    }
+    const prefixes = { read: prefixesOfLines(read), write: prefixesOfLines(write) };
+    await send("putRole", { name, ...prefixes, rights: checkedIn(fields) as Right[] });
+  }
+
+  return (
+    <Dialog
+      title={role === EMPTY ? "New role" : `Edit the role ${role.name}`}
+      verb="Save"
+      change={save}
+      onClose={onClose}
+    >
+      {role === EMPTY && (
+        <label>
+          Name <input name="name" required />
+        </label>
+      )}
+      <label>
+        Prefixes to read <textarea name="read" rows={3} defaultValue={linesOfPrefixes(role.read)} />
+      </label>
+      <label>
+        Prefixes to write{" "}
+        <textarea name="write" rows={3} defaultValue={linesOfPrefixes(role.write)} />
+      </label>
+      <p class="quiet">One prefix in each line. A star alone stands for all keys.</p>
+      <Checks legend="Rights" options={rights} checked={role.rights} />
+    </Dialog>
+  );
+}

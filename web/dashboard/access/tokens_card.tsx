@@ -1,0 +1,149 @@
+/**
+ * The tokens, and the dialogs that create and revoke one.
+ *
+ * @module
+ */
+
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import type { NewTokenAnswer, RoleJson, TokenJson } from "@raftkv/core/api";
+import { printable } from "@raftkv/core/api/printable";
+import { send } from "../api/store.ts";
+import { Card } from "../ui/card.tsx";
+import { Dialog } from "../ui/dialog.tsx";
+import {
+  checkedIn,
+  Checks,
+  Choice,
+  DurationField,
+  type FormFields,
+  secondsIn,
+} from "../ui/form.tsx";
+import { Time } from "../ui/time.tsx";
+
+/** Lists the tokens. `own` is the name of the page's. */
+export function TokensCard({ tokens, roles, own }: {
+  readonly tokens: readonly TokenJson[];
+  readonly roles: readonly RoleJson[];
+  readonly own: string | undefined;
+}): JSX.Element {
+  const [isCreating, setCreating] = useState(false);
+  const [toRevoke, setToRevoke] = useState<string | null>(null);
+  return (
+    <Card
+      id="tokens"
+      title="Tokens"
+      controls={<button type="button" onClick={() => setCreating(true)}>New token</button>}
+    >
+      {tokens.length === 0 ? <p class="quiet">There are no tokens.</p> : (
+        <table class="records">
+          <thead>
+            <tr>
+              <th>Token</th>
+              <th>Roles</th>
+              <th>Expires</th>
+              <th class="number">Actions</th>
+            </tr>
+          </thead>
+          <tbody>
+            {tokens.map(({ name, roles, expires, commonName }) => (
+              <tr key={name}>
+                <th scope="row">
+                  {name}
+                  {name === own && <small>yours</small>}
+                  {commonName !== undefined && <small>certificate {printable(commonName)}</small>}
+                </th>
+                <td data-title="Roles">{roles.join(", ") || "–"}</td>
+                <td data-title="Expires">
+                  {expires ? <Time ms={Date.parse(expires)} /> : "never"}
+                </td>
+                <td class="number">
+                  <button
+                    type="button"
+                    aria-label={`Revoke ${name}`}
+                    onClick={() => setToRevoke(name)}
+                  >
+                    Revoke
+                  </button>
+                </td>
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      )}
+      {isCreating && <NewToken roles={roles} onClose={() => setCreating(false)} />}
+      {toRevoke !== null && (
+        <Dialog
+          title={`Revoke ${toRevoke}?`}
+          verb="Revoke"
+          change={async () => void await send("revokeToken", { name: toRevoke })}
+          onClose={() => setToRevoke(null)}
+        >
+          <p>Its requests fail from now on, and its watches end. You cannot undo this.</p>
+          {toRevoke === own && (
+            <p class="notice warning">This is your own token: you will be signed out.</p>
+          )}
+        </Dialog>
+      )}
+    </Card>
+  );
+}
+
+function NewToken(
+  { roles, onClose }: { readonly roles: readonly RoleJson[]; readonly onClose: () => void },
+): JSX.Element {
+  const [expiry, setExpiry] = useState<"never" | "ttl">("never");
+  const [proof, setProof] = useState<"secret" | "certificate">("secret");
+  const [created, setCreated] = useState<NewTokenAnswer | null>(null);
+
+  async function create(_: string, fields: FormFields): Promise<undefined> {
+    const token = { name: fields.name!, roles: checkedIn(fields), ttl: secondsIn(fields) };
+    if (token.roles.length === 0) throw new Error("A token needs a role");
+    if (proof === "secret") return void setCreated(await send("createToken", token));
+    await send("bindCertificate", { ...token, commonName: fields.commonName! });
+  }
+
+  if (created !== null) {
+    return (
+      <Dialog key="done" title={`Created ${created.name}`} onClose={onClose}>
+        <label>
+          Secret{" "}
+          <input readOnly value={created.token} onFocus={(event) => event.currentTarget.select()} />
+        </label>
+        <p>Copy it now. The cluster stores only its hash, and cannot show it again.</p>
+      </Dialog>
+    );
+  }
+  return (
+    <Dialog
+      title="New token"
+      verb="Create"
+      change={create}
+      staysOpen={proof === "secret"}
+      onClose={onClose}
+    >
+      <label>
+        Name <input name="name" required />
+      </label>
+      <Choice
+        legend="Proven by"
+        options={{ secret: "A secret", certificate: "A client certificate" }}
+        chosen={proof}
+        onChoose={setProof}
+      />
+      {proof === "certificate" && (
+        <label>
+          Common name <input name="commonName" required />
+        </label>
+      )}
+      <Checks legend="Roles" options={roles.map(({ name }) => name)} />
+      <Choice
+        legend="Expires"
+        options={{ never: "Never", ttl: "After a time" }}
+        chosen={expiry}
+        onChoose={setExpiry}
+      />
+      {expiry === "ttl" && <DurationField label="Time to live" />}
+    </Dialog>
+  );
+}

@@ -1,0 +1,87 @@
+/**
+ * The latest changes of a prefix, or of one key.
+ *
+ * @module
+ */
+
+import type { JSX } from "preact";
+import type { ChangesAnswer } from "@raftkv/core/api";
+import { type Entry, read, readEntry } from "../api/store.ts";
+import { grouped } from "../format.ts";
+import { hrefOf } from "../route.ts";
+import { useSession } from "../session.ts";
+import { Loaded } from "../ui/loaded.tsx";
+import { Pager } from "../ui/pager.tsx";
+import { Time } from "../ui/time.tsx";
+import { type Query, useQuery, useStoreQuery } from "../ui/use_query.ts";
+import { ChangeLabel } from "./change_row.tsx";
+
+const limit = 50;
+
+/** Lists the revisions that changed the prefix of the view. */
+export function PrefixHistory(): JSX.Element {
+  const { prefix, after } = useSession().route;
+  const revision = Number(after) || undefined;
+  const load = () => read("changes", { prefix, revision, limit });
+  return <RevisionList query={useStoreQuery(load, { key: [prefix], revision })} />;
+}
+
+/** Lists the revisions that changed one key. They come with their values, so it asks only after a change. */
+export function KeyHistory({ name: key }: { readonly name: string }): JSX.Element {
+  const revision = Number(useSession().route.after) || undefined;
+  const latest = useStoreQuery((known?: Entry | null) => readEntry(key, undefined, { known }), {
+    key: [key],
+  });
+  const load = async () => {
+    const { versions, ...page } = await read("history", { key, revision, limit });
+    const revisions = versions.map(({ kv, ...dated }) => {
+      // Only whether they are 0 matters for a label.
+      const change = { key, before: kv?.version === 1 ? 0 : 1, after: kv?.modRevision ?? 0 };
+      return { ...dated, changes: [change], count: 1 };
+    });
+    return { ...page, revisions };
+  };
+  const version = latest.value?.modRevision;
+  return <RevisionList query={useQuery(load, { key: [key, revision], version })} />;
+}
+
+function RevisionList({ query }: { readonly query: Query<ChangesAnswer> }): JSX.Element {
+  const { route, node: { compactRevision } } = useSession();
+  // The state before the oldest version of a key may be compacted.
+  const linkTo = (revision: number) =>
+    revision <= compactRevision
+      ? hrefOf({ page: "keys", key: route.key, prefix: route.prefix, revision: compactRevision })
+      : hrefOf({ ...route, from: revision - 1, revision });
+  return (
+    <Loaded query={query}>
+      {({ revisions, next }) => (
+        <>
+          {revisions.length === 0 && <p class="quiet">The history has no such change.</p>}
+          <ol class="list">
+            {revisions.map(({ revision, timeMs, changes, count }) => (
+              <li key={revision}>
+                <a href={linkTo(revision)} aria-current={revision === route.revision}>
+                  <div>
+                    {changes.map((change) => (
+                      <p key={change.key} class="inline">
+                        <ChangeLabel change={change} />
+                      </p>
+                    ))}
+                    {count > changes.length && (
+                      <small>and {grouped(count - changes.length)} more</small>
+                    )}
+                  </div>
+                  <small class="number">
+                    {timeMs !== undefined && <Time ms={timeMs} />}
+                    <small>revision {grouped(revision)}</small>
+                  </small>
+                </a>
+              </li>
+            ))}
+          </ol>
+          <Pager next={next === null ? null : `${next}`} />
+        </>
+      )}
+    </Loaded>
+  );
+}

@@ -1,0 +1,155 @@
+/**
+ * The dialogs that bring a prefix back to an earlier revision: the target, the plan and the result.
+ *
+ * @module
+ */
+
+import type { JSX } from "preact";
+import { useRef, useState } from "preact/hooks";
+import {
+  applyRollback,
+  planRollback,
+  type RollbackPlan,
+  type RollbackResult,
+  SKIP_REASONS,
+  type SkippedKey,
+} from "@raftkv/client/bulk";
+import { send } from "../api/store.ts";
+import { counted, grouped } from "../format.ts";
+import { nameOfKey, nameOfPrefix } from "../keys/names.ts";
+import { Dialog } from "../ui/dialog.tsx";
+import { Choice, DurationField, type FormFields, secondsIn } from "../ui/form.tsx";
+import { useBulk } from "../ui/use_bulk.tsx";
+import { ChangeTag } from "./change_row.tsx";
+
+const LISTED_KEYS = 20;
+const TARGETS = { ago: "A time", revision: "A revision" };
+
+/** The subject of a rollback. */
+export interface RollbackProps {
+  readonly prefix: string;
+  /** The revision to suggest. */
+  readonly to?: number | undefined;
+  /** The last revision to undo; the present one if not given. */
+  readonly until?: number | undefined;
+  readonly onClose: () => void;
+}
+
+/** Asks for a target, shows what would change, and then changes it. */
+export function Rollback({ prefix, to, until, onClose }: RollbackProps): JSX.Element {
+  const [target, setTarget] = useState<keyof typeof TARGETS>(to === undefined ? "ago" : "revision");
+  const [planned, setPlanned] = useState<{ to: number; plan: RollbackPlan } | null>(null);
+  const { options, progress } = useBulk("compared");
+
+  async function preview(_: string, fields: FormFields): Promise<undefined> {
+    const seconds = secondsIn(fields);
+    const to = seconds === undefined
+      ? Number(fields.revision)
+      : (await send("revisionAt", { agoMs: 1_000 * seconds })).revision;
+    setPlanned({ to, plan: await planRollback(send, { prefix, to, until, ...options }) });
+  }
+
+  if (planned !== null) return <Plan prefix={prefix} {...planned} onClose={onClose} />;
+  return (
+    <Dialog
+      title={`Roll back ${nameOfPrefix(prefix) || "all keys"}`}
+      verb="Preview"
+      change={preview}
+      staysOpen
+      onClose={onClose}
+    >
+      <p>The keys get their earlier values, as new revisions. The preview changes nothing.</p>
+      <Choice legend="Back to" options={TARGETS} chosen={target} onChoose={setTarget} />
+      {target === "ago" ? <DurationField label="How long ago" /> : (
+        <label>
+          Revision <input name="revision" type="number" min={1} defaultValue={to} required />
+        </label>
+      )}
+      {progress}
+    </Dialog>
+  );
+}
+
+function Plan(
+  { prefix, to, plan, onClose }: RollbackProps & {
+    readonly to: number;
+    readonly plan: RollbackPlan;
+  },
+): JSX.Element {
+  const { changes, skipped, revision, until } = plan;
+  const [result, setResult] = useState<RollbackResult | null>(null);
+  const { options, progress } = useBulk("restored");
+  const attempts = useRef(0);
+
+  async function apply(): Promise<undefined> {
+    // An attempt that failed may have restored some keys.
+    const rest = attempts.current++ === 0 ? plan : await planRollback(send, { prefix, to, until });
+    setResult(await applyRollback(send, rest, options));
+  }
+
+  if (result !== null) {
+    return (
+      <Dialog key="done" title={`Restored ${counted(result.restored, "key")}`} onClose={onClose}>
+        <p>To undo this, roll back to revision {grouped(revision)}.</p>
+        <Skipped keys={result.skipped} />
+      </Dialog>
+    );
+  }
+  return (
+    <Dialog
+      title={`Roll back ${counted(changes.length, "key")} to revision ${grouped(to)}?`}
+      {...changes.length > 0 && { verb: "Roll back", change: apply }}
+      staysOpen
+      onClose={onClose}
+    >
+      <p>
+        {changes.length === 0
+          ? "There is nothing to restore."
+          : "Many keys take several transactions, and one that changes meanwhile is skipped. These will be:"}
+      </p>
+      <Sample items={changes}>
+        {({ key, kind }) => (
+          <>
+            <ChangeTag kind={kind} /> <code>{nameOfKey(key)}</code>
+          </>
+        )}
+      </Sample>
+      <Skipped keys={skipped} />
+      {progress}
+    </Dialog>
+  );
+}
+
+function Skipped({ keys }: { readonly keys: readonly SkippedKey[] }): JSX.Element | null {
+  return keys.length === 0 ? null : (
+    <div class="notice warning">
+      <p>
+        <b>{counted(keys.length, "key stays as it is", "keys stay as they are")}:</b>
+      </p>
+      <Sample items={keys}>
+        {({ key, reason }) => (
+          <>
+            <code>{nameOfKey(key)}</code>: {SKIP_REASONS[reason]}
+          </>
+        )}
+      </Sample>
+    </div>
+  );
+}
+
+/** Lists the first items, and counts the others. */
+function Sample<T extends { readonly key: string }>(
+  { items, children }: {
+    readonly items: readonly T[];
+    readonly children: (item: T) => JSX.Element;
+  },
+): JSX.Element {
+  return (
+    <ul class="sample" tabIndex={0} aria-label="Keys">
+      {items.slice(0, LISTED_KEYS).map((item) => <li key={item.key}>{children(item)}</li>)}
+      {items.length > LISTED_KEYS && (
+        <li class="quiet">and {grouped(items.length - LISTED_KEYS)} more</li>
+      )}
+    </ul>
+  );
+}

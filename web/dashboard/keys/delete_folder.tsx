@@ -1,0 +1,69 @@
+/**
+ * The dialog that deletes all keys of a folder.
+ *
+ * @module
+ */
+
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { deletePrefix, type PrefixDeleted } from "@raftkv/client/bulk";
+import { read, send } from "../api/store.ts";
+import { counted, grouped } from "../format.ts";
+import { hrefOf } from "../route.ts";
+import { Dialog } from "../ui/dialog.tsx";
+import type { FormFields } from "../ui/form.tsx";
+import { Loaded } from "../ui/loaded.tsx";
+import { useBulk } from "../ui/use_bulk.tsx";
+import { useQuery } from "../ui/use_query.ts";
+import { nameOfPrefix } from "./names.ts";
+
+/** Asks, deletes, and shows the way back. */
+export function DeleteFolder(
+  { prefix, onClose }: { readonly prefix: string; readonly onClose: () => void },
+): JSX.Element {
+  const query = useQuery(() => read("folder", { prefix, limit: 1 }), { key: [prefix] });
+  const { options, progress } = useBulk("deleted");
+  const [result, setResult] = useState<PrefixDeleted | null>(null);
+
+  async function remove(_: string, { word }: FormFields): Promise<undefined> {
+    if (word !== "delete") throw new Error("Nothing was deleted: The word is delete");
+    setResult(await deletePrefix(send, prefix, options));
+  }
+
+  if (result !== null) {
+    const { deleted, batches, firstRevision, revision } = result;
+    const change = hrefOf({ page: "changes", prefix, from: firstRevision - 1, revision });
+    return (
+      <Dialog key="done" title={`Deleted ${counted(deleted, "key")}`} onClose={onClose}>
+        <p>
+          {batches > 1 && `This took ${grouped(batches)} transactions, so it was not atomic. `}
+          {deleted > 0 && <a href={change}>See or undo the deletion</a>}
+        </p>
+      </Dialog>
+    );
+  }
+  return (
+    <Dialog
+      title={`Delete ${nameOfPrefix(prefix)}?`}
+      verb="Delete"
+      change={remove}
+      staysOpen
+      onClose={onClose}
+    >
+      <Loaded query={query}>
+        {({ count }) => (
+          <p>
+            This deletes{" "}
+            <b>{counted(count, "key")}</b>, including those in its folders. Thousands of keys take
+            several transactions, between which programs see a part of them. You can roll the folder
+            back while the store keeps its history.
+          </p>
+        )}
+      </Loaded>
+      <label>
+        Type delete to confirm <input name="word" required />
+      </label>
+      {progress}
+    </Dialog>
+  );
+}

@@ -1,0 +1,93 @@
+/**
+ * The names under which keys and folders are shown, and the keys that people type.
+ *
+ * @module
+ */
+
+import { printable } from "@raftkv/core/api/printable";
+import {
+  databaseOf,
+  denoKeyOf,
+  endOfFolder,
+  parseKey,
+  printKey,
+  printParts,
+  storedKeyOf,
+} from "@raftkv/core/deno-kv";
+import { shortened } from "../format.ts";
+
+/** Keys that other protocols write may be far longer than a screen. */
+const NAME_LENGTH_MAX = 300;
+
+/** Returns the whole name of a key. */
+export function nameOfKey(key: string): string {
+  return shortened(printKey(key), NAME_LENGTH_MAX);
+}
+
+/** Returns the whole name of a prefix: `deno/app/["users", …]` for one of Deno KV. */
+export function nameOfPrefix(prefix: string): string {
+  const isOfDeno = prefix.endsWith("/") && denoKeyOf(prefix.slice(0, -1)) !== null;
+  const name = isOfDeno ? `${printKey(prefix.slice(0, -1)).slice(0, -1)}, …]` : printable(prefix);
+  return shortened(name, NAME_LENGTH_MAX);
+}
+
+/** Returns the name of a key, or of a folder that ends in a slash, in the list of a prefix. */
+export function nameWithin(prefix: string, key: string, { isFolder = false } = {}): string {
+  const database = databaseOf(prefix);
+  if (denoKeyOf(isFolder ? key.slice(0, -1) : key) === null) {
+    return shortened(printable(key.slice(folderOf(prefix).length) || key), NAME_LENGTH_MAX);
+  }
+  const name = isFolder ? nameOfPrefix(key) : nameOfKey(key);
+  return database === null ? name : name.slice(name.indexOf("["));
+}
+
+/** Returns the folders on the way to a prefix, and then its rest. */
+export function crumbsOf(prefix: string): { readonly prefix: string; readonly name: string }[] {
+  const crumbs = [];
+  for (let start = 0, end; start < prefix.length; start = end) {
+    end = endOfFolder(prefix, start);
+    const parts = end < 0 ? undefined : denoKeyOf(prefix.slice(0, end - 1))?.parts;
+    if (end < 0) end = prefix.length;
+    const name = parts
+      ? printParts(parts.slice(-1)).slice(1, -1)
+      : printable(prefix.slice(start, end));
+    crumbs.push({ prefix: prefix.slice(0, end), name: shortened(name, NAME_LENGTH_MAX) });
+  }
+  return crumbs;
+}
+
+/** Returns the folder that holds a key. */
+export function folderOf(key: string): string {
+  let end = 0;
+  for (let next; (next = endOfFolder(key, end)) > 0;) end = next;
+  return key.slice(0, end);
+}
+
+/** Returns the text with which a new key in a folder begins. */
+export function startOfKey(prefix: string): string {
+  if (databaseOf(prefix) === null || !prefix.endsWith("/")) return prefix;
+  const key = prefix.slice(0, -1);
+  if (databaseOf(key) === null) return `${prefix}[""]`;
+  return denoKeyOf(key) === null ? prefix : `${printKey(key).slice(0, -1)}, ""]`;
+}
+
+/**
+ * Returns the store's key for a typed one. In a folder of Deno KV, `["users", 1]` needs no database.
+ *
+ * @throws {SyntaxError} if it begins like a key of Deno KV, and is none
+ */
+export function keyOfText(text: string, folder = ""): string {
+  const key = parseKey(text, databaseOf(folder));
+  if (key?.parts.length === 0) throw new SyntaxError("A key has at least one part");
+  return key === null ? text : storedKeyOf(key);
+}
+
+/** Returns the store's prefix for a typed one. Text that is no key of Deno KV stands for itself. */
+export function prefixOfText(text: string): string {
+  try {
+    const key = parseKey(text.replace(/, …]$/, "]"));
+    return key === null ? text : `${storedKeyOf(key)}/`;
+  } catch {
+    return text;
+  }
+}

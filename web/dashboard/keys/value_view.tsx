@@ -1,0 +1,48 @@
+/**
+ * The value of a key, in a form that the reader chooses.
+ *
+ * @module
+ */
+
+import type { JSX } from "preact";
+import { useMemo, useState } from "preact/hooks";
+import type { Entry } from "../api/store.ts";
+import { grouped, shortened } from "../format.ts";
+import { Choice } from "../ui/form.tsx";
+import { display, formOf, formsOf, type ValueForm } from "./value.ts";
+
+/** A browser takes seconds to lay out megabytes of text. */
+export const SHOWN_LENGTH_MAX = 100_000;
+
+/** Shows a value. Of a long one it shows the beginning, and offers the whole as a file. */
+export function ValueView(
+  { name, entry }: { readonly name: string; readonly entry: Entry },
+): JSX.Element {
+  const usual = useMemo(() => formOf(entry, name), [entry.modRevision]);
+  const [chosen = usual, choose] = useState<ValueForm>();
+  const form = chosen === "deno" ? usual : chosen;
+  const text = useMemo(() => display(entry, form, SHOWN_LENGTH_MAX), [entry.modRevision, form]);
+  return (
+    <>
+      <Choice
+        legend="Show as"
+        options={formsOf(usual === "deno")}
+        chosen={form}
+        onChoose={choose}
+      />
+      <pre tabIndex={0}>{shortened(text, SHOWN_LENGTH_MAX)}</pre>
+      {text.length > SHOWN_LENGTH_MAX && (
+        <p class="row">
+          <span class="quiet">These are the first {grouped(SHOWN_LENGTH_MAX)} characters.</span>
+          <button type="button" onClick={() => download(entry)}>Download the stored bytes</button>
+        </p>
+      )}
+    </>
+  );
+}
+
+function download({ bytes }: Entry): void {
+  const href = URL.createObjectURL(new Blob([bytes.slice()], { type: "application/octet-stream" }));
+  Object.assign(document.createElement("a"), { href, download: "value" }).click();
+  URL.revokeObjectURL(href);
+}

@@ -1,0 +1,30 @@
+/**
+ * Times in the reader's zone.
+ *
+ * @module
+ */
+
+import type { JSX } from "preact";
+import { read } from "../api/store.ts";
+import { duration } from "../format.ts";
+import { useSession } from "../session.ts";
+import { useQuery } from "./use_query.ts";
+
+const FORMAT = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "medium" });
+
+/** Shows a time. Its tooltip has the distance from the present, and the time in UTC. */
+export function Time({ ms }: { readonly ms: number }): JSX.Element {
+  const agoMs = useSession().node.timeMs - ms;
+  const utc = new Date(ms).toISOString();
+  const distance = agoMs >= 0 ? `${duration(agoMs)} ago` : `in ${duration(-agoMs)}`;
+  return <time dateTime={utc} title={`${distance}, ${utc}`}>{FORMAT.format(ms)}</time>;
+}
+
+/** Shows the time of a revision, if the history has it. The token must be able to read the prefix. */
+export function RevisionTime(
+  { revision, prefix }: { readonly revision: number; readonly prefix: string | undefined },
+): JSX.Element | null {
+  const load = () => read("diff", { prefix, from: revision, revision });
+  const ms = useQuery(load, { key: [revision] }).value?.timeMs;
+  return ms === undefined ? null : <Time ms={ms} />;
+}

@@ -1,0 +1,23 @@
+/**
+ * The progress of a change of many keys.
+ *
+ * @module
+ */
+
+import type { JSX } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import type { BulkOptions } from "@raftkv/client/bulk";
+import { counted } from "../format.ts";
+
+/** Returns the options of work that stops when its component is closed, and a view of its progress. */
+export function useBulk(
+  participle: string,
+): { readonly options: BulkOptions; readonly progress: JSX.Element | null } {
+  const [controller] = useState(() => new AbortController());
+  const [keys, onProgress] = useState(0);
+  useEffect(() => () => controller.abort(), []);
+  return {
+    options: { signal: controller.signal, onProgress },
+    progress: keys === 0 ? null : <p class="quiet">{counted(keys, "key")} {participle} so far.</p>,
+  };
+}
