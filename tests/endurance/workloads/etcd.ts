@@ -25,8 +25,8 @@ const FOLDER = "data/etcd/";
 /** The first one is longer than the native API allows. */
 const KEYS = [FOLDER.padEnd(3_000, "k"), `${FOLDER}1`, `${FOLDER}2`];
 const VALUE_BYTES_MAX = 1_500_000;
-/** The statuses `DEADLINE_EXCEEDED`, `RESOURCE_EXHAUSTED`, `INTERNAL` of a reset, and `UNAVAILABLE`. */
-const TRANSIENT = /^(?:4 |8 .*too many requests|13 Received RST_STREAM|14 )/;
+/** The failures that a fault explains: a reset stream, a timeout, overload, or no node or leader. */
+const TRANSIENT = /^(?:1 |4 |8 .*too many requests|13 Received RST_STREAM|14 )/;
 
 /** The native API finds what they write, when the ledger is compared. */
 export const ETCD: Workload = {

@@ -40,13 +40,14 @@ export class Gateway implements EtcdClient {
   stream(method: Method, first: Request): Stream {
     const closing = new AbortController();
     const timer = setTimeout(() => closing.abort(), CALL_MS_MAX);
-    const replies = repliesOf(fetch(`${this.#url}/v3/${METHODS[method][0]}`, {
+    const sent = fetch(`${this.#url}/v3/${METHODS[method][0]}`, {
       method: "POST",
       headers: this.#headers,
       body: JSON.stringify(withBytes(first, btoa)),
       client: this.#http,
       signal: closing.signal,
-    }));
+    });
+    const replies = repliesOf(sent, closing.signal);
     return {
       send: () => {
         throw new Error("Cannot send a further request: The gateway takes one");
@@ -64,14 +65,18 @@ export class Gateway implements EtcdClient {
   }
 }
 
-async function* repliesOf(sent: Promise<Response>): AsyncGenerator<Reply, undefined> {
+async function* repliesOf(
+  sent: Promise<Response>,
+  signal: AbortSignal,
+): AsyncGenerator<Reply, undefined> {
   const { body, ok, status } = await sent;
   const parse = (line: string): Reply => {
     const json = JSON.parse(line);
     return withBytes(ok ? json.result ?? json : { ...json, status }, atob);
   };
   let rest = "";
-  for await (const text of body?.pipeThrough(new TextDecoderStream()) ?? []) {
+  // The signal of a fetch does not always end its body.
+  for await (const text of body?.pipeThrough(new TextDecoderStream(), { signal }) ?? []) {
     const lines = text.split("\n");
     lines[0] = rest + lines[0];
     rest = lines.pop() ?? "";

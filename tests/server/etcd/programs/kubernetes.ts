@@ -157,7 +157,9 @@ export class Kubernetes implements AsyncDisposable {
     const response = await this.#fetch(`${path}?watch=true&resourceVersion=${after}`, { signal });
     if (!response.ok) return yield { type: "ERROR", object: await response.json() };
     let rest = "";
-    for await (const text of response.body?.pipeThrough(new TextDecoderStream()) ?? []) {
+    // The signal of a fetch does not always end its body.
+    const texts = response.body?.pipeThrough(new TextDecoderStream(), { signal });
+    for await (const text of texts ?? []) {
       const lines = (rest + text).split("\n");
       rest = lines.pop() ?? "";
       yield* lines.map((line): Change => JSON.parse(line));
