@@ -32,7 +32,7 @@ export const rollbackCommand: Command = {
   details: [
     "Shows what it would change, and asks. It then restores deleted and changed keys with their " +
     "exact values, and deletes keys that were created since. These are new revisions, which " +
-    "watches see and another rollback can undo. More than 128 keys take several transactions.",
+    "watches see and another rollback can undo. It is not atomic: a transaction takes up to 128 keys.",
     "It skips and lists keys that change meanwhile, locks and elections, keys whose lease has " +
     "ended, and keys or values that are too large for a transaction. If it is interrupted, " +
     "resume it with the command that it has printed.",

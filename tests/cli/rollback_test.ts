@@ -2,6 +2,7 @@
 
 import { assert, assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
 import { type Kv, put, rawJson } from "@raftkv/client";
+import { LIMITS } from "@raftkv/core";
 import { rollbackLine } from "../../cli/commands/rollback/command_line.ts";
 import { parseMoment } from "../../cli/parse/moment.ts";
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
@@ -157,4 +158,33 @@ Deno.test("beyond the history, a rollback finds its moment in a directory of bac
       const { stdout } = await other.command(`rollback --all --from ${first} --yes`);
       assertMatch(stdout, /^skip k\/leased: its lease has ended\nrolled back 2 keys/);
     });
+  }));
+
+Deno.test("what only etcd's API can write is listed, and comes back by export and import", () =>
+  withNode(async ({ kv, env, command }) => {
+    using folder = new TemporaryDirectory();
+    const etcdPut = async (key: string, value: string) => {
+      const body = JSON.stringify({ key: btoa(key), value: btoa(value) });
+      const response = await fetch(`${env.RAFTKV_ENDPOINTS}/v3/kv/put`, { method: "POST", body });
+      assertEquals(response.status, 200, await response.text());
+    };
+    // By its bytes the first key is before "k/é", and by its text after it.
+    await etcdPut("k/\x80", "binary");
+    await etcdPut("k/large", "x".repeat(LIMITS.valueBytesMax + 1));
+    await etcdPut(`k/${"long".repeat(1_000)}`, "long");
+    await kv.put("k/a", 1);
+    const { revision } = await kv.put("k/é", 1);
+    const before = (await command("export")).stdout;
+    await command(`snapshot save ${folder.path}/backup`);
+    await command("del --prefix k/");
+    await kv.put("k/é", 1);
+
+    const preview = await command(`rollback k/ --from ${folder.path}/backup --dry-run --json`);
+    const done = JSON.parse((await command(`rollback k/ --to ${revision} --yes --json`)).stdout);
+    const reasons = done.skipped.map(({ reason }: { reason: string }) => reason);
+    assertEquals([done.restored, reasons], [1, ["too_large", "too_large", "not_text"]]);
+    assertEquals(JSON.parse(preview.stdout).skipped, done.skipped);
+    const { stdout: stdin } = await command(`export k/ --at ${revision}`);
+    assertEquals((await command("import -", { stdin })).code, 0);
+    assert((await command("export")).stdout === before);
   }));

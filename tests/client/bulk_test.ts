@@ -169,22 +169,3 @@ Deno.test("the history of a key has that key alone, in pages, with times that le
     "in the future",
   );
 });
-
-Deno.test("what only etcd's API can write is listed, and the keys around it are restored", async () => {
-  await using kv = await RaftKV.open();
-  const etcdPut = async (key: Uint8Array, sizeBytes: number) => {
-    const body = JSON.stringify({
-      key: key.toBase64(),
-      value: new Uint8Array(sizeBytes).fill(97).toBase64(),
-    });
-    const response = await kv.node.fetch(
-      new Request(`${kv.node.url}/v3/kv/put`, { method: "POST", body }),
-    );
-    assertEquals(response.status, 200, await response.text());
-  };
-  await etcdPut(new TextEncoder().encode("k/large"), LIMITS.valueBytesMax + 1);
-  const to = await fill(kv, ["k/a", "k/é"]);
-  await kv.deletePrefix("k/");
-  const { restored, skipped } = await kv.applyRollback(await kv.planRollback({ prefix: "k/", to }));
-  assertEquals([restored, skipped], [2, [{ key: "k/large", reason: "too_large" }]]);
-});

@@ -24,6 +24,7 @@ try {
   for (const [name, node] of nodes) await checkClosed(name, { node, ca });
   const put = await nodes.get("n1")?.exec(["deno", "-A", "/raftkv.js", "put", "name", "RaftKV"]);
   assertEquals(put?.code, 0, put?.output);
+  await until("a backup", () => readdirSync(`${volumes}/backups`).join().includes(".backup"));
   await runDependenciesOf("n1");
   for (const [name, node] of nodes) {
     await until("renewed certificates", () => node.log.includes("uses the new certificates"));

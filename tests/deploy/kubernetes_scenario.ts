@@ -1,5 +1,5 @@
 /**
- * A scenario for `deploy/kubernetes.yaml` and docs/kubernetes.md: start, one lost volume, two.
+ * A scenario for `deploy/kubernetes.yaml` and docs/kubernetes.md: start, lost volumes, a restore.
  *
  * @module
  */
@@ -34,6 +34,7 @@ try {
   await checkClosed();
   await healSecond();
   await recoverFirst();
+  await restoreAll();
 } catch (error) {
   for (const [name, { log }] of pods) console.error(`${name}:\n${log}`);
   throw error;
@@ -98,10 +99,6 @@ async function recoverFirst(): Promise<void> {
   const lines = blocks.find((block) => block.includes(" recover "))!;
   const [paused, resumed] = [...lines.matchAll(/(RAFTKV_\w+)=(\S+)/g)]
     .map(([, name = "", value = ""]) => ({ [name]: value }));
-  const restartAll = async (changes = {}) => {
-    for (const host of hosts) await pods.get(host)?.end("SIGTERM");
-    for (const host of hosts) pods.set(host, await engine.start(host, changes));
-  };
   for (const host of [second, third]) await loseVolume(host);
   await until("advice", () => pods.get(third)!.log.includes("raftkv recover"));
   await restartAll(paused);
@@ -110,4 +107,28 @@ async function recoverFirst(): Promise<void> {
   await restartAll(resumed);
   for (const host of hosts) await untilReady(host);
   assertEquals(await raftkv(third, ["get", "name", "--raw"]), "RaftKV");
+}
+
+async function restartAll(changes = {}): Promise<void> {
+  for (const host of hosts) await pods.get(host)?.end("SIGTERM");
+  for (const host of hosts) pods.set(host, await engine.start(host, changes));
+}
+
+/** Restores a scheduled backup as the manual does, but passes it through the volumes. */
+async function restoreAll(): Promise<void> {
+  const lines = blocks.find((block) => block.includes("snapshot restore"))!;
+  const [, directory = ""] = /RAFTKV_DATA=(\S+)/.exec(lines) ?? [];
+  const { clusterId } = JSON.parse(await raftkv(first, ["status", "--json"]));
+  const { path } = await until("a backup of the recovered cluster", async () => {
+    const last = JSON.parse(await raftkv(first, ["snapshot", "list", "--json"])).at(-1);
+    return last.clusterId === clusterId && last;
+  });
+  for (const host of hosts) {
+    const file = path.replace("/raftkv/backups", `${first}-backups`);
+    await shell(`install -m 644 ${file} ${host}/latest`, volumes);
+    await raftkv(host, ["snapshot", "restore", "/raftkv/data/latest", "--data", directory]);
+  }
+  await restartAll({ RAFTKV_DATA: directory });
+  for (const host of hosts) await untilReady(host);
+  assertEquals(await raftkv(second, ["get", "name", "--raw"]), "RaftKV");
 }

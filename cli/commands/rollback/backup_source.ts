@@ -7,14 +7,8 @@
 
 import { type Client, type PastEntry, RawValue } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
-import {
-  type Key,
-  keyFromBytes,
-  keyToBytes,
-  type KvRecord,
-  type KvView,
-  prefixEnd,
-} from "@raftkv/core/kv";
+import { escapeBytes } from "@raftkv/core/codec";
+import { type Key, keyFromBytes, type KvRecord, type KvView, prefixEnd } from "@raftkv/core/kv";
 import type { CliContext } from "../../context.ts";
 import { CommandFailure } from "../../failures.ts";
 import { describeTime, type Moment } from "../../parse/moment.ts";
@@ -98,7 +92,7 @@ function* entriesOf(
     const page = view.range({ start, end: prefixEnd(start), revision, ...size, ...place });
     for (const record of page.records) {
       const lease = record.lease === undefined ? undefined : isOwn ? `${record.lease}` : null;
-      yield { key: decoder.decode(keyToBytes(record.key)), raw: rawOf(record), lease };
+      yield { key: escapeBytes(record.key), raw: rawOf(record), lease };
     }
     after = page.next;
   }
