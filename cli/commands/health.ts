@@ -42,10 +42,11 @@ type NodeHealth = NodeResult<
 
 async function health(invocation: Invocation): Promise<ExitCode> {
   const { output, flags } = invocation;
-  const nodes: NodeHealth[] = await requestEach(invocation, async (client) => ({
-    ...await client.health(),
-    ...await examine(client),
-  }));
+  const nodes: NodeHealth[] = await requestEach(invocation, async (client) => {
+    const answer = await client.health();
+    // A node that waits to join has no status yet.
+    return { ...answer, ...answer.reason === "joining" ? { findings: [] } : await examine(client) };
+  });
   const answers = nodes.flatMap((node) => "error" in node ? [] : [node]);
   // Each node reports on all members, and their figures differ a little.
   const subjectOf = ({ problem }: Finding) => problem.replaceAll(/ \d+ /g, " ");

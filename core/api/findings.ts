@@ -64,8 +64,17 @@ const EXPIRY_CRITICAL_MS = 7 * DAY_MS;
 /** A leader whose syncs take longer than a heartbeat begins to lose elections. */
 const SYNC_MS_MAX = 100;
 
-function silentMembers({ nodes }: ClusterStatusAnswer): readonly Finding[] {
-  return nodes.filter(({ reachable }) => !reachable).map(({ id }) => ({
+function silentMembers({ nodes, leaderId }: ClusterStatusAnswer): readonly Finding[] {
+  const silent = nodes.filter(({ reachable }) => !reachable).map(({ id }) => id);
+  if (leaderId === null && 2 * silent.length >= nodes.length) {
+    return [{
+      kind: "member",
+      level: "critical",
+      problem: `There is no majority without ${silent.join(", ")}.`,
+      remedy: "Start the members, or if their data is lost, run raftkv recover on one that has it.",
+    }];
+  }
+  return silent.map((id) => ({
     kind: "member",
     level: "warning",
     problem: `${id} does not respond.`,

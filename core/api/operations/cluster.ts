@@ -150,7 +150,7 @@ export const CLUSTER_OPERATIONS = {
       health: "string?",
     },
     statuses: {
-      "503": "`no_leader`, `state_lost` (it waits for a snapshot), `stopping` or `removed`.",
+      "503": "`no_leader`, `joining`, `state_lost` (awaits a snapshot), `stopping`, `removed`.",
     },
   },
   livez: {

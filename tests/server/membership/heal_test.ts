@@ -85,6 +85,7 @@ slow.test("an empty majority founds no store, names recover, and joins the recov
   await waiting(hosts, "It may have the cluster's data");
   await hosts.start("n1");
   await waiting(hosts, RECOVER);
+  assertEquals((await hosts.client("n2").health()).reason, "joining");
   assertEquals(hosts.site.events.filter(({ kind }) => kind === "leader_elected"), []);
   await hosts.stop("n1");
   await hosts.recover("n1");
