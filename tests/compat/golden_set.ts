@@ -10,7 +10,7 @@
 export const GOLDEN: URL = new URL("../storage/golden/", import.meta.url);
 
 /**
- * The sets. 6f5ffdb wrote `v1`, 25ac5b1 `v2`, and 895fedd `v3`. In `large_replies`, snapshots and
+ * The sets. 6f5ffdb wrote `v1`, 25ac5b1 `v2`, 895fedd `v3`, and b4d7fcf `v4`. In `large_replies`, snapshots and
  * backup have frames that 25ac5b1 itself cannot read.
  */
 export const GOLDEN_SETS: readonly string[] = [
@@ -18,6 +18,7 @@ export const GOLDEN_SETS: readonly string[] = [
   "v2/cluster",
   "v2/large_replies",
   "v3/cluster",
+  "v4/cluster",
 ];
 
 /**

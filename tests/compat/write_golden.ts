@@ -5,7 +5,8 @@
  * Three members live through puts, deletes, leases, sessions, a compaction, snapshots and the
  * replacement of a member. One is killed before the end, so that its log is torn off and behind. A
  * release with tokens and Deno KV uses them before and after its last snapshot. With `--large-replies`,
- * that snapshot has cached replies of more than a megabyte.
+ * that snapshot has cached replies of more than a megabyte. With `--etcd`, the set also has the commands of
+ * version 4 of the state.
  *
  * @module
  */
@@ -20,11 +21,12 @@ import { GOLDEN_PORTS, pack, packFile } from "./golden_set.ts";
 import { ask, note, type Question } from "./noted.ts";
 import { ODD_KEYS, VALUES } from "./odd_content.ts";
 import { fillDatabase, TEN_YEARS_MS } from "./golden_database.ts";
+import { fillThroughEtcd } from "./golden_etcd.ts";
 import { FIRST_RELEASE, unpackRelease } from "./release.ts";
 
 const [commit = "", folder = ""] = Deno.args;
 if (folder === "") {
-  console.error("Usage: deno task record files COMMIT FOLDER [--large-replies]");
+  console.error("Usage: deno task record files COMMIT FOLDER [--large-replies] [--etcd]");
   Deno.exit(2);
 }
 
@@ -32,6 +34,7 @@ const URLS = GOLDEN_PORTS.slice(1).map((port) => `http://127.0.0.1:${port}`);
 const [FIRST = "", SECOND = "", THIRD = "", FOURTH = ""] = URLS;
 /** Small enough for two snapshots and a log after them. */
 const SMALL_LOG = ["--snapshot-log-bytes-min", "30000"];
+const HAS_ETCD = Deno.args.includes("--etcd");
 const ROUNDS = 12;
 /** The first revision kept by the compaction. */
 const COMPACTED = 150;
@@ -103,6 +106,7 @@ function put(key: string, value: string, parameters = ""): Promise<unknown> {
 
 /** Makes all writes up to the membership change. */
 async function writeAll(): Promise<void> {
+  if (HAS_ETCD) await post("/v1/raise-revision", { revision: 10 });
   for (let round = 0; round < ROUNDS; round++) {
     for (const [place, key] of ODD_KEYS.entries()) {
       await put(key, VALUES[(place + round) % VALUES.length] ?? "null");
@@ -118,6 +122,7 @@ async function writeAll(): Promise<void> {
   await put("leased/a", "1", "&lease=7");
   await put("leased/b", "2", "&lease=7");
   await put("leased/alone", "3", "&ttl=1000000000");
+  if (HAS_ETCD) await post("/v3/kv/compaction", { revision: COMPACTED - 10 });
   await write({ method: "POST", path: "/v1/compact", body: `{"revision":${COMPACTED}}` });
 }
 
@@ -160,6 +165,10 @@ async function writeAccess(name: string): Promise<void> {
   const once = { ...headers, "Idempotency-Key": name };
   const repeated = { method: "PUT", path, headers: once, body: '{"value":1}' };
   await write(repeated);
+  if (HAS_ETCD) {
+    await post("/v1/certificates", { name: `${name}-certificate`, roles: [name] });
+    await fillThroughEtcd(post, name);
+  }
   accessQuestions.push(
     repeated,
     { path: `/v1/audit/key?key=${name}/a` },
