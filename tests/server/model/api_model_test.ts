@@ -106,8 +106,13 @@ async function overfill(subject: Subject): Promise<void> {
 
 /** Asks for missing keys and sessions, reused idempotency keys, and revisions beyond the history. */
 async function askBeyondStore(subject: Subject): Promise<void> {
-  const calls = [rightCall(routeOf("PUT", "/v1/key")), rightCall(routeOf("POST", "/v1/compact"))];
-  calls.push({ ...rightCall(routeOf("GET", "/v1/revision")), query: [["timeMs", "1"]] });
+  const put = sampleRequest(routeOf("PUT", "/v1/key"), "first");
+  const calls: Call[] = [
+    { ...put, headers: { "idempotency-key": "reused" } },
+    rightCall(routeOf("PUT", "/v1/key")),
+    rightCall(routeOf("POST", "/v1/compact")),
+    { ...rightCall(routeOf("GET", "/v1/revision")), query: [["timeMs", "1"]] },
+  ];
   for (const route of ROUTES) {
     if (route.schema.failures.includes("key_not_found")) {
       calls.push({ ...sampleRequest(route, "missing"), headers: {} });
