@@ -33,7 +33,7 @@ interface PendingLines {
   readonly actions: Iterable<Action>;
 }
 
-/** Appends in the background and without syncs: after a crash, the node applies its entries again. */
+/** Appends in the background. No response waits for a sync: after a crash, the node applies its entries again. */
 export class AuditLog {
   readonly #options: AuditLogOptions;
   readonly #path: string;
@@ -44,6 +44,7 @@ export class AuditLog {
   /** About how many bytes the pending lines have. */
   #pendingBytes = 0;
   #writing: Promise<void> = Promise.resolve();
+  #unsyncedBytes = 0;
   /** Whether the file may end within a line. */
   #isTorn = false;
   #hasFailed = false;
@@ -146,8 +147,10 @@ export class AuditLog {
 
   async #write(): Promise<void> {
     try {
-      await Deno.writeFile(this.#path, await this.#takePending(), { append: true, mode: 0o600 });
+      const lines = await this.#takePending();
+      await Deno.writeFile(this.#path, lines, { append: true, mode: 0o600 });
       this.#isTorn = this.#hasFailed = false;
+      if ((this.#unsyncedBytes += lines.length) >= SYNC_BYTES) await this.#sync();
       const { size } = await Deno.stat(this.#path);
       if (size >= (this.#options.fileBytesMax ?? FILE_BYTES_MAX)) {
         await Deno.rename(this.#path, this.#olderPath);
@@ -156,6 +159,12 @@ export class AuditLog {
       this.#isTorn = true;
       this.#fail(error);
     }
+  }
+
+  async #sync(): Promise<void> {
+    this.#unsyncedBytes = 0;
+    using file = await Deno.open(this.#path, { append: true });
+    await file.syncData();
   }
 
   #lastIndex(): number {
@@ -211,5 +220,7 @@ function tailOf(path: string): string {
 const FILE_BYTES_MAX = 33_554_432;
 const BACKLOG_BYTES = FILE_BYTES_MAX / 8;
 const PIECE_BYTES = 65_536;
+/** Bytes between two syncs. Else the rename flushes the whole file, and syncs of the log wait for that. */
+const SYNC_BYTES = 1_048_576;
 /** The usual size of a line without its action. */
 const LINE_BYTES = 160;
