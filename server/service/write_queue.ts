@@ -11,6 +11,7 @@
 import { ApiError } from "@raftkv/core/api";
 import type { CommandCopies } from "@raftkv/core/replica";
 import type { Pipeline } from "./kv_service.ts";
+import { Pacer } from "./pacer.ts";
 
 /** A write that is not proposed yet. */
 export interface QueuedWrite {
@@ -44,6 +45,8 @@ interface Place extends QueuedWrite {
 /** The costly writes of one node's clients. */
 export class WriteQueue {
   readonly #options: WriteQueueOptions;
+  /** Thousands of writes may time out together. */
+  readonly #pacer: Pacer;
   /** Ordered by `finish`. */
   #waiting: Place[] = [];
   #waitingBytes = 0;
@@ -52,11 +55,12 @@ export class WriteQueue {
   #proposedCost = 0;
   #virtualTime = 0;
   #term: number;
-  #firstDeadlineMs = Infinity;
+  #sweptAtMs = -Infinity;
 
   constructor(options: WriteQueueOptions) {
     this.#options = options;
     this.#term = options.replica.term;
+    this.#pacer = new Pacer(options.nowMs);
   }
 
   /** Whether a write may be proposed without the queue. */
@@ -84,37 +88,51 @@ export class WriteQueue {
     const finish = Math.max(before.finish, original?.finish ?? this.#virtualTime) + cost;
     this.#waitingOf.set(client, { count: before.count + 1, finish });
     const follows = original !== undefined && before.count === 0;
-    const at = 1 +
-      this.#waiting.findLastIndex((other) => follows ? other === original : other.finish <= finish);
+    const at = follows ? this.#waiting.lastIndexOf(original) + 1 : this.#placeAfter(finish);
     this.#waiting.splice(at, 0, { ...write, client, cost, hash, finish });
     this.#waitingBytes += payload.length;
-    this.#firstDeadlineMs = Math.min(this.#firstDeadlineMs, write.deadlineMs);
     this.advance();
   }
 
   /** Rejects the writes whose time is over, and proposes those that fit; to be called after each turn. */
   advance(): void {
     if (this.#waiting.length === 0) return;
-    const { replica: { term, leaderId }, nowMs } = this.#options;
+    const { term } = this.#options.replica;
+    const nowMs = this.#options.nowMs();
     if (term !== this.#term) {
       // What an earlier leader has got may stay without an answer until its deadline.
       this.#term = term;
       this.#proposed.clear();
       this.#proposedCost = 0;
     }
-    if (this.#firstDeadlineMs <= nowMs()) {
-      this.#rejectUntil(nowMs(), leaderId === null ? "no_leader" : "overloaded");
-    }
+    if (nowMs >= this.#sweptAtMs + SWEEP_MS) this.#sweep(nowMs);
     for (let next; (next = this.#waiting[0]) !== undefined;) {
-      if (next.cost > 0 && this.#proposedCost >= WINDOW_COST) return;
+      const isDue = next.deadlineMs <= nowMs;
+      if (!isDue && next.cost > 0 && this.#proposedCost >= WINDOW_COST) return;
       this.#waiting.shift();
-      this.#propose(next);
+      if (isDue) this.#expire([next]);
+      else this.#propose(next);
     }
   }
 
   /** Rejects all waiting writes: the node stops. */
   stop(): void {
-    this.#rejectUntil(Infinity, "stopping");
+    const failure = new ApiError("stopping");
+    for (const place of this.#waiting.splice(0)) {
+      this.#release(place);
+      place.reject(failure);
+    }
+  }
+
+  /** Returns the position after all waiting writes that end no later. */
+  #placeAfter(finish: number): number {
+    let [low, high] = [0, this.#waiting.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.#waiting[middle]!.finish <= finish) low = middle + 1;
+      else high = middle;
+    }
+    return low;
   }
 
   #originalOf(payload: Uint8Array, hash: number): Place | undefined {
@@ -134,17 +152,19 @@ export class WriteQueue {
     });
   }
 
-  #rejectUntil(untilMs: number, code: "no_leader" | "overloaded" | "stopping"): void {
-    const { due = [], later = [] } = Object.groupBy(
-      this.#waiting,
-      ({ deadlineMs }) => deadlineMs <= untilMs ? "due" : "later",
-    );
-    this.#waiting = later;
-    this.#firstDeadlineMs = Math.min(...later.map(({ deadlineMs }) => deadlineMs));
-    const failure = new ApiError(code);
+  #sweep(nowMs: number): void {
+    this.#sweptAtMs = nowMs;
+    const due = this.#waiting.filter(({ deadlineMs }) => deadlineMs <= nowMs);
+    this.#waiting = this.#waiting.filter(({ deadlineMs }) => deadlineMs > nowMs);
+    if (due.length > 0) this.#expire(due);
+  }
+
+  #expire(due: readonly Place[]): void {
+    const { leaderId } = this.#options.replica;
+    const failure = new ApiError(leaderId === null ? "no_leader" : "overloaded");
     for (const place of due) {
       this.#release(place);
-      place.reject(failure);
+      this.#pacer.run(() => place.reject(failure), this);
     }
   }
 
@@ -156,6 +176,8 @@ export class WriteQueue {
 
 /** The cost of an entry and its response, whatever it writes. */
 const ENTRY_COST = 16;
+/** The pause between two searches of the whole queue for writes whose time is over. */
+const SWEEP_MS = 50;
 const CHEAP_COST_MAX = 10;
 const CHEAP_BYTES_MAX = 262_144;
 /** A node proposes no further costly write while those without a result cost this much. */

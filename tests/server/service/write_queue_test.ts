@@ -1,4 +1,5 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertLess } from "@std/assert";
+import { until } from "../../../tools/harness/until.ts";
 import { type QueuedWrite, WINDOW_COST, WriteQueue } from "../../../server/service/write_queue.ts";
 
 /** A queue of numbered writes. Those of one number are copies. */
@@ -96,4 +97,24 @@ Deno.test("a client passes with fewer writes under way while others wait", () =>
   assertEquals(passing(), [true, true]);
   subject.add([1, 2]);
   assertEquals(passing(), [true, false]);
+});
+
+Deno.test("writes that time out together are rejected in slices", async () => {
+  const subject = new Subject();
+  let rejected = 0;
+  const reject = () => [rejected, subject.nowMs] = [rejected + 1, subject.nowMs + 1];
+  subject.add(Array(101).fill(0), { reject });
+  subject.nowMs = 100;
+  subject.queue.advance();
+  assertLess(rejected, 10);
+  await until("all to be rejected", () => rejected === 100);
+});
+
+Deno.test("a write times out behind others that have more time", () => {
+  const subject = new Subject();
+  subject.add([1, 2], { deadlineMs: 1_000 });
+  subject.add([3]);
+  subject.nowMs = 100;
+  subject.queue.advance();
+  assertEquals(subject.rejected, ["3 overloaded not_applied"]);
 });
