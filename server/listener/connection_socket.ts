@@ -105,7 +105,21 @@ export class ConnectionSocket extends Duplex implements Connection {
   }
 
   override _writev(parts: readonly { readonly chunk: Uint8Array }[], onDone: Done): void {
-    this._write(Buffer.concat(parts.map(({ chunk }) => chunk)), "", onDone);
+    this.#writeParts(parts.map(({ chunk }) => chunk)).then(() => onDone(), onDone);
+  }
+
+  /** Joins small parts, so that one write takes them. To copy a large one costs more than a write. */
+  async #writeParts(parts: readonly Uint8Array[]): Promise<void> {
+    let small: Uint8Array[] = [];
+    for (const part of parts) {
+      if (part.length <= LARGE_SPACE_BYTES) small.push(part);
+      else {
+        if (small.length > 0) await writeAll(this.#stream, Buffer.concat(small));
+        await writeAll(this.#stream, part);
+        small = [];
+      }
+    }
+    if (small.length > 0) await writeAll(this.#stream, Buffer.concat(small));
   }
 
   override _final(onDone: Done): void {
