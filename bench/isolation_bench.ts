@@ -3,6 +3,9 @@
  * the most expensive legal and malformed requests of each operation to the leader of three processes,
  * while another process writes to every node.
  *
+ * Times are milliseconds. During the longest wait, a node's main thread was on a core for at most
+ * `running`, and waited for one for at most `queued`.
+ *
  * Flags: `--keys 1000000`, `--seconds 0.5` for each load, `--filter REGEXP` for the names of the loads.
  * The exit code is 1 after an election, a wait of 100 ms, or an answer that its load does not expect.
  *
@@ -34,26 +37,28 @@ if (!(keys >= 5_000 && seconds > 0 && loads.length > 0)) {
 await using cluster = await Cluster.start();
 const store = new Store((await cluster.leader()).url);
 await store.fill(keys);
-await using writer = new Writer(cluster.urls, store.token);
+const pids = cluster.nodes.map(({ pid }) => pid!);
+await using writer = new Writer({ urls: cluster.urls, pids, token: store.token });
 const total = { elections: 0, longestMs: 0, missed: 0 };
-console.log(`${"load".padEnd(48)} writes median longest elections  answers`);
+console.log(`${"load".padEnd(40)}  writes  median longest running  queued elections  answers`);
 for (const { name, expected, prepare, isOnce } of loads) {
   const senders = await prepare(store);
   const term = await store.settle(cluster.urls);
   await writer.begin();
   const answers = await sendFor(senders, { store, seconds: isOnce ? 0 : seconds });
-  const { count, medianMs, longestMs, failures } = await writer.end();
+  const { count, medianMs, longestMs, threads, failures } = await writer.end();
   const elections = await store.settle(cluster.urls) - term;
   const isMet = elections === 0 && failures === 0 && longestMs < WAIT_MS_MAX &&
     answers.keys().every((code) => expected.test(code));
   total.elections += elections;
   total.longestMs = Math.max(total.longestMs, longestMs);
   if (!isMet) total.missed++;
-  const figures = [count, medianMs, longestMs, elections].map((each) => each.toFixed().padStart(7));
+  const figures = [count, medianMs, longestMs, threads.runningMs, threads.queuedMs, elections]
+    .map((each) => each.toFixed().padStart(8));
   const notes = [...answers].map(([code, times]) => `${times} ${code}`);
   if (failures > 0) notes.push(`${failures} writes failed`);
   console.log(
-    `${name.padEnd(48)}${figures.join("")}      ${notes.join(", ")}${isMet ? "" : "  MISSED"}`,
+    `${name.padEnd(40)}${figures.join("")}    ${notes.join(", ")}${isMet ? "" : "  MISSED"}`,
   );
 }
 console.log(

@@ -8,21 +8,31 @@ import { fork } from "node:child_process";
 import { once } from "node:events";
 import process from "node:process";
 import { setTimeout as delay } from "node:timers/promises";
+import { type ThreadTimes, watchThreads } from "./thread_times.ts";
 
 /** The writes during one load. */
 export interface Waits {
   readonly count: number;
   readonly medianMs: number;
   readonly longestMs: number;
+  /** The times of the nodes' main threads during the longest wait. */
+  readonly threads: ThreadTimes;
   readonly failures: number;
+}
+
+/** The nodes to write to. */
+export interface Targets {
+  readonly urls: readonly string[];
+  readonly pids: readonly number[];
+  readonly token: string;
 }
 
 /** Starts and controls the process. */
 export class Writer implements AsyncDisposable {
   readonly #child;
 
-  constructor(urls: readonly string[], token: string) {
-    this.#child = fork(import.meta.filename!, [token, ...urls]);
+  constructor(targets: Targets) {
+    this.#child = fork(import.meta.filename!, [JSON.stringify(targets)]);
   }
 
   /** Resolves when the writes have begun. */
@@ -59,27 +69,29 @@ async function put(url: string, token: string): Promise<boolean> {
   return response.ok;
 }
 
-async function measure([token = "", ...urls]: readonly string[]): Promise<Waits> {
+async function measure({ urls, pids, token }: Targets): Promise<Waits> {
   await Promise.allSettled(urls.map((url) => put(url, token)));
   let [isOver, failures] = [false, 0];
-  const waits: number[] = [];
+  const waits: { ms: number; threads: ThreadTimes }[] = [];
   process.once("message", () => isOver = true);
   process.send!("begun");
   await Promise.all(urls.map(async (url) => {
     while (!isOver) {
+      const threadTimes = watchThreads(pids);
       const startMs = performance.now();
       if (!await put(url, token).catch(() => false)) failures++;
-      waits.push(performance.now() - startMs);
+      waits.push({ ms: performance.now() - startMs, threads: threadTimes() });
       await delay(PAUSE_MS);
     }
   }));
-  const count = waits.sort((a, b) => a - b).length;
-  return { count, medianMs: waits[count >> 1]!, longestMs: waits.at(-1)!, failures };
+  const count = waits.sort((a, b) => a.ms - b.ms).length;
+  const { ms: longestMs, threads } = waits.at(-1)!;
+  return { count, medianMs: waits[count >> 1]!.ms, longestMs, threads, failures };
 }
 
 if (import.meta.main) {
   process.on("disconnect", () => Deno.exit());
   process.on("message", async (order) => {
-    if (order === "begin") process.send!(await measure(Deno.args));
+    if (order === "begin") process.send!(await measure(JSON.parse(Deno.args[0]!)));
   });
 }
