@@ -1,5 +1,5 @@
 /**
- * Where the time of a wait went, by the statistics of Linux's scheduler.
+ * Reads from Linux's scheduler how long threads ran, and how long they waited for a core.
  *
  * @module
  */
