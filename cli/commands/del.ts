@@ -107,15 +107,16 @@ async function deletePrefixes(
     return await commit(client, prefixes.map((prefix) => removeAll({ prefix })));
   } catch (error) {
     if (!(error instanceof KvError && error.code === "range_too_large")) throw error;
-    return await deleteInBatches(invocation, client, prefixes);
+    return await deleteInBatches(invocation, prefixes);
   }
 }
 
 async function deleteInBatches(
-  { context, output }: Invocation,
-  client: Client,
+  invocation: Invocation,
   prefixes: readonly string[],
 ): Promise<Deleted & { readonly atomic: false }> {
+  const { context, output } = invocation;
+  await using client = connectFor(invocation, { isLong: true, isBulk: true });
   const total = await countBelow(client, prefixes);
   await output.note(
     `${total} keys are too many for one transaction: deleting them in batches, not atomically`,

@@ -35,7 +35,7 @@ export const rollbackCommand: Command = {
     "watches see and another rollback can undo. It is not atomic: a transaction takes up to 128 keys.",
     "It skips and lists keys that change meanwhile, locks and elections, keys whose lease has " +
     "ended, and keys or values that are too large for a transaction. If it is interrupted, " +
-    "resume it with the command that it has printed.",
+    "resume it with the command that it has printed. --timeout is for each request, and 30s by default.",
     MOMENT_HELP,
   ],
   examples: [

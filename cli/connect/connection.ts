@@ -18,6 +18,9 @@ const ENDPOINTS_DEFAULT: readonly string[] = ["localhost:8001", "localhost:8002"
 /** Shorter than the client's default, because a person waits. */
 const TIMEOUT_MS_DEFAULT = 5_000;
 
+/** For a change of many keys, which an election or a slow moment should not leave half done. */
+const TIMEOUT_MS_BULK = 30_000;
+
 /**
  * Returns the URLs of `--endpoints` and `--node`, else of `RAFTKV_ENDPOINTS`, else of a cluster on
  * this machine. A URL without a scheme, such as `localhost:8001`, gets `http`, or with certificates
@@ -49,8 +52,8 @@ export function withScheme(invocation: Invocation, address: string): string {
  *
  * @throws {UsageError} if `--timeout` is not a duration
  */
-export function timeoutMsOf({ flags }: Invocation): number {
-  return durationMsIn(flags, "timeout") ?? TIMEOUT_MS_DEFAULT;
+export function timeoutMsOf({ flags }: Invocation, { isBulk = false } = {}): number {
+  return durationMsIn(flags, "timeout") ?? (isBulk ? TIMEOUT_MS_BULK : TIMEOUT_MS_DEFAULT);
 }
 
 /**
@@ -89,6 +92,8 @@ export function requestEach<T>(
 interface ClientOptions {
   readonly token?: string | undefined;
   readonly isLong?: boolean;
+  /** Whether it changes many keys, and so waits longer for each request. */
+  readonly isBulk?: boolean;
   /** Whether the client begins with the first endpoint instead of a random one. */
   readonly isInOrder?: boolean;
   readonly endpoints?: readonly string[];
@@ -97,11 +102,13 @@ interface ClientOptions {
 /** Returns the options of a command's client. */
 export function connectOptionsOf(
   invocation: Invocation,
-  { isLong = false, isInOrder, endpoints = endpointsOf(invocation), token }: ClientOptions,
+  { isLong = false, isBulk = false, isInOrder, endpoints = endpointsOf(invocation), token }:
+    ClientOptions,
 ): ConnectOptions {
+  const timeoutMs = timeoutMsOf(invocation, { isBulk });
   return {
     endpoints,
-    timeoutMs: timeoutMsOf(invocation),
+    timeoutMs,
     discover: isLong,
     ...isInOrder ? { random: () => Math.random() / endpoints.length } : {},
     ...clientTransport({
@@ -109,16 +116,19 @@ export function connectOptionsOf(
       env: (name) => invocation.context.env(name),
       onHint: (hint) => invocation.output.explain(hint),
       endpoints,
-      onAllRefused: () => void noteRefusal(invocation, endpoints),
+      onAllRefused: () => void noteRefusal(invocation, { endpoints, timeoutMs }),
     }),
     ...token === undefined ? {} : { token },
   };
 }
 
 /** Tells a person early that no node is running, while the client still tries to connect. */
-async function noteRefusal(invocation: Invocation, endpoints: readonly string[]): Promise<void> {
+async function noteRefusal(
+  invocation: Invocation,
+  { endpoints, timeoutMs }: { readonly endpoints: readonly string[]; readonly timeoutMs: number },
+): Promise<void> {
   await invocation.output.note(
     `no node is running at ${endpoints.join(", ")}: start a cluster with raftkv cluster; ` +
-      `retrying for ${describeSeconds(timeoutMsOf(invocation))}`,
+      `retrying for ${describeSeconds(timeoutMs)}`,
   );
 }

@@ -46,7 +46,7 @@ interface Planned {
 export async function rollback(invocation: Invocation, argument = ""): Promise<ExitCode> {
   const { flags, output, context } = invocation;
   checkUsage(invocation, argument);
-  await using client = connectFor(invocation, { isLong: true });
+  await using client = connectFor(invocation, { isLong: true, isBulk: true });
   const planned = await planOf(invocation, client, argument);
   const { prefix, target, plan } = planned;
   if (flags.has("dry-run") || plan.changes.length === 0) {
