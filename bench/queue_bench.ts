@@ -93,10 +93,11 @@ async function microsecondsOf(kv: DenoKv): Promise<number> {
 
 await using short = await openOurs();
 await using long = await openOurs();
-const times: number[][] = [[], []];
-for (let round = 0; round < ROUNDS; round++) times[0]!.push(await microsecondsOf(short));
 await fill(long, BACKLOG);
-for (let round = 0; round < ROUNDS; round++) times[1]!.push(await microsecondsOf(long));
+const times: number[][] = [[], []];
+for (let round = 0; round < 3 * ROUNDS; round++) {
+  for (const [at, kv] of [short, long].entries()) times[at]!.push(await microsecondsOf(kv));
+}
 const [without, withBacklog] = times.map((each) => shown(medianOf(each)));
 console.log(
   `A message takes ${without} µs, and ${withBacklog} µs with ${shown(BACKLOG)} behind it`,

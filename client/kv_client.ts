@@ -104,9 +104,12 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
     const random = options.random ?? Math.random;
     const timers = options.timers ?? systemTimers;
     const { fetch, webSocket: open, close } = transportOf(options);
-    const pool = open === false
-      ? null
-      : new SocketPool({ timers, open, fallback: httpSender(fetch) });
+    const pool = open === false ? null : new SocketPool({
+      timers,
+      open,
+      fallback: httpSender(fetch),
+      isChosen: !!options.webSocket,
+    });
     const send = pool?.send ?? httpSender(fetch);
     const closed = this.#closing.signal;
     const endpoints = new EndpointPicker(options.endpoints, random());

@@ -1,6 +1,6 @@
 /**
  * The interface of `Deno.Kv` on a RaftKV cluster, for Deno and Node. It needs no `--unstable-kv`,
- * continues when a node fails, and applies each write at most once.
+ * has queues, continues when a node fails, and applies each write at most once.
  *
  * ```ts
  * import { openKv } from "@raftkv/denokv";

@@ -15,9 +15,10 @@
  */
 
 import { AtomicBuilder } from "./atomic_builder.ts";
+import { ClusterKv } from "./cluster_kv.ts";
 import { KvU64 } from "./kv_u64.ts";
 import { ListIterator } from "./list_iterator.ts";
-import { ClusterKv, openKv, type OpenKvOptions } from "./open_kv.ts";
+import { openKv, type OpenKvOptions } from "./open_kv.ts";
 
 const TLS_VARIABLES = { ca: "RAFTKV_CACERT", cert: "RAFTKV_CLIENT_CERT", key: "RAFTKV_CLIENT_KEY" };
 

@@ -28,6 +28,8 @@ export interface SocketPoolContext {
   readonly timers: Timers;
   /** Sends the requests that cannot use a socket. */
   readonly fallback: SendRequest;
+  /** Whether the program has chosen its sockets: they may have credentials that HTTP lacks. */
+  readonly isChosen?: boolean;
 }
 
 /** The delay before another attempt to open a socket, in milliseconds. */
@@ -118,7 +120,7 @@ export class SocketPool {
   /** Whether a request is the first after a pause. A second one soon after opens a socket. */
   #isOccasional(endpoint: string): boolean {
     const pooled = this.#sockets.get(endpoint);
-    if (pooled?.isResting !== true) return false;
+    if (pooled?.isResting !== true || this.#context.isChosen) return false;
     const { usedMs } = pooled;
     pooled.usedMs = this.#context.timers.nowMs();
     return pooled.usedMs - usedMs >= IDLE_MS;

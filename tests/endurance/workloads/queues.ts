@@ -17,7 +17,7 @@ const CONSUMERS = 3;
 const STEPS_PER_KILL = 12;
 const MESSAGES_PER_WRITE = 50;
 /** The messages of a step: few in a usual run, many in one that must pass a number. */
-const [FEW, MANY] = [100, 1_000];
+const [FEW, MANY] = [100, 1_500];
 
 /** No message is lost, and one comes twice only if its consumer was killed or cut off. */
 export const QUEUES: Workload = {

@@ -1,0 +1,185 @@
+/**
+ * The methods of a database.
+ *
+ * @module
+ */
+
+import type { ReadRange } from "@raftkv/core/kv-connect";
+import { AtomicBuilder, COMMIT_VERSIONSTAMP } from "./atomic_builder.ts";
+import { isRangeTooLarge } from "./connection.ts";
+import type { Database } from "./database.ts";
+import type {
+  AtomicOperation,
+  DenoKv,
+  KvCommitResult,
+  KvCursorIterator,
+  KvEnqueueOptions,
+  KvEntry,
+  KvEntryMaybe,
+  KvFailedMessage,
+  KvKey,
+  KvKeyEntry,
+  KvListenOptions,
+  KvListOptions,
+  KvListSelector,
+  KvQueueStats,
+  KvSetOptions,
+} from "./deno_kv.ts";
+import { entryMaybeOf, entryOf, keyEntryOf } from "./entry.ts";
+import { encodeKey } from "./key_codec.ts";
+import { parseSelector, rangeOf } from "./key_range.ts";
+import { ListIterator } from "./list_iterator.ts";
+import { Consumer } from "./queue/consumer.ts";
+import { QUEUE, QUEUE_RANGE, spansQueue } from "./queue/layout.ts";
+import { failedMessageOf, statsOf } from "./queue/stats.ts";
+import { passFor } from "./runtime.ts";
+import { watchStream } from "./watch_stream.ts";
+
+/** The number of keys of any size that one write can delete. */
+const DELETE_BATCH_SIZE = 200;
+
+type Entries<T> = { [K in keyof T]: KvEntryMaybe<T[K]> };
+
+/** Implements {@linkcode DenoKv}. */
+export class ClusterKv implements DenoKv {
+  readonly #database: Database;
+
+  constructor(database: Database) {
+    this.#database = database;
+  }
+
+  async get<T>(key: KvKey): Promise<KvEntryMaybe<T>> {
+    const [entry] = await this.getMany<[T]>([key]);
+    return entry;
+  }
+
+  async getMany<T extends readonly unknown[]>(keys: readonly KvKey[]): Promise<Entries<T>> {
+    const ranges = await this.#database.read(keys.map(rangeOfKey));
+    return keys.map((key, index) => entryMaybeOf(key, ranges[index]?.values?.[0])) as Entries<T>;
+  }
+
+  async set(key: KvKey, value: unknown, options?: KvSetOptions): Promise<KvCommitResult> {
+    // A write without checks succeeds or rejects.
+    return await this.atomic().set(key, value, options).commit() as KvCommitResult;
+  }
+
+  async delete(key: KvKey): Promise<void> {
+    await this.atomic().delete(key).commit();
+  }
+
+  list<T>(selector: KvListSelector, options: KvListOptions = {}): KvCursorIterator<KvEntry<T>> {
+    return new ListIterator(this.#database, {
+      selector,
+      options,
+      keysOnly: false,
+      itemOf: entryOf<T>,
+    });
+  }
+
+  keys(selector: KvListSelector, options: KvListOptions = {}): KvCursorIterator<KvKeyEntry> {
+    return new ListIterator(this.#database, {
+      selector,
+      options,
+      keysOnly: true,
+      itemOf: keyEntryOf,
+    });
+  }
+
+  async count(selector: KvListSelector): Promise<number> {
+    const { start, end } = rangeOf(parseSelector(selector));
+    const ranges = [{ start, end }, ...spansQueue({ start, end }) ? [QUEUE_RANGE] : []];
+    const [all, queue] = await this.#database.read(
+      ranges.map((range) => ({ ...range, limit: 1, countOnly: true })),
+    );
+    return (all?.count ?? 0) - (queue?.count ?? 0);
+  }
+
+  async expiresAt(key: KvKey): Promise<Date | null> {
+    const [range] = await this.#database.read([{ ...rangeOfKey(key), keysOnly: true }]);
+    const expireAtMs = range?.values?.[0]?.expireAtMs ?? 0;
+    return expireAtMs > 0 ? new Date(expireAtMs) : null;
+  }
+
+  async deletePrefix(prefix: KvKey): Promise<void> {
+    try {
+      await this.atomic().deletePrefix(prefix).commit();
+    } catch (error) {
+      if (!isRangeTooLarge(error)) throw error;
+      if (prefix.length === 0) await this.deletePrefix([QUEUE]);
+      await this.#deleteInBatches(prefix);
+    }
+  }
+
+  atomic(): AtomicOperation {
+    return new AtomicBuilder(this.#database);
+  }
+
+  watch<T extends readonly unknown[]>(
+    keys: readonly KvKey[],
+    { raw = false } = {},
+  ): ReadableStream<Entries<T>> {
+    return watchStream(this.#database, { keys, raw }) as ReadableStream<Entries<T>>;
+  }
+
+  commitVersionstamp(): symbol {
+    return COMMIT_VERSIONSTAMP;
+  }
+
+  async enqueue(value: unknown, options?: KvEnqueueOptions): Promise<KvCommitResult> {
+    return await this.atomic().enqueue(value, options).commit() as KvCommitResult;
+  }
+
+  async listenQueue(
+    handler: (value: never) => unknown,
+    options: KvListenOptions = {},
+  ): Promise<void> {
+    const { closing, queueWriter: writer } = this.#database;
+    if (closing.aborted) throw new Error("Queue already closed");
+    await this.#database.use((connection) =>
+      new Consumer({ connection, writer, handler, options, closing }).run()
+    );
+  }
+
+  queueStats(): Promise<KvQueueStats> {
+    return this.#database.use(statsOf);
+  }
+
+  failedMessages<T>(options: KvListOptions = {}): KvCursorIterator<KvFailedMessage<T>> {
+    return new ListIterator(this.#database, {
+      selector: { prefix: [QUEUE, "failed"] },
+      options,
+      keysOnly: false,
+      itemOf: (entry) => failedMessageOf(entry) as KvFailedMessage<T>,
+    });
+  }
+
+  close(): Promise<void> {
+    return this.#database.close();
+  }
+
+  [Symbol.dispose](): void {
+    void this.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #deleteInBatches(prefix: KvKey): Promise<void> {
+    let cursor = "";
+    do {
+      const write = this.atomic();
+      const batch = this.keys({ prefix }, { cursor, limit: DELETE_BATCH_SIZE });
+      for await (const { key } of batch) write.delete(key);
+      await write.commit();
+      cursor = batch.cursor;
+    } while (cursor !== "");
+  }
+}
+
+passFor("Kv", ClusterKv);
+
+function rangeOfKey(key: KvKey): ReadRange {
+  const start = encodeKey(key);
+  return { start, end: `${start}\0`, limit: 1 };
+}
