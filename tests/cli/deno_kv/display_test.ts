@@ -1,7 +1,10 @@
 // Commands show and take the keys and values of Deno KV as programs write them.
 
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { run } from "@raftkv/cli";
 import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
+import { until } from "../../../tools/harness/until.ts";
+import { FakeSurroundings } from "../fake_surroundings.ts";
 import { withNode } from "../in_process_node.ts";
 
 const ZOE = { name: "Zoë", created: new Date(0), roles: new Set(["admin"]) };
@@ -26,6 +29,23 @@ Deno.test("get, list and diff show and take keys of Deno KV; --raw and --json st
     assertEquals((await command('get ["users2"] --raw')).stdout, "other");
     assertMatch((await command('get ["users",2]')).stderr, /No such key: .*\["users", 2\]/);
     assertMatch((await command("get deno/default/[users]")).stderr, /Expected a value/);
+  }));
+
+Deno.test("watch shows the changes of a key of Deno KV, with its previous values", () =>
+  withNode(async ({ env }) => {
+    using database = await openRemote(env.RAFTKV_ENDPOINTS!);
+    for (const key of [["a", 1], ["a"]]) await database.set(key, 1n);
+    await database.delete(["a"]);
+    const args = ["watch", "--key", '["a"]', "--from", "1", "--prev"];
+    const surroundings = new FakeSurroundings(args, { env });
+    const running = run(surroundings);
+    await until("the deletion", () => surroundings.stdout.text.includes("delete"));
+    surroundings.stop("interrupt");
+    await running;
+    assertEquals(
+      surroundings.stdout.text.replace(/^\d+ /gm, ""),
+      'put deno/default/["a"] = 1n\ndelete deno/default/["a"] (was 1n)\n',
+    );
   }));
 
 Deno.test("put and del take a key with its database, and put warns of a hidden key", () =>

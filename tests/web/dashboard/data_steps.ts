@@ -4,7 +4,7 @@
  * @module
  */
 
-import { assert, assertEquals, assertFalse, assertLess, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertFalse, assertLess } from "@std/assert";
 import { put } from "@raftkv/client";
 import { hrefOfKey } from "../../../web/dashboard/route.ts";
 import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
@@ -136,9 +136,10 @@ export const DATA_STEPS: Steps = {
     await write("large/value", large);
     await write("large/value", large.with(500_000, 1));
     await write(`large/${"k".repeat(16_000)}`, Uint8Array.of(1));
+    await write(Uint8Array.of(...new TextEncoder().encode("large/"), 0xff), Uint8Array.of(1));
     await show(hrefOfKey("large/value"));
     await page.shows("#key", /first 100,000 characters[^]*1,570,000 bytes[^]*up to 1 MiB/);
-    assertMatch(await page.textOf("#folder"), /2 keys in all\s+k{300}…\s+value/);
+    await page.shows("#folder", /3 keys in all\s+k{300}…\s+value\s+"\\udcff"\s+not UTF-8/);
     assertFalse(await page.offers("Edit"));
     await page.click("History");
     await page.shows("#revisions", /changed/);

@@ -57,7 +57,9 @@ export function display(
       .replace(/..(?!$)/g, (pair, at) => pair + (at % 32 === 30 ? "\n" : " "));
   }
   const text = decode(bytes);
-  if (as === "text") return text.slice(0, lengthMax + 1).replace(/[^\n\t]+/g, printable);
+  if (as === "text") {
+    return text.slice(0, lengthMax + 1).toWellFormed().replace(/[^\n\t]+/g, printable);
+  }
   return jsonErrorOf(text) === null ? printableJsonText(indent(text)) : printableJson(text);
 }
 
