@@ -50,7 +50,7 @@ function LastBackup(
   if (backups === undefined) return <Fact name={name} note="set --backup-dir">not scheduled</Fact>;
   const { last, intervalMs, failures } = backups;
   const note = [
-    last && `revision ${grouped(last.revision)} on ${last.nodeId}`,
+    last && `on ${last.nodeId}`,
     `every ${duration(intervalMs)}`,
     failures.length > 0 && `${counted(failures.length, "node")} failed`,
   ].filter(Boolean).join(", ");

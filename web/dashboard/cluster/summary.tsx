@@ -34,6 +34,7 @@ export function Summary({ cluster: { value, error }, isLive }: {
           <p class="row">{others.map(({ id, url }) => <a key={id} href={url}>Open {id}</a>)}</p>
         )}
       </div>
+      <a href="#cluster">Details</a>
     </div>
   );
 }
