@@ -57,12 +57,14 @@ export function printValue(stored: EncodedValue, options: PrintOptions = {}): st
 }
 
 /**
- * Yields the text of {@linkcode printValue} in short pieces, without the labels of shared objects.
- * It ends early at bytes that {@linkcode V8Reader} refuses.
+ * Yields the text of {@linkcode printValue} in short pieces, for a search: without the labels of shared
+ * objects and the elements of binary data. It ends early at bytes that {@linkcode V8Reader} refuses.
  */
 export function* piecesOfValue(stored: EncodedValue): Generator<string, void, undefined> {
   try {
-    yield* u64Of(stored) === null ? piecesOf(tokensOf(stored)) : [printValue(stored)!];
+    yield* u64Of(stored) === null
+      ? piecesOf(withoutBytes(tokensOf(stored)))
+      : [printValue(stored)!];
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
   }
@@ -101,6 +103,14 @@ function parseU64(text: string): EncodedValue {
     throw new SyntaxError("A KvU64 has a bigint from 0 to 2^64 - 1, as in KvU64(7n)");
   }
   return encodeNumeric({ type: "KvU64", value: BigInt(digits) });
+}
+
+function* withoutBytes(tokens: Iterable<Token>): Generator<Token, void, undefined> {
+  for (const token of tokens) {
+    yield isPrimitive(token) || token.kind !== "binary"
+      ? token
+      : { ...token, bytes: new Uint8Array() };
+  }
 }
 
 function u64Of({ encoding, value }: EncodedValue): bigint | null {

@@ -62,7 +62,7 @@ export class Matcher {
 
   /** Whether {@linkcode matchesShown} may find what {@linkcode matchesStored} does not. */
   isShownOtherwise(record: KvRecord): boolean {
-    return (!this.#isWord || record.encoding === "bytes") && databaseOf(record.key) !== null;
+    return (!this.#isWord || isSerialized(record)) && databaseOf(record.key) !== null;
   }
 
   /** Whether the notation of a record of Deno KV contains the string, or the string names its key. */

@@ -13,7 +13,7 @@ Deno.test("a search finds what is shown of a key or value, and the keys below on
   await kv.set(["drinks", 1], { name: "Café noir", added: new Date(0) });
   await kv.set(["drinks", 1, "size"], { ml: 200 });
   await kv.set(["drinks", 12], [1n, `${"a".repeat(8_190)}☕ cup`]);
-  await kv.set(["green tea"], 1);
+  await kv.set(["green tea"], [Uint8Array.of(77, 78)]);
   await using store = connect({ endpoints: [node.url] });
   const found = async (contains: string, options = {}) =>
     (await store.search({ contains, values: true, ...options })).items
@@ -23,6 +23,7 @@ Deno.test("a search finds what is shown of a key or value, and the keys below on
   }
   assertEquals(await found("Café", { values: false }), []);
   assertEquals(await found("green tea"), ['["green tea"]']);
+  assertEquals([await found("77, 78"), await found("MN")], [[], ['["green tea"]']]);
   assertEquals(await found("ml: 2"), ['["drinks", 1, "size"]']);
   assertEquals(await found("aaa☕ cup"), ['["drinks", 12]']);
   for (const key of ['["drinks",1]', 'deno/default/["drinks", 1]']) {
