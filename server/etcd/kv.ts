@@ -74,6 +74,7 @@ export function kvMethods(
     },
 
     async compact(request, call) {
+      if (request.revision < 0) throw new ApiError("compacted");
       const command = { kind: "etcd_compact", revision: countOf(request.revision) } as const;
       return { header: store.header((await store.propose(call, command)).revision) };
     },

@@ -96,6 +96,7 @@ const LIMITS: Cases = {
 const SEMANTICS: Cases = {
   async "a write that changes nothing takes no revision"(pair) {
     const before = pair.revision;
+    await pair.fail("compact", { revision: "-1" }, "has been compacted");
     await pair.succeed("txn", {});
     await pair.succeed("txn", { compare: [{ key: "k", version: "9" }], success: puts(["k"]) });
     await pair.succeed("deleteRange", { key: "k" });
@@ -124,6 +125,24 @@ const SEMANTICS: Cases = {
     }
   },
 
+  async "a watch may start in the future or far in the past, and have both filters"(pair) {
+    await pair.succeed("put", { key: "k" });
+    await pair.succeed("compact", { revision: pair.revision });
+    using future = await Watch.create(pair, { key: "k", start_revision: pair.revision + 2 });
+    using _none = await Watch.create(pair, { key: "k", filters: ["NOPUT", "NODELETE"] });
+    using negative = await Watch.create(pair, { key: "k", start_revision: "-5" });
+    assertEquals((await negative.next()).canceled, true);
+    for (const value of ["early", "due"]) await pair.succeed("put", { key: "k", value });
+    assertEquals((await future.until(pair.revision)).events.length, 1);
+  },
+
+  async "the status has the same fields, and no alarm is raised"(pair) {
+    const [theirs, own] = await pair.both((client) => client.call("status"));
+    assertEquals([Object.keys(own), own.version], [Object.keys(theirs), theirs.version]);
+    await pair.succeed("alarm");
+    await pair.succeed("alarm", { action: "DEACTIVATE", alarm: "NOSPACE" });
+  },
+
   async "a watch of an empty range is canceled at once"(pair) {
     using _reversed = await Watch.create(pair, { key: "b", range_end: "a" });
     using _empty = await Watch.create(pair, { key: "a", range_end: "a" });
@@ -143,7 +162,7 @@ const SEMANTICS: Cases = {
     await pair.succeed("grant", { ID: "14", TTL: "3600" });
     await pair.succeed("put", { key: "k", value: "v", lease: "14" });
     await pair.succeed("put", { key: "k", ignore_value: true, ignore_lease: true, prev_kv: true });
-    using watch = await Watch.create(pair, { key: "k", prev_kv: true, filters: ["NOPUT"] });
+    using watch = await Watch.create(pair, { key: "k", filters: ["NOPUT"] });
     // The headers are not compared: on a busy machine, the lease may expire at any moment.
     await pair.both(async (client) => {
       for (let ID = 100;; ID++) {
@@ -188,8 +207,17 @@ const GRPC_STREAMS: Cases = {
   },
 };
 
-/** The `.proto` files of the gRPC client lack these services; the Go program calls them there. */
-const LOCKS_AND_ELECTIONS: Cases = {
+/** The `.proto` files of the gRPC client lack Lock and Election; the Go program calls them there. */
+const GATEWAY: Cases = {
+  async "JSON may have names in camel case, numbers, nulls and unknown fields"(pair) {
+    await pair.succeed("put", { key: "b", value: null, unknown: [{}], lease: 0 });
+    await pair.succeed("put", { key: "a", prevKv: true, ignoreLease: null });
+    const all = { key: "a", rangeEnd: btoa("\0") };
+    await pair.succeed("range", { ...all, sortOrder: 2, sort_target: 3, keysOnly: true, limit: 1 });
+    const compare = [{ key: "a", result: 1, target: 2, modRevision: 1 }];
+    await pair.succeed("txn", { compare, success: [{ requestRange: all }], failure: null });
+  },
+
   async "a lock passes to the next lease when it is released"(pair) {
     const name = btoa("lock");
     for (const ID of ["255", "-256"]) await pair.succeed("grant", { ID, TTL: "3600" });
@@ -233,7 +261,7 @@ const LOCKS_AND_ELECTIONS: Cases = {
 for (const transport of TRANSPORTS) {
   needs(ETCD).test(`limits and streams over ${transport} are those of etcd`, async (t) => {
     await using pair = await Pair.start(transport);
-    const own = transport === "gRPC" ? GRPC_STREAMS : LOCKS_AND_ELECTIONS;
+    const own = transport === "gRPC" ? GRPC_STREAMS : GATEWAY;
     for (const [name, run] of Object.entries({ ...SEMANTICS, ...own, ...LIMITS, ...DIFFERENCES })) {
       await t.step(name, () => run(pair));
       await pair.clear();
