@@ -13,7 +13,7 @@ import { type Kubernetes, PATIENCE, type Resource } from "./kubernetes.ts";
 
 const PATH = "/api/v1/namespaces/kube-public/configmaps";
 const WRITERS = 16;
-/** One write in so many deletes its object, which the next write creates again. */
+/** One write in so many deletes its object, which is then created again. */
 const DELETION_EVERY = 17;
 const PADDING = "x".repeat(1_000);
 
@@ -100,7 +100,8 @@ class Writers implements AsyncDisposable {
     this.#kubernetes = kubernetes;
     this.#running = Promise.all(Array.from({ length: WRITERS }, async (_, first) => {
       for (let index = first; !this.#isEnding;) {
-        await this.#write(`object-${index}`);
+        const name = `object-${index}`;
+        do await this.#write(name); while (!this.stored.has(name));
         index = index + WRITERS < objects ? index + WRITERS : first;
       }
     }));

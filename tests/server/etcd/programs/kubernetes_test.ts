@@ -6,7 +6,8 @@
 
 import { assert, assertEquals } from "@std/assert";
 import { until } from "../../../../tools/harness/until.ts";
-import { Servers } from "../../../support/etcd/servers.ts";
+import { raftkv } from "../../../cli/fake_surroundings.ts";
+import { ETCD, Servers } from "../../../support/etcd/servers.ts";
 import { needs } from "../../../support/needs.ts";
 import { Kubernetes, PATIENCE, PROGRAMS, requireRole } from "./kubernetes.ts";
 import { answerOf, runLoad } from "./kubernetes_load.ts";
@@ -97,3 +98,30 @@ for (const hasCache of [true, false]) {
     });
   });
 }
+
+needs(ETCD, ...PROGRAMS).test("Kubernetes moves in from etcd with its objects", async () => {
+  const [path, options] = [`${CORE}/configmaps`, { size: 1, hasTls: true }];
+  await using etcd = await Servers.start({ ...options, isEtcd: true });
+  await using servers = await Servers.start({ ...options, isEtcd: false });
+  await using before = new Kubernetes(etcd, []);
+  await before.ready();
+  await create(before, path, { metadata: { name: "shop" }, data: { host: "pg" } });
+  const old = await answerOf(() => before.send("GET", `${path}/shop`));
+  await before[Symbol.asyncDispose]();
+
+  const { code, stderr } = await raftkv([
+    ...["import", `${etcd.urls}`, "--etcd-cacert", etcd.path("ca.crt")],
+    ...["--etcd-cert", etcd.path("client.crt"), "--etcd-key", etcd.path("client.key")],
+    ...["--node", `${servers.urls}`, "--cacert", servers.path("ca.crt")],
+    ...["--client-cert", servers.path("client.crt"), "--client-key", servers.path("client.key")],
+  ]);
+  assertEquals(code, 0, stderr);
+
+  await using after = new Kubernetes(servers, []);
+  await after.ready();
+  const moved = await answerOf(() => after.send("GET", `${path}/shop`));
+  const { resourceVersion } = moved.metadata;
+  assertEquals(moved, { ...old, metadata: { ...old.metadata, resourceVersion } });
+  assert(Number(resourceVersion) > Number(old.metadata.resourceVersion));
+  assertEquals((await answerOf(() => after.send("PUT", `${path}/shop`, old))).code, 409);
+});
