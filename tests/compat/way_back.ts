@@ -43,7 +43,7 @@ export async function rollBack(main: string): Promise<void> {
   start(main);
   const { code, said } = await node.ended();
   assertEquals(code, EXIT.failed);
-  assertMatch(said, /Its format is 3, the newest known here is 1/);
+  assertMatch(said, /Its format is 4, the newest known here is 1/);
   assertEquals(digestsIn(files.path), before);
 }
 

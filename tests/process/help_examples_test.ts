@@ -1,6 +1,6 @@
 /**
  * The lines that the help offers, pasted into a shell: each does what it says. What a line cannot have
- * here is put in its place: other hosts, revisions and leases of another store.
+ * here is put in its place: other hosts, revisions, times and leases of another store.
  *
  * @module
  */
@@ -21,7 +21,7 @@ const OF_NODES =
 /** Lines that run until Ctrl-C. */
 const ENDLESS = /^raftkv (?:watch|proxy|lease keep-alive)\b/;
 /** Lines whose exit code says that nothing was found, which is true here. */
-const FINDS_NOTHING = /^raftkv elect cron$/;
+const FINDS_NOTHING = /^raftkv (?:elect cron$|snapshot list )/;
 
 const BIN = `#!/bin/sh
 exec "${Deno.execPath()}" run --quiet --no-prompt --allow-all "${MAIN}" "$@"
@@ -47,6 +47,7 @@ async function prepare(directory: string, cluster: Cluster): Promise<Record<stri
   await put("/v1/kv/tls.cert", { value: "certificate" });
   await put("/v1/kv/stock%2F7", { value: 5 });
   await put("/v1/kv/config", { value: 1 });
+  await put("/v1/kv/cache%2F1", { value: 1 });
   const { revision: last } = await put("/v1/kv/jobs%2F1", { value: 1 });
   const body = JSON.stringify({ ttl: 600, lease: "12" });
   await (await fetch(`${first}/v1/leases`, { method: "POST", body })).body?.cancel();
@@ -59,6 +60,9 @@ async function prepare(directory: string, cluster: Cluster): Promise<Record<stri
     "--at 1200": `--at ${last}`,
     "compact 1200": `compact ${revision}`,
     "diff 100 120": `diff ${revision} ${last}`,
+    "--to 1199 --until 1200": `--to ${revision} --until ${last}`,
+    " 10m": ` ${new Date().toISOString()}`,
+    "/var/lib/raftkv-backups": directory,
     "--from 120": `--from ${revision}`,
     "data/n1": cluster.nodes[0]!.dataDir,
     "~/.config": `${directory}/.config`,
@@ -85,6 +89,9 @@ needs("bash").test("every line of the help does what it says when it is pasted",
   await Deno.mkdir(`${directory}/bin`);
   await Deno.mkdir(`${directory}/.config/fish/completions`, { recursive: true });
   await Deno.writeTextFile(`${directory}/bin/raftkv`, BIN, { mode: 0o755 });
+  await prepare(directory, cluster);
+  const backup = await fetch(`${cluster.urls[0]}/v1/snapshot`);
+  await Deno.writeFile(`${directory}/monday.backup`, await backup.bytes());
   const failed: string[] = [];
   for (const { line } of COMMANDS.flatMap(examplesOf)) {
     if (OF_NODES.test(line)) continue;
