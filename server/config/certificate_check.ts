@@ -61,7 +61,7 @@ export class CertificateChain {
   /** Returns the reason why others would refuse the chain, or null. */
   faultFor(use: CertificateUse, nowMs: number): string | null {
     return this.#faultOfDates(nowMs) ?? this.#faultOfIssuers(use) ?? this.#faultOfUsage(use) ??
-      this.#faultOfNames(use);
+      this.#faultOfNames(use) ?? this.#faultOfExtensions();
   }
 
   #faultOfDates(nowMs: number): string | null {
@@ -103,6 +103,14 @@ export class CertificateChain {
     if (names.some((name) => covers(name, host))) return null;
     return `It is for ${names.join(", ")}, but the URL of this node has ${host}`;
   }
+
+  #faultOfExtensions(): string | null {
+    if (this.#leaf.ca) return "It is that of a CA; issue one with basicConstraints=CA:FALSE";
+    const isUnknown = ({ id, isCritical }: Extension) => isCritical && !UNDERSTOOD.includes(id);
+    return extensionsOf(this.#leaf).some(isUnknown)
+      ? "It has a critical extension that nodes do not support; issue one where that is not critical"
+      : null;
+  }
 }
 
 /** Object identifiers (RFC 5280, section 4.2.1.12), as the hex digits of their DER content. */
@@ -110,15 +118,35 @@ const EXTENDED_KEY_USAGE = "551d25";
 const SERVER_AUTH = "2b06010505070301";
 const CLIENT_AUTH = "2b06010505070302";
 
-/** Returns the extended key usage, which the runtime does not read; null if every use is allowed. */
-function usagesOf({ raw }: X509Certificate): readonly string[] | null {
+/**
+ * The extensions that a handshake accepts as critical: key usage, alternative names, basic constraints,
+ * name constraints, distribution points of revocation lists, and extended key usage.
+ */
+const UNDERSTOOD = ["551d0f", "551d11", "551d13", "551d1e", "551d1f", EXTENDED_KEY_USAGE];
+
+interface Extension {
+  readonly id: string;
+  readonly isCritical: boolean;
+  readonly value: Uint8Array | undefined;
+}
+
+/** Returns the extensions, which the runtime does not read. */
+function extensionsOf({ raw }: X509Certificate): readonly Extension[] {
   const fields = elementsOf(contentsOf(contentsOf(raw)[0])[0]);
   const extensions = fields.find(({ tag }) => tag === EXTENSIONS_TAG)?.content;
-  const usage = contentsOf(contentsOf(extensions)[0]).map(contentsOf)
-    .find(([id]) => id?.toHex() === EXTENDED_KEY_USAGE);
+  return contentsOf(contentsOf(extensions)[0]).map(contentsOf).map(([id, ...rest]) => ({
+    id: id?.toHex() ?? "",
+    isCritical: rest.length === 2 && rest[0]![0] !== 0,
+    value: rest.at(-1),
+  }));
+}
+
+/** Returns the extended key usage; null if every use is allowed. */
+function usagesOf(certificate: X509Certificate): readonly string[] | null {
+  const usage = extensionsOf(certificate).find(({ id }) => id === EXTENDED_KEY_USAGE);
   return usage === undefined
     ? null
-    : contentsOf(contentsOf(usage.at(-1))[0]).map((id) => id.toHex());
+    : contentsOf(contentsOf(usage.value)[0]).map((id) => id.toHex());
 }
 
 const EXTENSIONS_TAG = 0xa3;

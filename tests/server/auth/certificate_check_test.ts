@@ -131,6 +131,10 @@ needs("openssl").test(
     make middle ca 2 basicConstraints=CA:TRUE
     make leaf middle 9 "$names"
     make server ca 9 "\${names}extendedKeyUsage=critical,serverAuth"
+    make authority ca 9 "\${names}basicConstraints=CA:TRUE"
+    make critical ca 9 "\${names}certificatePolicies=critical,1.2.3.4"
+    make usual ca 9 "\${names}certificatePolicies=1.2.3.4\\nkeyUsage=critical,digitalSignature
+basicConstraints=critical,CA:FALSE\\ncrlDistributionPoints=critical,URI:http://localhost/crl"
     make nameless ca 9 basicConstraints=CA:FALSE
     openssl req -x509 -key leaf.key -subj /CN=kv -addext subjectAltName=IP:127.0.0.1 -out self.crt`,
       site.files.path,
@@ -146,6 +150,9 @@ needs("openssl").test(
     assertMatch(faultOf("server"), /lacks client authentication/);
     assertEquals(chainOf("server").faultFor({ ...MEMBER, isClient: false }, Date.now()), null);
     assertMatch(faultOf("nameless"), /no host among/);
+    assertMatch(faultOf("authority"), /that of a CA/);
+    assertMatch(faultOf("critical"), /critical extension/);
+    assertEquals(faultOf("usual"), "null");
 
     const self = site.path("self.crt");
     const { url } = await site.start({ "tls-cert": self, "tls-key": site.path("leaf.key") });
