@@ -106,10 +106,18 @@ async function deletePrefixes(
   try {
     return await commit(client, prefixes.map((prefix) => removeAll({ prefix })));
   } catch (error) {
-    if (!(error instanceof KvError && error.code === "range_too_large")) throw error;
+    if (!isTooLarge(error)) throw error;
     return await deleteInBatches(invocation, prefixes);
   }
 }
+
+function isTooLarge(error: unknown): boolean {
+  return error instanceof KvError && error.code === "range_too_large";
+}
+
+/** A bound of a batch is UTF-8 of at most 2,048 bytes, and some keys of etcd have none between them. */
+const INSEPARABLE = "Too many of the rest are not UTF-8, or differ only after 2,048 bytes; " +
+  "delete them through etcd's API, as with etcdctl del --prefix";
 
 async function deleteInBatches(
   invocation: Invocation,
@@ -129,8 +137,10 @@ async function deleteInBatches(
       const onProgress = (keys: number) => show(deleted = before + keys);
       return client.deletePrefix(prefix, { signal: stop.signal, onProgress });
     }).catch((error) => {
-      const message = `The deletion stopped after ${deleted} of ${total} keys: ` +
-        `${reasonOf(error).replace(/\.$/, "")}; run it again, or undo it with raftkv rollback`;
+      const reason = isTooLarge(error)
+        ? INSEPARABLE
+        : `${reasonOf(error).replace(/\.$/, "")}; run it again, or undo it with raftkv rollback`;
+      const message = `The deletion stopped after ${deleted} of ${total} keys: ${reason}`;
       throw new CommandFailure(message, { code: "incomplete", exitCode: EXIT.unknown });
     });
     revision = done.revision;

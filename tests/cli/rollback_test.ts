@@ -123,6 +123,21 @@ Deno.test("a large prefix is deleted in batches, and comes back by the printed l
     assertEquals([JSON.parse(back.stdout).restored, await kv.count()], [4_224, 4_224]);
   }));
 
+Deno.test("a deletion names etcd's API for more binary keys than a transaction takes", () =>
+  withNode(async ({ kv, env, command }) => {
+    for (let batch = 0; batch < 33; batch++) {
+      const success = Array.from({ length: 128 }, (_, at) => ({
+        request_put: { key: btoa(`c/\x80${batch}/${at}`) },
+      }));
+      const request = { method: "POST", body: JSON.stringify({ success }) };
+      const response = await fetch(`${env.RAFTKV_ENDPOINTS}/v3/kv/txn`, request);
+      assertEquals(response.status, 200, await response.text());
+    }
+    const { stderr } = await command("del --prefix c/");
+    assertMatch(stderr, /after 0 of 4224 keys: .* not UTF-8.* etcdctl del --prefix/);
+    assertEquals(await kv.count(), 4_224);
+  }));
+
 Deno.test("beyond the history, a rollback finds its moment in a directory of backups", () =>
   withNode(async ({ kv, command }) => {
     using folder = new TemporaryDirectory();
