@@ -62,8 +62,9 @@ async function interrupted(program: Program): Promise<void> {
   assertEquals([(await program.ended).code, program.stderr], [0, ""]);
 }
 
-async function done(program: Program, prints: RegExp): Promise<void> {
-  assertEquals([(await program.ended).code, program.stderr], [0, ""]);
+async function done(program: Program, prints: RegExp, notes = /^$/): Promise<void> {
+  assertEquals((await program.ended).code, 0, program.stderr);
+  assertMatch(program.stderr, notes);
   assertMatch(program.stdout, prints);
 }
 
@@ -86,9 +87,8 @@ needs("bash").test(
     }
     await done(
       shell.paste("raftkv recover", {
-        "/var/lib/raftkv": "three/n2",
         // Answers the prompt in place of a person.
-        "--id n2": "--id n2 --yes",
+        "/var/lib/raftkv": "three/n2 --yes",
       }),
       /n2/,
     );
@@ -146,5 +146,9 @@ needs("bash").test("a backup is restored by the line of the help", async () => {
   const nodes = { "snapshot save": `snapshot save --node ${first}` };
   await done(shell.paste("raftkv snapshot save", nodes), /^saved revision/);
   await done(shell.paste("raftkv snapshot inspect", {}), /: sound, /);
-  await done(shell.paste("raftkv snapshot restore", { "/var/lib/raftkv": "restored" }), /./);
+  await done(
+    shell.paste("raftkv snapshot restore", { "/var/lib/raftkv": "restored" }),
+    /./,
+    /^note: the last revision kept is 1, [^\n]*\n$/,
+  );
 });

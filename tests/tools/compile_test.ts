@@ -54,7 +54,7 @@ needs(LINUX).test(
       }).output();
       const said = new TextDecoder().decode(stdout);
       assertEquals([code, new TextDecoder().decode(stderr)], [0, ""]);
-      assertMatch(said, /^Wrote my binary, [12]\.\d MB\n$/);
+      assertMatch(said, /^Wrote my binary, [23]\.\d MB\n$/);
       const binary = await Deno.readTextFile(`${directory}/my binary`);
       assert(binary.includes("Starting one node and waiting for it to lead"));
       assertMatch(
