@@ -69,6 +69,7 @@ export const snapshotCommand: Command = {
       { name: "cluster", value: "LIST", summary: "all members, as in n1=http://10.0.0.1:8001" },
       { name: "cluster-name", value: "NAME", summary: "any name, the same for all members" },
       { name: "token", value: "NAME", summary: "same as --cluster-name" },
+      { name: "bump-revision", value: "N", summary: "skip N revisions (default 1000000000)" },
     ],
     details: [
       "Run it once for each member of the new cluster, with the same FILE, --cluster and " +

@@ -169,6 +169,23 @@ Deno.test("restore refuses a directory in which anything is", () =>
     assert(JSON.parse(stdout).clusterId !== (await readIdentity(data))?.clusterId);
   }));
 
+Deno.test("--bump-revision starts another cluster, above the revisions of an earlier restore", () =>
+  withFolder(async (folder) => {
+    const { file } = await saved(folder);
+    const restore = (name: string, ...flags: string[]) =>
+      raftkv([
+        ...["snapshot", "restore", file, "--data", `${folder}/${name}`, "--json"],
+        ...["--id", "n1", "--cluster", "n1=http://127.0.0.1:1", ...flags],
+      ]);
+    const first = JSON.parse((await restore("first")).stdout);
+    const second = JSON.parse((await restore("second", "--bump-revision", "2000000000")).stdout);
+    assertEquals(second.revision - first.revision, 1_000_000_000);
+    assert(second.clusterId !== first.clusterId);
+    for (const leap of ["999999999", "100000000000001", "x"]) {
+      assertEquals((await restore("refused", "--bump-revision", leap)).code, 2, leap);
+    }
+  }));
+
 Deno.test("restore needs to know where, who and with whom", async () => {
   const lines = [
     ["restore", "f", "--id", "n1", "--cluster", "n1=http://a:1"],

@@ -36,19 +36,20 @@ export function newPoint({ last }: SnapshotPoint, members: readonly Member[]): S
  * Returns the new cluster's id. It is the same on all members that restore the same file with the
  * same member list and token, and different for all other clusters.
  *
- * @param parts The digest of the backup, the members, and `--cluster-name`.
+ * @param parts The digest of the backup, the members, `--cluster-name` and `--bump-revision`.
  * @returns 32 lower-case hex digits
  */
 export async function newClusterId(
-  { digest, members, token }: {
+  { digest, members, token, leap = REVISION_LEAP }: {
     readonly digest: string;
     readonly members: readonly Member[];
     readonly token: string;
+    readonly leap?: number;
   },
 ): Promise<string> {
   const lines = members.map(({ id, url }) => `${id}=${url}`).sort();
   // Members of one cluster must start with the same state, whichever release restored them.
-  const text = JSON.stringify(["restored", REVISION_LEAP, digest, token, ...lines]);
+  const text = JSON.stringify(["restored", leap, digest, token, ...lines]);
   const hash = await crypto.subtle.digest("SHA-256", new TextEncoder().encode(text));
   return new Uint8Array(hash, 0, 16).toHex();
 }

@@ -13,7 +13,10 @@ import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { UsageError } from "../../failures.ts";
 import { describeBackup, jsonOfBackup, loadBackup, type LoadedBackup } from "./backup_file.ts";
 import { newClusterId, newPoint, REVISION_LEAP } from "./new_cluster.ts";
-import { counted } from "../../parse/units.ts";
+import { counted, countIn } from "../../parse/units.ts";
+
+/** Leaves most of the safe integers for writes and later restores. */
+const LEAP_MAX = 1e14;
 
 /** Reads a backup as a node would, and says what is in it. */
 export async function inspect({ output, context }: Invocation, path: string): Promise<ExitCode> {
@@ -30,15 +33,15 @@ export async function inspect({ output, context }: Invocation, path: string): Pr
 /** Makes the data directory of one member. */
 export async function restore(invocation: Invocation, path: string): Promise<ExitCode> {
   const { output } = invocation;
-  const { id, members, directory, token } = settingsOf(invocation);
+  const { id, members, directory, token, leap } = settingsOf(invocation);
   const backup = await loadBackup(invocation.context, path);
   const { summary, machine } = backup;
   const warnings = warningsOf(backup);
   const { digest, header } = summary;
-  const clusterId = await newClusterId({ digest, members, token });
+  const clusterId = await newClusterId({ digest, members, token, leap });
   const identity = { clusterId, nodeId: id };
   const point = newPoint(header.point, members);
-  machine.bumpRevision(REVISION_LEAP);
+  machine.bumpRevision(leap);
   const meta = await createDataDirectory(directory, {
     identity,
     point,
@@ -100,5 +103,8 @@ function settingsOf({ flags, context }: Invocation) {
   if (!members.some((member) => member.id === id)) {
     throw new UsageError(`Cannot use --cluster: The list does not include this node: "${id}"`);
   }
-  return { directory, id, members, token: flags.get("cluster-name") ?? flags.get("token") ?? "" };
+  const leap = countIn(flags, "bump-revision", { min: REVISION_LEAP }) ?? REVISION_LEAP;
+  if (leap > LEAP_MAX) throw new UsageError(`Cannot use --bump-revision: It is above ${LEAP_MAX}`);
+  const token = flags.get("cluster-name") ?? flags.get("token") ?? "";
+  return { directory, id, members, token, leap };
 }
