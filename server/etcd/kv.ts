@@ -46,9 +46,10 @@ export function kvMethods(
         return putResponse(results[0] as PutResult, store.header(revision));
       } catch (thrown) {
         // Outside a transaction, etcd looks for the lease before the key.
-        const lacksLease = thrown instanceof ApiError && thrown.code === "key_not_found" &&
-          put.lease !== 0 && store.machine.lease(put.lease) === null;
-        throw lacksLease ? new ApiError("lease_not_found") : thrown;
+        const lacksKey = thrown instanceof ApiError && thrown.code === "key_not_found";
+        if (!lacksKey || put.lease === 0) throw thrown;
+        const lease = await store.read(call, { needs: NONE }, () => store.machine.lease(put.lease));
+        throw lease === null ? new ApiError("lease_not_found") : thrown;
       }
     },
 
@@ -76,7 +77,12 @@ export function kvMethods(
     async compact(request, call) {
       if (request.revision < 0) throw new ApiError("compacted");
       const command = { kind: "etcd_compact", revision: countOf(request.revision) } as const;
-      return { header: store.header((await store.propose(call, command)).revision) };
+      const { revision } = await store.propose(call, command);
+      // A compaction takes no revision to wait for. The client's next watch here must see it nonetheless.
+      if (store.machine.etcdCompactRevision < command.revision) {
+        await store.read(call, { needs: NONE }, () => {}).catch(() => {});
+      }
+      return { header: store.header(revision) };
     },
   };
 }
