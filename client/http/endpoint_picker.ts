@@ -113,6 +113,11 @@ export class EndpointPicker {
     return `${one.url} belongs to cluster ${one.clusterId}, ${other.url} to ${other.clusterId}`;
   }
 
+  /** Whether a given endpoint has been silent since it named its cluster. It may return in another one. */
+  get isSplitInDoubt(): boolean {
+    return this.#endpoints.some((each) => each.isGiven && each.clusterId && !isResponsive(each));
+  }
+
   /**
    * Records a response of any kind.
    *

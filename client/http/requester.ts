@@ -266,10 +266,12 @@ export class Requester {
    * one.
    */
   #demandOneCluster(outcome: Outcome): void {
-    const { endpoints: { split }, discovery } = this.#context;
+    const { endpoints, endpoints: { split }, discovery } = this.#context;
     if (split === null) return;
     discovery.recheck();
-    const detail = { code: "different_clusters", retryable: false, outcome } as const;
+    // The members of a restored cluster return one by one.
+    const retryable = endpoints.isSplitInDoubt;
+    const detail = { code: "different_clusters", retryable, outcome } as const;
     throw new KvError(`The endpoints belong to different clusters: ${split}`, detail);
   }
 }

@@ -82,6 +82,7 @@ Deno.test("endpoints of two clusters are refused before anything is written", as
         "one-n1.test belongs",
       );
       assertEquals([error.code, error.outcome], ["different_clusters", "not_applied"]);
+      assertEquals(error.retryable, false);
     }
     await assertRejects(() => time.run(kv.get("x")), KvError, "other-n1.test to");
     assertEquals([one.applied, other.applied], [[], []]);
@@ -106,6 +107,13 @@ Deno.test("a node of another cluster that comes late, in place of one that died,
   const error = await assertRejects(() => time.run(kv.put("x", 2)), KvError);
   assertEquals([error.code, error.outcome], ["different_clusters", "not_applied"]);
   assertEquals(other.applied, []);
+  // The same happens while a restored cluster starts, so a queue's listener tries again.
+  assertEquals(error.retryable, true);
+  [one.clusterId, one.fault] = ["other", () => null];
+  await time.settle();
+  await assertRejects(() => time.run(kv.get("x")), KvError);
+  await time.settle();
+  await time.run(kv.put("x", 3));
   await kv.close();
 });
 
