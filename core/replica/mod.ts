@@ -14,3 +14,4 @@ export * from "./second_store_guard.ts";
 export * from "./state_machine.ts";
 export * from "./verified_snapshot.ts";
 export * from "./deprecated.ts";
+export { SNAPSHOT_RETRY_MS } from "./snapshot_policy.ts";

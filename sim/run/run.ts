@@ -8,7 +8,7 @@
 import { bytesEqual, concatBytes } from "@raftkv/core/bytes";
 import { invariant, InvariantViolation, pcg32, type Random } from "@raftkv/core";
 import { isJoint, LogSetBackError, type NodeId } from "@raftkv/core/raft";
-import { StateDivergedError, type StateMachine } from "@raftkv/core/replica";
+import { SNAPSHOT_RETRY_MS, StateDivergedError, type StateMachine } from "@raftkv/core/replica";
 import { yieldToEventLoop } from "@raftkv/storage/memory";
 import { randomExponentialMs } from "../clock/chance.ts";
 import { Cluster } from "../cluster/cluster.ts";
@@ -266,7 +266,9 @@ class Run<Result> {
     };
     write();
     read();
-    const limitMs = 5_000 + 10 * this.#plan.timing.electionTimeoutMsMax;
+    // A leader whose snapshot did not fit learns of free space only by its next attempt.
+    const retryMs = this.#plan.faults.includes("full_disk") ? SNAPSHOT_RETRY_MS : 0;
+    const limitMs = 5_000 + retryMs + 10 * this.#plan.timing.electionTimeoutMsMax;
     await this.#runUntil(`I38 fresh writes and reads are served at ${id}`, limitMs, () => {
       return (ended.write && ended.read) || !this.#coreMembers(core).includes(id);
     });
