@@ -12,6 +12,13 @@ const SIMULATOR: Killer = {
   rules: ["I13", "I20", "I23", "I24", "I26", "I27", "I28", "I30", "I51", "I52"],
 };
 
+const inPast = (name: string): Killer => ({
+  harness: "test",
+  file: "core/kv/etcd_test.ts",
+  name,
+  why: "Few simulated transactions read a kept revision after which their range has changed.",
+});
+
 /** All of them. */
 export const ETCD: readonly Mutant[] = [
   {
@@ -28,7 +35,7 @@ export const ETCD: readonly Mutant[] = [
     file: "core/kv/etcd/execute_txn.ts",
     anchor: "past[results.length] ?? ",
     replacement: "",
-    killer: SIMULATOR,
+    killer: inPast("nested comparisons and reads of the past see the state before"),
   },
   {
     row: "own 92",
@@ -36,7 +43,7 @@ export const ETCD: readonly Mutant[] = [
     file: "core/kv/etcd/range.ts",
     anchor: "if (revision === reader.revision) return count;",
     replacement: "if (revision <= reader.revision) return count;",
-    killer: SIMULATOR,
+    killer: inPast("a page of the past is counted by the changes since"),
   },
   {
     row: "own 93",
