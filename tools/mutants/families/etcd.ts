@@ -59,7 +59,12 @@ export const ETCD: readonly Mutant[] = [
     file: "core/kv/apply/lease_commands.ts",
     anchor: "alias === undefined ? renewed : { ...renewed, alias }",
     replacement: "renewed",
-    killer: SIMULATOR,
+    killer: {
+      harness: "test",
+      file: "core/kv/etcd_test.ts",
+      name: "the history keeps etcd's id of a lease that has ended",
+      why: "Few simulated clients renew a lease with an alias and then attach a key to it.",
+    },
   },
   {
     row: "own 95",
