@@ -40,6 +40,8 @@ needs("kubectl", ...PROGRAMS).test(
         const text = await run(
           `kubectl -n raftkv get pods,pvc --no-headers -o custom-columns=${columns}`,
         );
+        // The controller looks for missing volumes when a pod changes, which none does without a worker.
+        await run(`kubectl -n raftkv annotate pods --all --overwrite seen=${Date.now()} || true`);
         const rows = text.trim().split("\n").map((line) => line.split(/ +/));
         return rows.length === 9 && new Map(rows.map(([, name, uid]) => [name, uid]));
       }, PATIENCE);
@@ -52,8 +54,11 @@ needs("kubectl", ...PROGRAMS).test(
 
     const [oneLost = "", twoLost = ""] = readBlocks(PAGE, "Lost volumes");
     await run(oneLost);
-    const renewed = [...await objects()].filter(([name, uid]) => first.get(name) !== uid);
-    assertEquals(renewed.map(([name]) => name), ["raftkv-1", "data-raftkv-1"]);
+    const renewed = await until("a new pod and a new volume", async () => {
+      const names = [...await objects()].filter(([name, uid]) => first.get(name) !== uid);
+      return names.length >= 2 && names.map(([name]) => name);
+    }, PATIENCE);
+    assertEquals(renewed, ["raftkv-1", "data-raftkv-1"]);
 
     // Each step ends when the pods are there again.
     for (const step of twoLost.split(/(?<=delete pod .*)\n/)) {
