@@ -57,4 +57,5 @@ export { recoveredMembers } from "./node/recovered_state.ts";
 export type { CertificateUse } from "./config/certificate_check.ts";
 export type { SecurityConfig, TlsConfig, TlsMode } from "./config/security.ts";
 export type { MemoryConfig } from "./config/memory_settings.ts";
+export type { TimingConfig } from "./config/timing.ts";
 export type { BackupConfig } from "./config/backup_settings.ts";

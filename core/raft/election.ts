@@ -71,10 +71,11 @@ export function onPreVoteRequest(
     term: granted ? request.term : state.term,
     granted,
   });
-  if (granted && state.role.kind === "pre_candidate" && isPreferred(state, from, request.last)) {
-    // Both would win the pre-vote and then split the vote.
-    state.role = { kind: "follower" };
-  }
+  if (state.role.kind !== "pre_candidate") return;
+  // Both would win the pre-vote and then split the vote.
+  if (granted && isPreferred(state, from, request.last)) state.role = { kind: "follower" };
+  // The peer refused this node while it still believed in the leader, and cannot win itself.
+  else if (!granted && state.role.votes.get(from) === false) campaignSoon(state);
 }
 
 /** Whether `peer` should campaign rather than this node, when both could win an election. */
@@ -83,11 +84,18 @@ function isPreferred(state: NodeState<unknown>, peer: NodeId, last: LogPosition)
   return peer < state.id || !isUpToDate(state.log.last, last);
 }
 
+/** Acts on a leader that has been silent for too long, and on the election timer. */
+export function onFollowerTick<Token>(state: NodeState<Token>): void {
+  const isSuspected = state.detector?.check(state.nowMs) === true;
+  if (isSuspected && state.leaderId !== null) onLeaderDisconnected(state, state.leaderId);
+  if (state.nowMs >= state.electionDeadlineMs) onElectionTimeout(state);
+}
+
 /**
  * Starts a pre-vote when the election timer has run out. A node that cannot campaign, or whose vote
  * is leased to the leader, waits for another timeout.
  */
-export function onElectionTimeout<Token>(state: NodeState<Token>): void {
+function onElectionTimeout<Token>(state: NodeState<Token>): void {
   if (isOwnVotePending(state) || !isPromotable(state) || isVoteLeased(state)) {
     resetElectionTimer(state);
     return;
@@ -211,8 +219,9 @@ function countVotes<Token>(state: NodeState<Token>): void {
 }
 
 /**
- * Campaigns soon after the link to the leader broke, or to the candidate that has this node's vote.
- * A false alarm changes nothing: the other voters still hear the leader and refuse the pre-vote.
+ * Campaigns soon after the link to the leader broke or fell silent, or that to the candidate that has
+ * this node's vote. A false alarm changes nothing: the other voters still hear the leader and refuse
+ * the pre-vote.
  */
 export function onLeaderDisconnected<Token>(state: NodeState<Token>, peer: NodeId): void {
   if (state.role.kind !== "follower" || (state.leaderId ?? state.votedFor) !== peer) return;

@@ -10,14 +10,16 @@ export * from "./entry.ts";
 export * from "./ids.ts";
 export type { Inspection } from "./inspection.ts";
 export * from "./instant.ts";
-export type { ProposeResult } from "./leader.ts";
+export type { ProposeResult, ReadOptions } from "./leader.ts";
 export * from "./member_name.ts";
 export type { MembershipChange, MembershipRefusal, NewMember } from "./membership.ts";
 export * from "./message.ts";
 export { RaftNode } from "./node.ts";
 export {
+  ADAPTIVE_TIMING,
   DEFAULT_FLOW_CONTROL,
   DEFAULT_TIMING,
+  DEFERRING_FLOW_CONTROL,
   type FlowControlOptions,
   type RaftOptions,
   type RaftTiming,

@@ -19,6 +19,11 @@ export interface RaftTiming {
   /** Longest such time. */
   readonly electionTimeoutMsMax: number;
   /**
+   * Shortest silence after which a follower suspects a leader whose messages have been regular, and
+   * starts a pre-vote. Without it, and with lease reads, the follower waits for the election timeout.
+   */
+  readonly suspicionMsMin?: number;
+  /**
    * Enables lease reads: the most milliseconds by which the clocks of two members drift apart
    * within `electionTimeoutMsMin`. It must be less than that and equal on all members. A failed
    * leader is then replaced only after that timeout.
@@ -36,6 +41,8 @@ export interface FlowControlOptions {
   readonly appendBytesMax: number;
   /** Bytes of uncommitted entries beyond which a leader refuses proposals. */
   readonly uncommittedBytesMax: number;
+  /** Longest time for which a busy leader defers a message that no client waits for; 0 if not given. */
+  readonly deferralMsMax?: number;
 }
 
 /** The options of a node. */
@@ -65,12 +72,21 @@ export const DEFAULT_TIMING: RaftTiming = {
   electionTimeoutMsMax: 2_000,
 };
 
+/** The default timeouts, and followers that suspect a silent leader sooner. */
+export const ADAPTIVE_TIMING: RaftTiming = { ...DEFAULT_TIMING, suspicionMsMin: 500 };
+
 /** The default flow control, for a local network. */
 export const DEFAULT_FLOW_CONTROL: FlowControlOptions = {
   inFlightMessagesMax: 64,
   inFlightBytesMax: 8 * 1024 * 1024,
   appendBytesMax: 1024 * 1024,
   uncommittedBytesMax: 64 * 1024 * 1024,
+};
+
+/** The same for a leader that defers messages when it is busy, as that of a server does. */
+export const DEFERRING_FLOW_CONTROL: FlowControlOptions = {
+  ...DEFAULT_FLOW_CONTROL,
+  deferralMsMax: 4,
 };
 
 /**

@@ -233,6 +233,14 @@ export class ForwardingQueue<Body> {
     this.#failForwarded("unknown", ({ to }) => to === peer);
   }
 
+  /**
+   * Fails the requests that a former leader has left unanswered since before `sinceMs`. Its host may be
+   * dead, and their clients can retry long before the link is found broken.
+   */
+  abandonFormerLeaders(leaderId: NodeId, sinceMs: number): void {
+    this.#failForwarded("unknown", ({ to, atMs }) => to !== leaderId && atMs < sinceMs);
+  }
+
   /** Fails the requests whose deadline has passed. */
   expire(nowMs: number): void {
     const reason = this.#isLeaderBusy || this.#isHolding ? "overloaded" : "no_leader";

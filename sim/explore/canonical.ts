@@ -25,6 +25,9 @@ const LEFT_OUT: ReadonlySet<string> = new Set([
   "campaigns",
   // Lease reads are off: what clocks do to them is the simulator's business.
   ...["lease", "leaseUntilMs"],
+  // Nor are leaders suspected early, or messages deferred: that only changes when things happen.
+  ...["detector", "deferredUntilMs", "roundStartedMs", "lacksRound"],
+  ...["appendSentMs", "commitSentMs", "lastReadMs", "isInQuorum"],
   // The number of a batch has no meaning: at most one is being written.
   ...["ticket", "tickets"],
 ]);

@@ -1,8 +1,9 @@
 /**
  * Records when each node last heard the leader of its term, for I40. A node believes in that leader
  * until the shortest election timeout has passed on its own clock, its term is over, the link to
- * the leader breaks, or the node restarts (thesis §4.2.3). With lease reads it grants no vote for
- * as long, whatever happens meanwhile.
+ * the leader breaks, or the node restarts (thesis §4.2.3). It may stop believing as soon as it
+ * may suspect the leader. With lease reads it grants no vote for the whole timeout, whatever happens
+ * meanwhile.
  *
  * @module
  */
@@ -23,28 +24,34 @@ interface Contact {
 /** A memory that rules share; it demands nothing. */
 export class LeaderContact implements Rule {
   readonly #timeoutMs: number;
+  readonly #suspicionMs: number;
   readonly #hasLeases: boolean;
   readonly #contacts = new Map<NodeId, Contact>();
   /** Until when each node withholds its vote, by its own clock. */
   readonly #withheldUntilMs = new Map<NodeId, number>();
 
   /** Begins without contacts. */
-  constructor({ electionTimeoutMsMin, leaseDriftMs }: RaftTiming) {
+  constructor({ electionTimeoutMsMin, leaseDriftMs, suspicionMsMin = Infinity }: RaftTiming) {
     this.#timeoutMs = electionTimeoutMsMin;
     this.#hasLeases = leaseDriftMs !== undefined;
+    this.#suspicionMs = Math.min(electionTimeoutMsMin, this.#hasLeases ? Infinity : suspicionMsMin);
   }
 
-  /** Returns the leader of a node's present term as it believes; null if there is none. */
+  /** Returns the leader of a node's present term in which it must believe; null if there is none. */
   leaderOf(node: ObservableNode): NodeId | null {
+    return this.#heardWithin(node, this.#suspicionMs);
+  }
+
+  /** Whether a node leads, may believe in a leader or may have promised its vote away. */
+  isLoyal(node: ObservableNode): boolean {
+    return node.status()?.role === "leader" || this.#heardWithin(node, this.#timeoutMs) !== null ||
+      this.#mayWithholdVote(node);
+  }
+
+  #heardWithin(node: ObservableNode, silenceMs: number): NodeId | null {
     const contact = this.#contacts.get(node.id);
     if (contact === undefined || contact.term !== node.status()?.term) return null;
-    return node.clock.monotonicMs - contact.atMs < this.#timeoutMs ? contact.leader : null;
-  }
-
-  /** Whether a node leads, believes in a leader or may have promised its vote away. */
-  isLoyal(node: ObservableNode): boolean {
-    return node.status()?.role === "leader" || this.leaderOf(node) !== null ||
-      this.#mayWithholdVote(node);
+    return node.clock.monotonicMs - contact.atMs < silenceMs ? contact.leader : null;
   }
 
   onStarted(node: ObservableNode): void {

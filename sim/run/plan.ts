@@ -7,8 +7,10 @@
 
 import { pcg32 } from "@raftkv/core";
 import {
+  ADAPTIVE_TIMING,
   DEFAULT_FLOW_CONTROL,
   DEFAULT_TIMING,
+  DEFERRING_FLOW_CONTROL,
   type FlowControlOptions,
   type RaftTiming,
 } from "@raftkv/core/raft";
@@ -112,7 +114,7 @@ const PATIENT_TIMING: RaftTiming = {
 };
 
 const PACES = [
-  ...[DEFAULT_TIMING, DEFAULT_TIMING, DEFAULT_TIMING, DEFAULT_TIMING],
+  ...[ADAPTIVE_TIMING, ADAPTIVE_TIMING, ADAPTIVE_TIMING, DEFAULT_TIMING],
   ...[PATIENT_TIMING, PATIENT_TIMING],
   SHORT_TIMEOUTS,
 ];
@@ -134,7 +136,7 @@ export function planOf(seed: number, limits: PlanLimits = {}): Plan {
     seed,
     size,
     timing: either(true, false) ? withLeases(pace, drawn.includes("clock_rate")) : pace,
-    windows: either(DEFAULT_FLOW_CONTROL, DEFAULT_FLOW_CONTROL, NARROW_WINDOWS),
+    windows: either(DEFERRING_FLOW_CONTROL, DEFERRING_FLOW_CONTROL, NARROW_WINDOWS),
     snapshotLogBytesMin: either(600, 4_000, 30_000, 1 << 20),
     snapshotChunkBytes: either(100, 1_000, 1 << 20),
     segmentBytesMax: random() < filesShare ? either(1_000, 4_000, 32_000) : undefined,
@@ -186,9 +188,11 @@ export function describePlan(plan: Plan): string {
     `${size} node${size === 1 ? "" : "s"}`,
     `${(stormMs / 1_000).toFixed(0)} s`,
     `election ${timing.electionTimeoutMsMin} ms`,
+    ...(timing.suspicionMsMin === undefined ? [] : [`suspicion ${timing.suspicionMsMin} ms`]),
     ...(timing.leaseDriftMs === undefined ? [] : ["lease reads"]),
     ...(plan.isHeavy ? ["heavy"] : []),
     ...(plan.quota === "none" ? [] : [`${plan.quota} quota`]),
+    ...(windows.deferralMsMax === undefined ? [] : ["deferred messages"]),
     ...(windows === NARROW_WINDOWS ? ["narrow windows"] : []),
     ...(segmentBytesMax === undefined ? [] : [`files of ${segmentBytesMax} bytes`]),
     `snapshot each ${snapshotLogBytesMin} bytes`,

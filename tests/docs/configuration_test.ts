@@ -65,7 +65,11 @@ Deno.test("a node that is given the documented defaults is one that is given not
       const needed = name === "tls-mode"
         ? { "tls-cert": "n1.crt", "tls-key": "n1.key" }
         : { "backup-dir": "backups" };
-      assertEquals(load({ ...needed, [name]: value }), load(needed), name);
+      // The page says that an election timeout that is set rules out an early suspicion.
+      const explicit = name.startsWith("election-timeout")
+        ? { isTimeoutExplicit: true as const }
+        : {};
+      assertEquals(load({ ...needed, [name]: value }), { ...load(needed), ...explicit }, name);
       continue;
     }
     assertMatch(shown, /^none$/, name);

@@ -19,7 +19,7 @@ Deno.test("toJSON leaves out no private field", async () => {
     );
     assertEquals(missing, [], name);
   }
-  assertEquals(classes, 8);
+  assertEquals(classes, 9);
 });
 
 Deno.test("toJSON shows whether a batch is durable", () => {

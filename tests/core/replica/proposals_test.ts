@@ -167,6 +167,14 @@ Deno.test("a broken link leaves what was forwarded unknown, and a late answer is
   assertEquals(harness.replies.length, 1);
 });
 
+// [P-3]
+Deno.test("what a silent former leader got is unknown after five heartbeats, if there is a new leader", () => {
+  const { harness, requestId } = forwarding();
+  harness.receive("n3", heartbeat(4)).wait(450);
+  assertEquals(harness.end(requestId), null);
+  assertEquals(harness.wait(150).end(requestId), "unknown");
+});
+
 // [P-5]
 Deno.test("a forwarded command without an answer is a timeout at its deadline", () => {
   const { harness, requestId } = forwarding();

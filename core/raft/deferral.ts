@@ -1,0 +1,46 @@
+/**
+ * Decides how long a busy leader holds back the messages that no client waits for. Each message wakes
+ * two processes, and each append costs a sync, however little it carries. A follower's first message
+ * after a pause is never deferred. Only timing depends on this file: quorums are counted as always.
+ *
+ * @module
+ */
+
+import type { Progress } from "./progress.ts";
+import { isBatching, type LeaderState, type NodeState } from "./state.ts";
+
+/** Returns the longest time for which a message is deferred. */
+export function deferralMsOf({ windows }: NodeState<unknown>): number {
+  return windows.deferralMsMax ?? 0;
+}
+
+/**
+ * Returns when a follower must get new entries. One that the last commit did not wait for gets them in
+ * fewer and larger appends. It is back in the quorum as soon as it is faster than a member of that.
+ */
+export function appendDueMsOf(state: NodeState<unknown>, progress: Progress): number {
+  const hasNews = progress.state.kind === "replicate" && progress.nextIndex <= state.log.lastIndex;
+  if (!hasNews || progress.isInQuorum || servesReads(state, progress)) return state.nowMs;
+  return progress.appendSentMs + deferralMsOf(state);
+}
+
+/** Returns when a follower must learn the commit index. In a stream of writes the next append carries it. */
+export function commitDueMsOf(state: NodeState<unknown>, progress: Progress): number {
+  const commitIndex = Math.min(state.commitIndex, progress.matchIndex);
+  if (commitIndex <= progress.sentCommit || isBatching(state)) return Infinity;
+  return servesReads(state, progress) ? state.nowMs : progress.commitSentMs + deferralMsOf(state);
+}
+
+/** Returns when a follower that was left out of a round of reads must be asked, too. */
+export function roundDueMsOf(
+  state: NodeState<unknown>,
+  { reads, roundStartedMs }: LeaderState<unknown>,
+  { lacksRound }: Progress,
+): number {
+  return lacksRound && reads.isOpen ? roundStartedMs + deferralMsOf(state) : Infinity;
+}
+
+/** Whether clients of a follower may be waiting until it has applied an entry. */
+function servesReads({ nowMs, timing }: NodeState<unknown>, { lastReadMs }: Progress): boolean {
+  return nowMs < lastReadMs + timing.heartbeatMs;
+}

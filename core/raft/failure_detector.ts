@@ -1,0 +1,81 @@
+/**
+ * Suspects a silent leader before the election timeout, if its messages have been regular. A host
+ * that dies closes no connection. A false suspicion changes nothing while a quorum hears the leader,
+ * since it only starts a pre-vote (thesis §9.6).
+ *
+ * @module
+ */
+
+import type { RaftTiming } from "./options.ts";
+
+/** The factor by which a silence must exceed the longest recent one. */
+const MARGIN = 3;
+
+/** The time for which a silence counts as recent, in election timeouts. */
+const MEMORY_TIMEOUTS = 60;
+
+/** A follower's record of the silences of one leader. */
+export class FailureDetector {
+  /** The time of the next {@linkcode FailureDetector.check}; infinite if the election timer decides. */
+  dueMs = Infinity;
+  readonly #timing: RaftTiming;
+  readonly #silenceMsMin: number;
+  readonly #firstContactMs: number;
+  #lastContactMs: number;
+  #longestSilenceMs = 0;
+  #longestEndedMs = -Infinity;
+  #isOverdue = false;
+
+  /** Begins at the first message of a leader. */
+  constructor(timing: RaftTiming, nowMs: number) {
+    this.#timing = timing;
+    // A voter that has granted a lease may not act on a suspicion.
+    const hasLeases = timing.leaseDriftMs !== undefined;
+    const { suspicionMsMin = Infinity, heartbeatMs } = timing;
+    this.#silenceMsMin = hasLeases ? Infinity : Math.max(suspicionMsMin, MARGIN * heartbeatMs);
+    this.#firstContactMs = this.#lastContactMs = nowMs;
+  }
+
+  /** Records a message of the leader. */
+  onContact(nowMs: number): void {
+    const { heartbeatMs, electionTimeoutMsMin } = this.#timing;
+    const silenceMs = nowMs - this.#lastContactMs;
+    const isForgotten = nowMs - this.#longestEndedMs > MEMORY_TIMEOUTS * electionTimeoutMsMin;
+    if (silenceMs >= this.#longestSilenceMs || isForgotten) {
+      this.#longestSilenceMs = silenceMs;
+      this.#longestEndedMs = nowMs;
+    }
+    this.#lastContactMs = nowMs;
+    this.#isOverdue = false;
+    const limitMs = Math.max(this.#silenceMsMin, MARGIN * this.#longestSilenceMs);
+    const isKnown = nowMs - this.#firstContactMs >= electionTimeoutMsMin;
+    const isRegular = isKnown && limitMs < electionTimeoutMsMin;
+    this.dueMs = isRegular ? nowMs + limitMs - heartbeatMs : Infinity;
+  }
+
+  /**
+   * Returns once that the leader has been silent for too long. The last heartbeat interval counts from
+   * an earlier check: a follower that was paused itself first reads what has arrived meanwhile.
+   */
+  check(nowMs: number): boolean {
+    if (nowMs < this.dueMs) return false;
+    const isSuspected = this.#isOverdue;
+    this.#isOverdue = true;
+    this.dueMs = isSuspected ? Infinity : nowMs + this.#timing.heartbeatMs;
+    return isSuspected;
+  }
+
+  /** Returns all fields as plain data. */
+  toJSON(): object {
+    return {
+      dueMs: this.dueMs,
+      timing: this.#timing,
+      silenceMsMin: this.#silenceMsMin,
+      firstContactMs: this.#firstContactMs,
+      lastContactMs: this.#lastContactMs,
+      longestSilenceMs: this.#longestSilenceMs,
+      longestEndedMs: this.#longestEndedMs,
+      isOverdue: this.#isOverdue,
+    };
+  }
+}

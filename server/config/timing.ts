@@ -1,0 +1,88 @@
+/**
+ * The settings of heartbeats and election timeouts.
+ *
+ * @module
+ */
+
+import { ADAPTIVE_TIMING, DEFAULT_TIMING, type RaftTiming } from "@raftkv/core/raft";
+import { ConfigError, milliseconds, type SettingReader } from "./config_sources.ts";
+
+/** The timeouts of a node. */
+export interface TimingConfig {
+  /** Heartbeats and election timeouts. */
+  readonly timing: RaftTiming;
+  /** Whether an election timeout was set, so that a follower waits for all of it. */
+  readonly isTimeoutExplicit?: true;
+}
+
+/** Reads the timeouts. */
+export function readTimingConfig(reader: SettingReader): TimingConfig {
+  const leaseDriftMs = reader.read(TIMING_SETTINGS.leaseDriftMs);
+  const heartbeatMs = reader.read(TIMING_SETTINGS.heartbeatMs);
+  const min = reader.read(TIMING_SETTINGS.electionTimeoutMsMin);
+  const max = reader.read(TIMING_SETTINGS.electionTimeoutMsMax);
+  const timing = {
+    ...(leaseDriftMs === null ? {} : { leaseDriftMs }),
+    heartbeatMs: heartbeatMs ?? DEFAULT_TIMING.heartbeatMs,
+    electionTimeoutMsMin: min ?? DEFAULT_TIMING.electionTimeoutMsMin,
+    electionTimeoutMsMax: max ?? DEFAULT_TIMING.electionTimeoutMsMax,
+  };
+  return min === null && max === null ? { timing } : { timing, isTimeoutExplicit: true };
+}
+
+/** Returns the timeouts with which a node runs. Only with the default ones does it suspect a leader early. */
+export function timingOf({ timing, isTimeoutExplicit }: TimingConfig): RaftTiming {
+  const isDefault = isTimeoutExplicit !== true &&
+    timing.electionTimeoutMsMin === DEFAULT_TIMING.electionTimeoutMsMin &&
+    timing.electionTimeoutMsMax === DEFAULT_TIMING.electionTimeoutMsMax;
+  return isDefault ? { ...ADAPTIVE_TIMING, ...timing } : timing;
+}
+
+/**
+ * Refuses timeouts that contradict each other.
+ *
+ * @throws {ConfigError} with the source of the setting
+ */
+export function checkTiming(timing: RaftTiming, reader: SettingReader): void {
+  const { heartbeatMs, electionTimeoutMsMin, electionTimeoutMsMax } = timing;
+  // With a shorter timeout, one delayed heartbeat would start an election.
+  if (electionTimeoutMsMin < 3 * heartbeatMs) {
+    throw new ConfigError(
+      reader.sourceOf(TIMING_SETTINGS.electionTimeoutMsMin),
+      `The timeout must be at least three heartbeats of ${heartbeatMs} ms: ${electionTimeoutMsMin}`,
+    );
+  }
+  if (electionTimeoutMsMax <= electionTimeoutMsMin) {
+    throw new ConfigError(
+      reader.sourceOf(TIMING_SETTINGS.electionTimeoutMsMax),
+      `The timeout must exceed the minimum of ${electionTimeoutMsMin} ms: ${electionTimeoutMsMax}`,
+    );
+  }
+  const { leaseDriftMs = 0 } = timing;
+  if (leaseDriftMs >= electionTimeoutMsMin) {
+    throw new ConfigError(
+      reader.sourceOf(TIMING_SETTINGS.leaseDriftMs),
+      `The drift must be less than the shortest timeout of ${electionTimeoutMsMin} ms: ${leaseDriftMs}`,
+    );
+  }
+}
+
+/** The settings. */
+export const TIMING_SETTINGS = {
+  heartbeatMs: milliseconds(
+    "heartbeat-ms",
+    `interval of the leader's heartbeats (default ${DEFAULT_TIMING.heartbeatMs})`,
+  ),
+  electionTimeoutMsMin: milliseconds(
+    "election-timeout-ms-min",
+    `shortest election timeout (default ${DEFAULT_TIMING.electionTimeoutMsMin})`,
+  ),
+  electionTimeoutMsMax: milliseconds(
+    "election-timeout-ms-max",
+    `longest election timeout (default ${DEFAULT_TIMING.electionTimeoutMsMax})`,
+  ),
+  leaseDriftMs: milliseconds(
+    "lease-drift-ms",
+    "enables lease reads: largest clock drift within an election timeout",
+  ),
+};
