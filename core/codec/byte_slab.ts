@@ -32,4 +32,11 @@ export class ByteSlab {
     if (isOurs) this.#used += piece.length;
     return piece;
   }
+
+  /** Returns a copy of some bytes. */
+  copy(bytes: Uint8Array): Uint8Array {
+    const piece = this.keep(this.reserve(bytes.length));
+    piece.set(bytes);
+    return piece;
+  }
 }

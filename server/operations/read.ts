@@ -6,6 +6,7 @@
 
 import { LIMITS } from "@raftkv/core";
 import { ApiError, CompactedFailure } from "@raftkv/core/api";
+import { ByteSlab } from "@raftkv/core/codec";
 import type { Key, KeyRange, KvReader, KvRecord, Permission, RangeRequest } from "@raftkv/core/kv";
 import { getJson, listJson } from "../json/kv_json.ts";
 import type { ReadConsistency } from "../service/kv_service.ts";
@@ -106,9 +107,12 @@ export function keyResponse({ record, revision }: FoundKey): ServiceResponse {
   };
 }
 
+/** The memory of values until their responses are written. */
+const values = new ByteSlab();
+
 function findKey(reader: KvReader, request: GetRequest): FoundKey {
   const revision = readableRevision(reader, request.revision);
-  const record = reader.get(request.key, revision);
+  const record = reader.get(request.key, revision, values);
   if (record === undefined) throw new ApiError("key_not_found");
   return { record, revision };
 }

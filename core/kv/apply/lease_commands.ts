@@ -78,7 +78,8 @@ function end(state: KvState, ended: readonly Lease[]): number {
   const { records, leases } = state;
   const keys = ended.flatMap((lease) => leases.end(lease));
   if (keys.length > 0) state.revision++;
-  for (const key of keys) archiveVersion(state, key, records.get(key));
-  records.deleteAll(keys);
+  const found = keys.map((key) => records.get(key)!);
+  for (const record of found) archiveVersion(state, record.key, record);
+  records.deleteAll(found);
   return keys.length;
 }

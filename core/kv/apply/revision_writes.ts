@@ -84,7 +84,7 @@ export class RevisionWrites {
 
   /** Deletes present records. */
   delete(found: readonly StoredRecord[]): void {
-    this.#state.records.deleteAll(found.map(({ key }) => key));
+    this.#state.records.deleteAll(found);
     for (const before of found) this.#changes.push({ key: before.key, before, lease: NO_LEASE });
   }
 

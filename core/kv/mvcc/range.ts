@@ -5,6 +5,7 @@
  */
 
 import { invariant } from "../../assert.ts";
+import type { ByteSlab } from "../../codec/byte_slab.ts";
 import type { HistoryReader } from "./history.ts";
 import { type Key, KEY_FIRST, keyAfter } from "../records/key.ts";
 import { type KeyChange, lastChangeOf } from "./key_change.ts";
@@ -29,8 +30,9 @@ export interface KvReader {
    * Returns the record of `key`, or undefined.
    *
    * @param revision A readable revision. Default: the current one.
+   * @param slab The memory for a value that the caller drops soon. That saves an allocation.
    */
-  get(key: Key, revision?: number): KvRecord | undefined;
+  get(key: Key, revision?: number, slab?: ByteSlab): KvRecord | undefined;
 
   /** Reads one page of a range. */
   range(request: RangeRequest): RangePage;
@@ -127,7 +129,7 @@ export function readerOf(source: ReadSource, times: RevisionTimesReader): KvView
     revision,
     compactRevision,
     size: records.size,
-    get: (key, at) => readKeyAt(source, key, { revision: at ?? revision }),
+    get: (key, at, slab) => readKeyAt(source, key, { revision: at ?? revision, slab }),
     range: (request) => readRange(source, request),
     count: ({ start, end }) => records.count(start, end),
     lease: (id) => readLeaseTime(source, id),
@@ -141,12 +143,12 @@ export function readerOf(source: ReadSource, times: RevisionTimesReader): KvView
 export function readKeyAt(
   source: ReadSource,
   key: Key,
-  { revision }: { readonly revision: number },
+  { revision, slab }: { readonly revision: number; readonly slab?: ByteSlab | undefined },
 ): KvRecord | undefined {
   requireReadable(source, revision);
   const live = source.records.get(key);
   const stored = revision === source.revision ? live : storedAt(source, { key, live, revision });
-  return stored?.toRecord();
+  return stored?.toRecord({ slab });
 }
 
 /** Returns a lease with its remaining time by the state's clock. */

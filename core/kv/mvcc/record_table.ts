@@ -1,110 +1,219 @@
 /**
- * The current records: a tree from keys to addresses.
+ * The current records: a tree of pages, which have their addresses in the order of keys.
  *
  * @module
  */
 
+import { invariant } from "../../assert.ts";
+import { OVERHEAD_BYTES } from "../memory/overhead.ts";
 import type { Address, Arena, ArenaReader } from "../records/arena.ts";
-import type { Key } from "../records/key.ts";
+import { type Key, KEY_FIRST } from "../records/key.ts";
 import { type NewRecord, store, StoredRecord } from "../records/stored_record.ts";
-import { type Pair, Tree, type TreeReader, type Visit } from "../records/tree.ts";
+import { type Pair, Tree, type TreeReader, type TreeView, type Visit } from "../records/tree.ts";
+import {
+  type Page,
+  PAGE_RECORDS_MAX,
+  PAGE_RECORDS_MIN,
+  type Place,
+  placeIn,
+} from "./record_page.ts";
+
+/** The pages by their starts. The first one starts at {@linkcode KEY_FIRST}. */
+type Pages = TreeView<Page>;
 
 /** Read access to the current records or a view of them. */
 export class RecordReader implements TreeReader<StoredRecord> {
-  readonly #tree: TreeReader<Address>;
+  /** The number of keys. */
+  size: number;
+  readonly #pages: Pages;
   readonly #arena: ArenaReader;
 
-  /** Creates a reader of the records in `tree`. */
-  constructor(tree: TreeReader<Address>, arena: ArenaReader) {
-    this.#tree = tree;
+  /** Creates a reader of the `size` records in `pages`. */
+  constructor(pages: Pages, arena: ArenaReader, size: number) {
+    this.#pages = pages;
     this.#arena = arena;
-  }
-
-  /** The number of keys. */
-  get size(): number {
-    return this.#tree.size;
+    this.size = size;
   }
 
   /** Returns the record of `key`, or undefined. */
   get(key: Key): StoredRecord | undefined {
-    const address = this.#tree.get(key);
-    return address === undefined ? undefined : this.#read(key, address);
+    const { page, at, isFound } = this.locate(key);
+    return isFound ? this.read(page.addresses[at]!, key) : undefined;
   }
 
   /** Visits the records from `start` on, as {@linkcode TreeReader} describes. */
   scan(start: Key, visit: Visit<StoredRecord>): void {
-    this.#tree.scan(start, (key, address) => visit(key, this.#read(key, address)));
+    this.scanRecords(start, (record) => visit(record.key, record));
+  }
+
+  /** Does the same without decoding the keys. */
+  scanRecords(start: Key, visit: (record: StoredRecord) => boolean): void {
+    const first = this.locate(start);
+    this.#pages.scan(first.page.start, (_, page) => {
+      const { addresses } = page;
+      for (let at = page === first.page ? first.at : 0; at < addresses.length; at++) {
+        if (!visit(this.read(addresses[at]!))) return false;
+      }
+      return true;
+    });
   }
 
   /** Returns the first record at or after `key`, or undefined. */
   ceiling(key: Key): Pair<StoredRecord> | undefined {
-    return this.#pair(this.#tree.ceiling(key));
+    let found: Pair<StoredRecord> | undefined;
+    this.scanRecords(key, (record) => {
+      found = [record.key, record];
+      return false;
+    });
+    return found;
   }
 
   /** Returns the last record before `key`, or the last of all if `key` is null, or undefined. */
   lower(key: Key | null): Pair<StoredRecord> | undefined {
-    return this.#pair(this.#tree.lower(key));
+    const place = key === null ? null : this.locate(key);
+    const address = place?.page.addresses[place.at - 1] ??
+      this.#pages.lower(place?.page.start ?? null)?.[1].addresses.at(-1);
+    if (address === undefined) return undefined;
+    const record = this.read(address);
+    return [record.key, record];
   }
 
   /** Returns the number of keys from `start` to before `end`, or to the last key if that is null. */
   count(start: Key, end: Key | null): number {
-    return this.#tree.count(start, end);
+    if (end !== null && end <= start) return 0;
+    const last = end === null ? null : this.locate(end);
+    const first = this.locate(start);
+    let count = -first.at;
+    this.#pages.scan(first.page.start, (_, page) => {
+      count += page === last?.page ? last.at : page.addresses.length;
+      return page !== last?.page;
+    });
+    return count;
   }
 
-  #pair(pair: Pair<Address> | undefined): Pair<StoredRecord> | undefined {
-    return pair === undefined ? undefined : [pair[0], this.#read(pair[0], pair[1])];
+  /** Returns the place of a key. */
+  protected locate(key: Key): Place {
+    return placeIn(this.#pages.floor(key)!, key, this.#arena);
   }
 
-  #read(key: Key, address: Address): StoredRecord {
+  /** Decodes a record, whose key the caller may have. */
+  protected read(address: Address, key: Key | null = null): StoredRecord {
     return new StoredRecord(this.#arena.blockOf(address), address, key);
   }
 }
 
-/** The current records. */
+/** The current records. The arena must keep a record for as long as the table has its address. */
 export class RecordTable extends RecordReader {
-  readonly #tree: Tree<Address>;
+  readonly #pages: Tree<Page>;
   readonly #arena: Arena;
+  #epoch = 0;
+  #keyBytes = 0;
+  /** The last lookup, until the next change. A write often follows the read of its key. */
+  #lastKey: Key | null = null;
+  #lastPlace: Place | null = null;
 
   /** Creates an empty table of records in `arena`. */
   constructor(arena: Arena) {
-    const tree = new Tree<Address>();
-    super(tree, arena);
-    this.#tree = tree;
+    const pages = new Tree<Page>();
+    super(pages, arena, 0);
+    pages.set(KEY_FIRST, { epoch: 0, start: KEY_FIRST, addresses: [] });
+    this.#pages = pages;
     this.#arena = arena;
   }
 
-  /** The memory of the keys, without the records in the arena. */
+  /**
+   * The memory that the quota counts for the index: that of a tree with all keys. The pages take less, but
+   * every release must count alike.
+   */
   get indexBytes(): number {
-    return this.#tree.memoryBytes;
+    return this.#keyBytes + this.size * OVERHEAD_BYTES.treeKey;
   }
 
   /** Returns the address of the record of `key`, or undefined. */
   find(key: Key): Address | undefined {
-    return this.#tree.get(key);
+    const { page, at, isFound } = this.locate(key);
+    return isFound ? page.addresses[at] : undefined;
   }
 
   /** Writes a record. The previous one of its key remains in the arena. */
   write(record: NewRecord): void {
-    this.#tree.set(record.key, store(this.#arena, record));
+    this.place(record.key, store(this.#arena, record));
   }
 
   /** Sets the address of the record of `key`. */
   place(key: Key, address: Address): void {
-    this.#tree.set(key, address);
+    const { page, at, isFound } = this.locate(key);
+    const { addresses } = this.#writable(page);
+    if (isFound) {
+      addresses[at] = address;
+      return;
+    }
+    if (at === addresses.length) addresses.push(address);
+    else addresses.splice(at, 0, address);
+    this.size++;
+    this.#keyBytes += key.length;
+    if (addresses.length <= PAGE_RECORDS_MAX) return;
+    // Keys that arrive in order leave full pages. With one record less, each descending key would get its own.
+    const moved = addresses.splice(at === PAGE_RECORDS_MAX ? at - 1 : PAGE_RECORDS_MAX / 2);
+    const start = this.read(moved[0]!).key;
+    this.#pages.set(start, { epoch: this.#epoch, start, addresses: moved });
   }
 
   /** Deletes `key`. Its record remains in the arena. */
   delete(key: Key): void {
-    this.#tree.delete(key);
+    const { page, at, isFound } = this.locate(key);
+    if (!isFound) return;
+    this.#keyBytes -= key.length;
+    this.#remove(page, { at, count: 1 });
   }
 
-  /** Removes keys, as `delete` does. */
-  deleteAll(keys: readonly Key[]): void {
-    this.#tree.deleteAll(keys);
+  /** Deletes current records, as `delete` does. Neighbours in the order of keys leave a page together. */
+  deleteAll(records: readonly StoredRecord[]): void {
+    for (let next = 0; next < records.length;) {
+      const { page, at } = this.locate(records[next]!.key);
+      let count = 0;
+      while (next < records.length && page.addresses[at + count] === records[next]!.address) {
+        this.#keyBytes -= records[next++]!.key.length;
+        count++;
+      }
+      invariant(count > 0, "a record that is deleted is current");
+      this.#remove(page, { at, count });
+    }
   }
 
   /** Returns a view of the current records in constant time. Later writes do not affect it. */
   view(): RecordReader {
-    return new RecordReader(this.#tree.view(), this.#arena.view());
+    this.#epoch++;
+    return new RecordReader(this.#pages.view(), this.#arena.view(), this.size);
+  }
+
+  protected override locate(key: Key): Place {
+    if (key !== this.#lastKey) {
+      this.#lastKey = key;
+      this.#lastPlace = super.locate(key);
+    }
+    return this.#lastPlace!;
+  }
+
+  #remove(page: Page, { at, count }: { readonly at: number; readonly count: number }): void {
+    const { start, addresses } = this.#writable(page);
+    addresses.splice(at, count);
+    this.size -= count;
+    if (addresses.length >= PAGE_RECORDS_MIN) return;
+    const before = this.#pages.lower(start)?.[1];
+    if (before === undefined) return;
+    const room = PAGE_RECORDS_MAX - PAGE_RECORDS_MIN - before.addresses.length;
+    if (addresses.length > Math.max(0, room)) return;
+    this.#writable(before).addresses.push(...addresses);
+    this.#pages.delete(start);
+  }
+
+  /** Returns a page as an object that no view has. */
+  #writable(page: Page): Page {
+    this.#lastKey = null;
+    if (page.epoch === this.#epoch) return page;
+    const own = { epoch: this.#epoch, start: page.start, addresses: page.addresses.slice() };
+    this.#pages.set(own.start, own);
+    return own;
   }
 }

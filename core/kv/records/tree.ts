@@ -50,6 +50,12 @@ export interface TreeReader<V> {
   count(start: Key, end: Key | null): number;
 }
 
+/** A {@linkcode Tree} or a view of it. */
+export interface TreeView<V> extends TreeReader<V> {
+  /** Returns the value of the last key at or before `key`, or undefined. */
+  floor(key: Key): V | undefined;
+}
+
 /** A key and its value. */
 export type Pair<V> = readonly [key: Key, value: V];
 
@@ -57,7 +63,7 @@ export type Pair<V> = readonly [key: Key, value: V];
 export type Visit<V> = (key: Key, value: V) => boolean;
 
 /** An ordered map from keys to values. */
-export class Tree<V> implements TreeReader<V> {
+export class Tree<V> implements TreeView<V> {
   /** Only nodes with this token may change in place. Views share the others. */
   #owner: Owner = {};
   #root: Node<V> = emptyLeaf<V>(this.#owner);
@@ -95,6 +101,11 @@ export class Tree<V> implements TreeReader<V> {
   /** Returns the first pair at or after `key`, or undefined. */
   ceiling(key: Key): Pair<V> | undefined {
     return ceilingFrom(this.#root, key);
+  }
+
+  /** Returns the value of the last key at or before `key`, or undefined. */
+  floor(key: Key): V | undefined {
+    return floorFrom(this.#root, key);
   }
 
   /** Returns the last pair before `key`, or the last of all if `key` is null, or undefined. */
@@ -155,7 +166,7 @@ export class Tree<V> implements TreeReader<V> {
   }
 
   /** Returns a view of the present map in constant time. Later writes do not affect it. */
-  view(): TreeReader<V> {
+  view(): TreeView<V> {
     this.#owner = {};
     const root = this.#root;
     return {
@@ -165,6 +176,7 @@ export class Tree<V> implements TreeReader<V> {
         scanFrom(root, start, visit);
       },
       ceiling: (key) => ceilingFrom(root, key),
+      floor: (key) => floorFrom(root, key),
       lower: (key) => lowerFrom(root, key),
       count: (start, end) => countFrom(root, start, end),
     };
@@ -277,6 +289,13 @@ function ceilingFrom<V>(node: Node<V>, key: Key): Pair<V> | undefined {
   const found = ceilingFrom(node.slots[at]!, key);
   const next = node.slots[at + 1];
   return found ?? (next === undefined ? undefined : ceilingFrom(next, key));
+}
+
+function floorFrom<V>(root: Node<V>, key: Key): V | undefined {
+  const { keys, slots } = leafFor(root, key);
+  const at = lowerBound(keys, key);
+  if (keys[at] === key) return slots[at];
+  return at > 0 ? slots[at - 1] : lowerFrom(root, key)?.[1];
 }
 
 function lowerFrom<V>(node: Node<V>, key: Key | null): Pair<V> | undefined {

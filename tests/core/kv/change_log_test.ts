@@ -1,17 +1,44 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertStrictEquals } from "@std/assert";
+import fc from "fast-check";
+import type { Key } from "@raftkv/core/kv";
 import { ChangeLog } from "../../../core/kv/mvcc/change_log.ts";
-import { keyOf } from "./apply.ts";
 
-Deno.test("a revision has its changed keys, in order, until it is dropped", () => {
+Deno.test("the change log returns the keys of each revision in order, however they were added", () => {
+  const key = fc.tuple(
+    fc.string({ unit: "binary-ascii" }),
+    fc.constantFrom(0, 1, 255, 256, 16_000),
+  );
+  const revision = fc.constantFrom(1, 2, 1_023, 1_024);
+  const step = fc.record({ revision, key, count: fc.constantFrom(1, 2, 300), reads: fc.boolean() });
+  const property = fc.property(fc.array(step, { maxLength: 8 }), (steps) => {
+    const log = new ChangeLog();
+    const model = new Map<number, Key[]>();
+    const check = (at: number) => assertEquals(log.keysAt(at), (model.get(at) ?? []).toSorted());
+    for (const { revision, key: [text, padding], count, reads } of steps) {
+      for (let left = count; left > 0; left--) {
+        const key = `${text}${log.size}${"\xff".repeat(left === 1 ? padding : 0)}` as Key;
+        log.add(revision, key);
+        model.set(revision, [...model.get(revision) ?? [], key]);
+      }
+      if (reads) check(revision);
+    }
+    for (const revision of [...model.keys()].sort((a, b) => a - b)) {
+      check(revision);
+      log.forget(revision);
+      assertEquals(log.keysAt(revision), []);
+    }
+  });
+  fc.assert(property, { seed: 1, numRuns: 60 });
+});
+
+Deno.test("a large revision is decoded and sorted once, while others are read in between", () => {
   const log = new ChangeLog();
-  const keysOf = (revision: number) =>
-    revision % 3 === 0 ? [] : revision % 3 === 1 ? ["b"] : ["a", "b", "c"];
-  for (let revision = 1; revision <= 3_000; revision++) {
-    for (const key of keysOf(revision).reverse()) log.add(revision, keyOf(key));
+  for (let revision = 1; revision <= 20; revision++) {
+    for (let left = 200; left > 0; left--) log.add(revision, `${left}` as Key);
   }
-  for (let forgotten = 1; forgotten <= 3_000; forgotten++) {
-    assertEquals(log.keysAt(forgotten), keysOf(forgotten).map(keyOf));
-    log.forget(forgotten);
-    assertEquals(log.keysAt(forgotten), []);
+  const first = log.keysAt(1);
+  for (let revision = 2; revision <= 20; revision++) {
+    log.keysAt(revision);
+    assertStrictEquals(log.keysAt(1), first);
   }
 });

@@ -11,8 +11,8 @@ export const KV: readonly Mutant[] = [
     row: "K1",
     bug: "a snapshot tells an applied index that its data have already gone beyond",
     file: "core/kv/snapshot/snapshot.ts",
-    anchor: "treeSection(state.records.view(),",
-    replacement: "treeSection(state.records,",
+    anchor: "section(state.records.view(),",
+    replacement: "section(state.records,",
     killer: { harness: "sim", seeds: 40, rules: ["I13", "I45", "I26"] },
   },
   {
