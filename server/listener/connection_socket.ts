@@ -15,6 +15,7 @@ import {
   end,
   writeAll,
 } from "./connection.ts";
+import { ReadBuffer } from "./read_buffer.ts";
 
 /** The stream of a connection that no longer speaks HTTP/1.1. */
 export class ConnectionSocket extends Duplex implements Connection {
@@ -26,7 +27,7 @@ export class ConnectionSocket extends Duplex implements Connection {
   /** The bytes since the last message or pause. */
   #unpausedBytes = 0;
   #reservation: Reservation | undefined;
-  #space = new Uint8Array(SPACE_BYTES);
+  readonly #buffer = new ReadBuffer();
 
   /** @param received Bytes that were read from the connection and belong to the new protocol. */
   constructor(stream: ByteStream, received: Uint8Array) {
@@ -73,15 +74,10 @@ export class ConnectionSocket extends Duplex implements Connection {
   }
 
   #receive(): void {
-    this.#stream.read(this.#space).then((sizeBytes) => {
+    this.#stream.read(this.#buffer.space).then((sizeBytes) => {
       if (sizeBytes === null) return this.push(null);
       // The readers keep parts of what they get.
-      const bytes = Buffer.from(this.#space.subarray(0, sizeBytes));
-      const isFull = sizeBytes === this.#space.length;
-      if (isFull && sizeBytes === SPACE_BYTES) this.#space = new Uint8Array(LARGE_SPACE_BYTES);
-      else if (sizeBytes <= SPACE_BYTES && this.#space.length > SPACE_BYTES) {
-        this.#space = new Uint8Array(SPACE_BYTES);
-      }
+      const bytes = Buffer.from(this.#buffer.take(sizeBytes));
       if (!this.#countReceived(sizeBytes)) return this.push(bytes);
       return scheduler.pause().then(() => this.push(bytes));
     }).catch((error: Error) => this.destroy(error));
@@ -112,7 +108,7 @@ export class ConnectionSocket extends Duplex implements Connection {
   async #writeParts(parts: readonly Uint8Array[]): Promise<void> {
     let small: Uint8Array[] = [];
     for (const part of parts) {
-      if (part.length <= LARGE_SPACE_BYTES) small.push(part);
+      if (part.length <= JOINED_BYTES_MAX) small.push(part);
       else {
         if (small.length > 0) await writeAll(this.#stream, Buffer.concat(small));
         await writeAll(this.#stream, part);
@@ -137,6 +133,4 @@ type Done = (error?: Error | null) => void;
 
 /** An unfinished message up to this size has no deadline. */
 const SMALL_BYTES = 16_384;
-/** The space for one read of a connection that sends little. */
-const SPACE_BYTES = 4_096;
-const LARGE_SPACE_BYTES = 65_536;
+const JOINED_BYTES_MAX = 65_536;

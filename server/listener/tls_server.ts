@@ -4,14 +4,13 @@
  * @module
  */
 
-import { X509Certificate } from "node:crypto";
-import { createServer, type PeerCertificate, type TLSSocket } from "node:tls";
+import { createServer, type PeerCertificate, type Server } from "node:tls";
 import { ApiError } from "@raftkv/core/api";
 import type { Credentials } from "../auth/credentials.ts";
-import { CertificateChain } from "../config/certificate_check.ts";
+import type { Certificates } from "../config/credential_files.ts";
+import { faultOf, isTrusted } from "./client_certificates.ts";
 import type { ByteStream } from "./connection.ts";
-import { ConnectionSocket } from "./connection_socket.ts";
-import { SocketStream } from "./socket_stream.ts";
+import { TlsStream } from "./tls_stream.ts";
 
 /** A connection after its handshake, if it has one. */
 export interface Accepted {
@@ -44,27 +43,28 @@ export class TlsServer {
     const { requiresTls, tlsMode } = this.#credentials;
     const first = new Uint8Array(1);
     if (await raw.read(first) === null) throw new Error("The client disconnected");
-    const socket = new ConnectionSocket(raw, first);
     if (first[0] !== HANDSHAKE_RECORD) {
       const failure = requiresTls ? new ApiError("tls_required") : null;
-      return {
-        stream: new SocketStream(socket, socket),
-        isSecure: false,
-        clientFailure: failure,
-        peerFailure: failure,
-      };
+      const stream = withFirstByte(raw, first[0]!);
+      return { stream, isSecure: false, clientFailure: failure, peerFailure: failure };
     }
-    const secure = await this.#handshake(socket).catch((error) => {
-      socket.destroy();
-      throw error;
-    });
-    const { authorized } = secure;
+    const stream = new TlsStream(raw);
+    const certificates = this.#credentials.certificates!;
+    const secure = await stream.handshake(newServer(certificates), first);
+    const { ca } = certificates;
+    const authorized = isTrusted(secure, ca, Date.now());
     const { subject, subjectaltname = "" } = authorized ? secure.getPeerCertificate() : NOBODY;
     // The certificate of a client names no host, so that it cannot pose as a node.
     const isNode = /(?:^|, )(?:DNS|IP Address):/.test(subjectaltname);
-    const lacking = (what: string) => refusalOf(what, authorized ? null : this.#faultOf(secure));
+    const lacking = (what: string) =>
+      refusalOf(
+        what,
+        authorized
+          ? null
+          : faultOf(secure, ca, Date.now()) ?? (secure.isSessionReused() ? RESUMED : null),
+      );
     return {
-      stream: new SocketStream(secure, socket),
+      stream,
       isSecure: true,
       // A subject with several common names has a list.
       commonName: typeof subject?.CN === "string" ? subject.CN : null,
@@ -72,34 +72,34 @@ export class TlsServer {
       peerFailure: requiresTls && !isNode ? lacking("the certificate of a node") : null,
     };
   }
+}
 
-  /** Returns the reason why the certificate of a client is refused; null if it sent none. */
-  #faultOf(secure: TLSSocket): string | null {
-    const raw = secure.getPeerCertificate()?.raw;
-    if (raw === undefined) return null;
-    const own = { ...this.#credentials.certificates, cert: new X509Certificate(raw).toString() };
-    const use = { isServer: false, isClient: true, url: null };
-    return new CertificateChain(own, Date.now()).faultFor(use, Date.now());
-  }
+/** Creates the server of one connection. Its events could not tell several connections apart. */
+function newServer(certificates: Certificates): Server {
+  return createServer({
+    ...certificates,
+    // The faster protocol first. The first request tells which one the client speaks.
+    ALPNProtocols: ["http/1.1", "h2"],
+    requestCert: certificates.ca !== undefined,
+    // A response can say what is missing, and an alert cannot.
+    rejectUnauthorized: false,
+  });
+}
 
-  #handshake(socket: ConnectionSocket): Promise<TLSSocket> {
-    const certificates = this.#credentials.certificates!;
-    return new Promise((resolve, reject) => {
-      // A server for each connection: no session is resumed, so each shows its certificate.
-      const server = createServer({
-        ...certificates,
-        // The faster protocol first. The first request tells which one the client speaks.
-        ALPNProtocols: ["http/1.1", "h2"],
-        requestCert: certificates.ca !== undefined,
-        // A response can say what is missing, and an alert cannot.
-        rejectUnauthorized: false,
-      }, resolve);
-      server.on("tlsClientError", reject);
-      const onLeft = () => reject(new Error("The client disconnected"));
-      socket.on("error", reject).on("end", onLeft).on("close", onLeft);
-      server.emit("connection", socket);
-    });
-  }
+/** Returns a stream that begins with a byte that was read from it already. */
+function withFirstByte(raw: ByteStream, byte: number): ByteStream {
+  let isFirst = true;
+  return {
+    read: (space) => {
+      if (!isFirst) return raw.read(space);
+      isFirst = false;
+      space[0] = byte;
+      return Promise.resolve(1);
+    },
+    write: (bytes) => raw.write(bytes),
+    closeWrite: () => raw.closeWrite(),
+    close: () => raw.close(),
+  };
 }
 
 function refusalOf(what: string, fault: string | null): ApiError {
@@ -109,6 +109,8 @@ function refusalOf(what: string, fault: string | null): ApiError {
       `${fault ?? "It must be of X.509 version 3"}.`,
   );
 }
+
+const RESUMED = "The client has resumed a session without one: it must begin a new session";
 
 const NOBODY: Partial<PeerCertificate> = {};
 

@@ -62,9 +62,11 @@ for (const [mode, { clients, peers }] of Object.entries(MODES)) {
       assertEquals(await statusOf(`${url}/livez`, certificates), 200);
       assertEquals(await opensLink(url, certificates), peers.includes(at), `peer ${at}`);
     }
-    assert(
-      !await opensLink(`https://${host}`, { ...site.certificates("n1"), ca: other.read("ca.crt") }),
-    );
+    // A further attempt may resume the session of the first.
+    const distrustful = { ...site.certificates("n1"), ca: other.read("ca.crt") };
+    for (const attempt of [1, 2, 3]) {
+      assert(!await opensLink(`https://${host}`, distrustful), `${attempt}`);
+    }
   });
 }
 

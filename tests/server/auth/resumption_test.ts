@@ -1,0 +1,64 @@
+// Clients that resume their TLS sessions, as most do.
+
+import { assertEquals } from "@std/assert";
+import { X509Certificate } from "node:crypto";
+import { isTrusted } from "../../../server/listener/client_certificates.ts";
+import { Site } from "../../../tools/harness/site.ts";
+import { until } from "../../../tools/harness/until.ts";
+
+/** A client of Deno, which resumes its session on each further connection. */
+function clientOf(site: Site, { cert, key }: { readonly cert: string; readonly key: string }) {
+  const caCerts = [site.read("ca.crt")];
+  return Deno.createHttpClient({ caCerts, cert, key, poolMaxIdlePerHost: 0 });
+}
+
+async function statusesOf(url: string, client: Deno.HttpClient): Promise<number[]> {
+  const statuses = [];
+  for (let count = 0; count < 3; count++) {
+    const response = await fetch(`${url}/kv`, { client });
+    await response.text();
+    statuses.push(response.status);
+  }
+  return statuses;
+}
+
+Deno.test("a certificate that was refused stays refused when its session is resumed", async () => {
+  await using site = new Site();
+  await using other = new Site();
+  const { url } = await site.start({ ...site.tls, "tls-mode": "mutual" });
+  using stranger = clientOf(site, other.certificates("client"));
+  assertEquals(await statusesOf(url, stranger), [401, 401, 401]);
+  using member = clientOf(site, site.certificates("client"));
+  assertEquals(await statusesOf(url, member), [200, 200, 200]);
+});
+
+Deno.test("a session outlasts a further CA, and ends with the removal of its own", async () => {
+  await using site = new Site();
+  await using other = new Site();
+  const trust = (...sites: Site[]) =>
+    site.files.write("clients.crt", sites.map((each) => each.read("ca.crt")).join("\n"));
+  const { url } = await site.start({ ...site.tls, "tls-ca": trust(other), "tls-mode": "mutual" });
+  using client = clientOf(site, other.certificates("client"));
+  assertEquals(await statusesOf(url, client), [200, 200, 200]);
+  for (const [status, sites] of [[200, [other, site]], [401, [site]]] as const) {
+    site.events.length = 0;
+    trust(...sites);
+    await until("the new CAs", () => site.events.some(({ kind }) => kind === "reloaded"));
+    assertEquals(await statusesOf(url, client), [status, status, status]);
+  }
+});
+
+Deno.test("a session ends with its certificate", async () => {
+  await using site = new Site();
+  const { ca, cert } = site.certificates("client");
+  const { raw, fingerprint256, validTo } = new X509Certificate(cert);
+  const socketOf = (isResumed: boolean) => ({
+    authorized: true,
+    isSessionReused: () => isResumed,
+    getPeerCertificate: () => ({ raw, fingerprint256 }),
+  } as never);
+  const endMs = Date.parse(validTo);
+  const steps = [[true, endMs], [false, endMs], [true, endMs], [true, endMs + 1]] as const;
+  const verdicts = steps.map(([isResumed, nowMs]) => isTrusted(socketOf(isResumed), ca, nowMs));
+  assertEquals(verdicts, [false, true, true, false]);
+});

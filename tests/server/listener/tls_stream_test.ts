@@ -1,0 +1,73 @@
+import { assertEquals, assertLess, assertRejects } from "@std/assert";
+import { createServer } from "node:tls";
+import { type ByteStream, writeAll } from "../../../server/listener/connection.ts";
+import { TlsStream } from "../../../server/listener/tls_stream.ts";
+import { Site } from "../../../tools/harness/site.ts";
+
+/** Connects a client to a stream that reads at most `pieceBytes` of the connection at a time. */
+async function connected(site: Site, pieceBytes: number) {
+  using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  const { port } = listener.addr;
+  const client = await Deno.connectTls({
+    hostname: "127.0.0.1",
+    port,
+    caCerts: [site.read("ca.crt")],
+  });
+  const accepted = await listener.accept();
+  const counted = { readBytes: 0 };
+  const raw: ByteStream = {
+    read: async (space) => {
+      const sizeBytes = await accepted.read(space.subarray(0, pieceBytes));
+      counted.readBytes += sizeBytes ?? 0;
+      return sizeBytes;
+    },
+    write: (bytes) => accepted.write(bytes),
+    closeWrite: () => accepted.closeWrite(),
+    close: () => accepted.close(),
+  };
+  const stream = new TlsStream(raw);
+  const first = new Uint8Array(1);
+  const server = createServer(site.certificates("n1"));
+  await Promise.all([
+    client.handshake(),
+    raw.read(first).then(() => stream.handshake(server, first)),
+  ]);
+  return { client, stream, counted };
+}
+
+Deno.test("bytes arrive whole and then end, however the connection and the reader cut them", async () => {
+  await using site = new Site();
+  for (const [pieceBytes, spaceBytes] of [[7, 65_536], [65_536, 100]] as const) {
+    const { client, stream } = await connected(site, pieceBytes);
+    const sent = crypto.getRandomValues(new Uint8Array(40_000));
+    const sending = writeAll(client, sent).then(() => client.closeWrite());
+    const [space, received] = [new Uint8Array(spaceBytes), [] as number[]];
+    for (let size; (size = await stream.read(space)) !== null;) {
+      received.push(...space.subarray(0, size));
+    }
+    assertEquals(Uint8Array.from(received).toHex(), sent.toHex());
+    // A client that has closed its own half still gets its response.
+    await stream.write(Uint8Array.of(42));
+    assertEquals([await client.read(space), space[0]], [1, 42]);
+    await sending;
+    stream.close();
+    client.close();
+  }
+});
+
+Deno.test("the stream takes no more from a client than its reader asks for", async () => {
+  await using site = new Site();
+  const { client, stream, counted } = await connected(site, Infinity);
+  const flood = writeAll(client, new Uint8Array(2 ** 25)).catch(() => {});
+  const space = new Uint8Array(1_000);
+  for (let round = 0; round < 100; round++) {
+    await stream.read(space);
+    // A round trip in the other direction gives the connection time to deliver.
+    await Promise.all([stream.write(Uint8Array.of(1)), client.read(new Uint8Array(1))]);
+  }
+  assertLess(counted.readBytes, 100 * space.length + 2 * 65_536);
+  stream.close();
+  client.close();
+  await flood;
+  await assertRejects(() => stream.write(Uint8Array.of(1)));
+});
