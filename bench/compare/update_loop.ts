@@ -13,7 +13,7 @@ import { METHODS } from "../../server/etcd/protocol/methods.ts";
 import { decode } from "../../server/etcd/protocol/protobuf.ts";
 import { PREFIX_BYTES } from "../../server/listener/grpc.ts";
 import { FLAG, FRAME, u32At } from "../../server/listener/http2/frames.ts";
-import { headerBlockOf } from "../../server/listener/http2/hpack.ts";
+import { HpackEncoder } from "../../server/listener/http2/hpack.ts";
 import { callOf } from "./grpc.ts";
 import { type Load, type LoadResult, measured, VALUE } from "./load.ts";
 
@@ -65,10 +65,14 @@ class Connection implements Disposable {
   private constructor(socket: Deno.TcpConn, host: string) {
     this.#socket = socket;
     socket.setNoDelay(true);
-    this.#head = headerBlockOf({
+    // Without a table, every call can repeat the block.
+    const [hpack, block] = [new HpackEncoder(), new ByteWriter()];
+    hpack.limitTable(0);
+    hpack.encode(block, null, {
       ...{ ":method": "POST", ":scheme": "http", ":path": METHODS.txn.grpcPath },
       ...{ ":authority": host, "content-type": "application/grpc", te: "trailers" },
     });
+    this.#head = block.finish();
     this.#frames.raw(bytesOf("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"));
     this.#add([FRAME.settings, 0, 0], new Uint8Array());
     this.#add([FRAME.windowUpdate, 0, 0], Uint8Array.of(0x40, 0, 0, 0));

@@ -7,9 +7,8 @@
 import { SMALL_REQUEST_BYTES, UNRESERVED_BYTES } from "../../service/byte_budget.ts";
 import { heldBytesMaxOf } from "../connection.ts";
 import { GrpcError, type GrpcStream, PREFIX_BYTES, refuseCall, STATUS } from "../grpc.ts";
-import { ERROR, FLAG, FRAME, type Frame, u32At } from "./frames.ts";
+import { ERROR, type Frame, u32At } from "./frames.ts";
 import { type RequestHead, USUAL_HEAD_BYTES_MAX } from "./headers.ts";
-import { headerBlockOf } from "./hpack.ts";
 import { Http2Stream, NARROW_WINDOW_BYTES, requestSlab, type StreamHost } from "./stream.ts";
 
 /** Splits the request into messages. The window opens as the handler takes them, which paces the client. */
@@ -87,19 +86,22 @@ export class CallStream extends Http2Stream implements GrpcStream {
 
   send(bytes: Uint8Array): Promise<void> | null {
     if (this.isClosed) return null;
-    if (!this.#isHeadSent) this.#sendHeaders(HEAD, 0);
+    if (!this.#isHeadSent) this.host.output.head(this.id, HEAD, { isLast: false });
     this.#isHeadSent = true;
     return this.sendBody(bytes, false);
   }
 
   end(failure: GrpcError | null): void {
     if (this.isClosed) return;
-    const block = failure === null && this.#isHeadSent ? OK : headerBlockOf({
-      ...this.#isHeadSent ? {} : HEAD_FIELDS,
-      "grpc-status": `${failure?.code ?? STATUS.ok}`,
-      "grpc-message": percentEncoded(failure?.message ?? ""),
-    });
-    this.#sendHeaders(block, FLAG.endStream);
+    const block = failure === null && this.#isHeadSent ? OK : {
+      status: this.#isHeadSent ? null : HEAD.status,
+      headers: {
+        ...this.#isHeadSent ? {} : HEAD.headers,
+        "grpc-status": `${failure?.code ?? STATUS.ok}`,
+        "grpc-message": percentEncoded(failure?.message ?? ""),
+      },
+    };
+    this.host.output.head(this.id, block, { isLast: true });
     this.failure = failure;
     // The client is to send no more (RFC 9113, section 8.1).
     if (this.#isRequestEnded) this.close();
@@ -175,11 +177,6 @@ export class CallStream extends Http2Stream implements GrpcStream {
     this.widenWindow(this.#owedBytes);
     this.#owedBytes = 0;
   }
-
-  #sendHeaders(block: Uint8Array, flags: number): void {
-    const head = { type: FRAME.headers, flags: flags | FLAG.endHeaders, streamId: this.id };
-    this.host.output.frame(head, block);
-  }
 }
 
 function compressionFailure(headers: ReadonlyMap<string, string>): GrpcError {
@@ -202,9 +199,8 @@ const MESSAGE_LENGTH_MAX = 800;
 const NO_BYTES = new Uint8Array();
 const IGNORE = () => {};
 
-const HEAD_FIELDS = { ":status": "200", "content-type": "application/grpc" };
-const HEAD = headerBlockOf(HEAD_FIELDS);
-const OK = headerBlockOf({ "grpc-status": `${STATUS.ok}` });
+const HEAD = { status: 200, headers: { "content-type": "application/grpc" } };
+const OK = { status: null, headers: { "grpc-status": `${STATUS.ok}` } };
 
 const CANCELED = new GrpcError(STATUS.canceled, "context canceled");
 const CUT_OFF = new GrpcError(STATUS.internal, "grpc: the request ends inside a message");

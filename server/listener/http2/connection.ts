@@ -255,6 +255,7 @@ export class Http2Connection implements Connection {
       const isInvalid = (name === SETTING.enablePush && value > 1) ||
         (name === SETTING.maxFrameSize && (value < PAYLOAD_BYTES_MAX || value >= 2 ** 24));
       if (isInvalid) throw new Http2Error(ERROR.protocol);
+      if (name === SETTING.headerTableSize) this.#output.hpack.limitTable(value);
       if (name !== SETTING.initialWindowSize) continue;
       if (value > WINDOW_BYTES_MAX) throw new Http2Error(ERROR.flowControl);
       this.#output.streamWindowBytes = value;
@@ -334,4 +335,10 @@ const TURN_BYTES = 32_768;
 const LINGER_MS = 500;
 const DISCARDED = new Uint8Array(PAYLOAD_BYTES_MAX);
 
-const SETTING = { enablePush: 2, maxConcurrentStreams: 3, initialWindowSize: 4, maxFrameSize: 5 };
+const SETTING = {
+  headerTableSize: 1,
+  enablePush: 2,
+  maxConcurrentStreams: 3,
+  initialWindowSize: 4,
+  maxFrameSize: 5,
+};

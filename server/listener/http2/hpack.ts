@@ -4,7 +4,7 @@
  * @module
  */
 
-import { ByteReader, ByteWriter, toBinaryString } from "@raftkv/core/codec";
+import { ByteReader, type ByteWriter, toBinaryString } from "@raftkv/core/codec";
 import { decodeHuffman } from "./huffman.ts";
 
 /** A header field. */
@@ -75,31 +75,65 @@ export class HpackDecoder {
   }
 }
 
-/** Writes the head of a response as literals, which need no state. */
-export function writeHeaderBlock(
+/**
+ * Encodes the header blocks of one connection, which must all be sent in order. The first value of each
+ * name enters the dynamic table and stays there: most fields of a response are those of the last one.
+ */
+export class HpackEncoder {
+  /** The value of each name in the table, and the number of fields that were added before it. */
+  readonly #table = new Map<string, { readonly value: string; readonly place: number }>();
+  #roomBytes = TABLE_BYTES_MAX;
+  #mustClear = false;
+
+  /** Takes the size that the other side allows for the table. A smaller table than usual is not used. */
+  limitTable(sizeBytes: number): void {
+    if (sizeBytes >= TABLE_BYTES_MAX) return;
+    this.#table.clear();
+    this.#roomBytes = 0;
+    this.#mustClear = true;
+  }
+
+  /** Writes a block that begins with a status, unless that is null. */
+  encode(
+    writer: ByteWriter,
+    status: number | null,
+    fields: Readonly<Record<string, string>>,
+  ): void {
+    if (this.#mustClear) writer.u8(NO_TABLE);
+    this.#mustClear = false;
+    if (status === 200) writer.u8(0x80 | STATUS_200_INDEX);
+    else if (status !== null) this.#writeField(writer, ":status", `${status}`);
+    for (const name in fields) this.#writeField(writer, name, fields[name]!);
+  }
+
+  #writeField(writer: ByteWriter, name: string, value: string): void {
+    const known = this.#table.get(name);
+    if (known === undefined) {
+      const sizeBytes = sizeOf({ name, value });
+      const fits = sizeBytes <= Math.min(this.#roomBytes, INDEXED_BYTES_MAX);
+      if (fits) {
+        this.#roomBytes -= sizeBytes;
+        this.#table.set(name, { value, place: this.#table.size });
+      }
+      writer.u8(fits ? 0x40 : 0);
+      writeString(writer, name);
+    } else {
+      const index = STATIC.length + this.#table.size - known.place;
+      if (known.value === value) return writeInteger(writer, index, { first: 0x80, mask: 0x7f });
+      writeInteger(writer, index, { first: 0, mask: 0x0f });
+    }
+    writeString(writer, value);
+  }
+}
+
+/** Writes an integer that begins in the bits `mask` of a byte with the other bits of `first` (section 5.1). */
+function writeInteger(
   writer: ByteWriter,
-  { status, headers }: {
-    readonly status: number;
-    readonly headers: Readonly<Record<string, string>>;
-  },
+  value: number,
+  { first, mask }: { readonly first: number; readonly mask: number },
 ): void {
-  writer.u8(NO_TABLE);
-  writeField(writer, ":status", `${status}`);
-  for (const name in headers) writeField(writer, name, headers[name]!);
-}
-
-/** Returns a block of fields, which is valid on any connection. */
-export function headerBlockOf(fields: Readonly<Record<string, string>>): Uint8Array {
-  const writer = new ByteWriter();
-  writer.u8(NO_TABLE);
-  for (const name in fields) writeField(writer, name, fields[name]!);
-  return writer.finish();
-}
-
-function writeField(writer: ByteWriter, name: string, value: string): void {
-  writer.u8(0);
-  writeString(writer, name);
-  writeString(writer, value);
+  writer.u8(first | Math.min(value, mask));
+  if (value >= mask) writer.varint(value - mask);
 }
 
 function writeString(writer: ByteWriter, text: string): void {
@@ -128,12 +162,14 @@ function isText(bytes: Uint8Array, text: string): boolean {
   return true;
 }
 
-function sizeOf({ name, value }: Field): number {
+function sizeOf({ name, value }: Pick<Field, "name" | "value">): number {
   return name.length + value.length + 32;
 }
 
 /** Sets the size of the table to 0, which fits whatever size the client has asked for. */
 const NO_TABLE = 0x20;
+const STATUS_200_INDEX = 8;
+const INDEXED_BYTES_MAX = 256;
 const REPEATED_BYTES_MAX = 256;
 const TABLE_BYTES_MAX = 4_096;
 const NAME = /^:?[a-z\d_!#$%&'*+.^`|~-]{1,256}$/;

@@ -5,15 +5,21 @@
  */
 
 import { ByteWriter } from "@raftkv/core/codec";
-import type { HttpResponse } from "../message.ts";
 import { type ByteStream, type Clock, end, writeAll } from "../connection.ts";
-import { writeHeaderBlock } from "./hpack.ts";
+import { HpackEncoder } from "./hpack.ts";
 import { FLAG, FRAME, type Frame, PAYLOAD_BYTES_MAX } from "./frames.ts";
 
 type FrameHead = Pick<Frame, "type" | "flags" | "streamId">;
 
+interface HeaderBlock {
+  readonly status: number | null;
+  readonly headers: Readonly<Record<string, string>>;
+}
+
 /** The frames on their way to a client. */
 export class Http2Output {
+  /** The state of the header blocks that were sent. */
+  readonly hpack: HpackEncoder = new HpackEncoder();
   readonly #socket: ByteStream;
   readonly #clock: Clock;
   readonly #onWritten: () => void;
@@ -64,14 +70,14 @@ export class Http2Output {
     this.frame({ ...head, flags: 0 }, scratch.peek(0));
   }
 
-  /** Sends the head of a response. */
+  /** Sends the head of a response, or without a status its trailers. */
   head(
     streamId: number,
-    head: Omit<HttpResponse, "body">,
+    { status, headers }: HeaderBlock,
     { isLast }: { readonly isLast: boolean },
   ): void {
     scratch.clear();
-    writeHeaderBlock(scratch, head);
+    this.hpack.encode(scratch, status, headers);
     for (let at = 0; at < scratch.sizeBytes; at += PAYLOAD_BYTES_MAX) {
       const rest = scratch.peek(at);
       const fits = rest.length <= PAYLOAD_BYTES_MAX;

@@ -14,6 +14,7 @@ import { asciiQueryOf } from "../http1/parser.ts";
 import { ERROR, type Frame } from "./frames.ts";
 import type { RequestHead } from "./headers.ts";
 import {
+  COPIED_BYTES_MAX,
   Http2Stream,
   NARROW_WINDOW_BYTES,
   requestSlab,
@@ -89,7 +90,7 @@ export class RequestStream extends Http2Stream {
       if (this.isClosed) return;
       const { status } = response;
       const body = typeof response.body === "string"
-        ? Buffer.from(response.body)
+        ? bytesOf(response.body)
         : response.body ?? NO_BYTES;
       const isStream = body instanceof ReadableStream;
       if (this.#response === "none") {
@@ -181,5 +182,13 @@ export class RequestStream extends Http2Stream {
   }
 }
 
+/** Encodes a body. A small one is valid until the next call. */
+function bytesOf(text: string): Uint8Array {
+  if (3 * text.length > scratch.length) return Buffer.from(text);
+  return scratch.subarray(0, encoder.encodeInto(text, scratch).written);
+}
+
+const scratch = new Uint8Array(COPIED_BYTES_MAX);
+const encoder = new TextEncoder();
 const NO_BYTES = new Uint8Array();
 const IGNORE = () => {};

@@ -30,6 +30,9 @@ export const NARROW_WINDOW_BYTES = 65_536;
 /** The window of the connection, and of other streams. Limits on bodies bound the memory, not this. */
 export const WIDE_WINDOW_BYTES = 67_108_864;
 
+/** A stream copies a body up to this size if it must wait, so that its sender may reuse the memory. */
+export const COPIED_BYTES_MAX = 8_192;
+
 /** The memory of small requests. */
 export const requestSlab: ByteSlab = new ByteSlab();
 
@@ -131,6 +134,7 @@ export abstract class Http2Stream {
     this.#unsent = bytes;
     this.#isLast = isLast;
     if (this.pump()) return null;
+    if (bytes.length <= COPIED_BYTES_MAX) this.#unsent = new Uint8Array(this.#unsent);
     this.#holdUnsent(bytes.length);
     this.host.blocked.add(this);
     return this.wait();

@@ -163,6 +163,14 @@ Deno.test("a response keeps to the window of its stream", async () => {
   ]);
 });
 
+Deno.test("a response that waits for its window keeps its bytes while others are written", async () => {
+  const more = (stream: number) => frame(FRAME.windowUpdate, 0, stream, [0, 0, 0, 9]);
+  const parts = [frame(FRAME.settings, 0, 0, [0, 4, 0, 0, 0, 0]), get(1), get(3), more(1), more(3)];
+  const bodies = ["first", "other"];
+  const answers = await answersTo(parts, () => ok(bodies.shift()!));
+  assertEquals(answers.slice(-2), ["data first", "data other"]);
+});
+
 Deno.test("a handler that sends its head first goes on only when the client has answered a ping", async () => {
   const handle: HttpHandler = ({ sendHead }) =>
     sendHead!({ status: 200, headers: {} }).then(() => ok("done"));
