@@ -64,7 +64,7 @@ export class SnapshotStore {
       const all = newestFirst([...others, { meta, headerBytes: writer.headerBytes }]);
       this.#kept = all.slice(0, KEPT_COUNT);
       for (const { meta } of all.slice(KEPT_COUNT)) {
-        await this.#directory.remove(snapshotName(meta.last.index));
+        await this.#directory.remove(snapshotName(meta.last.index), { isGradual: true });
       }
       if (all.length > KEPT_COUNT) await this.#directory.sync();
     });
@@ -113,6 +113,8 @@ export class SnapshotStore {
       throw error;
     }
     if (readBytes < wantedBytes) {
+      // Or while it was being read.
+      if (this.#find(index) === null) return null;
       throw new CorruptLogError({ file: name, offsetBytes: null, reason: "The file ends early" });
     }
     return bytes;

@@ -65,8 +65,18 @@ class DenoDirectory implements Directory {
     });
   }
 
-  async remove(name: string): Promise<void> {
+  async remove(name: string, options?: { readonly isGradual: boolean }): Promise<void> {
+    // Windows removes no open file. A file that cannot be opened is freed at once.
+    using file = options?.isGradual === true && Deno.build.os !== "windows"
+      ? await this.#openFile(name, { write: true }).catch(() => null)
+      : null;
     await changeName(() => Deno.remove(join(this.path, name)));
+    if (file === null) return;
+    const { size, nlink } = await file.stat();
+    if (nlink !== 0 || size <= FREED_BYTES) return;
+    // A crash must not leave a truncated file under the name.
+    await this.sync();
+    await freeInPieces(file, size);
   }
 
   async sync(): Promise<void> {
@@ -94,6 +104,21 @@ class DenoDirectory implements Directory {
     return withNoSpaceError(() => withDescriptor(() => Deno.open(join(this.path, name), options)));
   }
 }
+
+/** The file system frees all blocks of a file in one transaction, for which every sync waits. */
+async function freeInPieces(file: Deno.FsFile, sizeBytes: number): Promise<void> {
+  try {
+    for (let leftBytes = sizeBytes - FREED_BYTES; leftBytes > 0; leftBytes -= FREED_BYTES) {
+      await file.truncate(leftBytes);
+      await file.syncData();
+    }
+  } catch (error) {
+    // On copy-on-write file systems a truncation needs space. Closing the file frees the rest.
+    if (!isOutOfSpace(error)) throw error;
+  }
+}
+
+const FREED_BYTES = 4_194_304;
 
 function changeName(change: () => Promise<void>): Promise<void> {
   return withNoSpaceError(() => withSharingRetries(change, Deno.build.os));

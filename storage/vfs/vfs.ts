@@ -39,8 +39,13 @@ export interface Directory {
   open(name: string, mode: "read" | "write"): Promise<File>;
   /** Renames a file, in place of another of the new name. */
   rename(from: string, to: string): Promise<void>;
-  /** Removes a file. */
-  remove(name: string): Promise<void>;
+  /**
+   * Removes a file.
+   *
+   * @param options With `isGradual`, a large file is freed in pieces, which delay no sync of another file
+   *   for long. Whoever still has it open then finds it truncated.
+   */
+  remove(name: string, options?: { readonly isGradual: boolean }): Promise<void>;
   /** Makes all earlier creations, renames and removals durable. */
   sync(): Promise<void>;
   /** Locks the file `name` exclusively; returns null if it is locked. */

@@ -1,0 +1,50 @@
+import { assert, assertEquals, assertLess } from "@std/assert";
+import { SnapshotStore } from "../../storage/snapshot/snapshot_store.ts";
+import { denoVfs } from "../../storage/vfs/deno_vfs.ts";
+import type { Directory } from "../../storage/vfs/vfs.ts";
+import { snapshotName } from "../../storage/snapshot/snapshot_header.ts";
+import { snapshot } from "../../tools/harness/raft_messages.ts";
+import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+
+const SIZE_BYTES = 9 * 2 ** 20;
+
+async function withFile({ path }: TemporaryDirectory, name: string): Promise<Directory> {
+  await Deno.writeFile(`${path}/${name}`, new Uint8Array(SIZE_BYTES));
+  return (await denoVfs.openDirectory(path))!;
+}
+
+Deno.test("a file that is removed gradually shrinks after it has lost its name", async () => {
+  using files = new TemporaryDirectory();
+  const directory = await withFile(files, "large");
+  using reader = await Deno.open(`${files.path}/large`);
+  await directory.remove("large", { isGradual: true });
+  assertEquals(await directory.list(), []);
+  assertLess((await reader.stat()).size, SIZE_BYTES / 2);
+});
+
+Deno.test("a hard link to such a file stays whole", async () => {
+  using files = new TemporaryDirectory();
+  const directory = await withFile(files, "large");
+  await Deno.link(`${files.path}/large`, `${files.path}/copy`);
+  await directory.remove("large", { isGradual: true });
+  assertEquals((await Deno.stat(`${files.path}/copy`)).size, SIZE_BYTES);
+});
+
+Deno.test("a snapshot that is removed while a chunk of it is read is gone, not corrupt", async () => {
+  using files = new TemporaryDirectory();
+  const [older, newer] = [snapshot([1, 1], SIZE_BYTES), snapshot([2, 1])];
+  const directory = await withFile(files, snapshotName(older.last.index));
+  const store = new SnapshotStore(
+    directory,
+    [older, newer].map((meta) => ({ meta, headerBytes: 0 })),
+  );
+  const open = directory.open.bind(directory);
+  directory.open = async (name, mode) => {
+    const file = await open(name, mode);
+    const writer = { publish: () => Promise.resolve(), headerBytes: 0 };
+    await store.publish(writer as never, { meta: snapshot([3, 1]), logReaches: true });
+    return file;
+  };
+  const chunk = await store.read(older.last.index, { offsetBytes: SIZE_BYTES - 9, bytesMax: 9 });
+  assert(chunk === null);
+});
