@@ -142,7 +142,7 @@ Deno.test("the log is kept back to the snapshot before the newest", () => {
 
 // [S-10]
 Deno.test("memory holds less of the log than the disk once a snapshot covers it", () => {
-  const harness = new ReplicaHarness({ term: 3, snapshotLogBytesMin: 280 }).linked();
+  const harness = new ReplicaHarness({ term: 3, snapshotLogBytesMin: 560 }).linked();
   harness.receive("n2", append(3, { previous: [0, 0], entries: [3, 3, 3, 3, 3, 3], commit: 6 }));
   harness.step({ kind: "snapshot_saved", meta: snapshot([5, 3]) });
   harness.sent = [];

@@ -32,6 +32,26 @@ Deno.test("a large state waits for a quarter of its own size", () => {
   assertEquals(see(policy, 30).isDue(NOTHING, at(0)), true);
 });
 
+Deno.test("after 20 seconds a quarter of the distance is enough, if that is much and the state small", () => {
+  const MIB = 2 ** 20;
+  const entry = { ...entries(0, [1])[0]!, payload: new Uint8Array(MIB) };
+  /** Returns the MiB of log after which a snapshot is due, if they come after some time. */
+  const dueAfter = (ms: number, { distanceMiB = 64, stateMiB = 1 } = {}) => {
+    const policy = new SnapshotPolicy(distanceMiB * MIB, snapshot([5, 1], stateMiB * MIB), late);
+    policy.isDue(NOTHING, at(0));
+    policy.onBegin();
+    policy.onSaved(snapshot([6, 1], stateMiB * MIB));
+    let count = 0;
+    for (; !policy.isDue(NOTHING, at(count === 0 ? 50_000 : 50_000 + ms)); count++) {
+      policy.onApplied(entry);
+    }
+    return count;
+  };
+  assertEquals([dueAfter(19_999), dueAfter(20_000)], [64, 16]);
+  assertEquals([8, 32, 400].map((distanceMiB) => dueAfter(20_000, { distanceMiB })), [8, 16, 100]);
+  assertEquals(dueAfter(20_000, { stateMiB: 200 }), 50);
+});
+
 Deno.test("counting starts anew when one begins, and again when one is installed", () => {
   const policy = see(new SnapshotPolicy(100, null, late), 3);
   policy.onBegin();
@@ -144,8 +164,8 @@ Deno.test("a snapshot that a follower needs is due at once, but for one that is 
 });
 
 // [S-10]
-Deno.test("of what the newest snapshot covers, a quarter of the usual distance stays in memory", () => {
-  assertEquals(new SnapshotPolicy(100, snapshot([5, 1], 4_000), late).trailingBytesMax, 25);
+Deno.test("of what the newest snapshot covers, an eighth of the usual distance stays in memory", () => {
+  assertEquals(new SnapshotPolicy(200, snapshot([5, 1], 4_000), late).trailingBytesMax, 25);
 });
 
 Deno.test("nodes that apply the same log are not due together: each draws anew, up to a quarter sooner", () => {
