@@ -4,84 +4,112 @@
  * @module
  */
 import { parseArgs } from "@std/cli/parse-args";
+import { Site } from "../tools/harness/site.ts";
+import { largeStoreRows } from "./compare/bulk.ts";
 import { chartOf } from "./compare/chart.ts";
-import { startEtcd } from "./compare/etcd_system.ts";
+import { ETCD, startEtcd } from "./compare/etcd_system.ts";
 import { startRaftKv } from "./compare/raftkv_system.ts";
 import { startRedis } from "./compare/redis_system.ts";
-import { measure, type Scale } from "./compare/suite.ts";
+import { DEPLOYED, PLAIN, type Setup, SETUPS } from "./compare/setup.ts";
+import { clusterRows, type Field, memoryRows, type Scale } from "./compare/suite.ts";
 import { type Row, tableOf } from "./compare/table.ts";
 import { readFlags, usageError } from "../tools/usage_error.ts";
 import { parseInteger } from "../tools/whole_number.ts";
 
 const HELP = `RaftKV, etcd and Redis side by side: three processes each, on this machine, in one run
 
-Usage: deno task bench compare [--short] [--alone] [--outages] [--rounds N] [--seconds N]
-                               [--kills N] [--memory N] [--keys N] [--out DIR]
+Usage: deno task bench compare [--short] [--alone] [--setup NAME] [--outages | --stores]
+                               [--rounds N] [--seconds N] [--kills N] [--memory N] [--keys N]
+                               [--out DIR]
 
-  --short      one round of a second, two kills, no large store: to see that it works
-  --alone      leave etcd and Redis out
-  --outages    nothing but leaders that are killed or hand over
-  --rounds N   rounds of each load, the systems in turn (5)
-  --seconds N  seconds of each load (5)
-  --kills N    leaders to kill (20)
-  --memory N   seconds of writes before memory is measured, 0 to leave it out (180)
-  --keys N     keys of the large store, 0 for none (1000000)
-  --out DIR    where result.json and result.svg are written (not written if not given)
+  --short       one round of a second, two kills, no large store: to see that it works
+  --alone       leave etcd and Redis out
+  --setup NAME  only one table: deployed (TLS and tokens), plain, or distant (deployed, and 1 ms
+                from node to node)
+  --outages     nothing but leaders that are killed, fall silent or hand over
+  --stores      nothing but the memory under writes and the large store, which are deployed
+  --rounds N    rounds of each load, the systems in turn, after one to warm up (5)
+  --seconds N   seconds of each load (3)
+  --kills N     leaders to end in each way (7)
+  --memory N    seconds of writes, in whose second half memory counts, 0 for none (180)
+  --keys N      keys of the large store, 0 for none (1000000)
+  --out DIR     where result.json and result.svg are written (not written if not given)
 
-It needs wrk, and leaves out what is not installed:
-apt-get install wrk etcd-server nghttp2-client redis-server`;
+It needs h2load, and leaves out a system that is not installed:
+apt-get install nghttp2-client etcd-server redis-server`;
 
 const TASK = "bench compare";
 
-const FULL: Scale = { rounds: 5, seconds: 5, kills: 20, memory: 180, keys: 1_000_000 };
-const SHORT: Scale = { rounds: 1, seconds: 1, kills: 2, memory: 1, keys: 0 };
+const FULL: Scale = { rounds: 5, seconds: 3, kills: 7, memory: 180, keys: 1_000_000 };
+const SHORT: Scale = { rounds: 1, seconds: 1, kills: 2, memory: 2, keys: 0 };
 
-/** The other systems, each with the programs that it and its load take. */
-const OTHERS = [
-  { start: startEtcd, programs: ["etcd", "h2load"] },
-  { start: startRedis, programs: ["redis-server"] },
-];
+/** The largest store that the default quota of every machine with enough memory admits. */
+const KEYS_WITHIN_QUOTA = 1_000_000;
 
 const flags = parseArgs(Deno.args, {
-  boolean: ["short", "alone", "outages", "help"],
-  string: ["rounds", "seconds", "kills", "memory", "keys", "out"],
+  boolean: ["short", "alone", "outages", "stores", "help"],
+  string: ["setup", "rounds", "seconds", "kills", "memory", "keys", "out"],
   unknown: (flag) => usageError(TASK, `Cannot take ${flag}`),
 });
 
 if (flags.help) console.log(HELP);
 else Deno.exit(await bench());
 
+/** The rows of one setup. */
+interface Table {
+  readonly setup: Setup;
+  readonly rows: Row[];
+}
+
 async function bench(): Promise<number> {
   const scale = readFlags(TASK, () => scaleOf(flags.short ? SHORT : FULL));
-  if (await versionOf("wrk") === null) {
-    console.error("Cannot run the bench: wrk is not installed (apt-get install wrk)");
+  const setups = SETUPS.filter(({ name }) => name === (flags.setup ?? name));
+  if (setups.length === 0) usageError(TASK, `Cannot find the setup ${flags.setup}`);
+  if (await versionOf("h2load") === null) {
+    console.error("Cannot run the bench: h2load is not installed (apt-get install nghttp2-client)");
     return 1;
   }
-  const starts = [startRaftKv];
   const versions: Record<string, string> = {};
-  for (const { start, programs } of flags.alone ? [] : OTHERS) {
-    const found = await Promise.all(programs.map(versionOf));
-    const [name = "", version] = [programs[0], found[0]];
-    const missing = programs.filter((_, at) => found[at] === null);
-    if (missing.length > 0) console.error(`Without ${name}: ${missing.join(", ")} not installed`);
-    else {
-      starts.push(start);
-      versions[name] = version ?? "";
-    }
+  for (const [name, program] of flags.alone ? [] : [["etcd", ETCD], ["redis", "redis-server"]]) {
+    const version = await versionOf(program!);
+    if (version === null) console.error(`Without ${name}: ${program} is not installed`);
+    else versions[name!] = version;
   }
   const onStep = (what: string) =>
     console.error(`${new Date().toISOString().slice(11, 19)} ${what}`);
-  const rows: Row[] = [];
+  const quota = scale.keys > KEYS_WITHIN_QUOTA ? [`--quota-bytes=${scale.keys * 512}`] : [];
+  await using site = new Site();
+  const tables: Table[] = [];
   try {
-    for await (const row of measure({ starts, scale, onlyOutages: flags.outages, onStep })) {
-      rows.push(row);
+    for (const setup of setups) {
+      const starts = [
+        () => startRaftKv({ ...setup, site }, quota),
+        ..."etcd" in versions ? [() => startEtcd({ ...setup, site })] : [],
+        ..."redis" in versions && setup === PLAIN ? [startRedis] : [],
+      ];
+      const rows: Row[] = [];
+      tables.push({ setup, rows });
+      for await (const row of rowsOf(setup, { starts, scale, onStep })) rows.push(row);
     }
   } finally {
     // Keeps the rows measured so far if a later step fails: they take half an hour.
-    console.log(tableOf(rows));
-    if (flags.out !== undefined) await write(flags.out, { rows, versions, scale });
+    console.log(Object.entries(versions).map((each) => each.join(" ")).join(", "));
+    for (const { setup, rows } of tables) {
+      if (rows.length > 0) console.log(`\n${setup.title}\n\n${tableOf(rows)}`);
+    }
+    if (flags.out !== undefined) await write(flags.out, { tables, versions, scale });
   }
   return 0;
+}
+
+/** Measures what the flags select of one setup. */
+async function* rowsOf(setup: Setup, field: Field): AsyncGenerator<Row> {
+  if (flags.outages) return yield* clusterRows(field, ["outages"]);
+  const more = setup === DEPLOYED ? ["more" as const] : [];
+  if (!flags.stores) yield* clusterRows(field, ["loads", ...more, "outages"]);
+  if (setup !== DEPLOYED) return;
+  if (field.scale.memory > 0) yield* memoryRows(field);
+  if (field.scale.keys > 0) yield* largeStoreRows(field);
 }
 
 /** Returns the version that a program reports, or null if it is not installed. */
@@ -109,8 +137,8 @@ function scaleOf(base: Scale): Scale {
 
 async function write(
   directory: string,
-  { rows, versions, scale }: {
-    readonly rows: readonly Row[];
+  { tables, versions, scale }: {
+    readonly tables: readonly Table[];
     readonly versions: Readonly<Record<string, string>>;
     readonly scale: Scale;
   },
@@ -125,10 +153,10 @@ async function write(
   };
   await Deno.writeTextFile(
     `${directory}/result.json`,
-    JSON.stringify({ about, rows }, null, 2) + "\n",
+    JSON.stringify({ about, tables }, null, 2) + "\n",
   );
   await Deno.writeTextFile(
     `${directory}/result.svg`,
-    chartOf(rows, "RaftKV by etcd; 1/s: more is better; ms, MiB: less is"),
+    chartOf(tables[0]?.rows ?? [], "RaftKV by etcd; 1/s: more is better; ms, s, MiB: less is"),
   );
 }

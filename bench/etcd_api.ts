@@ -4,13 +4,15 @@
  * @module
  */
 import { parseArgs } from "@std/cli/parse-args";
+import { Site } from "../tools/harness/site.ts";
 import { readFlags, usageError } from "../tools/usage_error.ts";
 import { parseInteger } from "../tools/whole_number.ts";
 import { startEtcd } from "./compare/etcd_system.ts";
 import { callOf, GrpcClient, putAllCall, putCall, rangeCall } from "./compare/grpc.ts";
-import { grpcLoop } from "./compare/h2load.ts";
+import { closedLoop, requestOf } from "./compare/h2load.ts";
 import { keyOf, type LoadResult, VALUE } from "./compare/load.ts";
 import { startRaftKv } from "./compare/raftkv_system.ts";
+import { PLAIN } from "./compare/setup.ts";
 import { spreadOf } from "./compare/statistics.ts";
 import type { System } from "./compare/system.ts";
 import { type Row, tableOf } from "./compare/table.ts";
@@ -45,11 +47,13 @@ const PAGE = {
 const WORKS: readonly Work[] = [{
   work: `Put, ${CLIENTS} clients`,
   figure: "rate",
-  run: (url, seconds) => grpcLoop(url, { ...MANY, seconds, call: putCall(keyOf(1), VALUE) }),
+  run: (url, seconds) =>
+    closedLoop(url, { ...MANY, seconds, request: requestOf(putCall(keyOf(1), VALUE)) }),
 }, {
   work: `Range of one key, ${CLIENTS} clients`,
   figure: "rate",
-  run: (url, seconds) => grpcLoop(url, { ...MANY, seconds, call: rangeCall(keyOf(1)) }),
+  run: (url, seconds) =>
+    closedLoop(url, { ...MANY, seconds, request: requestOf(rangeCall(keyOf(1))) }),
 }, {
   work: `Compare and put, ${CLIENTS} clients`,
   figure: "rate",
@@ -58,7 +62,8 @@ const WORKS: readonly Work[] = [{
   work: "Page of 500 among 100,000 keys with count, p50",
   figure: "p50Ms",
   prepare: fillList,
-  run: (url, seconds) => grpcLoop(url, { clients: 1, inFlight: 1, seconds, call: PAGE }),
+  run: (url, seconds) =>
+    closedLoop(url, { clients: 1, inFlight: 1, seconds, request: requestOf(PAGE) }),
 }];
 
 const flags = parseArgs(Deno.args, {
@@ -73,8 +78,9 @@ else {
     rounds: parseInteger("rounds", { text: flags.rounds, base: 5, min: 1 }),
     seconds: parseInteger("seconds", { text: flags.seconds, base: 3, min: 1 }),
   }));
-  await using etcd = await startEtcd();
-  await using raftKv = await startRaftKv();
+  await using site = new Site();
+  await using etcd = await startEtcd({ ...PLAIN, site });
+  await using raftKv = await startRaftKv({ ...PLAIN, site });
   const { etcdserver } = await (await fetch(`${etcd.nodes[0]!.url}/version`)).json();
   const rows: Row[] = [];
   for (const work of WORKS) rows.push(await measure(work, { ...scale, systems: [raftKv, etcd] }));

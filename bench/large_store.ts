@@ -13,7 +13,7 @@ import { encodeCommand, type Key, KvStateMachine, type Operation } from "@raftkv
 import type { BatchId, LogIndex, NodeId, Term } from "@raftkv/core/raft";
 import { configurationOf } from "@raftkv/core/raft";
 import { openStore } from "@raftkv/storage";
-import { bulkKey, rawBytesOf } from "./compare/bulk.ts";
+import { bulkKey } from "./compare/bulk.ts";
 
 const KEYS = 1_000_000;
 const VALUE = new TextEncoder().encode("v".repeat(256));
@@ -47,7 +47,7 @@ class Filled {
   }
 
   get rawBytes(): number {
-    return rawBytesOf({ keys: this.#keys, valueBytes: VALUE.length });
+    return this.#keys * (bulkKey(0).length + VALUE.length);
   }
 
   #apply(payload: Uint8Array): void {

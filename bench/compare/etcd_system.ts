@@ -1,49 +1,55 @@
 /**
- * etcd from Debian's packages, with its defaults. Clients use gRPC; loads also use its JSON gateway.
+ * etcd with its defaults, and without authentication. Clients use gRPC.
  *
  * @module
  */
 
-import { Ports } from "../../tools/harness/ports.ts";
+import { isInstalled } from "../../tools/harness/installed.ts";
 import { Program } from "../../tools/harness/program.ts";
 import { until } from "../../tools/harness/until.ts";
-import { encodeBase64 } from "./base64.ts";
-import { GrpcClient, putAllCall, putCall, rangeCall } from "./grpc.ts";
-import { grpcLoop } from "./h2load.ts";
-import type { HttpCall } from "./http_call.ts";
-import { keyOf, KEYS, type Load, type LoadResult, VALUE } from "./load.ts";
-import type { ByColumn, Pairs, System, SystemNode } from "./system.ts";
-import { closedLoop } from "./wrk.ts";
+import { callOf, GrpcClient, putAllCall, putCall, rangeCall } from "./grpc.ts";
+import { closedLoop, connectionRate, requestOf } from "./h2load.ts";
+import { keyOf, type Load, type LoadResult, VALUE } from "./load.ts";
+import { Network, type Place } from "./network.ts";
+import { ProcessNode } from "./process_node.ts";
+import type { Deployment } from "./setup.ts";
+import type { Pairs, System, SystemNode } from "./system.ts";
 
-/** Starts three nodes of the installed version. */
-export async function startEtcd(): Promise<System> {
-  const system = new EtcdSystem();
-  try {
-    await Promise.all(system.nodes.map((node) => node.start()));
-    await system.leader();
-    return system;
-  } catch (error) {
-    await system[Symbol.asyncDispose]();
-    throw error;
-  }
+/** The program: etcd 3.5 as `.ci/run` installs it beside an older one, or else the machine's own. */
+export const ETCD: string = isInstalled("etcd3.5") ? "etcd3.5" : "etcd";
+
+/** Starts three nodes. */
+export async function startEtcd(deployment: Deployment): Promise<System> {
+  await using owned = new AsyncDisposableStack();
+  const network = await Network.open(deployment, { hasPeerPorts: true });
+  const system = owned.use(new EtcdSystem(deployment, network));
+  await Promise.all(system.nodes.map((node) => node.start()));
+  await system.leader();
+  owned.move();
+  return system;
 }
 
 class EtcdSystem implements System {
   readonly name = "etcd";
   readonly nodes: readonly EtcdNode[];
-  readonly #ports = new Ports();
-  readonly #directory = Deno.makeTempDirSync({ prefix: "etcd_" });
+  readonly #network: Network;
 
-  constructor() {
-    const ports = this.#ports.numbers;
-    const places = [0, 1, 2].map((at) => ({
-      name: `e${at + 1}`,
-      url: `http://127.0.0.1:${ports[2 * at]}`,
-      peerUrl: `http://127.0.0.1:${ports[2 * at + 1]}`,
-    }));
-    const cluster = places.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(",");
+  constructor({ isSecure, site }: Deployment, network: Network) {
+    this.#network = network;
+    const places = network.places.slice(0, 3);
+    const [cert, key, ca] = [site.path("n1.crt"), site.path("n1.key"), site.path("ca.crt")];
+    const tls = [
+      ...["--cert-file", cert, "--key-file", key, "--peer-cert-file", cert, "--peer-key-file", key],
+      ...["--peer-trusted-ca-file", ca],
+    ];
     this.nodes = places.map((place) =>
-      new EtcdNode({ ...place, cluster, dataDir: `${this.#directory}/${place.name}` })
+      new EtcdNode(place, {
+        ca: site.read("ca.crt"),
+        flags: [
+          ...["--initial-cluster", places.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join()],
+          ...["--data-dir", network.path(place.name), ...isSecure ? tls : []],
+        ],
+      })
     );
   }
 
@@ -56,120 +62,73 @@ class EtcdSystem implements System {
     });
   }
 
-  async load({ operation, ...load }: Load): Promise<ByColumn<LoadResult>> {
-    const leader = await this.leader();
-    // Fails unless such calls succeed.
-    await leader.put(keyOf(1), VALUE);
+  async load({ operation, ...load }: Load): Promise<LoadResult> {
     const call = operation === "put" ? putCall(keyOf(1), VALUE) : rangeCall(keyOf(1));
-    const etcd = await grpcLoop(leader.url, { ...load, call });
-    if (load.inFlight > 1) return { etcd };
-    const calls = Array.from({ length: KEYS }, (_, at) => jsonCall(operation, keyOf(at)));
-    return { etcd, "etcd, JSON": await closedLoop({ ...load, url: leader.url, calls }) };
+    return await closedLoop((await this.leader()).url, { ...load, request: requestOf(call) });
+  }
+
+  async connect(): Promise<number> {
+    return await connectionRate((await this.leader()).url, requestOf(rangeCall(keyOf(1))));
   }
 
   async compact(revisionsKept: number): Promise<void> {
     const leader = await this.leader();
-    const { revision } = await leader.status();
-    if (revision > revisionsKept) {
-      await leader.post("/v3/kv/compaction", { revision: revision - revisionsKept });
-    }
+    const revision = (await leader.status()).revision - revisionsKept;
+    if (revision > 0) await leader.client.send(callOf("compact", { revision }));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.nodes.map((node) => node.kill()));
-    this.#ports[Symbol.dispose]();
-    await Deno.remove(this.#directory, { recursive: true });
+    await this.#network[Symbol.asyncDispose]();
   }
 }
 
-function jsonCall(operation: Load["operation"], key: string): HttpCall {
-  const isPut = operation === "put";
-  const body = { key: encodeBase64(key), ...isPut ? { value: encodeBase64(VALUE) } : {} };
-  const path = isPut ? "/v3/kv/put" : "/v3/kv/range";
-  return { method: "POST", path, body: JSON.stringify(body) };
-}
-
-interface EtcdPlace {
+class EtcdNode extends ProcessNode implements SystemNode {
   readonly name: string;
   readonly url: string;
-  readonly peerUrl: string;
-  readonly cluster: string;
-  readonly dataDir: string;
-}
-
-class EtcdNode implements SystemNode {
-  readonly name: string;
-  readonly url: string;
+  readonly client: GrpcClient;
   readonly #args: readonly string[];
-  readonly #client: GrpcClient;
-  #program: Program | null = null;
 
-  constructor({ name, url, peerUrl, cluster, dataDir }: EtcdPlace) {
+  constructor(
+    { name, url, listenUrl, peerUrl }: Place,
+    { ca, flags }: { readonly ca: string; readonly flags: readonly string[] },
+  ) {
+    super();
     this.name = name;
     this.url = url;
-    this.#client = new GrpcClient(url);
+    this.client = new GrpcClient(url, ca);
     this.#args = [
-      ...["--name", name, "--data-dir", dataDir, "--log-level", "error"],
+      ...["--name", name, "--log-level", "error", ...flags],
       ...["--listen-client-urls", url, "--advertise-client-urls", url],
-      ...["--listen-peer-urls", peerUrl, "--initial-advertise-peer-urls", peerUrl],
-      ...["--initial-cluster", cluster],
+      ...["--listen-peer-urls", listenUrl, "--initial-advertise-peer-urls", peerUrl],
     ];
   }
 
-  get pid(): number | null {
-    return this.#program?.pid ?? null;
+  protected spawn(): Program {
+    return new Program(ETCD, this.#args);
   }
 
-  start(): Promise<void> {
-    this.#program = new Program("etcd", this.#args);
-    return Promise.resolve();
+  protected override disconnect(): void {
+    this.client.close();
   }
 
-  async kill(): Promise<void> {
-    await this.#end("SIGKILL");
-  }
-
-  async terminate(): Promise<void> {
-    await this.#end("SIGTERM");
-  }
-
+  /** Whether a linearizable read succeeds, for which it must have caught up. */
   async isHealthy(): Promise<boolean> {
-    const response = await fetch(`${this.url}/health`);
-    return response.ok && (await response.json()).health === "true";
+    await this.client.send(rangeCall(keyOf(1)));
+    return true;
   }
 
-  put(key: string, value: string): Promise<void> {
-    return this.#client.send(putCall(key, value));
+  async put(key: string, value: string): Promise<void> {
+    await this.client.send(putCall(key, value));
   }
 
-  putAll(pairs: Pairs): Promise<void> {
-    return this.#client.send(putAllCall(pairs));
+  async putAll(pairs: Pairs): Promise<void> {
+    await this.client.send(putAllCall(pairs));
   }
 
   /** Returns the current revision, and whether the node reports itself as the leader. */
   async status(): Promise<{ readonly leads: boolean; readonly revision: number }> {
-    const { leader, header } = await this.post("/v3/maintenance/status", {});
-    return {
-      leads: leader !== undefined && leader === header.member_id,
-      revision: Number(header.revision),
-    };
-  }
-
-  /** Calls the JSON gateway. */
-  async post(path: string, request: unknown) {
-    const response = await fetch(this.url + path, {
-      method: "POST",
-      body: JSON.stringify(request),
-      signal: AbortSignal.timeout(5_000),
-    });
-    if (!response.ok) throw new Error(`Cannot call ${path}: ${await response.text()}`);
-    return await response.json();
-  }
-
-  async #end(signal: Deno.Signal): Promise<void> {
-    this.#program?.signal(signal);
-    await this.#program?.ended;
-    this.#program = null;
-    this.#client.close();
+    const { leader, header } = await this.client.ask("status", {});
+    return { leads: leader === header?.memberId, revision: Number(header?.revision) };
   }
 }

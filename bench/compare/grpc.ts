@@ -9,9 +9,10 @@ import { concatBytes } from "@raftkv/core/bytes";
 import type { IncomingHttpHeaders } from "node:http";
 import { type ClientHttp2Session, connect, constants } from "node:http2";
 import { typeOf } from "../../server/etcd/protocol/message_type.ts";
-import type { Encodable } from "../../server/etcd/protocol/messages.ts";
+import type { Decoded, Encodable } from "../../server/etcd/protocol/messages.ts";
 import { type MethodName, METHODS } from "../../server/etcd/protocol/methods.ts";
-import { encode, encodeInPieces } from "../../server/etcd/protocol/protobuf.ts";
+import { decode, encode, encodeInPieces } from "../../server/etcd/protocol/protobuf.ts";
+import { PREFIX_BYTES } from "../../server/listener/grpc.ts";
 import type { Pairs } from "./system.ts";
 
 /** A call of etcd's API. */
@@ -55,14 +56,28 @@ const HEADER_BYTES_MIN = 20;
 /** A client of one node, whose calls share a connection. */
 export class GrpcClient {
   readonly #url: string;
+  readonly #ca: string | undefined;
   #session: ClientHttp2Session | null = null;
 
-  constructor(url: string) {
+  constructor(url: string, ca?: string) {
     this.#url = url;
+    this.#ca = ca;
   }
 
-  /** Sends a call; rejects unless its status is that of success. */
-  send({ path, body }: GrpcCall): Promise<void> {
+  /** Calls a method, and returns its response. */
+  async ask<Name extends MethodName>(
+    name: Name,
+    request: Encodable<typeof METHODS[Name]["request"]>,
+  ): Promise<Decoded<typeof METHODS[Name]["response"]>> {
+    const message = (await this.send(callOf(name, request))).subarray(PREFIX_BYTES);
+    return decode(typeOf(METHODS[name].response), message) as Decoded<
+      typeof METHODS[Name]["response"]
+    >;
+  }
+
+  /** Sends a call, and returns the body of its response. Rejects unless its status is that of success. */
+  send({ path, body }: GrpcCall): Promise<Uint8Array> {
+    const parts: Uint8Array[] = [];
     const session = this.#connected();
     return new Promise((resolve, reject) => {
       const stream = session.request({
@@ -72,7 +87,7 @@ export class GrpcClient {
         te: "trailers",
       });
       const settle = ({ "grpc-status": status }: IncomingHttpHeaders) => {
-        if (`${status}` === "0") resolve();
+        if (`${status}` === "0") resolve(concatBytes(parts));
         else reject(new Error(`Cannot call ${path}: grpc-status ${status}`));
       };
       // A call that fails at once has its status in the headers, with no trailers.
@@ -82,7 +97,7 @@ export class GrpcClient {
       stream.on("trailers", settle);
       stream.on("error", reject);
       stream.on("close", () => reject(new Error(`Cannot call ${path}: The connection was lost`)));
-      stream.resume();
+      stream.on("data", (part: Uint8Array) => parts.push(part));
       stream.end(body);
     });
   }
@@ -95,7 +110,7 @@ export class GrpcClient {
 
   #connected(): ClientHttp2Session {
     if (this.#session === null || this.#session.closed || this.#session.destroyed) {
-      this.#session = connect(this.#url);
+      this.#session = connect(this.#url, { ca: this.#ca });
       // Each call reports the error itself.
       this.#session.on("error", () => {});
     }

@@ -1,6 +1,6 @@
 /**
- * A closed loop of gRPC clients: `h2load` from Debian's package `nghttp2-client`. It sends one body, so all
- * calls are of one key.
+ * A closed loop of clients: `h2load` from Debian's package `nghttp2-client`. It repeats one request, so
+ * all are of one key.
  *
  * @module
  */
@@ -9,29 +9,65 @@ import type { GrpcCall } from "./grpc.ts";
 import { type Load, type LoadResult, runGenerator } from "./load.ts";
 import { quantile } from "./statistics.ts";
 
+/** The request that a load repeats. */
+export interface RepeatedRequest extends GrpcCall {
+  /** Lines of the form `name: value`. */
+  readonly headers: readonly string[];
+  readonly isHttp1: boolean;
+}
+
+type Clients = Pick<Load, "clients" | "inFlight" | "seconds">;
+
+/** Returns a call of gRPC as a request. */
+export function requestOf(call: GrpcCall): RepeatedRequest {
+  return { ...call, headers: ["content-type: application/grpc", "te: trailers"], isHttp1: false };
+}
+
 /**
  * Loads one node.
  *
- * @throws if calls fail. h2load ignores `grpc-status`, but it counts the bytes of responses.
+ * @throws if requests fail
  */
-export async function grpcLoop(
+export async function closedLoop(
   url: string,
-  { call, clients, inFlight, seconds }: Omit<Load, "operation"> & { readonly call: GrpcCall },
+  { request, clients, inFlight, seconds }: Clients & { readonly request: RepeatedRequest },
+): Promise<LoadResult> {
+  const flags = ["-D", `${seconds}`, "-c", `${clients}`, "-m", `${inFlight}`];
+  return await run(url, { request, flags, seconds });
+}
+
+/** Returns how many new connections a node serves in a second, with one request on each. */
+export async function connectionRate(url: string, request: RepeatedRequest): Promise<number> {
+  const flags = ["-n", `${CONNECTIONS}`, "-c", `${CONNECTIONS}`];
+  return (await run(url, { request, flags, seconds: 1 })).rate;
+}
+
+const CONNECTIONS = 250;
+
+async function run(
+  url: string,
+  { request, flags, seconds }: {
+    readonly request: RepeatedRequest;
+    readonly flags: readonly string[];
+    readonly seconds: number;
+  },
 ): Promise<LoadResult> {
   const directory = await Deno.makeTempDir();
   try {
     const [body, log] = [`${directory}/body`, `${directory}/log`];
-    await Deno.writeFile(body, call.body);
+    await Deno.writeFile(body, request.body);
     const args = [
-      ...["-D", `${seconds}`, "-c", `${clients}`, "-m", `${inFlight}`, "-t", "1", "-d", body],
-      ...["-H", "content-type: application/grpc", "-H", "te: trailers"],
-      ...[`--log-file=${log}`, url + call.path],
+      ...[...flags, "-t", "1", request.isHttp1 ? "--h1" : "--npn-list=h2"],
+      ...request.body.length === 0 ? [] : ["-d", body],
+      ...request.headers.flatMap((header) => ["-H", header]),
+      ...[`--log-file=${log}`, url + request.path],
     ];
     const { said, generatorCores } = await runGenerator("h2load", { args, seconds });
-    const [, calls] = /(\d+) succeeded/.exec(said) ?? [];
+    // h2load ignores `grpc-status`, but it counts the bytes of responses.
+    const [, count] = /(\d+) succeeded/.exec(said) ?? [];
     const [, sizeBytes] = /\((\d+)\) data/.exec(said) ?? [];
-    if (Number(sizeBytes) < Number(calls) * call.responseBytesMin) {
-      throw new Error(`Cannot use a load: Calls have failed: ${said}`);
+    if (Number(sizeBytes) < Number(count) * request.responseBytesMin) {
+      throw new Error(`Cannot use a load: Requests have failed: ${said}`);
     }
     return { ...resultOf(said, await Deno.readTextFile(log)), generatorCores };
   } finally {

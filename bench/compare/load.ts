@@ -7,7 +7,7 @@
 import { cpuUsage } from "node:process";
 import { quantile } from "./statistics.ts";
 
-/** Keys of a load; each request draws one. */
+/** Keys of a load that uses more than one. */
 export const KEYS = 10_000;
 /** The value of each key. */
 export const VALUE: string = "v".repeat(256);
@@ -24,6 +24,8 @@ export interface Load {
   readonly clients: number;
   /** Requests that a client keeps in flight on its connection. */
   readonly inFlight: number;
+  /** Whether a system that has both versions of HTTP gets the second. */
+  readonly isHttp2?: boolean;
   readonly seconds: number;
 }
 

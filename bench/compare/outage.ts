@@ -1,5 +1,5 @@
 /**
- * The time without an accepted write when the leader is killed, and when it is asked to stop.
+ * The time without an accepted write when the leader is killed, falls silent, or is asked to stop.
  *
  * @module
  */
@@ -10,15 +10,18 @@ import type { System, SystemNode } from "./system.ts";
 const ATTEMPT_EVERY_MS = 10;
 const PATIENCE_MS = 60_000;
 
-/** Kills the leader's process; returns the milliseconds until the next accepted write. */
-export async function failover(system: System): Promise<number> {
+/**
+ * Ends the leader, and returns the milliseconds until the next accepted write. The connections of a
+ * process that is killed close at once; those of a silent one stay open.
+ */
+export async function failover(system: System, how: "killed" | "silent"): Promise<number> {
   const leader = await system.leader();
   const others = system.nodes.filter((node) => node !== leader);
   const startMs = performance.now();
-  const killed = leader.kill();
+  const ended = how === "killed" ? leader.kill() : leader.freeze();
   await accepted(others);
   const gapMs = performance.now() - startMs;
-  await killed;
+  await (ended ?? leader.kill());
   await comeBack(system, leader);
   return gapMs;
 }

@@ -1,106 +1,206 @@
 /**
- * RaftKV run from a checkout, with its defaults. Clients use HTTP, and a WebSocket for many requests
- * on one connection.
+ * RaftKV as docs/deployment.md installs it: the bundle, with its defaults. Clients use HTTP, and a
+ * WebSocket for many requests on one connection.
  *
  * @module
  */
 
-import { Cluster } from "../../tools/harness/cluster.ts";
-import type { ServedNode } from "../../tools/harness/served_node.ts";
-import { type HttpCall, send } from "./http_call.ts";
-import { keyOf, KEYS, type Load, type LoadResult, VALUE } from "./load.ts";
-import { socketLoop } from "./socket_loop.ts";
-import type { ByColumn, Pairs, System, SystemNode } from "./system.ts";
-import { closedLoop } from "./wrk.ts";
+import { V8_FLAGS } from "../../cli/program.ts";
+import { writeBundle } from "../../tools/bundle.ts";
+import { Program } from "../../tools/harness/program.ts";
+import { until } from "../../tools/harness/until.ts";
+import { closedLoop, connectionRate, type RepeatedRequest } from "./h2load.ts";
+import { HttpClient } from "./http_client.ts";
+import { keyOf, type Load, type LoadResult, VALUE } from "./load.ts";
+import { Network, type Place } from "./network.ts";
+import { ProcessNode } from "./process_node.ts";
+import type { Deployment } from "./setup.ts";
+import { lastWatcher, socketLoop } from "./socket_loop.ts";
+import type { Pairs, System, SystemNode } from "./system.ts";
 
-/** Starts three nodes. */
-export async function startRaftKv(): Promise<System> {
-  return new RaftKvSystem(await Cluster.start());
+/** Starts three nodes, each with `flags` besides its own. */
+export async function startRaftKv(
+  deployment: Deployment,
+  flags: readonly string[] = [],
+): Promise<RaftKvSystem> {
+  await using owned = new AsyncDisposableStack();
+  const network = owned.use(await Network.open(deployment, { hasPeerPorts: false }));
+  await writeBundle(network.path(BUNDLE));
+  // Deno takes 50 MiB more at the first start of a program, until it has cached its analysis.
+  await new Program(Deno.execPath(), [...RUN, network.path(BUNDLE), "--version"]).ended;
+  const system = owned.use(new RaftKvSystem(deployment, { network, flags }));
+  await Promise.all(system.nodes.map((node) => node.start()));
+  const leader = await system.leader();
+  if (deployment.isSecure) await system.useTokenOf(leader);
+  owned.move();
+  return system;
 }
 
-class RaftKvSystem implements System {
+const BUNDLE = "raftkv.js";
+const RUN = ["run", "-qA", "--no-config", `--v8-flags=${V8_FLAGS}`];
+
+/** A cluster of RaftKV. */
+export class RaftKvSystem implements System {
   readonly name = "RaftKV";
-  readonly nodes: readonly RaftKvNode[];
-  readonly #cluster: Cluster;
+  nodes: readonly RaftKvNode[];
+  /** The client with the root token, if there are tokens. */
+  readonly #admin: HttpClient;
+  /** The client of the loads. It has the token of a program, if there are tokens. */
+  readonly #client: HttpClient;
+  readonly #network: Network;
+  readonly #flags: readonly string[];
 
-  constructor(cluster: Cluster) {
-    this.#cluster = cluster;
-    this.nodes = cluster.nodes.map((node) => new RaftKvNode(node));
+  constructor(
+    { isSecure, site }: Deployment,
+    { network, flags }: { readonly network: Network; readonly flags: readonly string[] },
+  ) {
+    const security = isSecure ? { ...site.tls, ...site.closed } : {};
+    this.#flags = [
+      ...Object.entries(security).map(([name, value]) => `--${name}=${value}`),
+      ...["--secret-file", site.path("secret"), ...flags],
+    ];
+    this.#network = network;
+    this.#admin = new HttpClient(site.read("ca.crt"));
+    this.#admin.token = isSecure ? site.root : undefined;
+    this.#client = new HttpClient(site.read("ca.crt"));
+    const founders = network.places.slice(0, 3);
+    const cluster = founders.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(",");
+    this.nodes = founders.map((place) =>
+      this.#nodeAt(place, ["--id", place.name, "--cluster", cluster])
+    );
   }
 
-  async leader(): Promise<SystemNode> {
-    const { id } = await this.#cluster.leader();
-    const node = this.nodes.find(({ name }) => name === id);
-    if (node === undefined) throw new Error(`Cannot find the leader ${id} among the nodes`);
-    return node;
+  /** Creates the token of the loads. */
+  async useTokenOf({ url }: RaftKvNode): Promise<void> {
+    await this.#admin.call(`${url}/v1/roles/bench`, "PUT", { read: [""], write: [""] });
+    const request = { name: "bench", roles: ["bench"] };
+    const created = await until(
+      "a token",
+      () => this.#admin.call(`${url}/v1/tokens`, "POST", request),
+    );
+    this.#client.token = JSON.parse(created).token;
   }
 
-  async load(load: Load): Promise<ByColumn<LoadResult>> {
-    const { operation, clients, inFlight, seconds } = load;
+  leader(): Promise<RaftKvNode> {
+    return until("all running nodes to agree on a leader", async () => {
+      const running = this.nodes.filter(({ pid }) => pid !== null);
+      const urls = await Promise.all(
+        running.map(async ({ url }) =>
+          JSON.parse(await this.#admin.call(`${url}/cluster/leader`)).url
+        ),
+      );
+      return running.find(({ peerUrl }) => urls.every((url) => url === peerUrl));
+    });
+  }
+
+  async load(load: Load): Promise<LoadResult> {
     const { url } = await this.leader();
-    if (inFlight > 1) return { RaftKV: await socketLoop(url, load) };
-    const callOf = operation === "put" ? (key: string) => putCall(key, VALUE) : getCall;
-    const calls = Array.from({ length: KEYS }, (_, at) => callOf(keyOf(at)));
-    return { RaftKV: await closedLoop({ url, calls, clients, seconds }) };
+    if (load.inFlight > 1) return await socketLoop(() => this.#client.openSocket(url), load);
+    return await closedLoop(url, { ...load, request: this.#requestOf(load) });
+  }
+
+  async connect(): Promise<number> {
+    return await connectionRate((await this.leader()).url, this.#requestOf({ operation: "get" }));
+  }
+
+  async notify(watches: number): Promise<number> {
+    const leader = await this.leader();
+    const open = () => this.#client.openSocket(leader.url);
+    return await lastWatcher({ open, put: (key) => leader.put(key, "1") }, watches);
+  }
+
+  /** Makes a node write a snapshot, and waits until it has. */
+  async snapshot({ url }: SystemNode): Promise<void> {
+    const indexOf = async () => {
+      const { nodeId, nodes } = JSON.parse(await this.#admin.call(`${url}/cluster/status`));
+      return nodes.find(({ id }: { id: string }) => id === nodeId).snapshotIndex;
+    };
+    const before = await indexOf();
+    // The snapshot of a large store outlasts any request.
+    await this.#admin.call(`${url}/v1/snapshot?timeout=100`, "POST").catch(() => {});
+    await until("the snapshot to be written", async () => {
+      await new Promise((resolve) => setTimeout(resolve, 200));
+      return await indexOf() > before;
+    }, { waitMsMax: 900_000 });
+  }
+
+  /** Kills a follower, and starts a new member with an empty directory in its place. */
+  async replace(follower: SystemNode): Promise<RaftKvNode> {
+    await follower.kill();
+    const others = this.nodes.filter((node) => node !== follower);
+    const origin = ["--join", others.map(({ peerUrl }) => peerUrl).join(","), "--replaces"];
+    const place = this.#network.places[3]!;
+    const added = this.#nodeAt(place, [...origin, follower.name, "--advertise", place.peerUrl]);
+    this.nodes = [...others, added];
+    await added.start();
+    return added;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#cluster[Symbol.asyncDispose]();
+    await Promise.all(this.nodes.map((node) => node.kill()));
+    this.#admin.close();
+    this.#client.close();
+    await this.#network[Symbol.asyncDispose]();
+  }
+
+  #nodeAt(place: Place, origin: readonly string[]): RaftKvNode {
+    const args = [
+      ...[...RUN, this.#network.path(BUNDLE)],
+      ...["serve", "--supervised", "--listen", new URL(place.url).host],
+      ...["--data", this.#network.path(place.name), ...origin, ...this.#flags],
+    ];
+    return new RaftKvNode(place, { args, client: this.#client });
+  }
+
+  #requestOf({ operation, isHttp2 }: Pick<Load, "operation" | "isHttp2">): RepeatedRequest {
+    const { token } = this.#client;
+    const body = operation === "put" ? JSON.stringify({ value: VALUE }) : "";
+    return {
+      path: `/v1/kv/${keyOf(1)}`,
+      body: new TextEncoder().encode(body),
+      headers: [
+        `:method: ${operation.toUpperCase()}`,
+        ...token === undefined ? [] : [`authorization: Bearer ${token}`],
+      ],
+      isHttp1: isHttp2 !== true,
+      responseBytesMin: operation === "put" ? 0 : VALUE.length,
+    };
   }
 }
 
-class RaftKvNode implements SystemNode {
-  readonly #node: ServedNode;
+class RaftKvNode extends ProcessNode implements SystemNode {
+  readonly name: string;
+  readonly url: string;
+  readonly peerUrl: string;
+  readonly #args: readonly string[];
+  readonly #client: HttpClient;
 
-  constructor(node: ServedNode) {
-    this.#node = node;
+  constructor(
+    { name, url, peerUrl }: Place,
+    { args, client }: { readonly args: readonly string[]; readonly client: HttpClient },
+  ) {
+    super();
+    [this.name, this.url, this.peerUrl] = [name, url, peerUrl];
+    this.#args = args;
+    this.#client = client;
   }
 
-  get name(): string {
-    return this.#node.id;
+  protected spawn(): Program {
+    return new Program(Deno.execPath(), this.#args);
   }
 
-  get url(): string {
-    return this.#node.url;
-  }
-
-  get pid(): number | null {
-    return this.#node.pid;
-  }
-
-  kill(): Promise<void> {
-    return this.#node.kill();
-  }
-
-  async terminate(): Promise<void> {
-    await this.#node.stop();
-  }
-
-  start(): Promise<void> {
-    this.#node.start();
-    return Promise.resolve();
-  }
-
+  /** Whether a linearizable read succeeds, for which it must have caught up. */
   async isHealthy(): Promise<boolean> {
-    const response = await fetch(`${this.url}/health`);
-    await response.body?.cancel();
-    return response.ok;
+    await this.#client.call(`${this.url}/readyz`);
+    return true;
   }
 
-  put(key: string, value: string): Promise<void> {
-    return send(this.url, putCall(key, value));
+  async put(key: string, value: string): Promise<void> {
+    await this.#client.call(`${this.url}/v1/kv/${key}`, "PUT", { value });
   }
 
-  putAll(pairs: Pairs): Promise<void> {
+  async putAll(pairs: Pairs): Promise<void> {
     const success = pairs.map(([key, value]) => ({ put: { key, value } }));
-    return send(this.url, { method: "POST", path: "/v1/txn", body: JSON.stringify({ success }) });
+    await this.#client.call(`${this.url}/v1/txn`, "POST", { success });
   }
-}
-
-function putCall(key: string, value: string): HttpCall {
-  return { method: "PUT", path: `/v1/kv/${key}`, body: JSON.stringify({ value }) };
-}
-
-function getCall(key: string): HttpCall {
-  return { method: "GET", path: `/v1/kv/${key}`, body: "" };
 }

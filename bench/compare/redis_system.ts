@@ -10,8 +10,9 @@ import { Ports } from "../../tools/harness/ports.ts";
 import { Program } from "../../tools/harness/program.ts";
 import { until } from "../../tools/harness/until.ts";
 import type { Load, LoadResult } from "./load.ts";
+import { ProcessNode } from "./process_node.ts";
 import { ask, exchangeOf, RespClient, respLoop, setCommand, waitCommand } from "./resp.ts";
-import type { ByColumn, Pairs, System, SystemNode } from "./system.ts";
+import type { Pairs, System, SystemNode } from "./system.ts";
 
 /** As long as etcd's followers wait before an election; Sentinel's default is 30 seconds. */
 const DOWN_AFTER_MS = 1_000;
@@ -86,9 +87,9 @@ class RedisSystem implements System {
     );
   }
 
-  async load(load: Load): Promise<ByColumn<LoadResult>> {
+  async load(load: Load): Promise<LoadResult> {
     const { port } = await this.leader();
-    return { Redis: await respLoop(port, { ...load, replicas: this.running.length - 1 }) };
+    return await respLoop(port, { ...load, replicas: this.running.length - 1 });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -112,19 +113,19 @@ function sentinelSettings(port: number, primary = 0): string {
   ].join("\n");
 }
 
-class RedisNode implements SystemNode {
+class RedisNode extends ProcessNode implements SystemNode {
   readonly port: number;
   readonly name: string;
   readonly url: string;
   readonly #system: RedisSystem;
   readonly #directory: string;
   readonly #client: RespClient;
-  #program: Program | null = null;
 
   constructor(
     port: number,
     { directory, of }: { readonly directory: string; readonly of: RedisSystem },
   ) {
+    super();
     this.port = port;
     this.name = `r${port}`;
     this.url = `redis://127.0.0.1:${port}`;
@@ -134,13 +135,9 @@ class RedisNode implements SystemNode {
     Deno.mkdirSync(this.#directory);
   }
 
-  get pid(): number | null {
-    return this.#program?.pid ?? null;
-  }
-
-  async start(): Promise<void> {
+  protected async spawn(): Promise<Program> {
     const primary = await this.#system.primaryPort();
-    this.#program = new Program("redis-server", [
+    return new Program("redis-server", [
       ...["--port", `${this.port}`, "--bind", "127.0.0.1", "--dir", this.#directory],
       ...["--appendonly", "yes", "--appendfsync", "always", "--save", ""],
       ...["--repl-diskless-sync-delay", "0"],
@@ -148,12 +145,8 @@ class RedisNode implements SystemNode {
     ]);
   }
 
-  async kill(): Promise<void> {
-    await this.#end("SIGKILL");
-  }
-
-  async terminate(): Promise<void> {
-    await this.#end("SIGTERM");
+  protected override disconnect(): void {
+    this.#client.close();
   }
 
   /** Whether it is a replica in contact with its primary, or the primary of all others. */
@@ -175,12 +168,5 @@ class RedisNode implements SystemNode {
         waitCommand(replicas),
       ]),
     );
-  }
-
-  async #end(signal: Deno.Signal): Promise<void> {
-    this.#program?.signal(signal);
-    await this.#program?.ended;
-    this.#program = null;
-    this.#client.close();
   }
 }

@@ -5,15 +5,15 @@
  */
 
 import { spreadOf } from "./statistics.ts";
-import type { ByColumn, Column } from "./system.ts";
+import type { BySystem, SystemName } from "./system.ts";
 import type { Row } from "./table.ts";
 
 /** The figures that one measurement gave. */
 export class Samples {
-  readonly #figures = new Map<Column, number[]>();
+  readonly #figures = new Map<SystemName, number[]>();
 
   /** Adds the figure of one round. */
-  add(column: Column, figure: number): void {
+  add(column: SystemName, figure: number): void {
     const figures = this.#figures.get(column);
     if (figures === undefined) this.#figures.set(column, [figure]);
     else figures.push(figure);
@@ -25,7 +25,7 @@ export class Samples {
     return { work, unit, figures: this.#each(spreadOf), generatorCores };
   }
 
-  #each<T>(summary: (figures: readonly number[]) => T): ByColumn<T> {
+  #each<T>(summary: (figures: readonly number[]) => T): BySystem<T> {
     return Object.fromEntries([...this.#figures].map(([column, all]) => [column, summary(all)]));
   }
 }

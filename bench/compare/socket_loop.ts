@@ -8,10 +8,10 @@ import { keyOf, KEYS, type Load, type LoadResult, measured, VALUE } from "./load
 
 /** Sends requests over one connection; each response triggers the next request. */
 export async function socketLoop(
-  url: string,
+  open: () => Promise<WebSocket>,
   { operation, inFlight, seconds }: Load,
 ): Promise<LoadResult> {
-  const socket = await opened(url);
+  const socket = await open();
   const startedMs = new Map<number, number>();
   let sent = 0;
   const send = (count: number) => {
@@ -54,9 +54,15 @@ export async function socketLoop(
 const WATCHES_PER_SOCKET = 1_000;
 
 /** Returns the milliseconds from a write until the last of `watches` watches received it. */
-export async function lastWatcher(url: string, watches: number): Promise<number> {
+export async function lastWatcher(
+  { open, put }: {
+    readonly open: () => Promise<WebSocket>;
+    readonly put: (key: string) => Promise<void>;
+  },
+  watches: number,
+): Promise<number> {
   const count = Math.ceil(watches / WATCHES_PER_SOCKET);
-  const sockets = await Promise.all(Array.from({ length: count }, () => opened(url)));
+  const sockets = await Promise.all(Array.from({ length: count }, open));
   let told = 0;
   const all = Promise.withResolvers<number>();
   const begun = sockets.map((socket, at) =>
@@ -80,19 +86,8 @@ export async function lastWatcher(url: string, watches: number): Promise<number>
   );
   await Promise.all(begun);
   const startMs = performance.now();
-  const body = JSON.stringify({ value: 1 });
-  await (await fetch(`${url}/v1/kv/watched%2Fkey`, { method: "PUT", body })).body?.cancel();
+  await put("watched/key");
   const lastMs = await all.promise;
   for (const socket of sockets) socket.close();
   return lastMs - startMs;
-}
-
-/** Returns an open socket on which the node has sent its greeting. */
-async function opened(url: string): Promise<WebSocket> {
-  const socket = new WebSocket(`${url.replace(/^http/, "ws")}/v1/ws`, "raftkv.v1");
-  await new Promise<void>((resolve, reject) => {
-    socket.onmessage = () => resolve();
-    socket.onerror = () => reject(new Error(`Cannot open a socket to ${url}`));
-  });
-  return socket;
 }

@@ -4,14 +4,14 @@
  * @module
  */
 
-import { largeStoreRows } from "./bulk.ts";
-import { keyOf, KEYS, type Load, type LoadResult, VALUE } from "./load.ts";
+import { watchThreads } from "../isolation/thread_times.ts";
+import { keyOf, KEYS, type Load, VALUE } from "./load.ts";
 import { writeSteadily } from "./memory.ts";
 import { openLoop } from "./open_loop.ts";
 import { failover, handOver } from "./outage.ts";
 import { Samples } from "./samples.ts";
-import { lastWatcher } from "./socket_loop.ts";
-import { type ByColumn, type Column, memoryOf, type System, type SystemName } from "./system.ts";
+import { spreadOf } from "./statistics.ts";
+import { memoryOf, type System, type SystemName } from "./system.ts";
 import type { Row } from "./table.ts";
 
 /** The amount of measurements. */
@@ -20,9 +20,9 @@ export interface Scale {
   readonly rounds: number;
   /** Seconds of each load. */
   readonly seconds: number;
-  /** Leaders to kill. */
+  /** Leaders to end in each way. */
   readonly kills: number;
-  /** Seconds of writes before memory is measured; 0 to leave it out. */
+  /** Seconds of writes, in whose second half memory is measured; 0 to leave it out. */
   readonly memory: number;
   /** Keys of the large store; 0 for none. */
   readonly keys: number;
@@ -33,8 +33,6 @@ export interface Field {
   /** Start a new cluster of each system, that of RaftKV first. */
   readonly starts: readonly (() => Promise<System>)[];
   readonly scale: Scale;
-  /** Whether nothing but outages is measured. */
-  readonly onlyOutages?: boolean;
   /** Called before each step. */
   readonly onStep: (what: string) => void;
 }
@@ -43,9 +41,10 @@ interface Measurement {
   readonly work: string;
 }
 
-/** A load whose rate counts, or its median latency. */
+/** A load whose rate counts. */
 interface LoadMeasurement extends Measurement, Omit<Load, "seconds"> {
-  readonly figure: "rate" | "p50Ms";
+  /** The row for the time of the leader's main thread, if the load has one. */
+  readonly cost?: string;
 }
 
 /** Anything else that gives one figure of a system. */
@@ -55,57 +54,52 @@ interface EventMeasurement extends Measurement {
   readonly only?: readonly SystemName[];
   /** Rounds, if they are others than those of the loads. */
   readonly rounds?: (scale: Scale) => number;
-  readonly measure: (system: System, scale: Scale) => Promise<number>;
+  /** Returns undefined if the system cannot do it. */
+  readonly measure: (system: System, scale: Scale) => Promise<number> | undefined;
 }
 
-const PUTS = { operation: "put", inFlight: 1, figure: "rate" } as const;
+const PUTS = { operation: "put", inFlight: 1, clients: 64 } as const;
+const GETS = { ...PUTS, operation: "get" } as const;
 
 const LOADS: readonly LoadMeasurement[] = [
-  {
-    ...PUTS,
-    work: "PUT throughput, 64 clients",
-    clients: 64,
-  },
-  { ...PUTS, work: "PUT throughput, 256 clients", clients: 256 },
-  { ...PUTS, work: "PUT throughput, 512 clients", clients: 512 },
-  {
-    ...PUTS,
-    work: "PUT throughput, 512 in flight on a connection",
-    clients: 1,
-    inFlight: 512,
-  },
-  {
-    ...PUTS,
-    work: "PUT latency p50, one client",
-    clients: 1,
-    figure: "p50Ms",
-  },
-  {
-    ...PUTS,
-    work: "GET throughput, 64 clients",
-    operation: "get",
-    clients: 64,
-  },
+  { ...PUTS, work: "Puts, 64 clients", cost: "Leader's main thread for one of those puts" },
+  { ...GETS, work: "Gets, 64 clients", cost: "Leader's main thread for one of those gets" },
+  { ...PUTS, work: "Puts, 64 clients, HTTP/2", isHttp2: true },
+  { ...GETS, work: "Gets, 64 clients, HTTP/2", isHttp2: true },
+  { ...PUTS, work: "Puts, one client", clients: 1 },
 ];
 
-const WATCHES: EventMeasurement = {
-  work: "One PUT to the last of 10,000 watches",
-  unit: "ms",
-  only: ["RaftKV"],
-  measure: async (system) => lastWatcher((await system.leader()).url, 10_000),
-};
+/** Further loads, for one setup. */
+const CROWDS: readonly LoadMeasurement[] = [
+  { ...PUTS, work: "Puts, 512 clients", clients: 512 },
+  { ...PUTS, work: "Puts, 512 in flight on one connection", clients: 1, inFlight: 512 },
+];
+
+const EVENTS: readonly EventMeasurement[] = [
+  { work: "New connections with one get each", unit: "1/s", measure: (each) => each.connect?.() },
+  {
+    work: "One put to the last of 10,000 watches",
+    unit: "ms",
+    measure: (each) => each.notify?.(10_000),
+  },
+  { work: "Put latency p99 at 1,000 puts a second", unit: "ms", measure: p99At1000 },
+];
+
+/** The time for which a leader has led before it fails, and a random part of a heartbeat. */
+const lead = () => new Promise((resolve) => setTimeout(resolve, 1_500 + 100 * Math.random()));
 
 const OUTAGES: readonly EventMeasurement[] = [
-  {
-    work: "PUT latency p99 at 1,000 writes per second",
-    unit: "ms",
-    measure: p99At1000,
-  },
   {
     work: "Failover: leader killed, next write",
     unit: "ms",
     rounds: ({ kills }) => kills,
-    measure: failover,
+    measure: (system) => failover(system, "killed"),
+  },
+  {
+    work: "Failover: leader silent, next write",
+    unit: "ms",
+    rounds: ({ kills }) => kills,
+    measure: (system) => lead().then(() => failover(system, "silent")),
   },
   {
     work: "Leadership transfer, longest write gap (∞: a write failed)",
@@ -117,32 +111,32 @@ const OUTAGES: readonly EventMeasurement[] = [
   },
 ];
 
-/** Measures everything, row by row. */
-export async function* measure(field: Field): AsyncGenerator<Row> {
-  yield* clusterRows(field);
-  if (field.scale.memory > 0 && field.onlyOutages !== true) yield* memoryRows(field);
-}
+/** The parts of a table. `more` has further loads, and `outages` the failovers. */
+export type Part = "loads" | "more" | "outages";
 
 /** Measures clusters that run side by side, so that the systems take turns. */
-async function* clusterRows({ starts, ...field }: Field): AsyncGenerator<Row> {
+export async function* clusterRows(
+  { starts, ...field }: Field,
+  parts: readonly Part[],
+): AsyncGenerator<Row> {
   await using clusters = new AsyncDisposableStack();
   const systems: System[] = [];
   for (const start of starts) systems.push(clusters.use(await start()));
   const running = { ...field, systems };
-  if (field.onlyOutages !== true) {
-    for (const system of systems) {
-      const leader = await system.leader();
-      for (let first = 0; first < KEYS; first += 100) {
-        await leader.putAll(numbers(100).map((at) => [keyOf(first + at), VALUE] as const));
-      }
-    }
-    for (const load of LOADS) yield await loadRow(running, load);
-    yield await eventRow(running, WATCHES);
+  if (parts.includes("loads")) {
+    // The compiler needs this long, and the history reaches its full length.
+    const warmUp = { ...PUTS, seconds: 3 * field.scale.seconds };
+    for (const system of systems) await system.load(warmUp);
+    for (const load of LOADS) yield* await loadRows(running, load);
   }
-  for (const event of OUTAGES) yield await eventRow(running, event);
-  const { keys, seconds } = field.scale;
-  if (keys > 0 && field.onlyOutages !== true) {
-    yield* largeStoreRows(systems, { keys, seconds, onStep: field.onStep });
+  if (parts.includes("more")) {
+    for (const load of CROWDS) yield* await loadRows(running, load);
+    for (const event of EVENTS) yield await eventRow(running, event);
+  }
+  if (parts.includes("outages")) {
+    for (const event of OUTAGES) {
+      yield await eventRow(running, event);
+    }
   }
 }
 
@@ -151,26 +145,32 @@ interface Running extends Omit<Field, "starts"> {
   readonly systems: readonly System[];
 }
 
-async function loadRow({ systems, scale, onStep }: Running, load: LoadMeasurement): Promise<Row> {
-  const { work, figure } = load;
-  const figures = new Samples();
-  const cores = new Samples();
-  for (let round = 1; round <= scale.rounds; round++) {
-    onStep(`${work}, round ${round} of ${scale.rounds}`);
+/** Measures a load, after a round that does not count. */
+async function loadRows(
+  { systems, scale, onStep }: Running,
+  load: LoadMeasurement,
+): Promise<Row[]> {
+  const { work, cost } = load;
+  const { rounds, seconds } = scale;
+  const [rates, cores, costs] = [new Samples(), new Samples(), new Samples()];
+  for (let round = 0; round <= rounds; round++) {
+    onStep(`${work}, round ${round} of ${rounds}`);
     for (const system of systems) {
-      const results = await system.load({ ...load, seconds: scale.seconds })
-        .catch((error: Error): ByColumn<LoadResult> => {
-          // A rate with failures in it says nothing. The other systems and rounds still count.
-          onStep(`${system.name}: discarded: ${error.message}`);
-          return {};
-        });
-      for (const [column, result] of Object.entries(results)) {
-        figures.add(column as Column, result[figure]);
-        cores.add(column as Column, result.generatorCores);
-      }
+      if (load.isHttp2 && system.name === "Redis") continue;
+      const times = watchThreads([(await system.leader()).pid!]);
+      const result = await system.load({ ...load, seconds }).catch((error: Error) => {
+        // A rate with failures in it says nothing. The other systems and rounds still count.
+        onStep(`${system.name}: discarded: ${error.message}`);
+      });
+      if (result === undefined || round === 0) continue;
+      rates.add(system.name, result.rate);
+      cores.add(system.name, result.generatorCores);
+      if (system.name !== "RaftKV") continue;
+      costs.add(system.name, 1_000 * times().runningMs / (result.rate * seconds));
     }
   }
-  return figures.row({ work, unit: figure === "rate" ? "1/s" : "ms" }, cores);
+  const costRows = cost === undefined ? [] : [costs.row({ work: cost, unit: "µs" })];
+  return [rates.row({ work, unit: "1/s" }, cores), ...costRows];
 }
 
 async function eventRow(
@@ -183,7 +183,8 @@ async function eventRow(
     onStep(`${work}, round ${round} of ${rounds(scale)}`);
     for (const system of systems) {
       if (only?.includes(system.name) === false) continue;
-      figures.add(system.name, await event.measure(system, scale));
+      const figure = await event.measure(system, scale);
+      if (figure !== undefined) figures.add(system.name, figure);
     }
   }
   return figures.row(event);
@@ -198,20 +199,23 @@ async function p99At1000(system: System, { seconds }: Scale): Promise<number> {
 }
 
 /** Measures memory of new clusters, which no other load has touched. */
-async function* memoryRows({ starts, scale: { memory: seconds }, onStep }: Field) {
-  const [idle, loaded] = [new Samples(), new Samples()];
+export async function* memoryRows(
+  { starts, scale: { memory: seconds }, onStep }: Field,
+): AsyncGenerator<Row> {
+  const [idle, usual, highest] = [new Samples(), new Samples(), new Samples()];
   for (const start of starts) {
     await using system = await start();
     idle.add(system.name, await memoryOf(system));
-    onStep(`${system.name}: writing for ${seconds} s before memory is measured`);
-    await writeSteadily(system, seconds);
-    loaded.add(system.name, await memoryOf(system));
+    onStep(`${system.name}: writing for ${seconds} s while memory is measured`);
+    // Memory rises and falls with snapshots, so that one reading says little.
+    const readings: Promise<number>[] = [];
+    const timer = setInterval(() => readings.push(memoryOf(system)), 500);
+    await writeSteadily(system, seconds).finally(() => clearInterval(timer));
+    const { median, max } = spreadOf((await Promise.all(readings)).slice(readings.length >> 1));
+    usual.add(system.name, median);
+    highest.add(system.name, max);
   }
   yield idle.row({ work: "Memory of a node after its start", unit: "MiB" });
-  const work = `Memory of a node after ${seconds} s of writes to 20,000 keys`;
-  yield loaded.row({ work, unit: "MiB" });
-}
-
-function numbers(count: number): number[] {
-  return Array.from({ length: count }, (_, at) => at);
+  yield usual.row({ work: "Memory under writes to 20,000 keys, median", unit: "MiB" });
+  yield highest.row({ work: "Memory under writes to 20,000 keys, highest", unit: "MiB" });
 }

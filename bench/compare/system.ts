@@ -10,11 +10,8 @@ import { spreadOf } from "./statistics.ts";
 /** The name of a system. */
 export type SystemName = "RaftKV" | "etcd" | "Redis";
 
-/** A column of the result: a system, or one more interface of it. */
-export type Column = SystemName | "etcd, JSON";
-
-/** Something for each column that has it. */
-export type ByColumn<T> = Readonly<Partial<Record<Column, T>>>;
+/** Something for each system that has it. */
+export type BySystem<T> = Readonly<Partial<Record<SystemName, T>>>;
 
 /** Keys with their values. */
 export type Pairs = readonly (readonly [key: string, value: string])[];
@@ -26,6 +23,8 @@ export interface SystemNode {
   readonly url: string;
   /** Its process, or null if it does not run. */
   readonly pid: number | null;
+  /** Stops the process for good, but leaves its connections open, as the death of its host does. */
+  freeze(): void;
   /** Kills the process without warning. */
   kill(): Promise<void>;
   /** Asks the process to stop, and waits until it has ended. */
@@ -46,8 +45,12 @@ export interface System extends AsyncDisposable {
   readonly nodes: readonly SystemNode[];
   /** Waits until there is a leader that all nodes follow, and returns it. */
   leader(): Promise<SystemNode>;
-  /** Loads the leader over each interface that can carry the load. */
-  load(load: Load): Promise<ByColumn<LoadResult>>;
+  /** Loads the leader. */
+  load(load: Load): Promise<LoadResult>;
+  /** Returns how many new connections the leader serves in a second. */
+  connect?(): Promise<number>;
+  /** Returns the milliseconds from a write until the last of so many watches has it. */
+  notify?(watches: number): Promise<number>;
   /** Drops all but the last revisions; absent if the system does so by itself or keeps none. */
   compact?(revisionsKept: number): Promise<void>;
 }

@@ -5,25 +5,25 @@
  */
 
 import type { Spread } from "./statistics.ts";
-import type { ByColumn, Column } from "./system.ts";
+import type { BySystem, SystemName } from "./system.ts";
 
 /** One line of the result. */
 export interface Row {
   readonly work: string;
   readonly unit: string;
   /** Medians and ranges; a column without an entry was not measured. */
-  readonly figures: ByColumn<Spread>;
+  readonly figures: BySystem<Spread>;
   /** Medians of the cores that the load generators used; empty if there was no load. */
-  readonly generatorCores: ByColumn<number>;
+  readonly generatorCores: BySystem<number>;
 }
 
 /** Returns RaftKV's median divided by that of another column; null if either is absent. */
-export function ratioTo(column: Column, { figures }: Row): number | null {
+export function ratioTo(column: SystemName, { figures }: Row): number | null {
   const [own, other] = [figures.RaftKV, figures[column]];
   return own === undefined || other === undefined ? null : own.median / other.median;
 }
 
-const COLUMNS: readonly Column[] = ["RaftKV", "etcd", "etcd, JSON", "Redis"];
+const COLUMNS: readonly SystemName[] = ["RaftKV", "etcd", "Redis"];
 
 /** Formats the medians, and RaftKV's ratio to etcd, as Markdown. */
 export function tableOf(rows: readonly Row[]): string {

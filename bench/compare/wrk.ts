@@ -6,8 +6,16 @@
  * @module
  */
 
-import type { HttpCall } from "./http_call.ts";
 import { type LoadResult, runGenerator } from "./load.ts";
+
+/** A request of a load. */
+export interface HttpCall {
+  readonly method: string;
+  /** Path and query. */
+  readonly path: string;
+  /** Empty if there is none. */
+  readonly body: string;
+}
 
 /** The requests and clients of a load. */
 export interface LoadOptions {

@@ -18,6 +18,7 @@ export function fakeNode(name: string, put: SystemNode["put"] = () => Promise.re
     url: "",
     pid: Deno.pid,
     calls,
+    freeze: () => void calls.push("freeze"),
     kill: called("kill"),
     terminate: called("terminate"),
     start: called("start"),
@@ -33,7 +34,7 @@ export function fakeSystem(nodes: readonly SystemNode[], compact?: System["compa
     name: "etcd",
     nodes,
     leader: () => Promise.resolve(nodes[0] as SystemNode),
-    load: () => Promise.resolve({}),
+    load: () => Promise.resolve({ rate: 1, p50Ms: 1, p99Ms: 1, generatorCores: 1 }),
     ...compact === undefined ? {} : { compact },
     [Symbol.asyncDispose]: () => Promise.resolve(),
   };

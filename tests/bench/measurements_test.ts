@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { writeSteadily } from "../../bench/compare/memory.ts";
 import { failover } from "../../bench/compare/outage.ts";
-import { measure } from "../../bench/compare/suite.ts";
+import { clusterRows } from "../../bench/compare/suite.ts";
 import { fakeNode, fakeSystem } from "./fake_system.ts";
 
 Deno.test("A failover ends with the first write that another node accepts", async () => {
@@ -11,10 +11,20 @@ Deno.test("A failover ends with the first write that another node accepts", asyn
   const outcomes = [() => Promise.reject(new Error("no leader")), never, () => Promise.resolve()];
   const leader = fakeNode("leader", never);
   const successor = fakeNode("successor", () => (outcomes[attempts++] ?? never)());
-  const gapMs = await failover(fakeSystem([leader, successor, fakeNode("third", never)]));
+  const gapMs = await failover(fakeSystem([leader, successor, fakeNode("third", never)]), "killed");
   assert(gapMs > 0);
   assertEquals(attempts, 3);
   assertEquals(leader.calls, ["kill", "start"]);
+});
+
+Deno.test("A silent leader is killed only after another node has accepted a write", async () => {
+  const leader = fakeNode("leader");
+  const successor = fakeNode(
+    "successor",
+    () => Promise.resolve(void leader.calls.push("accepted")),
+  );
+  await failover(fakeSystem([leader, successor]), "silent");
+  assertEquals(leader.calls, ["freeze", "accepted", "kill", "start"]);
 });
 
 Deno.test("The writes before memory is measured are the same for all, with compactions", async () => {
@@ -40,17 +50,18 @@ Deno.test("A load with a failed request is discarded with its reason, and the ot
   const system = {
     ...fakeSystem([fakeNode("leader")]),
     load: () =>
-      ++loads === 1
+      // Two loads warm up.
+      ++loads === 3
         ? Promise.reject(new Error("3 requests failed"))
-        : Promise.resolve({ etcd: { ...result, rate: loads } }),
+        : Promise.resolve({ ...result, rate: loads }),
   };
-  const rows = measure({
+  const rows = clusterRows({
     starts: [() => Promise.resolve(system)],
     scale: { rounds: 3, seconds: 0.01, kills: 0, memory: 0, keys: 0 },
     onStep: (what) => steps.push(what),
-  });
+  }, ["loads"]);
   const { value: first } = await rows.next();
-  assertEquals(first?.figures, { etcd: { median: 2.5, min: 2, max: 3 } });
+  assertEquals(first?.figures, { etcd: { median: 4.5, min: 4, max: 5 } });
   assertEquals(first?.generatorCores, { etcd: 0.5 });
   assertEquals(steps.filter((step) => step.includes("discarded")), [
     "etcd: discarded: 3 requests failed",

@@ -1,0 +1,45 @@
+/**
+ * The process of a node, whatever system it belongs to.
+ *
+ * @module
+ */
+
+import type { Program } from "../../tools/harness/program.ts";
+
+/** Starts and ends a process. A subclass says how to talk to it. */
+export abstract class ProcessNode {
+  #program: Program | null = null;
+
+  /** Starts the program. */
+  protected abstract spawn(): Program | Promise<Program>;
+
+  /** Closes the connections to a process that has ended. */
+  protected disconnect(): void {}
+
+  get pid(): number | null {
+    return this.#program?.pid ?? null;
+  }
+
+  async start(): Promise<void> {
+    this.#program = await this.spawn();
+  }
+
+  freeze(): void {
+    this.#program?.signal("SIGSTOP");
+  }
+
+  async kill(): Promise<void> {
+    await this.#end("SIGKILL");
+  }
+
+  async terminate(): Promise<void> {
+    await this.#end("SIGTERM");
+  }
+
+  async #end(signal: Deno.Signal): Promise<void> {
+    this.#program?.signal(signal);
+    await this.#program?.ended;
+    this.#program = null;
+    this.disconnect();
+  }
+}

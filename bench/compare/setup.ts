@@ -1,0 +1,54 @@
+/**
+ * The ways in which the clusters of a comparison are deployed.
+ *
+ * @module
+ */
+
+import type { Site } from "../../tools/harness/site.ts";
+
+/** The security and the network of all clusters of a table. */
+export interface Setup {
+  /** The name for `--setup`. */
+  readonly name: string;
+  /** The heading of its table. */
+  readonly title: string;
+  /** Whether clients and peers use TLS. RaftKV then requires tokens, too. */
+  readonly isSecure: boolean;
+  /** The time that a message takes from one node to another, beyond that of loopback. */
+  readonly delayMs: number;
+}
+
+/** The setup of docs/deployment.md. */
+export const DEPLOYED: Setup = {
+  name: "deployed",
+  title: "With TLS and tokens",
+  isSecure: true,
+  delayMs: 0,
+};
+
+/** The setup that Redis has, too. */
+export const PLAIN: Setup = {
+  name: "plain",
+  title: "Without TLS and tokens",
+  isSecure: false,
+  delayMs: 0,
+};
+
+/** All setups, in the order of their tables. */
+export const SETUPS: readonly Setup[] = [DEPLOYED, PLAIN, {
+  ...DEPLOYED,
+  name: "distant",
+  title: "With TLS and tokens, and 1 ms from node to node",
+  delayMs: 1,
+}];
+
+/** All that a cluster needs to start. */
+export interface Deployment extends Setup {
+  /** The certificates, the secret and the root token. */
+  readonly site: Site;
+}
+
+/** Returns the URL of a port. */
+export function urlOf({ isSecure }: Setup, port: number): string {
+  return `${isSecure ? "https" : "http"}://127.0.0.1:${port}`;
+}
