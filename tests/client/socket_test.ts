@@ -252,7 +252,7 @@ Deno.test("a signal that is aborted already ends a request before a socket is op
   });
   const signal = AbortSignal.abort(new RangeError("Enough"));
   for (const ask of [() => kv.get("a", { signal }), () => kv.put("a", 1, { signal })]) {
-    await assertRejects(() => time.run(ask()), RangeError);
+    await assertRejects(() => time.run<unknown>(ask()), RangeError);
   }
   await assertRejects(() => time.run(kv.lock("a", { signal })), RangeError);
   await assertRejects(() => time.run(kv.watch({ signal }).next()), RangeError);
