@@ -70,7 +70,7 @@ export class Discovery {
   async introduce(scope: RequestScope): Promise<void> {
     const { timers, endpoints } = this.#context;
     if (endpoints.unasked.length === 0) return;
-    for (const endpoint of endpoints.unasked) this.#try(endpoint);
+    for (const endpoint of endpoints.unasked) void this.check(endpoint);
     this.#patientUntilMs ??= timers.nowMs() + INTRODUCTION_MS_MAX;
     const introduced = new Promise<void>((resolve) => this.#waiting.push(resolve));
     await scope.limit(
@@ -81,7 +81,12 @@ export class Discovery {
 
   /** Asks all endpoints again, because a wrong one may have been corrected. */
   recheck(): void {
-    for (const endpoint of this.#context.endpoints.urls) this.#try(endpoint);
+    for (const endpoint of this.#context.endpoints.urls) void this.check(endpoint);
+  }
+
+  /** Asks an endpoint for its cluster and its leader. Resolves when it has responded or failed. */
+  check(endpoint: string): Promise<void> {
+    return this.#ask(endpoint, "health", (result) => this.note(endpoint, result));
   }
 
   /** Resolves when no request is in flight. */
@@ -94,7 +99,7 @@ export class Discovery {
     const intervalMs = endpoints.lacksLeaderUrl ? REFRESH_LEADER_MS : REFRESH_MS;
     if (!isLearning || timers.nowMs() - this.#lastMs < intervalMs) return;
     this.#lastMs = timers.nowMs();
-    this.#ask(endpoint, "status", (result) => {
+    void this.#ask(endpoint, "status", (result) => {
       if (result.kind === "success" && hasShape(result.body, OPERATIONS.status.response)) {
         endpoints.learnMembers(result.body.nodes, result.body.leaderId);
         this.#tryOthers();
@@ -104,22 +109,23 @@ export class Discovery {
 
   #tryOthers(): void {
     const { timers, endpoints } = this.#context;
-    for (const endpoint of endpoints.toTry(timers.nowMs())) this.#try(endpoint);
+    for (const endpoint of endpoints.toTry(timers.nowMs())) void this.check(endpoint);
   }
 
-  #try(endpoint: string): void {
-    this.#ask(endpoint, "health", (result) => this.note(endpoint, result));
-  }
-
-  #ask(endpoint: string, op: OperationName, onResult: (result: AttemptResult) => void): void {
+  async #ask(
+    endpoint: string,
+    op: OperationName,
+    onResult: (result: AttemptResult) => void,
+  ): Promise<void> {
     const { send, closed } = this.#context;
     const question = `${op} ${endpoint}`;
-    if (closed.aborted || this.#underWay.has(question)) return;
+    if (closed.aborted || this.#underWay.has(question)) return await this.#underWay.get(question);
     const limitMs = STATUS_MS_MAX;
     const asking = this.#within(async (scope) =>
       onResult(await send(endpoint, { operation: { op, fields: {} }, scope, limitMs }))
     );
     this.#underWay.set(question, asking.finally(() => this.#underWay.delete(question)));
+    await asking;
   }
 
   /** Runs work that ends when the client is closed. */

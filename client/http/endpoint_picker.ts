@@ -54,6 +54,21 @@ export class EndpointPicker {
     return this.#endpoints.map((endpoint) => endpoint.url);
   }
 
+  /** The base URLs that have responded, also to their last attempt. */
+  get responsiveUrls(): readonly string[] {
+    return this.#endpoints.filter(hasResponded).filter(isResponsive).map(({ url }) => url);
+  }
+
+  /** The leader that a node has named last, or null. */
+  get leaderId(): string | null {
+    return this.#leaderId;
+  }
+
+  /** The base URL of that leader, if it is known. */
+  get leaderUrl(): string | undefined {
+    return this.#leader()?.url;
+  }
+
   /** Whether the URL of the current leader is unknown. */
   get lacksLeaderUrl(): boolean {
     return this.#leaderId !== null && this.#leader() === undefined;

@@ -20,6 +20,7 @@ export class RequestScope {
   readonly #startedMs: number;
   readonly #ended = new AbortController();
   readonly #unlisten: (() => void)[] = [];
+  #endLimit: (() => void) | undefined;
 
   constructor(timers: Timers, timeoutMs: number, signals: readonly (AbortSignal | undefined)[]) {
     this.#timers = timers;
@@ -69,10 +70,11 @@ export class RequestScope {
     let late = false;
     const giveUp = () => attempt.abort(this.signal.reason);
     this.signal.addEventListener("abort", giveUp, { once: true });
-    const cancel = this.#timers.after(Math.max(0, limitMs), () => {
+    this.#endLimit = () => {
       late = true;
       attempt.abort(new DOMException("No response in time", "TimeoutError"));
-    });
+    };
+    const cancel = this.#timers.after(Math.max(0, limitMs), this.#endLimit);
     try {
       const result = await work(attempt.signal);
       this.signal.throwIfAborted();
@@ -83,8 +85,14 @@ export class RequestScope {
       throw error;
     } finally {
       cancel();
+      this.#endLimit = undefined;
       this.signal.removeEventListener("abort", giveUp);
     }
+  }
+
+  /** Ends the time of the work that {@linkcode RequestScope.limit} is running, if there is any. */
+  endLimit(): void {
+    this.#endLimit?.();
   }
 
   /** Returns a stream that fails when the caller aborts. Its end disposes of this scope. */

@@ -7,11 +7,12 @@
 
 import type { OperationName, Outcome } from "@raftkv/core/api";
 import { isStream } from "./response_checks.ts";
-import { type SendRequest, unrecognized } from "./attempt.ts";
+import { type AttemptResult, type SendRequest, unrecognized } from "./attempt.ts";
 import type { Discovery } from "./discovery.ts";
 import { FailedAttempts } from "./failed_attempts.ts";
 import { copied, RawValue } from "./raw_json.ts";
 import { KvError } from "../kv_error.ts";
+import { LeaderMonitor } from "./leader_monitor.ts";
 import { type Call, callOf, type OperationFields } from "./operation.ts";
 import type { EndpointPicker } from "./endpoint_picker.ts";
 import { type RequestOptions, timeoutMsOf } from "../request_options.ts";
@@ -79,6 +80,7 @@ interface History {
 /** Sends requests until they succeed, fail permanently, or time out. */
 export class Requester {
   readonly #context: RequesterContext;
+  readonly #monitor: LeaderMonitor;
   readonly #session = new WriteSession();
   readonly #holds = new Set<PendingWatch>();
   /** The highest revision in any response. */
@@ -88,6 +90,7 @@ export class Requester {
 
   constructor(context: RequesterContext) {
     this.#context = context;
+    this.#monitor = new LeaderMonitor(context);
   }
 
   /** The last time at which a write ended with an unknown outcome; infinite while one is pending. */
@@ -249,7 +252,13 @@ export class Requester {
     const limitMs = call.kind === "admin"
       ? lastAttemptLimitMs(scope.remainingMs)
       : Math.min(attemptLimitMs(scope.remainingMs), attemptStepMs * history.attempts);
-    const result = await send(endpoint, { operation: call, scope, limitMs });
+    if (call.kind !== "admin") this.#monitor.onSent(endpoint, scope);
+    let result: AttemptResult | undefined;
+    try {
+      result = await send(endpoint, { operation: call, scope, limitMs });
+    } finally {
+      this.#monitor.onEnded(endpoint, scope, { hasResponse: Boolean(result?.from) });
+    }
     discovery.note(endpoint, result);
     if (result.kind === "failure") return result;
     const isRead = call.kind === undefined && call.fields["idempotencyKey"] === undefined;

@@ -59,6 +59,48 @@ Deno.test("a node that accepts and says nothing costs a share of the time, not a
     assert(time.nowMs() < 2_000, `${time.nowMs()} ms`);
   }));
 
+/** Lets the client learn that n1 leads, and then silences n1. Returns the time of that. */
+async function silenceLeader({ cluster, time, kv }: Setting): Promise<number> {
+  await time.run(kv.put("x", 1));
+  await time.settle();
+  cluster.arrivals.length = 0;
+  cluster.fault = ({ node }) => node.id === "n1" ? "hang" : null;
+  return time.nowMs();
+}
+
+Deno.test("requests that wait for a silent leader go to its successor soon after the election", () =>
+  during({ timeoutMs: 10_000 }, async (setting) => {
+    const { cluster, time, kv } = setting;
+    const startMs = await silenceLeader(setting);
+    time.after(600, () => cluster.leader = "n3");
+    await time.run(Promise.all([kv.put("x", 2), kv.put("y", 3), kv.get("x")]));
+    assert(time.nowMs() - startMs < 750, `${time.nowMs() - startMs} ms`);
+    assertEquals(writesOf(cluster).map(({ node }) => node.id), ["n1", "n1", "n3", "n3"]);
+    assertEquals(new Set(writesOf(cluster).map((each) => each.idempotencyKey)).size, 2);
+  }));
+
+Deno.test("requests wait for a slow leader that is not replaced, and ask the others rarely", () =>
+  during({ timeoutMs: 10_000 }, async (setting) => {
+    const { cluster, time, kv } = setting;
+    await silenceLeader(setting);
+    let sent: readonly string[] = [];
+    time.after(3_000, () => sent = cluster.arrivals.map(({ node, path }) => `${node.id}${path}`));
+    await time.run(Promise.all(Array.from({ length: 20 }, () => kv.get("x"))));
+    const count = (request: string) => sent.filter((each) => each === request).length;
+    assertEquals([count("n1/v1/kv/x"), count("n2/health"), count("n3/health")], [20, 8, 8]);
+    assertEquals(sent.length, 36);
+  }));
+
+Deno.test("an administrative request keeps waiting for a leader that was replaced", () =>
+  during({}, async (setting) => {
+    const { cluster, time, kv } = setting;
+    const startMs = await silenceLeader(setting);
+    cluster.leader = "n3";
+    const transfer = assertRejects(() => kv.moveLeader("n2"), KvError);
+    await time.run(Promise.all([transfer, kv.get("x")]));
+    assertEquals(time.nowMs() - startMs, 5_000);
+  }));
+
 Deno.test("one URL is enough while it lives: the others are learnt from it", () =>
   during({ endpoints: [N1], discover: true }, async ({ cluster, time, kv }) => {
     await time.run(kv.put("x", 1));
