@@ -12,8 +12,8 @@ import type { EtcdOperation, EtcdTxn } from "../etcd/txn.ts";
 import type { Key } from "../records/key.ts";
 import type { KvState } from "../state.ts";
 import { OVERHEAD_BYTES } from "./overhead.ts";
-import { freeBytesOf } from "./quota.ts";
-import { liveBytesOf, memoryUsageOf } from "./usage.ts";
+import { freeBytesOf, liveBytesOf } from "./quota.ts";
+import { memoryUsageOf } from "./usage.ts";
 
 /** The copies of a key: in record, tree, history, change log, lease (two) and audit. */
 const KEY_COPIES = 7;
@@ -35,7 +35,7 @@ export function admit(
 ): Admission {
   const usage = memoryUsageOf(state);
   const freeBytes = freeBytesOf(usage, quotaBytes);
-  const unusedBytes = quotaBytes - liveBytesOf(usage) - usage.history;
+  const unusedBytes = quotaBytes - liveBytesOf(usage, quotaBytes) - usage.history;
   const leftBytes = Math.min(freeBytes, unusedBytes) - pendingBytes;
   const roughBytes = payload.length * BYTES_PER_BYTE;
   if (roughBytes * UNREAD_COMMANDS_MIN < leftBytes) return roughBytes;

@@ -35,8 +35,3 @@ export function memoryUsageOf(state: KvState): MemoryUsage {
     auth: auth.memoryBytes,
   };
 }
-
-/** Returns the memory that no compaction frees. */
-export function liveBytesOf({ records, replies, leases, auth }: MemoryUsage): number {
-  return records + replies + leases + auth;
-}

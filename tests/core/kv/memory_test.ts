@@ -157,7 +157,10 @@ Deno.test("from version 3 on, sweeping keeps up with large writes", () => {
 });
 
 Deno.test("neither a full store nor a full disk refuses a write that was already applied", () => {
-  const [machine, log] = storeAfter({ kind: "open_session" });
+  const [machine, log] = storeAfter({ kind: "open_session" }, {
+    kind: "commit",
+    operations: [put("full", "v")],
+  });
   for (const once of [{ session: 1, sequence: 1 }, { idempotencyKey: "name" }]) {
     const payload = encodeCommand({ kind: "commit", once, operations: [put("k", "v")] });
     const verdicts =
@@ -166,4 +169,15 @@ Deno.test("neither a full store nor a full disk refuses a write that was already
     machine.apply(log.entry(payload));
     assertEquals(verdicts(), [0, true]);
   }
+});
+
+Deno.test("one cached reply that is as large as the quota leaves room for writes", () => {
+  const large: Command = { kind: "commit", operations: [put("k", "v".repeat(100_000))] };
+  const removal: Command = { kind: "commit", operations: [del("k")] };
+  const cached = read({ idempotencyKey: "a" });
+  const [machine, log] = storeAfter(VERSION_3, quotaOf(64_000), large, cached, removal);
+  log.apply(machine, { kind: "compact", revision: machine.revision });
+  assertGreater(machine.memory.replies, 64_000);
+  const small = encodeCommand({ kind: "commit", operations: [put("k", "v")] });
+  assertEquals(typeof machine.admit(small, { quotaBytes: 64_000, pendingBytes: 0 }), "number");
 });
