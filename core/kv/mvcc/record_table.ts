@@ -27,6 +27,9 @@ export class RecordReader implements TreeReader<StoredRecord> {
   size: number;
   readonly #pages: Pages;
   readonly #arena: ArenaReader;
+  /** The last lookup, until the next change. A write follows the read of its key, and `lower` itself. */
+  protected lastKey: Key | null = null;
+  #lastPlace: Place | null = null;
 
   /** Creates a reader of the `size` records in `pages`. */
   constructor(pages: Pages, arena: ArenaReader, size: number) {
@@ -71,10 +74,13 @@ export class RecordReader implements TreeReader<StoredRecord> {
   /** Returns the last record before `key`, or the last of all if `key` is null, or undefined. */
   lower(key: Key | null): Pair<StoredRecord> | undefined {
     const place = key === null ? null : this.locate(key);
-    const address = place?.page.addresses[place.at - 1] ??
-      this.#pages.lower(place?.page.start ?? null)?.[1].addresses.at(-1);
-    if (address === undefined) return undefined;
-    const record = this.read(address);
+    const isInPage = place !== null && place.at > 0;
+    const page = isInPage ? place.page : this.#pages.lower(place?.page.start ?? null)?.[1];
+    if (page === undefined || page.addresses.length === 0) return undefined;
+    const at = (isInPage ? place.at : page.addresses.length) - 1;
+    const record = this.read(page.addresses[at]!);
+    this.lastKey = record.key;
+    this.#lastPlace = { page, at, isFound: true };
     return [record.key, record];
   }
 
@@ -93,7 +99,11 @@ export class RecordReader implements TreeReader<StoredRecord> {
 
   /** Returns the place of a key. */
   protected locate(key: Key): Place {
-    return placeIn(this.#pages.floor(key)!, key, this.#arena);
+    if (key !== this.lastKey) {
+      this.lastKey = key;
+      this.#lastPlace = placeIn(this.#pages.floor(key)!, key, this.#arena);
+    }
+    return this.#lastPlace!;
   }
 
   /** Decodes a record, whose key the caller may have. */
@@ -108,9 +118,6 @@ export class RecordTable extends RecordReader {
   readonly #arena: Arena;
   #epoch = 0;
   #keyBytes = 0;
-  /** The last lookup, until the next change. A write often follows the read of its key. */
-  #lastKey: Key | null = null;
-  #lastPlace: Place | null = null;
 
   /** Creates an empty table of records in `arena`. */
   constructor(arena: Arena) {
@@ -187,14 +194,6 @@ export class RecordTable extends RecordReader {
     return new RecordReader(this.#pages.view(), this.#arena.view(), this.size);
   }
 
-  protected override locate(key: Key): Place {
-    if (key !== this.#lastKey) {
-      this.#lastKey = key;
-      this.#lastPlace = super.locate(key);
-    }
-    return this.#lastPlace!;
-  }
-
   #remove(page: Page, { at, count }: { readonly at: number; readonly count: number }): void {
     const { start, addresses } = this.#writable(page);
     addresses.splice(at, count);
@@ -210,7 +209,7 @@ export class RecordTable extends RecordReader {
 
   /** Returns a page as an object that no view has. */
   #writable(page: Page): Page {
-    this.#lastKey = null;
+    this.lastKey = null;
     if (page.epoch === this.#epoch) return page;
     const own = { epoch: this.#epoch, start: page.start, addresses: page.addresses.slice() };
     this.#pages.set(own.start, own);

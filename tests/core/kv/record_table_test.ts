@@ -20,6 +20,11 @@ function write(table: RecordTable, key: Key, version: number): void {
 function assertSame(reader: RecordReader, model: ReadonlyMap<Key, number>, random: Random): void {
   const keys = [...model.keys()].sort();
   assertEquals([reader.size, reader.lower(null)?.[0]], [keys.length, keys.at(-1)]);
+  const descending: Key[] = [];
+  for (let pair = reader.lower(null); pair !== undefined; pair = reader.lower(pair[0])) {
+    descending.push(pair[0]);
+  }
+  assertEquals(descending.reverse().join(), keys.join());
   for (const start of ["" as Key, ...Array.from({ length: 40 }, () => draw(random))]) {
     const end = random() < 0.2 ? null : draw(random);
     const later = keys.filter((key) => key >= start);
