@@ -19,16 +19,16 @@ export class HttpClient {
   }
 
   /** Sends a request with a body of JSON, and returns the body of a successful response. */
-  async call(url: string, method = "GET", body?: unknown): Promise<string> {
+  async call(url: string, method?: string, body?: unknown): Promise<string> {
     const response = await fetch(url, {
-      method,
+      method: method ?? "GET",
       client: this.#http2,
       headers: this.#headers,
       signal: AbortSignal.timeout(TIMEOUT_MS),
       body: body === undefined ? null : JSON.stringify(body),
     });
     const text = await response.text();
-    if (!response.ok) throw new Error(`Cannot ${method} ${url}: ${response.status} ${text}`);
+    if (!response.ok) throw new Error(`Cannot call ${url}: ${response.status} ${text}`);
     return text;
   }
 

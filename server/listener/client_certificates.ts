@@ -18,12 +18,19 @@ interface Verified {
   readonly expiresMs: number;
 }
 
+/** The CAs and the time by which a certificate is judged. */
+export interface Trust {
+  /** The trusted CAs in PEM. */
+  readonly ca: string | undefined;
+  readonly nowMs: number;
+}
+
 /** By fingerprint. The nodes of one process share it, as they share the runtime's session tickets. */
 const verified = new Map<string, Verified>();
 let purgeAtSize = 0;
 
 /** Whether a client has shown a certificate that is valid and leads to one of the CAs. */
-export function isTrusted(socket: TLSSocket, ca: string | undefined, nowMs: number): boolean {
+export function isTrusted(socket: TLSSocket, { ca, nowMs }: Trust): boolean {
   if (!socket.authorized || ca === undefined) return false;
   const { fingerprint256 } = socket.getPeerCertificate();
   const known = verified.get(fingerprint256);
@@ -39,7 +46,7 @@ export function isTrusted(socket: TLSSocket, ca: string | undefined, nowMs: numb
 }
 
 /** Returns the reason why a client's certificate is refused; null if it sent none, or that is unknown. */
-export function faultOf(socket: TLSSocket, ca: string | undefined, nowMs: number): string | null {
+export function faultOf(socket: TLSSocket, { ca, nowMs }: Trust): string | null {
   const raw = socket.getPeerCertificate()?.raw;
   if (raw === undefined) return null;
   // A stranger may send a chain of any length, so only its first certificate is read.

@@ -52,16 +52,15 @@ export class TlsServer {
     const certificates = this.#credentials.certificates!;
     const secure = await stream.handshake(newServer(certificates), first);
     const { ca } = certificates;
-    const authorized = isTrusted(secure, ca, Date.now());
+    const authorized = isTrusted(secure, { ca, nowMs: Date.now() });
     const { subject, subjectaltname = "" } = authorized ? secure.getPeerCertificate() : NOBODY;
     // The certificate of a client names no host, so that it cannot pose as a node.
     const isNode = /(?:^|, )(?:DNS|IP Address):/.test(subjectaltname);
     const lacking = (what: string) =>
       refusalOf(
         what,
-        authorized
-          ? null
-          : faultOf(secure, ca, Date.now()) ?? (secure.isSessionReused() ? RESUMED : null),
+        authorized ? null : faultOf(secure, { ca, nowMs: Date.now() }) ??
+          (secure.isSessionReused() ? RESUMED : null),
       );
     return {
       stream,

@@ -59,6 +59,6 @@ Deno.test("a session ends with its certificate", async () => {
   } as never);
   const endMs = Date.parse(validTo);
   const steps = [[true, endMs], [false, endMs], [true, endMs], [true, endMs + 1]] as const;
-  const verdicts = steps.map(([isResumed, nowMs]) => isTrusted(socketOf(isResumed), ca, nowMs));
+  const verdicts = steps.map(([isResumed, nowMs]) => isTrusted(socketOf(isResumed), { ca, nowMs }));
   assertEquals(verdicts, [false, true, true, false]);
 });
