@@ -5,7 +5,14 @@
  */
 
 import { isVoter } from "./configuration.ts";
-import { isUpToDate, type LogPosition, type NodeId, termAfter } from "./ids.ts";
+import {
+  indexMax,
+  isUpToDate,
+  type LogIndex,
+  type LogPosition,
+  type NodeId,
+  termAfter,
+} from "./ids.ts";
 import { becomeLeader } from "./leader.ts";
 import { isVoteLeased } from "./leader_lease.ts";
 import type { PreVoteRequest, PreVoteResponse, VoteRequest, VoteResponse } from "./message.ts";
@@ -86,9 +93,16 @@ function isPreferred(state: NodeState<unknown>, peer: NodeId, last: LogPosition)
 
 /** Acts on a leader that has been silent for too long, and on the election timer. */
 export function onFollowerTick<Token>(state: NodeState<Token>): void {
-  const isSuspected = state.detector?.check(state.nowMs) === true;
-  if (isSuspected && state.leaderId !== null) onLeaderDisconnected(state, state.leaderId);
-  if (state.nowMs >= state.electionDeadlineMs) onElectionTimeout(state);
+  const { detector, leaderId, nowMs } = state;
+  const isSuspected = detector?.check(nowMs) && areQuickAfter(state, detector.appliedIndex);
+  if (isSuspected && leaderId !== null) onLeaderDisconnected(state, leaderId);
+  if (nowMs >= state.electionDeadlineMs) onElectionTimeout(state);
+}
+
+/** Whether no entry after `index` could keep a leader from sending heartbeats while it applies it. */
+function areQuickAfter({ log, isQuick }: NodeState<unknown>, index: LogIndex): boolean {
+  return isQuick === undefined || log.intactEntriesAfter(indexMax(index, log.base.index))
+    .every(({ kind, payload }) => kind !== "command" || isQuick(payload));
 }
 
 /**

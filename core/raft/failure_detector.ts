@@ -6,6 +6,7 @@
  * @module
  */
 
+import { INDEX_ZERO, type LogIndex } from "./ids.ts";
 import type { RaftTiming } from "./options.ts";
 
 /** The factor by which a silence must exceed the longest recent one. */
@@ -18,6 +19,8 @@ const MEMORY_TIMEOUTS = 60;
 export class FailureDetector {
   /** The time of the next {@linkcode FailureDetector.check}; infinite if the election timer decides. */
   dueMs = Infinity;
+  /** The last entry that this node had applied at the last message. The leader may be busy with later ones. */
+  appliedIndex = INDEX_ZERO;
   readonly #timing: RaftTiming;
   readonly #silenceMsMin: number;
   readonly #firstContactMs: number;
@@ -37,7 +40,7 @@ export class FailureDetector {
   }
 
   /** Records a message of the leader. */
-  onContact(nowMs: number): void {
+  onContact(nowMs: number, appliedIndex: LogIndex): void {
     const { heartbeatMs, electionTimeoutMsMin } = this.#timing;
     const silenceMs = nowMs - this.#lastContactMs;
     const isForgotten = nowMs - this.#longestEndedMs > MEMORY_TIMEOUTS * electionTimeoutMsMin;
@@ -46,6 +49,7 @@ export class FailureDetector {
       this.#longestEndedMs = nowMs;
     }
     this.#lastContactMs = nowMs;
+    this.appliedIndex = appliedIndex;
     this.#isOverdue = false;
     const limitMs = Math.max(this.#silenceMsMin, MARGIN * this.#longestSilenceMs);
     const isKnown = nowMs - this.#firstContactMs >= electionTimeoutMsMin;
@@ -69,6 +73,7 @@ export class FailureDetector {
   toJSON(): object {
     return {
       dueMs: this.dueMs,
+      appliedIndex: this.appliedIndex,
       timing: this.#timing,
       silenceMsMin: this.#silenceMsMin,
       firstContactMs: this.#firstContactMs,

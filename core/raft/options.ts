@@ -61,6 +61,8 @@ export interface RaftOptions {
   readonly windows: FlowControlOptions;
   /** Source of the random election timeouts. */
   readonly random: Random;
+  /** Whether a command takes far less than `suspicionMsMin` to apply. Default: each does. */
+  readonly isQuick?: (payload: Uint8Array) => boolean;
   /** The time of the start. */
   readonly now: Instant;
 }

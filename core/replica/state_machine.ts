@@ -24,6 +24,12 @@ export interface StateMachine<Result> {
    */
   frees?(payload: Uint8Array): boolean;
 
+  /**
+   * Whether a command takes a small part of a second to apply, in any state. While another one is pending,
+   * followers give a silent leader the whole election timeout. Without this method, no command is quick.
+   */
+  isQuick?(payload: Uint8Array): boolean;
+
   /** The earliest time of a quorum's clocks at which a command becomes due. Default: never. */
   readonly nextDeadlineMs?: number;
 

@@ -4,10 +4,13 @@ import { Cluster } from "@raftkv/sim";
 import { JournalMachine, line } from "../support/journal_machine.ts";
 
 /** A cluster with the timing of a server, whose leader has just committed some writes in a row. */
-function busy({ seed, size }: { readonly seed: number; readonly size: number }) {
+function busy(
+  { seed, size }: { readonly seed: number; readonly size: number },
+  isQuick = () => true,
+) {
   const cluster = new Cluster<number>({
     ...{ seed, size, timing: ADAPTIVE_TIMING, windows: DEFERRING_FLOW_CONTROL },
-    createMachine: () => new JournalMachine(),
+    createMachine: () => Object.assign(new JournalMachine(), { isQuick }),
   });
   const leader = cluster.runUntilLed();
   cluster.runFor(1_500);
@@ -40,5 +43,22 @@ Deno.test("a follower that suspects the leader alone deposes nobody", () => {
   cluster.runFor(1_000);
   for (const node of cluster.nodes) {
     assertEquals([node.status()?.term, node.status()?.leaderId], [term, leader]);
+  }
+});
+
+// [E-18]
+Deno.test("followers wait for the election timeout while the leader may be applying a slow command", () => {
+  for (const isQuick of [true, false]) {
+    const { cluster, leader } = busy({ seed: 1, size: 3 }, () => isQuick);
+    cluster.runFor(200);
+    cluster.propose(leader, line("x"));
+    cluster.runUntil(
+      "the leader applies it",
+      () => cluster.node(leader).machine!.revision === 2,
+      1_000,
+    );
+    cluster.isolate(leader);
+    cluster.runFor(900);
+    assertEquals(cluster.leaders().some(({ id }) => id !== leader), isQuick);
   }
 });

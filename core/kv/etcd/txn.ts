@@ -10,7 +10,7 @@
  */
 
 import type { DeleteRangeOperation, Relation } from "../commands/operation.ts";
-import type { KeyRange } from "../mvcc/range.ts";
+import { isOneKey, type KeyRange } from "../mvcc/range.ts";
 import type { Key } from "../records/key.ts";
 import type { ValueEncoding } from "../records/record.ts";
 import type { Int64 } from "./lease_id.ts";
@@ -105,4 +105,12 @@ export function isReadOnly({ operations, otherwise }: EtcdTxn): boolean {
 
 function isRead(operation: EtcdOperation): boolean {
   return operation.kind === "range" || (operation.kind === "commit" && isReadOnly(operation));
+}
+
+/** Whether a comparison or an operation of any branch may visit more than one key. */
+export function hasRange({ compares, operations, otherwise }: EtcdTxn): boolean {
+  return !compares.every(isOneKey) ||
+    [...operations, ...otherwise].some((each) =>
+      each.kind === "commit" ? hasRange(each) : each.kind !== "put" && !isOneKey(each)
+    );
 }

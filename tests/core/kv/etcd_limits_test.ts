@@ -3,8 +3,11 @@
 import { assertEquals } from "@std/assert";
 import {
   type Command,
+  encodeCommand,
   ETCD_LIMITS,
   type EtcdOperation,
+  type KeyRange,
+  KvStateMachine,
   leaseIdOf,
   RAISED_REVISION_MAX,
   STATE_VERSIONS,
@@ -114,4 +117,15 @@ Deno.test("a write may not read, sort, compare or copy without bounds", () => {
   }
   assertEquals([store.machine.revision, store.machine.get(only("a").start)], [revision, undefined]);
   assertEquals(store.apply(txn(put("a"), oldest)).kind, "committed");
+});
+
+Deno.test("a transaction is not quick if any part of it names a range of keys", () => {
+  const isQuick = (command: Command) => new KvStateMachine().isQuick(encodeCommand(command));
+  const transactions = (keys: KeyRange): Command[] => [
+    txn(put("a"), { kind: "delete_range", ...keys }),
+    { ...txn(), otherwise: [{ ...txn(range(keys)), kind: "commit" }] },
+    { ...txn(put("a")), compares: [{ ...keys, target: "mod", relation: "=", operand: 0 }] },
+  ];
+  assertEquals(transactions(only("k")).map(isQuick), [true, true, true]);
+  assertEquals(transactions(under("k")).map(isQuick), [false, false, false]);
 });
