@@ -9,6 +9,7 @@ import type { Program } from "../../tools/harness/program.ts";
 /** Starts and ends a process. A subclass says how to talk to it. */
 export abstract class ProcessNode {
   #program: Program | null = null;
+  #isFrozen = false;
 
   /** Starts the program. */
   protected abstract spawn(): Program | Promise<Program>;
@@ -20,12 +21,19 @@ export abstract class ProcessNode {
     return this.#program?.pid ?? null;
   }
 
+  /** Whether the process exists and is not frozen. */
+  get isRunning(): boolean {
+    return this.#program !== null && !this.#isFrozen;
+  }
+
   async start(): Promise<void> {
     this.#program = await this.spawn();
+    this.#isFrozen = false;
   }
 
   freeze(): void {
     this.#program?.signal("SIGSTOP");
+    this.#isFrozen = true;
   }
 
   async kill(): Promise<void> {

@@ -50,7 +50,7 @@ class RedisSystem implements System {
   }
 
   get running(): readonly RedisNode[] {
-    return this.nodes.filter(({ pid }) => pid !== null);
+    return this.nodes.filter(({ isRunning }) => isRunning);
   }
 
   leader(): Promise<RedisNode> {

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { keyOf, KEYS, type Load, type LoadResult, measured, VALUE } from "./load.ts";
+import { keyOf, type Load, type LoadResult, measured, VALUE } from "./load.ts";
 
 /** Commands that are sent together, and all of their replies. */
 export interface Exchange {
@@ -95,33 +95,27 @@ async function expect(connection: Deno.Conn, reply: Uint8Array): Promise<void> {
 }
 
 /**
- * Loads the primary. A write counts once `replicas` have confirmed it. Requests in flight on one
- * connection share a WAIT, which blocks the connection.
+ * Loads one key of the primary. A write counts once `replicas` have confirmed it. Each client has one
+ * request in flight.
  */
 export async function respLoop(
   port: number,
-  { operation, clients, inFlight, seconds, replicas }: Load & { readonly replicas: number },
+  { operation, clients, seconds, replicas }: Load & { readonly replicas: number },
 ): Promise<LoadResult> {
   const client = new RespClient(port);
-  const commandOf = (number: number): Command => {
-    const key = keyOf(number % KEYS);
-    if (operation === "put") return setCommand(key, VALUE);
-    return [["GET", key], `$${VALUE.length}\r\n${VALUE}\r\n`];
-  };
-  const confirmed = operation === "put" ? [waitCommand(replicas)] : [];
-  const exchanges = Array.from({ length: Math.ceil(KEYS / inFlight) }, (_, at) => {
-    const commands = Array.from({ length: inFlight }, (_, each) => commandOf(at * inFlight + each));
-    return exchangeOf([...commands, ...confirmed]);
-  });
+  const get: Command = [["GET", keyOf(1)], `$${VALUE.length}\r\n${VALUE}\r\n`];
+  const exchange = exchangeOf(
+    operation === "put" ? [setCommand(keyOf(1), VALUE), waitCommand(replicas)] : [get],
+  );
   try {
     return await measured(async (latencies) => {
       const endMs = performance.now() + seconds * 1_000;
       const work = async () => {
         for (let nowMs = performance.now(); nowMs < endMs;) {
           const beganMs = nowMs;
-          await client.send(exchanges[Math.floor(Math.random() * exchanges.length)]!);
+          await client.send(exchange);
           nowMs = performance.now();
-          for (let each = 0; each < inFlight; each++) latencies.push(nowMs - beganMs);
+          latencies.push(nowMs - beganMs);
         }
       };
       await Promise.all(Array.from({ length: clients }, work));
