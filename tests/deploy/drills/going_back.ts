@@ -52,9 +52,10 @@ export async function allVolumes(cluster: ManualCluster): Promise<void> {
     const { revision } = await kv.revisionAt({});
     // Without a backup of this hour, the node writes one.
     await operate("ssh root@10.0.0.1 'rm -f /var/lib/raftkv-backups/*.backup'");
+    // The status names only the cluster's newest backup, and other hosts write their own.
     await until("a new backup on the first host", async () => {
-      const last = (await kv.status()).backups?.last;
-      return last?.nodeId === "n1" && last.revision >= revision;
+      const files = await operate("ssh root@10.0.0.1 'ls /var/lib/raftkv-backups'");
+      return Number(/-(\d+)-\w+\.backup$/m.exec(files)?.[1]) >= revision;
     });
     revokedAfter = (await kv.revisionAt({})).revision;
     await kv.auth.revokeToken("leaked");
