@@ -4,7 +4,7 @@
  * @module
  */
 
-import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { until } from "../../../tools/harness/until.ts";
 import { HOSTS, logOf, operate } from "../hosts.ts";
 import type { ManualCluster } from "./manual_cluster.ts";
@@ -15,15 +15,18 @@ export async function badRenewal(cluster: ManualCluster): Promise<void> {
     const from = logOf(HOSTS[0]).length;
     await cluster.follow("docs/tls.md", "--renew", (lines) => lines.replace(HOSTS[0], address));
     await until(outcome, () => logOf(HOSTS[0]).includes(outcome, from));
-    return await operate("raftkv health");
   };
+  // Members exchange their warnings once a second.
+  const isWarned = async () =>
+    /warning: n1\S* cannot use its new certificates/.test(await operate("raftkv health"));
   const load = await cluster.underLoad(async () => {
-    const warning = /warning: n1\S* cannot use its new certificates/;
-    assertMatch(await renew("10.0.0.9", "keeps the old certificates: It is for 10.0.0.9"), warning);
+    await renew("10.0.0.9", "keeps the old certificates: It is for 10.0.0.9");
+    await until("the warning", isWarned);
     // A new link shows that the old certificate is still in use.
     await operate("ssh root@10.0.0.3 systemctl restart raftkv; ready 3");
     await until("a link to n1", () => logOf(HOSTS[2]).includes("connected to n1"));
-    assertNotMatch(await renew(HOSTS[0], "uses the new certificates"), warning);
+    await renew(HOSTS[0], "uses the new certificates");
+    await until("the end of the warning", async () => !await isWarned());
     await operate("ssh root@10.0.0.1 systemctl restart raftkv; ready 1");
   });
   assertEquals(load.failures, []);
