@@ -5,14 +5,7 @@
  */
 
 import { isVoter } from "./configuration.ts";
-import {
-  indexMax,
-  isUpToDate,
-  type LogIndex,
-  type LogPosition,
-  type NodeId,
-  termAfter,
-} from "./ids.ts";
+import { isUpToDate, type LogIndex, type LogPosition, type NodeId, termAfter } from "./ids.ts";
 import { becomeLeader } from "./leader.ts";
 import { isVoteLeased } from "./leader_lease.ts";
 import type { PreVoteRequest, PreVoteResponse, VoteRequest, VoteResponse } from "./message.ts";
@@ -101,7 +94,7 @@ export function onFollowerTick<Token>(state: NodeState<Token>): void {
 
 /** Whether no entry after `index` could keep a leader from sending heartbeats while it applies it. */
 function areQuickAfter({ log, isQuick }: NodeState<unknown>, index: LogIndex): boolean {
-  return isQuick === undefined || log.intactEntriesAfter(indexMax(index, log.base.index))
+  return isQuick === undefined || log.intactEntriesAfter(index)
     .every(({ kind, payload }) => kind !== "command" || isQuick(payload));
 }
 
