@@ -30,7 +30,7 @@ export {
   variableOf,
 } from "./config/config_sources.ts";
 export { LISTENER_LIMITS, type ListenerLimits } from "./config/connection_limits.ts";
-export { PortTakenError } from "./listener/options.ts";
+export { PortTakenError } from "./host/host.ts";
 export { JoinRefusedError } from "./membership/join.ts";
 export type { NodeEvent } from "./monitor/node_events.ts";
 export { NotAMemberError } from "./membership/not_a_member_error.ts";

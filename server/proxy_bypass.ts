@@ -1,45 +1,8 @@
 /**
- * HTTP connections without the proxy of the environment: a proxy leads out of a network, not to the
- * members of a cluster or to this machine.
+ * HTTP connections without the proxy of the environment, for programs that talk to a cluster.
  *
  * @module
  */
 
 export { isLoopback } from "./config/listen_address.ts";
-
-/** The option with which `fetch` or a WebSocket connects directly; to be disposed of after use. */
-export interface DirectWay extends Disposable {
-  /** A client without a proxy; undefined if the runtime's default applies. */
-  readonly client?: Deno.HttpClient;
-}
-
-/**
- * Returns a connection to the host of a URL that ignores `HTTP_PROXY`. For `https:` and `wss:` URLs the
- * runtime's default applies, with `HTTPS_PROXY`: a direct connection would be without TLS.
- *
- * @param tls The authorities to trust, and a client certificate with its key, in PEM.
- */
-export function directWay(
-  url: URL | string,
-  tls?: { readonly ca?: string; readonly cert?: string; readonly key?: string },
-): DirectWay {
-  const { hostname, port, protocol } = new URL(url);
-  if (protocol !== "http:" && protocol !== "ws:") {
-    if (tls === undefined) return { [Symbol.dispose]() {} };
-    const { ca, ...own } = tls;
-    return wayOf({ ...own, caCerts: ca === undefined ? [] : [ca] });
-  }
-  return wayOf({
-    // The runtime has no option for "no proxy". This one overrides the environment.
-    proxy: {
-      transport: "tcp",
-      hostname: hostname.replace(/^\[(.*)\]$/, "$1"),
-      port: Number(port) || 80,
-    },
-  });
-}
-
-function wayOf(options: Deno.CreateHttpClientOptions): DirectWay {
-  const client = Deno.createHttpClient(options);
-  return { client, [Symbol.dispose]: () => client.close() };
-}
+export { type DirectWay, directWay } from "./host/system_proxy_bypass.ts";

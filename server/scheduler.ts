@@ -68,6 +68,14 @@ export class Scheduler {
     this.#loop.afterTurn(this.#beginTurn);
   }
 
+  /**
+   * Calls back once the sockets of the last poll have been read, so that their requests form a batch. It
+   * is no pause for long work: it lets no further socket in.
+   */
+  afterAllReads(callback: () => void): void {
+    this.#loop.afterTurn(callback);
+  }
+
   /** Resolves at the start of the caller's next slice. */
   pause(lane: Lane = "bulk"): Promise<void> {
     return new Promise((resolve) => this.defer(resolve, lane));

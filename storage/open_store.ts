@@ -6,7 +6,7 @@
 
 import { LIMITS, type Storage, StorageFullError } from "@raftkv/core";
 import type { StateRestorer } from "@raftkv/core/replica";
-import { denoVfs } from "./vfs/deno_vfs.ts";
+import { denoVfs, systemRandomBytes } from "./vfs/deno_vfs.ts";
 import { LostLogError, UnsupportedFormatError } from "./errors.ts";
 import { HEADER_BYTES_MAX } from "./wal/file_header.ts";
 import { FileStore } from "./file_store.ts";
@@ -48,6 +48,10 @@ export interface StoreOptions extends NodeIdentity {
    * By default it rests a multiple of that time, or one turn of the event loop if it is 0.
    */
   readonly pause?: Pause;
+  /** Returns monotonic time in milliseconds; that of the machine by default. */
+  readonly nowMs?: () => number;
+  /** Returns at most 65,536 random bytes; those of the machine by default. */
+  readonly randomBytes?: (count: number) => Uint8Array;
   /** Reports repeatedly how much of the directory has been read. */
   readonly onProgress?: (progress: ReadProgress) => void;
   /**
@@ -125,6 +129,7 @@ export async function openLocked(
 ): Promise<Storage> {
   const { clusterId, nodeId, segmentBytesMax = LIMITS.segmentBytesMax } = options;
   const { pause = pauseFor, reserveBytes: sizeBytes = 0 } = options;
+  const { nowMs = () => performance.now(), randomBytes = systemRandomBytes } = options;
   const identity: NodeIdentity = { clusterId, nodeId };
   const start = await withReservedSpace(
     directory,
@@ -134,8 +139,22 @@ export async function openLocked(
   const { recovered, snapshots } = start;
   // The snapshot replaces the log, so the next segment starts after it.
   if (start.replacesLog) await wal.reset(recovered.base);
-  const reserve = await ReservedSpace.open(directory, { sizeBytes, pause: () => pause(0) });
-  return new FileStore({ directory, lock, identity, wal, snapshots, reserve, recovered, pause });
+  const reserve = await ReservedSpace.open(directory, {
+    sizeBytes,
+    pause: () => pause(0),
+    randomBytes,
+  });
+  return new FileStore({
+    directory,
+    lock,
+    identity,
+    wal,
+    snapshots,
+    reserve,
+    recovered,
+    pause,
+    nowMs,
+  });
 }
 
 /** Runs `work`, and repeats it without the reserved space if the disk is full. */

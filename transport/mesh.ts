@@ -12,7 +12,7 @@ import {
   type TransportEvents,
 } from "@raftkv/core";
 import { ClosingSockets } from "./closing_sockets.ts";
-import { PROTOCOL_VERSIONS } from "./handshake.ts";
+import { PROTOCOL_VERSIONS, systemRandomBytes } from "./handshake.ts";
 import { ID_BYTES_MAX, isEncodableId, isIncarnation, type Refusal } from "./handshake_frame.ts";
 import { MESH_LIMITS, type MeshLimits } from "./mesh_limits.ts";
 import { type LinkContext, type LinkReport, PeerLink } from "./peer_link.ts";
@@ -45,6 +45,8 @@ export interface MeshOptions {
   readonly events: TransportEvents;
   /** Source of the random delays between attempts: numbers in [0, 1). */
   readonly random: () => number;
+  /** Source of nonces and of the run id, which nobody can predict; the system's if not given. */
+  readonly randomBytes?: (count: number) => Uint8Array<ArrayBuffer>;
   /** Source of timers; the system's if not given. */
   readonly timers?: Timers;
   /** Opens sockets. */
@@ -96,7 +98,7 @@ class SocketMesh implements Mesh {
     const { nodeId, timers = systemTimers, limits = MESH_LIMITS } = options;
     requireId("cluster id", options.clusterId);
     requireId("node id", nodeId);
-    const { incarnation = null } = options;
+    const { incarnation = null, randomBytes = systemRandomBytes } = options;
     if (incarnation !== null && !isIncarnation(incarnation)) {
       throw new RangeError(`Cannot use incarnation "${incarnation}": It must be 32 hex digits`);
     }
@@ -106,7 +108,8 @@ class SocketMesh implements Mesh {
         clusterId: options.clusterId,
         nodeId,
         incarnation,
-        run: crypto.getRandomValues(new Uint8Array(16)).toHex(),
+        run: randomBytes(16).toHex(),
+        randomBytes,
         get versions() {
           const { min, max } = PROTOCOL_VERSIONS;
           return { min: Math.max(min, options.versionMin?.() ?? min), max };

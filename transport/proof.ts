@@ -4,6 +4,7 @@
  * @module
  */
 
+import { createHmac, timingSafeEqual } from "node:crypto";
 import { concatBytes } from "@raftkv/core/bytes";
 import { encodeIdField, encodeIncarnation, PROOF_BYTES } from "./handshake_frame.ts";
 
@@ -59,28 +60,17 @@ const PREFIX = new TextEncoder().encode("raftkv peer handshake");
 export function peerAuthenticatorOf(secret: string | undefined): PeerAuthenticator {
   if (secret === undefined) return WITHOUT_SECRET;
   if (secret === "") throw new RangeError("Cannot use the cluster secret: It is empty");
-  const key = crypto.subtle.importKey(
-    "raw",
-    new TextEncoder().encode(secret),
-    { name: "HMAC", hash: "SHA-256" },
-    false,
-    ["sign", "verify"],
-  );
+  // Web Crypto would answer from another thread, at a time that no simulation can repeat.
+  const sign = (transcript: Transcript, role: ProofRole) =>
+    new Uint8Array(
+      createHmac("sha256", secret).update(encodeTranscript(transcript, role)).digest(),
+    );
   return {
-    async prove(transcript, role) {
-      return new Uint8Array(
-        await crypto.subtle.sign("HMAC", await key, encodeTranscript(transcript, role)),
-      );
-    },
-    async verify(transcript, role, proof) {
-      // In constant time, unlike a comparison of arrays.
-      return await crypto.subtle.verify(
-        "HMAC",
-        await key,
-        proof,
-        encodeTranscript(transcript, role),
-      );
-    },
+    prove: (transcript, role) => Promise.resolve(sign(transcript, role)),
+    verify: (transcript, role, proof) =>
+      Promise.resolve(
+        proof.length === PROOF_BYTES && timingSafeEqual(proof, sign(transcript, role)),
+      ),
   };
 }
 

@@ -4,16 +4,10 @@
  * @module
  */
 
-import process from "node:process";
-import { getHeapStatistics } from "node:v8";
+import type { MemoryLimits } from "../host/host.ts";
 
-/** The limits of a process. */
-export interface MemoryLimits {
-  /** The memory of its cgroup or machine. */
-  readonly memoryBytes: number;
-  /** The limit of V8's heap. */
-  readonly heapBytes: number;
-}
+export { readMemoryLimits } from "../host/system_resources.ts";
+export type { MemoryLimits };
 
 const MIB = 2 ** 20;
 
@@ -39,19 +33,6 @@ const MEMORY_PER_ALLOWANCE = 3 * ALLOWANCE_TIMES;
 
 const ALLOWANCE_BYTES_MIN = 16 * MIB;
 const QUOTA_BYTES_MIN = 8 * MIB;
-
-/** V8 limits its heap to a little more than half of the memory that Deno finds in cgroup or machine. */
-const MEMORY_PER_HEAP = 1.75;
-
-/** Returns the limits of this process. Without `--allow-sys` it infers the memory from the heap's limit. */
-export function readMemoryLimits(): MemoryLimits {
-  const heapBytes = getHeapStatistics().heap_size_limit;
-  const { state } = Deno.permissions.querySync({ name: "sys", kind: "systemMemoryInfo" });
-  const memoryBytes = state === "granted"
-    ? Math.min(Deno.systemMemoryInfo().total, process.constrainedMemory() || Infinity)
-    : Math.floor(heapBytes * MEMORY_PER_HEAP);
-  return { memoryBytes, heapBytes };
-}
 
 /** Returns the bytes of large requests that a node with this memory works on at a time, in whole MiB. */
 export function allowanceWithin(memoryBytes: number): number {

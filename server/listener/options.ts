@@ -13,6 +13,7 @@ import type { ClientSocket } from "./client_socket.ts";
 import type { Credentials } from "../auth/credentials.ts";
 import type { ByteBudget } from "../service/byte_budget.ts";
 
+export { PortTakenError } from "../host/host.ts";
 export { LISTENER_LIMITS, type ListenerLimits } from "../config/connection_limits.ts";
 
 /** An open port. */
@@ -56,22 +57,4 @@ export interface ListenerOptions {
   readonly dataDirectory?: string | null;
   /** Receives the reason for which clients are turned away, at most every ten seconds. */
   readonly onRefusing?: (reason: string) => void;
-}
-
-/** The port is in use by another program. */
-export class PortTakenError extends Error {
-  /** The name of the class. */
-  override readonly name = "PortTakenError";
-  /** The port. */
-  readonly port: number;
-
-  /**
-   * Builds the message.
-   *
-   * @param host The address.
-   */
-  constructor(host: string, port: number) {
-    super(`Cannot listen on ${host}:${port}: The port is taken`);
-    this.port = port;
-  }
 }

@@ -8,7 +8,7 @@
  */
 
 import { denoVfs } from "../vfs/deno_vfs.ts";
-import { openExisting, readStart, writeFileAtomic } from "../vfs/vfs.ts";
+import { openExisting, readStart, type Vfs, writeFileAtomic } from "../vfs/vfs.ts";
 
 /**
  * Marks a directory durably.
@@ -18,14 +18,19 @@ import { openExisting, readStart, writeFileAtomic } from "../vfs/vfs.ts";
 export async function writeFence(
   path: string,
   { clusterId, reason }: { readonly clusterId: string; readonly reason: string },
+  { vfs = denoVfs }: { readonly vfs?: Vfs } = {},
 ): Promise<void> {
-  const directory = await openExisting(denoVfs, path);
+  const directory = await openExisting(vfs, path);
   await writeFileAtomic(directory, { name: FENCE_NAME, text: `${clusterId}\n${reason}\n` });
 }
 
 /** Returns the reason why a directory must not serve in this cluster; null if it may. */
-export async function readFence(path: string, clusterId: string): Promise<string | null> {
-  const directory = await denoVfs.openDirectory(path);
+export async function readFence(
+  path: string,
+  clusterId: string,
+  { vfs = denoVfs }: { readonly vfs?: Vfs } = {},
+): Promise<string | null> {
+  const directory = await vfs.openDirectory(path);
   if (directory === null || !(await directory.list()).includes(FENCE_NAME)) return null;
   const file = await directory.open(FENCE_NAME, "read");
   try {

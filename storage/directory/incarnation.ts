@@ -8,7 +8,7 @@
  * @module
  */
 
-import { denoVfs } from "../vfs/deno_vfs.ts";
+import { denoVfs, systemRandomBytes } from "../vfs/deno_vfs.ts";
 import { CorruptLogError } from "../errors.ts";
 import { type Directory, openExisting, readStart, type Vfs, writeFileAtomic } from "../vfs/vfs.ts";
 
@@ -30,11 +30,15 @@ export const INCARNATION_NAME = "incarnation";
  */
 export async function openIncarnation(
   path: string,
-  options: { readonly vfs?: Vfs } = {},
+  options: { readonly vfs?: Vfs; readonly randomBytes?: (count: number) => Uint8Array } = {},
 ): Promise<string> {
-  const directory = await openExisting(options.vfs ?? denoVfs, path);
+  const { vfs = denoVfs, randomBytes = systemRandomBytes } = options;
+  const directory = await openExisting(vfs, path);
   const names = await directory.list();
-  return names.includes(INCARNATION_NAME) ? await read(directory) : await draw(directory);
+  if (names.includes(INCARNATION_NAME)) return await read(directory);
+  const incarnation = randomBytes(INCARNATION_BYTES).toHex();
+  await writeFileAtomic(directory, { name: INCARNATION_NAME, text: `${incarnation}\n` });
+  return incarnation;
 }
 
 async function read(directory: Directory): Promise<string> {
@@ -48,12 +52,6 @@ async function read(directory: Directory): Promise<string> {
   } finally {
     file.close();
   }
-}
-
-async function draw(directory: Directory): Promise<string> {
-  const incarnation = crypto.getRandomValues(new Uint8Array(INCARNATION_BYTES)).toHex();
-  await writeFileAtomic(directory, { name: INCARNATION_NAME, text: `${incarnation}\n` });
-  return incarnation;
 }
 
 const INCARNATION_BYTES = 16;

@@ -16,31 +16,33 @@ export const RESERVE_NAME = "reserve";
 /** Its name until it is complete. */
 export const UNFINISHED_RESERVE_NAME = "reserve.new";
 
+/** Size and dependencies of a reserve. */
+export interface ReserveOptions {
+  /** Size of the reserve; 0 for none. */
+  readonly sizeBytes: number;
+  /** Pauses between two writes. */
+  readonly pause: () => Promise<void>;
+  /** Returns random bytes. */
+  readonly randomBytes: (count: number) => Uint8Array;
+}
+
 /** The reserved space of one open directory. Its methods are called one at a time. */
 export class ReservedSpace {
   readonly #directory: Directory;
   readonly #sizeBytes: number;
   readonly #pause: () => Promise<void>;
+  readonly #randomBytes: (count: number) => Uint8Array;
   #isAllocated = false;
 
-  private constructor(
-    directory: Directory,
-    { sizeBytes, pause }: { readonly sizeBytes: number; readonly pause: () => Promise<void> },
-  ) {
+  private constructor(directory: Directory, { sizeBytes, pause, randomBytes }: ReserveOptions) {
     this.#directory = directory;
     this.#sizeBytes = sizeBytes;
     this.#pause = pause;
+    this.#randomBytes = randomBytes;
   }
 
-  /**
-   * Reuses the file of an earlier process, or allocates one if there is space.
-   *
-   * @param options `sizeBytes`: size of the reserve, 0 for none; `pause`: pauses between two writes.
-   */
-  static async open(
-    directory: Directory,
-    options: { readonly sizeBytes: number; readonly pause: () => Promise<void> },
-  ): Promise<ReservedSpace> {
+  /** Reuses the file of an earlier process, or allocates one if there is space. */
+  static async open(directory: Directory, options: ReserveOptions): Promise<ReservedSpace> {
     const reserve = new ReservedSpace(directory, options);
     await reserve.#reuseOrAllocate();
     return reserve;
@@ -101,11 +103,9 @@ export class ReservedSpace {
 
   /** Writes twice as much as is kept. Otherwise the next batch would need the reserve at once. */
   async #fill(file: File): Promise<void> {
-    const block = new Uint8Array(BLOCK_BYTES);
     const endBytes = 2 * this.#sizeBytes;
-    for (let at = 0; at < endBytes; at += block.length) {
-      crypto.getRandomValues(block);
-      file.writeAt(at, block.subarray(0, Math.min(block.length, endBytes - at)));
+    for (let at = 0; at < endBytes; at += BLOCK_BYTES) {
+      file.writeAt(at, this.#randomBytes(Math.min(BLOCK_BYTES, endBytes - at)));
       if (at % PAUSE_BYTES === 0) await this.#pause();
     }
     // Some file systems report a full disk only here.

@@ -26,6 +26,11 @@ export const denoVfs: Vfs = {
   },
 };
 
+/** Returns bytes of the system's generator, at most 65,536. */
+export function systemRandomBytes(count: number): Uint8Array {
+  return crypto.getRandomValues(new Uint8Array(count));
+}
+
 const DIRECTORY_MODE = 0o700;
 const FILE_MODE = 0o600;
 

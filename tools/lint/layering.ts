@@ -23,9 +23,9 @@ const MAY_IMPORT: Readonly<Record<Member, readonly string[]>> = {
 
 /** The parts of `server/`. Each imports only those before it. */
 const SERVER_ORDER: readonly string[] = [
-  ...["scheduler.ts", "config", "proxy_bypass.ts", "json", "monitor", "auth", "service"],
+  ...["scheduler.ts", "host", "config", "proxy_bypass.ts", "json", "monitor", "auth", "service"],
   ...["operations", "openapi", "membership", "listener", "websocket", "kv_connect"],
-  ...["etcd", "page", "http", "node", "mod.ts"],
+  ...["etcd", "page", "http", "node", "mod.ts", "internal.ts"],
 ];
 
 /** Members that run in any JavaScript runtime, hence take no package and no `node:` module. */

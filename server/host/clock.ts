@@ -1,0 +1,59 @@
+/**
+ * Pauses, repeating timers and timeouts on a host's clock.
+ *
+ * @module
+ */
+
+import type { Instant } from "@raftkv/core";
+import type { Clock, Timer } from "./host.ts";
+
+/**
+ * Reads the clock for a replica. The timestamps of entries advance with the monotonic time: a change of
+ * the system's time must not end leases early or extend them.
+ */
+export function instantOf(clock: Clock): Instant {
+  const monotonicMs = clock.nowMs();
+  const wallMs = Math.round(clock.originMs + monotonicMs);
+  return { monotonicMs, wallMs, systemMs: clock.dateMs() };
+}
+
+/** Resolves after a delay. Rejects with the signal's reason as soon as that is aborted. */
+export function sleep(clock: Clock, delayMs: number, signal?: AbortSignal): Promise<void> {
+  return new Promise((resolve, reject) => {
+    signal?.throwIfAborted();
+    const onAbort = () => {
+      timer.cancel();
+      reject(signal?.reason);
+    };
+    const timer = clock.setTimer(delayMs, () => {
+      signal?.removeEventListener("abort", onAbort);
+      resolve();
+    });
+    signal?.addEventListener("abort", onAbort, { once: true });
+  });
+}
+
+/** Calls `ring` after each interval, until the result is cancelled. */
+export function repeat(clock: Clock, intervalMs: number, ring: () => void): Pick<Timer, "cancel"> {
+  const onTimer = () => {
+    timer = clock.setTimer(intervalMs, onTimer);
+    ring();
+  };
+  let timer = clock.setTimer(intervalMs, onTimer);
+  return { cancel: () => timer.cancel() };
+}
+
+/** A time limit. Disposing of it cancels its timer. */
+export interface Timeout extends Disposable {
+  /** Is aborted with a `TimeoutError` when the time is up. */
+  readonly signal: AbortSignal;
+}
+
+/** Starts a time limit. */
+export function startTimeout(clock: Clock, delayMs: number): Timeout {
+  const controller = new AbortController();
+  const timer = clock.setTimer(delayMs, () => {
+    controller.abort(new DOMException("The operation was aborted due to timeout", "TimeoutError"));
+  });
+  return { signal: controller.signal, [Symbol.dispose]: () => timer.cancel() };
+}

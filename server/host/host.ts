@@ -1,0 +1,199 @@
+/**
+ * The world of a node: time, randomness, disk, network and the limits of its process. A node uses
+ * nothing else that differs between two runs, so a simulator can run it in virtual time.
+ *
+ * @module
+ */
+
+import type { Vfs } from "@raftkv/storage";
+import type { DialCertificates, PeerSocket } from "@raftkv/transport";
+import type { Scheduler } from "../scheduler.ts";
+
+/** Everything that a node takes from outside. */
+export interface Host {
+  /** Time and timers. */
+  readonly clock: Clock;
+  /** Shares the thread between long work and requests. */
+  readonly scheduler: Scheduler;
+  /** Returns at most 65,536 bytes that nobody can predict. All randomness of a node derives from them. */
+  readonly randomBytes: (count: number) => Uint8Array<ArrayBuffer>;
+  /** The files. */
+  readonly disk: Disk;
+  /** Ports and connections. */
+  readonly network: Network;
+  /** The limits of the process, and what it uses of them. */
+  readonly resources: Resources;
+}
+
+/** Time and timers, in milliseconds. */
+export interface Clock {
+  /** Returns the monotonic time. */
+  nowMs(): number;
+  /** Returns the system's time since 1970, as an integer. It may jump either way. */
+  dateMs(): number;
+  /** The system's time at which the monotonic time was 0. */
+  readonly originMs: number;
+  /** Calls `ring` once after a delay, and never in the caller's turn. A negative delay counts as 0. */
+  setTimer(delayMs: number, ring: () => void): Timer;
+}
+
+/** A timer that was set. */
+export interface Timer {
+  /** Keeps the timer from ringing. It does nothing afterwards. */
+  cancel(): void;
+  /** Sets whether the process stays alive for the timer, as it does at first. */
+  keepAlive(isKept: boolean): void;
+}
+
+/**
+ * The files of a node. All methods but `readTail` leave the thread free, so that a volume that hangs
+ * stops only the work that needs it. Only their owner may read new files and directories.
+ */
+export interface Disk {
+  /** The same files, as log and snapshots use them. */
+  readonly vfs: Vfs;
+  /** Returns the names in a directory, in no order; null if there is no such directory. */
+  list(directory: string): Promise<readonly string[] | null>;
+  /** Returns the size and age of a file; null if there is none. */
+  stat(path: string): Promise<FileStatus | null>;
+  /** Opens a file at its start; null if there is none. */
+  openReader(path: string): Promise<FileReader | null>;
+  /** Opens a file at its end, and creates it if there is none. `replace` empties it first. */
+  openWriter(path: string, mode: "append" | "replace"): Promise<FileWriter>;
+  /** Returns the last bytes of a file, at most `bytesMax`; null if there is no such file. */
+  readTail(path: string, bytesMax: number): Uint8Array | null;
+  /** Renames a file, in place of another of the new name. */
+  rename(from: string, to: string): Promise<void>;
+  /** Removes a file, if there is one. */
+  remove(path: string): Promise<void>;
+  /** Makes a directory and its missing parents durably. */
+  makeDirectory(path: string): Promise<void>;
+  /** Makes the names in a directory durable. */
+  syncDirectory(path: string): Promise<void>;
+  /** Returns the free space of a directory's volume; null if the process may not ask for it. */
+  freeBytes(directory: string): Promise<number | null>;
+}
+
+/** The size and age of a file. */
+export interface FileStatus {
+  /** Its size. */
+  readonly sizeBytes: number;
+  /** The system's time of its last change; null if the file system keeps none. */
+  readonly modifiedMs: number | null;
+}
+
+/** A file that is open for reading. A rename or removal does not affect it. */
+export interface FileReader extends Disposable {
+  /** Reads the next bytes into `space`, and returns how many; null at the end of the file. */
+  read(space: Uint8Array): Promise<number | null>;
+}
+
+/** A file that is open for writing. */
+export interface FileWriter extends Disposable {
+  /** Appends all bytes. After a failure, a part of them may be in the file. */
+  write(bytes: Uint8Array): Promise<void>;
+  /** Makes the file's bytes and size durable. */
+  sync(): Promise<void>;
+}
+
+/** Listens and connects. */
+export interface Network {
+  /**
+   * Opens a TCP port.
+   *
+   * @throws {PortTakenError} if another program has it
+   */
+  listen(address: PortAddress): Port;
+  /** Sends a request like the standard `fetch`. An `http:` request passes no proxy. */
+  fetch(url: string, init: RequestInit, certificates: DialCertificates | null): Promise<Response>;
+  /** Opens a WebSocket to a peer's `ws:` or `wss:` URL. Its handlers receive the result. */
+  dialPeer(url: string, certificates: DialCertificates | null): PeerSocket;
+}
+
+/** The address of a port. */
+export interface PortAddress {
+  /** A host name or IP address of this machine. */
+  readonly host: string;
+  /** The number of the port; 0 asks for any free one. */
+  readonly port: number;
+}
+
+/** An open TCP port. */
+export interface Port {
+  /** The IP address and the number that it is bound to. */
+  readonly address: PortAddress;
+  /** Waits for the next connection. Rejects once the port is closed, or while descriptors are short. */
+  accept(): Promise<IncomingConnection>;
+  /** Closes the port. Accepted connections stay open. */
+  close(): void;
+}
+
+/** A connection that a port has accepted. */
+export interface IncomingConnection {
+  /** Its bytes. Each write is sent at once. */
+  readonly stream: ByteStream;
+  /** The IP address of the client. */
+  readonly remoteAddress: string;
+}
+
+/** The bytes of a connection. */
+export interface ByteStream {
+  /** Reads into `space`; null at the end of what the other side sends. */
+  read(space: Uint8Array): Promise<number | null>;
+  /** Writes some of the bytes, and returns how many. */
+  write(bytes: Uint8Array): Promise<number>;
+  /** Tells the other side that nothing more comes. */
+  closeWrite(): Promise<void>;
+  /** Ends the connection at once. Pending reads and writes reject, and a second call may throw. */
+  close(): void;
+}
+
+/** The port is in use by another program. */
+export class PortTakenError extends Error {
+  /** The name of the class. */
+  override readonly name = "PortTakenError";
+  /** The port. */
+  readonly port: number;
+
+  /**
+   * Builds the message.
+   *
+   * @param host The address.
+   */
+  constructor(host: string, port: number) {
+    super(`Cannot listen on ${host}:${port}: The port is taken`);
+    this.port = port;
+  }
+}
+
+/** The limits of a process, and what it uses of them. */
+export interface Resources {
+  /** Returns the memory that the process may use. */
+  memoryLimits(): MemoryLimits;
+  /** Returns what the process uses now. */
+  usage(): ProcessUsage;
+  /**
+   * Returns how many more files the process may open, at most `countMax`.
+   *
+   * @param path A file or directory that the process may read.
+   */
+  freeDescriptors(path: string, countMax: number): number;
+}
+
+/** The limits of a process. */
+export interface MemoryLimits {
+  /** The memory of its cgroup or machine. */
+  readonly memoryBytes: number;
+  /** The limit of V8's heap. */
+  readonly heapBytes: number;
+}
+
+/** The memory and CPU time that a process uses. */
+export interface ProcessUsage {
+  /** Its resident memory. */
+  readonly residentBytes: number;
+  /** The used part of V8's heap. */
+  readonly heapUsedBytes: number;
+  /** Its CPU time so far, in user and kernel mode. */
+  readonly cpuMs: number;
+}

@@ -1,0 +1,14 @@
+/**
+ * Random numbers from a host's random bytes.
+ *
+ * @module
+ */
+
+import { pcg32, type Random } from "@raftkv/core";
+import type { Host } from "./host.ts";
+
+/** Returns a fast generator with a new seed. Its numbers are predictable, so they are no secrets. */
+export function seededRandom({ randomBytes }: Pick<Host, "randomBytes">): Random {
+  const bytes = randomBytes(8);
+  return pcg32(new DataView(bytes.buffer, bytes.byteOffset).getBigUint64(0));
+}

@@ -1,0 +1,61 @@
+/**
+ * The ports and connections of this machine.
+ *
+ * @module
+ */
+
+import { dialWs } from "@raftkv/transport";
+import { type IncomingConnection, type Network, type PortAddress, PortTakenError } from "./host.ts";
+import { directWay } from "./system_proxy_bypass.ts";
+
+/** The network of this machine. */
+export const systemNetwork: Network = {
+  listen(address) {
+    const listener = openPort(address);
+    const { hostname, port } = listener.addr;
+    return {
+      address: { host: hostname, port },
+      accept: () => accept(listener),
+      close: () => listener.close(),
+    };
+  },
+  async fetch(url, init, certificates) {
+    using way = directWay(url, certificates ?? undefined);
+    const response = await fetch(url, { ...init, ...way });
+    // The body must arrive before its client is closed.
+    return response.body === null ? response : new Response(await response.bytes(), response);
+  },
+  dialPeer: (url, certificates) => dialWs(url, certificates ?? {}),
+};
+
+function openPort({ host, port }: PortAddress): Deno.TcpListener {
+  try {
+    return Deno.listen({ hostname: host, port });
+  } catch (error) {
+    throw error instanceof Deno.errors.AddrInUse ? new PortTakenError(host, port) : error;
+  }
+}
+
+/** Waits for a connection whose client is still there. */
+async function accept(listener: Deno.TcpListener): Promise<IncomingConnection> {
+  for (;;) {
+    const stream = await listener.accept().catch((error) => {
+      if (CLIENT_ERRORS.some((type) => error instanceof type)) return null;
+      throw error;
+    });
+    if (stream === null) continue;
+    try {
+      stream.setNoDelay(true);
+      return { stream, remoteAddress: stream.remoteAddr.hostname };
+    } catch {
+      stream.close();
+    }
+  }
+}
+
+/** The errors of `accept` for a client that has gone already. They say nothing about the next one. */
+const CLIENT_ERRORS = [
+  Deno.errors.NotConnected,
+  Deno.errors.ConnectionAborted,
+  Deno.errors.ConnectionReset,
+];

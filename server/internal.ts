@@ -1,0 +1,16 @@
+/**
+ * Runs a node on another host than this machine, for the simulator. These names are outside the
+ * promise of compatibility: any release may change them.
+ *
+ * @module
+ */
+
+// A node loads gRPC at its first call. With this import, no call waits for a file.
+import "./etcd/protocol/grpc.ts";
+
+export { repeat, sleep } from "./host/clock.ts";
+export * from "./host/host.ts";
+export { seededRandom } from "./host/random.ts";
+export { systemHost } from "./host/system_host.ts";
+export { type HostedStartOptions, startNodeOn, type StoreSizes } from "./node/start_node.ts";
+export { type EventLoop, type Lane, Scheduler } from "./scheduler.ts";

@@ -1,0 +1,9 @@
+/**
+ * The parts of the store that only other RaftKV packages use. These names are outside the promise of
+ * compatibility: any release may change them.
+ *
+ * @module
+ */
+
+export { restMsAfter } from "./snapshot/snapshot_throttle.ts";
+export { denoVfs, isOutOfFiles } from "./vfs/deno_vfs.ts";
