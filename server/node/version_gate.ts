@@ -5,17 +5,12 @@
  */
 
 import type { Storage } from "@raftkv/core";
+import { peerVersionOf } from "@raftkv/core/internal";
 import { KvStateMachine, STATE_VERSIONS, versionSetBy } from "@raftkv/core/kv";
 import type { Entry } from "@raftkv/core/raft";
 import type { ReplicaReady, StateMachine } from "@raftkv/core/replica";
-import { VERSION_ETCD, VERSION_EXTENDED, VERSION_REPORTS } from "@raftkv/transport";
 
-/** Returns the oldest version of the peer protocol whose nodes read a version of the state. */
-export function peerVersionOf(stateVersion: number): number {
-  if (stateVersion >= STATE_VERSIONS.etcd) return VERSION_ETCD;
-  if (stateVersion >= STATE_VERSIONS.deadlines) return VERSION_REPORTS;
-  return stateVersion >= STATE_VERSIONS.extended ? VERSION_EXTENDED : 0;
-}
+export { peerVersionOf };
 
 /** The parts of a node that have a version. */
 export interface VersionGateOptions {

@@ -17,7 +17,7 @@ export const UPGRADE: FaultClass = {
     for (const node of phase.world.nodes) {
       const { report } = node;
       if (report === null) continue;
-      const postponed = { ...report, stateVersion: report.stateVersion - phase.oneOf([1, 2]) };
+      const postponed = { ...report, stateVersion: report.stateVersion - phase.oneOf([1, 2, 3]) };
       restart(phase, node, phase.oneOf([null, postponed]));
       phase.after(phase.random() * lastMs, () => restart(phase, node, report));
     }

@@ -3,6 +3,7 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
 import { type Kv, put, rawJson } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
+import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { rollbackLine } from "../../cli/commands/rollback/command_line.ts";
 import { parseMoment } from "../../cli/parse/moment.ts";
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
@@ -11,7 +12,7 @@ import { withNode } from "./in_process_node.ts";
 
 /** Returns a time after all writes so far, and before the next. */
 async function timeBetween(kv: Kv): Promise<string> {
-  await until("times", async () => (await kv.status()).clusterVersion === 4);
+  await until("times", async () => (await kv.status()).clusterVersion === STATE_VERSIONS.latest);
   // A leader's timestamps follow this clock.
   const nowMs = () => Math.round(performance.timeOrigin + performance.now());
   const timeMs = nowMs() + 1;

@@ -4,6 +4,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { type Client, type PastEntry, put, rawJson, RawValue } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
 import { RaftKV } from "@raftkv/embed";
+import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { isClaimKey } from "../../client/lease/claim_keys.ts";
 import { until } from "../../tools/harness/until.ts";
 
@@ -144,7 +145,7 @@ Deno.test("a prefix goes in one transaction if it fits, and else in batches", as
 
 Deno.test("the history of a key has that key alone, in pages, with times that lead back", async () => {
   await using kv = await RaftKV.open();
-  await until("times", async () => (await kv.status()).clusterVersion === 4);
+  await until("times", async () => (await kv.status()).clusterVersion === STATE_VERSIONS.latest);
   const first = await kv.put("k", rawJson("12345678901234567890"));
   await kv.put("k1", 1);
   const gone = await kv.delete("k");

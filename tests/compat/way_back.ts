@@ -43,7 +43,7 @@ export async function rollBack(main: string): Promise<void> {
   start(main);
   const { code, said } = await node.ended();
   assertEquals(code, EXIT.failed);
-  assertMatch(said, /Its format is 4, the newest known here is 1/);
+  assertMatch(said, /Its format is 5, the newest known here is 1/);
   assertEquals(digestsIn(files.path), before);
 }
 
@@ -85,7 +85,7 @@ export async function loseVolumes(main: string): Promise<void> {
 }
 
 async function untilUpgraded(node: ServedNode): Promise<void> {
-  await node.report("version 4", (each) => each.event === "cluster_version" && each.version === 4);
+  await node.report("version 5", (each) => each.event === "cluster_version" && each.version === 5);
 }
 
 function digestsIn(directory: string): Record<string, string> {

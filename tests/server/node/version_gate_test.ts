@@ -45,7 +45,7 @@ Deno.test("other commands, and the same bytes for another machine, raise nothing
 });
 
 Deno.test("a node that restarts refuses older peers before it has applied its log", () => {
-  for (const [stateVersion, peerVersion] of [[3, 4], [4, 5]] as const) {
+  for (const [stateVersion, peerVersion] of [[3, 4], [4, 5], [5, 6]] as const) {
     const parts = { store: { stateVersion }, machine: new KvStateMachine() };
     assertEquals(new VersionGate(parts, () => {}).peerVersionMin, peerVersion);
   }

@@ -1,0 +1,61 @@
+/**
+ * The versions of the state, and of the peer protocol that goes with each.
+ *
+ * A version of the state says which entries the log may hold, what they mean, and how snapshots are
+ * written. It never decreases. An older release skips a command that it does not know, and the handshake
+ * is the only place to refuse that release. So each version of the state has a new version of the protocol.
+ *
+ * @module
+ */
+
+import { invariant } from "./assert.ts";
+
+/** A version of the state, and the first version of the peer protocol whose nodes read it. */
+export interface Version {
+  /** The version of the state, which users know as the cluster version. */
+  readonly state: number;
+  /** The version of the peer protocol. */
+  readonly peer: number;
+}
+
+/** The names of the versions: what each adds. */
+export type VersionName = "first" | "extended" | "deadlines" | "etcd" | "proposalIds";
+
+/** All versions, oldest first. From `deadlines` on, the command `set_version` begins each. */
+export const VERSIONS: Readonly<Record<VersionName, Version>> = {
+  /** Keys, transactions, sessions and leases. */
+  first: { state: 1, peer: 2 },
+  /** Tokens, the audit and Deno KV. The first use of any of them begins it. */
+  extended: { state: 2, peer: 3 },
+  /** Deadlines, the time of a quorum, and real sizes. Members exchange reports. */
+  deadlines: { state: 3, peer: 4 },
+  /** etcd's transactions, leases and compaction. */
+  etcd: { state: 4, peer: 5 },
+  /** The ids of proposals in entries, and the index of the membership in snapshots. */
+  proposalIds: { state: 5, peer: 6 },
+};
+
+/** The newest version that this release reads. */
+export const LATEST_VERSION: Version = Object.values(VERSIONS).at(-1)!;
+
+/**
+ * Returns the oldest version of the peer protocol whose nodes read a version of the state.
+ *
+ * @throws {InvariantViolation} if this release does not know the version
+ */
+export function peerVersionOf(stateVersion: number): number {
+  const version = Object.values(VERSIONS).find(({ state }) => state === stateVersion);
+  invariant(version !== undefined, "The version of the state is known");
+  return version.peer;
+}
+
+/** The key of a machine's applied version. It is a symbol, so that no machine of a program has it. */
+export const APPLIED_VERSION: unique symbol = Symbol("applied version");
+
+/**
+ * Returns the version of the state that a machine has applied. A node may write the formats of that
+ * version. The machine of a program has no `set_version`, so it stays at the first.
+ */
+export function appliedVersionOf(machine: object): number {
+  return APPLIED_VERSION in machine ? machine[APPLIED_VERSION] as number : VERSIONS.first.state;
+}
