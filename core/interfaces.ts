@@ -110,6 +110,11 @@ export interface Peer extends Member {
   readonly otherUrls?: readonly string[];
   /** Whether this node must dial, since the peer does not know its URL; false if not given. */
   readonly isUnaware?: boolean;
+  /**
+   * Whether the only link to accept is one that this node dialed at `url`; false if not given. Such
+   * a link proves that the URL leads to the process at its other end.
+   */
+  readonly mustBeDialed?: boolean;
 }
 
 /** Connections to the other members. They may lose, delay, duplicate and reorder messages. */

@@ -49,6 +49,8 @@ interface Failure {
   readonly isCrossing?: boolean;
 }
 
+const NOT_DIALED = "This node must dial the peer at its URL";
+
 /** The link to one peer. */
 export class PeerLink {
   readonly #id: NodeId;
@@ -63,6 +65,8 @@ export class PeerLink {
   /** The incarnation that the peer named on the newest link. */
   #incarnation: string | null = null;
   #version = 0;
+  /** The URL at which this node dialed the newest socket; null if it accepted that socket. */
+  #dialedUrl: string | null = null;
   #phase: LinkPhase = "waiting";
   /** The accepted or dialed socket of the link. */
   #socket: PeerSocket | null = null;
@@ -98,6 +102,7 @@ export class PeerLink {
    * that one side decides which of two sockets becomes the link.
    */
   get mayPeerDial(): boolean {
+    if (this.#peer.mustBeDialed === true) return false;
     return !this.#isDialer || this.#phase === "waiting" || this.#phase === "dialing";
   }
 
@@ -113,7 +118,7 @@ export class PeerLink {
 
   /**
    * Updates the peer's URLs and incarnation. An open link stays open, unless the connected node has
-   * another data directory.
+   * another data directory, or the link lacks the proof that `mustBeDialed` asks for.
    */
   setPeer(peer: Peer): void {
     const dialed = this.#dials;
@@ -121,6 +126,7 @@ export class PeerLink {
     if (this.isUp && !this.accepts(this.#incarnation)) {
       this.#fail("Refused the peer: other_incarnation", true);
     }
+    if (this.isUp && this.#lacksProof) this.#fail(NOT_DIALED);
     if (!dialed) this.start();
   }
 
@@ -142,12 +148,18 @@ export class PeerLink {
   }
 
   get #dials(): boolean {
-    return this.#isDialer || this.#peer.isUnaware === true;
+    return this.#isDialer || this.#peer.isUnaware === true || this.#peer.mustBeDialed === true;
+  }
+
+  /** Whether this node must dial the peer at its URL, and got the newest socket in another way. */
+  get #lacksProof(): boolean {
+    return this.#peer.mustBeDialed === true && this.#dialedUrl !== this.#peer.url;
   }
 
   /** Replaces the link's socket by an accepted one whose handshake has succeeded. */
   adopt(socket: PeerSocket, incarnation: string | null, version: number): void {
     this.#adopted = socket;
+    this.#dialedUrl = null;
     this.#version = version;
     this.#incarnation = incarnation;
     if (this.isUp) this.#failure = { reason: "Peer opened a newer link", refused: false };
@@ -210,9 +222,10 @@ export class PeerLink {
 
   #connect(): void {
     const { dial, limits } = this.#context;
-    const { otherUrls = [] } = this.#peer;
-    const urls = [this.#peer.url, ...otherUrls];
+    const { otherUrls = [], mustBeDialed = false } = this.#peer;
+    const urls = [this.#peer.url, ...mustBeDialed ? [] : otherUrls];
     const url = urls[this.#attemptCount++ % urls.length] ?? this.#peer.url;
+    this.#dialedUrl = url;
     this.#setTimer(
       limits.handshakeMsMax,
       () => this.#fail(`Peer did not respond within ${limits.handshakeMsMax} ms`),
@@ -245,6 +258,7 @@ export class PeerLink {
         if (!this.accepts(result.incarnation)) {
           return this.#fail("Refused the peer: other_incarnation", true);
         }
+        if (this.#lacksProof) return this.#fail(NOT_DIALED);
         this.#incarnation = result.incarnation;
         this.#version = result.version;
         this.#on("authenticated");

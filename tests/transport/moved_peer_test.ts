@@ -59,3 +59,25 @@ Deno.test("two crossing attempts make one link, and no failure is reported", asy
     await closeAll(net, a, b);
   }
 });
+
+Deno.test("a peer that must be dialed gets no link by dialing, nor at another address", async () => {
+  const net = new VirtualNet();
+  const a = net.start(A, {}, "ws://elsewhere.test/peer/v1");
+  const b = net.start(B);
+  const peer = { ...memberOf(A), otherUrls: ["http://elsewhere.test"] };
+  a.mesh.setPeers([memberOf(B)]);
+  b.mesh.setPeers([peer]);
+  await net.timers.advance(1_000);
+  assertEquals(b.mesh.isUp(A), true);
+  b.mesh.setPeers([{ ...peer, mustBeDialed: true }]);
+  assertEquals(b.mesh.isUp(A), false);
+  b.log.changes.length = 0;
+  await net.timers.advance(10_000);
+  assertEquals(b.log.changes.includes("up a"), false);
+  b.mesh.setPeers([{ id: A, url: "http://elsewhere.test", mustBeDialed: true }]);
+  await net.timers.advance(1_000);
+  assertEquals([a.mesh.isUp(B), b.mesh.isUp(A)], [true, true]);
+  b.mesh.setPeers([{ ...peer, mustBeDialed: true }]);
+  assertEquals(b.mesh.isUp(A), false, "the proof holds for one URL");
+  await closeAll(net, a, b);
+});
