@@ -2,8 +2,9 @@
  * The encoding of log entries and the hard state, in messages and on disk.
  *
  * ```text
- * entry       kind u8 (1 noop, 2 command, 3 configuration), index varint, term varint,
- *             timeMs varint, payload bytes
+ * entry       kind u8 (1 noop, 2 command, 3 configuration; plus 128 with a proposal), index varint,
+ *             term varint, timeMs varint, payload bytes, proposal if the kind says so
+ * proposal    sender varint, requestId varint
  * hard state  term varint, votedFor text (empty: nobody)
  * ```
  *
@@ -19,7 +20,7 @@ import type { ByteWriter } from "./byte_writer.ts";
 import { readLogIndex, readNodeIdOrNull, readTerm, writeNodeIdOrNull } from "./ids_codec.ts";
 import { EnumCodec } from "./enum_codec.ts";
 
-/** Largest size of an entry without its payload. */
+/** Largest size of an entry without its payload and the id of its proposal. */
 export const ENTRY_HEADER_BYTES_MAX: number = 1 + 4 * 8;
 
 /** Smallest size of an entry. */
@@ -27,11 +28,15 @@ export const ENTRY_BYTES_MIN = 5;
 
 /** Writes one entry. */
 export function writeEntry(writer: ByteWriter, entry: Entry): void {
-  writer.u8(KINDS.tagOf(entry.kind));
+  const { proposal } = entry;
+  writer.u8(KINDS.tagOf(entry.kind) | (proposal === undefined ? 0 : HAS_PROPOSAL));
   writer.varint(entry.index);
   writer.varint(entry.term);
   writer.varint(entry.timeMs);
   writer.bytes(entry.payload);
+  if (proposal === undefined) return;
+  writer.varint(proposal.sender);
+  writer.varint(proposal.requestId);
 }
 
 /**
@@ -40,7 +45,8 @@ export function writeEntry(writer: ByteWriter, entry: Entry): void {
  * @throws {DecodeError} if there is none
  */
 export function readEntry(reader: ByteReader): Entry {
-  const kind = KINDS.nameOf(reader.u8()) ?? reader.fail("Entry is of an unknown kind");
+  const tag = reader.u8();
+  const kind = KINDS.nameOf(tag & ~HAS_PROPOSAL) ?? reader.fail("Entry is of an unknown kind");
   const index = readLogIndex(reader);
   if (index === 0) reader.fail("Entry precedes the start of the log");
   const term = readTerm(reader);
@@ -48,7 +54,10 @@ export function readEntry(reader: ByteReader): Entry {
   const timeMs = reader.varint();
   const payload = reader.bytes();
   if (kind === "noop" && payload.length > 0) reader.fail("No-op carries a payload");
-  return { index, term, kind, timeMs, payload };
+  if (tag < HAS_PROPOSAL) return { index, term, kind, timeMs, payload };
+  if (kind === "noop") reader.fail("No-op names a proposal");
+  const proposal = { sender: reader.varint(), requestId: reader.varint() };
+  return { index, term, kind, timeMs, payload, proposal };
 }
 
 /** Writes term and vote. */
@@ -68,5 +77,8 @@ export function readHardState(reader: ByteReader): HardState {
   if (term === 0 && votedFor !== null) reader.fail("Vote was cast before any term");
   return { term, votedFor };
 }
+
+/** A bit of the kind. A release that does not know it refuses the entry. */
+const HAS_PROPOSAL = 0x80;
 
 const KINDS = new EnumCodec<EntryKind>({ noop: 1, command: 2, configuration: 3 });

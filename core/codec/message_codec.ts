@@ -81,7 +81,9 @@ function sizeBytesExpected(message: Message): number {
     case "append_request":
     case "entries_response": {
       let size = SMALL_MESSAGE_BYTES;
-      for (const { payload } of message.entries) size += ENTRY_HEADER_BYTES_MAX + payload.length;
+      for (const { payload, proposal } of message.entries) {
+        size += ENTRY_HEADER_BYTES_MAX + payload.length + (proposal ? PROPOSAL_BYTES_MAX : 0);
+      }
       return size;
     }
     case "entries_request":
@@ -105,6 +107,7 @@ const VERSION = 1;
 const SMALL_MESSAGE_BYTES = 64;
 const CHUNK_HEADER_BYTES = 1_024;
 const POSITION_BYTES_MAX = 16;
+const PROPOSAL_BYTES_MAX = 16;
 
 const RAFT_TYPES = new EnumCodec<RaftMessage["type"]>({
   pre_vote_request: 1,

@@ -14,6 +14,14 @@ import type { LogIndex, LogPosition, Term } from "./ids.ts";
  */
 export type EntryKind = "noop" | "command" | "configuration";
 
+/** Identifies the request from which an entry comes. The node that forwarded it recognizes it by this. */
+export interface ProposalId {
+  /** The random number of the process that forwarded the request; 0 if the leader took it itself. */
+  readonly sender: number;
+  /** The number that this process gave the request. */
+  readonly requestId: number;
+}
+
 /** One record of the replicated log. */
 export interface Entry {
   /** Its index in the log. */
@@ -29,6 +37,8 @@ export interface Entry {
   readonly timeMs: number;
   /** The command or configuration in its encoded form; empty for a no-op. Never changed. */
   readonly payload: Uint8Array;
+  /** The request from which it comes, from cluster version 5 on. The state does not depend on it. */
+  readonly proposal?: ProposalId;
 }
 
 /** An entry that is corrupt on disk. By its position any other node can supply a copy. */

@@ -23,12 +23,17 @@ const PACKED_BYTES_MAX = 4_096;
 /** The number of entries that stay objects: those that are being sent, written or applied. */
 const RECENT_ENTRIES = 1_024;
 
+const NO_SENDER = -1;
+
 /** Entries in columns. */
 interface Block {
   readonly first: LogIndex;
   readonly terms: readonly Term[];
   readonly kinds: readonly EntryKind[];
   readonly times: readonly number[];
+  /** The ids of the proposals. The sender of an entry without one is `NO_SENDER`. */
+  readonly senders: readonly number[];
+  readonly requestIds: readonly number[];
   /** The end of each payload in `packed`. */
   readonly ends: readonly number[];
   readonly packed: Uint8Array;
@@ -164,6 +169,8 @@ function blockOf(entries: readonly Entry[]): Block {
     terms: entries.map(({ term }) => term),
     kinds: entries.map(({ kind }) => kind),
     times: entries.map(({ timeMs }) => timeMs),
+    senders: entries.map(({ proposal }) => proposal?.sender ?? NO_SENDER),
+    requestIds: entries.map(({ proposal }) => proposal?.requestId ?? 0),
     ends,
     packed,
     large,
@@ -179,13 +186,15 @@ function rangeIn({ ends }: Block, at: number): { readonly start: number; readonl
 /** Returns an entry whose payload is a view. */
 function entryIn(block: Block, at: number): Entry {
   const { start, length } = rangeIn(block, at);
-  return {
-    index: indexAfter(block.first, at),
-    term: block.terms[at]!,
-    kind: block.kinds[at]!,
-    timeMs: block.times[at]!,
-    payload: block.large.get(at) ?? block.packed.subarray(start, start + length),
-  };
+  const index = indexAfter(block.first, at);
+  const term = block.terms[at]!;
+  const kind = block.kinds[at]!;
+  const timeMs = block.times[at]!;
+  const payload = block.large.get(at) ?? block.packed.subarray(start, start + length);
+  const sender = block.senders[at]!;
+  if (sender === NO_SENDER) return { index, term, kind, timeMs, payload };
+  const proposal = { sender, requestId: block.requestIds[at]! };
+  return { index, term, kind, timeMs, payload, proposal };
 }
 
 function entriesIn(block: Block): Entry[] {

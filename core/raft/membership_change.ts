@@ -7,6 +7,7 @@
 
 import { encodeConfiguration } from "../codec/configuration_codec.ts";
 import { type Configuration, isJoint } from "./configuration.ts";
+import type { ProposalId } from "./entry.ts";
 import type { LogPosition, NodeId } from "./ids.ts";
 import { appendEntry, hasCommittedInTerm, sendHeartbeat, trackMembers } from "./leader.ts";
 import { isSuccessorId } from "./member_name.ts";
@@ -43,7 +44,7 @@ const CAUGHT_UP_ENTRIES = 1_000;
 export function proposeChange<Token>(
   state: NodeState<Token>,
   change: MembershipChange,
-  options: { readonly expectedIndex: number | null },
+  options: { readonly expectedIndex: number | null; readonly proposal?: ProposalId | undefined },
 ): ChangeResult {
   const { role } = state;
   if (role.kind !== "leader") return { kind: "refused", reason: "not_leader" };
@@ -69,7 +70,8 @@ export function proposeChange<Token>(
   }
   // A voter must be known by its directory: without that it could vote twice in one term.
   const withIds = withIncarnations(next, state.incarnations) ?? next;
-  return { kind: "appended", position: appendConfiguration(state, role, withIds) };
+  const content = { configuration: withIds, proposal: options.proposal };
+  return { kind: "appended", position: appendConfiguration(state, role, content) };
 }
 
 /** Proposes the next step of a change once the last one is committed. */
@@ -79,7 +81,7 @@ export function advanceChange<Token>(state: NodeState<Token>): void {
   const { index, configuration } = state.configurations.latest;
   if (index > state.commitIndex || !hasCommittedInTerm(state)) return;
   if (isJoint(configuration)) {
-    appendConfiguration(state, role, leaveJoint(configuration));
+    appendConfiguration(state, role, { configuration: leaveJoint(configuration) });
     return;
   }
   forgetRemoved(state, role);
@@ -90,7 +92,7 @@ export function advanceChange<Token>(state: NodeState<Token>): void {
   if (role.transfer !== null) return;
   const withIds = withIncarnations(configuration, state.incarnations);
   if (withIds !== null) {
-    appendConfiguration(state, role, withIds);
+    appendConfiguration(state, role, { configuration: withIds });
     return;
   }
   const ready = configuration.candidates.find(({ id }) =>
@@ -104,10 +106,13 @@ export function advanceChange<Token>(state: NodeState<Token>): void {
 function appendConfiguration<Token>(
   state: NodeState<Token>,
   leader: LeaderState<Token>,
-  configuration: Configuration,
+  { configuration, proposal }: {
+    readonly configuration: Configuration;
+    readonly proposal?: ProposalId | undefined;
+  },
 ): LogPosition {
   const payload = encodeConfiguration(configuration);
-  const { index, term } = appendEntry(state, { leader, kind: "configuration", payload });
+  const { index, term } = appendEntry(state, { leader, kind: "configuration", payload, proposal });
   trackMembers(state, leader);
   return { index, term };
 }

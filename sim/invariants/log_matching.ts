@@ -47,5 +47,6 @@ export class LogMatching implements Rule {
 
 function isSameEntry(a: Entry, b: Entry): boolean {
   if (a.kind !== b.kind || a.timeMs !== b.timeMs) return false;
-  return bytesEqual(a.payload, b.payload);
+  if (a.proposal?.sender !== b.proposal?.sender) return false;
+  return a.proposal?.requestId === b.proposal?.requestId && bytesEqual(a.payload, b.payload);
 }

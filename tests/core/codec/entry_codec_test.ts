@@ -47,6 +47,17 @@ Deno.test("a configuration comes back, and not from a shorter or longer run of b
   }
 });
 
+Deno.test("the id of a proposal follows the payload, and the kind says so", () => {
+  const bytes = Uint8Array.of(130, 7, 3, 0, 1, 9, 5, 6);
+  const entry = readEntry(new ByteReader(bytes));
+  assertEquals([entry.kind, entry.payload], ["command", Uint8Array.of(9)]);
+  assertEquals(entry.proposal, { sender: 5, requestId: 6 });
+  assertEquals(written((writer) => writeEntry(writer, entry)).raw(bytes.length), bytes);
+  for (const other of [bytes.subarray(0, -1), Uint8Array.of(129, 7, 3, 0, 0, 5, 6)]) {
+    assertThrows(() => readEntry(new ByteReader(other)), DecodeError);
+  }
+});
+
 Deno.test("blank bytes are no entry", () => {
   assertThrows(() => readEntry(new ByteReader(new Uint8Array(100))), DecodeError);
 });

@@ -6,7 +6,15 @@ import { EntryList } from "../../../core/raft/entry_list.ts";
 
 function entryAt(index: number, payload = new Uint8Array(index % 7).fill(index)): Entry {
   const term = 1 + Math.floor(index / 100) as Term;
-  return { index: index as LogIndex, term, kind: "command", timeMs: 1e12 + index, payload };
+  const proposal = { sender: index % 2 * 2 ** 52, requestId: index };
+  const entry: Entry = {
+    index: index as LogIndex,
+    term,
+    kind: "command",
+    timeMs: 1e12 + index,
+    payload,
+  };
+  return index % 3 === 0 ? entry : { ...entry, proposal };
 }
 
 Deno.test("a list of entries has what an array has, however many are added and deleted at either end", () => {

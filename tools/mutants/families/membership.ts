@@ -48,7 +48,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
     bug: "a joint configuration is never left",
     file: "core/raft/membership_change.ts",
     anchor:
-      "  if (isJoint(configuration)) {\n    appendConfiguration(state, role, leaveJoint(configuration));\n    return;\n  }",
+      "  if (isJoint(configuration)) {\n    appendConfiguration(state, role, { configuration: leaveJoint(configuration) });\n    return;\n  }",
     replacement: "  if (isJoint(configuration)) return;",
     killer: { harness: "sim", seeds: 100, rules: ["I38"] },
   },

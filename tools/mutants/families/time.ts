@@ -60,8 +60,8 @@ export const TIME: readonly Mutant[] = [
     row: "own 75",
     bug: "leases count by the system clock",
     file: "core/raft/leader.ts",
-    anchor: "timeMs: state.wallMs",
-    replacement: "timeMs: state.systemMs",
+    anchor: "wallMs: timeMs",
+    replacement: "systemMs: timeMs",
     killer: { harness: "sim", seeds: 2_000, plan: ["wrong_clock", "1 node"], rules: ["I28"] },
   },
   {
