@@ -4,4 +4,5 @@
  * @module
  */
 
+export { areTwoStores } from "./raft/roster.ts";
 export { appliedVersionOf, LATEST_VERSION, peerVersionOf, VERSIONS } from "./versions.ts";

@@ -41,7 +41,14 @@ export const REFUSALS = [
 export type Refusal = typeof REFUSALS[number];
 
 /** The steps of the handshake. The code in a frame is the position in this list, from 1. */
-export const HANDSHAKE_KINDS = ["hello", "welcome", "confirm", "ready", "refuse"] as const;
+export const HANDSHAKE_KINDS = [
+  "hello",
+  "welcome",
+  "confirm",
+  "ready",
+  "refuse",
+  "introduce",
+] as const;
 
 /** A step of the handshake. */
 export type HandshakeKind = typeof HANDSHAKE_KINDS[number];
@@ -68,7 +75,7 @@ export interface HandshakeFrame {
   readonly proof: Uint8Array<ArrayBuffer>;
   /** The id of the sender's data directory, in a hello and a welcome; null for zeros. */
   readonly incarnation: string | null;
-  /** The members that the sender knows, encoded, in a confirm and in its refusal. */
+  /** The sender's roster or introduction, encoded, in a confirm and in its refusal. */
   readonly roster?: Uint8Array;
 }
 
@@ -182,6 +189,11 @@ export function parseHandshake(bytes: Uint8Array): ParsedHandshake {
       ...hasRoster ? { roster: bytes.subarray(HANDSHAKE_BYTES) } : {},
     },
   };
+}
+
+/** Whether a frame begins an introduction. */
+export function beginsIntroduction(bytes: Uint8Array): boolean {
+  return bytes[KIND_AT] === HANDSHAKE_KINDS.indexOf("introduce") + 1;
 }
 
 function mayHaveRoster(bytes: Uint8Array): boolean {

@@ -4,9 +4,9 @@
  * @module
  */
 
-import type { Handshake } from "./handshake_session.ts";
+import type { Handshake, HandshakeIo } from "./handshake_session.ts";
 import { acceptHandshake, type AuthorizePeer, type Claim } from "./handshake.ts";
-import type { Refusal } from "./handshake_frame.ts";
+import { beginsIntroduction, type Refusal } from "./handshake_frame.ts";
 import type { LinkContext } from "./peer_link.ts";
 import { IGNORE_EVENTS, type PeerSocket } from "./peer_socket.ts";
 
@@ -16,6 +16,8 @@ export interface HandshakeHandlers {
   readonly authorize: (dialer: DialerClaim) => Refusal | null;
   /** Takes over the socket of an authenticated dialer. */
   readonly onAuthenticated: (dialer: DialerClaim, socket: PeerSocket, version: number) => void;
+  /** Starts the introduction on an accepted socket; null if the node takes none. */
+  readonly acceptIntroduction: (io: HandshakeIo) => Handshake | null;
 }
 
 /** The identity that a dialer claims. */
@@ -30,8 +32,10 @@ export interface DialerClaim extends Claim {
 
 interface PendingPeer {
   readonly socket: PeerSocket;
-  readonly handshake: Handshake;
+  readonly serial: number;
   readonly cancelTimer: () => void;
+  /** Null until the first frame. */
+  handshake: Handshake | null;
 }
 
 /** Runs the handshakes of accepted sockets, a limited number at a time. */
@@ -53,19 +57,40 @@ export class HandshakeServer {
    * peer needs only milliseconds.
    */
   accept(socket: PeerSocket): void {
-    const { closingSockets, limits, self, timers } = this.#context;
+    const { limits, timers } = this.#context;
     const [oldest] = this.#pending;
     if (oldest !== undefined && this.#pending.size >= limits.pendingHandshakesMax) {
       this.#terminate(oldest);
     }
     this.#serial += 1;
-    const serial = this.#serial;
+    const cancelTimer = timers.setTimer(limits.handshakeMsMax, () => this.#terminate(peer));
+    const peer: PendingPeer = { socket, serial: this.#serial, cancelTimer, handshake: null };
+    this.#pending.add(peer);
+    socket.listen({
+      ...IGNORE_EVENTS,
+      onMessage: (bytes) => {
+        if (beginsIntroduction(bytes)) peer.handshake ??= this.#startIntroduction(peer);
+        peer.handshake ??= this.#startHandshake(peer);
+        peer.handshake.onFrame(bytes);
+      },
+      onClose: () => this.#forget(peer),
+    });
+  }
+
+  /** Ends all handshakes. */
+  close(): void {
+    for (const peer of this.#pending) this.#terminate(peer);
+  }
+
+  #startHandshake(peer: PendingPeer): Handshake {
+    const { closingSockets, self } = this.#context;
+    const { socket, serial } = peer;
     let run: string | null = null;
     const authorize: AuthorizePeer = (from, incarnation, claim) => {
       run = claim.run;
       return this.#handlers.authorize({ from, incarnation, serial, ...claim });
     };
-    const handshake = acceptHandshake(self, authorize, {
+    return acceptHandshake(self, authorize, {
       send: (bytes) => socket.send(bytes),
       onEnd: (result) => {
         this.#forget(peer);
@@ -81,19 +106,17 @@ export class HandshakeServer {
         closingSockets.terminate(socket);
       },
     });
-    const cancelTimer = timers.setTimer(limits.handshakeMsMax, () => this.#terminate(peer));
-    const peer: PendingPeer = { socket, handshake, cancelTimer };
-    this.#pending.add(peer);
-    socket.listen({
-      ...IGNORE_EVENTS,
-      onMessage: (bytes) => handshake.onFrame(bytes),
-      onClose: () => this.#forget(peer),
-    });
   }
 
-  /** Ends all handshakes. */
-  close(): void {
-    for (const peer of this.#pending) this.#terminate(peer);
+  #startIntroduction(peer: PendingPeer): Handshake | null {
+    return this.#handlers.acceptIntroduction({
+      send: (bytes) => peer.socket.send(bytes),
+      onEnd: ({ kind }) => {
+        if (kind !== "done") return this.#terminate(peer);
+        this.#forget(peer);
+        this.#context.closingSockets.close(peer.socket);
+      },
+    });
   }
 
   /** Reports a refusal once. Strangers can claim any id, so the number of reports is limited. */
@@ -112,7 +135,7 @@ export class HandshakeServer {
   }
 
   #forget(peer: PendingPeer): void {
-    peer.handshake.abandon();
+    peer.handshake?.abandon();
     peer.cancelTimer();
     peer.socket.listen(IGNORE_EVENTS);
     this.#pending.delete(peer);

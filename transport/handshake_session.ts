@@ -74,6 +74,11 @@ export class HandshakeSession implements Handshake {
     this.#io = io;
   }
 
+  /** Whether the handshake has ended or was abandoned. */
+  get isOver(): boolean {
+    return this.#over;
+  }
+
   /** Sets the kind of the next frame and its handler. `onRefused` sees a refusal in its place. */
   expect(
     kind: HandshakeKind,

@@ -14,6 +14,7 @@ import {
 import { ClosingSockets } from "./closing_sockets.ts";
 import { PROTOCOL_VERSIONS, systemRandomBytes } from "./handshake.ts";
 import { ID_BYTES_MAX, isEncodableId, isIncarnation, type Refusal } from "./handshake_frame.ts";
+import { Introducer, type IntroductionRounds } from "./introducer.ts";
 import { MESH_LIMITS, type MeshLimits } from "./mesh_limits.ts";
 import { type LinkContext, type LinkReport, PeerLink } from "./peer_link.ts";
 import type { DialPeer, PeerSocket } from "./peer_socket.ts";
@@ -83,7 +84,8 @@ export function openMeshOver(options: MeshOptions): Mesh {
   return new SocketMesh(options);
 }
 
-class SocketMesh implements Mesh {
+/** The mesh of a node, which can also introduce the node to others. */
+export class SocketMesh implements Mesh {
   readonly #nodeId: NodeId;
   readonly #context: LinkContext;
   readonly #handshakeServer: HandshakeServer;
@@ -92,8 +94,10 @@ class SocketMesh implements Mesh {
   readonly #serials = new Map<string, number>();
   /** The processes that have connected as each peer. */
   readonly #runs = new Map<string, Runs>();
+  #introducer: Introducer | null = null;
   #closing: Promise<void> | null = null;
 
+  /** @throws {RangeError} as {@linkcode openMeshOver} */
   constructor(options: MeshOptions) {
     const { nodeId, timers = systemTimers, limits = MESH_LIMITS } = options;
     requireId("cluster id", options.clusterId);
@@ -129,6 +133,17 @@ class SocketMesh implements Mesh {
     this.#handshakeServer = new HandshakeServer(this.#context, {
       authorize: (dialer) => this.#authorize(dialer),
       onAuthenticated: (dialer, socket, version) => this.#onAuthenticated(dialer, socket, version),
+      acceptIntroduction: (io) => this.#introducer?.accept(io) ?? null,
+    });
+  }
+
+  /** Introduces the node to others from now on, and accepts their introductions. */
+  startIntroductions(rounds: IntroductionRounds): void {
+    invariant(this.#introducer === null, "introductions start once");
+    if (this.#closing !== null) return;
+    this.#introducer = new Introducer(this.#context, rounds, ({ peer, incarnation, url }) => {
+      const link = this.#links.get(peer);
+      if (link?.accepts(incarnation) === true) link.onFoundAt(url);
     });
   }
 
@@ -216,6 +231,7 @@ class SocketMesh implements Mesh {
   async #shutDown(): Promise<void> {
     for (const link of this.#links.values()) link.stop();
     this.#links.clear();
+    this.#introducer?.close();
     this.#handshakeServer.close();
     await this.#context.closingSockets.allClosed();
   }

@@ -12,7 +12,7 @@ import type { Handshake, HandshakeResult } from "./handshake_session.ts";
 import type { ClosingSockets } from "./closing_sockets.ts";
 import { dialHandshake, type Identity, isDifferentIncarnation } from "./handshake.ts";
 import { type LinkAction, type LinkEvent, type LinkPhase, stepLink } from "./link_state.ts";
-import { type DialPeer, PEER_PATH, type PeerSocket } from "./peer_socket.ts";
+import { type DialPeer, type PeerSocket, peerUrlOf } from "./peer_socket.ts";
 
 /** The options that all links of a mesh share. */
 export interface LinkContext extends ChannelContext {
@@ -62,6 +62,10 @@ export class PeerLink {
   #peer: Peer;
   /** Attempts since the link was last up. They use the peer's URLs in turn. */
   #attemptCount = 0;
+  /** The URL at which the peer has answered an introduction since the last attempt began. */
+  #foundUrl: string | null = null;
+  /** Whether the last attempt used such a URL. */
+  #wasFound = false;
   /** The incarnation that the peer named on the newest link. */
   #incarnation: string | null = null;
   #version = 0;
@@ -147,6 +151,17 @@ export class PeerLink {
     if (this.#dials) this.#on("dial");
   }
 
+  /**
+   * Dials next at a URL at which the peer has just answered. An attempt at another URL ends, since a
+   * silent one would last until its timeout.
+   */
+  onFoundAt(url: string): void {
+    if (this.isUp || this.#peer.mustBeDialed === true) return;
+    this.#foundUrl = url;
+    const isAstray = this.#phase === "dialing" && !this.#wasFound && this.#dialedUrl !== url;
+    if (isAstray) this.#fail(`Peer answers at ${url}`);
+  }
+
   get #dials(): boolean {
     return this.#isDialer || this.#peer.isUnaware === true || this.#peer.mustBeDialed === true;
   }
@@ -210,6 +225,7 @@ export class PeerLink {
       case "reportUp":
         this.#reported = null;
         this.#attemptCount = 0;
+        this.#foundUrl = null;
         return this.#context.events.onPeerUp(this.#id, this.#incarnation);
       case "reportDown":
         return this.#report();
@@ -224,14 +240,16 @@ export class PeerLink {
     const { dial, limits } = this.#context;
     const { otherUrls = [], mustBeDialed = false } = this.#peer;
     const urls = [this.#peer.url, ...mustBeDialed ? [] : otherUrls];
-    const url = urls[this.#attemptCount++ % urls.length] ?? this.#peer.url;
+    const url = this.#foundUrl ?? urls[this.#attemptCount++ % urls.length] ?? this.#peer.url;
+    this.#wasFound = this.#foundUrl !== null;
+    this.#foundUrl = null;
     this.#dialedUrl = url;
     this.#setTimer(
       limits.handshakeMsMax,
       () => this.#fail(`Peer did not respond within ${limits.handshakeMsMax} ms`),
     );
     try {
-      this.#socket = dial(url.replace(/^http/, "ws") + PEER_PATH);
+      this.#socket = dial(peerUrlOf(url));
     } catch (error) {
       // Another node may have configured an invalid URL, which must not stop this one.
       return this.#fail(`Cannot dial "${url}": ${String(error)}`);

@@ -32,6 +32,8 @@ export interface Transcript {
   readonly dialerIncarnation: string | null;
   /** The id of the acceptor's data directory. */
   readonly acceptorIncarnation: string | null;
+  /** Whether the proof is for an introduction, and so opens no link; false if not given. */
+  readonly isIntroduction?: boolean;
 }
 
 /** The side that creates a proof, which signs it, so that no proof can be sent back. */
@@ -49,7 +51,8 @@ export interface PeerAuthenticator {
   ): Promise<boolean>;
 }
 
-const PREFIX = new TextEncoder().encode("raftkv peer handshake");
+const LINK_PREFIX = new TextEncoder().encode("raftkv peer handshake");
+const INTRODUCTION_PREFIX = new TextEncoder().encode("raftkv peer introduction");
 
 /**
  * Creates the authenticator of a cluster. Its proofs are HMAC-SHA256 with the secret, or zeros
@@ -97,7 +100,7 @@ const WITHOUT_SECRET: PeerAuthenticator = {
 function encodeTranscript(transcript: Transcript, role: ProofRole): Uint8Array<ArrayBuffer> {
   const { clusterId, acceptorClusterId = clusterId } = transcript;
   return concatBytes([
-    PREFIX,
+    transcript.isIntroduction === true ? INTRODUCTION_PREFIX : LINK_PREFIX,
     Uint8Array.of(transcript.versionMin, transcript.versionMax, transcript.version),
     Uint8Array.of(role === "dialer" ? 1 : 2),
     encodeIdField(clusterId),

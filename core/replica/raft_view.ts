@@ -70,6 +70,16 @@ export class RaftView {
     return this.#node.repair;
   }
 
+  /** Returns the term of the entry at `index`, or null if it is compacted or beyond the end. */
+  termAt(index: LogIndex): Term | null {
+    return this.#node.termAt(index);
+  }
+
+  /** Returns the configuration after the entry at `index`, the last applied or a later one. */
+  configurationAt(index: LogIndex): Configuration {
+    return this.#node.configurationAt(index);
+  }
+
   /** Copies votes, timer, progress and the last `entriesMax` entries. */
   inspect(entriesMax: number): Inspection {
     return this.#node.inspect(entriesMax);

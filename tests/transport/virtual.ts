@@ -5,7 +5,8 @@
  */
 
 import type { NodeId } from "@raftkv/core";
-import { type Mesh, openMesh, PEER_PATH, type PeerSocket, type Timers } from "@raftkv/transport";
+import { PEER_PATH, type PeerSocket, type Timers } from "@raftkv/transport";
+import { SocketMesh } from "@raftkv/transport/internal";
 import { EventLog } from "@raftkv/transport/testing";
 import { setImmediate } from "node:timers";
 import { IGNORE_EVENTS, type PeerSocketHandlers } from "../../transport/peer_socket.ts";
@@ -113,7 +114,7 @@ export class VirtualSocket implements PeerSocket {
 
 /** A node of a {@linkcode VirtualNet}. */
 export interface VirtualNode {
-  readonly mesh: Mesh;
+  readonly mesh: SocketMesh;
   readonly log: EventLog;
 }
 
@@ -129,13 +130,12 @@ export class VirtualNet {
   readonly timers = new VirtualTimers();
   /** Every attempt to connect, in order. */
   readonly dials: VirtualDial[] = [];
-  readonly #meshes = new Map<string, Mesh>();
+  readonly #meshes = new Map<string, SocketMesh>();
   /** Nodes whose machines do not answer at all. */
   readonly blackHoles = new Set<NodeId>();
 
   /**
-   * Starts or restarts a node. It has no secret, since the runtime computes proofs on threads, for
-   * which virtual time does not wait.
+   * Starts or restarts a node.
    *
    * @param address Its address, if not that of {@linkcode memberOf}.
    */
@@ -144,12 +144,13 @@ export class VirtualNet {
     options: {
       readonly clusterId?: string;
       readonly incarnation?: string;
+      readonly secret?: string;
       readonly versionMin?: () => number;
     } = {},
     address = addressOf(id),
   ): VirtualNode {
     const log = new EventLog();
-    const mesh = openMesh({
+    const mesh = new SocketMesh({
       clusterId: "test",
       nodeId: id,
       ...options,

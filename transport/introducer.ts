@@ -1,0 +1,104 @@
+/**
+ * The rounds in which a node introduces itself, and their sockets.
+ *
+ * @module
+ */
+
+import type { Handshake, HandshakeIo } from "./handshake_session.ts";
+import { acceptIntroduction, dialIntroduction, type IntroductionExchange } from "./introduction.ts";
+import type { LinkContext } from "./peer_link.ts";
+import { peerUrlOf } from "./peer_socket.ts";
+
+/** The part of a node that also chooses to whom it introduces itself. */
+export interface IntroductionRounds extends IntroductionExchange {
+  /** The pause before each round, in milliseconds. */
+  readonly pauseMs: number;
+  /** Begins a round, and returns the base URLs to dial in it. */
+  nextRound(): Iterable<string>;
+}
+
+/** A node that has proven its identity at a URL. */
+export interface FoundNode {
+  /** Its id. */
+  readonly peer: string;
+  /** The id of its data directory; null if it has none. */
+  readonly incarnation: string | null;
+  /** The base URL that was dialed. */
+  readonly url: string;
+}
+
+/** Dials all URLs of a round at once, so that a silent one delays no other. */
+export class Introducer {
+  readonly #context: LinkContext;
+  readonly #rounds: IntroductionRounds;
+  readonly #onFound: (node: FoundNode) => void;
+  /** The function that ends the running attempt at each URL. */
+  readonly #attempts = new Map<string, () => void>();
+  #cancelRound: () => void;
+
+  constructor(
+    context: LinkContext,
+    rounds: IntroductionRounds,
+    onFound: (node: FoundNode) => void,
+  ) {
+    this.#context = context;
+    this.#rounds = rounds;
+    this.#onFound = onFound;
+    this.#cancelRound = this.#setRoundTimer();
+  }
+
+  /** Starts the introduction on an accepted socket. */
+  accept(io: HandshakeIo): Handshake {
+    return acceptIntroduction(this.#context.self, this.#rounds, io);
+  }
+
+  /** Ends the rounds and all attempts. */
+  close(): void {
+    this.#cancelRound();
+    for (const end of this.#attempts.values()) end();
+  }
+
+  #setRoundTimer(): () => void {
+    return this.#context.timers.setTimer(this.#rounds.pauseMs, () => {
+      this.#cancelRound = this.#setRoundTimer();
+      for (const url of this.#rounds.nextRound()) {
+        if (!this.#attempts.has(url)) this.#dial(url);
+      }
+    });
+  }
+
+  #dial(url: string): void {
+    const { closingSockets, dial, limits, self, timers } = this.#context;
+    let socket;
+    try {
+      socket = dial(peerUrlOf(url));
+    } catch {
+      return; // The link reports a URL of its peer that cannot be dialed.
+    }
+    let handshake: Handshake | null = null;
+    const forget = () => {
+      cancelTimer();
+      handshake?.abandon();
+      this.#attempts.delete(url);
+    };
+    const end = () => {
+      forget();
+      closingSockets.terminate(socket);
+    };
+    const cancelTimer = timers.setTimer(limits.handshakeMsMax, end);
+    this.#attempts.set(url, end);
+    const io: HandshakeIo = {
+      send: (bytes) => socket.send(bytes),
+      onEnd: (result) => {
+        forget();
+        closingSockets.close(socket);
+        if (result.kind === "done") this.#onFound({ ...result, url });
+      },
+    };
+    socket.listen({
+      onOpen: () => void (handshake = dialIntroduction(self, this.#rounds, io)),
+      onMessage: (bytes) => handshake?.onFrame(bytes),
+      onClose: forget,
+    });
+  }
+}

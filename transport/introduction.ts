@@ -1,0 +1,189 @@
+/**
+ * The introduction, in which two nodes show each other their configurations and addresses. It makes
+ * no link, so neither node has to know the other, and either may dial.
+ *
+ *     dialer                                acceptor
+ *       │ introduce: id, versions, nonce, life │
+ *       ├─────────────────────────────────────►│ checks cluster and versions
+ *       │ welcome: id, nonce, proof, life      │
+ *       │◄─────────────────────────────────────┤
+ *       │ confirm: proof, introduction         │
+ *       ├─────────────────────────────────────►│ checks the proof
+ *       │ confirm: introduction                │
+ *       │◄─────────────────────────────────────┤
+ *
+ * A node that objects closes the socket without a reason: the handshake of a link reports those.
+ *
+ * @module
+ */
+
+import {
+  ByteReader,
+  ByteWriter,
+  DecodeError,
+  readConfiguration,
+  readLogPosition,
+  writeConfiguration,
+  writeLogPosition,
+} from "@raftkv/core/codec";
+import type { Configuration, LogPosition, NodeId } from "@raftkv/core/raft";
+import { freshNonce, type Greeting, type Identity, transcriptOf } from "./handshake.ts";
+import type { HandshakeFrame, Refusal } from "./handshake_frame.ts";
+import { type Handshake, type HandshakeIo, HandshakeSession } from "./handshake_session.ts";
+import type { Transcript } from "./proof.ts";
+
+/** What a node shows of itself. */
+export interface Introduction {
+  /** A configuration in its log. */
+  readonly configuration: Configuration;
+  /** The last entry of its log at which that configuration applies. */
+  readonly position: LogPosition;
+  /** The URL under which others reach it. */
+  readonly url: string;
+  /** URLs at which it looks for other members. */
+  readonly memberUrls: readonly string[];
+}
+
+/** The introduction of a node that has proven the secret and the cluster's id. */
+export interface ProvenIntroduction extends Introduction {
+  /** The node. */
+  readonly from: NodeId;
+  /** The id of its data directory; null if it has none. */
+  readonly incarnation: string | null;
+}
+
+/** The part of a node that shows and reads introductions. */
+export interface IntroductionExchange {
+  /** The present introduction of the node. */
+  readonly introduction: Introduction;
+  /** Takes the introduction of another node. */
+  onIntroduction(introduction: ProvenIntroduction): void;
+}
+
+/** Starts the introduction on a dialed socket, to whichever node answers. */
+export function dialIntroduction(
+  self: Identity,
+  exchange: IntroductionExchange,
+  io: HandshakeIo,
+): Handshake {
+  const { clusterId, nodeId, versions, prover } = self;
+  const session = new HandshakeSession(io);
+  const envelope = { versionMin: versions.min, versionMax: versions.max, clusterId, from: nodeId };
+  const hello = {
+    ...envelope,
+    to: ANYBODY,
+    nonce: freshNonce(self),
+    incarnation: self.incarnation,
+  };
+
+  session.expect("welcome", async (welcome) => {
+    const { from: peer, versionMax: version } = welcome;
+    const refuse = (refusal: Refusal) => session.end({ kind: "refused_peer", refusal, peer });
+    const refusal = refusalOf(self, welcome);
+    if (refusal !== null) return refuse(refusal);
+    const transcript = signedPartOf(hello, welcome);
+    if (!await prover.verify(transcript, "acceptor", welcome.proof)) return refuse("bad_proof");
+    const proof = await prover.prove(transcript, "dialer");
+    session.expect("confirm", ({ roster }) => {
+      finish(session, exchange, { sender: welcome, version, bytes: roster });
+    });
+    const roster = encodeIntroduction(exchange.introduction);
+    session.send({ ...envelope, to: peer, kind: "confirm", proof, roster });
+  });
+  session.send({ ...hello, kind: "introduce" });
+  return session;
+}
+
+/** Starts the introduction on an accepted socket. */
+export function acceptIntroduction(
+  self: Identity,
+  exchange: IntroductionExchange,
+  io: HandshakeIo,
+): Handshake {
+  const { clusterId, nodeId, versions, prover } = self;
+  const session = new HandshakeSession(io);
+
+  session.expect("introduce", async (hello) => {
+    const peer = hello.from;
+    const refuse = (refusal: Refusal) => session.end({ kind: "refused_peer", refusal, peer });
+    const refusal = refusalOf(self, hello);
+    if (refusal !== null) return refuse(refusal);
+    const version = Math.min(hello.versionMax, versions.max);
+    const envelope = {
+      versionMin: version,
+      versionMax: version,
+      clusterId,
+      from: nodeId,
+      to: peer,
+    };
+    const welcome = { ...envelope, nonce: freshNonce(self), incarnation: self.incarnation };
+    const transcript = signedPartOf(hello, welcome);
+    const proof = await prover.prove(transcript, "acceptor");
+    session.expect("confirm", async (confirm) => {
+      if (!await prover.verify(transcript, "dialer", confirm.proof)) return refuse("bad_proof");
+      const roster = encodeIntroduction(exchange.introduction);
+      session.send({ ...envelope, kind: "confirm", roster });
+      finish(session, exchange, { sender: hello, version, bytes: confirm.roster });
+    });
+    session.send({ ...welcome, kind: "welcome", proof });
+  });
+  return session;
+}
+
+/** The receiver in the first frame: a URL may have passed from one member to another. */
+const ANYBODY = "*";
+
+function refusalOf({ clusterId, nodeId, versions }: Identity, peer: Greeting): Refusal | null {
+  if (peer.clusterId !== clusterId) return "wrong_cluster";
+  if (peer.from === nodeId) return "wrong_node";
+  const isSpoken = peer.versionMin <= versions.max && peer.versionMax >= versions.min;
+  return isSpoken ? null : "protocol_unsupported";
+}
+
+function signedPartOf(hello: Greeting, welcome: Greeting): Transcript {
+  return { ...transcriptOf(hello, welcome), acceptor: welcome.from, isIntroduction: true };
+}
+
+/** Hands the node the introduction of a sender whose proof it has checked, and ends the session. */
+function finish(
+  session: HandshakeSession,
+  exchange: IntroductionExchange,
+  { sender: { from, incarnation }, version, bytes = new Uint8Array() }: {
+    readonly sender: HandshakeFrame;
+    readonly version: number;
+    readonly bytes: Uint8Array | undefined;
+  },
+): void {
+  if (session.isOver) return;
+  const introduction = parseIntroduction(bytes);
+  if (typeof introduction === "string") {
+    return session.end({ kind: "violated", reason: introduction });
+  }
+  exchange.onIntroduction({ ...introduction, from: from as NodeId, incarnation });
+  session.end({ kind: "done", peer: from, incarnation, version });
+}
+
+function encodeIntroduction(introduction: Introduction): Uint8Array {
+  const writer = new ByteWriter(512);
+  writeConfiguration(writer, introduction.configuration);
+  writeLogPosition(writer, introduction.position);
+  writer.text(introduction.url);
+  writer.list(introduction.memberUrls, (url) => writer.text(url));
+  return writer.finish();
+}
+
+/** Returns the introduction in `bytes`, or the reason why there is none. */
+function parseIntroduction(bytes: Uint8Array): Introduction | string {
+  const reader = new ByteReader(bytes);
+  try {
+    const configuration = readConfiguration(reader);
+    const position = readLogPosition(reader);
+    const url = reader.text();
+    const memberUrls = reader.list(1, () => reader.text());
+    reader.end();
+    return { configuration, position, url, memberUrls };
+  } catch (error) {
+    if (error instanceof DecodeError) return error.message;
+    throw error;
+  }
+}
