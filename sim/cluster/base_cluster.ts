@@ -121,7 +121,10 @@ export class BaseCluster<Result> {
       createStorage: (ledger, events) => this.#createStorage(id, { ledger, events }),
       snapshotChunkBytes: this.#options.snapshotChunkBytes ?? LIMITS.snapshotChunkBytes,
       hasReports: (peer) => this.node(peer).report !== null,
-      onReply: (reply) => this.requests.onReply(reply),
+      onReply: (reply) => {
+        this.witnesses.onReplied(node, reply);
+        this.requests.onReply(reply);
+      },
       onTurn: (turn) => this.requests.onTurn(id, turn),
       onHalted: (id, error) => {
         this.trace.note(`${id} cannot go on: ${error}`);

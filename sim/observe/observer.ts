@@ -6,7 +6,7 @@
  */
 
 import type { Entry, Envelope, NodeId, PersistBatch, SnapshotMeta } from "@raftkv/core/raft";
-import type { Input } from "@raftkv/core/replica";
+import type { Input, Reply } from "@raftkv/core/replica";
 import type { ObservableNode } from "./observable_node.ts";
 
 /** Inputs of a node that are no messages. */
@@ -54,6 +54,8 @@ export interface EnvironmentObserver {
   onDiskEvent(id: NodeId, event: DiskEvent): void;
   /** A link dropped a frame that was not as it was sent. */
   onFrameDropped(from: NodeId, to: NodeId): void;
+  /** A node ends a client's request. */
+  onReplied?(node: ObservableNode, reply: Reply<unknown>): void;
 }
 
 /**
@@ -144,6 +146,10 @@ export class SimulationObservers implements SimulationObserver {
 
   onStarted(node: ObservableNode): void {
     for (const each of this.#all) each.onStarted?.(node);
+  }
+
+  onReplied(node: ObservableNode, reply: Reply<unknown>): void {
+    for (const each of this.#all) each.onReplied?.(node, reply);
   }
 
   onDiskEvent(id: NodeId, event: DiskEvent): void {
