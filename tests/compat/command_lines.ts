@@ -4,7 +4,7 @@
  * @module
  */
 
-import { FIRST_RELEASE } from "./release.ts";
+import { knownTo } from "./release.ts";
 
 /** A run of the program. */
 export interface CommandLine {
@@ -86,9 +86,27 @@ const ASKED_SECOND: readonly Asked[] = [
   ["audit disable --json"],
 ];
 
+/** The commands and flags that the third release added. */
+const ASKED_THIRD: readonly Asked[] = [
+  ["count i/ --stale --json"],
+  ["count --at 6 --json"],
+  ["list i/ --keys-only --json"],
+  ["put shop/open no --json"],
+  ["history shop/open --limit 5 --stale --json"],
+  ["export i/ --at 6"],
+  ["rollback shop/ --to 6 --dry-run --json"],
+  ["rollback shop/ --to 6 --yes --json"],
+  ["del i/ --prefix --dry-run --json"],
+  ["del i/1 i/2 --json"],
+  ["lease list --long --json"],
+  ["role put till --read shop/ --json"],
+  ["token bind till --role till --common-name till.example --json"],
+  ["snapshot take --json"],
+];
+
 /** Returns all runs that a release knows, in their order; `NODE` stands for the URL of the node. */
 export function commandLinesFor(commit: string): readonly CommandLine[] {
-  return [...ASKED, ...commit === FIRST_RELEASE ? [] : ASKED_SECOND].map(([line, rest = {}]) => ({
+  return knownTo(commit, [ASKED, ASKED_SECOND, ASKED_THIRD]).map(([line, rest = {}]) => ({
     args: line.split(" ").map((word) => word.replace("\t", " ")),
     ...rest,
   }));

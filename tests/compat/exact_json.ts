@@ -28,6 +28,10 @@ class ExactNumber {
 const PASSING: ReadonlySet<string> = new Set([
   ...["index", "lastIndex", "commitIndex", "appliedIndex", "snapshotIndex", "term", "ttl"],
   ...["leaderId", "message", "raftkv-leader", "raftkv-node", "raftkv-term", "server-timing"],
+  // The versions rise with each release.
+  ...["clusterVersion", "clusterVersionMax"],
+  // These depend on the machine and its clock.
+  ...["timeMs", "clockSkewMs", "usedBytes", "historyBytes", "quotaBytes", "host", "findings"],
 ]);
 
 /** Reads JSON, numbers as they are written. */

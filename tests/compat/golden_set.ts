@@ -10,8 +10,8 @@
 export const GOLDEN: URL = new URL("../storage/golden/", import.meta.url);
 
 /**
- * The sets. 6f5ffdb wrote `v1`, 25ac5b1 `v2`, 895fedd `v3`, and b4d7fcf `v4`. In `large_replies`, snapshots and
- * backup have frames that 25ac5b1 itself cannot read.
+ * The sets. 6f5ffdb wrote `v1`, 25ac5b1 `v2`, 895fedd `v3`, b4d7fcf `v4/cluster`, and 12989dbe the set of its
+ * name. In `large_replies`, snapshots and backup have frames that 25ac5b1 itself cannot read.
  */
 export const GOLDEN_SETS: readonly string[] = [
   "v1/cluster",
@@ -19,6 +19,7 @@ export const GOLDEN_SETS: readonly string[] = [
   "v2/large_replies",
   "v3/cluster",
   "v4/cluster",
+  "v4/12989dbe",
 ];
 
 /**

@@ -21,6 +21,10 @@ const PASSING = [
   "time",
   "sizeBytes",
   "session",
+  "databaseId",
+  "expiresAt",
+  "cluster_id",
+  "member_id",
 ];
 
 for (const release of RELEASES) {

@@ -84,6 +84,7 @@ export async function assertRunsAsNoted(
     "token",
     "time",
     "requestId",
+    "sizeBytes",
   ];
   assertHolds(parseExactly(jsonOf(ran, line)), { noted: printed, passing, asked });
 }

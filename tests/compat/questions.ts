@@ -6,7 +6,7 @@
  */
 
 import type { Question } from "./noted.ts";
-import { FIRST_RELEASE } from "./release.ts";
+import { knownTo } from "./release.ts";
 
 const BYTES = { "Content-Type": "application/octet-stream" };
 const LINES = { Accept: "application/x-ndjson" };
@@ -208,9 +208,41 @@ const ASKED_SECOND: readonly Asked[] = [
   ["GET /readyz"],
 ];
 
+/** The routes, parameters and fields that the third release added. */
+const ASKED_THIRD: readonly Asked[] = [
+  ["PUT /v1/kv/encoded", { body: '{"value": "AP8=", "encoding": "base64"}' }],
+  ["PUT /v1/key?key=encoded", { body: '{"value": "AP4=", "encoding": "base64"}' }],
+  ["GET /v1/kv/encoded", { headers: { "If-Match": "*" } }],
+  ["GET /v1/key?key=encoded", { headers: { "If-Match": '"1"' } }],
+  [`GET /v1/history?key=shop/b&limit=5&${READ}`],
+  ["GET /v1/history?key=k&revision=12"],
+  [`GET /v1/revision?agoMs=0&${READ}`],
+  ["GET /v1/revision?timeMs=1"],
+  ["POST /v1/certificates?timeout=5s", {
+    body: '{"name": "till", "roles": [], "ttl": 1000, "commonName": "till.example"}',
+  }],
+  ["POST /cluster/members", {
+    body: '{"heal": {"name": "n9", "url": "http://10.0.0.9:8001"}, "remove": ["n7"]}',
+  }],
+  ["POST /deno/shop", { body: '{"supportedVersions": [1, 2, 3]}' }],
+  ["POST /v3/kv/put", { body: '{"key": "ZXRjZA==", "value": "b25l"}' }],
+  ["POST /v3/kv/range", { body: '{"key": "ZXRjZA=="}' }],
+  ["POST /v3/kv/txn", {
+    body: `{
+      "compare": [{"key": "ZXRjZA==", "target": "VERSION", "result": "EQUAL", "version": "1"}],
+      "success": [{"request_put": {"key": "ZXRjZA==", "value": "dHdv", "prev_kv": true}}]
+    }`,
+  }],
+  ["POST /v3/kv/deleterange", { body: '{"key": "ZXRjZA==", "prev_kv": true}' }],
+  ["POST /v3/lease/grant", { body: '{"ID": "99", "TTL": "1000"}' }],
+  ["POST /v3/lease/revoke", { body: '{"ID": "99"}' }],
+  ["POST /v1/raise-revision?timeout=5s&explain=1", { body: '{"revision": 1000}' }],
+  ["GET /v1/kv/encoded?revision=999"],
+];
+
 /** Returns all requests that a release knows, in their order. */
 export function questionsFor(commit: string): readonly Question[] {
-  return [...ASKED, ...commit === FIRST_RELEASE ? [] : ASKED_SECOND].map(([line, rest = {}]) => {
+  return knownTo(commit, [ASKED, ASKED_SECOND, ASKED_THIRD]).map(([line, rest = {}]) => {
     const [method = "", path = ""] = line.split(" ");
     return { method, path, ...rest };
   });

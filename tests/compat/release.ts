@@ -14,8 +14,17 @@ export const FIRST_RELEASE = "6f5ffdb";
 /** The release that added tokens, the audit and Deno KV. */
 export const SECOND_RELEASE = "25ac5b1";
 
-/** All earlier releases. */
-export const RELEASES: readonly string[] = [FIRST_RELEASE, SECOND_RELEASE];
+/** The release that added deadlines, etcd's API and healing. */
+export const THIRD_RELEASE = "12989dbe";
+
+/** All earlier releases, oldest first. */
+export const RELEASES: readonly string[] = [FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE];
+
+/** Returns all that a release knows, of a list with what each release added. */
+export function knownTo<T>(commit: string, added: readonly (readonly T[])[]): readonly T[] {
+  if (!RELEASES.includes(commit)) throw new RangeError(`Cannot find the release: ${commit}`);
+  return added.slice(0, RELEASES.indexOf(commit) + 1).flat();
+}
 
 /** Returns a file with what a release exports, accepts or answers. */
 export function promisedBy(commit: string, name: string): URL {

@@ -1,26 +1,37 @@
 // Scenarios in which an earlier release meets directories and members of today's.
 
-import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertStringIncludes } from "@std/assert";
 import { createHash } from "node:crypto";
+import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { EXIT } from "../../cli/exit_code.ts";
 import { Cluster } from "../../tools/harness/cluster.ts";
 import { Ports } from "../../tools/harness/ports.ts";
 import { MAIN, ServedNode } from "../../tools/harness/served_node.ts";
 import { until } from "../../tools/harness/until.ts";
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
-import { historyOf, withRelease } from "./release.ts";
+import { historyOf, THIRD_RELEASE, withRelease } from "./release.ts";
 import { needs } from "../support/needs.ts";
 
 /** Registers a test that gets the program of a release. */
-export function testWith(commit: string, name: string, fn: (main: string) => Promise<void>): void {
+export function testWith(
+  commit: string,
+  name: string,
+  fn: (main: string, commit: string) => Promise<void>,
+): void {
   needs(historyOf(commit)).test(
     `${commit}: ${name}`,
-    () => withRelease(commit, ({ main }) => fn(main)),
+    () => withRelease(commit, ({ main }) => fn(main, commit)),
   );
 }
 
+/** Returns the flags that keep the way back to a release open. */
+export function holdingFor(commit: string): readonly string[] {
+  const version = commit === THIRD_RELEASE ? STATE_VERSIONS.etcd : STATE_VERSIONS.extended;
+  return ["--cluster-version-max", String(version)];
+}
+
 /** A node returns to the release while the upgrade is postponed, and is refused after it. */
-export async function rollBack(main: string): Promise<void> {
+export async function rollBack(main: string, commit: string): Promise<void> {
   using files = new TemporaryDirectory();
   using ports = new Ports();
   const url = `http://127.0.0.1:${ports.numbers[0]}`;
@@ -29,11 +40,14 @@ export async function rollBack(main: string): Promise<void> {
     node.main = program;
     node.start(flags);
   };
-  start(MAIN, ["--cluster-version-max", "2"]);
+  start(MAIN, holdingFor(commit));
   await until("a write", () => node.client.put("a", 1));
+  await node.client.takeSnapshot();
+  await node.client.put("b", 2);
   await node.stop();
   start(main);
   assertEquals((await until("a read", () => node.client.get("a"))).value, 1);
+  assertEquals((await node.client.get("b"))?.value, 2);
   await node.stop();
 
   start(MAIN);
@@ -43,7 +57,11 @@ export async function rollBack(main: string): Promise<void> {
   start(main);
   const { code, said } = await node.ended();
   assertEquals(code, EXIT.failed);
-  assertMatch(said, /Its format is 5, the newest known here is 1/);
+  const known = commit === THIRD_RELEASE ? STATE_VERSIONS.etcd : 1;
+  assertStringIncludes(
+    said,
+    `Its format is ${STATE_VERSIONS.latest}, the newest known here is ${known}`,
+  );
   assertEquals(digestsIn(files.path), before);
 }
 
@@ -85,7 +103,10 @@ export async function loseVolumes(main: string): Promise<void> {
 }
 
 async function untilUpgraded(node: ServedNode): Promise<void> {
-  await node.report("version 5", (each) => each.event === "cluster_version" && each.version === 5);
+  await node.report(
+    "the latest version",
+    (each) => each.event === "cluster_version" && each.version === STATE_VERSIONS.latest,
+  );
 }
 
 function digestsIn(directory: string): Record<string, string> {

@@ -1,5 +1,10 @@
-// The last release on a directory of today's. tests/long has the first release, and clusters.
+// The last release on a directory of today's. tests/long has the other releases, and clusters.
 
+import { THIRD_RELEASE } from "./release.ts";
 import { rollBack, testWith } from "./way_back.ts";
 
-testWith("25ac5b1", "a directory opens until the upgrade, and is then refused unchanged", rollBack);
+testWith(
+  THIRD_RELEASE,
+  "a directory opens until the upgrade, and is then refused unchanged",
+  rollBack,
+);

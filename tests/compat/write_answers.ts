@@ -23,6 +23,8 @@ if (commit === "") {
 const QUESTIONS = questionsFor(commit);
 /** Routes whose answers are never the same. The golden sets have backups. */
 const UNSTEADY = /^get \/(v1\/snapshot|v1\/node|metrics)/;
+/** Routes that speak no JSON. The clients of the release use them in `old_programs.ts`. */
+const BINARY = /^(get \/v1\/ws|post \/deno\/\{database\}\/)/;
 
 const directory = await Deno.makeTempDir({ prefix: "raftkv_" });
 try {
@@ -77,7 +79,7 @@ async function assertWhole(url: string): Promise<void> {
       }
     }
   }
-  assertEquals(missing.filter((each) => !UNSTEADY.test(each)), []);
+  assertEquals(missing.filter((each) => !UNSTEADY.test(each) && !BINARY.test(each)), []);
 }
 
 interface DocumentedMethod {

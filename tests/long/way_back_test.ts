@@ -1,15 +1,13 @@
 // Earlier releases beside directories and members of today's.
 
-import { FIRST_RELEASE } from "../compat/release.ts";
+import { FIRST_RELEASE, RELEASES, SECOND_RELEASE } from "../compat/release.ts";
 import { joinUpgraded, loseVolumes, rollBack, testWith } from "../compat/way_back.ts";
 
-testWith(
-  FIRST_RELEASE,
-  "a directory opens until the upgrade, and is then refused unchanged",
-  rollBack,
-);
+for (const release of [FIRST_RELEASE, SECOND_RELEASE]) {
+  testWith(release, "a directory opens until the upgrade, and is then refused unchanged", rollBack);
+}
 
-for (const release of [FIRST_RELEASE, "25ac5b1"]) {
+for (const release of RELEASES) {
   testWith(release, "a node that joins an upgraded cluster never votes", joinUpgraded);
   testWith(release, "a member with data keeps empty nodes from founding a store", loseVolumes);
 }
