@@ -5,6 +5,13 @@
  */
 
 export * from "./commands/command.ts";
+export { authChangeIn, decodeCommand, encodeCommand } from "./commands/command_codec.ts";
+export {
+  growthBytesOf,
+  isLeaderCommand,
+  permissionsOf,
+  versionOf,
+} from "./commands/command_traits.ts";
 export { versionSetBy } from "./commands/version_set_by.ts";
 export * from "./commands/validate_txn.ts";
 export type { DeleteEvent, KvEvent, PutEvent } from "./mvcc/events.ts";
@@ -34,7 +41,7 @@ export * from "./deprecated.ts";
 export type { AppliedCommand, ChangedKeys } from "./auth/audit.ts";
 export type { AuthChange, AuthRole, AuthToken } from "./auth/auth_change.ts";
 export { type Author, type AuthReader, ROOT_ROLE } from "./auth/auth_table.ts";
-export * from "./auth/authorize.ts";
+export { type AccessMode, authorize, type AuthSource, type Permission } from "./auth/authorize.ts";
 export { certificateCredential, commonNameOf } from "./auth/certificate.ts";
 export { ANONYMOUS, type Caller, splitCaller, VOUCHED, withCaller } from "./auth/caller.ts";
 export type { MutationFault } from "./apply/arithmetic.ts";
@@ -52,5 +59,4 @@ export { STATE_VERSIONS } from "./state_version.ts";
 export type { MemberQuota } from "./memory/member_quotas.ts";
 export { memoryJsonOf } from "./memory/quota.ts";
 export type { MemoryUsage } from "./memory/usage.ts";
-export { growthBytesOf } from "./memory/growth.ts";
 export * from "./etcd/mod.ts";

@@ -9,6 +9,7 @@ import { Ports } from "../../tools/harness/ports.ts";
 import { MAIN, ServedNode } from "../../tools/harness/served_node.ts";
 import { until } from "../../tools/harness/until.ts";
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { ask } from "./noted.ts";
 import { historyOf, THIRD_RELEASE, withRelease } from "./release.ts";
 import { needs } from "../support/needs.ts";
 
@@ -42,7 +43,7 @@ export async function rollBack(main: string, commit: string): Promise<void> {
   };
   start(MAIN, holdingFor(commit));
   await until("a write", () => node.client.put("a", 1));
-  await node.client.takeSnapshot();
+  assertEquals((await ask(url, { method: "POST", path: "/v1/snapshot" })).status, 200);
   await node.client.put("b", 2);
   await node.stop();
   start(main);

@@ -5,20 +5,15 @@
  */
 
 import { unreachable } from "../../assert.ts";
-import { type Command, decodeCommand, requestKeyOf } from "../commands/command.ts";
+import { DecodeError } from "../../codec/decode_error.ts";
+import { type Caller, splitCaller } from "../auth/caller.ts";
+import { type Command, requestKeyOf } from "../commands/command.ts";
+import { decodeCommand } from "../commands/command_codec.ts";
+import { awaitedVersionOf, rowOf } from "../commands/command_traits.ts";
 import { type CommandResult, isCacheable, type RefusalReason } from "../commands/result.ts";
 import { requestDigestOf } from "../sessions/cached_reply.ts";
 import type { KvState } from "../state.ts";
-import { STATE_VERSIONS } from "../state_version.ts";
-import { compact } from "./compaction.ts";
-import { applyLeaseCommand, expireDeadlines } from "./lease_commands.ts";
-import { executeTxn } from "./txn.ts";
-import { type Caller, splitCaller } from "../auth/caller.ts";
-import { executeAtomicWrite } from "./atomic_write.ts";
-import { DecodeError } from "../../codec/decode_error.ts";
-import { executeEtcdCommand } from "../etcd/execute.ts";
-import { smallestOf } from "../memory/member_quotas.ts";
-import { type ReplyBudget, replyBudgetOf } from "../sessions/reply_budget.ts";
+import { budgetOf } from "./store_commands.ts";
 
 /** The content of an entry. */
 export interface LoggedRequest {
@@ -86,89 +81,11 @@ export function executeOnce(
 }
 
 function execute(state: KvState, command: Command): CommandResult {
-  const { revision } = state;
-  switch (command.kind) {
-    case "commit": {
-      const committed = executeTxn(state, command);
-      return typeof committed === "string" ? refused(committed) : committed;
-    }
-    case "atomic_write": {
-      raiseVersion(state, STATE_VERSIONS.extended);
-      const committed = executeAtomicWrite(state, command);
-      return typeof committed === "string" ? refused(committed) : committed;
-    }
-    case "open_session": {
-      // A log index names one entry for ever, so no two sessions share an id (thesis §6.3).
-      const session = state.appliedIndex;
-      state.sessions.open(session, state.clock.nowMs);
-      trimReplies(state);
-      return { kind: "session_opened", session, revision };
-    }
-    case "compact":
-      return compactTo(state, command.revision);
-    case "lease_grant":
-    case "lease_keep_alive":
-    case "lease_revoke": {
-      const answer = applyLeaseCommand(state, command);
-      return typeof answer === "string" ? refused(answer) : answer;
-    }
-    case "maintain": {
-      const { compactRevision } = command;
-      const isDue = compactRevision > state.compactRevision && compactRevision <= revision;
-      if (isDue) compact(state, compactRevision);
-      return { kind: "maintained", revision };
-    }
-    case "set_version":
-      raiseVersion(state, command.version);
-      return { kind: "maintained", revision };
-    case "set_quotas":
-      if (state.version < STATE_VERSIONS.deadlines) return refused("malformed");
-      state.quotas = command.quotas;
-      trimReplies(state);
-      return { kind: "maintained", revision };
-    case "set_time":
-      if (state.version < STATE_VERSIONS.deadlines) return refused("malformed");
-      state.clock.set(command.timeMs);
-      expireDeadlines(state, command);
-      return { kind: "maintained", revision: state.revision };
-    case "auth": {
-      const refusal = state.auth.apply(command.change);
-      if (refusal !== null) return refused(refusal);
-      raiseVersion(state, STATE_VERSIONS.extended);
-      return { kind: "committed", revision: ++state.revision, succeeded: true, results: [] };
-    }
-    default: {
-      const outcome = executeEtcdCommand(state, command);
-      return typeof outcome === "string" ? refused(outcome) : outcome;
-    }
-  }
-}
-
-function budgetOf({ version, quotas }: KvState): ReplyBudget | null {
-  return version < STATE_VERSIONS.deadlines ? null : replyBudgetOf(smallestOf(quotas));
-}
-
-function trimReplies(state: KvState): void {
-  const budget = budgetOf(state);
-  if (budget === null) return;
-  state.sessions.trim(budget);
-  state.idempotency.trim(budget);
-}
-
-function raiseVersion(state: KvState, version: number): void {
-  state.version = Math.max(state.version, version);
-}
-
-function compactTo(state: KvState, compactRevision: number): CommandResult {
-  const { revision } = state;
-  if (compactRevision > revision) {
-    return { kind: "refused", reason: "future_revision", revision };
-  }
-  if (compactRevision <= state.compactRevision) {
-    return { kind: "refused", reason: "compacted", revision: state.compactRevision };
-  }
-  compact(state, compactRevision);
-  return { kind: "compacted", compactRevision, revision };
+  const row = rowOf(command);
+  // The releases that do not know the kind refuse it too.
+  if (state.version < awaitedVersionOf(row.firstVersion)) return refused("malformed");
+  const outcome = row.apply(state, command);
+  return typeof outcome === "string" ? refused(outcome) : outcome;
 }
 
 /** Returns the result of a command that has no effect. */

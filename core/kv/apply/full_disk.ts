@@ -5,7 +5,7 @@
  */
 
 import type { Command } from "../commands/command.ts";
-import { growthBytesOf } from "../memory/growth.ts";
+import { growthBytesOf } from "../commands/command_traits.ts";
 
 /**
  * Whether a command frees space, or is needed to. Leases can be renewed, since their keys would else be

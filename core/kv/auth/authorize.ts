@@ -6,11 +6,10 @@
  */
 
 import type { Right } from "../../api/operations/access.ts";
-import type { Command } from "../commands/command.ts";
 import type { Operation, TxnRequest } from "../commands/operation.ts";
 import type { EtcdOperation, EtcdTxn } from "../etcd/txn.ts";
 import type { KeyRange } from "../mvcc/range.ts";
-import { type Key, KEY_FIRST } from "../records/key.ts";
+import type { Key } from "../records/key.ts";
 import type { AuthToken } from "./auth_change.ts";
 import type { AuthReader } from "./auth_table.ts";
 import { GrantedKeys } from "./granted_keys.ts";
@@ -56,40 +55,23 @@ export function authorize(
   return needed.find((permission) => !isGranted(permission, grants, source)) ?? null;
 }
 
-/** Returns the permissions of a command. A transaction needs those of both branches. */
-export function permissionsOf(command: Command): readonly Permission[] {
-  switch (command.kind) {
-    case "commit":
-    case "etcd_txn":
-    case "atomic_write": {
-      const needed: Permission[] = [];
-      if (command.kind === "atomic_write") addAtomicWrite(needed, command);
-      else addTxn(needed, command);
-      // Even an empty transaction takes a revision.
-      return needed.length > 0 ? needed : [{ kind: "lease", mode: "write", lease: 0 }];
-    }
-    case "open_session":
-      return [];
-    case "compact":
-    case "etcd_compact":
-    case "maintain":
-    case "set_version":
-    case "set_time":
-    case "set_quotas":
-      return [{ kind: "right", right: "compaction" }];
-    case "raise_revision":
-      return [
-        { kind: "right", right: "compaction" },
-        { kind: "range", mode: "write", range: { start: KEY_FIRST, end: null } },
-      ];
-    case "etcd_lease_grant":
-    case "lease_grant":
-    case "lease_keep_alive":
-    case "lease_revoke":
-      return [{ kind: "lease", mode: "write", lease: command.lease }];
-    case "auth":
-      return [{ kind: "right", right: "tokens" }];
-  }
+/** Returns the permissions of a transaction: those of both branches. */
+export function txnPermissionsOf(txn: TxnRequest | EtcdTxn): readonly Permission[] {
+  const needed: Permission[] = [];
+  addTxn(needed, txn);
+  return orSomeWrite(needed);
+}
+
+/** Returns the permissions of a write of Deno KV. */
+export function atomicWritePermissionsOf(write: AtomicWriteRequest): readonly Permission[] {
+  const needed: Permission[] = [];
+  addAtomicWrite(needed, write);
+  return orSomeWrite(needed);
+}
+
+/** Even an empty transaction takes a revision. */
+function orSomeWrite(needed: readonly Permission[]): readonly Permission[] {
+  return needed.length > 0 ? needed : [{ kind: "lease", mode: "write", lease: 0 }];
 }
 
 function addAtomicWrite(needed: Permission[], { checks, mutations }: AtomicWriteRequest): void {

@@ -28,6 +28,7 @@ import {
   readValueEncoding,
   VALUE_ENCODINGS,
 } from "../records/record.ts";
+import { type TxnFault, validateTxn } from "./validate_txn.ts";
 
 /** Writes a transaction. */
 export function writeTxn(writer: ByteWriter, txn: TxnRequest): void {
@@ -38,6 +39,14 @@ export function writeTxn(writer: ByteWriter, txn: TxnRequest): void {
     writer.varint(branch.length);
     for (const operation of branch) writeOperation(writer, operation);
   }
+}
+
+/** Reads the transaction of a command, and checks its limits. */
+export function readValidTxn(reader: ByteReader): TxnRequest {
+  const txn = readTxn(reader);
+  const fault = validateTxn(txn);
+  if (fault !== null) reader.fail(FAULTS[fault]);
+  return txn;
 }
 
 /** Reads a transaction. Its values are views of the reader's bytes. */
@@ -231,6 +240,12 @@ export const RELATIONS: EnumCodec<Relation> = new EnumCodec<Relation>({
   "<": 3,
   ">": 4,
 });
+
+const FAULTS: Readonly<Record<TxnFault, string>> = {
+  too_many_operations: "Commit has too many operations",
+  nested_too_deep: "Commit is nested too deep",
+  duplicate_key: "Commit names a key twice",
+};
 
 /** No optional fields. */
 const NONE = {};

@@ -5,7 +5,7 @@
  */
 
 import type { StoredEntry } from "../../raft/entry.ts";
-import { encodeCommand } from "./command.ts";
+import { encodeCommand } from "./command_codec.ts";
 
 /** The bytes of a `set_version` before its last one, which is the version. */
 const PREFIX = encodeCommand({ kind: "set_version", version: 0 }).slice(0, -1);

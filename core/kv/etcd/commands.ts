@@ -12,12 +12,7 @@
  * @module
  */
 
-import type { ByteReader } from "../../codec/byte_reader.ts";
-import type { ByteWriter } from "../../codec/byte_writer.ts";
-import { validateEtcdTxn } from "../commands/validate_txn.ts";
-import { ETCD_LIMITS } from "./limits.ts";
 import type { EtcdTxn } from "./txn.ts";
-import { readEtcdTxn, writeEtcdTxn } from "./txn_codec.ts";
 
 /** A command of version 4 of the state. */
 export type EtcdCommand =
@@ -65,43 +60,3 @@ export interface RaiseRevisionCommand {
 
 /** The largest revision that a store can be raised to. It leaves half of the safe integers for writes. */
 export const RAISED_REVISION_MAX: number = 2 ** 52;
-
-/** Writes the fields of a command. */
-export function writeEtcdCommand(writer: ByteWriter, command: EtcdCommand): void {
-  if (command.kind === "etcd_txn") return writeEtcdTxn(writer, command);
-  if (command.kind !== "etcd_lease_grant") return writer.varint(command.revision);
-  writer.varint(command.lease);
-  writer.varint(command.ttlMs);
-  writer.flag(command.alias !== undefined);
-  if (command.alias !== undefined) writer.i64(command.alias);
-}
-
-/**
- * Reads the fields of a command.
- *
- * @throws {DecodeError} if they are malformed, or exceed a limit
- */
-export function readEtcdCommand(reader: ByteReader, kind: EtcdCommand["kind"]): EtcdCommand {
-  switch (kind) {
-    case "etcd_txn": {
-      const { compares, operations, otherwise } = readEtcdTxn(reader);
-      const command = { kind, compares, operations, otherwise };
-      const fault = validateEtcdTxn(command);
-      return fault === null ? command : reader.fail(`Commit breaks the rule ${fault}`);
-    }
-    case "etcd_lease_grant": {
-      const [lease, ttlMs] = [reader.varint(), reader.varint()];
-      if (ttlMs < 1 || ttlMs > ETCD_LIMITS.leaseTtlMsMax) {
-        reader.fail("Time to live is out of bounds");
-      }
-      return { kind, lease, ttlMs, ...reader.flag() ? { alias: reader.i64() } : {} };
-    }
-    case "etcd_compact":
-      return { kind, revision: reader.varint() };
-    case "raise_revision": {
-      const revision = reader.varint();
-      if (revision > RAISED_REVISION_MAX) reader.fail("Revision is out of bounds");
-      return { kind, revision };
-    }
-  }
-}

@@ -1,0 +1,84 @@
+/**
+ * Executes the commands that change neither keys nor leases by themselves.
+ *
+ * @module
+ */
+
+import type { AuthChange } from "../auth/auth_change.ts";
+import type { SetQuotasCommand, SetTimeCommand } from "../commands/command.ts";
+import type { CommandResult, RefusalReason } from "../commands/result.ts";
+import { smallestOf } from "../memory/member_quotas.ts";
+import { type ReplyBudget, replyBudgetOf } from "../sessions/reply_budget.ts";
+import type { KvState } from "../state.ts";
+import { STATE_VERSIONS } from "../state_version.ts";
+import { compact } from "./compaction.ts";
+import { expireDeadlines } from "./lease_commands.ts";
+
+/** Opens a session. */
+export function openSession(state: KvState): CommandResult {
+  // A log index names one entry for ever, so no two sessions share an id (thesis §6.3).
+  const session = state.appliedIndex;
+  state.sessions.open(session, state.clock.nowMs);
+  trimReplies(state);
+  return { kind: "session_opened", session, revision: state.revision };
+}
+
+/** Compacts the history for a client. */
+export function compactTo(state: KvState, compactRevision: number): CommandResult {
+  const { revision } = state;
+  if (compactRevision > revision) {
+    return { kind: "refused", reason: "future_revision", revision };
+  }
+  if (compactRevision <= state.compactRevision) {
+    return { kind: "refused", reason: "compacted", revision: state.compactRevision };
+  }
+  compact(state, compactRevision);
+  return { kind: "compacted", compactRevision, revision };
+}
+
+/** Compacts the history for the leader, unless that has happened meanwhile. */
+export function maintain(state: KvState, compactRevision: number): CommandResult {
+  const { revision } = state;
+  const isDue = compactRevision > state.compactRevision && compactRevision <= revision;
+  if (isDue) compact(state, compactRevision);
+  return { kind: "maintained", revision };
+}
+
+/** Records the quotas of the members. */
+export function setQuotas(state: KvState, { quotas }: SetQuotasCommand): CommandResult {
+  state.quotas = quotas;
+  trimReplies(state);
+  return { kind: "maintained", revision: state.revision };
+}
+
+/** Sets the date, and deletes the keys whose deadline has passed. */
+export function setTime(state: KvState, command: SetTimeCommand): CommandResult {
+  state.clock.set(command.timeMs);
+  expireDeadlines(state, command);
+  return { kind: "maintained", revision: state.revision };
+}
+
+/** Changes settings, roles or tokens. */
+export function changeAuth(state: KvState, change: AuthChange): CommandResult | RefusalReason {
+  const refusal = state.auth.apply(change);
+  if (refusal !== null) return refusal;
+  raiseVersion(state, STATE_VERSIONS.extended);
+  return { kind: "committed", revision: ++state.revision, succeeded: true, results: [] };
+}
+
+/** Raises the version of the state, unless it is that high. */
+export function raiseVersion(state: KvState, version: number): void {
+  state.version = Math.max(state.version, version);
+}
+
+/** Returns the budget of cached replies; null in the versions that have none. */
+export function budgetOf({ version, quotas }: KvState): ReplyBudget | null {
+  return version < STATE_VERSIONS.deadlines ? null : replyBudgetOf(smallestOf(quotas));
+}
+
+function trimReplies(state: KvState): void {
+  const budget = budgetOf(state);
+  if (budget === null) return;
+  state.sessions.trim(budget);
+  state.idempotency.trim(budget);
+}

@@ -1,0 +1,95 @@
+/**
+ * The encoding of commands in the log. The row of a kind in `command_table.ts` writes and reads its fields.
+ *
+ * ```text
+ * version u8 = 1, kind u8, request key (request_key.ts), then
+ *   1 commit           branches (operation.ts)
+ *   2 open_session
+ *   3 compact          revision varint
+ *   4 maintain         revision varint
+ *   5 lease_grant      lease varint or 0, ttlMs varint
+ *   6 lease_keep_alive lease varint
+ *   7 lease_revoke     lease varint
+ *   8 auth             change (auth_change.ts)
+ *   9 atomic_write     checks and mutations (atomic_write.ts)
+ *  10 set_version      version u8
+ *  11 set_time         timeMs varint, revision varint
+ *  12 set_quotas       quotas (member_quotas.ts)
+ *  13 etcd_txn, 14 etcd_lease_grant, 15 etcd_compact, 16 raise_revision (etcd/commands.ts)
+ * ```
+ *
+ * @module
+ */
+
+import { ByteReader } from "../../codec/byte_reader.ts";
+import { ByteSlab } from "../../codec/byte_slab.ts";
+import { ByteWriter } from "../../codec/byte_writer.ts";
+import type { AuthChange } from "../auth/auth_change.ts";
+import { splitCaller } from "../auth/caller.ts";
+import type { EtcdOperation } from "../etcd/txn.ts";
+import { atomicWriteBytes } from "./atomic_write.ts";
+import { type AuthCommand, type Command, requestKeyOf } from "./command.ts";
+import { COMMANDS } from "./command_table.ts";
+import { rowOf, rowWithTag } from "./command_traits.ts";
+import type { Operation } from "./operation.ts";
+import { readRequestKey, writeRequestKey } from "./request_key.ts";
+
+const VERSION = 1;
+const HEADER_BYTES = 24;
+const OPERATION_HEADER_BYTES = 16;
+
+/** Memory for encoded commands. Neighbours in the log are freed together. */
+const payloads = new ByteSlab();
+
+/** Encodes a command. It checks no limits; {@linkcode decodeCommand} does. */
+export function encodeCommand(command: Command): Uint8Array {
+  const row = rowOf(command);
+  const writer = new ByteWriter(payloads.reserve(sizeBytesExpected(command)));
+  writer.u8(VERSION);
+  writer.u8(row.tag);
+  writeRequestKey(writer, requestKeyOf(command));
+  row.write(writer, command);
+  return payloads.keep(writer.finish());
+}
+
+/**
+ * Decodes a command. Its values are views of `bytes`.
+ *
+ * @throws {DecodeError} if `bytes` contain no command, or it exceeds a limit or names a key twice
+ */
+export function decodeCommand(bytes: Uint8Array): Command {
+  const reader = new ByteReader(bytes);
+  if (reader.u8() !== VERSION) reader.fail("Command is of an unknown version");
+  const row = rowWithTag(reader.u8()) ?? reader.fail("Command is of an unknown kind");
+  const requestKey = readRequestKey(reader);
+  if (requestKey.once !== undefined && !row.takesRequestKey) {
+    reader.fail("Command cannot have a name");
+  }
+  const command = row.read(reader, requestKey);
+  reader.end();
+  return command;
+}
+
+/** Returns the change of settings, roles or tokens in the payload of an entry. It decodes no other command. */
+export function authChangeIn(payload: Uint8Array): AuthChange | null {
+  const { encoded } = splitCaller(payload);
+  return encoded[1] === COMMANDS.auth.tag ? (decodeCommand(encoded) as AuthCommand).change : null;
+}
+
+function sizeBytesExpected(command: Command): number {
+  let size = HEADER_BYTES;
+  if (command.kind === "atomic_write") return size + atomicWriteBytes(command);
+  if (command.kind !== "commit" && command.kind !== "etcd_txn") return size;
+  for (const { start } of command.compares ?? []) size += OPERATION_HEADER_BYTES + start.length;
+  return size + branchBytesExpected(command.operations) + branchBytesExpected(command.otherwise);
+}
+
+function branchBytesExpected(operations: readonly (Operation | EtcdOperation)[] = []): number {
+  let size = 0;
+  for (const operation of operations) {
+    size += OPERATION_HEADER_BYTES;
+    if (operation.kind === "put") size += operation.key.length + operation.value.length;
+    else if (operation.kind === "range") size += operation.start.length;
+  }
+  return size;
+}

@@ -1,0 +1,347 @@
+/**
+ * The table of commands: one row for each kind. `command_row.ts` explains the columns.
+ *
+ * @module
+ */
+
+import type { ByteReader } from "../../codec/byte_reader.ts";
+import type { ByteWriter } from "../../codec/byte_writer.ts";
+import { LIMITS } from "../../limits.ts";
+import { executeAtomicWrite } from "../apply/atomic_write.ts";
+import { applyLeaseCommand } from "../apply/lease_commands.ts";
+import {
+  changeAuth,
+  compactTo,
+  maintain,
+  openSession,
+  raiseVersion,
+  setQuotas,
+  setTime,
+} from "../apply/store_commands.ts";
+import { executeTxn } from "../apply/txn.ts";
+import { readAuthChange, writeAuthChange } from "../auth/auth_change.ts";
+import { atomicWritePermissionsOf, type Permission, txnPermissionsOf } from "../auth/authorize.ts";
+import { RAISED_REVISION_MAX } from "../etcd/commands.ts";
+import { executeEtcdCompaction } from "../etcd/compaction.ts";
+import { executeEtcdTxn } from "../etcd/execute_txn.ts";
+import { ETCD_LIMITS } from "../etcd/limits.ts";
+import { raiseRevision } from "../etcd/raise_revision.ts";
+import { hasRange } from "../etcd/txn.ts";
+import { readEtcdTxn, writeEtcdTxn } from "../etcd/txn_codec.ts";
+import { authChangeBytesOf, mutationsBytesOf, txnBytesOf, WRITE_BYTES } from "../memory/growth.ts";
+import { readQuotas, writeQuotas } from "../memory/member_quotas.ts";
+import { KEY_FIRST } from "../records/key.ts";
+import { STATE_VERSIONS } from "../state_version.ts";
+import { readAtomicWrite, writeAtomicWrite } from "./atomic_write.ts";
+import type { Command, LeaseGrantCommand } from "./command.ts";
+import type { CommandRows } from "./command_row.ts";
+import { readValidTxn, writeTxn } from "./operation_codec.ts";
+import {
+  atomicWriteVersionOf,
+  authChangeVersionOf,
+  etcdTxnVersionOf,
+  txnVersionOf,
+} from "./part_versions.ts";
+import { validateEtcdTxn } from "./validate_txn.ts";
+import { atomicWriteCost, AUTH_TIMES, txnCost } from "./write_cost.ts";
+
+const { first, extended, deadlines, etcd, latest } = STATE_VERSIONS;
+
+const COMPACTION: Permission = { kind: "right", right: "compaction" };
+
+/** The row of each kind of command. */
+export const COMMANDS: CommandRows<Command> = {
+  commit: {
+    tag: 1,
+    firstVersion: first,
+    partsVersion: txnVersionOf,
+    sender: "client",
+    takesRequestKey: true,
+    write: writeTxn,
+    read: (reader, { once }) => {
+      const txn = readValidTxn(reader);
+      return once === undefined ? { kind: "commit", ...txn } : { kind: "commit", once, ...txn };
+    },
+    permissions: txnPermissionsOf,
+    growthBytes: txnBytesOf,
+    cost: (command, { store, copyCost }) => copyCost + txnCost(store, command),
+    isQuick: () => true,
+    apply: executeTxn,
+  },
+  open_session: {
+    tag: 2,
+    firstVersion: first,
+    partsVersion: null,
+    sender: "client",
+    takesRequestKey: false,
+    write: () => {},
+    read: () => ({ kind: "open_session" }),
+    permissions: () => [],
+    growthBytes: () => 0,
+    cost: copyCostOf,
+    isQuick: () => true,
+    apply: openSession,
+  },
+  compact: {
+    tag: 3,
+    firstVersion: first,
+    partsVersion: null,
+    sender: "client",
+    takesRequestKey: true,
+    write: (writer, { revision }) => writer.varint(revision),
+    read: (reader, requestKey) => ({ kind: "compact", ...requestKey, revision: reader.varint() }),
+    permissions: () => [COMPACTION],
+    growthBytes: () => 0,
+    cost: copyCostOf,
+    isQuick: () => true,
+    apply: (state, { revision }) => compactTo(state, revision),
+  },
+  maintain: {
+    tag: 4,
+    firstVersion: first,
+    partsVersion: null,
+    sender: "leader",
+    takesRequestKey: false,
+    write: (writer, { compactRevision }) => writer.varint(compactRevision),
+    read: (reader) => ({ kind: "maintain", compactRevision: reader.varint() }),
+    permissions: () => [COMPACTION],
+    growthBytes: () => 0,
+    cost: copyCostOf,
+    isQuick: () => true,
+    apply: (state, { compactRevision }) => maintain(state, compactRevision),
+  },
+  lease_grant: {
+    tag: 5,
+    firstVersion: first,
+    partsVersion: null,
+    sender: "client",
+    takesRequestKey: true,
+    write: writeGrant,
+    read: (reader, requestKey) => ({
+      kind: "lease_grant",
+      ...requestKey,
+      ...readGrant(reader, LIMITS.leaseTtlMsMax),
+    }),
+    permissions: leasePermissionsOf,
+    growthBytes: () => WRITE_BYTES,
+    cost: copyCostOf,
+    isQuick: () => true,
+    apply: applyLeaseCommand,
+  },
+  lease_keep_alive: {
+    tag: 6,
+    firstVersion: first,
+    partsVersion: null,
+    sender: "client",
+    takesRequestKey: true,
+    write: (writer, { lease }) => writer.varint(lease),
+    read: (reader, requestKey) => ({
+      kind: "lease_keep_alive",
+      ...requestKey,
+      lease: reader.varint(),
+    }),
+    permissions: leasePermissionsOf,
+    growthBytes: () => 0,
+    cost: copyCostOf,
+    isQuick: () => true,
+    apply: applyLeaseCommand,
+  },
+  lease_revoke: {
+    tag: 7,
+    firstVersion: first,
+    partsVersion: null,
+    sender: "client",
+    takesRequestKey: true,
+    write: (writer, { lease }) => writer.varint(lease),
+    read: (reader, requestKey) => ({ kind: "lease_revoke", ...requestKey, lease: reader.varint() }),
+    permissions: leasePermissionsOf,
+    growthBytes: () => 0,
+    cost: ({ lease }, { store, copyCost }) => copyCost + (store.lease(lease)?.keys.length ?? 0),
+    isQuick: () => true,
+    apply: applyLeaseCommand,
+  },
+  auth: {
+    tag: 8,
+    firstVersion: extended,
+    partsVersion: ({ change }) => authChangeVersionOf(change),
+    sender: "client",
+    takesRequestKey: false,
+    write: (writer, { change }) => writeAuthChange(writer, change),
+    read: (reader) => ({ kind: "auth", change: readAuthChange(reader) }),
+    permissions: () => [{ kind: "right", right: "tokens" }],
+    growthBytes: ({ change }) => authChangeBytesOf(change),
+    cost: (_, { copyCost }) => copyCost * AUTH_TIMES,
+    isQuick: () => true,
+    apply: (state, { change }) => changeAuth(state, change),
+  },
+  atomic_write: {
+    tag: 9,
+    firstVersion: extended,
+    partsVersion: atomicWriteVersionOf,
+    sender: "client",
+    takesRequestKey: true,
+    write: writeAtomicWrite,
+    read: (reader, requestKey) => ({
+      kind: "atomic_write",
+      ...requestKey,
+      ...readAtomicWrite(reader),
+    }),
+    permissions: atomicWritePermissionsOf,
+    growthBytes: mutationsBytesOf,
+    cost: (command, { store, copyCost }) => copyCost + atomicWriteCost(store, command),
+    isQuick: () => true,
+    apply: (state, command) => {
+      raiseVersion(state, extended);
+      return executeAtomicWrite(state, command);
+    },
+  },
+  set_version: {
+    tag: 10,
+    // It begins the later versions. A node refuses older releases before it writes or sends it.
+    firstVersion: first,
+    partsVersion: null,
+    sender: "leader",
+    takesRequestKey: false,
+    write: (writer, { version }) => writer.u8(version),
+    read: (reader) => {
+      const version = reader.u8();
+      return version <= latest
+        ? { kind: "set_version", version }
+        : reader.fail("State version is unknown");
+    },
+    permissions: () => [COMPACTION],
+    growthBytes: () => 0,
+    cost: copyCostOf,
+    isQuick: () => true,
+    apply: (state, { version }) => {
+      raiseVersion(state, version);
+      return { kind: "maintained", revision: state.revision };
+    },
+  },
+  set_time: {
+    tag: 11,
+    firstVersion: deadlines,
+    partsVersion: null,
+    sender: "leader",
+    takesRequestKey: false,
+    write: (writer, { timeMs, revision }) => {
+      writer.varint(timeMs);
+      writer.varint(revision);
+    },
+    read: (reader) => ({ kind: "set_time", timeMs: reader.varint(), revision: reader.varint() }),
+    permissions: () => [COMPACTION],
+    growthBytes: () => 0,
+    cost: copyCostOf,
+    isQuick: () => true,
+    apply: setTime,
+  },
+  set_quotas: {
+    tag: 12,
+    firstVersion: deadlines,
+    partsVersion: null,
+    sender: "leader",
+    takesRequestKey: false,
+    write: (writer, { quotas }) => writeQuotas(writer, quotas),
+    read: (reader) => ({ kind: "set_quotas", quotas: readQuotas(reader) }),
+    permissions: () => [COMPACTION],
+    growthBytes: () => 0,
+    cost: copyCostOf,
+    isQuick: () => true,
+    apply: setQuotas,
+  },
+  etcd_txn: {
+    tag: 13,
+    firstVersion: etcd,
+    partsVersion: etcdTxnVersionOf,
+    sender: "client",
+    takesRequestKey: false,
+    write: writeEtcdTxn,
+    read: (reader) => {
+      const { compares, operations, otherwise } = readEtcdTxn(reader);
+      const command = { kind: "etcd_txn", compares, operations, otherwise } as const;
+      const fault = validateEtcdTxn(command);
+      return fault === null ? command : reader.fail(`Commit breaks the rule ${fault}`);
+    },
+    permissions: txnPermissionsOf,
+    growthBytes: txnBytesOf,
+    cost: (command, { store, copyCost }) => copyCost + txnCost(store, command),
+    isQuick: (command) => !hasRange(command),
+    apply: executeEtcdTxn,
+  },
+  etcd_lease_grant: {
+    tag: 14,
+    firstVersion: etcd,
+    partsVersion: null,
+    sender: "client",
+    takesRequestKey: false,
+    write: (writer, command) => {
+      writeGrant(writer, command);
+      writer.flag(command.alias !== undefined);
+      if (command.alias !== undefined) writer.i64(command.alias);
+    },
+    read: (reader) => ({
+      kind: "etcd_lease_grant",
+      ...readGrant(reader, ETCD_LIMITS.leaseTtlMsMax),
+      ...reader.flag() ? { alias: reader.i64() } : {},
+    }),
+    permissions: leasePermissionsOf,
+    growthBytes: () => WRITE_BYTES,
+    cost: copyCostOf,
+    isQuick: () => true,
+    apply: applyLeaseCommand,
+  },
+  etcd_compact: {
+    tag: 15,
+    firstVersion: etcd,
+    partsVersion: null,
+    sender: "client",
+    takesRequestKey: false,
+    write: (writer, { revision }) => writer.varint(revision),
+    read: (reader) => ({ kind: "etcd_compact", revision: reader.varint() }),
+    permissions: () => [COMPACTION],
+    growthBytes: () => 0,
+    cost: copyCostOf,
+    isQuick: () => true,
+    apply: (state, { revision }) => executeEtcdCompaction(state, revision),
+  },
+  raise_revision: {
+    tag: 16,
+    firstVersion: etcd,
+    partsVersion: null,
+    sender: "client",
+    takesRequestKey: false,
+    write: (writer, { revision }) => writer.varint(revision),
+    read: (reader) => {
+      const revision = reader.varint();
+      if (revision > RAISED_REVISION_MAX) reader.fail("Revision is out of bounds");
+      return { kind: "raise_revision", revision };
+    },
+    permissions:
+      () => [COMPACTION, { kind: "range", mode: "write", range: { start: KEY_FIRST, end: null } }],
+    growthBytes: () => 0,
+    cost: copyCostOf,
+    isQuick: () => true,
+    apply: (state, { revision }) => raiseRevision(state, revision),
+  },
+};
+
+type Grant = Pick<LeaseGrantCommand, "lease" | "ttlMs">;
+
+function writeGrant(writer: ByteWriter, { lease, ttlMs }: Grant): void {
+  writer.varint(lease);
+  writer.varint(ttlMs);
+}
+
+function readGrant(reader: ByteReader, ttlMsMax: number): Grant {
+  const [lease, ttlMs] = [reader.varint(), reader.varint()];
+  if (ttlMs < 1 || ttlMs > ttlMsMax) reader.fail("Time to live is out of bounds");
+  return { lease, ttlMs };
+}
+
+function leasePermissionsOf({ lease }: { readonly lease: number }): readonly Permission[] {
+  return [{ kind: "lease", mode: "write", lease }];
+}
+
+function copyCostOf(_: Command, { copyCost }: { readonly copyCost: number }): number {
+  return copyCost;
+}

@@ -1,0 +1,125 @@
+/**
+ * The first version of the state that has each part of a command. An older release skips the whole
+ * command for one part that it does not know. A new kind of part does not compile without a line here.
+ *
+ * @module
+ */
+
+import type { AuthChange } from "../auth/auth_change.ts";
+import { commonNameOf } from "../auth/certificate.ts";
+import type { EtcdCompare, EtcdOperation, EtcdTxn } from "../etcd/txn.ts";
+import { STATE_VERSIONS } from "../state_version.ts";
+import type { AtomicWriteRequest, KeyMutation } from "./atomic_write.ts";
+import type { CompareTarget, Operation, TxnRequest } from "./operation.ts";
+
+type Versions<Kind extends string> = Readonly<Record<Kind, number>>;
+
+const { first, extended, etcd } = STATE_VERSIONS;
+
+const OPERATIONS: Versions<Operation["kind"]> = {
+  put: first,
+  delete: first,
+  delete_range: first,
+  get: first,
+  range: first,
+  increment: first,
+  commit: first,
+};
+
+const COMPARE_TARGETS: Versions<CompareTarget> = {
+  value: first,
+  version: first,
+  create: first,
+  mod: first,
+  lease: first,
+  count: first,
+};
+
+const MUTATIONS: Versions<KeyMutation["kind"]> = {
+  set: extended,
+  set_versionstamped: extended,
+  delete: extended,
+  delete_prefix: extended,
+  sum: extended,
+  min: extended,
+  max: extended,
+};
+
+const AUTH_CHANGES: Versions<AuthChange["kind"]> = {
+  settings: extended,
+  put_role: extended,
+  delete_role: extended,
+  create_token: extended,
+  revoke_token: extended,
+};
+
+const ETCD_OPERATIONS: Versions<EtcdOperation["kind"]> = {
+  put: etcd,
+  delete_range: etcd,
+  range: etcd,
+  commit: etcd,
+};
+
+const ETCD_COMPARE_TARGETS: Versions<EtcdCompare["target"]> = {
+  value: etcd,
+  version: etcd,
+  create: etcd,
+  mod: etcd,
+  lease: etcd,
+};
+
+/** All tables of parts, by name. */
+export const PART_VERSIONS: Readonly<Record<string, Versions<string>>> = {
+  operation: OPERATIONS,
+  compare: COMPARE_TARGETS,
+  mutation: MUTATIONS,
+  auth: AUTH_CHANGES,
+  etcdOperation: ETCD_OPERATIONS,
+  etcdCompare: ETCD_COMPARE_TARGETS,
+};
+
+/** Returns the first version that has all comparisons and operations of a transaction. */
+export function txnVersionOf({ compares = [], operations, otherwise = [] }: TxnRequest): number {
+  return Math.max(
+    newestOf(compares, ({ target }) => COMPARE_TARGETS[target]),
+    newestOf(operations, operationVersionOf),
+    newestOf(otherwise, operationVersionOf),
+  );
+}
+
+function operationVersionOf(operation: Operation): number {
+  const version = OPERATIONS[operation.kind];
+  return operation.kind === "commit" ? Math.max(version, txnVersionOf(operation)) : version;
+}
+
+/** Returns the first version that has all comparisons and operations of a transaction of etcd. */
+export function etcdTxnVersionOf({ compares, operations, otherwise }: EtcdTxn): number {
+  return Math.max(
+    newestOf(compares, ({ target }) => ETCD_COMPARE_TARGETS[target]),
+    newestOf(operations, etcdOperationVersionOf),
+    newestOf(otherwise, etcdOperationVersionOf),
+  );
+}
+
+function etcdOperationVersionOf(operation: EtcdOperation): number {
+  const version = ETCD_OPERATIONS[operation.kind];
+  return operation.kind === "commit" ? Math.max(version, etcdTxnVersionOf(operation)) : version;
+}
+
+/** Returns the first version that has all mutations of a write of Deno KV. */
+export function atomicWriteVersionOf({ mutations }: AtomicWriteRequest): number {
+  return newestOf(mutations, ({ kind }) => MUTATIONS[kind]);
+}
+
+/** Returns the first version that has a change of settings, roles or tokens. */
+export function authChangeVersionOf(change: AuthChange): number {
+  // An older node would store the token of a certificate, and admit nobody by it.
+  const isBinding = change.kind === "create_token" && commonNameOf(change.token.hash) !== null;
+  return isBinding ? etcd : AUTH_CHANGES[change.kind];
+}
+
+function newestOf<Part>(parts: readonly Part[], versionOf: (part: Part) => number): number {
+  let version = first;
+  for (const part of parts) version = Math.max(version, versionOf(part));
+  return version;
+}

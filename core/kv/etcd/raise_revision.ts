@@ -1,0 +1,23 @@
+/**
+ * Executes `raise_revision`.
+ *
+ * @module
+ */
+
+import { compact, sweep } from "../apply/compaction.ts";
+import type { CommandResult, RefusalReason } from "../commands/result.ts";
+import type { KvState } from "../state.ts";
+import { ETCD_LIMITS } from "./limits.ts";
+
+/** Drops the whole history at once, since sweeping would visit each skipped revision. */
+export function raiseRevision(state: KvState, revision: number): CommandResult | RefusalReason {
+  if (revision > state.revision) {
+    const steps = state.changes.size + state.revision - state.sweptRevision;
+    if (steps > ETCD_LIMITS.workMax) return "range_too_large";
+    compact(state, state.revision);
+    sweep(state, Infinity);
+    state.revision = state.sweptRevision = revision;
+    compact(state, revision);
+  }
+  return { kind: "compacted", compactRevision: state.compactRevision, revision: state.revision };
+}

@@ -1,0 +1,35 @@
+/**
+ * Decides whether a store has memory for a command. Only the leader asks, before it proposes the command.
+ *
+ * @module
+ */
+
+import type { Admission, MemoryLimit } from "../../replica/state_machine.ts";
+import { isRepeated, parseRequest } from "../apply/execute.ts";
+import { growthBytesOf } from "../commands/command_traits.ts";
+import type { KvState } from "../state.ts";
+import { BYTES_PER_BYTE } from "./growth.ts";
+import { freeBytesOf, liveBytesOf } from "./quota.ts";
+import { memoryUsageOf } from "./usage.ts";
+
+/** A command is not decoded while this many of its length fit, whatever they contain. */
+const UNREAD_COMMANDS_MIN = 64;
+
+/** Admits commands until the store is full. The last one may pass the limit. */
+export function admit(
+  state: KvState,
+  payload: Uint8Array,
+  { quotaBytes, pendingBytes }: MemoryLimit,
+): Admission {
+  const usage = memoryUsageOf(state);
+  const freeBytes = freeBytesOf(usage, quotaBytes);
+  const unusedBytes = quotaBytes - liveBytesOf(usage, quotaBytes) - usage.history;
+  const leftBytes = Math.min(freeBytes, unusedBytes) - pendingBytes;
+  const roughBytes = payload.length * BYTES_PER_BYTE;
+  if (roughBytes * UNREAD_COMMANDS_MIN < leftBytes) return roughBytes;
+  const command = parseRequest(payload)?.command;
+  const growthBytes = command === undefined ? 0 : growthBytesOf(command);
+  if (command === undefined || growthBytes === 0 || leftBytes > 0) return growthBytes;
+  if (isRepeated(state, command)) return 0;
+  return freeBytes > 0 ? "wait" : "refuse";
+}

@@ -1,0 +1,83 @@
+// The table of commands, and the versions that keep a command from the releases that would skip it.
+
+import { assertEquals } from "@std/assert";
+import {
+  certificateCredential,
+  type Command,
+  encodeCommand,
+  KvStateMachine,
+  versionOf,
+} from "@raftkv/core/kv";
+import { COMMANDS } from "../../../core/kv/commands/command_table.ts";
+import { PART_VERSIONS } from "../../../core/kv/commands/part_versions.ts";
+import { entryOf } from "../../../storage/testing/fixtures.ts";
+
+/** The kinds of each released version. These lists never change: a new kind needs a new version. */
+const RELEASED: readonly Readonly<Record<string, string>>[] = [
+  {
+    command: "commit open_session compact maintain lease_grant lease_keep_alive lease_revoke " +
+      "set_version",
+    operation: "put delete delete_range get range increment commit",
+    compare: "value version create mod lease count",
+  },
+  {
+    command: "auth atomic_write",
+    mutation: "set set_versionstamped delete delete_prefix sum min max",
+    auth: "settings put_role delete_role create_token revoke_token",
+  },
+  { command: "set_time set_quotas" },
+  {
+    command: "etcd_txn etcd_lease_grant etcd_compact raise_revision",
+    etcdOperation: "put delete_range range commit",
+    etcdCompare: "value version create mod lease",
+  },
+];
+
+Deno.test("a released version has the kinds of commands and parts that it had, and no others", () => {
+  const rows = Object.entries(COMMANDS);
+  const command = Object.fromEntries(rows.map(([kind, row]) => [kind, row.firstVersion]));
+  for (const [at, released] of RELEASED.entries()) {
+    for (const [table, versions] of Object.entries({ command, ...PART_VERSIONS })) {
+      const kinds = Object.keys(versions).filter((kind) => versions[kind] === at + 1);
+      assertEquals(kinds.join(" "), released[table] ?? "", `${table} of version ${at + 1}`);
+    }
+  }
+});
+
+Deno.test("each kind of command has a tag of its own", () => {
+  const tags = Object.values(COMMANDS).map(({ tag }) => tag);
+  assertEquals(tags, tags.map((_, at) => at + 1));
+});
+
+Deno.test("a command waits for the version of its newest part, however deep that is", () => {
+  const token = { name: "t", hash: certificateCredential("t")!, roles: [], expiresMs: 0 };
+  assertEquals(versionOf({ kind: "auth", change: { kind: "create_token", token } }), 4);
+
+  const inner = { kind: "commit", operations: [{ kind: "get", key: "k" }] } as const;
+  const nested = { kind: "commit", operations: [], otherwise: [inner] } as unknown as Command;
+  assertEquals(versionOf(nested), 1);
+  const operations: Record<string, number> = PART_VERSIONS["operation"]!;
+  operations["get"] = 5;
+  try {
+    assertEquals(versionOf(nested), 5);
+  } finally {
+    operations["get"] = 1;
+  }
+});
+
+Deno.test("the store refuses a command before its version, as the releases that skip it do", () => {
+  const commands: readonly Command[] = [
+    { kind: "set_time", timeMs: 1, revision: 1 },
+    { kind: "set_quotas", quotas: [] },
+    { kind: "raise_revision", revision: 10 },
+  ];
+  for (const command of commands) {
+    const kindAt = (version: number) => {
+      const machine = new KvStateMachine();
+      machine.apply({ ...entryOf(1, 1), payload: encodeCommand({ kind: "set_version", version }) });
+      return machine.apply({ ...entryOf(2, 1), payload: encodeCommand(command) }).kind;
+    };
+    const version = versionOf(command);
+    assertEquals([kindAt(version - 1) === "refused", kindAt(version) === "refused"], [true, false]);
+  }
+});
