@@ -10,6 +10,7 @@
 import { listen } from "../server/listener/listener.ts";
 import { LISTENER_LIMITS } from "../server/listener/options.ts";
 import type { ClientSocket } from "../server/listener/client_socket.ts";
+import { systemHost } from "../server/host/system_host.ts";
 
 const MESSAGES = 512;
 const MESSAGE = '{"id":123,"result":{"key":"key-00001234","createRevision":123456,' +
@@ -18,8 +19,8 @@ const MESSAGE = '{"id":123,"result":{"key":"key-00001234","createRevision":12345
 async function openSocket(): Promise<ClientSocket> {
   const { promise, resolve } = Promise.withResolvers<ClientSocket>();
   const { port } = listen({
-    host: "127.0.0.1",
-    port: 0,
+    host: systemHost,
+    address: { host: "127.0.0.1", port: 0 },
     handle: () => ({ status: 200, headers: {}, body: null }),
     onPeerSocket: (socket) => socket.terminate(),
     onClientSocket: (socket) =>

@@ -17,6 +17,8 @@ import { Credentials } from "../server/auth/credentials.ts";
 import { Guard } from "../server/auth/guard.ts";
 import { Monitor } from "../server/monitor/monitor.ts";
 import { ByteBudget } from "../server/service/byte_budget.ts";
+import { systemHost } from "../server/host/system_host.ts";
+import { BUDGET_BYTES_MAX } from "../server/config/memory_limits.ts";
 
 const COMMITTED: CommandResult = {
   kind: "committed",
@@ -27,12 +29,17 @@ const COMMITTED: CommandResult = {
 const STATUS = { leaderId: "n1", term: 7, revision: 1_234_567 } as ReturnType<KvService["status"]>;
 
 const port = {
+  host: systemHost,
   nodeId: "n1",
   clusterId: "bench",
   isStopping: false,
-  guard: new Guard(new KvStateMachine(), new Credentials({ secret: null })),
-  monitor: new Monitor(),
-  budget: new ByteBudget(),
+  guard: new Guard(
+    new KvStateMachine(),
+    new Credentials({ secret: null }, { clock: systemHost.clock }),
+    { dateMs: Date.now },
+  ),
+  monitor: new Monitor(systemHost),
+  budget: new ByteBudget(BUDGET_BYTES_MAX, systemHost.clock),
   events: { revision: 0, compactRevision: 0 } as KvService["events"],
   proposeThen: (_command: unknown, _limit: unknown, settle: { resolve(_: CommandResult): void }) =>
     settle.resolve(COMMITTED),

@@ -22,6 +22,7 @@ import { JsonInput, SLICE_UNITS } from "../server/json/json_input.ts";
 import { txn } from "../server/operations/write.ts";
 import { eventsMessage, SLICE_EVENTS } from "../server/operations/watch_message.ts";
 import { EVENT_STREAM } from "../server/http/watch_stream.ts";
+import { systemHost } from "../server/host/system_host.ts";
 
 /** A body of the largest size, all but its beginning and end made of one unit. */
 function bodyOf(head: string, unit: string, tail: string): string {
@@ -55,7 +56,7 @@ const PUTS = Array.from({ length: LIMITS.commitOperationsMax }, (_, at) => ({
 }));
 
 Deno.bench("make the command of a transaction of 1.5 MiB", () => {
-  const call = txn.parseCall({ success: PUTS });
+  const call = txn.parseCall({ success: PUTS }, systemHost);
   if (call.kind === "propose") encodeCommand(call.command);
 });
 

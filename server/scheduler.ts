@@ -9,9 +9,6 @@
  * @module
  */
 
-import { nextTick } from "node:process";
-import { setImmediate, setTimeout } from "node:timers";
-
 /**
  * A queue of the scheduler. `prompt` is for work that many clients wait for, such as applying entries.
  * `bulk` is for the work of one request. The queues take turns, so that neither starves.
@@ -114,19 +111,3 @@ export class Scheduler {
     else this.#loop.afterTurn(this.#beginTurn);
   };
 }
-
-/**
- * Calls back once the sockets of the last poll have been read, so that their requests form a batch. It
- * is no pause for long work: it lets no further socket in.
- */
-export function afterAllReads(callback: () => void): void {
-  setImmediate(callback);
-}
-
-/** The scheduler of this event loop. The nodes of one process share it, as they share the thread. */
-export const scheduler: Scheduler = new Scheduler({
-  nowMs: () => performance.now(),
-  afterMicrotasks: (callback) => queueMicrotask(() => nextTick(callback)),
-  afterTurn: afterAllReads,
-  afterPoll: (callback, restMs) => void setTimeout(callback, restMs),
-});

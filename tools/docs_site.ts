@@ -16,6 +16,7 @@ import { fitIn } from "./docs_site/type_reference.ts";
 import { openApiDocument } from "../server/openapi/document.ts";
 import { referencePage } from "../server/openapi/reference_page.ts";
 import { GROUPS, pageOf, titleOf } from "./docs_site/pages.ts";
+import { systemHost } from "../server/host/system_host.ts";
 
 const ROOT = fileURLToPath(new URL("../", import.meta.url));
 const HELP = `The documents as a static site
@@ -71,7 +72,7 @@ async function prepare(directory: string): Promise<void> {
   await copy(`${ROOT}docs/images`, `${directory}/docs/images`);
   await Deno.writeTextFile(`${directory}/index.md`, HOME);
   await Deno.mkdir(`${directory}/public`);
-  const document = await openApiDocument();
+  const document = await openApiDocument(systemHost.scheduler);
   await Deno.writeTextFile(`${directory}/public/openapi.json`, JSON.stringify(document));
   await Deno.writeTextFile(`${directory}/public/openapi.html`, referencePage(document));
   await Deno.mkdir(`${directory}/.vitepress`);

@@ -8,7 +8,7 @@ import { Buffer } from "node:buffer";
 import type { AppliedCommand, AuthChange, Author, Key } from "@raftkv/core/kv";
 import { authorJson, roleJson, tokenJson } from "../json/auth_json.ts";
 import { keyText } from "../json/kv_json.ts";
-import { scheduler } from "../scheduler.ts";
+import type { FileReader, Host } from "../host/host.ts";
 
 /** The part of a line that says what happened. */
 export interface Action {
@@ -18,6 +18,7 @@ export interface Action {
 
 /** Options of the log. */
 export interface AuditLogOptions {
+  readonly host: Host;
   /** The data directory. */
   readonly directory: string;
   /** Receives the first of consecutive errors. The node goes on without these lines. */
@@ -106,12 +107,17 @@ export class AuditLog {
 
   /** Reads the lines so far, the oldest first. */
   async *read(): AsyncGenerator<Uint8Array> {
+    const { disk } = this.#options.host;
     using files = new DisposableStack();
     // Between two writes, so that no file is renamed meanwhile and each ends with a line.
-    const opened = this.#writing.then(() =>
-      [this.#olderPath, this.#path].flatMap((path) => files.use(open(path)) ?? [])
-        .map((file) => ({ file, sizeBytes: file.statSync().size }))
-    );
+    const opened = this.#writing.then(async () => {
+      const found: { readonly file: FileReader; readonly sizeBytes: number }[] = [];
+      for (const path of [this.#olderPath, this.#path]) {
+        const file = files.use(await disk.openReader(path));
+        if (file !== null) found.push({ file, sizeBytes: (await disk.stat(path))?.sizeBytes ?? 0 });
+      }
+      return found;
+    });
     this.#writing = opened.then(() => {}, () => {});
     for (const { file, sizeBytes } of await opened) {
       for (let left = sizeBytes; left > 0;) {
@@ -126,6 +132,7 @@ export class AuditLog {
 
   /** Encodes the pending lines in slices. It stops pausing when new lines pile up meanwhile. */
   async #takePending(): Promise<Uint8Array> {
+    const { scheduler } = this.#options.host;
     const pending = this.#pending;
     [this.#pending, this.#pendingBytes] = [[], 0];
     const pieces: Uint8Array[] = [];
@@ -146,32 +153,31 @@ export class AuditLog {
   }
 
   async #write(): Promise<void> {
+    const { host: { disk }, fileBytesMax = FILE_BYTES_MAX } = this.#options;
     try {
-      const lines = await this.#takePending();
-      await Deno.writeFile(this.#path, lines, { append: true, mode: 0o600 });
-      this.#isTorn = this.#hasFailed = false;
-      if ((this.#unsyncedBytes += lines.length) >= SYNC_BYTES) await this.#sync();
-      const { size } = await Deno.stat(this.#path);
-      if (size >= (this.#options.fileBytesMax ?? FILE_BYTES_MAX)) {
-        await Deno.rename(this.#path, this.#olderPath);
-      }
+      await this.#append(await this.#takePending());
+      const sizeBytes = (await disk.stat(this.#path))?.sizeBytes ?? 0;
+      if (sizeBytes >= fileBytesMax) await disk.rename(this.#path, this.#olderPath);
     } catch (error) {
       this.#isTorn = true;
       this.#fail(error);
     }
   }
 
-  async #sync(): Promise<void> {
+  async #append(lines: Uint8Array): Promise<void> {
+    using file = await this.#options.host.disk.openWriter(this.#path, "append");
+    await file.write(lines);
+    this.#isTorn = this.#hasFailed = false;
+    if ((this.#unsyncedBytes += lines.length) < SYNC_BYTES) return;
     this.#unsyncedBytes = 0;
-    using file = await Deno.open(this.#path, { append: true });
-    await file.syncData();
+    await file.sync();
   }
 
   #lastIndex(): number {
     if (this.#index !== null) return this.#index;
     let tail = "";
     try {
-      tail = tailOf(this.#olderPath) + tailOf(this.#path);
+      tail = this.#tailOf(this.#olderPath) + this.#tailOf(this.#path);
     } catch (error) {
       this.#fail(error);
     }
@@ -179,6 +185,11 @@ export class AuditLog {
     const last = Number([...tail.matchAll(/"index":(\d+)\}\n/g)].at(-1)?.[1] ?? 0);
     // The torn line may be one of that entry: better twice than never.
     return this.#index = this.#isTorn ? Math.max(0, last - 1) : last;
+  }
+
+  #tailOf(path: string): string {
+    const bytes = this.#options.host.disk.readTail(path, PIECE_BYTES);
+    return bytes === null ? "" : new TextDecoder().decode(bytes);
   }
 
   #fail(cause: unknown): void {
@@ -198,23 +209,6 @@ function detailOf(change: AuthChange): object {
     default:
       return { name: change.name };
   }
-}
-
-function open(path: string): Deno.FsFile | null {
-  try {
-    return Deno.openSync(path);
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return null;
-    throw error;
-  }
-}
-
-function tailOf(path: string): string {
-  using file = open(path);
-  if (file === null) return "";
-  const bytes = new Uint8Array(Math.min(PIECE_BYTES, file.statSync().size));
-  file.seekSync(-bytes.length, Deno.SeekMode.End);
-  return new TextDecoder().decode(bytes.subarray(0, file.readSync(bytes) ?? 0));
 }
 
 const FILE_BYTES_MAX = 33_554_432;

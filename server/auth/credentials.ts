@@ -13,15 +13,24 @@ import {
   readToken,
 } from "../config/credential_files.ts";
 import type { SecurityConfig, TlsMode } from "../config/security.ts";
-import type { HostGauges } from "../monitor/monitor.ts";
+import type { NodeGauges } from "../monitor/monitor.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import { hashOf, memberTokenOf } from "./tokens.ts";
+import { repeat } from "../host/clock.ts";
+import type { Clock, Timer } from "../host/host.ts";
 
 /** The content of the files. */
 interface Content {
   certificates: Certificates | null;
   secret: readonly string[];
   "root token": string | null;
+}
+
+/** Dependencies of the credentials. */
+export interface CredentialsOptions {
+  readonly clock: Clock;
+  /** Receives reloads and faults. */
+  readonly onEvent?: (event: NodeEvent) => void;
 }
 
 /** Reads the files once a second: a watcher would miss the links that Kubernetes replaces. */
@@ -31,7 +40,8 @@ export class Credentials implements Disposable {
   readonly #readers: { readonly [Part in keyof Content]: () => Content[Part] };
   readonly #content: Content;
   readonly #onEvent: (event: NodeEvent) => void;
-  readonly #timer: ReturnType<typeof setInterval> | undefined;
+  readonly #clock: Clock;
+  readonly #timer: Pick<Timer, "cancel"> | undefined;
   /** The last problem of each part, which is reported once. */
   readonly #problems = new Map<keyof Content, string>();
   readonly #use: CertificateUse;
@@ -40,7 +50,7 @@ export class Credentials implements Disposable {
   #vouched: ReadonlyMap<string, string> | null = null;
 
   /** @throws {ConfigError} if a file cannot be used */
-  constructor(config: SecurityConfig, onEvent: (event: NodeEvent) => void = () => {}) {
+  constructor(config: SecurityConfig, { clock, onEvent = () => {} }: CredentialsOptions) {
     const { secret, secretFile, rootTokenFile, tls } = config;
     const read = this.#readers = {
       certificates: () => tls === undefined ? null : readServerCertificates(tls),
@@ -54,11 +64,12 @@ export class Credentials implements Disposable {
       secret: read.secret(),
       "root token": read["root token"](),
     };
+    this.#clock = clock;
     this.#onEvent = onEvent;
     this.#use = tls?.use ?? { isServer: true, isClient: false, url: null };
     this.#reportFaults();
     if (secretFile ?? rootTokenFile ?? tls) {
-      this.#timer = setInterval(() => this.reload(), RELOAD_MS);
+      this.#timer = repeat(clock, RELOAD_MS, () => this.reload());
     }
   }
 
@@ -68,9 +79,9 @@ export class Credentials implements Disposable {
   }
 
   /** The state of the credentials, for status and metrics. */
-  get gauges(): Pick<HostGauges, "certificate" | "unusable" | "faults" | "requiresTls"> {
+  get gauges(): Pick<NodeGauges, "certificate" | "unusable" | "faults" | "requiresTls"> {
     const { certificates, requiresTls } = this;
-    const certificate = certificates === null ? null : chainOf(certificates).expiry;
+    const certificate = certificates === null ? null : chainOf(certificates, this.#clock).expiry;
     return { certificate, unusable: [...this.#problems.keys()], faults: this.#faults, requiresTls };
   }
 
@@ -122,7 +133,7 @@ export class Credentials implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    clearInterval(this.#timer);
+    this.#timer?.cancel();
   }
 
   #reloadPart<Part extends keyof Content>(what: Part): void {
@@ -137,7 +148,8 @@ export class Credentials implements Disposable {
   }
 
   #faultOf({ certificates }: Content): string | null {
-    return certificates === null ? null : chainOf(certificates).faultFor(this.#use, Date.now());
+    if (certificates === null) return null;
+    return chainOf(certificates, this.#clock).faultFor(this.#use, this.#clock.dateMs());
   }
 
   /** Warns and goes on: a node that runs takes corrected files, and one that has ended does not. */
@@ -163,8 +175,8 @@ const SPACE_IN_SECRET = "The secret begins or ends with white space, which is pa
 /** The checks repeat every second, and the signatures need not. */
 const CHAINS = new WeakMap<Certificates, CertificateChain>();
 
-function chainOf(certificates: Certificates): CertificateChain {
-  const chain = CHAINS.get(certificates) ?? new CertificateChain(certificates, Date.now());
+function chainOf(certificates: Certificates, clock: Clock): CertificateChain {
+  const chain = CHAINS.get(certificates) ?? new CertificateChain(certificates, clock.dateMs());
   CHAINS.set(certificates, chain);
   return chain;
 }

@@ -33,7 +33,7 @@ export class Guard {
   /** Returns the date by which tokens expire. */
   readonly dateMs: () => number;
 
-  constructor(source: AuthSource, credentials: Credentials, { dateMs = Date.now } = {}) {
+  constructor(source: AuthSource, credentials: Credentials, { dateMs }: Pick<Guard, "dateMs">) {
     this.dateMs = dateMs;
     this.#source = source;
     this.#credentials = credentials;

@@ -7,6 +7,7 @@
 import { CLOCK_SKEW_MS_MAX } from "@raftkv/core/api";
 import { type Configuration, type NodeId, quorumValue } from "@raftkv/core/raft";
 import type { ReceivedReport } from "@raftkv/core/replica";
+import type { Clock } from "../host/host.ts";
 
 /** The members of a cluster, and their clocks. */
 export interface MemberClocks {
@@ -17,13 +18,14 @@ export interface MemberClocks {
 /** Returns the node's own date, unless a quorum is ahead of it or behind it: then the nearest of theirs. */
 export function majorityDateMs(
   { configuration, reports }: MemberClocks,
-  { ownMs, nowMs }: { readonly ownMs: number; readonly nowMs: () => number },
+  clock: Clock,
 ): number {
+  const ownMs = clock.dateMs();
   const aheadMs = (id: NodeId) => {
     const report = reports.get(id);
     if (report === undefined || Math.abs(report.skewMs) <= CLOCK_SKEW_MS_MAX) return 0;
     // This node's clock may have been corrected since the report.
-    return Math.round(report.timeMs + nowMs() - report.receivedMs - ownMs);
+    return Math.round(report.timeMs + clock.nowMs() - report.receivedMs - ownMs);
   };
   if (configuration.voters.every((id) => aheadMs(id) === 0)) return ownMs;
   return ownMs + Math.max(0, quorumValue(configuration, aheadMs)) -

@@ -4,14 +4,15 @@
  * @module
  */
 
-import { createHash, createHmac, randomBytes } from "node:crypto";
+import { createHash, createHmac } from "node:crypto";
+import type { Host } from "../host/host.ts";
 
 /** Begins the tokens that a cluster makes, so that scanners of secrets can find them. */
 export const TOKEN_PREFIX = "rkv_";
 
 /** Returns a token of 256 random bits. */
-export function newToken(): string {
-  return TOKEN_PREFIX + randomBytes(32).toString("base64url");
+export function newToken({ randomBytes }: Host): string {
+  return TOKEN_PREFIX + randomBytes(32).toBase64({ alphabet: "base64url", omitPadding: true });
 }
 
 /** Returns the hash by which a token is stored. A random token needs no salt and no slow hash. */

@@ -23,6 +23,7 @@ import type {
 } from "./protocol/messages.ts";
 import type { Call, EtcdService } from "./protocol/service.ts";
 import type { EtcdStore } from "./store.ts";
+import { drawId } from "@raftkv/core";
 
 /** etcd's shortest time to live with its default timing. */
 const TTL_SECONDS_MIN = 2;
@@ -80,7 +81,7 @@ export async function grant(
 ): Promise<{ readonly id: Int64 } & LeaseKeepAliveResponse> {
   const ttl = Math.max(TTL_SECONDS_MIN, Number(request.ttl));
   if (ttl * 1_000 > ETCD_LIMITS.leaseTtlMsMax) throw ETCD_ERRORS.ttlTooLarge;
-  const id = request.id || 2 ** 51 + Math.floor(Math.random() * 2 ** 51);
+  const id = request.id || 2 ** 51 + drawId(store.random) % 2 ** 51;
   const alias = leaseAliasOf(id);
   const { revision } = await store.propose(call, {
     kind: "etcd_lease_grant",

@@ -10,18 +10,18 @@ import { concurrencyMethods } from "./concurrency.ts";
 import { kvMethods } from "./kv.ts";
 import { leaseMethods } from "./leases.ts";
 import type { EtcdService } from "./protocol/service.ts";
-import { type EtcdHost, EtcdStore } from "./store.ts";
+import { type EtcdNode, EtcdStore } from "./store.ts";
 import { watchMethods } from "./watch_stream.ts";
 
 /** Returns the methods of a node. */
-export function createEtcdService(host: EtcdHost): EtcdService {
-  const store = new EtcdStore(host);
+export function createEtcdService(node: EtcdNode): EtcdService {
+  const store = new EtcdStore(node);
   return {
     ...kvMethods(store),
     ...watchMethods(store),
     ...leaseMethods(store),
     ...concurrencyMethods(store),
     ...clusterMethods(store),
-    ...accessMethods(host.service, () => store.header()),
+    ...accessMethods(node.service, () => store.header()),
   };
 }

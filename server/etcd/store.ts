@@ -7,14 +7,15 @@
 import type { Command, EtcdReader, KvStateMachine, Permission, Steps } from "@raftkv/core/kv";
 import { Semaphore } from "../listener/semaphore.ts";
 import { type Accepted, type ServiceCall, start } from "../operations/service_call.ts";
-import { scheduler } from "../scheduler.ts";
 import type { KvService } from "../service/kv_service.ts";
 import { numericIdOf } from "./numeric_id.ts";
 import type { ResponseHeader } from "./protocol/messages.ts";
 import type { Call } from "./protocol/service.ts";
+import { seededRandom } from "../host/random.ts";
+import type { Random } from "@raftkv/core";
 
 /** The parts of a node that serve etcd's API. */
-export interface EtcdHost {
+export interface EtcdNode {
   readonly service: KvService;
   readonly machine: KvStateMachine;
 }
@@ -43,11 +44,14 @@ export class EtcdStore {
   readonly #clusterId: number;
   /** The node's id for etcd's clients. */
   readonly memberId: number;
+  /** Draws the ids of leases. */
+  readonly random: Random;
   readonly #largeReads = new Semaphore(LARGE_READS_MAX);
 
-  constructor({ service, machine }: EtcdHost) {
+  constructor({ service, machine }: EtcdNode) {
     this.service = service;
     this.machine = machine;
+    this.random = seededRandom(service.host);
     this.#clusterId = numericIdOf(service.clusterId);
     this.memberId = numericIdOf(service.nodeId);
   }
@@ -110,6 +114,7 @@ export class EtcdStore {
   }
 
   async #runLong<Result>({ signal }: Call, steps: Steps<Result>): Promise<Result> {
+    const { scheduler } = this.service.host;
     let [work, isLarge] = [0, false];
     try {
       while (true) {

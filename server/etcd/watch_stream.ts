@@ -6,7 +6,6 @@
  */
 
 import { ApiError } from "@raftkv/core/api";
-import { scheduler } from "../scheduler.ts";
 import {
   type Event,
   FilterType,
@@ -19,6 +18,7 @@ import type { Call, EtcdService } from "./protocol/service.ts";
 import { countOf, keyRangeOf } from "./requests.ts";
 import type { EtcdStore } from "./store.ts";
 import { sizeBytesOf, Watcher } from "./watcher.ts";
+import type { Host } from "../host/host.ts";
 
 /** Limits of the watches of a node. */
 export interface WatchLimits {
@@ -81,6 +81,7 @@ interface Watch {
 class WatchStream {
   readonly #node: WatchNode;
   readonly #store: EtcdStore;
+  readonly #host: Host;
   readonly #call: Call;
   readonly #watches = new Map<Int64, Watch>();
   readonly #ready = new Set<Watch>();
@@ -94,6 +95,7 @@ class WatchStream {
   constructor(node: WatchNode, call: Call) {
     this.#node = node;
     this.#store = node.store;
+    this.#host = node.store.service.host;
     this.#call = call;
   }
 
@@ -115,7 +117,7 @@ class WatchStream {
         if (this.#request === null && this.#ready.size === 0 && this.#failure === null) {
           await new Promise<void>((resolve) => this.#wake = resolve);
           this.#workBytes = 0;
-        } else if (this.#isBusy()) await scheduler.pause();
+        } else if (this.#isBusy()) await this.#host.scheduler.pause();
       }
       throw this.#failure.thrown;
     } finally {
@@ -184,7 +186,7 @@ class WatchStream {
       mayFragment: request.fragment,
       reportsProgress: request.progressNotify,
       weight,
-      sentMs: performance.now(),
+      sentMs: this.#host.clock.nowMs(),
       interrupt: new AbortController(),
       waited: Promise.resolve(),
     };
@@ -225,12 +227,12 @@ class WatchStream {
     yield* this.#send(watch, machine.revision);
     if (!this.#isOpen(watch)) return;
     if (watcher.next <= machine.revision) return void this.#ready.add(watch);
-    if (performance.now() >= watch.sentMs + progressMs) {
-      watch.sentMs = performance.now();
+    if (this.#host.clock.nowMs() >= watch.sentMs + progressMs) {
+      watch.sentMs = this.#host.clock.nowMs();
       const hasBegun = watcher.options.revision <= machine.revision;
       if (reportsProgress && hasBegun) yield { header: this.#store.header(), watchId: watch.id };
     }
-    const waitMsMax = Math.max(1, watch.sentMs + progressMs - performance.now());
+    const waitMsMax = Math.max(1, watch.sentMs + progressMs - this.#host.clock.nowMs());
     watch.waited = watcher.wait({ waitMsMax, signal: watch.interrupt.signal }).then(() => {
       if (this.#isOpen(watch)) this.#ready.add(watch);
       this.#wake();
@@ -250,7 +252,7 @@ class WatchStream {
     const denial = store.service.guard.check(this.#call.caller, needs);
     if (denial !== null) return yield this.#cancel(watch, { cancelReason: denialOf(denial) });
     if (events.length === 0) return;
-    watch.sentMs = performance.now();
+    watch.sentMs = this.#host.clock.nowMs();
     for (const event of events) this.#workBytes += sizeBytesOf(event);
     const header = store.header(watcher.next - 1);
     const parts = watch.mayFragment ? fragmentsOf(events) : [events];
@@ -272,7 +274,7 @@ class WatchStream {
       watch.interrupt = new AbortController();
       await watch.waited;
       while (this.#isOpen(watch) && watch.watcher.next <= revision) {
-        if (this.#isBusy()) await scheduler.pause();
+        if (this.#isBusy()) await this.#host.scheduler.pause();
         yield* this.#send(watch, revision);
       }
     }

@@ -5,6 +5,7 @@
  */
 
 import type { Instant } from "@raftkv/core";
+import type { Timers } from "@raftkv/transport";
 import type { Clock, Timer } from "./host.ts";
 
 /**
@@ -15,6 +16,16 @@ export function instantOf(clock: Clock): Instant {
   const monotonicMs = clock.nowMs();
   const wallMs = Math.round(clock.originMs + monotonicMs);
   return { monotonicMs, wallMs, systemMs: clock.dateMs() };
+}
+
+/** Returns the timers of a clock as the transport takes them. */
+export function meshTimersOn(clock: Clock): Timers {
+  return {
+    setTimer(delayMs, ring) {
+      const timer = clock.setTimer(delayMs, ring);
+      return () => timer.cancel();
+    },
+  };
 }
 
 /** Resolves after a delay. Rejects with the signal's reason as soon as that is aborted. */

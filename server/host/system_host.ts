@@ -5,41 +5,26 @@
  * @module
  */
 
-import { scheduler } from "../scheduler.ts";
-import type { Clock, Host, Timer } from "./host.ts";
+import { nextTick } from "node:process";
+import { setImmediate, setTimeout } from "node:timers";
+import { Scheduler } from "../scheduler.ts";
+import type { Host } from "./host.ts";
+import { systemClock } from "./system_clock.ts";
 import { systemDisk } from "./system_disk.ts";
 import { systemNetwork } from "./system_network.ts";
+import { systemRandomBytes } from "./system_random.ts";
 import { systemResources } from "./system_resources.ts";
-
-class SystemTimer implements Timer {
-  readonly #id: ReturnType<typeof setTimeout>;
-
-  constructor(delayMs: number, ring: () => void) {
-    this.#id = setTimeout(ring, Math.max(0, delayMs));
-  }
-
-  cancel(): void {
-    clearTimeout(this.#id);
-  }
-
-  keepAlive(isKept: boolean): void {
-    if (isKept) Deno.refTimer(this.#id);
-    else Deno.unrefTimer(this.#id);
-  }
-}
-
-const clock: Clock = {
-  nowMs: () => performance.now(),
-  dateMs: () => Date.now(),
-  originMs: performance.timeOrigin,
-  setTimer: (delayMs, ring) => new SystemTimer(delayMs, ring),
-};
 
 /** This process and its machine. The nodes of one process share the scheduler, as they share the thread. */
 export const systemHost: Host = {
-  clock,
-  scheduler,
-  randomBytes: (count) => crypto.getRandomValues(new Uint8Array(count)),
+  clock: systemClock,
+  scheduler: new Scheduler({
+    nowMs: systemClock.nowMs,
+    afterMicrotasks: (callback) => queueMicrotask(() => nextTick(callback)),
+    afterTurn: (callback) => void setImmediate(callback),
+    afterPoll: (callback, restMs) => void setTimeout(callback, restMs),
+  }),
+  randomBytes: systemRandomBytes,
   disk: systemDisk,
   network: systemNetwork,
   resources: systemResources,

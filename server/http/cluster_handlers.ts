@@ -86,8 +86,9 @@ export const auditHandler: RouteHandler = async (c, route) => {
   const { service, caller } = c.get("raftkv");
   const fields = auditLog.parse(await requestFields(c, route));
   await execute(service, readCall(fields, TO_AUDIT, () => null), caller);
+  const { scheduler } = service.host;
   const check = () => service.guard.check(caller, [TO_AUDIT]);
-  return replyBytes(c, pacedStream(service.auditLog?.read() ?? [], check), {
+  return replyBytes(c, pacedStream(service.auditLog?.read() ?? [], { scheduler, check }), {
     type: "application/x-ndjson",
   });
 };
@@ -104,10 +105,12 @@ export const backupHandler: RouteHandler = async (c, route) => {
     audited: { action: "backup" },
     respond: () => service.capture({ timeoutMs: timeout }),
   }, caller);
+  const { clock, scheduler } = service.host;
   const identity = { clusterId: service.clusterId, nodeId: service.nodeId as NodeId };
-  const pieces = encodeBackup({ identity, takenAtMs: Date.now(), revision, point }, slices);
+  const pieces = encodeBackup({ identity, takenAtMs: clock.dateMs(), revision, point }, slices);
   const name = `raftkv-${service.clusterId}-${point.last.index}.backup`;
-  return replyBytes(c, pacedStream(pieces, () => service.guard.check(caller, [needs])), {
+  const check = () => service.guard.check(caller, [needs]);
+  return replyBytes(c, pacedStream(pieces, { scheduler, check }), {
     revision,
     headers: { "content-disposition": `attachment; filename="${name}"` },
   });

@@ -24,7 +24,7 @@ import { failureResponse } from "../listener/message.ts";
 import { duration } from "../operations/fields.ts";
 import { idempotencyKey } from "../operations/idempotency_key.ts";
 import type { AtomicWrites } from "../kv_connect/atomic_writes.ts";
-import type { DatabaseCall, DatabaseHost } from "../kv_connect/call.ts";
+import type { DatabaseCall, DatabaseNode } from "../kv_connect/call.ts";
 import { Database } from "../kv_connect/database.ts";
 import { metadataOf } from "../kv_connect/metadata.ts";
 import { rangesOf, snapshotRead, type WantedRange } from "../kv_connect/snapshot_read.ts";
@@ -42,16 +42,16 @@ import { acceptsType, replyBytes, replyFailure } from "./response.ts";
 
 /** The databases of Deno KV on one node. */
 export interface DenoKvOptions {
-  readonly host: DatabaseHost;
+  readonly node: DatabaseNode;
   readonly writes: AtomicWrites;
   readonly watches: Watches;
 }
 
 /** Creates the sub-app of the databases. */
-export function denoKvRoutes({ host, writes, watches }: DenoKvOptions): Hono<ApiEnv> {
+export function denoKvRoutes({ node, writes, watches }: DenoKvOptions): Hono<ApiEnv> {
   const app = new Hono<ApiEnv>();
-  const callOf = callReader(host);
-  const measure = (path: string) => metrics(host.service.monitor.route("POST", path));
+  const callOf = callReader(node);
+  const measure = (path: string) => metrics(node.service.monitor.route("POST", path));
   const post = (path: string, handler: ApiHandler) =>
     app.post(patternOf(path), measure(path), withBody(handler)).all(allow("POST"));
 
@@ -83,15 +83,15 @@ export function denoKvRoutes({ host, writes, watches }: DenoKvOptions): Hono<Api
       return next();
     }
     return measure(OPERATIONS.kvConnect.path)(c, async () => {
-      c.res = await withBody(open)(c).catch((thrown) => replyError(c, thrown, host));
+      c.res = await withBody(open)(c).catch((thrown) => replyError(c, thrown, node));
     });
   });
 
-  return app.onError((error, c) => replyError(c, error, host));
+  return app.onError((error, c) => replyError(c, error, node));
 }
 
 /** Returns the function that reads database and time limit of a request. It keeps recent databases. */
-function callReader(host: DatabaseHost): (c: ApiContext) => DatabaseCall {
+function callReader(node: DatabaseNode): (c: ApiContext) => DatabaseCall {
   const databases = new Map<string, Database>();
   return (c) => {
     const { path, query, caller } = c.get("raftkv");
@@ -99,7 +99,7 @@ function callReader(host: DatabaseHost): (c: ApiContext) => DatabaseCall {
     let database = databases.get(name);
     if (database === undefined) {
       if (databases.size === DATABASES_MAX) databases.clear();
-      databases.set(name, database = new Database(name, host.service.clusterId));
+      databases.set(name, database = new Database(name, node.service.clusterId));
     }
     const version = c.req.header("x-denokv-version") ?? "3";
     if (version !== "2" && version !== "3") {
@@ -119,7 +119,8 @@ function callReader(host: DatabaseHost): (c: ApiContext) => DatabaseCall {
     // `fetch` in Deno has the same agent, but names a language.
     const isDenoClient = c.req.header("user-agent")?.startsWith("Deno/") === true &&
       c.req.header("accept-language") === undefined;
-    return { host, database, caller, timeoutMs, awaitRoom, pace: new Pace(), isDenoClient };
+    const pace = new Pace(node.service.host.scheduler);
+    return { node, database, caller, timeoutMs, awaitRoom, pace, isDenoClient };
   };
 }
 
@@ -166,16 +167,16 @@ async function atomicWrite(
   } catch (thrown) {
     if (!isHeadSent) throw thrown;
     // The client gets the body alone; the status is for the metrics.
-    const { status } = replyError(c, thrown, call.host);
+    const { status } = replyError(c, thrown, call.node);
     return replyBytes(c, lateFailureOf(failureOf(thrown).outcome), { status });
   }
 }
 
 /** Responds with a failure as text. Clients repeat a request after any 5xx, without end. */
-function replyError(c: ApiContext, thrown: unknown, host: DatabaseHost): Response {
+function replyError(c: ApiContext, thrown: unknown, node: DatabaseNode): Response {
   const failure = failureOf(thrown);
   const { code, message, outcome } = failure;
-  if (code === "internal") host.onInternalError(thrown);
+  if (code === "internal") node.onInternalError(thrown);
   if (acceptsType(c, "application/json", { usual: "text/plain" })) return replyFailure(c, failure);
   const { status, headers } = failureResponse(failure);
   headers["content-type"] = "text/plain; charset=utf-8";

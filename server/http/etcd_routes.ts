@@ -18,12 +18,12 @@ import { type Message, PIECE_BYTES, sizeOf, typeOf } from "../etcd/protocol/mess
 import { ETCD_VERSION, type Method, type MethodName, METHODS } from "../etcd/protocol/methods.ts";
 import { ETCD_ERRORS, type GrpcError, grpcErrorOf, httpStatusOf } from "../etcd/protocol/status.ts";
 import { textOfBody } from "../json/request_body.ts";
-import { scheduler } from "../scheduler.ts";
 import { messageOf } from "./adapter.ts";
 import type { ApiContext, ApiEnv } from "./context.ts";
 import { allow, metrics, withBody } from "./middleware.ts";
 import { pacedStream } from "./paced_stream.ts";
 import { reply, replyBytes } from "./response.ts";
+import type { Scheduler } from "../scheduler.ts";
 
 /** Creates the sub-app of the gateway. Older clients use the paths of its previews. */
 export function etcdRoutes(dispatcher: Dispatcher): Hono<ApiEnv> {
@@ -67,13 +67,14 @@ async function serve(c: ApiContext, dispatcher: Dispatcher, name: MethodName): P
   const { caller, body } = c.get("raftkv");
   const method: Method = METHODS[name];
   const implementation = dispatcher.implementationOf(name);
+  const { scheduler } = dispatcher.service.host;
   const text = textOfBody(body);
   const call = dispatcher.open(caller, metadataOf(c));
   let isStreaming = false;
   try {
     const request = method.kind === "bidirectional"
-      ? requestsOf(method, { text, call })
-      : await requestOf(method, text);
+      ? requestsOf(method, { text, call, scheduler })
+      : await requestOf(method, text, scheduler);
     if (method.kind === "unary") {
       return replyMessage(c, method, await implementation(request, call));
     }
@@ -85,15 +86,19 @@ async function serve(c: ApiContext, dispatcher: Dispatcher, name: MethodName): P
     const first = await unlessEnded(call, responses.next());
     isStreaming = true;
     const errorOf = (thrown: unknown) => dispatcher.errorOf(thrown, caller);
-    const lines = linesOf(method, { first, responses, call, errorOf });
+    const lines = linesOf(method, { first, responses, call, errorOf, scheduler });
     return replyBytes(c, lines, { ...JSON_TYPE, isEndless: true });
   } finally {
     if (!isStreaming) call.end(ETCD_ERRORS.canceled);
   }
 }
 
-async function requestOf({ request: name }: Method, text: string): Promise<Message> {
-  const request = await parseJson(typeOf(name), text);
+async function requestOf(
+  { request: name }: Method,
+  text: string,
+  scheduler: Scheduler,
+): Promise<Message> {
+  const request = await parseJson(typeOf(name), text, scheduler);
   if (text.length > PIECE_BYTES) {
     checkSize(sizeOf(typeOf(name), request, { sizeBytesMax: Infinity }));
   }
@@ -102,11 +107,15 @@ async function requestOf({ request: name }: Method, text: string): Promise<Messa
 
 async function* requestsOf(
   method: Method,
-  { text, call }: { readonly text: string; readonly call: OpenCall },
+  { text, call, scheduler }: {
+    readonly text: string;
+    readonly call: OpenCall;
+    readonly scheduler: Scheduler;
+  },
 ): AsyncGenerator<Message> {
   try {
     for (const part of splitJson(text)) {
-      yield await requestOf(method, part);
+      yield await requestOf(method, part, scheduler);
       if (part.length < text.length && scheduler.isSpent) await scheduler.pause();
     }
   } catch (thrown) {
@@ -135,11 +144,9 @@ function replyMessage(c: ApiContext, { response: name }: Method, response: Messa
   const type = typeOf(name);
   const pieces = jsonPieces(type, response);
   if (sizeOf(type, response) <= PIECE_BYTES) return reply(c, [...pieces].join(""));
-  return replyBytes(
-    c,
-    pacedStream(pieces.map((piece) => Buffer.from(piece)), () => null),
-    JSON_TYPE,
-  );
+  const { scheduler } = c.get("raftkv").service.host;
+  const bytes = pieces.map((piece) => Buffer.from(piece));
+  return replyBytes(c, pacedStream(bytes, { scheduler, check: () => null }), JSON_TYPE);
 }
 
 /** A stream whose first response has come. */
@@ -148,12 +155,13 @@ interface BegunStream {
   readonly responses: AsyncIterator<Message>;
   readonly call: OpenCall;
   readonly errorOf: (thrown: unknown) => GrpcError;
+  readonly scheduler: Scheduler;
 }
 
 /** Sends each message as one line in one chunk: some clients parse each chunk by itself. */
 function linesOf(
   { response: name }: Method,
-  { first, responses, call, errorOf }: BegunStream,
+  { first, responses, call, errorOf, scheduler }: BegunStream,
 ): ReadableStream<Uint8Array> {
   let ready: IteratorResult<Message> | null = first;
   let isCanceled = false;

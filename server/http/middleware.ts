@@ -15,7 +15,6 @@ import { bodyBytesMaxOf } from "../listener/message.ts";
 import { targetFailure } from "../listener/request_target.ts";
 import type { RouteMonitor } from "../monitor/route_monitor.ts";
 import { authenticationOf, execute } from "../operations/service_call.ts";
-import { scheduler } from "../scheduler.ts";
 import { SMALL_REQUEST_BYTES } from "../service/byte_budget.ts";
 import type { KvService } from "../service/kv_service.ts";
 import { messageOf, rawTargetOf } from "./adapter.ts";
@@ -107,7 +106,7 @@ export function withBody(handler: ApiHandler): ApiHandler {
     if (body.length <= SMALL_REQUEST_BYTES) return handler(c);
     return request.service.budget.hold(body.length, async () => {
       await requireToken(request);
-      await scheduler.pause();
+      await request.service.host.scheduler.pause();
       return handler(c);
     });
   };
@@ -133,7 +132,7 @@ async function receiveStream(c: ApiContext, handler: ApiHandler): Promise<Respon
       body.raw(chunk);
     }
     request.body = body.finish();
-    if (heldBytes > 0) await scheduler.pause();
+    if (heldBytes > 0) await request.service.host.scheduler.pause();
     return await handler(c);
   } finally {
     budget.release(heldBytes);

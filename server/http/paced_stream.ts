@@ -5,17 +5,17 @@
  */
 
 import type { ApiError } from "@raftkv/core/api";
-import { scheduler } from "../scheduler.ts";
+import type { Scheduler } from "../scheduler.ts";
 
 /**
  * Creates each piece in a slice of the scheduler, once the client has taken the last one: a slow client
  * costs no memory, and a fast one delays no other.
  *
- * @param check Returns the failure of a client that has lost its permission. The stream then breaks off.
+ * @param options `check` returns the failure of a client that has lost its permission. The stream then breaks off.
  */
 export function pacedStream(
   pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
-  check: () => ApiError | null,
+  { scheduler, check }: { readonly scheduler: Scheduler; readonly check: () => ApiError | null },
 ): ReadableStream<Uint8Array> {
   return ReadableStream.from(async function* () {
     await scheduler.pause();

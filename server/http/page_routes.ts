@@ -43,7 +43,7 @@ function referenceRoutes(): Hono<ApiEnv> {
   let page: string | undefined;
   const documentFor = async (c: ApiContext) => {
     await requestFields(c, { schema: NO_FIELDS, path: "" });
-    return await (document ??= openApiDocument());
+    return await (document ??= openApiDocument(c.get("raftkv").service.host.scheduler));
   };
   const app = new Hono<ApiEnv>();
   app.get("/openapi.json", async (c) => reply(c, JSON.stringify(await documentFor(c))))

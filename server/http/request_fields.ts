@@ -10,9 +10,9 @@ import { fieldsOf, type JsonFields, JsonInput } from "../json/json_input.ts";
 import { textOfBody } from "../json/request_body.ts";
 import type { RequestSchema } from "../operations/operation.ts";
 import type { Route } from "../operations/routes.ts";
-import { scheduler } from "../scheduler.ts";
 import type { ApiContext } from "./context.ts";
 import { parseQuery } from "./query.ts";
+import type { Scheduler } from "../scheduler.ts";
 
 /**
  * Collects the fields of a request, still unvalidated. Only a long body takes a promise.
@@ -23,7 +23,7 @@ export function requestFields(
   c: ApiContext,
   { schema, path: template }: Pick<Route, "schema" | "path">,
 ): JsonFields | Promise<JsonFields> {
-  const { path, query, body } = c.get("raftkv");
+  const { service, path, query, body } = c.get("raftkv");
   const fields = pathFields(path, template);
   if (query !== "") addQueryFields(fields, query, schema);
   for (const [name, header] of schema.headers) {
@@ -39,7 +39,8 @@ export function requestFields(
   }
   const input = new JsonInput(textOfBody(body));
   const complete = () => addBodyFields(fields, input.result, schema);
-  return parseSlice(input, schema) ? complete() : parseRest(input, schema).then(complete);
+  if (parseSlice(input, schema)) return complete();
+  return parseRest(input, schema, service.host.scheduler).then(complete);
 }
 
 /**
@@ -132,7 +133,11 @@ function parseSlice(input: JsonInput, { failures }: RequestSchema): boolean {
 }
 
 /** Parses the rest of a long body. */
-async function parseRest(input: JsonInput, schema: RequestSchema): Promise<void> {
+async function parseRest(
+  input: JsonInput,
+  schema: RequestSchema,
+  scheduler: Scheduler,
+): Promise<void> {
   do if (scheduler.isSpent) await scheduler.pause(); while (!parseSlice(input, schema));
   if (scheduler.isSpent) await scheduler.pause();
 }

@@ -33,7 +33,7 @@ export const operationHandler: RouteHandler = async (c, route) => {
   invariant("parseCall" in schema, "a route without a call has a handler of its own");
   if (route.method !== "get") refuseCondition(c, schema);
   const fields = requestFields(c, route);
-  const call = schema.parseCall(fields instanceof Promise ? await fields : fields);
+  const call = schema.parseCall(fields instanceof Promise ? await fields : fields, service.host);
   const executed = await execute(service, call, caller);
   // A write has taken effect, so that its response cannot be refused.
   if (call.kind !== "read" || typeof executed.result.json === "string") {
@@ -47,11 +47,11 @@ function replyExecuted(c: ApiContext, { result, served }: Executed): Response | 
   const etag = modRevision === undefined ? undefined : etagOf(modRevision);
   const options = { revision, served, etag, headers: replayed && REPLAYED };
   if (typeof json === "string") return reply(c, json, options);
-  const { budget } = c.get("raftkv").service;
+  const { host, budget } = c.get("raftkv").service;
   // Without room to hold a value and its text until later slices, the node writes it now.
   const heldBytes = 3 * valueBytes;
   if (!budget.maybeTake(heldBytes)) return reply(c, finishTextSync(json), options);
-  return finishText(json).finally(() => budget.release(heldBytes))
+  return finishText(json, host.scheduler).finally(() => budget.release(heldBytes))
     .then((text) => reply(c, text, options));
 }
 
@@ -91,11 +91,14 @@ export const rangeHandler: RouteHandler = async (c, route) => {
   const query = wholeRange.parse(await requestFields(c, { ...route, schema: wholeRange }));
   // A count is one line either way.
   if (query.countOnly === true) {
-    return replyExecuted(c, await execute(service, wholeRange.call(query), caller));
+    return replyExecuted(c, await execute(service, wholeRange.call(query, service.host), caller));
   }
   const { result: view, served } = await execute(service, rangeViewCall(query), caller);
   const { revision } = view.range;
-  const body = pacedStream(ndjsonOf(view), () => service.guard.check(caller, [toRead(view.range)]));
+  const body = pacedStream(ndjsonOf(view), {
+    scheduler: service.host.scheduler,
+    check: () => service.guard.check(caller, [toRead(view.range)]),
+  });
   return replyBytes(c, body, { revision, served, type: LINES });
 };
 

@@ -25,7 +25,6 @@ import {
   type Watch,
 } from "../operations/watch_message.ts";
 import { toRead } from "../operations/read.ts";
-import { scheduler } from "../scheduler.ts";
 
 /** Starts a watch: server-sent events, which browsers resume by themselves, or lines. */
 export const watchHandler: RouteHandler = async (c, route) => {
@@ -126,7 +125,10 @@ function isLast(type: WatchMessage["type"]): boolean {
 }
 
 /** The node, as a watch needs it. */
-type WatchService = Pick<KvService, "events" | "isStopping" | "status" | "guard" | "monitor">;
+type WatchService = Pick<
+  KvService,
+  "host" | "events" | "isStopping" | "status" | "guard" | "monitor"
+>;
 
 /** The progress of a stream. */
 interface Position {
@@ -141,7 +143,7 @@ async function nextMessage(
   watch: Watch,
   { position, signal }: { readonly position: Position; readonly signal: AbortSignal },
 ): Promise<WatchMessage | "end" | null> {
-  const { events } = service;
+  const { host: { scheduler }, events } = service;
   const { range, kinds, bookmarkMs: waitMsMax } = watch;
   if (position.cursor.next > events.revision) {
     const next = await events.changed(range, position.cursor.next, { waitMsMax, signal });

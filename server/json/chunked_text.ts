@@ -5,7 +5,7 @@
  * @module
  */
 
-import { scheduler } from "../scheduler.ts";
+import type { Scheduler } from "../scheduler.ts";
 
 /** A generator that writes a text, and yields where others may have a turn. */
 export type TextChunks = Generator<void, string>;
@@ -20,7 +20,7 @@ export function startText(slices: TextChunks): ChunkedText {
 }
 
 /** Writes the rest in slices of the scheduler. */
-export async function finishText(slices: TextChunks): Promise<string> {
+export async function finishText(slices: TextChunks, scheduler: Scheduler): Promise<string> {
   for (;;) {
     if (scheduler.isSpent) await scheduler.pause();
     const next = slices.next();

@@ -9,7 +9,6 @@
  * @module
  */
 
-import { setTimeout as delay } from "node:timers/promises";
 import { ApiError } from "@raftkv/core/api";
 import {
   ANONYMOUS,
@@ -26,15 +25,15 @@ import {
 } from "@raftkv/core/kv";
 import { type AtomicWriteOutput, STATUS } from "@raftkv/core/kv-connect";
 import { Semaphore } from "../listener/semaphore.ts";
-import { scheduler } from "../scheduler.ts";
 import { execute } from "../operations/service_call.ts";
-import { type DatabaseCall, type DatabaseHost, read } from "./call.ts";
+import { type DatabaseCall, type DatabaseNode, read } from "./call.ts";
 import { versionstampOf } from "./entries.ts";
 import { SessionPool } from "./session_pool.ts";
+import { sleep } from "../host/clock.ts";
 
 /** The writes that came to one node. */
 export class AtomicWrites {
-  readonly #host: DatabaseHost;
+  readonly #node: DatabaseNode;
   readonly #sessions: SessionPool;
   /** The bytes of large writes that may be proposed at a time. */
   readonly #window = new Semaphore(WINDOW_BYTES);
@@ -43,8 +42,8 @@ export class AtomicWrites {
   #pending = 0;
   #isDraining = false;
 
-  constructor(host: DatabaseHost) {
-    this.#host = host;
+  constructor(node: DatabaseNode) {
+    this.#node = node;
     this.#sessions = new SessionPool(async () =>
       (await this.#propose<SessionOpened>({ kind: "open_session" }, NODE, ATTEMPT_MS)).session
     );
@@ -90,10 +89,10 @@ export class AtomicWrites {
 
   /** Throws the failures that can be foreseen, while the response can still have their status. */
   async #admit(call: DatabaseCall, command: AtomicWriteCommand, isTried: boolean): Promise<void> {
-    const { service, machine, outdatedFailure, isUpgrading } = this.#host;
-    const { guard, events } = service;
+    const { service, machine, outdatedFailure, isUpgrading } = this.#node;
+    const { host: { clock }, guard, events } = service;
     // Half of the time at most, so that the reason reaches a client whose own timer runs.
-    const endMs = performance.now() + Math.min(call.timeoutMs / 2, ATTEMPT_MS);
+    const endMs = clock.nowMs() + Math.min(call.timeoutMs / 2, ATTEMPT_MS);
     if (isTried) await events.reached(this.#revision, { waitMsMax: ATTEMPT_MS, signal: NEVER });
     const faultOf = () => isTried ? machine.faultOf(command) : null;
     const isDoubtful = !machine.isExtended || isUpgrading() || service.status().leaderId === null ||
@@ -110,7 +109,7 @@ export class AtomicWrites {
     if (fault !== null) throw new ApiError(fault.reason, fault.message);
     // The last member of a new cluster may be about to connect.
     const isEarly = () => outdatedFailure() !== null || isUpgrading();
-    while (isEarly() && !this.#isDraining && performance.now() < endMs) await delay(PAUSE_MS);
+    while (isEarly() && !this.#isDraining && clock.nowMs() < endMs) await sleep(clock, PAUSE_MS);
     const failure = outdatedFailure();
     if (failure !== null) throw failure;
   }
@@ -124,13 +123,14 @@ export class AtomicWrites {
         : this.#propose<TxnResponse>(command, caller, timeoutMs);
     const sizeBytes = atomicWriteBytes(command);
     if (sizeBytes <= SMALL_BYTES) return await propose(timeoutMs);
-    const endMs = performance.now() + timeoutMs;
-    if (!await this.#window.tryAcquire(sizeBytes, timeoutMs * WAIT_SHARE)) {
+    const { clock, scheduler } = this.#node.service.host;
+    const endMs = clock.nowMs() + timeoutMs;
+    if (!await this.#window.tryAcquire(sizeBytes, { clock, waitMsMax: timeoutMs * WAIT_SHARE })) {
       throw new ApiError("overloaded");
     }
     try {
       await scheduler.pause();
-      return await propose(Math.max(1, endMs - performance.now()));
+      return await propose(Math.max(1, endMs - clock.nowMs()));
     } finally {
       this.#window.release(sizeBytes);
     }
@@ -138,7 +138,7 @@ export class AtomicWrites {
 
   /** Foresees the leader's refusal of a write to a full store. A numbered write may be a repetition. */
   async #checkQuota(call: DatabaseCall, command: AtomicWriteCommand): Promise<void> {
-    const { service } = this.#host;
+    const { service } = this.#node;
     if (
       service.memory.level === "ok" || command.once !== undefined || growthBytesOf(command) === 0
     ) return;
@@ -152,7 +152,8 @@ export class AtomicWrites {
     { caller, timeoutMs }: Pick<DatabaseCall, "caller" | "timeoutMs">,
     command: AtomicWriteCommand,
   ): Promise<TxnResponse> {
-    const endMs = performance.now() + timeoutMs;
+    const { clock } = this.#node.service.host;
+    const endMs = clock.nowMs() + timeoutMs;
     let once: SessionRef | null = null;
     let isUnknown = false;
     try {
@@ -168,11 +169,11 @@ export class AtomicWrites {
           if (isSessionLost && once !== null) this.#sessions.discard(once);
           if (isSessionLost) once = null;
           const mayRepeat = isSessionLost ? !isUnknown : PASSING.has(code);
-          if (!mayRepeat || performance.now() >= endMs) {
+          if (!mayRepeat || clock.nowMs() >= endMs) {
             throw new ApiError(code, message, isUnknown ? "unknown" : "not_applied");
           }
           // Without a pause, the copy finds the entry still pending.
-          if (code !== "timeout") await delay(PAUSE_MS);
+          if (code !== "timeout") await sleep(clock, PAUSE_MS);
         }
       }
     } finally {
@@ -187,13 +188,13 @@ export class AtomicWrites {
       timeoutMs,
       respond: (result: unknown) => result as Result,
     } as const;
-    return (await execute(this.#host.service, call, caller)).result;
+    return (await execute(this.#node.service, call, caller)).result;
   }
 
   /** Throws a failure, and a refusal of the store with its message. The log has only the code. */
   async #explain(call: DatabaseCall, command: AtomicWriteCommand, thrown: unknown): Promise<never> {
     if (!(thrown instanceof ApiError) || !FAULTS.has(thrown.code)) throw thrown;
-    const respond = () => this.#host.machine.faultOf(command);
+    const respond = () => this.#node.machine.faultOf(command);
     const fault = await read(call, { needs: permissionsOf(command), respond }).catch(() => null);
     const message = fault?.reason === thrown.code
       ? fault.message

@@ -11,21 +11,24 @@ import type { KvService } from "../service/kv_service.ts";
 import type { Database } from "./database.ts";
 import type { HttpRequest } from "../listener/message.ts";
 import type { Pace } from "./pace.ts";
+import type { Semaphore } from "../listener/semaphore.ts";
 
 /** The node that serves the databases. */
-export interface DatabaseHost {
+export interface DatabaseNode {
   readonly service: KvService;
   readonly machine: KvStateMachine;
   /** Returns the failure of a write that some member has not said that it reads, or null. */
   readonly outdatedFailure: () => ApiError | null;
   /** Whether the cluster is about to commit the version in which `expireIn` is a deadline. */
   readonly isUpgrading: () => boolean;
+  /** The places for large responses that are being built. The listener bounds those that are being sent. */
+  readonly largeReads: Semaphore;
   readonly onInternalError: (thrown: unknown) => void;
 }
 
 /** A request to a database. */
 export interface DatabaseCall {
-  readonly host: DatabaseHost;
+  readonly node: DatabaseNode;
   readonly database: Database;
   readonly caller: Caller;
   readonly timeoutMs: number;
@@ -41,14 +44,14 @@ export interface DatabaseCall {
  * @throws {ApiError} if the caller lacks a permission, or the cluster a quorum
  */
 export async function read<Result>(
-  { host, caller, timeoutMs }: DatabaseCall,
+  { node, caller, timeoutMs }: DatabaseCall,
   { needs, respond }: {
     readonly needs: readonly Permission[];
     readonly respond: (reader: KvReader) => Result | Promise<Result>;
   },
 ): Promise<Result> {
   const call = { kind: "read", needs, freshness: LINEARIZABLE, timeoutMs, respond } as const;
-  return (await execute(host.service, call, caller)).result;
+  return (await execute(node.service, call, caller)).result;
 }
 
 const LINEARIZABLE = { consistency: "linearizable" } as const;

@@ -25,14 +25,14 @@ export interface MetadataRequest {
  * @throws {ApiError} if the token is invalid, or client and node share no version
  */
 export async function metadataOf(
-  { host, database, caller }: DatabaseCall,
+  { node, database, caller }: DatabaseCall,
   { body, token = "none", absoluteUrl, relativeUrl }: MetadataRequest,
 ): Promise<string> {
   if (body.length > BODY_BYTES_MAX) {
     throw new ApiError("body_too_large", "The body of a metadata exchange is larger than 16 KiB.");
   }
   const version = body.length === 0 ? 1 : newestVersionIn(textOfBody(body));
-  await execute(host.service, { kind: "node", needs: { kind: "token" }, respond: () => {} }, caller)
+  await execute(node.service, { kind: "node", needs: { kind: "token" }, respond: () => {} }, caller)
     // A token that the node cannot judge now is judged with its first request for data.
     .catch((thrown) =>
       thrown instanceof ApiError && thrown.retryable ? null : Promise.reject(thrown)
@@ -42,7 +42,7 @@ export async function metadataOf(
     databaseId: database.id,
     endpoints: [{ url: version === 1 ? absoluteUrl : relativeUrl, consistency: "strong" }],
     token,
-    expiresAt: new Date(Date.now() + VALID_MS),
+    expiresAt: new Date(node.service.host.clock.dateMs() + VALID_MS),
   });
 }
 

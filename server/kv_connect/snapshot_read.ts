@@ -15,8 +15,6 @@ import {
   type SnapshotRead,
   STATUS,
 } from "@raftkv/core/kv-connect";
-import { Semaphore } from "../listener/semaphore.ts";
-import { scheduler } from "../scheduler.ts";
 import { type DatabaseCall, read } from "./call.ts";
 import { entryOf, versionstampOf } from "./entries.ts";
 import type { Steps } from "./pace.ts";
@@ -79,7 +77,7 @@ class RangeReader {
   }
 
   async readAll(wanted: readonly WantedRange[]): Promise<Uint8Array> {
-    const { pace, awaitRoom } = this.#call;
+    const { node: { service, largeReads }, pace, awaitRoom } = this.#call;
     const steps = this.#steps(wanted);
     let view: KvReader | undefined;
     let hasPlace = false;
@@ -91,12 +89,12 @@ class RangeReader {
         // The view also keeps the bytes of the records that were read before it.
         this.#reader = view ??= this.#reader.view();
         if (needsPlace) {
-          // In this order, a client that does not read holds no place of the process.
+          // In this order, a client that does not read holds no place of the node.
           await awaitRoom?.();
           await largeReads.acquire();
           hasPlace = true;
         }
-        await scheduler.pause();
+        await service.host.scheduler.pause();
       }
     } finally {
       if (hasPlace) largeReads.release();
@@ -113,7 +111,7 @@ class RangeReader {
   }
 
   *#read({ range: { start, end }, asked }: WantedRange): Steps<ReadRangeOutput> {
-    const { database, host } = this.#call;
+    const { database, node } = this.#call;
     const { limit = 0, reverse: descending = false, keysOnly = false, countOnly = false } = asked;
     if (countOnly) return { count: start < end! ? this.#reader.count({ start, end }) : 0 };
     const values: KvEntry[] = [];
@@ -129,7 +127,7 @@ class RangeReader {
     for (;;) {
       const { records, next } = this.#reader.range(request);
       // A later write ends the lease, so its time is read with the page.
-      const expiries = records.map(({ lease }) => lease && host.machine.expireAtMs(lease));
+      const expiries = records.map(({ lease }) => lease && node.machine.expireAtMs(lease));
       for (let at = 0; at < records.length && values.length < limit; at++) {
         const record = records[at]!;
         yield RECORD_BYTES + record.key.length;
@@ -163,5 +161,5 @@ const PAGE_BYTES = 262_144;
 /** The size from which a response needs a place. */
 const LARGE_BYTES = 131_072;
 const RESPONSE_BYTES_MAX = 134_217_728;
-/** The places for large responses that are being built. The listener bounds those that are being sent. */
-const largeReads = new Semaphore(4);
+/** The number of large responses that a node builds at a time. */
+export const LARGE_READS_MAX = 4;

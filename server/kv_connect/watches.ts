@@ -8,11 +8,10 @@
 import { Buffer } from "node:buffer";
 import type { Key, KvRecord, Permission } from "@raftkv/core/kv";
 import { STATUS, type Watch, WATCH_OUTPUT } from "@raftkv/core/kv-connect";
-import { scheduler } from "../scheduler.ts";
-import type { StartTimer } from "../service/revision_feed.ts";
-import { type DatabaseCall, type DatabaseHost, read } from "./call.ts";
+import { type DatabaseCall, type DatabaseNode, read } from "./call.ts";
 import { entryOf } from "./entries.ts";
 import { Pace, type Steps } from "./pace.ts";
+import type { Timer } from "../host/host.ts";
 
 interface Watcher {
   readonly call: DatabaseCall;
@@ -25,21 +24,19 @@ interface Watcher {
 
 /** The watches of one node, by key. A write costs only the watches of its keys. */
 export class Watches {
-  readonly #host: DatabaseHost;
-  readonly #startTimer: StartTimer;
+  readonly #node: DatabaseNode;
   readonly #all = new Set<Watcher>();
   readonly #byKey = new Map<Key, Set<Watcher>>();
   /** The encoded states of keys, which watches of one kind of client share until a change or ping. */
   readonly #states = new Map<Key, Map<boolean, Promise<Uint8Array>>>();
   #revision = 0;
   #authGeneration: object | null = null;
-  #stopPings = () => {};
+  #pingTimer: Timer | null = null;
   /** Whether the node had no leader at the last ping. It may miss writes, so its clients must go. */
   #isCutOff = false;
 
-  constructor(host: DatabaseHost, startTimer: StartTimer) {
-    this.#startTimer = startTimer;
-    this.#host = host;
+  constructor(node: DatabaseNode) {
+    this.#node = node;
   }
 
   /**
@@ -55,6 +52,7 @@ export class Watches {
     this.#isCutOff = false;
     const watcher: Watcher = { call, keys, isBehind: true, wake: () => {} };
     this.#add(watcher);
+    const { scheduler } = this.#node.service.host;
     return new ReadableStream({
       pull: async (controller) => {
         if (!watcher.isBehind && !this.#mustEnd(watcher)) {
@@ -77,7 +75,7 @@ export class Watches {
 
   /** Wakes the watches whose keys have changed; to be called after each turn of the replica. */
   onTurn(): void {
-    const { machine } = this.#host;
+    const { machine } = this.#node;
     const [seen, generation] = [this.#revision, this.#authGeneration];
     this.#revision = machine.revision;
     this.#authGeneration = machine.auth.generation;
@@ -100,12 +98,12 @@ export class Watches {
 
   /** Ends all watches: the node stops. */
   stop(): void {
-    this.#stopPings();
+    this.#pingTimer?.cancel();
     this.#wakeAll();
   }
 
   #mustEnd({ call, keys }: Watcher): boolean {
-    const { isStopping, guard } = this.#host.service;
+    const { isStopping, guard } = this.#node.service;
     return isStopping || this.#isCutOff || guard.check(call.caller, keys) !== null;
   }
 
@@ -116,12 +114,12 @@ export class Watches {
     const { call, keys, isBehind } = watcher;
     if (!isBehind) return [PING];
     watcher.isBehind = false;
-    const pace = new Pace();
+    const pace = new Pace(this.#node.service.host.scheduler);
     // All records are read before the first pause, and so at one revision.
     const states = keys.map(({ key, tuple }) =>
       this.#states.getOrInsertComputed(key, () => new Map()).getOrInsertComputed(
         call.isDenoClient,
-        () => pace.run(stateOf(tuple, this.#host.machine.get(key), call)),
+        () => pace.run(stateOf(tuple, this.#node.machine.get(key), call)),
       )
     );
     // Messages in a row are read as one with the fields of all.
@@ -133,15 +131,15 @@ export class Watches {
   }
 
   #pingLater(): void {
-    this.#stopPings = this.#startTimer(() => {
+    this.#pingTimer = this.#node.service.host.clock.setTimer(PING_MS, () => {
       this.#pingLater();
-      this.#isCutOff = this.#host.service.status().leaderId === null;
+      this.#isCutOff = this.#node.service.status().leaderId === null;
       this.#wakeAll();
-    }, PING_MS);
+    });
   }
 
   #add(watcher: Watcher): void {
-    const { service } = this.#host;
+    const { service } = this.#node;
     if (this.#all.size === 0) this.#pingLater();
     this.#all.add(watcher);
     service.monitor.streamedWatches++;
@@ -152,8 +150,8 @@ export class Watches {
 
   #remove(watcher: Watcher): void {
     if (!this.#all.delete(watcher)) return;
-    if (this.#all.size === 0) this.#stopPings();
-    this.#host.service.monitor.streamedWatches--;
+    if (this.#all.size === 0) this.#pingTimer?.cancel();
+    this.#node.service.monitor.streamedWatches--;
     for (const { key } of watcher.keys) {
       const others = this.#byKey.get(key);
       others?.delete(watcher);

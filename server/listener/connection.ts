@@ -7,21 +7,10 @@
 import type { ListenerLimits } from "../config/connection_limits.ts";
 import type { GrpcHandler } from "./grpc.ts";
 import type { HttpHandler } from "./message.ts";
-import { scheduler } from "../scheduler.ts";
 import { BUDGET_BYTES_MAX } from "../config/memory_limits.ts";
 import type { ByteBudget } from "../service/byte_budget.ts";
-
-/** The bytes of a connection; a `Deno.Conn` is one. */
-export interface ByteStream {
-  /** Reads into `space`; null at the end of what the other side sends. */
-  read(space: Uint8Array): Promise<number | null>;
-  /** Writes some of the bytes, and returns how many. */
-  write(bytes: Uint8Array): Promise<number>;
-  /** Tells the other side that nothing more comes. */
-  closeWrite(): Promise<void>;
-  /** Ends the connection at once. */
-  close(): void;
-}
+import { repeat } from "../host/clock.ts";
+import type { ByteStream, Clock, Host, Timer } from "../host/host.ts";
 
 /** A connection, whatever protocol it speaks. */
 export interface Connection {
@@ -40,7 +29,7 @@ export interface Connection {
 }
 
 /** The time, as precise as the limits need it: to ask the system for each request would cost more. */
-export interface Clock {
+export interface CoarseClock {
   /** Monotonic. It stands still while the process is paused, which is no fault of a client. */
   readonly nowMs: number;
   /** The wall clock as the Date header shows it. */
@@ -49,11 +38,12 @@ export interface Clock {
 
 /** Dependencies of a connection. */
 export interface ConnectionOptions {
+  readonly host: Host;
   readonly handle: HttpHandler;
   /** Handles the calls of gRPC. Without it, they are requests like any other. */
   readonly handleGrpc?: GrpcHandler | undefined;
   readonly limits: ListenerLimits;
-  readonly clock: Clock;
+  readonly clock: CoarseClock;
   /** Counts bytes of bodies that have arrived. */
   readonly onReceived?: (sizeBytes: number) => void;
   /** The budget in which large requests wait for room. Without it, they are read at once. */
@@ -81,24 +71,34 @@ export function end(stream: ByteStream): void {
 }
 
 /** The open connections. */
-export class Connections implements Clock {
+export class Connections implements CoarseClock {
   readonly #connections = new Set<Connection>();
-  readonly #timer: ReturnType<typeof setInterval>;
+  readonly #host: Host;
+  readonly #timer: Pick<Timer, "cancel">;
   readonly #tickMs: number;
   readonly #heldBytesMax: number;
-  #tickedMs = performance.now();
+  #tickedMs: number;
   #isExpiring = false;
   /** The bytes of bodies that have arrived since the last check of memory. */
   #uncheckedBytes = 0;
   #onEmpty: () => void = () => {};
   nowMs = 0;
-  dateText = new Date().toUTCString();
+  dateText: string;
 
-  /** @param limitMsMin The shortest time limit of a connection. */
-  constructor(limitMsMin: number, budget?: ByteBudget) {
+  /** @param options `limitMsMin` is the shortest time limit of a connection. */
+  constructor(
+    host: Host,
+    { limitMsMin, budget }: {
+      readonly limitMsMin: number;
+      readonly budget?: ByteBudget | undefined;
+    },
+  ) {
+    this.#host = host;
+    this.#tickedMs = host.clock.nowMs();
+    this.dateText = dateTextOf(host.clock);
     this.#heldBytesMax = heldBytesMaxOf(budget);
     this.#tickMs = Math.min(TICK_MS_MAX, limitMsMin / 4);
-    this.#timer = setInterval(() => this.#onTick(), this.#tickMs);
+    this.#timer = repeat(host.clock, this.#tickMs, () => this.#onTick());
   }
 
   /** The number of open connections. */
@@ -139,22 +139,22 @@ export class Connections implements Clock {
     for (const connection of this.#connections) connection.close();
     if (this.size > 0) {
       await new Promise<void>((resolve) => {
-        const timer = setTimeout(resolve, waitMsMax);
+        const timer = this.#host.clock.setTimer(waitMsMax, resolve);
         this.#onEmpty = () => {
-          clearTimeout(timer);
+          timer.cancel();
           resolve();
         };
       });
     }
-    clearInterval(this.#timer);
+    this.#timer.cancel();
     for (const connection of this.#connections) connection.terminate();
   }
 
   #onTick(): void {
-    const passedMs = performance.now() - this.#tickedMs;
+    const passedMs = this.#host.clock.nowMs() - this.#tickedMs;
     this.#tickedMs += passedMs;
     this.nowMs += Math.min(passedMs, 2 * this.#tickMs);
-    this.dateText = new Date().toUTCString();
+    this.dateText = dateTextOf(this.#host.clock);
     if (!this.#isExpiring) void this.#expireAll();
     this.#limitHeld();
   }
@@ -166,7 +166,7 @@ export class Connections implements Clock {
     for (const connection of this.#connections) {
       if (connection.deadlineMs >= this.nowMs) continue;
       connection.expire();
-      if (++count % EXPIRIES_IN_A_TURN === 0) await scheduler.pause();
+      if (++count % EXPIRIES_IN_A_TURN === 0) await this.#host.scheduler.pause();
     }
     this.#isExpiring = false;
   }
@@ -181,6 +181,10 @@ export class Connections implements Clock {
       if (sumBytes > this.#heldBytesMax) connection.terminate();
     }
   }
+}
+
+function dateTextOf(clock: Clock): string {
+  return new Date(clock.dateMs()).toUTCString();
 }
 
 const EXPIRIES_IN_A_TURN = 2;

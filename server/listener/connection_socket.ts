@@ -6,16 +6,10 @@
 
 import { Buffer } from "node:buffer";
 import { Duplex } from "node:stream";
-import { scheduler } from "../scheduler.ts";
 import { type Reservation, UNRESERVED_BYTES } from "../service/byte_budget.ts";
-import {
-  type ByteStream,
-  type Connection,
-  type ConnectionOptions,
-  end,
-  writeAll,
-} from "./connection.ts";
+import { type Connection, type ConnectionOptions, end, writeAll } from "./connection.ts";
 import { ReadBuffer } from "./read_buffer.ts";
+import type { ByteStream } from "../host/host.ts";
 
 /** The stream of a connection that no longer speaks HTTP/1.1. */
 export class ConnectionSocket extends Duplex implements Connection {
@@ -79,7 +73,7 @@ export class ConnectionSocket extends Duplex implements Connection {
       // The readers keep parts of what they get.
       const bytes = Buffer.from(this.#buffer.take(sizeBytes));
       if (!this.#countReceived(sizeBytes)) return this.push(bytes);
-      return scheduler.pause().then(() => this.push(bytes));
+      return this.#options!.host.scheduler.pause().then(() => this.push(bytes));
     }).catch((error: Error) => this.destroy(error));
   }
 

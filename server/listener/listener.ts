@@ -5,17 +5,19 @@
  */
 
 import { isOutOfFiles } from "@raftkv/storage";
-import { type ByteStream, Connections, end } from "./connection.ts";
+import { Connections, end } from "./connection.ts";
 import { ConnectionSocket } from "./connection_socket.ts";
 import { Http1Connection } from "./http1/connection.ts";
 import { Http2Connection } from "./http2/connection.ts";
 import { OpenFiles } from "./open_files.ts";
-import { type Listener, type ListenerOptions, PortTakenError } from "./options.ts";
+import type { Listener, ListenerOptions } from "./options.ts";
 import { WebSocketServer } from "./websocket_server.ts";
 import { PEER_PATH } from "@raftkv/transport";
 import { GrpcError, type GrpcHandler, refuseCall, STATUS } from "./grpc.ts";
 import { type Client, failureResponse, type HttpHandler } from "./message.ts";
 import { type Accepted, TlsServer } from "./tls_server.ts";
+import type { ByteStream, IncomingConnection, Port } from "../host/host.ts";
+import { sleep } from "../host/clock.ts";
 
 /**
  * Opens a port.
@@ -30,7 +32,7 @@ class PortListener implements Listener {
   readonly host: string;
   readonly port: number;
   readonly #options: ListenerOptions;
-  readonly #port: Deno.TcpListener;
+  readonly #port: Port;
   readonly #connections: Connections;
   readonly #webSockets: WebSocketServer;
   /** Ends when the port is free again. */
@@ -41,18 +43,18 @@ class PortListener implements Listener {
   #isClosing = false;
 
   constructor(options: ListenerOptions) {
-    const { limits, credentials, dataDirectory = null } = options;
-    this.#tls = credentials?.tlsMode ? new TlsServer(credentials) : null;
-    this.#files = dataDirectory === null ? null : new OpenFiles(dataDirectory);
+    const { host, limits, credentials, dataDirectory = null } = options;
+    this.#tls = credentials?.tlsMode ? new TlsServer(credentials, host.clock) : null;
+    this.#files = dataDirectory === null ? null : new OpenFiles(host.resources, dataDirectory);
     this.#options = options;
-    this.#port = openPort(options);
-    const { hostname, port } = this.#port.addr;
-    [this.host, this.port] = [hostname, port];
+    this.#port = host.network.listen(options.address);
+    this.host = this.#port.address.host;
+    this.port = this.#port.address.port;
     const { headersMsMax, requestMsMax, answerMsMax, idleMsMax } = limits;
-    this.#connections = new Connections(
-      Math.min(headersMsMax, requestMsMax, answerMsMax, idleMsMax),
-      options.budget,
-    );
+    this.#connections = new Connections(host, {
+      limitMsMin: Math.min(headersMsMax, requestMsMax, answerMsMax, idleMsMax),
+      budget: options.budget,
+    });
     this.#webSockets = new WebSocketServer(options);
     this.#accepting = this.#acceptAll();
   }
@@ -72,15 +74,14 @@ class PortListener implements Listener {
   async #acceptAll(): Promise<void> {
     while (!this.#isClosing) {
       try {
-        const stream = await this.#port.accept();
-        if (this.#hasRoom() || this.#connections.evict()) void this.#open(stream);
-        else stream.close();
+        const incoming = await this.#port.accept();
+        if (this.#hasRoom() || this.#connections.evict()) void this.#open(incoming);
+        else incoming.stream.close();
       } catch (error) {
         if (this.#isClosing) return;
-        if (CLIENT_ERRORS.some((type) => error instanceof type)) continue;
         this.#report(error instanceof Error ? error.message : String(error));
         if (isOutOfFiles(error)) this.#connections.evict();
-        await new Promise((resolve) => setTimeout(resolve, ACCEPT_PAUSE_MS));
+        await sleep(this.#options.host.clock, ACCEPT_PAUSE_MS);
       }
     }
   }
@@ -104,13 +105,12 @@ class PortListener implements Listener {
     this.#options.onRefusing?.(reason);
   }
 
-  async #open(stream: Deno.TcpConn): Promise<void> {
+  async #open({ stream, remoteAddress }: IncomingConnection): Promise<void> {
     try {
-      stream.setNoDelay(true);
       const accepted = this.#tls === null
         ? { stream, isSecure: false, clientFailure: null, peerFailure: null }
         : await this.#handshake(stream, this.#tls);
-      await this.#serve(accepted, stream.remoteAddr.hostname);
+      await this.#serve(accepted, remoteAddress);
     } catch {
       // The client has left, its handshake has failed, or a limit has ended it.
       end(stream);
@@ -137,7 +137,7 @@ class PortListener implements Listener {
     { stream, isSecure, commonName = null, clientFailure, peerFailure }: Accepted,
     address: string,
   ): Promise<void> {
-    const { limits, budget, handleGrpc: handleCall } = this.#options;
+    const { host, limits, budget, handleGrpc: handleCall } = this.#options;
     const identified = <Request extends Client>(request: Request): Request => {
       request.address = address;
       request.isSecure = isSecure;
@@ -156,7 +156,15 @@ class PortListener implements Listener {
           ? handleCall(identified(call))
           : refuseCall(call, new GrpcError(STATUS.unauthenticated, clientFailure.message)));
     const { onReceived } = this.#connections;
-    const options = { handle, handleGrpc, limits, budget, onReceived, clock: this.#connections };
+    const options = {
+      host,
+      handle,
+      handleGrpc,
+      limits,
+      budget,
+      onReceived,
+      clock: this.#connections,
+    };
     const connection = new Http1Connection(stream, options);
     this.#connections.add(connection);
     let isHandedOver = false;
@@ -197,24 +205,9 @@ class PortListener implements Listener {
   }
 }
 
-function openPort({ host, port }: ListenerOptions): Deno.TcpListener {
-  try {
-    return Deno.listen({ hostname: host, port });
-  } catch (error) {
-    throw error instanceof Deno.errors.AddrInUse ? new PortTakenError(host, port) : error;
-  }
-}
-
 /** Paths that need neither TLS nor a certificate: supervisors ask them, and they reveal nothing. */
 const PROBES: ReadonlySet<string> = new Set(["/livez", "/readyz"]);
 
-/** The errors of `accept` for a client that has gone already. They say nothing about the next one. */
-const CLIENT_ERRORS = [
-  Deno.errors.NotConnected,
-  Deno.errors.ConnectionAborted,
-  Deno.errors.ConnectionReset,
-];
-
-/** The pause after another error, so that one that stays does not take the processor. */
+/** The pause after an error of `accept`, so that one that stays does not take the processor. */
 const ACCEPT_PAUSE_MS = 100;
 const REPORT_PAUSE_MS = 10_000;

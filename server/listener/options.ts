@@ -1,5 +1,5 @@
 /**
- * Options and errors of the listener.
+ * Options of the listener.
  *
  * @module
  */
@@ -12,8 +12,8 @@ import type { Origins } from "../config/origins.ts";
 import type { ClientSocket } from "./client_socket.ts";
 import type { Credentials } from "../auth/credentials.ts";
 import type { ByteBudget } from "../service/byte_budget.ts";
+import type { Host, PortAddress } from "../host/host.ts";
 
-export { PortTakenError } from "../host/host.ts";
 export { LISTENER_LIMITS, type ListenerLimits } from "../config/connection_limits.ts";
 
 /** An open port. */
@@ -34,10 +34,8 @@ export interface Listener {
 
 /** Address, limits and handlers of a listener. */
 export interface ListenerOptions {
-  /** A name or address of this machine. */
-  readonly host: string;
-  /** 0 for any free port. */
-  readonly port: number;
+  readonly host: Host;
+  readonly address: PortAddress;
   /** Answers a request. */
   readonly handle: HttpHandler;
   /** Answers a call of gRPC, if the port serves any. */

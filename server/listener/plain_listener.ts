@@ -9,6 +9,9 @@ import { failureResponse, type HttpHandler } from "./message.ts";
 import { listen } from "./listener.ts";
 import { type Listener, LISTENER_LIMITS } from "./options.ts";
 import { Origins } from "../config/origins.ts";
+import { BUDGET_BYTES_MAX } from "../config/memory_limits.ts";
+import { systemHost } from "../host/system_host.ts";
+import { ByteBudget as ClockedBudget } from "../service/byte_budget.ts";
 
 export {
   isLoopback,
@@ -17,8 +20,16 @@ export {
   urlOfAddress,
 } from "../config/listen_address.ts";
 export type { Client, HttpHandler, HttpRequest, HttpResponse } from "./message.ts";
-export { ByteBudget, type Reservation, SMALL_REQUEST_BYTES } from "../service/byte_budget.ts";
+export { type Reservation, SMALL_REQUEST_BYTES } from "../service/byte_budget.ts";
 export type { Listener };
+
+/** The bytes of the large requests that a program works on. */
+export class ByteBudget extends ClockedBudget {
+  /** Creates a budget of which nothing is taken. */
+  constructor(sizeBytes: number = BUDGET_BYTES_MAX) {
+    super(sizeBytes, systemHost.clock);
+  }
+}
 
 /**
  * Opens a port with the default limits. It refuses foreign web pages, and closes WebSockets.
@@ -28,7 +39,8 @@ export type { Listener };
 export function listenPlain(address: ListenAddress, handle: HttpHandler): Listener {
   const origins = new Origins([], [address.host]);
   return listen({
-    ...address,
+    host: systemHost,
+    address,
     limits: LISTENER_LIMITS,
     handle: (request) => {
       const { method, headers } = request;

@@ -4,6 +4,8 @@
  * @module
  */
 
+import type { Clock } from "../host/host.ts";
+
 interface Waiter {
   readonly units: number;
   readonly admit: () => void;
@@ -18,32 +20,39 @@ export class Semaphore {
     this.#free = unitsMax;
   }
 
-  /** Waits for one unit. */
-  async acquire(): Promise<void> {
-    await this.tryAcquire(1, Infinity);
+  /** Waits for units, which are at most all. */
+  acquire(units = 1): Promise<void> {
+    return new Promise((admit) => this.#enqueue({ units, admit }));
   }
 
   /** Waits for units, which are at most all. Returns whether they came in time. */
-  tryAcquire(units: number, waitMsMax: number): Promise<boolean> {
+  tryAcquire(
+    units: number,
+    { clock, waitMsMax }: { readonly clock: Clock; readonly waitMsMax: number },
+  ): Promise<boolean> {
     return new Promise((resolve) => {
-      const timer = waitMsMax === Infinity ? undefined : setTimeout(() => {
+      const timer = clock.setTimer(waitMsMax, () => {
         this.#waiting.delete(waiter);
         resolve(false);
         this.#admit();
-      }, waitMsMax);
+      });
       const admit = () => {
-        clearTimeout(timer);
+        timer.cancel();
         resolve(true);
       };
       const waiter = { units, admit };
-      this.#waiting.add(waiter);
-      this.#admit();
+      this.#enqueue(waiter);
     });
   }
 
   /** Gives units back. */
   release(units = 1): void {
     this.#free += units;
+    this.#admit();
+  }
+
+  #enqueue(waiter: Waiter): void {
+    this.#waiting.add(waiter);
     this.#admit();
   }
 

@@ -9,8 +9,8 @@ import { ApiError } from "@raftkv/core/api";
 import type { Credentials } from "../auth/credentials.ts";
 import type { Certificates } from "../config/credential_files.ts";
 import { faultOf, isTrusted } from "./client_certificates.ts";
-import type { ByteStream } from "./connection.ts";
 import { TlsStream } from "./tls_stream.ts";
+import type { ByteStream, Clock } from "../host/host.ts";
 
 /** A connection after its handshake, if it has one. */
 export interface Accepted {
@@ -29,8 +29,10 @@ export interface Accepted {
 /** Runs handshakes with the present certificates. */
 export class TlsServer {
   readonly #credentials: Credentials;
+  readonly #clock: Clock;
 
-  constructor(credentials: Credentials) {
+  constructor(credentials: Credentials, clock: Clock) {
+    this.#clock = clock;
     this.#credentials = credentials;
   }
 
@@ -51,15 +53,15 @@ export class TlsServer {
     const stream = new TlsStream(raw);
     const certificates = this.#credentials.certificates!;
     const secure = await stream.handshake(newServer(certificates), first);
-    const { ca } = certificates;
-    const authorized = isTrusted(secure, { ca, nowMs: Date.now() });
+    const trust = { ca: certificates.ca, nowMs: this.#clock.dateMs() };
+    const authorized = isTrusted(secure, trust);
     const { subject, subjectaltname = "" } = authorized ? secure.getPeerCertificate() : NOBODY;
     // The certificate of a client names no host, so that it cannot pose as a node.
     const isNode = /(?:^|, )(?:DNS|IP Address):/.test(subjectaltname);
     const lacking = (what: string) =>
       refusalOf(
         what,
-        authorized ? null : faultOf(secure, { ca, nowMs: Date.now() }) ??
+        authorized ? null : faultOf(secure, trust) ??
           (secure.isSessionReused() ? RESUMED : null),
       );
     return {

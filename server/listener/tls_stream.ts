@@ -8,8 +8,9 @@
 import { Duplex } from "node:stream";
 import type { Server, TLSSocket } from "node:tls";
 import { ByteSlab } from "@raftkv/core/codec";
-import { type ByteStream, end, writeAll } from "./connection.ts";
+import { end, writeAll } from "./connection.ts";
 import { ReadBuffer } from "./read_buffer.ts";
+import type { ByteStream } from "../host/host.ts";
 
 /** Reads from the connection only while its own reader waits, so that a client cannot fill the memory. */
 export class TlsStream implements ByteStream {

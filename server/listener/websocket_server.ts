@@ -9,24 +9,29 @@ import { LIMITS } from "@raftkv/core";
 import type { ApiError } from "@raftkv/core/api";
 import { FRAME_BYTES_MAX, PEER_PATH, peerSocketOf } from "@raftkv/transport";
 // @ts-types="./ws.d.ts"
-import { type WebSocket, WebSocketServer as Server } from "ws";
+import { WebSocket, WebSocketServer as Server } from "ws";
 import type { HttpRequest } from "./message.ts";
 import { type ClientSocket, SUBPROTOCOL } from "./client_socket.ts";
 import type { ConnectionSocket } from "./connection_socket.ts";
 import type { ListenerOptions } from "./options.ts";
 import { upgradeFailure } from "./websocket_upgrade.ts";
+import { repeat } from "../host/clock.ts";
+import type { Clock, Timer } from "../host/host.ts";
 
 /** Gives each WebSocket to the peer links or to the clients of the node. */
 export class WebSocketServer {
   readonly #options: ListenerOptions;
-  readonly #peers = serverOf(FRAME_BYTES_MAX);
-  readonly #clients = serverOf(LIMITS.requestBytesMax);
+  readonly #peers: Server;
+  readonly #clients: Server;
   /** The clients' sockets, and whether each has sent anything since the last ping. */
   readonly #alive = new Map<WebSocket, boolean>();
-  #timer: ReturnType<typeof setInterval> | null = null;
+  #timer: Pick<Timer, "cancel"> | null = null;
 
   constructor(options: ListenerOptions) {
     this.#options = options;
+    const socketClass = webSocketClassOn(options.host.clock);
+    this.#peers = serverOf(socketClass, FRAME_BYTES_MAX);
+    this.#clients = serverOf(socketClass, LIMITS.requestBytesMax);
   }
 
   /** Accepts a request, or returns the reason for which it is refused. */
@@ -65,7 +70,7 @@ export class WebSocketServer {
 
   /** Stops to watch over the clients. */
   close(): void {
-    if (this.#timer !== null) clearInterval(this.#timer);
+    this.#timer?.cancel();
     this.#timer = null;
   }
 
@@ -80,7 +85,8 @@ export class WebSocketServer {
     // A socket that the node closes at once has no other handler, and an error would end the process.
     webSocket.addEventListener("error", () => {});
     webSocket.on("close", () => this.#alive.delete(webSocket));
-    this.#timer ??= setInterval(() => this.#askAll(), this.#options.limits.idleMsMax / 2);
+    const { host, limits } = this.#options;
+    this.#timer ??= repeat(host.clock, limits.idleMsMax / 2, () => this.#askAll());
   }
 
   #askAll(): void {
@@ -124,13 +130,26 @@ function clientSocketOf(webSocket: WebSocket): ClientSocket {
   };
 }
 
-function serverOf(maxPayload: number): Server {
+/** Returns a class of sockets that end in time when they close. The package's own timer is no host's. */
+function webSocketClassOn(clock: Clock): typeof WebSocket {
+  return class extends WebSocket {
+    override close(code?: number, reason?: string): void {
+      if (this.readyState === WebSocket.OPEN) {
+        const timer = clock.setTimer(CLOSE_MS_MAX, () => this.terminate());
+        this.on("close", () => timer.cancel());
+      }
+      super.close(code, reason);
+    }
+  };
+}
+
+function serverOf(socketClass: typeof WebSocket, maxPayload: number): Server {
   return new Server({
     noServer: true,
     maxPayload,
     perMessageDeflate: false,
     clientTracking: false,
-    closeTimeout: CLOSE_MS_MAX,
+    WebSocket: socketClass,
   });
 }
 

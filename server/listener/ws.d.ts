@@ -10,19 +10,24 @@ export interface ServerOptions {
   readonly maxPayload: number;
   readonly perMessageDeflate: false;
   readonly clientTracking: false;
-  readonly closeTimeout: number;
+  readonly WebSocket: typeof WebSocket;
 }
 
-export type WebSocket = PeerSocketLike & {
+export interface WebSocket extends PeerSocketLike {
   on(event: "message" | "close", listener: () => void): void;
   /** Listens to a control frame. */
   on(event: "ping" | "pong", listener: (payload: Uint8Array) => void): void;
-  send(text: string): void;
-  close(code: number, reason: string): void;
+  send(data: string | Uint8Array<ArrayBuffer>): void;
+  close(code?: number, reason?: string): void;
   pause(): void;
   resume(): void;
   ping(): void;
   terminate(): void;
+}
+
+export declare const WebSocket: {
+  readonly OPEN: number;
+  new (): WebSocket;
 };
 
 export declare class WebSocketServer {

@@ -8,11 +8,16 @@
 import type { Member } from "@raftkv/core/raft";
 import { type EmptyNode, nextHealingStep, type Survey } from "@raftkv/core/replica";
 import { askToHeal, type Joined, type JoinRequest, pauseAfter } from "./join.ts";
-import { askMembers, type MembersResult, rosterIn } from "./members_client.ts";
+import {
+  askMembers,
+  type MembersClientOptions,
+  type MembersResult,
+  rosterIn,
+} from "./members_client.ts";
 import { RECOVER } from "./not_a_member_error.ts";
 
 /** An empty node, and the members in its settings. */
-export interface HealRequest extends Pick<JoinRequest, "credentials" | "signal" | "onEvent"> {
+export interface HealRequest extends Pick<JoinRequest, keyof MembersClientOptions | "onEvent"> {
   readonly node: EmptyNode;
   /** The other members in its list. */
   readonly others: readonly Member[];
@@ -25,7 +30,7 @@ export interface HealRequest extends Pick<JoinRequest, "credentials" | "signal" 
  * @throws {JoinRefusedError} if the cluster refuses to add it
  */
 export async function healEmptyNode(request: HealRequest): Promise<Joined | null> {
-  const { node, others, signal, onEvent } = request;
+  const { node, others, onEvent } = request;
   let reported = "";
   for (let round = 0;; round++) {
     const results = new Map<Member, MembersResult>();
@@ -49,7 +54,7 @@ export async function healEmptyNode(request: HealRequest): Promise<Joined | null
       onEvent({ kind: "joining", ...outcome });
       reported = outcome.problem;
     }
-    await pauseAfter(round, signal);
+    await pauseAfter(round, request);
   }
 }
 

@@ -6,7 +6,6 @@
 
 import type { MemberJson, MembersAnswer } from "@raftkv/core/api";
 import type { Member, NodeId } from "@raftkv/core/raft";
-import { setTimeout as delay } from "node:timers/promises";
 import { isDialable } from "../config/cluster_list.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import {
@@ -16,6 +15,7 @@ import {
   type MembersResult,
 } from "./members_client.ts";
 import { removedError } from "./not_a_member_error.ts";
+import { sleep } from "../host/clock.ts";
 
 /** The cluster refuses to add the node, and another attempt would fail, too. */
 export class JoinRefusedError extends Error {
@@ -133,7 +133,7 @@ export async function findMembers(
 
 /** Tries one URL after the other until an attempt returns no text, which names a problem. */
 async function retry<T>(
-  { urls, signal, onEvent }: Pick<JoinRequest, "urls" | "signal" | "onEvent">,
+  { urls, onEvent, ...client }: Pick<JoinRequest, "urls" | keyof MembersClientOptions | "onEvent">,
   attempt: (url: string) => Promise<T | string>,
 ): Promise<T> {
   let reported = "";
@@ -145,14 +145,16 @@ async function retry<T>(
       if (problem !== reported) onEvent({ kind: "joining", url, problem: result });
       reported = problem;
     }
-    await pauseAfter(round, signal);
+    await pauseAfter(round, client);
   }
 }
 
 /** Waits longer after each round of attempts. Rejects with the reason of the signal. */
-export async function pauseAfter(round: number, signal: AbortSignal): Promise<void> {
-  const pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** round);
-  await delay(pauseMs, undefined, { signal }).catch(() => signal.throwIfAborted());
+export async function pauseAfter(
+  round: number,
+  { host, signal }: MembersClientOptions,
+): Promise<void> {
+  await sleep(host.clock, Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** round), signal);
 }
 
 /** Explains a member whose URL is an address to listen on, such as 0.0.0.0. */

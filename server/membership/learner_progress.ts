@@ -6,11 +6,13 @@
 
 import type { NodeStatus } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
-import { setTimeout as delay } from "node:timers/promises";
 import type { NodeEvent } from "../monitor/node_events.ts";
+import { sleep } from "../host/clock.ts";
+import type { Clock } from "../host/host.ts";
 
 /** Dependencies of the reporter. */
 export interface LearnerProgressOptions {
+  readonly clock: Clock;
   readonly replica: Replica<unknown>;
   /** Returns the status of every member; null for one that does not answer. */
   readonly statuses: () => Promise<readonly (NodeStatus | null)[]>;
@@ -46,7 +48,7 @@ export class LearnerProgressReporter {
     this.#isReporting = true;
     while (this.#isBehind) {
       await this.#reportOnce();
-      await delay(PAUSE_MS, undefined, { signal: this.#options.signal });
+      await sleep(this.#options.clock, PAUSE_MS, this.#options.signal);
     }
     this.#isReporting = false;
   }

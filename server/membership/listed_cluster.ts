@@ -6,6 +6,7 @@
  * @module
  */
 
+import { createHash } from "node:crypto";
 import {
   hasName,
   type Member,
@@ -14,9 +15,10 @@ import {
   RESTORED_INDEX_MIN,
 } from "@raftkv/core/raft";
 import { clearUnusedLog, type NodeIdentity } from "@raftkv/storage";
-import { setTimeout as delay } from "node:timers/promises";
 import { ConfigError } from "../config/config_sources.ts";
 import { askMembers, type MembersClientOptions, membersIn } from "./members_client.ts";
+import { sleep } from "../host/clock.ts";
+import type { Disk } from "../host/host.ts";
 
 /**
  * Returns the id of a cluster that begins with these members: a digest, so that its nodes agree on the id
@@ -24,10 +26,9 @@ import { askMembers, type MembersClientOptions, membersIn } from "./members_clie
  *
  * @returns 32 lower-case hex digits
  */
-export async function clusterIdOf(members: readonly Member[]): Promise<string> {
+export function clusterIdOf(members: readonly Member[]): string {
   const lines = members.map(({ id, url }) => `${id}=${url}\n`).sort().join("");
-  const digest = await crypto.subtle.digest("SHA-256", new TextEncoder().encode(lines));
-  return new Uint8Array(digest).slice(0, 16).toHex();
+  return createHash("sha256").update(lines).digest("hex").slice(0, 32);
 }
 
 /**
@@ -36,10 +37,14 @@ export async function clusterIdOf(members: readonly Member[]): Promise<string> {
  */
 export async function ownerUnder(
   members: readonly Member[],
-  { dataDirectory, found }: { readonly dataDirectory: string; readonly found: NodeIdentity },
+  { disk, dataDirectory, found }: {
+    readonly disk: Disk;
+    readonly dataDirectory: string;
+    readonly found: NodeIdentity;
+  },
 ): Promise<NodeIdentity | null> {
-  if (members.length === 0 || found.clusterId === await clusterIdOf(members)) return found;
-  return await clearUnusedLog(dataDirectory, found) ? null : found;
+  if (members.length === 0 || found.clusterId === clusterIdOf(members)) return found;
+  return await clearUnusedLog(dataDirectory, { ...found, vfs: disk.vfs }) ? null : found;
 }
 
 /** A node's cluster, and its members by the settings and by the log. */
@@ -66,7 +71,7 @@ export async function checkCluster(
   { clusterId, listed, known, nodeId, snapshotIndex }: KnownCluster,
   client: MembersClientOptions,
 ): Promise<boolean> {
-  if (listed.length === 0 || clusterId === await clusterIdOf(listed)) return true;
+  if (listed.length === 0 || clusterId === clusterIdOf(listed)) return true;
   if (snapshotIndex >= RESTORED_INDEX_MIN) return true;
   const others = new Map([...listed, ...known].map((member) => [member.url, member]));
   for (const { id, url } of [...listed, ...known]) if (hasName(nodeId, id)) others.delete(url);
@@ -104,10 +109,11 @@ export async function watchListedCluster(
   cluster: () => KnownCluster,
   client: MembersClientOptions,
 ): Promise<void> {
-  const untilMs = performance.now() + WATCH_MS;
+  const { clock } = client.host;
+  const untilMs = clock.nowMs() + WATCH_MS;
   let isComplete = false;
-  while (!isComplete && performance.now() < untilMs) {
-    await delay(PAUSE_MS, undefined, { signal: client.signal });
+  while (!isComplete && clock.nowMs() < untilMs) {
+    await sleep(clock, PAUSE_MS, client.signal);
     isComplete = await checkCluster(cluster(), client);
   }
 }

@@ -10,9 +10,10 @@ import type { RosterAnswer } from "@raftkv/core/replica";
 import * as z from "zod";
 import { parseBaseUrl, parseNodeId } from "../config/cluster_list.ts";
 import { explainTlsFailure } from "../config/tls_failure.ts";
-import { directWay } from "../proxy_bypass.ts";
 import type { Credentials } from "../auth/credentials.ts";
 import { memberTokenOf } from "../auth/tokens.ts";
+import { startTimeout } from "../host/clock.ts";
+import type { Host } from "../host/host.ts";
 
 /** The result of a request; `from` is the id of the node that answered, if it sent one. */
 export type MembersResult =
@@ -30,6 +31,7 @@ export const EMPTY_HEADER = "raftkv-empty";
 
 /** The node that asks. */
 export interface MembersClientOptions {
+  readonly host: Host;
   /** Its certificates and secret; none if not given. */
   readonly credentials?: Credentials | undefined;
   /** Ends its requests; they reject with the signal's reason. */
@@ -39,7 +41,7 @@ export interface MembersClientOptions {
 /** Asks the node at a URL for the members, or for the change in `body`. */
 export async function askMembers(
   memberUrl: string,
-  { timeoutMs, credentials, signal, isStale = false, body }: MembersClientOptions & {
+  { host, timeoutMs, credentials, signal, isStale = false, body }: MembersClientOptions & {
     readonly timeoutMs: number;
     /** Whether the node may answer from its own state, without a leader. */
     readonly isStale?: boolean;
@@ -51,13 +53,12 @@ export async function askMembers(
   const consistency = isStale ? "&consistency=stale" : "";
   try {
     const at = `${url}/cluster/members?timeout=${timeoutMs}ms${consistency}`;
-    using way = directWay(url, credentials?.certificates ?? undefined);
-    const response = await fetch(at, {
+    using timeout = startTimeout(host.clock, timeoutMs + TRANSFER_MS);
+    const response = await host.network.fetch(at, {
       ...init,
-      ...way,
       headers: { authorization: `Bearer ${memberTokenOf(credentials?.secrets[0])}` },
-      signal: AbortSignal.any([signal, AbortSignal.timeout(timeoutMs + TRANSFER_MS)]),
-    });
+      signal: AbortSignal.any([signal, timeout.signal]),
+    }, credentials?.certificates ?? null);
     const from = parseNodeId(response.headers.get("raftkv-node") ?? "");
     const text = await response.text();
     if (response.headers.has(EMPTY_HEADER)) return { kind: "empty", reason: "It has no data" };

@@ -55,9 +55,11 @@ export interface MembershipTaskOptions extends MembersClientOptions {
  */
 export function startMembershipTasks(options: MembershipTaskOptions): () => void {
   const { clusterId, replica, service, timing, isAdvertised, listed, signal, onEvent } = options;
+  const { clock } = options.host;
   const timeoutMs = REQUEST_MS;
   const peers = new PeerConnections({
     ...options,
+    clock,
     onDropped: (peer) => options.push({ kind: "peer_down", peer }),
   });
   const tasks = [
@@ -71,6 +73,7 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
     }),
     new AdvertisedUrlUpdater({
       ...{ replica, url: options.url, isAdvertised, signal },
+      clock,
       isOwn: (url) => isNodeAt(url, { clusterId, nodeId: replica.id }, { ...options, timeoutMs }),
       move: (self) => {
         const change = { add: [], remove: [], promote: [], move: [self] };
@@ -79,7 +82,10 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
       onRefused: (error) => onEvent({ kind: "internal_error", error }),
     }),
     new LearnerProgressReporter({
-      ...{ replica, signal, onEvent },
+      clock,
+      replica,
+      signal,
+      onEvent,
       statuses: async () => {
         const members = await service.clusterStatus({ timeoutMs: timing.electionTimeoutMsMin });
         return members.map(({ status }) => status);

@@ -7,9 +7,11 @@
 import type { Peer, Transport } from "@raftkv/core";
 import type { Member, NodeId } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
+import type { Clock, Timer } from "../host/host.ts";
 
 /** Dependencies of the connections. */
 export interface PeerConnectionsOptions {
+  readonly clock: Clock;
   readonly replica: Replica<unknown>;
   readonly transport: Transport;
   /** The URL under which others reach the node. */
@@ -41,7 +43,7 @@ export class PeerConnections {
   /** The peers that the node is or should be connected to. */
   #peers: readonly Member[] = [];
   /** Removed members among them, each with the timer that closes its connection. */
-  readonly #leaving = new Map<NodeId, ReturnType<typeof setTimeout>>();
+  readonly #leaving = new Map<NodeId, Timer>();
 
   /** Connects to no peer before the first call of {@linkcode PeerConnections.update}. */
   constructor(options: PeerConnectionsOptions) {
@@ -50,7 +52,7 @@ export class PeerConnections {
     this.#knownMembers = knownMembers;
     for (const member of [...listed, ...knownMembers]) this.#noteUrl(member);
     signal.addEventListener("abort", () => {
-      for (const timer of this.#leaving.values()) clearTimeout(timer);
+      for (const timer of this.#leaving.values()) timer.cancel();
     });
   }
 
@@ -91,7 +93,7 @@ export class PeerConnections {
     );
     const wanted = [...peers, ...others];
     for (const { id: peer } of wanted) {
-      clearTimeout(this.#leaving.get(peer));
+      this.#leaving.get(peer)?.cancel();
       this.#leaving.delete(peer);
     }
     const removed = this.#peers.filter((peer) => !wanted.some((each) => each.id === peer.id));
@@ -121,12 +123,12 @@ export class PeerConnections {
    */
   #dropLater(peer: NodeId): void {
     if (this.#leaving.has(peer)) return;
-    const timer = setTimeout(() => {
+    const timer = this.#options.clock.setTimer(LEAVE_MS, () => {
       this.#leaving.delete(peer);
       this.#peers = this.#peers.filter(({ id }) => id !== peer);
       this.#connect();
       this.#options.onDropped(peer);
-    }, LEAVE_MS);
+    });
     this.#leaving.set(peer, timer);
   }
 }

@@ -8,7 +8,6 @@
 import type { MembersAnswer } from "@raftkv/core/api";
 import { type Member, namesOtherDirectories } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
-import { setTimeout as delay } from "node:timers/promises";
 import { askMembers, type MembersClientOptions, membersIn } from "./members_client.ts";
 import {
   type NotAMemberError,
@@ -16,6 +15,7 @@ import {
   otherStoreError,
   removedError,
 } from "./not_a_member_error.ts";
+import { sleep } from "../host/clock.ts";
 
 /** Dependencies of the check. */
 export interface RemovalCheckOptions extends MembersClientOptions {
@@ -73,9 +73,9 @@ export class RemovalCheck {
 
   /** Asks the members again and again until one says whether this node belongs to them. */
   async #askMembers(signal: AbortSignal): Promise<void> {
-    const { replica, waitMs, onFound } = this.#options;
+    const { host, replica, waitMs, onFound } = this.#options;
     for (;;) {
-      await delay(waitMs, undefined, { signal });
+      await sleep(host.clock, waitMs, signal);
       for (const url of this.#urls()) {
         const result = await askMembers(url, { ...this.#options, timeoutMs: REQUEST_MS, signal });
         signal.throwIfAborted();

@@ -13,9 +13,10 @@ import {
 } from "@raftkv/core/replica";
 import { type NodeIdentity, readFence, writeFence } from "@raftkv/storage";
 import { MESH_LIMITS } from "@raftkv/transport";
-import { setTimeout as delay } from "node:timers/promises";
 import { askMembers, type MembersClientOptions, rosterIn } from "./members_client.ts";
 import { explainFence, NotAMemberError } from "./not_a_member_error.ts";
+import { sleep } from "../host/clock.ts";
+import type { Disk } from "../host/host.ts";
 
 /** Dependencies of the guard of a node. */
 export interface SecondStoreOptions
@@ -29,19 +30,19 @@ export interface SecondStoreOptions
 
 /** Returns the guard of a node, and asks the members on its behalf while the node is empty. */
 export function startSecondStoreGuard(options: SecondStoreOptions): SecondStoreGuard {
-  const { config: { timing }, signal } = options;
+  const { host: { clock }, config: { timing }, signal } = options;
   const guard = new SecondStoreGuard({ ...options, onFenced: (fence) => onFenced(fence, options) });
   const ask = async (member: Member) => {
     while (guard.membersToAsk.length > 0) {
       guard.onAnswer(member.id, await rosterAt(member.url, options));
-      await delay(timing.electionTimeoutMsMin / 2, undefined, { signal });
+      await sleep(clock, timing.electionTimeoutMsMin / 2, signal);
     }
   };
   if (guard.membersToAsk.length === 0) return guard;
   // They reject when the node stops.
   void Promise.allSettled([
     ...guard.membersToAsk.map(ask),
-    delay(timing.electionTimeoutMsMin, undefined, { signal }).then(() => guard.onWaitOver()),
+    sleep(clock, timing.electionTimeoutMsMin, signal).then(() => guard.onWaitOver()),
   ]);
   return guard;
 }
@@ -51,8 +52,12 @@ export function startSecondStoreGuard(options: SecondStoreOptions): SecondStoreG
  *
  * @throws {NotAMemberError} if it was
  */
-export async function checkNotFenced(directory: string, owner: NodeIdentity): Promise<void> {
-  const reason = await readFence(directory, owner.clusterId);
+export async function checkNotFenced(
+  directory: string,
+  owner: NodeIdentity,
+  { vfs }: Disk,
+): Promise<void> {
+  const reason = await readFence(directory, owner.clusterId, { vfs });
   if (reason !== null) throw new NotAMemberError(owner.nodeId, reason);
 }
 
@@ -62,11 +67,12 @@ async function rosterAt(url: string, client: MembersClientOptions): Promise<Rost
 }
 
 function onFenced(fence: Fence, options: SecondStoreOptions): void {
-  const { clusterId, config: { dataDirectory }, replica, url } = options;
+  const { host: { clock, disk: { vfs } }, clusterId, config: { dataDirectory }, replica, url } =
+    options;
   const reason = explainFence(fence, { id: replica.id, url });
   options.onFenced(new NotAMemberError(replica.id, reason), async () => {
-    if (dataDirectory !== null) await writeFence(dataDirectory, { clusterId, reason });
-    await delay(LINGER_MS);
+    if (dataDirectory !== null) await writeFence(dataDirectory, { clusterId, reason }, { vfs });
+    await sleep(clock, LINGER_MS);
   });
 }
 

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { statfs } from "node:fs/promises";
+import type { Disk, Host } from "../host/host.ts";
 
 /** One measurement. */
 export interface DiskSpace {
@@ -17,35 +17,49 @@ const INTERVAL_MS = 5_000;
 
 /** Measures in the background: a node whose disk hangs must still tell its status. */
 export class DiskGauge {
+  readonly #host: Host;
   #latest: DiskSpace | null = null;
   #dueMs = 0;
 
+  constructor(host: Host) {
+    this.#host = host;
+  }
+
   /** Returns the latest measurement, and begins the next if that is due; null before the first. */
   read(directory: string | null): DiskSpace | null {
-    if (directory !== null && performance.now() >= this.#dueMs) void this.#measure(directory);
+    if (directory !== null && this.#host.clock.nowMs() >= this.#dueMs) {
+      void this.#measure(directory);
+    }
     return this.#latest;
   }
 
   async #measure(directory: string): Promise<void> {
+    const { clock, disk } = this.#host;
     this.#dueMs = Infinity;
     try {
-      const usedBytes = await sizeBytesOf(directory);
-      const { state } = Deno.permissions.querySync({ name: "sys", kind: "statfs" });
-      const space = state === "granted" ? await statfs(directory) : null;
-      this.#latest = { usedBytes, ...space && { freeBytes: space.bavail * space.bsize } };
+      const usedBytes = await sizeBytesOf(disk, directory);
+      const freeBytes = await disk.freeBytes(directory);
+      this.#latest = freeBytes === null ? { usedBytes } : { usedBytes, freeBytes };
     } catch {
       // The directory cannot be read while the process is out of descriptors.
     }
-    this.#dueMs = performance.now() + INTERVAL_MS;
+    this.#dueMs = clock.nowMs() + INTERVAL_MS;
   }
 }
 
-/** Returns the size of the files in a directory. */
-export async function sizeBytesOf(directory: string | null): Promise<number> {
+/**
+ * Returns the size of the files in a directory.
+ *
+ * @throws {Error} if it cannot be read
+ */
+export async function sizeBytesOf(disk: Disk, directory: string | null): Promise<number> {
+  const names = directory === null ? [] : await disk.list(directory);
+  if (names === null) throw new Error(`Cannot measure "${directory}": There is no such directory`);
   let sum = 0;
-  for await (const { name } of directory === null ? [] : Deno.readDir(directory)) {
+  for (const name of names) {
     // The node may have removed the file since.
-    sum += await Deno.stat(`${directory}/${name}`).then(({ size }) => size, () => 0);
+    const status = await disk.stat(`${directory}/${name}`).catch(() => null);
+    sum += status?.sizeBytes ?? 0;
   }
   return sum;
 }

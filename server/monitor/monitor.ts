@@ -12,9 +12,10 @@ import { type RequestLog, RouteMonitor } from "./route_monitor.ts";
 import { Sampler } from "./sampler.ts";
 import type { MemoryUsage } from "@raftkv/core/kv";
 import type { BackupState } from "@raftkv/core/raft";
+import type { Clock, Host } from "../host/host.ts";
 
 /** The state of the process around a store. */
-export interface HostGauges {
+export interface NodeGauges {
   readonly connections: number;
   readonly connectionsMax: number;
   readonly pendingRequests: number;
@@ -44,7 +45,7 @@ export interface StoreGauges {
 export class Monitor implements RequestLog {
   readonly fsync = new Histogram();
   readonly apply = new Histogram();
-  readonly disk = new DiskGauge();
+  readonly disk: DiskGauge;
   readonly recentEvents = new RecentEvents();
   readonly sampler: Sampler = new Sampler(this);
   /** The time of the monotonic clock at which the node last applied an entry; null before the first. */
@@ -53,13 +54,19 @@ export class Monitor implements RequestLog {
   failedProposals = 0;
   streamedWatches = 0;
   onRequest: RequestLog["onRequest"] = null;
-  host: (() => HostGauges) | null = null;
+  node: (() => NodeGauges) | null = null;
   /** Returns the status of the node's machine as JSON, for its peers. */
   hostReport: (() => string) | null = null;
   store: (() => StoreGauges) | null = null;
   /** Null if the node writes no backups. */
   backups: (() => BackupState) | null = null;
   readonly #routes = new Map<string, Map<string, RouteMonitor>>();
+  readonly #clock: Clock;
+
+  constructor(host: Host) {
+    this.#clock = host.clock;
+    this.disk = new DiskGauge(host);
+  }
 
   /** The routes that have had a request. */
   get routes(): readonly RouteMonitor[] {
@@ -72,13 +79,13 @@ export class Monitor implements RequestLog {
   route(method: string, route: string): RouteMonitor {
     const known = this.#routes.get(method)?.get(route);
     if (known !== undefined) return known;
-    const created = new RouteMonitor({ method, route }, this);
+    const created = new RouteMonitor({ method, route }, { log: this, clock: this.#clock });
     this.#routes.set(method, (this.#routes.get(method) ?? new Map()).set(route, created));
     return created;
   }
 
   /** The time since the node last applied an entry. */
   get idleMs(): number {
-    return this.appliedAtMs === null ? 0 : Math.round(performance.now() - this.appliedAtMs);
+    return this.appliedAtMs === null ? 0 : Math.round(this.#clock.nowMs() - this.appliedAtMs);
   }
 }

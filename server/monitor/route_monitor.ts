@@ -15,6 +15,7 @@ import {
 } from "@opentelemetry/api";
 import type { Caller } from "@raftkv/core/kv";
 import { Histogram } from "./prometheus.ts";
+import type { Clock } from "../host/host.ts";
 
 /** A request that has begun. */
 export interface Observation {
@@ -52,19 +53,24 @@ export class RouteMonitor {
   readonly counts = new Map<number, number>();
   readonly durations = new Histogram();
   readonly #log: RequestLog;
+  readonly #clock: Clock;
   // With OTEL_DENO=true, the runtime registers its provider under this name.
   readonly #tracer = Symbol.for("opentelemetry.js.api.1") in globalThis
     ? trace.getTracer("raftkv")
     : null;
 
-  constructor(labels: RouteMonitor["labels"], log: RequestLog) {
+  constructor(
+    labels: RouteMonitor["labels"],
+    { log, clock }: { readonly log: RequestLog; readonly clock: Clock },
+  ) {
     this.labels = labels;
     this.#log = log;
+    this.#clock = clock;
   }
 
   /** Notes that a request begins, perhaps as a part of its client's trace. */
   begin(caller: Caller, request?: TracedRequest): Observation {
-    return { caller, startMs: performance.now(), span: this.#startSpan(request) };
+    return { caller, startMs: this.#clock.nowMs(), span: this.#startSpan(request) };
   }
 
   #startSpan(request: TracedRequest | undefined): Span | undefined {
@@ -85,7 +91,7 @@ export class RouteMonitor {
 
   /** Notes that a request has its response. */
   end({ caller, startMs, span }: Observation, status: number, revision: number | string = 0): void {
-    const durationMs = performance.now() - startMs;
+    const durationMs = this.#clock.nowMs() - startMs;
     this.durations.observe(durationMs);
     this.counts.set(status, (this.counts.get(status) ?? 0) + 1);
     this.#log.onRequest?.({

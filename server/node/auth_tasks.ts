@@ -7,24 +7,27 @@
 import { ANONYMOUS, type AuthChange, authChangeIn, VOUCHED } from "@raftkv/core/kv";
 import { isLoopback } from "../config/listen_address.ts";
 import type { KvService } from "../service/kv_service.ts";
-import type { ServiceHost } from "./node_service.ts";
+import type { NodeServiceOptions } from "./node_service.ts";
+
+/** Dependencies of the tasks. */
+type AuthTaskOptions = Pick<NodeServiceOptions<unknown>, "config" | "recovered" | "onEvent">;
 
 /** Holds the guard back after a restart, warns of an open node, and closes the cluster of a root token. */
 export class AuthTasks {
   readonly #service: KvService;
-  readonly #host: ServiceHost;
+  readonly #options: AuthTaskOptions;
   /** The last change of tokens in the log at the start. */
   #authIndex = 0;
   #owesWarning: boolean;
   #isWaiting = false;
 
-  constructor(service: KvService, host: ServiceHost) {
+  constructor(service: KvService, options: AuthTaskOptions) {
     this.#service = service;
-    this.#host = host;
+    this.#options = options;
     const { guard } = service;
     const { appliedIndex } = service.status();
     const changes: AuthChange[] = [];
-    for (const entry of host.recovered()) {
+    for (const entry of options.recovered()) {
       if (entry.index <= appliedIndex) continue;
       const isWhole = "payload" in entry;
       const change = isWhole && entry.kind === "command" ? authChangeIn(entry.payload) : null;
@@ -33,7 +36,7 @@ export class AuthTasks {
       if (change !== null || (!isWhole && guard.auth.isUsed)) this.#authIndex = entry.index;
     }
     if (this.#authIndex > 0) guard.logged = guard.auth.after(changes);
-    this.#owesWarning = !isLoopback(host.config.host);
+    this.#owesWarning = !isLoopback(options.config.host);
   }
 
   /** Follows the replica. `outdatedMembers` returns those that may not read tokens. */
@@ -59,7 +62,7 @@ export class AuthTasks {
     const { guard } = this.#service;
     guard.logged = null;
     if (this.#owesWarning && !guard.isEnforced) {
-      this.#host.onEvent({ kind: "unprotected", lacks: "tokens" });
+      this.#options.onEvent({ kind: "unprotected", lacks: "tokens" });
     }
     this.#owesWarning = false;
     if (!guard.hasRootToken || guard.auth.isEnabled) return this.#onEnd();

@@ -5,8 +5,8 @@
  */
 
 import { dirname, join } from "node:path";
-import { makeDurably, syncDirectory } from "@raftkv/storage";
 import type { BackupHeader } from "@raftkv/storage/backup";
+import type { Disk, Host } from "../host/host.ts";
 
 /**
  * Writes a file that only its owner can read. It gets its name once it is complete, synced and verified.
@@ -14,41 +14,56 @@ import type { BackupHeader } from "@raftkv/storage/backup";
  * @param options `draft` is its path until then. `verify` reads it back, and rejects to refuse it.
  * @returns The result of `verify`.
  */
-export async function writeBackupFile<Verified>(
+export async function writeBackup<Verified>(
   pieces: AsyncIterable<Uint8Array>,
-  { path, draft, verify }: {
+  { disk, path, draft, verify }: {
+    readonly disk: Disk;
     readonly path: string;
     readonly draft: string;
     readonly verify: (written: AsyncIterable<Uint8Array>) => Promise<Verified>;
   },
 ): Promise<Verified> {
   try {
-    await writeSynced(draft, pieces);
-    const verified = await verify((await Deno.open(draft)).readable);
-    await Deno.rename(draft, path);
-    await syncDirectory(dirname(path));
+    await writeSynced(pieces, { disk, path: draft });
+    const verified = await verify(piecesOf(disk, draft));
+    await disk.rename(draft, path);
+    await disk.syncDirectory(dirname(path));
     return verified;
   } catch (error) {
     // The first error is the one to report, and there may be no draft.
-    await Deno.remove(draft).catch(() => {});
+    await disk.remove(draft).catch(() => {});
     throw error;
   }
 }
 
-async function writeSynced(path: string, pieces: AsyncIterable<Uint8Array>): Promise<void> {
-  using file = await Deno.open(path, { write: true, create: true, truncate: true, mode: 0o600 });
-  // An older draft may exist with other permissions.
-  if (Deno.build.os !== "windows") await Deno.chmod(path, 0o600);
+async function writeSynced(
+  pieces: AsyncIterable<Uint8Array>,
+  { disk, path }: { readonly disk: Disk; readonly path: string },
+): Promise<void> {
+  using file = await disk.openWriter(path, "replace");
   let unsyncedBytes = 0;
   for await (const piece of pieces) {
-    for (let at = 0; at < piece.length;) at += await file.write(piece.subarray(at));
+    await file.write(piece);
     unsyncedBytes += piece.length;
     if (unsyncedBytes < SYNC_BYTES) continue;
-    await file.syncData();
+    await file.sync();
     unsyncedBytes = 0;
   }
   await file.sync();
 }
+
+async function* piecesOf(disk: Disk, path: string): AsyncGenerator<Uint8Array> {
+  using file = await disk.openReader(path);
+  if (file === null) throw new Error("Cannot verify the backup: Its draft is gone");
+  for (;;) {
+    const space = new Uint8Array(PIECE_BYTES);
+    const count = await file.read(space);
+    if (count === null) return;
+    yield space.subarray(0, count);
+  }
+}
+
+const PIECE_BYTES = 65_536;
 
 /** One sync of a whole backup would hold up the syncs of a log on the same disk. */
 const SYNC_BYTES = 4_194_304;
@@ -75,12 +90,13 @@ export function scheduledPath(
 }
 
 /**
- * Lists the scheduled backups in a directory, the one with the latest data last. The revision decides
- * before the time: a clock may be wrong, and nodes that lost their data back up an empty store.
+ * Returns the scheduled backups among the names in a directory, the one with the latest data last. The
+ * revision decides before the time: a clock may be wrong, and nodes that lost their data back up an
+ * empty store.
  */
-export async function listScheduled(directory: string): Promise<ScheduledBackup[]> {
+export function scheduledAmong(names: readonly string[], directory: string): ScheduledBackup[] {
   const backups: ScheduledBackup[] = [];
-  for await (const { name } of Deno.readDir(directory)) {
+  for (const name of names) {
     const [, time = "", revision, clusterId] = SCHEDULED_NAME.exec(name) ?? [];
     const takenAtMs = Date.parse(time.replace(/^(.{4})(..)(.{5})(..)/, "$1-$2-$3:$4:"));
     if (clusterId === undefined || Number.isNaN(takenAtMs)) continue;
@@ -95,31 +111,22 @@ const SCHEDULED_NAME = /^raftkv-(\d{8}T\d{6}Z)-(\d{1,16})-([\da-f]{1,64})\.backu
  * Creates a directory for scheduled backups if it is missing, and deletes drafts that a crash has left.
  * Returns the path of a new draft, which no other node with the same directory uses.
  */
-export async function newDraftIn(directory: string): Promise<string> {
-  const entries = await Array.fromAsync(Deno.readDir(directory)).catch(async (error) => {
-    if (!(error instanceof Deno.errors.NotFound)) throw error;
-    await makeDurably(directory);
-    return [];
-  });
-  for (
-    const { name } of entries.filter(({ name }) => /^raftkv-[\da-f-]{36}\.partial$/.test(name))
-  ) {
+export async function prepareDraft(
+  directory: string,
+  { clock, disk, randomBytes }: Pick<Host, "clock" | "disk" | "randomBytes">,
+): Promise<string> {
+  const names = await disk.list(directory);
+  if (names === null) await disk.makeDirectory(directory);
+  for (const name of names?.filter((name) => DRAFT_NAME.test(name)) ?? []) {
     const path = join(directory, name);
     // Another node may finish or delete it meanwhile.
-    const { mtime = null } = await Deno.stat(path).catch(() => ({ mtime: null }));
-    if (mtime !== null && Date.now() - mtime.getTime() > DRAFT_AGE_MS_MAX) await removeBackup(path);
+    const modifiedMs = (await disk.stat(path).catch(() => null))?.modifiedMs ?? Infinity;
+    if (clock.dateMs() - modifiedMs > DRAFT_AGE_MS_MAX) await disk.remove(path);
   }
-  return join(directory, `raftkv-${crypto.randomUUID()}.partial`);
+  return join(directory, `raftkv-${randomBytes(18).toHex()}.partial`);
 }
+
+const DRAFT_NAME = /^raftkv-[\da-f-]{36}\.partial$/;
 
 /** No node still works on a draft that it has not written to for so long. */
 const DRAFT_AGE_MS_MAX = 1_800_000;
-
-/** Deletes a file, unless another node with the same directory has done so. */
-export async function removeBackup(path: string): Promise<void> {
-  try {
-    await Deno.remove(path);
-  } catch (error) {
-    if (!(error instanceof Deno.errors.NotFound)) throw error;
-  }
-}

@@ -11,7 +11,8 @@ import type { Callbacks, KvService, TimeLimit } from "../service/kv_service.ts";
 import type { NodeServiceOptions } from "./node_service.ts";
 
 /** The parts of a node that know versions. */
-export interface ClusterVersionOptions extends Pick<NodeServiceOptions<unknown>, "host" | "nowMs"> {
+export interface ClusterVersionOptions
+  extends Pick<NodeServiceOptions<unknown>, "host" | "versionOf"> {
   readonly machine: KvStateMachine;
 }
 
@@ -41,10 +42,10 @@ export class ClusterVersion {
 
   /** Returns the members that have not said that they read version 2: they are away, or run an older release. */
   readonly outdatedMembers = (): readonly string[] => {
-    const { machine, host } = this.#options;
-    if (machine.isExtended || host === undefined) return [];
+    const { machine, versionOf } = this.#options;
+    if (machine.isExtended) return [];
     return this.#service.members().map(({ id }) => id).filter((id) =>
-      id !== this.#service.nodeId && host.versionOf(id) < VERSION_EXTENDED
+      id !== this.#service.nodeId && versionOf(id) < VERSION_EXTENDED
     );
   };
 
@@ -56,12 +57,12 @@ export class ClusterVersion {
 
   /** Whether the cluster lacks the version of deadlines, although no member stands in its way. */
   readonly isUpgrading = (): boolean => {
-    const { machine, host } = this.#options;
+    const { machine, versionOf } = this.#options;
     const { nodeId, reports } = this.#service;
     const { deadlines } = STATE_VERSIONS;
-    return machine.version < deadlines && host !== undefined &&
+    return machine.version < deadlines &&
       this.#service.members().every(({ id }) =>
-        (id === nodeId || host.versionOf(id) >= VERSION_REPORTS) &&
+        (id === nodeId || versionOf(id) >= VERSION_REPORTS) &&
         (reports.get(id)?.stateVersion ?? deadlines) >= deadlines
       );
   };
@@ -73,14 +74,19 @@ export class ClusterVersion {
    */
   await(version: number, { timeoutMs }: TimeLimit, callbacks: Callbacks<TimeLimit>): void {
     if (this.#waiting.size >= WAITING_MAX) return callbacks.reject(new ApiError("overloaded"));
-    this.#waiting.add({ ...callbacks, version, sinceMs: this.#options.nowMs(), timeoutMs });
+    this.#waiting.add({
+      ...callbacks,
+      version,
+      sinceMs: this.#options.host.clock.nowMs(),
+      timeoutMs,
+    });
   }
 
   /** Ends the waits that are over; to be called after each turn of the replica. */
   onTurn(): void {
     for (const waiting of this.#waiting) {
       const { version, sinceMs, timeoutMs } = waiting;
-      const leftMs = sinceMs + timeoutMs - this.#options.nowMs();
+      const leftMs = sinceMs + timeoutMs - this.#options.host.clock.nowMs();
       const isReached = this.#options.machine.version >= version;
       if (!isReached && leftMs > timeoutMs / 2) continue;
       this.#waiting.delete(waiting);

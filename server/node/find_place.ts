@@ -15,15 +15,17 @@ import {
 import type { Credentials } from "../auth/credentials.ts";
 import { NODE_ID_DEFAULT, type NodeConfig } from "../config/config.ts";
 import { urlOfAddress } from "../config/listen_address.ts";
-import { type Listener, PortTakenError } from "../listener/options.ts";
+import type { Listener } from "../listener/options.ts";
 import { healEmptyNode } from "../membership/heal.ts";
 import { joinCluster, type Joined } from "../membership/join.ts";
 import { clusterIdOf, ownerUnder } from "../membership/listed_cluster.ts";
 import { checkNotFenced } from "../membership/second_store.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
+import type { Disk, Host } from "../host/host.ts";
 
 /** A node that starts. */
 export interface PlaceOptions {
+  readonly host: Host;
   readonly config: NodeConfig;
   readonly credentials: Credentials;
   readonly onEvent: (event: NodeEvent) => void;
@@ -56,8 +58,8 @@ export type OpenPort = (options: { readonly isEmpty: boolean }) => Listener;
  * @throws as `startNode`
  */
 export async function findPlace(options: PlaceOptions, openPort: OpenPort | null): Promise<Place> {
-  const { config } = options;
-  const { saved, joinUrls } = await readDirectory(config);
+  const { host, config } = options;
+  const { saved, joinUrls } = await readDirectory(config, host.disk);
   const urls = [...new Set([...config.join, ...joinUrls ?? []])];
   const given = config.id ?? saved?.nodeId ?? NODE_ID_DEFAULT;
   const place: Place = { nodeId: given, saved, joinUrls, urls, joined: null, listener: null };
@@ -68,7 +70,8 @@ export async function findPlace(options: PlaceOptions, openPort: OpenPort | null
   if (directory === null) return place;
   const isHealing = heals && members.length > 1;
   if (!isHealing && urls.length === 0) {
-    if (openPort !== null) checkPortIsFree(config);
+    // Tries the port before a new data directory is made, which a failed start would leave behind.
+    if (openPort !== null && config.port !== 0) host.network.listen(config).close();
     return place;
   }
   if (openPort === null) throw new TypeError("Cannot join a cluster without a port");
@@ -89,14 +92,15 @@ export async function findPlace(options: PlaceOptions, openPort: OpenPort | null
  */
 async function readDirectory(
   { dataDirectory, members }: NodeConfig,
+  disk: Disk,
 ): Promise<Pick<Place, "saved" | "joinUrls">> {
   if (dataDirectory === null) return { saved: null, joinUrls: null };
-  const joinUrls = await readJoining(dataDirectory);
-  const saved = await readIdentity(dataDirectory);
+  const joinUrls = await readJoining(dataDirectory, { vfs: disk.vfs });
+  const saved = await readIdentity(dataDirectory, { vfs: disk.vfs });
   const owner = saved === null || joinUrls !== null
     ? saved
-    : await ownerUnder(members, { dataDirectory, found: saved });
-  if (owner !== null) await checkNotFenced(dataDirectory, owner);
+    : await ownerUnder(members, { disk, dataDirectory, found: saved });
+  if (owner !== null) await checkNotFenced(dataDirectory, owner, disk);
   return { saved: owner, joinUrls };
 }
 
@@ -109,7 +113,7 @@ async function join(
   },
 ): Promise<Joined> {
   const { replaces, heals = false } = config;
-  await writeJoining(directory, urls);
+  await writeJoining(directory, urls, { vfs: client.host.disk.vfs });
   const url = config.url ?? client.credentials.secured(urlOfAddress(listener));
   return await joinCluster({ ...client, urls, url, replaces, heals });
 }
@@ -119,19 +123,10 @@ async function heal(
   { config: { members }, ...client }: PlaceOptions,
   { directory, name }: { readonly directory: string; readonly name: NodeId },
 ): Promise<Joined | null> {
-  const node = { ...members.find(({ id }) => id === name)!, clusterId: await clusterIdOf(members) };
+  const node = { ...members.find(({ id }) => id === name)!, clusterId: clusterIdOf(members) };
   const others = members.filter(({ id }) => id !== name);
   const joined = await healEmptyNode({ ...client, node, others });
-  if (joined !== null) await writeJoining(directory, others.map(({ url }) => url));
+  const { vfs } = client.host.disk;
+  if (joined !== null) await writeJoining(directory, others.map(({ url }) => url), { vfs });
   return joined;
-}
-
-/** Tries the port before a new data directory is made, which a failed start would leave behind. */
-function checkPortIsFree({ host, port }: NodeConfig): void {
-  if (port === 0) return;
-  try {
-    Deno.listen({ hostname: host, port }).close();
-  } catch (error) {
-    throw error instanceof Deno.errors.AddrInUse ? new PortTakenError(host, port) : error;
-  }
 }

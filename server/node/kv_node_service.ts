@@ -39,11 +39,10 @@ import { WebSocketConnections } from "../websocket/websocket_connections.ts";
 import { ClusterVersion } from "./cluster_version.ts";
 import { AuditLog } from "../auth/audit_log.ts";
 import { AuthTasks } from "./auth_tasks.ts";
-import { Credentials } from "../auth/credentials.ts";
 import { Guard } from "../auth/guard.ts";
 import { majorityDateMs } from "../auth/majority_date.ts";
 import { callerOf } from "../http/middleware.ts";
-import { Monitor } from "../monitor/monitor.ts";
+import type { Monitor } from "../monitor/monitor.ts";
 import { logRequests } from "./request_log.ts";
 import type { DenoKvOptions } from "../http/deno_kv_routes.ts";
 import { AtomicWrites } from "../kv_connect/atomic_writes.ts";
@@ -57,14 +56,13 @@ import { writeCostOf } from "../service/write_cost.ts";
 import { type QueuedWrite, WINDOW_COST, WriteQueue } from "../service/write_queue.ts";
 import { peerVersionOf } from "./version_gate.ts";
 import { ScheduledBackups } from "./scheduled_backups.ts";
-import { scheduler } from "../scheduler.ts";
+import { LARGE_READS_MAX } from "../kv_connect/snapshot_read.ts";
+import { Semaphore } from "../listener/semaphore.ts";
 
 /** Dependencies of the service of a store. */
 export interface KvNodeServiceOptions extends NodeServiceOptions<CommandResult> {
   /** The state machine that the replica applies entries to. */
   readonly machine: KvStateMachine;
-  /** Wakes reads and watches that wait for a revision; one in real time if not given. */
-  readonly events?: MachineFeed;
 }
 
 /** Serves the key-value store through one replica. */
@@ -74,7 +72,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
   readonly guard: Guard;
   readonly auditLog: AuditLog | null;
   readonly monitor: Monitor;
-  readonly #authTasks: AuthTasks | null;
+  readonly #authTasks: AuthTasks;
   readonly #backups: ScheduledBackups | null;
   readonly #options: KvNodeServiceOptions;
   readonly #version: ClusterVersion;
@@ -89,15 +87,16 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
 
   constructor(options: KvNodeServiceOptions) {
     super(options);
+    const { host, config, machine, onInternalError: onError } = options;
     this.#options = options;
     this.#version = new ClusterVersion(this, options);
-    this.events = options.events ?? new MachineFeed(options.machine);
+    this.events = new MachineFeed(machine, host);
     this.#reads = new ConsistentReads({
-      reader: options.machine,
+      reader: machine,
       events: this.events,
       isStopping: () => this.isStopping,
       isStateLost: () => this.isStateLost,
-      nowMs: options.nowMs,
+      host,
       readIndex: (mode, limit, { resolve, reject }) =>
         this.request(limit, {
           inputOf: (requestId, deadlineMs) => ({ kind: "read", requestId, deadlineMs, mode }),
@@ -108,45 +107,45 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
           reject,
         }),
     });
-    const { machine, host, onInternalError: onError } = options;
     this.#writes = new WriteQueue({
       ...options,
       copies: machine.copies,
       budgetBytes: this.budget.sizeBytes,
     });
-    const directory = host?.config.dataDirectory ?? null;
-    this.guard = new Guard(machine, host?.credentials ?? new Credentials({ secret: null }), {
-      dateMs: () => majorityDateMs(options.replica, { ownMs: Date.now(), nowMs: options.nowMs }),
+    const directory = config.dataDirectory;
+    this.guard = new Guard(machine, options.credentials, {
+      dateMs: () => majorityDateMs(options.replica, host.clock),
     });
-    this.auditLog = directory === null ? null : new AuditLog({ directory, onError });
+    this.auditLog = directory === null ? null : new AuditLog({ host, directory, onError });
     machine.onAudited = (applied) => this.auditLog?.addCommand(applied);
-    this.#authTasks = host === undefined ? null : new AuthTasks(this, host);
-    this.monitor = host?.monitor ?? new Monitor();
+    this.#authTasks = new AuthTasks(this, options);
+    this.monitor = options.monitor;
     this.#feedMonitor(machine);
     this.#backups = this.#startBackups();
-    if (host?.config.logLevel === "debug") logRequests(this, machine, host.onEvent);
+    if (config.logLevel === "debug") logRequests(this, machine, options.onEvent);
     const databases = {
       service: this,
       machine,
       outdatedFailure: this.#version.outdatedFailure,
       isUpgrading: this.#version.isUpgrading,
+      largeReads: new Semaphore(LARGE_READS_MAX),
       onInternalError: onError,
     };
     this.#kvConnect = {
-      host: databases,
+      node: databases,
       writes: new AtomicWrites(databases),
-      watches: new Watches(databases, this.events.startTimer),
+      watches: new Watches(databases),
     };
     this.#etcd = new Dispatcher({
       service: this,
       methods: createEtcdService(databases),
-      electionTimeoutMs: host?.config.timing.electionTimeoutMsMin ?? Infinity,
+      electionTimeoutMs: config.timing.electionTimeoutMsMin,
       onInternalError: onError,
     });
     this.#sockets = new WebSocketConnections(this, options);
     this.app = createApp(this, {
       onInternalError: onError,
-      origins: host?.origins,
+      origins: options.origins,
       denoKv: this.#kvConnect,
       etcd: this.#etcd,
       sockets: this.#sockets,
@@ -154,10 +153,15 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
   }
 
   #startBackups(): ScheduledBackups | null {
-    const { machine, host } = this.#options;
-    if (host?.config.backups === undefined) return null;
-    const options = { service: this, machine, onEvent: host.onEvent, dateMs: Date.now };
-    const backups = new ScheduledBackups({ ...host.config.backups, ...options });
+    const { host, config, machine, onEvent } = this.#options;
+    if (config.backups === undefined) return null;
+    const backups = new ScheduledBackups({
+      ...config.backups,
+      host,
+      service: this,
+      machine,
+      onEvent,
+    });
     this.monitor.backups = () => backups.state;
     backups.start();
     return backups;
@@ -233,9 +237,9 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     const payload = namesCaller
       ? withCaller(encoded, this.guard.vouchFor(options.caller ?? ANONYMOUS))
       : encoded;
-    const { nowMs } = this.#options;
+    const { clock } = this.host;
     const explains = options.explain === true;
-    const startMs = explains ? nowMs() : 0;
+    const startMs = explains ? clock.nowMs() : 0;
     const request: ReplicaRequest<CommandResult> = {
       inputOf: (requestId, deadlineMs) => ({
         kind: "propose",
@@ -252,7 +256,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
           return this.#propose(command, options, callbacks, true);
         }
         if (trace === undefined) return resolve(result);
-        resolve(result, { spans: writeSpans(trace, { startMs, endMs: nowMs() }) });
+        resolve(result, { spans: writeSpans(trace, { startMs, endMs: clock.nowMs() }) });
       },
       reject: (thrown) => {
         this.monitor.failedProposals++;
@@ -262,16 +266,16 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     const { client, timeoutMs } = options;
     const cost = writeCostOf(this.#options.machine, command, { sizeBytes: payload.length });
     if (this.isStopping || this.#writes.passes(cost, client)) return this.request(options, request);
-    this.#enqueue(request, { payload, cost, client, deadlineMs: nowMs() + timeoutMs });
+    this.#enqueue(request, { payload, cost, client, deadlineMs: clock.nowMs() + timeoutMs });
   }
 
   #enqueue(
     { inputOf, resolve, reject }: ReplicaRequest<CommandResult>,
     write: Omit<QueuedWrite, "propose" | "reject">,
   ): void {
-    const { nowMs } = this.#options;
+    const { clock } = this.host;
     const propose = (onEnd: () => void) => {
-      const startMs = nowMs();
+      const startMs = clock.nowMs();
       this.request({ timeoutMs: write.deadlineMs - startMs }, {
         inputOf,
         resolve: (reply) => {
@@ -279,11 +283,11 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
             resolve(reply);
             if (write.cost < 2 * WINDOW_COST || this.isStopping) onEnd();
             // The other nodes apply it only now. Without a rest, a cheap write would meet two such entries.
-            else setTimeout(onEnd, Math.min(nowMs() - startMs, REST_MS_MAX));
+            else clock.setTimer(Math.min(clock.nowMs() - startMs, REST_MS_MAX), onEnd);
           };
           if (write.cost < WINDOW_COST || this.isStopping) respond();
           // The response may be as much work as the entry that this turn has applied.
-          else scheduler.defer(respond, "prompt");
+          else this.host.scheduler.defer(respond, "prompt");
         },
         reject: (thrown) => {
           reject(thrown);
@@ -315,17 +319,17 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
    * only a newer snapshot frees the log that the newest covers.
    */
   override async takeSnapshot({ timeoutMs }: TimeLimit): Promise<SnapshotMeta> {
-    const { nowMs } = this.#options;
-    const endMs = nowMs() + timeoutMs;
+    const { clock } = this.host;
+    const endMs = clock.nowMs() + timeoutMs;
     const { snapshotIndex, appliedIndex, leaderId } = this.status();
     if (snapshotIndex === appliedIndex && leaderId !== null) {
       await new Promise<CommandResult>((resolve, reject) =>
         this.proposeThen(NO_EFFECT, { timeoutMs }, { resolve, reject })
       );
       // The leader answers for a follower, which may not have applied the command yet.
-      await this.#read({ timeoutMs: endMs - nowMs() });
+      await this.#read({ timeoutMs: endMs - clock.nowMs() });
     }
-    return await super.takeSnapshot({ timeoutMs: endMs - nowMs() });
+    return await super.takeSnapshot({ timeoutMs: endMs - clock.nowMs() });
   }
 
   #read(limit: TimeLimit): Promise<KvReader> {
@@ -337,18 +341,19 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
   override onTurn(): void {
     if (this.clusterVersion > this.#reportedVersion) {
       const version = this.#reportedVersion = this.clusterVersion;
-      this.#options.host?.onEvent({ kind: "cluster_version", version });
+      this.#options.onEvent({ kind: "cluster_version", version });
     }
-    const memoryEvent = this.#memoryObserver.observe(this.memory, this.#options.nowMs());
-    if (memoryEvent !== null) this.#options.host?.onEvent(memoryEvent);
-    this.#authTasks?.onTurn(this.#version.outdatedMembers);
+    const nowMs = this.host.clock.nowMs();
+    const memoryEvent = this.#memoryObserver.observe(this.memory, nowMs);
+    if (memoryEvent !== null) this.#options.onEvent(memoryEvent);
+    this.#authTasks.onTurn(this.#version.outdatedMembers);
     this.#version.onTurn();
     this.#kvConnect.watches.onTurn();
-    this.#etcd.onTurn(this.#options.nowMs);
+    this.#etcd.onTurn();
     this.#writes.advance();
     this.events.onTurn();
     this.#sockets.onTurn();
-    this.#options.host?.monitor.sampler.onTime(this.#options.nowMs(), this.events.revision);
+    this.monitor.sampler.onTime(nowMs, this.events.revision);
   }
 
   override drain(): boolean {

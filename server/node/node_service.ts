@@ -34,26 +34,20 @@ import type { NodeConfig } from "../config/config.ts";
 import type { Origins } from "../config/origins.ts";
 import type { Monitor } from "../monitor/monitor.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
-import { ByteBudget } from "../service/byte_budget.ts";
+import type { ByteBudget } from "../service/byte_budget.ts";
+import type { Host } from "../host/host.ts";
 
 /** Dependencies of the service of a node. */
 export interface NodeServiceOptions<Result> {
+  readonly host: Host;
   /** The id of the cluster. */
   readonly clusterId: string;
   /** The replica of the node. */
   readonly replica: Replica<Result>;
   /** Hands an input to the replica. */
   readonly push: (input: Input) => void;
-  /** The monotonic clock in milliseconds. */
-  readonly nowMs: () => number;
   /** Reports an exception that no code expected. */
   readonly onInternalError: (thrown: unknown) => void;
-  /** The process around the service; a simulated node has none. */
-  readonly host?: ServiceHost;
-}
-
-/** The parts of a running node that its service uses. */
-export interface ServiceHost {
   readonly config: NodeConfig;
   readonly credentials: Credentials;
   readonly origins: Origins;
@@ -89,6 +83,7 @@ export abstract class NodeService<Result> implements
     | "memory"
     | "monitor"
   > {
+  readonly host: Host;
   readonly budget: ByteBudget;
   readonly #options: NodeServiceOptions<Result>;
   readonly #pending = new PendingMap<RequestId, Callbacks<Success<Result>>>();
@@ -98,7 +93,8 @@ export abstract class NodeService<Result> implements
 
   constructor(options: NodeServiceOptions<Result>) {
     this.#options = options;
-    this.budget = options.host?.budget ?? new ByteBudget();
+    this.host = options.host;
+    this.budget = options.budget;
   }
 
   /** The HTTP API. */
@@ -250,7 +246,7 @@ export abstract class NodeService<Result> implements
     if (this.#isStopping) return request.reject(new ApiError("stopping"));
     const requestId = ++this.#requests;
     this.#pending.set(requestId, request);
-    this.#options.push(request.inputOf(requestId, this.#options.nowMs() + limit.timeoutMs));
+    this.#options.push(request.inputOf(requestId, this.host.clock.nowMs() + limit.timeoutMs));
   }
 
   /** Sends a request to the replica and resolves to the reply. */

@@ -12,24 +12,22 @@ import type { KvStateMachine } from "@raftkv/core/kv";
 import type { BackupState, NodeId } from "@raftkv/core/raft";
 import { encodeBackup, readBackup } from "@raftkv/storage/backup";
 import {
-  listScheduled,
-  newDraftIn,
-  removeBackup,
+  prepareDraft,
+  scheduledAmong,
   type ScheduledBackup,
   scheduledPath,
-  writeBackupFile,
+  writeBackup,
 } from "./backup_files.ts";
 import type { BackupConfig } from "../config/backup_settings.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
-import { scheduler } from "../scheduler.ts";
 import type { KvService } from "../service/kv_service.ts";
+import type { Host, Timer } from "../host/host.ts";
 
 /** Dependencies of the schedule. */
 export interface ScheduledBackupsOptions extends BackupConfig {
   readonly service: Pick<KvService, "nodeId" | "clusterId" | "members" | "capture">;
   readonly machine: Pick<KvStateMachine, "revision" | "verifier">;
-  /** The wall clock, in milliseconds since 1970. */
-  readonly dateMs: () => number;
+  readonly host: Host;
   readonly onEvent: (event: NodeEvent) => void;
 }
 
@@ -43,22 +41,22 @@ export class ScheduledBackups {
   /** The files in the directory at the last look. */
   #listed: readonly ScheduledBackup[] = [];
   #failure: string | null = null;
-  #timer: ReturnType<typeof setTimeout> | undefined;
+  #timer: Timer | undefined;
   #running: Promise<void> = Promise.resolve();
 
   constructor(options: ScheduledBackupsOptions) {
     this.#options = options;
-    this.#startedMs = options.dateMs();
+    this.#startedMs = options.host.clock.dateMs();
     this.#turnMs = Math.min(options.intervalMs / TURNS, TURN_MS_MAX);
   }
 
   /** The newest backup, and the last failure. */
   get state(): BackupState {
-    const { intervalMs, dateMs } = this.#options;
+    const { intervalMs, host: { clock } } = this.#options;
     const newest = this.#own.at(-1);
     const last = newest === undefined
       ? null
-      : { ageMs: Math.max(0, dateMs() - newest.takenAtMs), revision: newest.revision };
+      : { ageMs: Math.max(0, clock.dateMs() - newest.takenAtMs), revision: newest.revision };
     return { intervalMs, last, failure: this.#failure };
   }
 
@@ -75,18 +73,18 @@ export class ScheduledBackups {
 
   /** Calls {@linkcode ScheduledBackups.maybeSave} from now on. */
   start(delayMs = 0): void {
-    this.#timer = setTimeout(() => {
+    this.#timer = this.#options.host.clock.setTimer(delayMs, () => {
       this.#running = this.maybeSave().then(() => {
         if (this.#stopped.signal.aborted) return;
         this.start(this.#failure === null ? Math.min(this.#turnMs, LOOK_MS_MAX) : this.#turnMs);
       });
-    }, delayMs);
+    });
   }
 
   /** Ends the schedule, and abandons a backup in progress. */
   async stop(): Promise<void> {
     this.#stopped.abort();
-    clearTimeout(this.#timer);
+    this.#timer?.cancel();
     await this.#running;
   }
 
@@ -108,38 +106,44 @@ export class ScheduledBackups {
   }
 
   async #list(): Promise<void> {
-    this.#listed = await listScheduled(this.#options.directory).catch((error) => {
-      if (error instanceof Deno.errors.NotFound) return [];
+    const { host, directory } = this.#options;
+    try {
+      this.#listed = scheduledAmong(await host.disk.list(directory) ?? [], directory);
+    } catch (error) {
       this.#listed = [];
       throw error;
-    });
+    }
   }
 
   /** Whether the directory has a backup of the current interval. */
   get #hasCurrent(): boolean {
-    const { intervalMs, dateMs } = this.#options;
-    const current = Math.floor(dateMs() / intervalMs);
+    const { intervalMs, host: { clock } } = this.#options;
+    const current = Math.floor(clock.dateMs() / intervalMs);
     return this.#own.some(({ takenAtMs }) => Math.floor(takenAtMs / intervalMs) === current);
   }
 
   get #isDue(): boolean {
-    const { service, intervalMs, dateMs } = this.#options;
+    const { service, intervalMs, host: { clock } } = this.#options;
     const turn = service.members().findIndex(({ id }) => id === service.nodeId) % TURNS;
-    const waitedMs = Math.min(dateMs() % intervalMs, Math.abs(dateMs() - this.#startedMs));
+    const waitedMs = Math.min(
+      clock.dateMs() % intervalMs,
+      Math.abs(clock.dateMs() - this.#startedMs),
+    );
     return turn >= 0 && waitedMs >= turn * this.#turnMs && !this.#hasCurrent;
   }
 
   async #save(): Promise<boolean> {
-    const { service, machine, directory, dateMs, onEvent } = this.#options;
+    const { service, machine, directory, host, onEvent } = this.#options;
     const { point, revision, slices } = await service.capture({ timeoutMs: CAPTURE_MS_MAX });
     // The node has caught up now, so further files may count.
     if (this.#hasCurrent) return false;
     const identity = { clusterId: service.clusterId, nodeId: service.nodeId as NodeId };
-    const header = { identity, takenAtMs: dateMs(), revision, point };
+    const header = { identity, takenAtMs: host.clock.dateMs(), revision, point };
     const path = scheduledPath(directory, header);
-    await writeBackupFile(this.#paced(encodeBackup(header, slices)), {
+    await writeBackup(this.#paced(encodeBackup(header, slices)), {
+      disk: host.disk,
       path,
-      draft: await newDraftIn(directory),
+      draft: await prepareDraft(directory, host),
       verify: (written) =>
         readBackup(this.#paced(written), { name: path, sink: machine.verifier() }),
     });
@@ -149,13 +153,15 @@ export class ScheduledBackups {
   }
 
   async #prune(): Promise<void> {
-    for (const { path } of this.#own.slice(0, -this.#options.keep)) await removeBackup(path);
+    const { host, keep } = this.#options;
+    for (const { path } of this.#own.slice(0, -keep)) await host.disk.remove(path);
   }
 
   /** Lets the node encode or decode each piece in a slice of the scheduler. */
   async *#paced(
     pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
   ): AsyncGenerator<Uint8Array> {
+    const { scheduler } = this.#options.host;
     for await (const piece of pieces) {
       await scheduler.pause();
       this.#stopped.signal.throwIfAborted();

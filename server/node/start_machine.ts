@@ -17,6 +17,7 @@ import { stateLostFailure } from "../service/refusals.ts";
 import type { RunningNode } from "./running_node.ts";
 import { type StartOptions, startReplicated } from "./start_node.ts";
 import { replyProbe, whyNotReady } from "../http/cluster_handlers.ts";
+import { systemHost } from "../host/system_host.ts";
 
 /** The longest time that a call may take. */
 export interface MachineLimit {
@@ -63,7 +64,10 @@ export async function startMachine<Result>(
   options: StartOptions = {},
 ): Promise<MachineNode<Result>> {
   const createService = (given: NodeServiceOptions<Result>) => new MachineService(given);
-  const node = await startReplicated({ machine, createService }, config, options);
+  const node = await startReplicated({ machine, createService }, config, {
+    ...options,
+    host: systemHost,
+  });
   const { service } = node;
   return {
     node,
@@ -83,7 +87,7 @@ class MachineService<Result> extends NodeService<Result>
 
   constructor(options: NodeServiceOptions<Result>) {
     super(options);
-    this.app = createProbeApp("route_not_found", options.host?.origins);
+    this.app = createProbeApp("route_not_found", options.origins);
     this.app.all("/readyz", async (c) => {
       return replyProbe(c, await whyNotReady(this, (limit) => this.readable(limit)));
     });

@@ -4,14 +4,14 @@
  * @module
  */
 
+import { sleep } from "../host/clock.ts";
+import type { Clock } from "../host/host.ts";
+
 /** Dependencies of the wait. */
 export interface LeaderWait {
   /** Asks the members whether any still follows this node. */
   readonly isStillFollowed: (timeoutMs: number) => Promise<boolean>;
-  /** The monotonic clock in milliseconds. */
-  readonly nowMs: () => number;
-  /** Resolves after so many milliseconds. */
-  readonly pause: (ms: number) => Promise<void>;
+  readonly clock: Clock;
 }
 
 /**
@@ -20,12 +20,12 @@ export interface LeaderWait {
  * is asked again after `pauseMs`.
  */
 export async function waitForNewLeader(
-  { isStillFollowed, nowMs, pause }: LeaderWait,
+  { isStillFollowed, clock }: LeaderWait,
   { untilMs, pauseMs }: { readonly untilMs: number; readonly pauseMs: number },
 ): Promise<void> {
   for (;;) {
-    const leftMs = untilMs - nowMs();
+    const leftMs = untilMs - clock.nowMs();
     if (leftMs <= 0 || !await isStillFollowed(leftMs)) return;
-    await pause(Math.min(pauseMs, Math.max(0, untilMs - nowMs())));
+    await sleep(clock, Math.min(pauseMs, Math.max(0, untilMs - clock.nowMs())));
   }
 }

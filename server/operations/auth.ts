@@ -185,8 +185,8 @@ const NEW_TOKEN_FAILURES = [
 export const createToken = operation("createToken", {
   fields: NEW_TOKEN,
   failures: NEW_TOKEN_FAILURES,
-  call: (request) => {
-    const secret = newToken();
+  call: (request, host) => {
+    const secret = newToken(host);
     return newTokenCall({ ...request, hash: hashOf(secret) }, { token: secret });
   },
 });

@@ -31,6 +31,8 @@ import {
   TIMEOUT_MS_DEFAULT,
 } from "./fields.ts";
 import { operation } from "./operation.ts";
+import type { Host } from "../host/host.ts";
+import { seededRandom } from "../host/random.ts";
 
 /** Most elements of each list of a change: a change is one log entry. */
 const LIST_MAX = 64;
@@ -114,7 +116,7 @@ export const changeMembers = operation("changeMembers", {
     "no_voter_left",
     "voters_unreachable",
   ],
-  call: (request) => {
+  call: (request, host) => {
     const { add = [], replace = [], remove = [], promote = [], move = [] } = request;
     const { expectedIndex = null, timeout: timeoutMs = TIMEOUT_MS_DEFAULT } = request;
     const joining = [
@@ -133,7 +135,7 @@ export const changeMembers = operation("changeMembers", {
     }
     checkOnce(named);
     const change: MembershipChange = {
-      add: joining.map((node) => ({ id: randomNodeId(), ...node })),
+      add: joining.map((node) => ({ id: randomNodeId(host), ...node })),
       remove,
       promote,
       move,
@@ -189,8 +191,9 @@ async function healMember(
 ): Promise<Membership> {
   const { configuration, index } = service.membership();
   const former = configuration.members.find((member) => member.url === url)?.id;
-  const name = given ?? nameOf(former ?? randomNodeId()).slice(0, NAME_LENGTH_MAX);
-  const change = healingChange(configuration, { id: successorId(name, systemRandom), url });
+  const name = given ?? nameOf(former ?? randomNodeId(service.host)).slice(0, NAME_LENGTH_MAX);
+  const id = successorId(name, seededRandom(service.host));
+  const change = healingChange(configuration, { id, url });
   try {
     return await service.changeMembership({ change, expectedIndex: index }, { timeoutMs });
   } catch (error) {
@@ -200,10 +203,6 @@ async function healMember(
       `The leader still hears ${name}, so no node may take its place.`,
     );
   }
-}
-
-function systemRandom(): number {
-  return crypto.getRandomValues(new Uint32Array(1))[0]! / 2 ** 32;
 }
 
 /** Returns a change with ids in place of names. */
@@ -227,8 +226,8 @@ function idOf(name: NodeId, service: KvService): NodeId {
 }
 
 /** Creates an id that no node has ever had: a node under the id of an old one could vote twice. */
-function randomNodeId(): NodeId {
-  return `n-${crypto.getRandomValues(new Uint8Array(NODE_ID_BYTES)).toHex()}` as NodeId;
+function randomNodeId({ randomBytes }: Host): NodeId {
+  return `n-${randomBytes(NODE_ID_BYTES).toHex()}` as NodeId;
 }
 
 const NODE_ID_BYTES = 8;

@@ -9,7 +9,7 @@
 import type { Key, KvReader, RangePage, RangeRequest } from "@raftkv/core/kv";
 import { startText } from "../json/chunked_text.ts";
 import { itemJson } from "../json/kv_json.ts";
-import { scheduler } from "../scheduler.ts";
+import type { Scheduler } from "../scheduler.ts";
 
 /** A range at a revision, to be read in slices. */
 export interface RangeView {
@@ -47,7 +47,7 @@ export function* ndjsonOf({ view, range }: RangeView): Generator<Uint8Array> {
 }
 
 /** Counts the keys of a range at a past revision, in slices. */
-export async function countAt({ view, range }: RangeView): Promise<number> {
+export async function countAt({ view, range }: RangeView, scheduler: Scheduler): Promise<number> {
   let count = 0;
   for (let after: Key | null | undefined = range.after; after !== null;) {
     const page = view.range({

@@ -16,11 +16,11 @@ export const node = operation("node", {
   call: () => ({
     kind: "node",
     needs: { kind: "token" },
-    respond: ({ events: { revision, compactRevision }, monitor, guard }, caller) => {
+    respond: ({ host, events: { revision, compactRevision }, monitor, guard }, caller) => {
       const response: NodeAnswer = {
         revision,
         compactRevision,
-        timeMs: Date.now(),
+        timeMs: host.clock.dateMs(),
         idleMs: monitor.idleMs,
         permissions: permissionsOf(guard, caller),
         events: monitor.recentEvents.all,
@@ -36,8 +36,8 @@ export const samples = operation("samples", {
   call: () => ({
     kind: "node",
     needs: { kind: "right", right: "metrics" },
-    respond: ({ monitor, events }) => {
-      const nowMs = performance.now();
+    respond: ({ host, monitor, events }) => {
+      const nowMs = host.clock.nowMs();
       // A node without peers and clients has no turns in which to take samples.
       monitor.sampler.onTime(nowMs, events.revision);
       const response: SamplesAnswer = { samples: monitor.sampler.samplesAt(nowMs) };

@@ -16,6 +16,7 @@ import {
 } from "@raftkv/core/api";
 import * as z from "zod";
 import type { ServiceCall } from "./service_call.ts";
+import type { Host } from "../host/host.ts";
 
 /** Fields by name. */
 export type Fields = Readonly<Record<string, z.ZodType>>;
@@ -59,14 +60,14 @@ export interface Implementation<Request = unknown> extends RequestSchema<Request
    *
    * @throws {ApiError} if the fields contradict each other
    */
-  call(request: Request): ServiceCall;
+  call(request: Request, host: Host): ServiceCall;
 
   /**
    * Validates the fields and returns the call.
    *
    * @throws {ApiError} as `parse` and `call`
    */
-  parseCall(fields: unknown): ServiceCall;
+  parseCall(fields: unknown, host: Host): ServiceCall;
 }
 
 /** The values of fields after validation. */
@@ -121,11 +122,11 @@ const BODY_FAILURES: readonly FailureCode[] = ["invalid_json", "invalid_body", "
 /** Implements an operation of the table. */
 export function operation<Name extends OperationName, Own extends FieldsFor<Name>>(
   name: Name,
-  rules: RequestRules<Own> & { readonly call: (request: Parsed<Own>) => ServiceCall },
+  rules: RequestRules<Own> & { readonly call: (request: Parsed<Own>, host: Host) => ServiceCall },
 ): Implementation<Parsed<Own>> {
   const { call } = rules;
   const schema = requestSchema(name, rules);
-  return { ...schema, call, parseCall: (fields) => call(schema.parse(fields)) };
+  return { ...schema, call, parseCall: (fields, host) => call(schema.parse(fields), host) };
 }
 
 /** Creates the schema of a message that controls a WebSocket. */

@@ -29,6 +29,7 @@ import {
 } from "./fields.ts";
 import { RANGE, rangeOf } from "./keys.ts";
 import { operation, type Parsed } from "./operation.ts";
+import type { Scheduler } from "../scheduler.ts";
 
 /** The consistency and timeout of a read. */
 export type ReadFields = Partial<Parsed<typeof READ>>;
@@ -143,16 +144,16 @@ export const limit = integer(1, LIMITS.listItemsMax).optional().meta({
 export const range = operation("range", {
   fields: { ...LISTED, limit },
   failures: ["invalid_cursor", "compacted", "future_revision"],
-  call: (request) => {
+  call: (request, { scheduler }) => {
     const listed = parseList(request, LIMITS.listItemsDefault);
-    return readCall(request, toRead(listed.range), (reader) => pageOf(reader, listed));
+    return readCall(request, toRead(listed.range), (reader) => pageOf(reader, listed, scheduler));
   },
 });
 
 /** Reads a range of any size, for responses that are streamed. */
 export const wholeRange = operation("range", {
   fields: { ...LISTED, limit: integer(1).optional() },
-  call: (request) => range.call(request),
+  call: (request, host) => range.call(request, host),
 });
 
 /** Creates a read of a range of any size. */
@@ -199,10 +200,14 @@ function parseList(request: ListRequest, limitDefault: number): ListedRange {
   };
 }
 
-function pageOf(reader: KvReader, { requested, range, countOnly }: ListedRange) {
+function pageOf(
+  reader: KvReader,
+  { requested, range, countOnly }: ListedRange,
+  scheduler: Scheduler,
+) {
   const revision = readableRevision(reader, requested);
   const request = { ...range, revision };
-  if (countOnly) return countOf(reader, request);
+  if (countOnly) return countOf(reader, request, scheduler);
   const { records, next } = reader.range(request);
   const cursor = next === null ? null : encodePageCursor({ ...request, last: next });
   const json = startText(listJson(records, { cursor, revision, keysOnly: range.keysOnly }));
@@ -212,11 +217,12 @@ function pageOf(reader: KvReader, { requested, range, countOnly }: ListedRange) 
 async function countOf(
   reader: KvReader,
   range: RangeRequest & { readonly revision: number },
+  scheduler: Scheduler,
 ): Promise<ServiceResponse> {
   const { revision } = range;
   const count = revision === reader.revision
     ? reader.count(range)
-    : await countAt({ view: reader.view(), range });
+    : await countAt({ view: reader.view(), range }, scheduler);
   return { json: `{"count":${count},"revision":${revision}}`, revision };
 }
 

@@ -7,7 +7,7 @@
 
 import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
-import { BUDGET_BYTES_MAX } from "../config/memory_limits.ts";
+import type { Clock, Timer } from "../host/host.ts";
 
 /** A request up to this size takes no budget, and is parsed at once. A head may be as large. */
 export const SMALL_REQUEST_BYTES = 16_384;
@@ -27,12 +27,14 @@ export interface Reservation {
 export class ByteBudget {
   /** The size of the whole budget. */
   readonly sizeBytes: number;
+  readonly #clock: Clock;
   #leftBytes: number;
   /** The functions that grant the waiting reservations, oldest first. */
   readonly #waiting = new Set<() => void>();
 
   /** Creates a budget of which nothing is taken. */
-  constructor(sizeBytes: number = BUDGET_BYTES_MAX) {
+  constructor(sizeBytes: number, clock: Clock) {
+    this.#clock = clock;
     this.sizeBytes = this.#leftBytes = sizeBytes;
   }
 
@@ -60,16 +62,16 @@ export class ByteBudget {
    */
   reserve(): Reservation {
     const { promise: ready, resolve } = Promise.withResolvers<void>();
-    let lapse: ReturnType<typeof setTimeout> | null = null;
+    let lapse: Timer | null = null;
     const grant = () => {
       this.take(LIMITS.requestBytesMax);
-      lapse = setTimeout(end, RESERVATION_MS);
+      lapse = this.#clock.setTimer(RESERVATION_MS, end);
       resolve();
     };
     const end = () => {
       if (this.#waiting.delete(grant)) resolve();
       if (lapse === null) return;
-      clearTimeout(lapse);
+      lapse.cancel();
       lapse = null;
       this.release(LIMITS.requestBytesMax);
     };

@@ -12,6 +12,7 @@ import type { Callbacks, CallOptions, ReadConsistency, RevisionFeed } from "./kv
 import { stateLostFailure } from "./refusals.ts";
 import { readSpans, type ResponseInfo } from "./response_info.ts";
 import { Pacer } from "./pacer.ts";
+import type { Host } from "../host/host.ts";
 
 /** Dependencies of the reads of a node. */
 export interface ReadingNode {
@@ -20,8 +21,7 @@ export interface ReadingNode {
   readonly isStopping: () => boolean;
   /** Returns whether the reader is empty because the node lost its state to damage. */
   readonly isStateLost: () => boolean;
-  /** The monotonic clock in milliseconds. */
-  readonly nowMs: () => number;
+  readonly host: Host;
   /** Asks the leader for a read index, and calls back when the node has applied it. */
   readonly readIndex: (
     mode: ReadMode,
@@ -43,13 +43,13 @@ export class ConsistentReads {
 
   constructor(node: ReadingNode) {
     this.#node = node;
-    this.#pacer = new Pacer(node.nowMs);
+    this.#pacer = new Pacer(node.host);
   }
 
   /** Calls back when the read may see the state; the callback must read at once. */
   readThen(wanted: ReadConsistency, options: CallOptions, callbacks: Callbacks<KvReader>): void {
     const { consistency, maxStalenessMs = Infinity } = wanted;
-    const startMs = this.#node.nowMs();
+    const startMs = this.#node.host.clock.nowMs();
     const isStale = consistency === "stale" && startMs - this.#freshAtMs <= maxStalenessMs;
     // Without a bound the age may be unknown.
     if (isStale || (consistency === "stale" && maxStalenessMs === Infinity)) {
@@ -65,7 +65,7 @@ export class ConsistentReads {
           // A quorum may have confirmed a lease read.
           consistency: moments.proof === "lease" ? "lease" : "linearizable",
           ...(options.explain === true
-            ? { spans: readSpans(moments, { startMs, endMs: this.#node.nowMs() }) }
+            ? { spans: readSpans(moments, { startMs, endMs: this.#node.host.clock.nowMs() }) }
             : {}),
         });
         this.#whenReached({ wanted, options, startMs }, callbacks, served);
@@ -75,7 +75,7 @@ export class ConsistentReads {
   }
 
   #staleInfo({ explain }: CallOptions, startMs: number): ResponseInfo {
-    const endMs = this.#node.nowMs();
+    const endMs = this.#node.host.clock.nowMs();
     const stalenessMs = endMs - this.#freshAtMs;
     return {
       consistency: "stale",
@@ -93,11 +93,11 @@ export class ConsistentReads {
     callbacks: Callbacks<KvReader>,
     served: () => ResponseInfo,
   ): void {
-    const { reader, events, nowMs, isStopping } = this.#node;
+    const { reader, events, host: { clock }, isStopping } = this.#node;
     const { minRevision = 0 } = read.wanted;
     const respond = () => this.#pace(read, callbacks, served);
     if (reader.revision >= minRevision) return respond();
-    const waitMsMax = Math.max(0, read.startMs + read.options.timeoutMs - nowMs());
+    const waitMsMax = Math.max(0, read.startMs + read.options.timeoutMs - clock.nowMs());
     void events.reached(minRevision, { waitMsMax }).then(() => {
       if (reader.revision >= minRevision) return respond();
       if (isStopping()) return callbacks.reject(new ApiError("stopping"));
@@ -114,10 +114,10 @@ export class ConsistentReads {
     callbacks: Callbacks<KvReader>,
     served: () => ResponseInfo,
   ): void {
-    const { reader, nowMs } = this.#node;
+    const { reader, host: { clock } } = this.#node;
     let hasWaited = false;
     this.#pacer.run(() => {
-      if (hasWaited && nowMs() > startMs + options.timeoutMs) {
+      if (hasWaited && clock.nowMs() > startMs + options.timeoutMs) {
         callbacks.reject(new ApiError("overloaded", "The read timed out in the queue."));
       } else callbacks.resolve(reader, served());
     }, options.client);

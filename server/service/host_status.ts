@@ -6,23 +6,23 @@
  */
 
 import type { HostJson } from "@raftkv/core/api";
-import type { HostGauges } from "../monitor/monitor.ts";
+import type { NodeGauges } from "../monitor/monitor.ts";
 import type { KvService } from "./kv_service.ts";
 
-/** Returns the status of the node's machine, without waiting for its disk; null for a simulated node. */
-export function hostStatusOf({ monitor, guard, isShortOfRoom }: KvService): HostJson | null {
-  const host = monitor.host?.();
-  if (host === undefined) return null;
-  const { certificate, unusable, faults, isReachable, requiresTls } = host;
-  const disk = monitor.disk.read(host.dataDirectory);
-  const boundBytes = diskBoundBytesOf(host, monitor.store?.().sizeBytes ?? 0);
+/** Returns the status of the node's machine, without waiting for its disk; null without gauges. */
+export function hostStatusOf({ host, monitor, guard, isShortOfRoom }: KvService): HostJson | null {
+  const node = monitor.node?.();
+  if (node === undefined) return null;
+  const { certificate, unusable, faults, isReachable, requiresTls } = node;
+  const disk = monitor.disk.read(node.dataDirectory);
+  const boundBytes = diskBoundBytesOf(node, monitor.store?.().sizeBytes ?? 0);
   const syncMs = monitor.sampler.medianSyncMs;
   const lacks = [
     ...guard.isEnforced ? [] : ["tokens" as const],
     ...requiresTls ? [] : ["tls" as const],
   ];
   return {
-    ...{ timeMs: Date.now(), unusable, faults, isReachable, shortOfRoom: isShortOfRoom },
+    ...{ timeMs: host.clock.dateMs(), unusable, faults, isReachable, shortOfRoom: isShortOfRoom },
     lacks: isReachable ? lacks : [],
     ...certificate === null ? {} : { certificate },
     ...disk === null ? {} : { disk: { ...disk, boundBytes } },
@@ -31,6 +31,6 @@ export function hostStatusOf({ monitor, guard, isShortOfRoom }: KvService): Host
 }
 
 /** Returns the space that log and snapshots may need: the rule of docs/deployment.md, Sizing. */
-export function diskBoundBytesOf({ snapshotLogBytesMin }: HostGauges, stateBytes: number): number {
+export function diskBoundBytesOf({ snapshotLogBytesMin }: NodeGauges, stateBytes: number): number {
   return 5 * stateBytes + 2 * snapshotLogBytesMin + 72 * 2 ** 20;
 }

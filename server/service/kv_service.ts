@@ -28,6 +28,7 @@ import type { Guard } from "../auth/guard.ts";
 import type { Monitor } from "../monitor/monitor.ts";
 import type { MemoryJson } from "@raftkv/core/api";
 import type { ByteBudget } from "./byte_budget.ts";
+import type { Host } from "../host/host.ts";
 
 /** The consistency that a read asks for. */
 export interface ReadConsistency {
@@ -120,6 +121,8 @@ export interface Membership {
 
 /** The calls that a node answers. */
 export interface KvService {
+  /** The source of its time, randomness and files. */
+  readonly host: Host;
   /** The id of the node. */
   readonly nodeId: string;
   /** The id of its cluster. */

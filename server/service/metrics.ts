@@ -4,30 +4,29 @@
  * @module
  */
 
-import { cpuUsage } from "node:process";
-import { scheduler } from "../scheduler.ts";
 import { sizeBytesOf } from "../monitor/disk_gauge.ts";
 import { diskBoundBytesOf } from "./host_status.ts";
 import { clusterBackups } from "./cluster_backups.ts";
 import type { KvService } from "./kv_service.ts";
-import type { HostGauges, Monitor, StoreGauges } from "../monitor/monitor.ts";
+import type { Monitor, NodeGauges, StoreGauges } from "../monitor/monitor.ts";
 import { metric, type Series } from "../monitor/prometheus.ts";
+import type { Host } from "../host/host.ts";
 
 /** Returns all metrics. */
 export async function metricsText(service: KvService): Promise<string> {
-  const { monitor } = service;
-  const [host, store] = [monitor.host?.(), monitor.store?.()];
+  const { host, monitor } = service;
+  const [node, store] = [monitor.node?.(), monitor.store?.()];
   const peers = await peerMetrics(service);
   // One answer of the peers ends all scrapes that wait, and each writes thousands of lines.
-  await scheduler.pause();
+  await host.scheduler.pause();
   return [
     ...consensusMetrics(service),
     ...peers,
     ...requestMetrics(monitor),
     ...backupMetrics(service),
     ...store === undefined ? [] : storeMetrics(service, store),
-    ...host === undefined ? [] : await hostMetrics(host, store?.sizeBytes ?? 0),
-    ...processMetrics(),
+    ...node === undefined ? [] : await nodeMetrics(host, node, store?.sizeBytes ?? 0),
+    ...processMetrics(host),
   ].join("");
 }
 
@@ -127,8 +126,12 @@ function storeMetrics(
   ];
 }
 
-async function hostMetrics(host: HostGauges, stateBytes: number): Promise<readonly string[]> {
-  const { dataDirectory, certificate } = host;
+async function nodeMetrics(
+  { disk }: Host,
+  node: NodeGauges,
+  stateBytes: number,
+): Promise<readonly string[]> {
+  const { dataDirectory, certificate } = node;
   const expiry: readonly Series[] = certificate === null
     ? []
     : [[{}, certificate.expiresMs / 1_000]];
@@ -136,20 +139,20 @@ async function hostMetrics(host: HostGauges, stateBytes: number): Promise<readon
     metric(
       "raftkv_server_proposals_pending",
       "Requests that wait for the cluster.",
-      host.pendingRequests,
+      node.pendingRequests,
     ),
-    metric("raftkv_network_connections", "Accepted connections that are open.", host.connections),
-    metric("raftkv_network_connections_max", "The setting --connections-max.", host.connectionsMax),
+    metric("raftkv_network_connections", "Accepted connections that are open.", node.connections),
+    metric("raftkv_network_connections_max", "The setting --connections-max.", node.connectionsMax),
     metric(
       "raftkv_disk_used_bytes",
       "The size of the data directory.",
       // The directory cannot be read while the process is out of descriptors.
-      await sizeBytesOf(dataDirectory).catch(() => []),
+      await sizeBytesOf(disk, dataDirectory).catch(() => []),
     ),
     metric(
       "raftkv_disk_bound_bytes",
       "The space that log and snapshots may need.",
-      diskBoundBytesOf(host, stateBytes),
+      diskBoundBytesOf(node, stateBytes),
     ),
     metric(
       "raftkv_tls_certificate_expiry_timestamp_seconds",
@@ -159,22 +162,21 @@ async function hostMetrics(host: HostGauges, stateBytes: number): Promise<readon
     metric(
       "raftkv_credentials_unusable",
       "Credential files that the node refuses, or that others will.",
-      host.unusable.length + host.faults.length,
+      node.unusable.length + node.faults.length,
     ),
   ];
 }
 
-function processMetrics(): readonly string[] {
-  const { rss, heapUsed } = Deno.memoryUsage();
-  const { user, system } = cpuUsage();
+function processMetrics({ clock, resources }: Host): readonly string[] {
+  const { residentBytes, heapUsedBytes, cpuMs } = resources.usage();
   return [
-    metric("process_resident_memory_bytes", "Resident memory.", rss),
-    metric("process_heap_bytes", "The used part of V8's heap.", heapUsed),
-    metric("process_cpu_seconds_total", "CPU time.", (user + system) / 1e6),
+    metric("process_resident_memory_bytes", "Resident memory.", residentBytes),
+    metric("process_heap_bytes", "The used part of V8's heap.", heapUsedBytes),
+    metric("process_cpu_seconds_total", "CPU time.", cpuMs / 1e3),
     metric(
       "process_start_time_seconds",
       "The start time of the process.",
-      performance.timeOrigin / 1e3,
+      clock.originMs / 1e3,
     ),
   ];
 }

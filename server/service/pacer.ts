@@ -5,27 +5,29 @@
  * @module
  */
 
-import { BUDGET_MS, scheduler } from "../scheduler.ts";
+import { BUDGET_MS } from "../scheduler.ts";
+import type { Host } from "../host/host.ts";
 
 /** Runs the steps of each client in order. Clients whose steps wait take turns. */
 export class Pacer {
-  readonly #nowMs: () => number;
+  readonly #host: Host;
   readonly #waiting = new Map<object, (() => void)[]>();
   /** The time at which the node has rested for as long as the steps that ran at once took. */
   #restedAtMs = -Infinity;
 
-  constructor(nowMs: () => number) {
-    this.#nowMs = nowMs;
+  constructor(host: Host) {
+    this.#host = host;
   }
 
   /** Runs a step now or later. Without a client it is in no order with others. */
   run(step: () => void, client: object = step): void {
-    const startMs = this.#nowMs();
+    const { clock } = this.#host;
+    const startMs = clock.nowMs();
     const mustWait = this.#restedAtMs > startMs + BUDGET_MS ||
       (this.#waiting.size > 0 && this.#waiting.has(client));
     if (mustWait) return this.#defer(step, client);
     step();
-    this.#restedAtMs = Math.max(this.#restedAtMs, startMs) + 2 * (this.#nowMs() - startMs);
+    this.#restedAtMs = Math.max(this.#restedAtMs, startMs) + 2 * (clock.nowMs() - startMs);
   }
 
   #defer(step: () => void, client: object): void {
@@ -33,6 +35,7 @@ export class Pacer {
     steps.push(step);
     if (this.#waiting.has(client)) return;
     this.#waiting.set(client, steps);
+    const { scheduler } = this.#host;
     const slice = () => {
       do steps.shift()!(); while (steps.length > 0 && !scheduler.isSpent);
       if (steps.length > 0) scheduler.defer(slice);

@@ -5,6 +5,7 @@
  * @module
  */
 
+import type { Random } from "@raftkv/core";
 import type { Key, KeyRange } from "@raftkv/core/kv";
 
 interface Node<Item> extends KeyRange {
@@ -24,12 +25,17 @@ type Subtree<Item> = Node<Item> | null;
 /** Items, each with a range of keys. */
 export class RangeIndex<Item> {
   readonly #nodes = new Map<Item, Node<Item>>();
+  readonly #random: Random;
   #root: Subtree<Item> = null;
   #serial = 0;
 
+  constructor(random: Random) {
+    this.#random = random;
+  }
+
   /** Adds an item that is not in the index. */
   add(item: Item, { start, end }: KeyRange): void {
-    const [serial, priority] = [this.#serial++, Math.random()];
+    const [serial, priority] = [this.#serial++, this.#random()];
     const node = { item, start, end, serial, priority, endMax: end, left: null, right: null };
     this.#nodes.set(item, node);
     const [before, after] = split(this.#root, node);

@@ -7,12 +7,10 @@
  */
 
 import type { Key, KeyRange, KvEvent, KvStateMachine } from "@raftkv/core/kv";
-import { scheduler } from "../scheduler.ts";
 import type { RevisionFeed, WaitLimit } from "./kv_service.ts";
 import { RangeIndex } from "./range_index.ts";
-
-/** Starts a timer, and returns the function that cancels it. */
-export type StartTimer = (ring: () => void, delayMs: number) => () => void;
+import type { Host } from "../host/host.ts";
+import { seededRandom } from "../host/random.ts";
 
 /** A call that waits. */
 interface Waiter {
@@ -25,11 +23,10 @@ interface Waiter {
 /** The revisions of one state machine. */
 export class MachineFeed implements RevisionFeed {
   readonly #machine: KvStateMachine;
-  /** Starts the timers of the node's watches. */
-  readonly startTimer: StartTimer;
+  readonly #host: Host;
   readonly #waiting = new Set<Waiter>();
   readonly #reads = new Map<number, Set<Waiter>>();
-  readonly #watches = new RangeIndex<Waiter>();
+  readonly #watches: RangeIndex<Waiter>;
   /** The last revision whose waiters are awake. */
   #seen: number;
   #authGeneration: object;
@@ -37,9 +34,10 @@ export class MachineFeed implements RevisionFeed {
   #wokenCount = 0;
   #isStopped = false;
 
-  constructor(machine: KvStateMachine, startTimer: StartTimer = startRealTimer) {
+  constructor(machine: KvStateMachine, host: Host) {
     this.#machine = machine;
-    this.startTimer = startTimer;
+    this.#host = host;
+    this.#watches = new RangeIndex(seededRandom(host));
     this.#seen = machine.revision;
     this.#authGeneration = machine.auth.generation;
   }
@@ -109,15 +107,15 @@ export class MachineFeed implements RevisionFeed {
     if (isOver) return Promise.resolve(revision);
     return new Promise((resolve) => {
       const wake = () => {
-        cancelTimer();
+        timer.cancel();
         signal?.removeEventListener("abort", wake);
         this.#remove(waiter);
         const next = Math.max(revision, this.#seen + 1);
         if (++this.#wokenCount <= WOKEN_AT_ONCE_MAX) resolve(next);
-        else scheduler.defer(() => resolve(next));
+        else this.#host.scheduler.defer(() => resolve(next));
       };
       const waiter = { revision, range, wake };
-      const cancelTimer = this.startTimer(wake, waitMsMax);
+      const timer = this.#host.clock.setTimer(waitMsMax, wake);
       signal?.addEventListener("abort", wake);
       this.#waiting.add(waiter);
       if (range !== null) this.#watches.add(waiter, range);
@@ -133,11 +131,6 @@ export class MachineFeed implements RevisionFeed {
     if (reads?.size === 0) this.#reads.delete(waiter.revision);
   }
 }
-
-const startRealTimer: StartTimer = (ring, delayMs) => {
-  const timer = setTimeout(ring, delayMs);
-  return () => clearTimeout(timer);
-};
 
 /** Further calls go on in slices of the scheduler. */
 const WOKEN_AT_ONCE_MAX = 32;

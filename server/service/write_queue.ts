@@ -12,6 +12,7 @@ import { ApiError } from "@raftkv/core/api";
 import type { CommandCopies } from "@raftkv/core/replica";
 import type { Pipeline } from "./kv_service.ts";
 import { Pacer } from "./pacer.ts";
+import type { Host } from "../host/host.ts";
 
 /** A write that is not proposed yet. */
 export interface QueuedWrite {
@@ -31,7 +32,7 @@ export interface QueuedWrite {
 export interface WriteQueueOptions {
   readonly replica: { readonly term: number; readonly leaderId: string | null };
   readonly copies: Pick<CommandCopies<unknown>, "hashOf" | "isCopy">;
-  readonly nowMs: () => number;
+  readonly host: Host;
   /** The size of the node's budget. The queue leaves a quarter of it to other work. */
   readonly budgetBytes?: number;
 }
@@ -60,7 +61,7 @@ export class WriteQueue {
   constructor(options: WriteQueueOptions) {
     this.#options = options;
     this.#term = options.replica.term;
-    this.#pacer = new Pacer(options.nowMs);
+    this.#pacer = new Pacer(options.host);
   }
 
   /** Whether a write may be proposed without the queue. */
@@ -98,7 +99,7 @@ export class WriteQueue {
   advance(): void {
     if (this.#waiting.length === 0) return;
     const { term } = this.#options.replica;
-    const nowMs = this.#options.nowMs();
+    const nowMs = this.#options.host.clock.nowMs();
     if (term !== this.#term) {
       // What an earlier leader has got may stay without an answer until its deadline.
       this.#term = term;

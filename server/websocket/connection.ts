@@ -7,8 +7,7 @@
  */
 
 import { Buffer } from "node:buffer";
-import { LIMITS } from "@raftkv/core";
-import { ApiError } from "@raftkv/core/api";
+import { ApiError, LIMITS } from "@raftkv/core";
 import { failureBody, failureOf, ReplayedFailure } from "../operations/error_response.ts";
 import { fieldsOf, type JsonFields } from "../json/json_input.ts";
 import type { KvService } from "../service/kv_service.ts";
@@ -59,7 +58,7 @@ export class Connection {
   readonly #incoming: Incoming;
   #caller: Caller;
   /** The last time at which the client had a valid token or needed none. */
-  #admittedMs = performance.now();
+  #admittedMs: number;
   #pendingBytes = 0;
   /** The number of large responses that are being written. */
   #writing = 0;
@@ -71,7 +70,11 @@ export class Connection {
     this.#socket = socket;
     this.#options = options;
     this.#caller = options.caller;
-    const outgoing = new Outgoing(socket, options.limits, {
+    const { host, budget } = options.service;
+    this.#admittedMs = host.clock.nowMs();
+    this.#outgoing = new Outgoing(socket, {
+      clock: host.clock,
+      limits: options.limits,
       onCongested: () => this.#pause(),
       onDrained: () => {
         this.#resume();
@@ -83,10 +86,10 @@ export class Connection {
         this.#end();
       },
     });
-    this.#outgoing = outgoing;
-    this.#watches = new ConnectionWatches(options.hub, outgoing);
+    this.#watches = new ConnectionWatches(options.hub, this.#outgoing);
     this.#incoming = new Incoming({
-      budget: options.service.budget,
+      host,
+      budget,
       frameMessagesMax: options.limits.frameMessagesMax,
       onMessage: (message, frame) => this.#onMessage(message, frame),
       onUnreadable: (thrown) => this.#fail(null, thrown),
@@ -203,7 +206,7 @@ export class Connection {
     const reject = (thrown: unknown) => request.reject(thrown);
     const resolve = () => {
       try {
-        const call = operation.parseCall(fields);
+        const call = operation.parseCall(fields, service.host);
         start(service, call.kind === "read" ? this.#unlessUnread(call) : call, request);
       } catch (thrown) {
         reject(thrown);
@@ -237,7 +240,7 @@ export class Connection {
       this.#writing++;
       this.#writingBytes += valueBytes;
       // An unhandled rejection would end the node.
-      finishText(json).finally(() => {
+      finishText(json, this.#options.service.host.scheduler).finally(() => {
         this.#writing--;
         this.#writingBytes -= valueBytes;
       }).then(

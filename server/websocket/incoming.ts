@@ -7,8 +7,8 @@
 
 import { ApiError } from "@raftkv/core/api";
 import { JsonInput } from "../json/json_input.ts";
-import { scheduler } from "../scheduler.ts";
 import { type ByteBudget, SMALL_REQUEST_BYTES } from "../service/byte_budget.ts";
+import type { Host } from "../host/host.ts";
 
 /** A frame that was parsed. */
 export interface Frame {
@@ -20,6 +20,7 @@ export interface Frame {
 
 /** The limits of the frames, and their receivers. */
 export interface IncomingOptions {
+  readonly host: Host;
   readonly budget: ByteBudget;
   readonly frameMessagesMax: number;
   readonly onMessage: (message: unknown, frame: Frame) => void;
@@ -66,7 +67,7 @@ export class Incoming {
     if (this.#steps !== null) return true;
     this.#steps = this.#readAll();
     if (budgetBytes === 0) this.#workAtOnce();
-    if (this.#steps !== null) scheduler.defer(this.#slice);
+    if (this.#steps !== null) this.#options.host.scheduler.defer(this.#slice);
     return true;
   }
 
@@ -79,17 +80,19 @@ export class Incoming {
   }
 
   #workAtOnce(): void {
-    let nowMs = performance.now();
+    const { clock } = this.#options.host;
+    let nowMs = clock.nowMs();
     if (nowMs - this.#periodStartMs > PERIOD_MS) [this.#periodStartMs, this.#spentMs] = [nowMs, 0];
     while (this.#steps !== null && this.#spentMs < AT_ONCE_MS) {
       const startMs = nowMs;
       this.#step();
-      nowMs = performance.now();
+      nowMs = clock.nowMs();
       this.#spentMs += nowMs - startMs;
     }
   }
 
   readonly #slice = (): void => {
+    const { scheduler } = this.#options.host;
     do this.#step(); while (this.#steps !== null && !scheduler.isSpent);
     if (this.#steps !== null) scheduler.defer(this.#slice);
   };

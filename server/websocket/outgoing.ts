@@ -7,9 +7,12 @@
 
 import type { ClientSocket } from "../listener/client_socket.ts";
 import type { WebSocketLimits } from "./limits.ts";
+import type { Clock, Timer } from "../host/host.ts";
 
-/** Callbacks about the speed of the client. */
-export interface OutgoingEvents {
+/** The limits of the client, and callbacks about its speed. */
+export interface OutgoingOptions {
+  readonly clock: Clock;
+  readonly limits: WebSocketLimits;
   /** The client reads less than it is sent. */
   readonly onCongested: () => void;
   /** The client has read most of it. */
@@ -21,23 +24,21 @@ export interface OutgoingEvents {
 /** The messages for one client. */
 export class Outgoing {
   readonly #socket: ClientSocket;
-  readonly #limits: WebSocketLimits;
-  readonly #events: OutgoingEvents;
+  readonly #options: OutgoingOptions;
   #messages: string[] = [];
   #collectedBytes = 0;
   #isFlushing = false;
   #isEnded = false;
   /** Checks whether the client has read something, since sockets have no event for it. */
-  #timer: ReturnType<typeof setTimeout> | null = null;
+  #timer: Timer | null = null;
   #leastBytes = Infinity;
   #takenAtMs = 0;
   /** Whether `onDrained` is owed to a caller that was told to wait. */
   #isAwaited = false;
 
-  constructor(socket: ClientSocket, limits: WebSocketLimits, events: OutgoingEvents) {
+  constructor(socket: ClientSocket, options: OutgoingOptions) {
     this.#socket = socket;
-    this.#limits = limits;
-    this.#events = events;
+    this.#options = options;
   }
 
   /** About how many bytes the client has not read. */
@@ -81,7 +82,7 @@ export class Outgoing {
     this.#collectedBytes = 0;
     this.#socket.send(messages.length === 1 ? messages[0]! : `[${messages.join(",")}]`);
     const { bufferedBytes } = this.#socket;
-    if (bufferedBytes > this.#limits.unreadBytesMax) return this.#events.onOverrun();
+    if (bufferedBytes > this.#options.limits.unreadBytesMax) return this.#options.onOverrun();
     if (bufferedBytes > CONGESTED_BYTES) this.#beginToWait();
     else this.#onDrained();
   }
@@ -91,7 +92,7 @@ export class Outgoing {
     this.#isEnded = true;
     this.#messages = [];
     this.#collectedBytes = 0;
-    if (this.#timer !== null) clearTimeout(this.#timer);
+    this.#timer?.cancel();
     this.#timer = null;
   }
 
@@ -100,30 +101,31 @@ export class Outgoing {
     this.#leastBytes = Infinity;
     // After `onCongested`, `onDrained` must follow.
     this.#isAwaited = true;
-    this.#events.onCongested();
+    this.#options.onCongested();
     this.#wait();
   }
 
   #wait(): void {
+    const { clock } = this.#options;
     const { bufferedBytes } = this.#socket;
     if (bufferedBytes < this.#leastBytes) {
       this.#leastBytes = bufferedBytes;
-      this.#takenAtMs = performance.now();
+      this.#takenAtMs = clock.nowMs();
     }
-    if (performance.now() - this.#takenAtMs > this.#limits.unreadMsMax) {
-      return this.#events.onOverrun();
+    if (clock.nowMs() - this.#takenAtMs > this.#options.limits.unreadMsMax) {
+      return this.#options.onOverrun();
     }
-    this.#timer = setTimeout(() => {
+    this.#timer = clock.setTimer(LOOK_EVERY_MS, () => {
       this.#timer = null;
       if (this.#socket.bufferedBytes > CONGESTED_BYTES / 2) this.#wait();
       else this.#onDrained();
-    }, LOOK_EVERY_MS);
+    });
   }
 
   #onDrained(): void {
     if (!this.#isAwaited) return;
     this.#isAwaited = false;
-    this.#events.onDrained();
+    this.#options.onDrained();
   }
 }
 

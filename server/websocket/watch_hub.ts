@@ -34,27 +34,27 @@ import {
 import type { RevisionFeed } from "../service/kv_service.ts";
 import { bookmarkAt, compactedAt, eventsMessage } from "../operations/watch_message.ts";
 import { type Watcher, WatcherGroup } from "./watcher_group.ts";
-import { BUDGET_MS, scheduler } from "../scheduler.ts";
+import { BUDGET_MS, type Scheduler } from "../scheduler.ts";
+import type { Clock, Host, Timer } from "../host/host.ts";
+import { seededRandom } from "../host/random.ts";
 
 /** The hub's share of the event loop. */
-export interface HubPace {
-  /** The monotonic clock in milliseconds. */
-  readonly nowMs: () => number;
+export interface WatchHubOptions {
+  readonly host: Host;
   /**
    * The number of steps between two looks at the clock. A step is one changed key, one receiver of a
    * message, or one KiB that is sent.
    */
-  readonly stepsPerLook: number;
+  readonly stepsPerLook?: number;
 }
-
-const PACE: HubPace = { nowMs: () => performance.now(), stepsPerLook: 256 };
 
 /** The watchers of a node. */
 export class WatchHub {
   readonly #events: RevisionFeed;
-  readonly #nowMs: () => number;
+  readonly #clock: Clock;
+  readonly #scheduler: Scheduler;
   readonly #stepsPerLook: number;
-  readonly #synced = new WatcherGroup();
+  readonly #synced: WatcherGroup;
   readonly #unsynced = new Set<Watcher>();
   /** The next revision for the synced watchers. */
   #next: number;
@@ -66,11 +66,13 @@ export class WatchHub {
   #blocked = 0;
   #isScheduled = false;
   #isStopped = false;
-  #timer: { readonly id: ReturnType<typeof setTimeout>; readonly atMs: number } | null = null;
+  #wake: { readonly timer: Timer; readonly atMs: number } | null = null;
 
-  constructor(events: RevisionFeed, { nowMs, stepsPerLook }: HubPace = PACE) {
+  constructor(events: RevisionFeed, { host, stepsPerLook = 256 }: WatchHubOptions) {
     this.#events = events;
-    this.#nowMs = nowMs;
+    this.#clock = host.clock;
+    this.#scheduler = host.scheduler;
+    this.#synced = new WatcherGroup(seededRandom(host));
     this.#stepsPerLook = stepsPerLook;
     this.#next = events.revision + 1;
     this.#sent = upTo(events, () => this.#next - 1);
@@ -84,7 +86,7 @@ export class WatchHub {
   /** Adds a watcher, which is unsynced at first. */
   add(watcher: Watcher): void {
     if (this.#isStopped) return;
-    watcher.sentAtMs = this.#nowMs();
+    watcher.sentAtMs = this.#clock.nowMs();
     this.#unsynced.add(watcher);
     this.#blocked = 0;
     this.#armTimer(watcher.sentAtMs + watcher.watch.bookmarkMs);
@@ -113,19 +115,19 @@ export class WatchHub {
     this.#isStopped = true;
     this.#unsynced.clear();
     this.#synced.clear();
-    if (this.#timer !== null) clearTimeout(this.#timer.id);
-    this.#timer = null;
+    this.#wake?.timer.cancel();
+    this.#wake = null;
   }
 
   #schedule(): void {
     if (this.#isScheduled || this.#isStopped) return;
     this.#isScheduled = true;
-    scheduler.defer(() => {
+    this.#scheduler.defer(() => {
       this.#isScheduled = false;
       if (this.#isStopped) return;
-      const nowMs = this.#nowMs();
+      const nowMs = this.#clock.nowMs();
       this.#notifyWatchers(nowMs + BUDGET_MS);
-      this.#syncWatchers(Math.max(nowMs + BUDGET_MS, this.#nowMs() + SYNC_MS_MIN));
+      this.#syncWatchers(Math.max(nowMs + BUDGET_MS, this.#clock.nowMs() + SYNC_MS_MIN));
     }, "prompt");
   }
 
@@ -145,7 +147,7 @@ export class WatchHub {
         this.#notifying = null;
         this.#next++;
       }
-      if (this.#nowMs() >= untilMs) return this.#schedule();
+      if (this.#clock.nowMs() >= untilMs) return this.#schedule();
     }
   }
 
@@ -159,14 +161,16 @@ export class WatchHub {
       // In the middle of a revision the watcher stays first, for several turns if necessary: so no two
       // watchers hold a revision in memory.
       let continues = this.#syncWatcher(watcher);
-      while (watcher.isMidway && this.#nowMs() < untilMs) continues = this.#syncWatcher(watcher);
+      while (watcher.isMidway && this.#clock.nowMs() < untilMs) {
+        continues = this.#syncWatcher(watcher);
+      }
       if (watcher.isMidway) return this.#schedule();
       // A watcher that has just become synced does not count as blocked: the loop would end early.
       if (continues || !this.#unsynced.has(watcher)) this.#blocked = 0;
       else this.#blocked++;
       // Moves the watcher to the end of the set, which this loop reaches as well.
       if (this.#unsynced.delete(watcher)) this.#unsynced.add(watcher);
-      if (this.#nowMs() >= untilMs) return this.#schedule();
+      if (this.#clock.nowMs() >= untilMs) return this.#schedule();
     }
   }
 
@@ -184,7 +188,7 @@ export class WatchHub {
       const message = yield* eventsMessage(events, { revision, watch });
       if (isTimeToLook(events.length)) yield;
       if (message === null) continue;
-      const nowMs = this.#nowMs();
+      const nowMs = this.#clock.nowMs();
       const stepsEach = 1 + Math.floor(message.length / 1_024);
       for (const watcher of members) {
         if (revision < watcher.watch.revision) continue;
@@ -248,7 +252,7 @@ export class WatchHub {
     if (written !== undefined && written.done !== true) return true;
     watcher.writing = null;
     if (written !== undefined && written.value !== null) {
-      watcher.sentAtMs = this.#nowMs();
+      watcher.sentAtMs = this.#clock.nowMs();
       sink.onMessage(written.value);
     }
     // While a revision is being sent, equal watchers may have received it already.
@@ -262,22 +266,22 @@ export class WatchHub {
 
   #armTimer(atMs: number): void {
     if (this.#isStopped) return;
-    const nowMs = this.#nowMs();
+    const nowMs = this.#clock.nowMs();
     const dueMs = Math.max(atMs, nowMs + BOOKMARK_EVERY_MS);
-    if (this.#timer !== null) {
-      if (this.#timer.atMs <= dueMs) return;
-      clearTimeout(this.#timer.id);
+    if (this.#wake !== null) {
+      if (this.#wake.atMs <= dueMs) return;
+      this.#wake.timer.cancel();
     }
-    const id = setTimeout(() => {
-      void scheduler.run(this.#sendBookmarks());
-    }, dueMs - nowMs);
-    this.#timer = { id, atMs: dueMs };
+    const timer = this.#clock.setTimer(dueMs - nowMs, () => {
+      void this.#scheduler.run(this.#sendBookmarks());
+    });
+    this.#wake = { timer, atMs: dueMs };
   }
 
   /** Sends a bookmark to every watcher that has received nothing for its `bookmarkMs`. */
   *#sendBookmarks(): Generator<void> {
-    this.#timer = null;
-    const nowMs = this.#nowMs();
+    this.#wake = null;
+    const nowMs = this.#clock.nowMs();
     let earliestMs = Infinity;
     let looked = 0;
     for (const watcher of [...this.#synced.watchers(), ...this.#unsynced]) {

@@ -8,6 +8,7 @@
 import { type KvEvent, WatchCursor } from "@raftkv/core/kv";
 import { keyOf, type Watch } from "../operations/watch_message.ts";
 import { countBefore, RangeIndex } from "../service/range_index.ts";
+import type { Random } from "@raftkv/core";
 
 /** The receiver of a watch's messages. */
 export interface WatchSink {
@@ -69,7 +70,13 @@ export interface EqualWatchers {
 export class WatcherGroup {
   readonly #byName = new Map<string, EqualWatchers>();
   readonly #byWatcher = new Map<Watcher, EqualWatchers>();
-  #byRange = new RangeIndex<EqualWatchers>();
+  readonly #random: Random;
+  #byRange: RangeIndex<EqualWatchers>;
+
+  constructor(random: Random) {
+    this.#random = random;
+    this.#byRange = new RangeIndex(random);
+  }
 
   /** The number of watchers. */
   get size(): number {
@@ -119,7 +126,7 @@ export class WatcherGroup {
   clear(): void {
     this.#byName.clear();
     this.#byWatcher.clear();
-    this.#byRange = new RangeIndex();
+    this.#byRange = new RangeIndex(this.#random);
   }
 
   #create(name: string, watch: Watch): EqualWatchers {

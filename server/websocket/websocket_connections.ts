@@ -40,7 +40,7 @@ export class WebSocketConnections {
     this.#options = options;
     this.#limits = options.limits ?? WEBSOCKET_LIMITS;
     this.#allUnreadBytesMax = options.allUnreadBytesMax ?? service.budget.sizeBytes;
-    this.#hub = new WatchHub(service.events);
+    this.#hub = new WatchHub(service.events, { host: service.host });
   }
 
   /** The number of clients. */
@@ -101,7 +101,7 @@ export class WebSocketConnections {
       for (const connection of this.#connections) connection.checkWatches();
     }
     // Tokens also end by time, and with the node's files.
-    const nowMs = performance.now();
+    const nowMs = this.#service.host.clock.nowMs();
     if (nowMs - this.#checkedMs < TOKEN_CHECK_MS) return;
     this.#checkedMs = nowMs;
     for (const connection of this.#connections) connection.checkToken(nowMs);

@@ -36,8 +36,11 @@ import { Credentials } from "../../server/auth/credentials.ts";
 import { Guard } from "../../server/auth/guard.ts";
 import { Monitor } from "../../server/monitor/monitor.ts";
 import { ByteBudget } from "../../server/service/byte_budget.ts";
+import { systemHost } from "../../server/host/system_host.ts";
+import { BUDGET_BYTES_MAX } from "../../server/config/memory_limits.ts";
 
 export class FakeService implements KvService {
+  host = systemHost;
   readonly nodeId = "n1";
   readonly clusterId = "test-cluster";
   isStopping = false;
@@ -66,11 +69,15 @@ export class FakeService implements KvService {
   /** Told of the next reads and writes. */
   served: ResponseInfo = {};
   readonly #machine = new KvStateMachine();
-  readonly events = new MachineFeed(this.#machine);
-  readonly guard = new Guard(this.#machine, new Credentials({ secret: null }));
-  budget = new ByteBudget();
+  readonly events = new MachineFeed(this.#machine, systemHost);
+  readonly guard = new Guard(
+    this.#machine,
+    new Credentials({ secret: null }, { clock: systemHost.clock }),
+    { dateMs: Date.now },
+  );
+  budget = new ByteBudget(BUDGET_BYTES_MAX, systemHost.clock);
   readonly auditLog = null;
-  readonly monitor = new Monitor();
+  readonly monitor = new Monitor(systemHost);
   /** Called after each command. */
   onTurn: () => void = () => {};
   #index = 0;

@@ -7,6 +7,7 @@ import { Site } from "../../tools/harness/site.ts";
 import { spendBudget } from "../support/spent_budget.ts";
 import { appUnderTest } from "./app_under_test.ts";
 import { connect, resultOf } from "./ws_client.ts";
+import { systemHost } from "../../server/host/system_host.ts";
 
 const LINES = { headers: { accept: "application/x-ndjson" } };
 
@@ -64,7 +65,7 @@ Deno.test("a large request without a valid token is refused before it is validat
 
 Deno.test("large requests and lists beyond the budget are refused, and small ones served", async () => {
   const { service, put, request } = appUnderTest();
-  service.budget = new ByteBudget(1_100_000);
+  service.budget = new ByteBudget(1_100_000, systemHost.clock);
   const large = JSON.stringify({ value: "v".repeat(600_000) });
   const outcomesOf = (...responses: Promise<Response>[]) =>
     Promise.all(responses.map(async (each) => (await (await each).json()).error?.code ?? "ok"));
@@ -84,7 +85,7 @@ Deno.test("a long string is written in slices while the budget holds it, and els
   const value = "v".repeat(600_000);
   await put("/v1/kv/a", JSON.stringify({ value }));
   for (const [sizeBytes, isSliced] of [[2_000_000, true], [1_000_000, false]] as const) {
-    service.budget = new ByteBudget(sizeBytes);
+    service.budget = new ByteBudget(sizeBytes, systemHost.clock);
     using spent = spendBudget();
     assert((await (await request("/v1/kv/a")).json()).value === value);
     assertEquals([spent.questions > 5, service.budget.maybeTake(sizeBytes)], [isSliced, true]);

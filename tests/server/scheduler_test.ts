@@ -1,8 +1,12 @@
 // Long work shares one budget and lets sockets in. Counted, not timed.
 
 import { assert, assertEquals } from "@std/assert";
-import { BUDGET_MS, Scheduler, scheduler } from "../../server/scheduler.ts";
+import { BUDGET_MS, Scheduler } from "../../server/scheduler.ts";
 import { Pacer } from "../../server/service/pacer.ts";
+import { systemHost } from "../../server/host/system_host.ts";
+import { hostWithClock } from "../support/host.ts";
+
+const { scheduler } = systemHost;
 
 /** Runs a slice for each letter, capitals in the prompt lane. Returns their order, with `|` for a poll. */
 function traceOf(slices: string, eachMs: number): string {
@@ -60,7 +64,7 @@ Deno.test("a socket is read after a few slices, however many tasks run", async (
 
 Deno.test("steps run at once until they take long, and keep the order of their client", async () => {
   let nowMs = 0;
-  const pacer = new Pacer(() => nowMs);
+  const pacer = new Pacer(hostWithClock({ nowMs: () => nowMs }));
   const [busy, ran] = [{}, [] as string[]];
   pacer.run(() => nowMs += 2 * BUDGET_MS, busy);
   pacer.run(() => ran.push("second"), busy);

@@ -12,6 +12,7 @@ import {
 import type { WebSocketLimits } from "../../server/websocket/limits.ts";
 import { WebSocketConnections } from "../../server/websocket/websocket_connections.ts";
 import { FakeService } from "./fake_service.ts";
+import { systemHost } from "../../server/host/system_host.ts";
 
 // deno-lint-ignore no-explicit-any -- tests read whatever field they expect
 export type Message = any;
@@ -115,8 +116,8 @@ export async function withNode(
   });
   service.onTurn = () => connections.onTurn();
   const listener = listen({
-    host: "127.0.0.1",
-    port: 0,
+    host: systemHost,
+    address: { host: "127.0.0.1", port: 0 },
     handle: app,
     onPeerSocket: (socket) => socket.terminate(),
     onClientSocket: (socket) => connections.accept(socket),

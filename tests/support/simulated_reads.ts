@@ -11,6 +11,8 @@ import type { Reply, RequestId } from "@raftkv/core/replica";
 import type { Cluster } from "@raftkv/sim";
 import { MachineFeed } from "../../server/service/revision_feed.ts";
 import { ConsistentReads } from "../../server/service/consistent_reads.ts";
+import { systemHost } from "../../server/host/system_host.ts";
+import { hostWithClock } from "./host.ts";
 
 /** The reads of every run of every node. */
 export class SimulatedReads {
@@ -33,10 +35,10 @@ export class SimulatedReads {
     if (known !== undefined) return known;
     const reads = new ConsistentReads({
       reader: machine,
-      events: new MachineFeed(machine),
+      events: new MachineFeed(machine, systemHost),
       isStopping: () => false,
       isStateLost: () => node.disk.isStateLost,
-      nowMs: () => node.clock.monotonicMs,
+      host: hostWithClock({ nowMs: () => node.clock.monotonicMs }),
       readIndex: (mode, { timeoutMs }, { resolve, reject }) => {
         this.#waiting.set(cluster.read(id, { mode, timeoutMs }), (reply) => {
           if (reply.kind === "readable") resolve(reply.round);

@@ -1,6 +1,8 @@
 // Makes long work pause wherever it may, so that a test does not depend on the speed of its machine.
 
-import { scheduler } from "../../server/scheduler.ts";
+import { systemHost } from "../../server/host/system_host.ts";
+
+const { scheduler } = systemHost;
 
 /** Lets the scheduler report a spent budget until the result is disposed of, and counts the questions. */
 export function spendBudget(): Disposable & { questions: number } {

@@ -120,8 +120,59 @@ Deno.test("no-ambient gives each member its own bounds", () => {
     ["client/http/attempt.ts", "setTimeout(f, 1); Date.now();", 0],
     ["storage/wal/wal.ts", "Deno.open(path);", 1],
     ["storage/vfs/deno_vfs.ts", "Deno.open(path);", 0],
-    ["server/node/replica_loop.ts", "Deno.serve(Date.now);", 0],
+    ["cli/main.ts", "Deno.serve(Date.now);", 0],
     ["tests/core/a_test.ts", "Date.now();", 0],
+  ];
+  for (const [path, code, count] of verdicts) {
+    assertEquals(complaints("no-ambient", { path, code }).length, count, `${path}: ${code}`);
+  }
+});
+
+Deno.test("no-ambient lets a node reach the runtime only through the system host", () => {
+  const forbidden = [
+    "Deno.listen(address);",
+    "process.cpuUsage();",
+    "globalThis.setTimeout(f, 9);",
+    "performance.now();",
+    "setTimeout(f, 9);",
+    "setInterval(f, 9);",
+    "setImmediate(f);",
+    "new MessageChannel();",
+    "crypto.getRandomValues(bytes);",
+    "crypto.subtle.digest(name, bytes);",
+    "fetch(url);",
+    "const dateMs = Date.now;",
+    "new Date();",
+    "Math.random();",
+    "AbortSignal.timeout(9);",
+    "await pauseFor(9);",
+    'import { scheduler } from "node:timers/promises";',
+    'import { statfs } from "node:fs/promises";',
+    'import { nextTick } from "node:process";',
+    'import { createHash, randomBytes } from "node:crypto";',
+    'import * as hashes from "node:crypto";',
+    'import { gunzip } from "node:zlib";',
+    'await import("node:fs");',
+    'export * from "node:fs";',
+    'import { systemHost } from "../host/system_host.ts";',
+  ];
+  const paths = ["server/node/a.ts", "server/host/system_a.ts", "server/embed/a.ts"];
+  for (const code of forbidden) {
+    const counts = paths.map((path) => complaints("no-ambient", { path, code }).length);
+    assertEquals(counts, [1, 0, 0], code);
+  }
+});
+
+Deno.test("no-ambient lets a node compute, and exempts a file only from what it needs", () => {
+  const verdicts: [path: string, code: string, count: number][] = [
+    ["server/node/a.ts", "new Date(clock.dateMs()); host.network.fetch(url); Math.log2(4);", 0],
+    ["server/node/a.ts", 'import { createHash, type Hash } from "node:crypto";', 0],
+    ["server/node/a.ts", 'import type { TLSSocket } from "node:tls";', 0],
+    ["server/node/a.ts", 'import { createServer } from "node:tls";', 1],
+    ["server/listener/tls_server.ts", 'import { createServer } from "node:tls";', 0],
+    ["server/listener/tls_server.ts", "Date.now();", 1],
+    ["server/node/start_node.ts", 'import { systemHost } from "../host/system_host.ts";', 0],
+    ["server/node/start_node.ts", "setTimeout(f, 9);", 1],
   ];
   for (const [path, code, count] of verdicts) {
     assertEquals(complaints("no-ambient", { path, code }).length, count, `${path}: ${code}`);
@@ -205,9 +256,8 @@ Deno.test("the path of a file is not taken from its URL as it stands there", () 
 
 Deno.test("the server yields only through its scheduler", () => {
   const count = (path: string, code: string) => complaints("one-scheduler", { path, code }).length;
-  for (const code of ["setImmediate(f)", "setTimeout(f)", "setTimeout(f, 0)", "await delay(1)"]) {
-    const paths = ["server/a.ts", "server/scheduler.ts", "cli/a.ts"];
-    assertEquals(paths.map((path) => count(path, code)), [1, 0, 0], code);
+  for (const code of ["clock.setTimer(0, f)", "await sleep(clock, 1)"]) {
+    assertEquals(["server/a.ts", "cli/a.ts"].map((path) => count(path, code)), [1, 0], code);
   }
-  assertEquals(count("server/a.ts", "setTimeout(f, waitMs); await delay(100);"), 0);
+  assertEquals(count("server/a.ts", "clock.setTimer(waitMs, f); await sleep(clock, 100);"), 0);
 });

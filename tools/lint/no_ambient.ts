@@ -14,6 +14,7 @@ const PORTABLE = "The client also runs in Node and in browsers";
 const WITHIN = "A simulation has no world around it";
 const ONE_DOOR =
   "Only storage/vfs/deno_vfs.ts touches the runtime, so that faults can stand in for it";
+const HOSTED = "A node takes its world from its host (server/host/host.ts)";
 
 const TIMELESS: Readonly<Record<string, string>> = {
   performance: CLOCK,
@@ -21,6 +22,26 @@ const TIMELESS: Readonly<Record<string, string>> = {
   setInterval: CLOCK,
   setImmediate: CLOCK,
   crypto: CHANCE,
+};
+
+/** The further globals that lead out of a node. */
+const RUNTIME: readonly string[] =
+  "Deno process globalThis navigator console fetch MessageChannel Worker".split(" ");
+
+/** The names by which RaftKV's packages offer the runtime. */
+const SYSTEM_DEFAULTS: readonly string[] =
+  "denoVfs makeDurably syncDirectory pauseFor systemTimers dialWs directWay readMemoryLimits".split(
+    " ",
+  );
+
+/** The modules of the runtime that only compute, and those of their exports that do if not all. */
+const COMPUTING: Readonly<Record<string, readonly string[] | "all">> = {
+  "node:buffer": "all",
+  "node:crypto": ["createHash", "createHmac", "timingSafeEqual", "X509Certificate"],
+  "node:net": ["isIP"],
+  "node:path": "all",
+  "node:stream": ["Duplex"],
+  "node:zlib": ["crc32", "gunzipSync"],
 };
 
 const BANNED: Readonly<Partial<Record<Member, Readonly<Record<string, string>>>>> = {
@@ -40,6 +61,11 @@ const BANNED: Readonly<Partial<Record<Member, Readonly<Record<string, string>>>>
     fetch: WITHIN,
     console: WITHIN,
   },
+  server: Object.fromEntries([
+    ...Object.keys(TIMELESS),
+    ...RUNTIME,
+    ...SYSTEM_DEFAULTS,
+  ].map((name) => [name, HOSTED])),
   client: { Deno: PORTABLE, process: PORTABLE, Buffer: PORTABLE },
   storage: { Deno: ONE_DOOR },
 };
@@ -53,42 +79,106 @@ const INEXACT: ReadonlySet<string> = new Set(
 /** Members whose every run must follow from its inputs. */
 const DETERMINISTIC: ReadonlySet<Member> = new Set<Member>(["core", "sim"]);
 
-const EXEMPT: ReadonlySet<string> = new Set(["storage/vfs/deno_vfs.ts"]);
+/** Stands for an import from `server/host/system_*`. */
+const SYSTEM_HOST = "the system host";
+
+/** The names that a file may use nevertheless, by the start of its path. */
+const EXEMPT: Readonly<Record<string, readonly string[] | "all">> = {
+  // They are the doors to the runtime.
+  "storage/vfs/deno_vfs.ts": "all",
+  "server/host/system_": "all",
+  // Public functions take no host, so they choose that of the system.
+  "server/node/start_node.ts": [SYSTEM_HOST],
+  "server/node/start_machine.ts": [SYSTEM_HOST],
+  "server/listener/plain_listener.ts": [SYSTEM_HOST],
+  "server/config/memory_limits.ts": [SYSTEM_HOST, "readMemoryLimits"],
+  "server/internal.ts": [SYSTEM_HOST],
+  // Programs and the command line run them, and no node does.
+  "server/backup_files.ts": "all",
+  "server/proxy_bypass.ts": "all",
+  "server/etcd/protocol/client.ts": "all",
+  // The simulator leaves out TLS and the files of credentials.
+  "server/listener/tls_server.ts": ["node:tls"],
+  "server/config/credential_files.ts": ["globalThis"],
+  // It runs only in a program's own `Deno.serve`.
+  "server/http/websocket_routes.ts": ["Deno"],
+  // It looks for a receiver of traces, which has no effect on the node.
+  "server/monitor/route_monitor.ts": ["globalThis"],
+};
 
 /** Reports clocks, chance and runtimes that come from nowhere. */
 export const noAmbient: Deno.lint.Rule = {
   create(context) {
     const { path, member } = sourceFileOf(context.filename);
-    if (member === null || EXEMPT.has(path)) return {};
+    const exempt = Object.entries(EXEMPT).find(([start]) => path.startsWith(start))?.[1] ?? [];
+    if (member === null || exempt === "all") return {};
     const banned = new Map(Object.entries(BANNED[member] ?? {}));
-    const deterministic = DETERMINISTIC.has(member);
+    const isHosted = member === "server";
+    const deterministic = isHosted || DETERMINISTIC.has(member);
+    const report = (node: Deno.lint.Node, { reason, name }: { reason: string; name: string }) => {
+      if (exempt.includes(name)) return;
+      context.report({ node, message: `${isHosted ? HOSTED : reason}: ${name}` });
+    };
+    const checkImport = (node: Import) => {
+      const name = isHosted ? ambientModuleOf(node) : null;
+      if (name !== null) report(node, { reason: HOSTED, name });
+    };
 
     return {
+      ImportDeclaration: checkImport,
+      ImportExpression: checkImport,
+      ExportAllDeclaration: checkImport,
+      ExportNamedDeclaration: checkImport,
       Identifier(node) {
         const reason = banned.get(node.name);
         if (reason === undefined || isOnlyAName(node)) return;
-        context.report({ node, message: `${reason}: ${node.name}` });
+        report(node, { reason, name: node.name });
       },
       MemberExpression(node) {
         const text = context.sourceCode.getText(node);
         if (!deterministic) return;
-        if (text === "Date.now") context.report({ node, message: `${CLOCK}: Date.now` });
-        if (text === "Math.random") context.report({ node, message: `${CHANCE}: Math.random` });
-        if (INEXACT.has(text)) context.report({ node, message: `${EXACT}: ${text}` });
+        if (text === "Date.now" || text === "AbortSignal.timeout") {
+          report(node, { reason: CLOCK, name: text });
+        }
+        if (text === "Math.random") report(node, { reason: CHANCE, name: text });
+        // Only a run in one engine must be repeatable for the server.
+        if (!isHosted && INEXACT.has(text)) report(node, { reason: EXACT, name: text });
       },
       NewExpression(node) {
         if (deterministic && node.arguments.length === 0 && isDate(node.callee)) {
-          context.report({ node, message: `${CLOCK}: new Date()` });
+          report(node, { reason: CLOCK, name: "new Date()" });
         }
       },
       CallExpression(node) {
         if (deterministic && isDate(node.callee)) {
-          context.report({ node, message: `${CLOCK}: Date()` });
+          report(node, { reason: CLOCK, name: "Date()" });
         }
       },
     };
   },
 };
+
+type Import =
+  | Deno.lint.ImportDeclaration
+  | Deno.lint.ImportExpression
+  | Deno.lint.ExportAllDeclaration
+  | Deno.lint.ExportNamedDeclaration;
+
+/** Returns the module by which an import reaches the runtime, or null. */
+function ambientModuleOf(node: Import): string | null {
+  const { source } = node;
+  if (source?.type !== "Literal" || typeof source.value !== "string") return null;
+  if (source.value.includes("/system_")) return SYSTEM_HOST;
+  const allowed = COMPUTING[source.value] ?? [];
+  if (!source.value.startsWith("node:") || allowed === "all") return null;
+  if (node.type !== "ImportDeclaration") return source.value;
+  const isHarmless = node.importKind === "type" ||
+    node.specifiers.every((each) =>
+      each.type === "ImportSpecifier" && each.imported.type === "Identifier" &&
+      (each.importKind === "type" || allowed.includes(each.imported.name))
+    );
+  return isHarmless ? null : source.value;
+}
 
 function isDate(callee: Deno.lint.Node): boolean {
   return callee.type === "Identifier" && callee.name === "Date";

@@ -14,6 +14,7 @@ import type { Message } from "./message_type.ts";
 import { type MethodName, METHODS, unimplementedMessage } from "./methods.ts";
 import type { Call, EtcdService } from "./service.ts";
 import { ETCD_ERRORS, GrpcError, grpcErrorOf, STATUS } from "./status.ts";
+import type { Clock, Timer } from "../../host/host.ts";
 
 /** The node behind a dispatcher. */
 export interface DispatcherOptions {
@@ -67,7 +68,11 @@ export class Dispatcher {
     const requiresLeader = metadata.get("hasleader") === "true";
     if (this.service.isStopping) throw ETCD_ERRORS.stopped;
     if (requiresLeader && this.service.status().leaderId === null) throw ETCD_ERRORS.noLeader;
-    return new OpenCall({ caller, timeoutMs, requiresLeader }, this.#onSignaled);
+    return new OpenCall(
+      { caller, timeoutMs, requiresLeader },
+      this.service.host.clock,
+      this.#onSignaled,
+    );
   }
 
   /**
@@ -90,13 +95,14 @@ export class Dispatcher {
   }
 
   /** Ends the calls that require a leader, if the node has long had none. Their clients try another node. */
-  onTurn(nowMs: () => number): void {
+  onTurn(): void {
     if (this.#signaled.size === 0 || this.service.status().leaderId !== null) {
       this.#leaderlessSinceMs = Infinity;
       return;
     }
-    this.#leaderlessSinceMs = Math.min(this.#leaderlessSinceMs, nowMs());
-    if (nowMs() - this.#leaderlessSinceMs < 3 * this.#options.electionTimeoutMs) return;
+    const nowMs = this.service.host.clock.nowMs();
+    this.#leaderlessSinceMs = Math.min(this.#leaderlessSinceMs, nowMs);
+    if (nowMs - this.#leaderlessSinceMs < 3 * this.#options.electionTimeoutMs) return;
     for (const call of this.#signaled) if (call.requiresLeader) call.end(ETCD_ERRORS.noLeader);
   }
 
@@ -117,17 +123,19 @@ export class OpenCall implements Call {
   readonly caller: Caller;
   readonly timeoutMs: number | null;
   readonly requiresLeader: boolean;
+  readonly #clock: Clock;
   readonly #startMs: number;
   readonly #onSignaled: (call: OpenCall) => void;
   #controller: AbortController | null = null;
-  #deadline: ReturnType<typeof setTimeout> | null = null;
+  #deadline: Timer | null = null;
   #reason: GrpcError | null = null;
 
-  constructor(call: Omit<Call, "signal">, onSignaled: (call: OpenCall) => void) {
+  constructor(call: Omit<Call, "signal">, clock: Clock, onSignaled: (call: OpenCall) => void) {
     this.caller = call.caller;
     this.timeoutMs = call.timeoutMs;
     this.requiresLeader = call.requiresLeader;
-    this.#startMs = call.timeoutMs === null ? 0 : performance.now();
+    this.#clock = clock;
+    this.#startMs = call.timeoutMs === null ? 0 : clock.nowMs();
     this.#onSignaled = onSignaled;
   }
 
@@ -137,8 +145,8 @@ export class OpenCall implements Call {
     if (this.#reason !== null) controller.abort(this.#reason);
     else {
       if (this.timeoutMs !== null) {
-        const leftMs = this.#startMs + this.timeoutMs - performance.now();
-        this.#deadline = setTimeout(() => this.end(ETCD_ERRORS.deadlineExceeded), leftMs);
+        const leftMs = this.#startMs + this.timeoutMs - this.#clock.nowMs();
+        this.#deadline = this.#clock.setTimer(leftMs, () => this.end(ETCD_ERRORS.deadlineExceeded));
       }
       this.#onSignaled(this);
     }
@@ -156,7 +164,7 @@ export class OpenCall implements Call {
   end(reason: GrpcError): void {
     if (this.#reason !== null) return;
     this.#reason = reason;
-    if (this.#deadline !== null) clearTimeout(this.#deadline);
+    this.#deadline?.cancel();
     this.#controller?.abort(reason);
   }
 }

@@ -9,7 +9,6 @@ import { type GrpcHandler, type GrpcStream, refuseCall } from "../../listener/gr
 import { Semaphore } from "../../listener/semaphore.ts";
 import type { Observation, RouteMonitor } from "../../monitor/route_monitor.ts";
 import { authenticationOf, execute } from "../../operations/service_call.ts";
-import { scheduler } from "../../scheduler.ts";
 import { SMALL_REQUEST_BYTES } from "../../service/byte_budget.ts";
 import {
   checkSize,
@@ -23,6 +22,7 @@ import type { EmptyResponse } from "./messages.ts";
 import { type Method, type MethodName, METHODS } from "./methods.ts";
 import { decode, encode, encodeInPieces } from "./protobuf.ts";
 import { GrpcError, httpStatusOf, STATUS } from "./status.ts";
+import type { Scheduler } from "../../scheduler.ts";
 
 /** A method, as each of its calls needs it. */
 interface Route {
@@ -59,6 +59,7 @@ export function grpcHandler(dispatcher: Dispatcher): GrpcHandler {
 /** The messages of one call. */
 class Exchange {
   readonly #dispatcher: Dispatcher;
+  readonly #scheduler: Scheduler;
   readonly #route: Route;
   readonly #stream: GrpcStream;
   readonly #caller: Caller;
@@ -69,6 +70,7 @@ class Exchange {
 
   constructor(dispatcher: Dispatcher, route: Route, stream: GrpcStream) {
     this.#dispatcher = dispatcher;
+    this.#scheduler = dispatcher.service.host.scheduler;
     this.#route = route;
     this.#stream = stream;
     this.#caller = dispatcher.callerOf(stream.headers, stream);
@@ -88,7 +90,7 @@ class Exchange {
       if (bytes === null || await stream.receive(refuseSecond) !== null) throw NOT_ONE_MESSAGE;
       const isLarge = bytes.length > SMALL_REQUEST_BYTES;
       if (kind !== "unary") {
-        if (isLarge) await scheduler.pause();
+        if (isLarge) await this.#scheduler.pause();
         return void this.#serveLong(method, decode(type, bytes), call);
       }
       const respond = () => method(decode(type, bytes), call);
@@ -108,8 +110,8 @@ class Exchange {
     const { largeRequests } = this.#route;
     budget.take(sizeBytes);
     try {
-      await largeRequests.tryAcquire(sizeBytes, Infinity);
-      await scheduler.pause();
+      await largeRequests.acquire(sizeBytes);
+      await this.#scheduler.pause();
       if (this.#stream.failure !== null) throw this.#stream.failure;
       return await work();
     } finally {
@@ -132,7 +134,7 @@ class Exchange {
       for await (const response of this.#route.kind === "waiting" ? [result] : result) {
         await this.#send(response);
         if (stream.failure !== null) return;
-        if (this.#mustPause(0)) await scheduler.pause("prompt");
+        if (this.#mustPause(0)) await this.#scheduler.pause("prompt");
       }
       stream.end(null);
     } catch (thrown) {
@@ -143,7 +145,7 @@ class Exchange {
   async *#requests(): AsyncGenerator<Message> {
     try {
       for (let bytes; (bytes = await this.#stream.receive(this.#admit)) !== null;) {
-        if (this.#mustPause(bytes.length)) await scheduler.pause();
+        if (this.#mustPause(bytes.length)) await this.#scheduler.pause();
         yield decode(this.#route.request, bytes);
       }
     } catch (thrown) {
@@ -171,7 +173,7 @@ class Exchange {
     for (const piece of encodeInPieces(this.#route.response, response)) {
       if (piece !== null) await this.#stream.send(piece);
       if (this.#stream.failure !== null) return;
-      if (scheduler.isSpent) await scheduler.pause();
+      if (this.#scheduler.isSpent) await this.#scheduler.pause();
     }
   }
 

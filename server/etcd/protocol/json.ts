@@ -8,7 +8,6 @@
 import { Buffer } from "node:buffer";
 import { JsonInput } from "../../json/json_input.ts";
 import { ExactNumber } from "../../json/raw_json.ts";
-import { scheduler } from "../../scheduler.ts";
 import {
   type Field,
   int64Of,
@@ -19,6 +18,7 @@ import {
   sizeOf,
 } from "./message_type.ts";
 import { GrpcError, STATUS } from "./status.ts";
+import type { Scheduler } from "../../scheduler.ts";
 
 /**
  * Parses a message. It may have etcd's names or their camel case, and names or numbers for enumerations.
@@ -27,7 +27,11 @@ import { GrpcError, STATUS } from "./status.ts";
  * @throws {ApiError} if the text is no JSON, or has too many parts
  * @throws {GrpcError} if a value is not of its field's type
  */
-export async function parseJson(type: MessageType, text: string): Promise<Message> {
+export async function parseJson(
+  type: MessageType,
+  text: string,
+  scheduler: Scheduler,
+): Promise<Message> {
   const input = new JsonInput(text.trim() === "" ? "{}" : text);
   while (!input.readSlice()) await scheduler.pause();
   input.checkComplete(input.result, ["too_many_operations"]);

@@ -6,17 +6,11 @@
 
 import { ApiError } from "@raftkv/core/api";
 import { cancelBody, failureResponse, type HttpResponse } from "../message.ts";
-import { scheduler } from "../../scheduler.ts";
 import { type Reservation, UNRESERVED_BYTES } from "../../service/byte_budget.ts";
-import {
-  type ByteStream,
-  type Connection,
-  type ConnectionOptions,
-  end,
-  writeAll,
-} from "../connection.ts";
+import { type Connection, type ConnectionOptions, end, writeAll } from "../connection.ts";
 import { Http1Parser, type Http1Request } from "./parser.ts";
 import { chunkOf, LAST_CHUNK, ResponseWriter } from "./response.ts";
+import type { ByteStream } from "../../host/host.ts";
 
 /**
  * Serves the requests of one connection, one after the other. The responses to those that came in one read
@@ -68,6 +62,7 @@ export class Http1Connection implements Connection {
         if ((readBytes += sizeBytes ?? 0) > SLICE_BYTES) {
           this.#options.onReceived?.(readBytes);
           readBytes = 0;
+          const { scheduler } = this.#options.host;
           if (scheduler.isSpent) await scheduler.pause();
         }
         this.#parser.received(sizeBytes ?? 0);
@@ -88,7 +83,7 @@ export class Http1Connection implements Connection {
       // V8 keeps the request in this suspended function for as long as the connection is idle.
       next.body = NO_BYTES;
       // Reads and writes that need not wait would keep the event loop from all other work.
-      if (++this.#requests % IN_A_ROW_MAX === 0) await scheduler.pause("prompt");
+      if (++this.#requests % IN_A_ROW_MAX === 0) await this.#options.host.scheduler.pause("prompt");
       next = this.#parser.next();
       if (next !== null && !this.#writer.isFull) continue;
       for (const bytes of this.#writer.take()) {
@@ -97,7 +92,7 @@ export class Http1Connection implements Connection {
       }
       this.heldBytes = 0;
       this.deadlineMs = Infinity;
-      if (next !== null) await scheduler.pause("prompt");
+      if (next !== null) await this.#options.host.scheduler.pause("prompt");
       this.waitingSinceMs = clock.nowMs;
       this.deadlineMs = clock.nowMs + limits.idleMsMax;
     }
@@ -253,7 +248,7 @@ export class Http1Connection implements Connection {
     await this.#stream.closeWrite();
     while (await (this.#early ?? this.#stream.read(DISCARDED)) !== null) {
       this.#early = null;
-      await scheduler.pause();
+      await this.#options.host.scheduler.pause();
     }
   }
 }

@@ -9,7 +9,7 @@ import { heldBytesMaxOf } from "../connection.ts";
 import { GrpcError, type GrpcStream, PREFIX_BYTES, refuseCall, STATUS } from "../grpc.ts";
 import { ERROR, type Frame, u32At } from "./frames.ts";
 import { type RequestHead, USUAL_HEAD_BYTES_MAX } from "./headers.ts";
-import { Http2Stream, NARROW_WINDOW_BYTES, requestSlab, type StreamHost } from "./stream.ts";
+import { Http2Stream, NARROW_WINDOW_BYTES, requestSlab, type StreamOwner } from "./stream.ts";
 
 /** Splits the request into messages. The window opens as the handler takes them, which paces the client. */
 export class CallStream extends Http2Stream implements GrpcStream {
@@ -31,8 +31,11 @@ export class CallStream extends Http2Stream implements GrpcStream {
   #isHeadSent = false;
   #onReceived: () => void = IGNORE;
 
-  constructor(host: StreamHost, { id, head }: { readonly id: number; readonly head: RequestHead }) {
-    super(host, id);
+  constructor(
+    owner: StreamOwner,
+    { id, head }: { readonly id: number; readonly head: RequestHead },
+  ) {
+    super(owner, id);
     this.path = head.headers.get(":path") ?? "";
     this.headers = head.headers;
     // An idle watch must not count among the clients that are disconnected for what they hold.
@@ -40,7 +43,7 @@ export class CallStream extends Http2Stream implements GrpcStream {
     this.holdRequest(this.#headBytes);
     // Other failures concern the host and the length of the body, which mean nothing to a call.
     if (head.failure?.code === "headers_too_large") this.failure = HEADERS_TOO_LARGE;
-    host.onRequest(this);
+    owner.onRequest(this);
   }
 
   get url(): string {
@@ -49,7 +52,7 @@ export class CallStream extends Http2Stream implements GrpcStream {
 
   onData({ payload, sizeBytes }: Frame): void {
     if (this.#isRequestEnded) return this.reset(ERROR.streamClosed);
-    if (this.host.heldBytes > heldBytesMaxOf(this.host.budget) / 2) return this.end(TOO_MUCH);
+    if (this.owner.heldBytes > heldBytesMaxOf(this.owner.budget) / 2) return this.end(TOO_MUCH);
     if (this.#end + payload.length > this.#bytes.length) this.#grow(payload.length);
     this.#bytes.set(payload, this.#end);
     this.#end += payload.length;
@@ -65,7 +68,7 @@ export class CallStream extends Http2Stream implements GrpcStream {
 
   respond(): Promise<void> {
     if (this.failure !== null) return refuseCall(this, this.failure);
-    return this.host.handleGrpc!(this).catch(() => this.reset(ERROR.internal));
+    return this.owner.handleGrpc!(this).catch(() => this.reset(ERROR.internal));
   }
 
   async receive(admit: (sizeBytes: number) => Promise<void>): Promise<Uint8Array | null> {
@@ -86,7 +89,7 @@ export class CallStream extends Http2Stream implements GrpcStream {
 
   send(bytes: Uint8Array): Promise<void> | null {
     if (this.isClosed) return null;
-    if (!this.#isHeadSent) this.host.output.head(this.id, HEAD, { isLast: false });
+    if (!this.#isHeadSent) this.owner.output.head(this.id, HEAD, { isLast: false });
     this.#isHeadSent = true;
     return this.sendBody(bytes, false);
   }
@@ -101,7 +104,7 @@ export class CallStream extends Http2Stream implements GrpcStream {
         "grpc-message": percentEncoded(failure?.message ?? ""),
       },
     };
-    this.host.output.head(this.id, block, { isLast: true });
+    this.owner.output.head(this.id, block, { isLast: true });
     this.failure = failure;
     // The client is to send no more (RFC 9113, section 8.1).
     if (this.#isRequestEnded) this.close();
@@ -109,7 +112,7 @@ export class CallStream extends Http2Stream implements GrpcStream {
   }
 
   expire(): void {
-    this.end(this.receiveByMs < this.host.clock.nowMs ? SENDS_TOO_SLOWLY : READS_TOO_SLOWLY);
+    this.end(this.receiveByMs < this.owner.clock.nowMs ? SENDS_TOO_SLOWLY : READS_TOO_SLOWLY);
   }
 
   override close(): void {
@@ -130,7 +133,7 @@ export class CallStream extends Http2Stream implements GrpcStream {
 
   /** Waits for the rest of a message. A large one first waits for room in the node's budget. */
   async #awaitMessage(wholeBytes: number): Promise<void> {
-    const reservation = wholeBytes > UNRESERVED_BYTES ? this.host.budget?.reserve() : undefined;
+    const reservation = wholeBytes > UNRESERVED_BYTES ? this.owner.budget?.reserve() : undefined;
     try {
       await reservation?.ready;
       if (wholeBytes > NARROW_WINDOW_BYTES / 2 && !this.isClosed) {
@@ -144,7 +147,7 @@ export class CallStream extends Http2Stream implements GrpcStream {
   }
 
   async #awaitBytes(sizeBytes: number): Promise<void> {
-    this.receiveByMs = this.host.clock.nowMs + this.host.limits.requestMsMax;
+    this.receiveByMs = this.owner.clock.nowMs + this.owner.limits.requestMsMax;
     while (!this.#has(sizeBytes)) await this.#awaitData();
     this.receiveByMs = Infinity;
   }

@@ -6,8 +6,7 @@
 
 import { Buffer } from "node:buffer";
 import { DecodeError } from "@raftkv/core/codec";
-import { scheduler } from "../../scheduler.ts";
-import { type ByteStream, type Connection, type ConnectionOptions, end } from "../connection.ts";
+import { type Connection, type ConnectionOptions, end } from "../connection.ts";
 import { type Field, HpackDecoder } from "./hpack.ts";
 import {
   ERROR,
@@ -26,16 +25,17 @@ import { RequestStream } from "./request_stream.ts";
 import {
   type Http2Stream,
   NARROW_WINDOW_BYTES,
-  type StreamHost,
+  type StreamOwner,
   WIDE_WINDOW_BYTES,
 } from "./stream.ts";
 import { isGrpc } from "../grpc.ts";
 import { Semaphore } from "../semaphore.ts";
+import type { ByteStream, Timer } from "../../host/host.ts";
 
 /** Hands each frame to its stream, and bounds the work that one client causes. */
 export class Http2Connection implements Connection {
   readonly #socket: ByteStream;
-  readonly #host: StreamHost;
+  readonly #owner: StreamOwner;
   readonly #output: Http2Output;
   readonly #hpack = new HpackDecoder();
   readonly #streams = new Map<number, Http2Stream>();
@@ -56,14 +56,14 @@ export class Http2Connection implements Connection {
   #isPinged = false;
   #state: "open" | "closing" | "ended" = "open";
   /** Null once the socket is closed. */
-  #linger: ReturnType<typeof setTimeout> | undefined | null;
+  #linger: Timer | undefined | null;
   waitingSinceMs: number;
 
   constructor(socket: ByteStream, options: ConnectionOptions) {
     const { clock } = options;
     this.#socket = socket;
     this.#output = new Http2Output(socket, { clock, onWritten: () => this.#pump() });
-    this.#host = {
+    this.#owner = {
       ...options,
       output: this.#output,
       blocked: new Set(),
@@ -76,11 +76,11 @@ export class Http2Connection implements Connection {
   }
 
   get heldBytes(): number {
-    return this.#host.heldBytes + this.#output.sizeBytes + (this.#reader?.heldBytes ?? 0);
+    return this.#owner.heldBytes + this.#output.sizeBytes + (this.#reader?.heldBytes ?? 0);
   }
 
   get deadlineMs(): number {
-    const { idleMsMax, answerMsMax } = this.#host.limits;
+    const { idleMsMax, answerMsMax } = this.#owner.limits;
     let firstMs = Math.min(
       this.waitingSinceMs + idleMsMax,
       this.#output.writingSinceMs + answerMsMax,
@@ -93,7 +93,7 @@ export class Http2Connection implements Connection {
   /** A call may be silent for days, so only a ping tells that the machine of its client is gone. */
   get #silentUntilMs(): number {
     if (!this.#hasCalls) return Infinity;
-    const { idleMsMax, answerMsMax } = this.#host.limits;
+    const { idleMsMax, answerMsMax } = this.#owner.limits;
     return this.#heardMs + idleMsMax + (this.#isPinged ? answerMsMax : 0);
   }
 
@@ -103,7 +103,7 @@ export class Http2Connection implements Connection {
    * @param received The bytes after the part of the preface that looks like HTTP/1.1.
    */
   async serve(received: Uint8Array): Promise<void> {
-    const { headerBytesMax } = this.#host.limits;
+    const { headerBytesMax } = this.#owner.limits;
     // Headers somewhat beyond the limit still get their 431.
     const reader = this.#reader = new FrameReader(received, 4 * headerBytesMax);
     this.#sendSettings(WIDE_WINDOW_BYTES);
@@ -117,13 +117,13 @@ export class Http2Connection implements Connection {
         const sizeBytes = await this.#socket.read(isEnded ? DISCARDED : reader.space());
         if (sizeBytes === null) return;
         if (!isEnded) reader.received(sizeBytes);
-        this.#heardMs = this.#host.clock.nowMs;
+        this.#heardMs = this.#owner.clock.nowMs;
         this.#isPinged = false;
         // Reads that need not wait would keep the event loop from all other work.
         workBytes += Math.max(sizeBytes, TURN_BYTES / 32);
         if (workBytes < TURN_BYTES) continue;
         workBytes = 0;
-        await scheduler.pause("prompt");
+        await this.#owner.host.scheduler.pause("prompt");
       }
     } finally {
       this.terminate();
@@ -131,7 +131,7 @@ export class Http2Connection implements Connection {
   }
 
   expire(): void {
-    const { clock: { nowMs }, limits, blocked } = this.#host;
+    const { clock: { nowMs }, limits, blocked } = this.#owner;
     if (this.#output.writingSinceMs + limits.answerMsMax < nowMs) return this.terminate();
     if (this.#streams.size === 0) return this.close();
     if (this.#silentUntilMs < nowMs) {
@@ -155,7 +155,7 @@ export class Http2Connection implements Connection {
 
   terminate(): void {
     this.#state = "ended";
-    clearTimeout(this.#linger ?? undefined);
+    this.#linger?.cancel();
     this.#linger = null;
     end(this.#socket);
     for (const stream of this.#streams.values()) stream.close();
@@ -204,20 +204,20 @@ export class Http2Connection implements Connection {
     this.#lastId = id;
     const head = fields === this.#last?.fields
       ? this.#last.head
-      : requestHeadOf(fields, this.#host.limits.headerBytesMax);
+      : requestHeadOf(fields, this.#owner.limits.headerBytesMax);
     this.#last = head !== null && head.sizeBytes <= USUAL_HEAD_BYTES_MAX ? { fields, head } : null;
     if (head === null || this.#state !== "open" || this.#streams.size >= STREAMS_MAX) {
       const code = head === null ? ERROR.protocol : ERROR.refusedStream;
       return this.#output.control({ type: FRAME.reset, streamId: id }, [code]);
     }
-    const isCall = this.#host.handleGrpc !== undefined && isGrpc(head.headers);
+    const isCall = this.#owner.handleGrpc !== undefined && isGrpc(head.headers);
     if (isCall && !this.#hasCalls) {
       this.#hasCalls = true;
-      this.#heardMs = this.#host.clock.nowMs;
+      this.#heardMs = this.#owner.clock.nowMs;
       // A request has a limit on its body. A call has only its window to keep the client back.
       this.#sendSettings(NARROW_WINDOW_BYTES);
     }
-    const stream = new (isCall ? CallStream : RequestStream)(this.#host, { id, head });
+    const stream = new (isCall ? CallStream : RequestStream)(this.#owner, { id, head });
     this.#streams.set(id, stream);
     this.waitingSinceMs = Infinity;
     if (isLast) stream.onEnd();
@@ -227,7 +227,7 @@ export class Http2Connection implements Connection {
     const { flags, streamId, sizeBytes } = frame;
     const stream = this.#streamOf(streamId);
     stream?.onData(frame);
-    this.#host.onReceived?.(sizeBytes);
+    this.#owner.onReceived?.(sizeBytes);
     if ((flags & FLAG.endStream) !== 0) stream?.onEnd();
     this.#receivedBytes += sizeBytes;
     if (this.#receivedBytes < WIDE_WINDOW_BYTES / 2) return;
@@ -293,14 +293,14 @@ export class Http2Connection implements Connection {
   };
 
   #pump(): void {
-    for (const stream of this.#host.blocked) stream.pump();
+    for (const stream of this.#owner.blocked) stream.pump();
   }
 
   #onClosed(stream: Http2Stream): void {
     this.#streams.delete(stream.id);
     this.#waiting.delete(stream);
     if (this.#streams.size > 0) return;
-    this.waitingSinceMs = this.#host.clock.nowMs;
+    this.waitingSinceMs = this.#owner.clock.nowMs;
     if (this.#state === "closing") void this.#end();
   }
 
@@ -316,7 +316,7 @@ export class Http2Connection implements Connection {
     this.#state = "ended";
     await this.#output.flushed;
     if (this.#linger === null) return;
-    this.#linger = setTimeout(() => this.terminate(), LINGER_MS);
+    this.#linger = this.#owner.host.clock.setTimer(LINGER_MS, () => this.terminate());
     await this.#socket.closeWrite().catch(() => {});
   }
 }

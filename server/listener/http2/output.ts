@@ -5,9 +5,10 @@
  */
 
 import { ByteWriter } from "@raftkv/core/codec";
-import { type ByteStream, type Clock, end, writeAll } from "../connection.ts";
+import { type CoarseClock, end, writeAll } from "../connection.ts";
 import { HpackEncoder } from "./hpack.ts";
 import { FLAG, FRAME, type Frame, PAYLOAD_BYTES_MAX } from "./frames.ts";
+import type { ByteStream } from "../../host/host.ts";
 
 type FrameHead = Pick<Frame, "type" | "flags" | "streamId">;
 
@@ -21,7 +22,7 @@ export class Http2Output {
   /** The state of the header blocks that were sent. */
   readonly hpack: HpackEncoder = new HpackEncoder();
   readonly #socket: ByteStream;
-  readonly #clock: Clock;
+  readonly #clock: CoarseClock;
   readonly #onWritten: () => void;
   #filling = new ByteWriter(KEPT_BYTES);
   #spare = new ByteWriter(KEPT_BYTES);
@@ -41,7 +42,7 @@ export class Http2Output {
 
   constructor(
     socket: ByteStream,
-    { clock, onWritten }: { readonly clock: Clock; readonly onWritten: () => void },
+    { clock, onWritten }: { readonly clock: CoarseClock; readonly onWritten: () => void },
   ) {
     this.#socket = socket;
     this.#clock = clock;

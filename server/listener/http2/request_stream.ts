@@ -18,7 +18,7 @@ import {
   Http2Stream,
   NARROW_WINDOW_BYTES,
   requestSlab,
-  type StreamHost,
+  type StreamOwner,
   WIDE_WINDOW_BYTES,
 } from "./stream.ts";
 
@@ -35,14 +35,17 @@ export class RequestStream extends Http2Stream {
   #room: Promise<void> | null = null;
   #onLeft: () => void = IGNORE;
 
-  constructor(host: StreamHost, { id, head }: { readonly id: number; readonly head: RequestHead }) {
-    super(host, id);
+  constructor(
+    owner: StreamOwner,
+    { id, head }: { readonly id: number; readonly head: RequestHead },
+  ) {
+    super(owner, id);
     this.#head = head;
     this.holdRequest(head.sizeBytes);
-    this.receiveByMs = host.clock.nowMs + host.limits.requestMsMax;
+    this.receiveByMs = owner.clock.nowMs + owner.limits.requestMsMax;
     if (head.failure !== null) this.#arrive(head.failure);
     else if (head.headers.get("expect")?.toLowerCase() === "100-continue") {
-      host.output.head(id, { status: 100, headers: {} }, { isLast: false });
+      owner.output.head(id, { status: 100, headers: {} }, { isLast: false });
     }
   }
 
@@ -60,7 +63,7 @@ export class RequestStream extends Http2Stream {
       return this.#arrive(new ApiError("body_too_large"));
     }
     // A client may repeat a request that is refused so.
-    if (this.host.heldBytes > heldBytesMaxOf(this.host.budget) / 2) {
+    if (this.owner.heldBytes > heldBytesMaxOf(this.owner.budget) / 2) {
       return this.reset(ERROR.refusedStream);
     }
     this.#body ??= new ByteWriter(requestSlab.keep(requestSlab.reserve(payload.length)));
@@ -82,7 +85,7 @@ export class RequestStream extends Http2Stream {
   /** Handles the request. Ends when the response is sent or, if that is a stream, has begun. */
   async respond(): Promise<void> {
     try {
-      const response = await this.host.handle(this.#request());
+      const response = await this.owner.handle(this.#request());
       this.#body = null;
       this.holdRequest(0);
       const isHead = this.#head.headers.get(":method") === "HEAD";
@@ -109,7 +112,7 @@ export class RequestStream extends Http2Stream {
     } catch {
       this.reset(ERROR.internal);
     } finally {
-      if (this.#room !== null) this.host.largeResponses.release();
+      if (this.#room !== null) this.owner.largeResponses.release();
     }
   }
 
@@ -128,13 +131,13 @@ export class RequestStream extends Http2Stream {
     this.#response = "ended";
     if (this.#isRequestEnded) return this.close();
     // Many clients read the refusal of a body only after they have sent it all.
-    this.receiveByMs = this.host.clock.nowMs + this.host.limits.headersMsMax;
+    this.receiveByMs = this.owner.clock.nowMs + this.owner.limits.headersMsMax;
   }
 
   #arrive(failure: ApiError | null): void {
     this.#failure = failure;
     this.receiveByMs = Infinity;
-    this.host.onRequest(this);
+    this.owner.onRequest(this);
   }
 
   #request(): HttpRequest {
@@ -149,7 +152,7 @@ export class RequestStream extends Http2Stream {
       body: this.#failure === null && this.#body !== null ? this.#body.finish() : NO_BYTES,
       failure: this.#failure ?? targetFailure(path),
       sendHead: (head) => this.#sendHead(head),
-      awaitRoom: () => this.#room ??= this.host.largeResponses.acquire(),
+      awaitRoom: () => this.#room ??= this.owner.largeResponses.acquire(),
       watchClient: (onLeft) => this.isClosed ? onLeft() : this.#onLeft = onLeft,
     };
   }
@@ -157,7 +160,7 @@ export class RequestStream extends Http2Stream {
   async #sendHead(head: Omit<HttpResponse, "body">): Promise<void> {
     if (!this.isClosed) {
       this.#begin(head, false);
-      this.host.output.confirm(() => this.resume());
+      this.owner.output.confirm(() => this.resume());
       await this.wait();
     }
     if (this.isClosed) throw new ApiError("request_timeout", "The client disconnected.");
@@ -165,8 +168,8 @@ export class RequestStream extends Http2Stream {
 
   #begin({ status, headers }: Omit<HttpResponse, "body">, isLast: boolean): void {
     this.#response = "begun";
-    headers.date = this.host.clock.dateText;
-    this.host.output.head(this.id, { status, headers }, { isLast });
+    headers.date = this.owner.clock.dateText;
+    this.owner.output.head(this.id, { status, headers }, { isLast });
   }
 
   async #sendStream(body: ReadableStream<Uint8Array>): Promise<void> {

@@ -11,7 +11,7 @@ import { FLAG, FRAME, type Frame, PAYLOAD_BYTES_MAX } from "./frames.ts";
 import type { Http2Output } from "./output.ts";
 
 /** The connection, as its streams see it. */
-export interface StreamHost extends ConnectionOptions {
+export interface StreamOwner extends ConnectionOptions {
   readonly output: Http2Output;
   /** The streams that have bytes for which the client or the socket has no room. */
   readonly blocked: Set<Http2Stream>;
@@ -39,7 +39,7 @@ export const requestSlab: ByteSlab = new ByteSlab();
 /** Sends a body no faster than the client takes it. A subclass reads the request and makes the response. */
 export abstract class Http2Stream {
   readonly id: number;
-  protected readonly host: StreamHost;
+  protected readonly owner: StreamOwner;
   protected isClosed = false;
   /** Whether the body may never be read, so that it leaves a part of the connection's window to others. */
   protected isStreamed = false;
@@ -56,9 +56,9 @@ export abstract class Http2Stream {
   /** The client's additions to the stream's window, less the bytes sent. */
   creditBytes = 0;
 
-  constructor(host: StreamHost, id: number) {
+  constructor(owner: StreamOwner, id: number) {
     this.id = id;
-    this.host = host;
+    this.owner = owner;
   }
 
   /** Takes a part of the request. */
@@ -80,7 +80,7 @@ export abstract class Http2Stream {
 
   /** Sends as many bytes as there is room for. Returns whether those were all. */
   pump(): boolean {
-    const { output, blocked } = this.host;
+    const { output, blocked } = this.owner;
     do {
       const unsent = this.#unsent;
       const room = Math.min(
@@ -111,7 +111,7 @@ export abstract class Http2Stream {
 
   /** Ends the stream, and tells the client why. */
   reset(code: number): void {
-    if (!this.isClosed) this.host.output.control({ type: FRAME.reset, streamId: this.id }, [code]);
+    if (!this.isClosed) this.owner.output.control({ type: FRAME.reset, streamId: this.id }, [code]);
     this.close();
   }
 
@@ -120,10 +120,10 @@ export abstract class Http2Stream {
     if (this.isClosed) return;
     this.isClosed = true;
     this.holdRequest(0);
-    if (this.#blockedBytes > 0) this.host.blocked.delete(this);
+    if (this.#blockedBytes > 0) this.owner.blocked.delete(this);
     this.#holdUnsent(0);
     this.resume();
-    this.host.onClosed(this);
+    this.owner.onClosed(this);
   }
 
   /** Called when the last bytes have left. */
@@ -136,18 +136,18 @@ export abstract class Http2Stream {
     if (this.pump()) return null;
     if (bytes.length <= COPIED_BYTES_MAX) this.#unsent = new Uint8Array(this.#unsent);
     this.#holdUnsent(bytes.length);
-    this.host.blocked.add(this);
+    this.owner.blocked.add(this);
     return this.wait();
   }
 
   /** Lets the client send more. */
   protected widenWindow(sizeBytes: number): void {
-    this.host.output.control({ type: FRAME.windowUpdate, streamId: this.id }, [sizeBytes]);
+    this.owner.output.control({ type: FRAME.windowUpdate, streamId: this.id }, [sizeBytes]);
   }
 
   /** Waits for the client, until {@linkcode Http2Stream.resume}. */
   protected wait(): Promise<void> {
-    this.#sendByMs = this.host.clock.nowMs + this.host.limits.answerMsMax;
+    this.#sendByMs = this.owner.clock.nowMs + this.owner.limits.answerMsMax;
     return new Promise((resolve) => this.#wake = resolve);
   }
 
@@ -159,12 +159,12 @@ export abstract class Http2Stream {
 
   /** Sets the size of what the stream holds of the request. */
   protected holdRequest(sizeBytes: number): void {
-    this.host.heldBytes += sizeBytes - this.#requestBytes;
+    this.owner.heldBytes += sizeBytes - this.#requestBytes;
     this.#requestBytes = sizeBytes;
   }
 
   #holdUnsent(sizeBytes: number): void {
-    this.host.heldBytes += sizeBytes - this.#blockedBytes;
+    this.owner.heldBytes += sizeBytes - this.#blockedBytes;
     this.#blockedBytes = sizeBytes;
   }
 }

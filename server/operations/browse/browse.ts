@@ -109,7 +109,7 @@ function scanCall(
   const { prefix = KEY_FIRST, limit = LIMITS.listItemsDefault } = request;
   return readCall(request, toRead(rangeOf({ prefix })), async (reader, { service }) => {
     const revision = readableRevision(reader, request.revision);
-    const scan = new Scan(reader, service.events, callOf(request));
+    const scan = new Scan(reader, service, callOf(request));
     return { json: await respond(scan, { prefix, revision, limit }), revision };
   });
 }

@@ -16,7 +16,7 @@ import type {
   WatchSource,
 } from "@raftkv/core/kv";
 import { isIn } from "../watch_message.ts";
-import { scheduler } from "../../scheduler.ts";
+import type { Host } from "../../host/host.ts";
 
 const PAGE_EVENTS = 256;
 const PAGE_BYTES = 131_072;
@@ -25,17 +25,19 @@ const PAGE_BYTES = 131_072;
 export class Scan {
   /** The store at the start of the scan. */
   readonly view: KvView;
+  readonly #host: Host;
   readonly #history: WatchSource;
   readonly #deadlineMs: number;
 
   constructor(
     reader: KvReader,
-    history: WatchSource,
+    { host, events }: { readonly host: Host; readonly events: WatchSource },
     { timeoutMs }: { readonly timeoutMs: number },
   ) {
     this.view = reader.view();
-    this.#history = history;
-    this.#deadlineMs = performance.now() + timeoutMs;
+    this.#host = host;
+    this.#history = events;
+    this.#deadlineMs = host.clock.nowMs() + timeoutMs;
   }
 
   /** Yields all records of a range, at most `limit` at a time. */
@@ -79,7 +81,8 @@ export class Scan {
 
   /** Lets the node do its other work, if it is time. */
   async maybePause(): Promise<void> {
-    if (performance.now() > this.#deadlineMs) {
+    const { clock, scheduler } = this.#host;
+    if (clock.nowMs() > this.#deadlineMs) {
       const message = "The scan did not end in time: use a longer prefix or timeout.";
       throw new ApiError("timeout", message, "not_applied");
     }

@@ -10,6 +10,7 @@ import { raftkv } from "../../cli/fake_surroundings.ts";
 import { ask } from "../../deploy/ask.ts";
 import { shell } from "../../deploy/namespaces.ts";
 import { needs } from "../../support/needs.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
 
 const DAY_MS = 86_400_000;
 const MEMBER = { isServer: true, isClient: true, url: "https://localhost:8001" };
@@ -20,7 +21,13 @@ function memberOf(site: Site) {
   const flags = { ...site.tls, cluster, "secret-file": site.path("secret") };
   const events: NodeEvent[] = [];
   const config = loadNodeConfig({ flags, env: {}, file: null });
-  return { credentials: new Credentials(config, (event) => events.push(event)), events };
+  return {
+    credentials: new Credentials(config, {
+      clock: systemHost.clock,
+      onEvent: (event) => events.push(event),
+    }),
+    events,
+  };
 }
 
 function install(site: Site, { cert, key }: KeyPair): void {

@@ -2,12 +2,12 @@
 
 import { assert, assertEquals, assertMatch, assertNotEquals, fail } from "@std/assert";
 import type { Key } from "@raftkv/core/kv";
-import { scheduler } from "../../../server/scheduler.ts";
 import { spendBudget } from "../../support/spent_budget.ts";
 import { AuditLog } from "../../../server/auth/audit_log.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
 import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
 import { Site } from "../../../tools/harness/site.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
 
 /** A prompt with variables. */
 class Shell {
@@ -108,6 +108,7 @@ Deno.test("the audit log keeps two files, begins a line after a torn one, and re
   const errors: unknown[] = [];
   const written = async (directory: string, actions: string) => {
     const log = new AuditLog({
+      host: systemHost,
       directory,
       onError: (error) => errors.push(error),
       fileBytesMax: 150,
@@ -129,7 +130,11 @@ Deno.test("the audit log keeps two files, begins a line after a torn one, and re
 
 Deno.test("the audit log writes the lines of a large command in slices, and in their order", async () => {
   using files = new TemporaryDirectory();
-  const log = new AuditLog({ directory: files.path, onError: (error) => fail(`${error}`) });
+  const log = new AuditLog({
+    host: systemHost,
+    directory: files.path,
+    onError: (error) => fail(`${error}`),
+  });
   const author = { timeMs: 0, token: "", address: "", requestId: "" };
   const deleted = Array.from({ length: 4_096 }, (_, at) => `${at}`.padEnd(256, "k") as Key);
   using spent = spendBudget();
@@ -140,7 +145,7 @@ Deno.test("the audit log writes the lines of a large command in slices, and in t
     result: { kind: "lease_revoked", lease: 1, deleted: deleted.length, revision: 2 },
     changed: { put: [], expired: [], deleted },
   });
-  await scheduler.pause();
+  await systemHost.scheduler.pause();
   log.add(author, { action: "put", key: "last" });
   const lines = (await new Response(ReadableStream.from(log.read())).text()).trim().split("\n");
   assertEquals(lines.map((line) => JSON.parse(line).key), [...deleted, "last"]);

@@ -2,6 +2,7 @@ import { assertEquals } from "@std/assert";
 import type { NodeId } from "@raftkv/core/raft";
 import { majorityDateMs } from "../../../server/auth/majority_date.ts";
 import { members } from "../../../tools/harness/raft_messages.ts";
+import { hostWithClock } from "../../support/host.ts";
 
 /** The date of n1, whose peers reported their clocks 500 ms ago, when its own showed 50,000. */
 function dateOf(peersMs: readonly number[], ownMs = 50_500): number {
@@ -11,7 +12,10 @@ function dateOf(peersMs: readonly number[], ownMs = 50_500): number {
       at,
     ) => [`n${at + 2}` as NodeId, { timeMs, receivedMs: 0, skewMs: timeMs - 50_000 }]),
   );
-  return majorityDateMs({ configuration: members(3), reports }, { ownMs, nowMs: () => 500 });
+  return majorityDateMs(
+    { configuration: members(3), reports },
+    hostWithClock({ dateMs: () => ownMs, nowMs: () => 500 }).clock,
+  );
 }
 
 Deno.test("a node keeps its own date unless a quorum contradicts it on one side", () => {

@@ -14,6 +14,7 @@ import { until } from "../../../tools/harness/until.ts";
 import { ok, rawConnect, readAnswer } from "../../../tools/harness/raw_http.ts";
 import { Site } from "../../../tools/harness/site.ts";
 import { needs } from "../../support/needs.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
 
 async function statusOf(url: string, { ca = "", ...own }: DialCertificates): Promise<number> {
   using client = Deno.createHttpClient({ caCerts: [ca], ...own });
@@ -123,7 +124,7 @@ Deno.test("a stalled handshake, and a client that reads nothing, are let go", as
   using credentials = new Credentials({
     secret: null,
     tls: { cert: file("n1.crt"), key: file("n1.key"), ca: null, mode: "required" },
-  });
+  }, { clock: systemHost.clock });
   let sentMebibytes = 0;
   const cancelled = Promise.withResolvers<void>();
   const body = new ReadableStream<Uint8Array>({
@@ -133,8 +134,8 @@ Deno.test("a stalled handshake, and a client that reads nothing, are let go", as
   });
   const open = (limits: object) =>
     listen({
-      host: "127.0.0.1",
-      port: 0,
+      host: systemHost,
+      address: { host: "127.0.0.1", port: 0 },
       credentials,
       limits: { ...LISTENER_LIMITS, ...limits },
       handle: () => ok(body),

@@ -13,6 +13,7 @@ import { FakeService } from "../fake_service.ts";
 import type { HttpHandler } from "../../../server/listener/message.ts";
 import { ok } from "../../../tools/harness/raw_http.ts";
 import { until } from "../../../tools/harness/until.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
 
 const PIECE_BYTES = 65_536;
 
@@ -36,8 +37,8 @@ class Pieces {
 
 const listen = (handle: HttpHandler): Listener =>
   listenWith({
-    host: "127.0.0.1",
-    port: 0,
+    host: systemHost,
+    address: { host: "127.0.0.1", port: 0 },
     handle,
     onPeerSocket: () => {},
     onClientSocket: () => {},

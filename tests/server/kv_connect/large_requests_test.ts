@@ -14,7 +14,7 @@ import { ATOMIC_WRITE, MUTATION_TYPE } from "@raftkv/core/kv-connect";
 import fc from "fast-check";
 import { deserialize, serialize } from "node:v8";
 import { AtomicWrites } from "../../../server/kv_connect/atomic_writes.ts";
-import type { DatabaseCall, DatabaseHost } from "../../../server/kv_connect/call.ts";
+import type { DatabaseCall, DatabaseNode } from "../../../server/kv_connect/call.ts";
 import { Database } from "../../../server/kv_connect/database.ts";
 import { STEP_BYTES, type Steps } from "../../../server/kv_connect/pace.ts";
 import { v8OfLargeJson } from "../../../server/kv_connect/v8_of_json.ts";
@@ -23,6 +23,7 @@ import { Site } from "../../../tools/harness/site.ts";
 import { until } from "../../../tools/harness/until.ts";
 import { spendBudget } from "../../support/spent_budget.ts";
 import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
 
 function finish<Result>(steps: Steps<Result>): { result: Result; count: number } {
   for (let count = 0;; count++) {
@@ -124,25 +125,26 @@ Deno.test("a read that pauses shows one revision", async () => {
 });
 
 /** The writes of a node whose proposals end when the test says so. */
-function heldWrites(changes: Partial<DatabaseHost> = {}) {
+function heldWrites(changes: Partial<DatabaseNode> = {}) {
   const proposals: (() => void)[] = [];
   type Callbacks = { resolve(result?: object): void };
   const committed = { kind: "committed", succeeded: true, revision: 2, results: [] };
   const service = {
+    host: systemHost,
     guard: { isEnforced: false },
     status: () => ({ leaderId: "n1" }),
     readThen: (_: unknown, __: unknown, { resolve }: Callbacks) => resolve(),
     proposeThen: (_: unknown, __: unknown, { resolve }: Callbacks) =>
       proposals.push(() => resolve(committed)),
   };
-  const host = {
+  const node = {
     service,
     machine: new KvStateMachine(),
     outdatedFailure: () => null,
     isUpgrading: () => false,
     ...changes,
-  } as unknown as DatabaseHost;
-  const writes = new AtomicWrites(host);
+  } as unknown as DatabaseNode;
+  const writes = new AtomicWrites(node);
   const write = (sizeBytes: number, timeoutMs = 60_000) => {
     const value = { encoding: "bytes", value: new Uint8Array(sizeBytes) } as const;
     const command: AtomicWriteCommand = {
@@ -151,7 +153,7 @@ function heldWrites(changes: Partial<DatabaseHost> = {}) {
       checks: [],
       mutations: [{ kind: "set", key: "a" as Key, value, expireAtMs: 0 }],
     };
-    return writes.write({ host, caller: ANONYMOUS, timeoutMs } as DatabaseCall, command, {
+    return writes.write({ node, caller: ANONYMOUS, timeoutMs } as DatabaseCall, command, {
       sendHead: undefined,
     });
   };

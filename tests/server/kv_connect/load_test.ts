@@ -2,10 +2,10 @@
 
 import { assert, assertEquals } from "@std/assert";
 import { SNAPSHOT_READ, WATCH } from "@raftkv/core/kv-connect";
-import { scheduler } from "../../../server/scheduler.ts";
 import { Site } from "../../../tools/harness/site.ts";
 import { spendBudget } from "../../support/spent_budget.ts";
 import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
 
 const LARGE = new Uint8Array(60_000);
 
@@ -43,7 +43,7 @@ Deno.test("watches share the encoding of a large value, and many reads of it tak
   let inSlice = 0;
   const counts = await Promise.all(Array.from({ length: 100 }, async () => {
     await post("snapshot_read", read);
-    scheduler.defer(() => inSlice = 0, "prompt");
+    systemHost.scheduler.defer(() => inSlice = 0, "prompt");
     return ++inSlice;
   }));
   assert(Math.max(...counts) <= 12, counts.join());

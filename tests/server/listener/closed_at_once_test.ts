@@ -13,13 +13,14 @@ import { LISTENER_LIMITS, type ListenerOptions } from "../../../server/listener/
 import type { ClientSocket } from "../../../server/listener/client_socket.ts";
 import { ok } from "../../../tools/harness/raw_http.ts";
 import { open as openClient } from "../ws_client.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
 
 /** The longest time until a dialer must learn of the close: far less than its own timeout. */
 const CLOSED_MS_MAX = 10_000;
 
 const OPTIONS: ListenerOptions = {
-  host: "127.0.0.1",
-  port: 0,
+  host: systemHost,
+  address: { host: "127.0.0.1", port: 0 },
   handle: () => ok("ok"),
   onPeerSocket: (socket) => socket.terminate(),
   onClientSocket: (socket) => socket.close(1013, "Not yet"),

@@ -2,12 +2,13 @@
 
 import { assert, assertEquals } from "@std/assert";
 import type { HttpHandler } from "../../../server/listener/message.ts";
-import { type ByteStream, Connections } from "../../../server/listener/connection.ts";
+import { Connections } from "../../../server/listener/connection.ts";
 import { Http1Connection } from "../../../server/listener/http1/connection.ts";
 import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
-import { scheduler } from "../../../server/scheduler.ts";
 import { until } from "../../../tools/harness/until.ts";
 import { ok } from "../../../tools/harness/raw_http.ts";
+import type { ByteStream } from "../../../server/host/host.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
 
 const request = (line: string) => `${line} HTTP/1.1\r\nHost: h\r\n\r\n`;
 
@@ -22,7 +23,8 @@ async function writesAfter(reads: string[], handle: HttpHandler): Promise<readon
     close: () => {},
   };
   const clock = { nowMs: 0, dateText: "today" };
-  await new Http1Connection(stream, { handle, limits: LISTENER_LIMITS, clock }).serve();
+  await new Http1Connection(stream, { host: systemHost, handle, limits: LISTENER_LIMITS, clock })
+    .serve();
   return writes;
 }
 
@@ -35,7 +37,7 @@ Deno.test("the requests of one read are answered in order, in one write", async 
 Deno.test("a client that never has to wait lets other work run", async () => {
   let handled = 0;
   let handledBefore = Infinity;
-  scheduler.defer(() => handledBefore = handled, "prompt");
+  systemHost.scheduler.defer(() => handledBefore = handled, "prompt");
   await writesAfter(Array(200).fill(request("GET /")), () => ok(`${handled++}`));
   assert(handledBefore <= 32, `${handledBefore}`);
 });
@@ -53,7 +55,7 @@ Deno.test("no response has a header of the one before it", async () => {
 });
 
 Deno.test("of clients that leave 256 MiB unread, those that have done so longest are let go", async () => {
-  const connections = new Connections(4);
+  const connections = new Connections(systemHost, { limitMsMin: 4 });
   const ended = new Set<number>();
   for (const order of [2, 0, 3, 1]) {
     connections.add({
@@ -68,7 +70,7 @@ Deno.test("of clients that leave 256 MiB unread, those that have done so longest
 
 Deno.test("a pause of the process does not count against the limits of its clients", async () => {
   const limitMs = 40;
-  const connections = new Connections(limitMs);
+  const connections = new Connections(systemHost, { limitMsMin: limitMs });
   const ticked = Promise.withResolvers<void>();
   const idle = { waitingSinceMs: 0, heldBytes: 0, close: () => {}, terminate: () => {} };
   let isExpired = false;
@@ -87,7 +89,7 @@ Deno.test("a pause of the process does not count against the limits of its clien
 });
 
 Deno.test("clients that are due together are let go in several turns", async () => {
-  const connections = new Connections(4);
+  const connections = new Connections(systemHost, { limitMsMin: 4 });
   const expired = new Set<number>();
   const inFirstTurn = Promise.withResolvers<number>();
   for (let client = 0; client < 20; client++) {
@@ -110,7 +112,7 @@ Deno.test("clients that are due together are let go in several turns", async () 
 Deno.test("a pipeline of large responses lets other work run after each", async () => {
   let handled = 0;
   let handledBefore = Infinity;
-  scheduler.defer(() => handledBefore = handled, "prompt");
+  systemHost.scheduler.defer(() => handledBefore = handled, "prompt");
   await writesAfter([request("GET /").repeat(5)], () => ok(`${handled++}`.repeat(70_000)));
   assertEquals([handledBefore, handled], [1, 5]);
 });

@@ -15,6 +15,7 @@ import { listen } from "../../../server/listener/listener.ts";
 import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
 import { ok } from "../../../tools/harness/raw_http.ts";
 import { END_HEADERS, END_STREAM, fieldsOf, frame, PREFACE } from "./raw_http2.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
 
 const WHOLE = END_HEADERS | END_STREAM;
 const get = (stream: number, more: number[] = []) =>
@@ -43,7 +44,12 @@ async function answersTo(parts: number[][], handle = echo): Promise<string[]> {
     closeWrite: () => Promise.resolve(),
     close: () => {},
   };
-  const options = { handle, limits: LISTENER_LIMITS, clock: { nowMs: 0, dateText: "today" } };
+  const options = {
+    host: systemHost,
+    handle,
+    limits: LISTENER_LIMITS,
+    clock: { nowMs: 0, dateText: "today" },
+  };
   await new Http2Connection(socket, options).serve(Uint8Array.from(PREFACE.slice(18)));
   const frames: string[] = [];
   for (let rest = Buffer.concat(writes); rest.length > 0;) {
@@ -196,8 +202,8 @@ Deno.test("random headers arrive as nghttp2 has compressed them", async () => {
   const handle: HttpHandler = ({ headers }) =>
     ok(JSON.stringify([...headers].filter(([name]) => name.startsWith("x-"))));
   const listener = listen({
-    host: "127.0.0.1",
-    port: 0,
+    host: systemHost,
+    address: { host: "127.0.0.1", port: 0 },
     handle,
     limits: LISTENER_LIMITS,
     onPeerSocket() {},

@@ -28,6 +28,7 @@ import {
   RST_STREAM,
 } from "./raw_http2.ts";
 import { needs } from "../../support/needs.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
 
 /** Each with the path last. The store has what those before have written. */
 const REQUESTS: readonly (readonly string[])[] = [
@@ -154,8 +155,8 @@ needs("curl").test("a node answers over HTTP/2 as over HTTP/1.1", async () => {
 });
 
 const OPTIONS: ListenerOptions = {
-  host: "127.0.0.1",
-  port: 0,
+  host: systemHost,
+  address: { host: "127.0.0.1", port: 0 },
   handle: ({ path }) => ok(path),
   onPeerSocket: () => {},
   onClientSocket: () => {},

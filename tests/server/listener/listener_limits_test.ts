@@ -17,6 +17,7 @@ import {
   readAnswer,
   writeAll,
 } from "../../../tools/harness/raw_http.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
 
 function open(
   limits: Partial<ListenerLimits>,
@@ -30,8 +31,8 @@ function open(
 }
 
 const OPTIONS: ListenerOptions = {
-  host: "127.0.0.1",
-  port: 0,
+  host: systemHost,
+  address: { host: "127.0.0.1", port: 0 },
   handle: ({ body, failure }) => failure === null ? ok(body.slice()) : failureResponse(failure),
   onPeerSocket: () => {},
   onClientSocket: () => {},

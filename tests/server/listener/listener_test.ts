@@ -8,7 +8,6 @@ import {
   type Listener,
   LISTENER_LIMITS,
   type ListenerOptions,
-  PortTakenError,
 } from "../../../server/listener/options.ts";
 import { until } from "../../../tools/harness/until.ts";
 import { keyIn } from "../app_under_test.ts";
@@ -21,6 +20,8 @@ import {
   readAnswer,
   writeAll,
 } from "../../../tools/harness/raw_http.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
+import { PortTakenError } from "../../../server/host/host.ts";
 
 interface Subject {
   readonly listener: Listener;
@@ -41,8 +42,8 @@ async function withListener(
     createApp(node, { onInternalError: (thrown) => internalErrors.push(thrown) }),
   );
   const listener = listen({
-    host: "127.0.0.1",
-    port: 0,
+    host: systemHost,
+    address: { host: "127.0.0.1", port: 0 },
     handle: app,
     onPeerSocket: (socket) => peers.push(socket),
     onClientSocket: () => {},
@@ -273,7 +274,7 @@ rule("what is no handshake of a WebSocket is the client's mistake", async ({ lis
 
 rule("a taken port is named", ({ listener }) => {
   const error = assertThrows(
-    () => listen({ ...OPTIONS, port: listener.port }),
+    () => listen({ ...OPTIONS, address: { host: "127.0.0.1", port: listener.port } }),
     PortTakenError,
   );
   assertEquals(error.port, listener.port);
@@ -281,8 +282,8 @@ rule("a taken port is named", ({ listener }) => {
 });
 
 const OPTIONS: ListenerOptions = {
-  host: "127.0.0.1",
-  port: 0,
+  host: systemHost,
+  address: { host: "127.0.0.1", port: 0 },
   handle: () => ok("ok"),
   onPeerSocket: () => {},
   onClientSocket: () => {},

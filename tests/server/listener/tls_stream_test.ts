@@ -1,8 +1,9 @@
 import { assertEquals, assertLess, assertRejects } from "@std/assert";
 import { createServer } from "node:tls";
-import { type ByteStream, writeAll } from "../../../server/listener/connection.ts";
+import { writeAll } from "../../../server/listener/connection.ts";
 import { TlsStream } from "../../../server/listener/tls_stream.ts";
 import { Site } from "../../../tools/harness/site.ts";
+import type { ByteStream } from "../../../server/host/host.ts";
 
 /** Connects a client to a stream that reads at most `pieceBytes` of the connection at a time. */
 async function connected(site: Site, pieceBytes: number) {

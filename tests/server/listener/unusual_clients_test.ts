@@ -19,10 +19,14 @@ import {
 } from "../../../tools/harness/raw_http.ts";
 import { END_HEADERS, END_STREAM, fieldsOf, frame, HEADERS, PREFACE } from "./raw_http2.ts";
 import { RawSocket } from "../websocket/raw_socket.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
 
 function open(options: Partial<ListenerOptions>) {
   const listener = listen({
-    ...{ host: "127.0.0.1", port: 0, limits: LISTENER_LIMITS, handle: () => ok("") },
+    host: systemHost,
+    address: { host: "127.0.0.1", port: 0 },
+    limits: LISTENER_LIMITS,
+    handle: () => ok(""),
     ...{ onPeerSocket: () => {}, onClientSocket: () => {}, ...options },
   });
   return Object.assign(listener, { [Symbol.asyncDispose]: () => listener.close() });
@@ -98,7 +102,7 @@ Deno.test("a client that lacks TLS or a certificate learns what it needs", async
 });
 
 Deno.test("an object is the id of no lease", async () => {
-  const parsed = Promise.try(() => leaseRevoke.parseCall({ lease: { toString: 1 } }));
+  const parsed = Promise.try(() => leaseRevoke.parseCall({ lease: { toString: 1 } }, systemHost));
   assertEquals(await outcomeOf(parsed), "lease_not_found");
 });
 
@@ -117,7 +121,7 @@ Deno.test("a WebSocket whose message stays unfinished is let go, and no other", 
 });
 
 Deno.test("the memory of arriving bodies is checked between two ticks, too", async () => {
-  const connections = new Connections(60_000);
+  const connections = new Connections(systemHost, { limitMsMin: 60_000 });
   let ended = 0;
   connections.add({
     ...{ waitingSinceMs: 0, heldBytes: 257 * 2 ** 20, deadlineMs: 1e12 },

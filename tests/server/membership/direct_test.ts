@@ -7,6 +7,7 @@
 import { assertEquals } from "@std/assert";
 import { askMembers } from "../../../server/membership/members_client.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
 
 const TLS_HANDSHAKE = 0x16;
 
@@ -27,7 +28,7 @@ async function firstByte(ask: (url: string) => Promise<unknown>): Promise<number
 Deno.test("nodes and commands use TLS for an https URL", async () => {
   const { signal } = new AbortController();
   const bytes = await Promise.all([
-    firstByte((url) => askMembers(url, { timeoutMs: 4_000, signal })),
+    firstByte((url) => askMembers(url, { host: systemHost, timeoutMs: 4_000, signal })),
     firstByte((url) => raftkv(["get", "a", "--timeout", "4s", "--node", url])),
     firstByte((url) => raftkv(["health", "--timeout", "4s", "--node", url])),
   ]);

@@ -8,6 +8,7 @@ import { assert, assertEquals } from "@std/assert";
 import type { MemberJson } from "@raftkv/core/api";
 import { joinCluster } from "../../../server/membership/join.ts";
 import type { NodeEvent } from "../../../server/monitor/node_events.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
 
 Deno.test("a node joins only when it can connect to all members", async () => {
   const own = "http://127.0.0.1:8004";
@@ -22,6 +23,7 @@ Deno.test("a node joins only when it can connect to all members", async () => {
     return Response.json({ ...state, members: known });
   });
   const { clusterId, nodeId, members } = await joinCluster({
+    host: systemHost,
     ...{ urls: [`http://127.0.0.1:${door.addr.port}`], url: own, replaces: null },
     signal: AbortSignal.timeout(60_000),
     onEvent: (event) => {

@@ -3,6 +3,7 @@
 import { assertEquals } from "@std/assert";
 import type { Replica } from "@raftkv/core/replica";
 import { LearnerProgressReporter } from "../../../server/membership/learner_progress.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
 
 const STRANGER = { voters: ["n1"], learners: [] as string[], candidates: [] };
 const LEARNER = { ...STRANGER, learners: ["n2"] };
@@ -13,6 +14,7 @@ function reportsOf(configurations: readonly typeof STRANGER[]): string[] {
   const kinds: string[] = [];
   const replica = { id: "n2", configuration: STRANGER };
   const reporter = new LearnerProgressReporter({
+    clock: systemHost.clock,
     replica: replica as unknown as Replica<unknown>,
     statuses: () => Promise.resolve([]),
     signal: AbortSignal.abort(),

@@ -10,6 +10,7 @@ import { type Configuration, configurationOf, type Member, type NodeId } from "@
 import type { Replica } from "@raftkv/core/replica";
 import { PeerConnections } from "../../../server/membership/peer_connections.ts";
 import { until } from "../../../tools/harness/until.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
 
 const member = (id: string): Member => ({ id: id as NodeId, url: `http://${id}.test` });
 
@@ -37,6 +38,7 @@ function setUp(ids: readonly string[], known: readonly string[], removed: readon
   const dropped: string[] = [];
   const stop = new AbortController();
   const connections = new PeerConnections({
+    clock: systemHost.clock,
     replica: log as unknown as Replica<unknown>,
     transport,
     url: "http://n3.test",

@@ -8,7 +8,7 @@ Deno.test("a node that can ask neither peers nor disk serves its other metrics",
   using directory = new TemporaryDirectory();
   const service = new FakeService();
   service.clusterStatus = () => Promise.reject(new ApiError("overloaded"));
-  service.monitor.host = () => ({
+  service.monitor.node = () => ({
     ...{ connections: 1, connectionsMax: 2, pendingRequests: 3, snapshotLogBytesMin: 4 },
     dataDirectory: `${directory.path}/absent`,
     certificate: { subject: "CN=n1", expiresMs: 5_000 },

@@ -4,9 +4,10 @@ import { assertEquals } from "@std/assert";
 import type { NodeId } from "@raftkv/core/raft";
 import { ANONYMOUS } from "@raftkv/core/kv";
 import { Monitor } from "../../../server/monitor/monitor.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
 
 Deno.test("a node keeps 100 events, without errors and without repeated failures of a link", () => {
-  const { recentEvents } = new Monitor();
+  const { recentEvents } = new Monitor(systemHost);
   const peer = "n2" as NodeId;
   recentEvents.add({ kind: "peer_down", peer, reason: "closed" }, 1);
   recentEvents.add({ kind: "peer_down", peer, reason: "refused" }, 2);
@@ -17,7 +18,7 @@ Deno.test("a node keeps 100 events, without errors and without repeated failures
 });
 
 Deno.test("samples cover five minutes, and leave out requests that observe the node", () => {
-  const monitor = new Monitor();
+  const monitor = new Monitor(systemHost);
   const { sampler } = monitor;
   sampler.onTime(0, 1);
   for (const path of ["/v1/kv", "/cluster/status", "/v1/node"]) {

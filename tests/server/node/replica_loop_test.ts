@@ -20,6 +20,8 @@ import { Replica, type Reply, StateDivergedError } from "@raftkv/core/replica";
 import { ReplicaLoop } from "../../../server/node/replica_loop.ts";
 import { JournalMachine, line } from "../../support/journal_machine.ts";
 import { BUDGET_MS } from "../../../server/scheduler.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
+import { instantOf } from "../../../server/host/clock.ts";
 
 const recovered = {
   hardState: { term: 0 as Term, votedFor: null },
@@ -95,7 +97,6 @@ class Harness {
       isUp: () => true,
       close: () => Promise.resolve(),
     };
-    const now = () => ({ monotonicMs: performance.now(), wallMs: 0 });
     const replica = new Replica<number>({
       id: "n1" as NodeId,
       initialConfiguration: configurationOf(
@@ -105,7 +106,7 @@ class Harness {
       timing: DEFAULT_TIMING,
       windows: DEFAULT_FLOW_CONTROL,
       random: pcg32(1),
-      now: now(),
+      now: instantOf(systemHost.clock),
       machine,
       snapshotLogBytesMin: 1 << 20,
     });
@@ -113,7 +114,7 @@ class Harness {
       replica,
       store,
       transport,
-      now,
+      host: systemHost,
       onReply: (reply) => this.replies.push(reply),
       onTurn: () => this.#onTurn(),
       onFatal: (error) => {

@@ -12,6 +12,7 @@ import { Ports } from "../../../tools/harness/ports.ts";
 import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
 import { until } from "../../../tools/harness/until.ts";
 import { FakeService } from "../fake_service.ts";
+import { hostWithClock } from "../../support/host.ts";
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
@@ -26,7 +27,10 @@ class Site extends TemporaryDirectory {
   start(nodeId = "n1", clusterId = "c0ffee"): ScheduledBackups {
     const { store, directory } = this;
     return new ScheduledBackups({
-      ...{ directory, intervalMs: HOUR_MS, keep: 3, dateMs: () => this.dateMs },
+      host: hostWithClock({ dateMs: () => this.dateMs }),
+      directory,
+      intervalMs: HOUR_MS,
+      keep: 3,
       service: {
         ...{ nodeId, clusterId, members: () => store.members() },
         capture: (limit) => store.capture(limit),
@@ -135,6 +139,8 @@ Deno.test("a node without a quorum waits, and one that stops leaves no draft", a
 
 Deno.test("a draft that a crash has left is deleted once it is old", async () => {
   using site = new Site();
+  // The files have the time of the system.
+  site.dateMs = Date.now();
   Deno.mkdirSync(site.directory);
   const [old, fresh] = [1, 2].map(() =>
     site.write(`backups/raftkv-${crypto.randomUUID()}.partial`, "")

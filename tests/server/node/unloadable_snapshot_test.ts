@@ -17,6 +17,7 @@ import { raftkv } from "../../cli/fake_surroundings.ts";
 import { joined } from "../../core/kv/apply.ts";
 import { Ports } from "../../../tools/harness/ports.ts";
 import { until } from "../../../tools/harness/until.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
 
 const withoutEnd = (state: Uint8Array) => state.subarray(0, -1);
 
@@ -140,7 +141,7 @@ function startWith(site: Site, machine: KvStateMachine): Promise<RunningNode> {
   return startReplicated<CommandResult, KvNodeService>(
     { machine, createService: (given) => new KvNodeService({ ...given, machine }) },
     configOf(site),
-    { onEvent: (event) => site.events.push(event) },
+    { host: systemHost, onEvent: (event) => site.events.push(event) },
   );
 }
 

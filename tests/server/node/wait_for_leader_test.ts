@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { waitForNewLeader } from "../../../server/node/wait_for_leader.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
 
 const ROUND_MS = 1;
 const PAUSE_MS = 25;
@@ -16,10 +17,14 @@ async function wait(knownAtMs: number): Promise<{ requests: number; endMs: numbe
       nowMs += ROUND_MS;
       return Promise.resolve(nowMs < knownAtMs);
     },
-    nowMs: () => nowMs,
-    pause: (ms) => {
-      nowMs += ms;
-      return Promise.resolve();
+    clock: {
+      ...systemHost.clock,
+      nowMs: () => nowMs,
+      setTimer: (delayMs, ring) => {
+        nowMs += delayMs;
+        queueMicrotask(ring);
+        return { cancel() {}, keepAlive() {} };
+      },
     },
   }, { untilMs: TIMEOUT_MS, pauseMs: PAUSE_MS });
   return { requests, endMs: nowMs };

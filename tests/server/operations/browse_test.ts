@@ -8,6 +8,7 @@ import { finderOf } from "../../../server/operations/browse/matcher.ts";
 import { Scan } from "../../../server/operations/browse/scan.ts";
 import { assertDeclared } from "../response_schema.ts";
 import { appUnderTest, assertFailure } from "../app_under_test.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
 
 type Query = Readonly<Record<string, string | number | boolean>>;
 type Write = readonly [key: string, value: string | null];
@@ -164,7 +165,7 @@ Deno.test("a scan lets others work, and ends at its timeout or at a compaction",
   const to = Number.MAX_SAFE_INTEGER;
   const history = { revision: to, compactRevision: 0, eventsAt: () => [].values() };
   const endless = (timeoutMs: number) =>
-    new Scan(reader, history, { timeoutMs })
+    new Scan(reader, { host: systemHost, events: history }, { timeoutMs })
       .revisions({ start: KEY_FIRST, end: null }, { from: 0, to }).next();
   assert((await assertRejects(() => endless(1), ApiError)).code === "timeout");
   setTimeout(() => history.compactRevision = to);

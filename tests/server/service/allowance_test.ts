@@ -12,6 +12,7 @@ import { ByteBudget, type Reservation } from "../../../server/service/byte_budge
 import { until } from "../../../tools/harness/until.ts";
 import { ok } from "../../../tools/harness/raw_http.ts";
 import { connect, withNode } from "../ws_client.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
 
 const MIB = 2 ** 20;
 const VALUE_BYTES = 1_000_000;
@@ -40,7 +41,7 @@ const PUTS = {
 
 for (const [name, put] of Object.entries(PUTS)) {
   Deno.test(`${name}: a burst above the budget waits unread, and small writes pass it`, async () => {
-    const budget = new CountingBudget(16 * MIB);
+    const budget = new CountingBudget(16 * MIB, systemHost.clock);
     await withNode(async ({ url, service }) => {
       service.budget = budget;
       const propose = service.proposeThen.bind(service);
@@ -64,7 +65,7 @@ for (const [name, put] of Object.entries(PUTS)) {
 }
 
 Deno.test("a reservation lapses for the next, and one that has ended takes nothing", async () => {
-  const budget = new ByteBudget(2 * MIB);
+  const budget = new ByteBudget(2 * MIB, systemHost.clock);
   const [stalled, left, next] = [budget.reserve(), budget.reserve(), budget.reserve()];
   left.end();
   await Promise.all([left.ready, next.ready]);

@@ -12,6 +12,8 @@ import type {
 } from "../../../server/service/kv_service.ts";
 import type { ResponseInfo } from "../../../server/service/response_info.ts";
 import { Log, put } from "../../core/kv/apply.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
+import { hostWithClock } from "../../support/host.ts";
 
 /** The reads of a node whose leader answers by hand. */
 class Desk {
@@ -23,13 +25,13 @@ class Desk {
   readonly asked: { readonly mode: ReadMode; readonly settle: Callbacks<ReadTimings> }[] = [];
   readonly #machine = new KvStateMachine();
   readonly #log = new Log();
-  readonly #feed = new MachineFeed(this.#machine);
+  readonly #feed = new MachineFeed(this.#machine, systemHost);
   readonly #reads = new ConsistentReads({
     reader: this.#machine,
     events: this.#feed,
     isStopping: () => this.isStopping,
     isStateLost: () => this.isStateLost,
-    nowMs: () => this.nowMs,
+    host: hostWithClock({ nowMs: () => this.nowMs }),
     readIndex: (mode, _options, settle) => this.asked.push({ mode, settle }),
   });
 

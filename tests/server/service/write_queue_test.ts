@@ -1,6 +1,7 @@
 import { assertEquals, assertLess } from "@std/assert";
 import { until } from "../../../tools/harness/until.ts";
 import { type QueuedWrite, WINDOW_COST, WriteQueue } from "../../../server/service/write_queue.ts";
+import { hostWithClock } from "../../support/host.ts";
 
 /** A queue of numbered writes. Those of one number are copies. */
 class Subject {
@@ -11,7 +12,7 @@ class Subject {
   readonly ends: (() => void)[] = [];
   readonly queue = new WriteQueue({
     replica: this.replica,
-    nowMs: () => this.nowMs,
+    host: hostWithClock({ nowMs: () => this.nowMs }),
     copies: { hashOf: ([id]) => id || null, isCopy: () => true },
   });
 

@@ -2,6 +2,7 @@ import { assertEquals } from "@std/assert";
 import type { ClientSocket } from "../../../server/listener/client_socket.ts";
 import { WEBSOCKET_LIMITS } from "../../../server/websocket/limits.ts";
 import { Outgoing } from "../../../server/websocket/outgoing.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
 
 /** A socket whose client takes nothing until it is told to. */
 class IdleSocket implements Pick<ClientSocket, "bufferedBytes" | "send"> {
@@ -16,7 +17,9 @@ Deno.test("who is told that a client is behind is told when it no longer is, wit
   const socket = new IdleSocket();
   const told: string[] = [];
   const drained = Promise.withResolvers<void>();
-  const outgoing = new Outgoing(socket as unknown as ClientSocket, WEBSOCKET_LIMITS, {
+  const outgoing = new Outgoing(socket as unknown as ClientSocket, {
+    clock: systemHost.clock,
+    limits: WEBSOCKET_LIMITS,
     onCongested: () => void told.push("congested"),
     onDrained: () => {
       told.push("drained");

@@ -4,11 +4,12 @@ import { assertEquals } from "@std/assert";
 import fc from "fast-check";
 import { type Key, prefixEnd } from "@raftkv/core/kv";
 import { isIn } from "../../../server/operations/watch_message.ts";
-import { scheduler } from "../../../server/scheduler.ts";
 import { RangeIndex } from "../../../server/service/range_index.ts";
 import { WatchHub } from "../../../server/websocket/watch_hub.ts";
 import { Watcher } from "../../../server/websocket/watcher_group.ts";
 import { appUnderTest } from "../app_under_test.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
+import { hostWithClock } from "../../support/host.ts";
 
 const VALUE = '{"value":1}';
 
@@ -16,7 +17,7 @@ Deno.test("the index finds the ranges that a look at each finds", () => {
   const key = fc.stringMatching(/^[a-c]{0,3}$/).map((text) => text as Key);
   const range = fc.record({ start: key, end: fc.option(key), isDeleted: fc.boolean() });
   fc.assert(fc.property(fc.array(range, { size: "medium" }), fc.array(key), (ranges, keys) => {
-    const index = new RangeIndex<number>();
+    const index = new RangeIndex<number>(Math.random);
     ranges.forEach((each, at) => index.add(at, each));
     ranges.forEach(({ isDeleted }, at) => isDeleted && index.delete(at));
     assertEquals(
@@ -30,7 +31,10 @@ Deno.test("the index finds the ranges that a look at each finds", () => {
 
 Deno.test("a write looks at no WebSocket watch of another prefix", async () => {
   const { service, put } = appUnderTest();
-  const hub = new WatchHub(service.events, { nowMs: () => 0, stepsPerLook: 256 });
+  const hub = new WatchHub(service.events, {
+    host: hostWithClock({ nowMs: () => 0 }),
+    stepsPerLook: 256,
+  });
   service.onTurn = () => hub.onTurn();
   const looked = new Set<PropertyKey>();
   const told = Promise.withResolvers<string>();
@@ -50,7 +54,7 @@ Deno.test("a write looks at no WebSocket watch of another prefix", async () => {
       new Watcher(watch, { isCongested: false, onMessage: told.resolve, onEnd: told.reject }),
     );
   }
-  await scheduler.pause("prompt");
+  await systemHost.scheduler.pause("prompt");
   looked.clear();
   await put("/v1/kv/42/a", VALUE);
   await told.promise;
@@ -70,7 +74,7 @@ Deno.test("an HTTP watch reads no revision of other keys, and outlives their com
   const reader = (await request("/v1/watch?prefix=a&bookmark=60s", { headers })).body!.getReader();
   await reader.read();
   const next = reader.read();
-  while (events.waitingCount === 0) await scheduler.pause();
+  while (events.waitingCount === 0) await systemHost.scheduler.pause();
   for (const key of "bcd") await put(`/v1/kv/${key}`, VALUE);
   await request("/v1/compact", { method: "POST", body: '{"revision":4}' });
   await put("/v1/kv/a", VALUE);

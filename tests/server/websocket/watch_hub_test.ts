@@ -7,7 +7,8 @@ import { type Key, keyAfter, type KeyRange, type KvEvent, prefixEnd } from "@raf
 import { Watcher } from "../../../server/websocket/watcher_group.ts";
 import { WatchHub } from "../../../server/websocket/watch_hub.ts";
 import { FakeService } from "../fake_service.ts";
-import { scheduler } from "../../../server/scheduler.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
+import { hostWithClock } from "../../support/host.ts";
 
 /** A client that may leave unread what it was sent. */
 class Sink {
@@ -44,7 +45,7 @@ const RANGES: readonly KeyRange[] = [
 ];
 const KINDS: readonly (readonly KvEvent["kind"][])[] = [["put", "delete"], ["put"], ["delete"]];
 
-const turn = () => scheduler.pause();
+const turn = () => systemHost.scheduler.pause();
 
 /** The revisions of which a watch has to tell. */
 function expected(service: FakeService, { watch }: Watcher, to: number): number[] {
@@ -65,7 +66,10 @@ for (let seed = 1; seed <= 20; seed++) {
     const service = new FakeService();
     // Every look at the clock ends the hub's turn, in the middle of a revision too.
     let nowMs = 0;
-    const hub = new WatchHub(service.events, { nowMs: () => nowMs += 10, stepsPerLook: 1 });
+    const hub = new WatchHub(service.events, {
+      host: hostWithClock({ nowMs: () => nowMs += 10 }),
+      stepsPerLook: 1,
+    });
     service.onTurn = () => hub.onTurn();
     const subjects: Subject[] = [];
     const write = () =>
@@ -136,7 +140,7 @@ for (let seed = 1; seed <= 20; seed++) {
 
 Deno.test("many watches that begin in one turn are all told of what comes next", async () => {
   const service = new FakeService();
-  const hub = new WatchHub(service.events);
+  const hub = new WatchHub(service.events, { host: systemHost });
   service.onTurn = () => hub.onTurn();
   const range = { start: "" as Key, end: null };
   const revision = service.events.revision + 1;

@@ -18,15 +18,16 @@ import { Watcher } from "../../../server/websocket/watcher_group.ts";
 import { WatchHub } from "../../../server/websocket/watch_hub.ts";
 import { appUnderTest } from "../app_under_test.ts";
 import type { FakeService } from "../fake_service.ts";
-import { scheduler } from "../../../server/scheduler.ts";
 import { onEachSlice } from "../../support/spent_budget.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
+import { hostWithClock } from "../../support/host.ts";
 
 const KEYS = LIMITS.commitRangeKeysMax;
 const RANGE = { start: "k" as Key, end: prefixEnd("k" as Key) };
 /** A slice may end a step of reading and begin one of writing. */
 const SLICE_EVENTS_MAX = 2 * SLICE_EVENTS;
 
-const turn = () => scheduler.pause();
+const turn = () => systemHost.scheduler.pause();
 
 /** Counts the events that are read of revisions, and each look at one of them, in each slice. */
 class Meter implements Disposable {
@@ -122,7 +123,10 @@ class Sink {
 /** A hub that lets others have a turn at each look at the clock. */
 function impatientHub({ events }: FakeService): WatchHub {
   let nowMs = 0;
-  return new WatchHub(events, { nowMs: () => nowMs += 10, stepsPerLook: SLICE_EVENTS });
+  return new WatchHub(events, {
+    host: hostWithClock({ nowMs: () => nowMs += 10 }),
+    stepsPerLook: SLICE_EVENTS,
+  });
 }
 
 async function until(condition: () => boolean): Promise<void> {
@@ -344,7 +348,10 @@ Deno.test("what is compacted while it is being read is told as compacted, and ne
 Deno.test("who is behind is told once that a revision was compacted while it was being read", async () => {
   const { service } = appUnderTest();
   let [nowMs, lookMs] = [0, 10];
-  const pace = { nowMs: () => nowMs += lookMs, stepsPerLook: SLICE_EVENTS };
+  const pace = {
+    host: hostWithClock({ nowMs: () => nowMs += lookMs }),
+    stepsPerLook: SLICE_EVENTS,
+  };
   const hub = new WatchHub(service.events, pace);
   const revision = await deleteThousands(service);
   const sink = new Sink();

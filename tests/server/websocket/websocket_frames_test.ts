@@ -4,8 +4,9 @@ import { assert, assertEquals } from "@std/assert";
 import { Incoming, type IncomingOptions } from "../../../server/websocket/incoming.ts";
 import { WEBSOCKET_LIMITS } from "../../../server/websocket/limits.ts";
 import { connect, resultOf, rule } from "../ws_client.ts";
-import { scheduler } from "../../../server/scheduler.ts";
 import { ByteBudget } from "../../../server/service/byte_budget.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
+import { BUDGET_BYTES_MAX } from "../../../server/config/memory_limits.ts";
 
 const LARGE = `[${"1,".repeat(400_000)}1]`;
 
@@ -58,7 +59,7 @@ rule("a client that sends faster than the node parses is slowed down", async ({ 
 }, { limits: { ...WEBSOCKET_LIMITS, requestBytesMax: 1_000_000 } });
 
 rule("a node without memory for a large frame serves small ones", async ({ url, service }) => {
-  service.budget = new ByteBudget(LARGE.length);
+  service.budget = new ByteBudget(LARGE.length, systemHost.clock);
   await using client = await connect(url);
   client.send(`{"id":1,"op":"put","key":"a","value":${LARGE}}`);
   assertEquals((await client.closed).code, 1013);
@@ -70,7 +71,8 @@ rule("a node without memory for a large frame serves small ones", async ({ url, 
 function incomingWith(options: Partial<IncomingOptions>): Incoming {
   const handlers = { onMessage: () => {}, onUnreadable: () => {}, onDrained: () => {} };
   return new Incoming({
-    budget: new ByteBudget(),
+    host: systemHost,
+    budget: new ByteBudget(BUDGET_BYTES_MAX, systemHost.clock),
     frameMessagesMax: 1_024,
     ...handlers,
     ...options,
@@ -79,12 +81,12 @@ function incomingWith(options: Partial<IncomingOptions>): Incoming {
 
 Deno.test("what waits is let go with its client", async () => {
   const read: unknown[] = [];
-  const budget = new ByteBudget(1_000_000);
+  const budget = new ByteBudget(1_000_000, systemHost.clock);
   const incoming = incomingWith({ budget, onMessage: (message) => read.push(message) });
   for (const frame of ["1", `{"value":${LARGE}}`, "2"]) assert(incoming.maybePush(frame));
   assert(incoming.waitingUnits > 0);
   incoming.end();
-  await scheduler.pause();
+  await systemHost.scheduler.pause();
   assertEquals([read, incoming.waitingUnits], [[1], 0]);
   assertEquals([budget.maybeTake(1_000_000), budget.maybeTake(1)], [true, false]);
 });

@@ -8,10 +8,19 @@ import type { CommandResult, KvStateMachine } from "@raftkv/core/kv";
 import type { Input } from "@raftkv/core/replica";
 import type { Cluster, RequestEnd, SimulatedNode } from "@raftkv/sim";
 import { KvNodeService } from "../../../server/node/kv_node_service.ts";
-import { MachineFeed, type StartTimer } from "../../../server/service/revision_feed.ts";
+import { hostWithClock } from "../host.ts";
+import { Credentials } from "../../../server/auth/credentials.ts";
+import { loadNodeConfig } from "../../../server/config/config.ts";
+import { BUDGET_BYTES_MAX } from "../../../server/config/memory_limits.ts";
+import { Origins } from "../../../server/config/origins.ts";
+import type { Clock } from "../../../server/host/host.ts";
+import { Monitor } from "../../../server/monitor/monitor.ts";
+import { ByteBudget } from "../../../server/service/byte_budget.ts";
 
 /** A cluster of stores. */
 export type World = Cluster<CommandResult>;
+
+const CONFIG = loadNodeConfig({ flags: { data: ":memory:" }, env: {}, file: null });
 
 /** The interface of one run of a node. */
 export class HttpAdapter {
@@ -22,12 +31,20 @@ export class HttpAdapter {
     const { replica } = node;
     const machine = node.machine as unknown as KvStateMachine | null;
     invariant(replica !== null && machine !== null, "the node runs", () => node.id);
+    const host = hostWithClock({ nowMs: () => node.clock.monotonicMs, setTimer: timerIn(world) });
     const service: KvNodeService = new KvNodeService({
+      host,
       clusterId: "simulated",
       replica,
       machine,
-      events: new MachineFeed(machine, timerIn(world)),
-      nowMs: () => node.clock.monotonicMs,
+      config: CONFIG,
+      credentials: new Credentials(CONFIG, host),
+      origins: new Origins(),
+      budget: new ByteBudget(BUDGET_BYTES_MAX, host.clock),
+      monitor: new Monitor(host),
+      recovered: () => [],
+      versionOf: () => Infinity,
+      onEvent: () => {},
       push: (input) =>
         carry(world, node, input, (end) => {
           // The client sees the connection break instead.
@@ -69,8 +86,8 @@ function carry(
 }
 
 /** Wakes watches in virtual time. */
-function timerIn({ queue }: World): StartTimer {
-  return (ring, delayMs) => {
+function timerIn({ queue }: World): Clock["setTimer"] {
+  return (delayMs, ring) => {
     let isCancelled = false;
     queue.after(delayMs, () => {
       if (isCancelled) return;
@@ -78,6 +95,6 @@ function timerIn({ queue }: World): StartTimer {
       ring();
     });
     // The feed cancels the timer of each call that it wakes.
-    return () => isCancelled = queue.owesTurn = true;
+    return { cancel: () => void (isCancelled = queue.owesTurn = true), keepAlive() {} };
   };
 }

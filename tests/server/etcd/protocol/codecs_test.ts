@@ -14,6 +14,9 @@ import { decode, encodeInPieces } from "../../../../server/etcd/protocol/protobu
 import { type MessageName, MESSAGES } from "../../../../server/etcd/protocol/schema.ts";
 import { GrpcError } from "../../../../server/etcd/protocol/status.ts";
 import { framed } from "./grpc_client.ts";
+import { systemHost } from "../../../../server/host/system_host.ts";
+
+const parsed = (type: MessageType, text: string) => parseJson(type, text, systemHost.scheduler);
 
 const hex = Uint8Array.fromHex;
 const TXN = typeOf("TxnRequest");
@@ -62,7 +65,7 @@ async function assertSurvives(name: MessageName, message: Message): Promise<void
   const bytes = new Uint8Array(framed(name, message));
   assertEquals(new DataView(bytes.buffer).getUint32(1), bytes.length - 5);
   assertEquals(decode(type, bytes.subarray(5)), message);
-  assertEquals(await parseJson(type, [...jsonPieces(type, message)].join("")), message);
+  assertEquals(await parsed(type, [...jsonPieces(type, message)].join("")), message);
 }
 
 Deno.test("every message survives both encodings, with exact integers", async () => {
@@ -150,25 +153,25 @@ Deno.test("decoding bounds the levels and the items of a request", () => {
 Deno.test("JSON may have either spelling of names, enumerations, integers and base64", async () => {
   const range = typeOf("RangeRequest");
   assertEquals(
-    await parseJson(
+    await parsed(
       range,
       '{"range_end":"/w==","sort_order":"DESCEND","limit":"9007199254740993"}',
     ),
-    await parseJson(
+    await parsed(
       range,
       '{"rangeEnd":"_w","sortOrder":2,"limit":9007199254740993,"key":null,"x":1}',
     ),
   );
-  assertEquals(await parseJson(range, " "), range.defaults);
+  assertEquals(await parsed(range, " "), range.defaults);
   const invalid = [
     ...["[]", "null", '{"key":1}', '{"key":"a"}', '{"key":"a*b="}', '{"keys_only":"true"}'],
     ...['{"limit":1.5}', '{"limit":[1]}', '{"limit":"9223372036854775808"}', '{"sort_order":"UP"}'],
   ];
-  for (const text of invalid) await assertRejects(() => parseJson(range, text), GrpcError);
+  for (const text of invalid) await assertRejects(() => parsed(range, text), GrpcError);
   for (
     const text of ['{"compare":{}}', '{"compare":[null]}', '{"compare":[{"version":1,"lease":1}]}']
   ) {
-    await assertRejects(() => parseJson(TXN, text), GrpcError);
+    await assertRejects(() => parsed(TXN, text), GrpcError);
   }
   assertEquals([...splitJson('{"a":"}\\""} {"b":{}}\n{')], ['{"a":"}\\""}', ' {"b":{}}', "\n{"]);
 });

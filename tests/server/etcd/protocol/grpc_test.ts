@@ -10,6 +10,7 @@ import { until } from "../../../../tools/harness/until.ts";
 import { frame, PREFACE } from "../../listener/raw_http2.ts";
 import { framed } from "./grpc_client.ts";
 import { endOf, ScriptedNode } from "./scripted_node.ts";
+import { hostWithClock } from "../../../support/host.ts";
 
 const put: EtcdService["put"] = ({ value }) =>
   Promise.resolve({ header: { revision: value.length } });
@@ -193,9 +194,14 @@ Deno.test("a call ends at its reset, its deadline, the lack of a leader, and a s
     Error,
     "14 etcdserver: no leader",
   );
-  for (const nowMs of [0, 2_999]) dispatcher.onTurn(() => nowMs);
+  const turnAt = (nowMs: number) => {
+    service.host = hostWithClock({ nowMs: () => nowMs });
+    dispatcher.onTurn();
+  };
+  turnAt(0);
+  turnAt(2_999);
   assert(!calls[1]!.signal.aborted);
-  dispatcher.onTurn(() => 3_000);
+  turnAt(3_000);
   assertEquals(await led!.status(), "14 etcdserver: no leader");
 
   dispatcher.stop();

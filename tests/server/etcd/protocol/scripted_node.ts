@@ -16,6 +16,8 @@ import {
 import { ByteBudget } from "../../../../server/service/byte_budget.ts";
 import { FakeService } from "../../fake_service.ts";
 import { GrpcClient } from "./grpc_client.ts";
+import { systemHost } from "../../../../server/host/system_host.ts";
+import { BUDGET_BYTES_MAX } from "../../../../server/config/memory_limits.ts";
 
 export class ScriptedNode implements AsyncDisposable {
   readonly service = new FakeService();
@@ -28,16 +30,20 @@ export class ScriptedNode implements AsyncDisposable {
 
   constructor(
     methods: Partial<EtcdService>,
-    { budgetBytes, ...limits }: Partial<ListenerLimits> & { budgetBytes?: number } = {},
+    { budgetBytes = BUDGET_BYTES_MAX, ...limits }: Partial<ListenerLimits> & {
+      budgetBytes?: number;
+    } = {},
   ) {
     const { service } = this;
-    service.budget = new ByteBudget(budgetBytes);
+    service.budget = new ByteBudget(budgetBytes, systemHost.clock);
     const onInternalError = (thrown: unknown) => this.internalErrors.push(thrown);
     const etcd = new Dispatcher({ service, methods, electionTimeoutMs: 1_000, onInternalError });
     this.dispatcher = etcd;
     this.app = createApp(service, { onInternalError, etcd });
     this.listener = listen({
-      ...{ host: "127.0.0.1", port: 0, limits: { ...LISTENER_LIMITS, ...limits } },
+      host: systemHost,
+      address: { host: "127.0.0.1", port: 0 },
+      limits: { ...LISTENER_LIMITS, ...limits },
       budget: service.budget,
       handle: listenerHandler(this.app),
       handleGrpc: grpcHandler(etcd),

@@ -1,0 +1,32 @@
+/**
+ * The time and the timers of this process.
+ *
+ * @module
+ */
+
+import type { Clock, Timer } from "./host.ts";
+
+class SystemTimer implements Timer {
+  readonly #id: ReturnType<typeof setTimeout>;
+
+  constructor(delayMs: number, ring: () => void) {
+    this.#id = setTimeout(ring, Math.max(0, delayMs));
+  }
+
+  cancel(): void {
+    clearTimeout(this.#id);
+  }
+
+  keepAlive(isKept: boolean): void {
+    if (isKept) Deno.refTimer(this.#id);
+    else Deno.unrefTimer(this.#id);
+  }
+}
+
+/** The clock of this process. */
+export const systemClock: Clock = {
+  nowMs: () => performance.now(),
+  dateMs: () => Date.now(),
+  originMs: performance.timeOrigin,
+  setTimer: (delayMs, ring) => new SystemTimer(delayMs, ring),
+};
