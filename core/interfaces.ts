@@ -5,7 +5,7 @@
  * @module
  */
 
-import type { LogIndex, NodeId } from "./raft/ids.ts";
+import type { LogIndex, LogPosition, NodeId } from "./raft/ids.ts";
 import type { Member } from "./raft/configuration.ts";
 import type { DurableState, PersistBatch } from "./raft/persist.ts";
 import type { SnapshotChunk, SnapshotMeta, SnapshotPoint } from "./raft/snapshot.ts";
@@ -24,6 +24,16 @@ export interface Storage {
 
   /** Writes a batch. Resolves only after it would survive a power failure. */
   append(batch: PersistBatch): Promise<void>;
+
+  /** The entry that `recordApplied` had recorded at opening; none if null or not given. */
+  readonly lastApplied?: LogPosition | null;
+
+  /**
+   * Records the last applied entry. Resolves once the record would survive a power failure, or, on a
+   * full disk, once there is none. It may run beside all other calls, also of itself; the last one
+   * counts. Without this method a node needs a leader after each start to serve stale reads.
+   */
+  recordApplied?(applied: LogPosition): Promise<void>;
 
   /** The version of the state that a release must read to open the log; 1 if not given. */
   readonly stateVersion?: number;

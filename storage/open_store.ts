@@ -5,11 +5,13 @@
  */
 
 import { LIMITS, type Storage, StorageFullError } from "@raftkv/core";
+import type { LogPosition } from "@raftkv/core/raft";
 import type { StateRestorer } from "@raftkv/core/replica";
 import { denoVfs, systemRandomBytes } from "./vfs/deno_vfs.ts";
 import { LostLogError, UnsupportedFormatError } from "./errors.ts";
 import { HEADER_BYTES_MAX } from "./wal/file_header.ts";
 import { FileStore } from "./file_store.ts";
+import { readAppliedRecord, removeAppliedRecord } from "./directory/applied_record.ts";
 import { INCARNATION_NAME, LOG_IS_GONE } from "./directory/incarnation.ts";
 import { checkIdentity, type NodeIdentity } from "./identity.ts";
 import {
@@ -136,7 +138,7 @@ export async function openLocked(
     () => recoverDirectory(directory, { ...options, identity, segmentBytesMax }),
   );
   const wal = new Wal({ directory, identity, segmentBytesMax, ...start });
-  const { recovered, snapshots } = start;
+  const { recovered, snapshots, lastApplied } = start;
   // The snapshot replaces the log, so the next segment starts after it.
   if (start.replacesLog) await wal.reset(recovered.base);
   const reserve = await ReservedSpace.open(directory, {
@@ -152,6 +154,7 @@ export async function openLocked(
     snapshots,
     reserve,
     recovered,
+    lastApplied,
     pause,
     nowMs,
   });
@@ -178,14 +181,18 @@ interface Recovering extends StoreOptions {
 async function recoverDirectory(
   directory: Directory,
   options: Recovering,
-): Promise<OpenedDirectory> {
+): Promise<OpenedDirectory & { readonly lastApplied: LogPosition | null }> {
   const { identity, segmentBytesMax } = options;
   const names = await directory.list();
   const plan = await planAndRestore(directory, { ...options, names });
   await removeUnfinished(directory, names);
-  return plan === null
+  // The record of a discarded log says nothing about a new one. Any other file of its name may be large.
+  const lastApplied = plan === null ? null : await readAppliedRecord(directory, identity);
+  if (lastApplied === null) await removeAppliedRecord(directory);
+  const opened = plan === null
     ? await initializeLog(directory, identity)
     : await repairLog(directory, { plan, segmentBytesMax });
+  return { ...opened, lastApplied };
 }
 
 /** Plans the recovery, and plans it again for as long as the chosen snapshot does not load. */

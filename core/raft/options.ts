@@ -7,7 +7,7 @@
 import type { Random } from "../random.ts";
 import type { Instant } from "./instant.ts";
 import type { Configuration } from "./configuration.ts";
-import type { NodeId } from "./ids.ts";
+import type { LogPosition, NodeId } from "./ids.ts";
 import type { DurableState } from "./persist.ts";
 
 /** The protocol's timeouts. */
@@ -55,6 +55,11 @@ export interface RaftOptions {
   readonly initialConfiguration: Configuration;
   /** The state that storage recovered. */
   readonly recovered: DurableState;
+  /**
+   * The last applied entry that storage has recorded, or null. If the log has that entry, the node
+   * commits it without a leader. A host that keeps no such record omits the option.
+   */
+  readonly lastApplied?: LogPosition | null;
   /** Its timeouts. */
   readonly timing: RaftTiming;
   /** Its flow control. */

@@ -10,7 +10,7 @@ import { decodeConfiguration } from "../codec/configuration_codec.ts";
 import { type Entry, entrySizeBytes } from "./entry.ts";
 import type { LogPosition } from "./ids.ts";
 import type { SnapshotMeta } from "./snapshot.ts";
-import { intactIndexOf, type NodeState } from "./state.ts";
+import { intactIndexOf, type NodeState, restoreCommit } from "./state.ts";
 
 /** Most entries in one request. */
 const POSITIONS_MAX = 1_024;
@@ -84,5 +84,6 @@ export function restoreEntries(state: NodeState<unknown>, entries: readonly Entr
     const configuration = decodeConfiguration(entry.payload);
     state.configurations.restore({ index: entry.index, configuration });
   }
+  if (hasRestored) restoreCommit(state);
   return hasRestored;
 }

@@ -57,6 +57,8 @@ export type Input =
     /** Default: `linearizable`. */
     readonly mode?: ReadMode;
   }
+  /** A client's wait until the node may answer from its own state; see `Replica.hasState`. */
+  | { readonly kind: "await_state"; readonly requestId: RequestId; readonly deadlineMs: number }
   /** A client's query for the status of all members. */
   | { readonly kind: "cluster_status"; readonly requestId: RequestId; readonly deadlineMs: number }
   /**
@@ -175,6 +177,8 @@ export type Reply<Result> =
   }
   /** The host can serve the read from the state machine now. */
   | { readonly kind: "readable"; readonly requestId: RequestId; readonly round: ReadTimings }
+  /** The host can serve stale reads from now on. */
+  | { readonly kind: "has_state"; readonly requestId: RequestId }
   | {
     readonly kind: "cluster_status";
     readonly requestId: RequestId;
@@ -264,6 +268,8 @@ export interface ReplicaReady<Result> {
   readonly replies: readonly Reply<Result>[];
   /** Storage work beside the batch, in order. */
   readonly tasks: readonly StorageTask[];
+  /** The last applied entry, for storage to record. Nothing waits for that. */
+  readonly applied?: LogPosition | null;
   /** Whether the host must call `drain` again soon, without an input, since there is more output. */
   readonly hasMore: boolean;
 }

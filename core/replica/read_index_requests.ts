@@ -44,6 +44,9 @@ interface Granted {
 /** Maximum number of pending reads. */
 const PENDING_MAX = 100_000;
 
+/** The id of the read that the replica makes for itself. Hosts count their requests in integers. */
+const OWN_READ: RequestId = -Infinity;
+
 /** The pending reads of one replica. */
 export class ReadIndexRequests {
   /** The deadline of each pending read. The lists below may contain reads that have ended. */
@@ -56,6 +59,7 @@ export class ReadIndexRequests {
   #query: ReadIndexQuery | null = null;
   #granted: Granted[] = [];
   readonly #backoff = new NotLeaderBackoff();
+  #onOwnReadable = () => {};
 
   /** @param random Chooses the ids of requests, so that they differ from those of earlier runs. */
   constructor(random: Random, output: ReplicaOutput<unknown>) {
@@ -63,19 +67,26 @@ export class ReadIndexRequests {
     this.#output = output;
   }
 
-  /** The number of pending reads. */
+  /** The number of pending reads of clients. */
   get pendingCount(): number {
-    return this.#deadlines.size;
+    return this.#deadlines.size - (this.#deadlines.has(OWN_READ) ? 1 : 0);
   }
 
   /** Adds a client's read. */
   add(requestId: RequestId, deadlineMs: number, mode: ReadMode): void {
-    if (this.#deadlines.size >= PENDING_MAX) {
+    if (this.pendingCount >= PENDING_MAX) {
       this.#output.fail(requestId, "overloaded");
       return;
     }
     this.#deadlines.set(requestId, deadlineMs);
     this.#waiting[mode].push(requestId);
+  }
+
+  /** Adds the replica's own linearizable read, which has no deadline. */
+  addOwn(onReadable: () => void): void {
+    this.#onOwnReadable = onReadable;
+    this.#deadlines.set(OWN_READ, Infinity);
+    this.#waiting.linearizable.push(OWN_READ);
   }
 
   /** Requests an index for the waiting reads. */
@@ -168,9 +179,9 @@ export class ReadIndexRequests {
       if (granted.index > index) continue;
       const { requestIds, round } = granted;
       for (const requestId of requestIds) {
-        if (this.#deadlines.delete(requestId)) {
-          this.#output.reply({ kind: "readable", requestId, round });
-        }
+        if (!this.#deadlines.delete(requestId)) continue;
+        if (requestId === OWN_READ) this.#onOwnReadable();
+        else this.#output.reply({ kind: "readable", requestId, round });
       }
     }
     this.#granted = this.#granted.filter((granted) => granted.index > index);
@@ -198,6 +209,7 @@ export class ReadIndexRequests {
 
   /** Fails all reads, since the node stops. */
   stop(): void {
+    this.#deadlines.delete(OWN_READ);
     for (const requestId of this.#deadlines.keys()) {
       this.#output.fail(requestId, "stopping");
     }

@@ -45,7 +45,7 @@ export class SimulatedNode<Result> implements ObservableNode {
   readonly storage: NodeStorage;
   /** Queue of its snapshots for the disk. */
   readonly saves: SaveQueue;
-  /** Time that a step waits for the processor, in milliseconds; 0 if it never does. */
+  /** Milliseconds that a step waits for the processor. Unless it is 0, a turn applies one entry. */
   turnMs: number = 0;
   /** Its report from its next start on; null if it exchanges no reports. */
   report: NodeReport | null = null;
@@ -195,6 +195,7 @@ export class SimulatedNode<Result> implements ObservableNode {
         incarnation: this.storage.incarnation,
         initialConfiguration: this.#options.configuration,
         recovered,
+        lastApplied: this.disk.lastApplied,
         timing: this.#options.timing,
         windows: this.#options.windows,
         random,
@@ -283,7 +284,7 @@ export class SimulatedNode<Result> implements ObservableNode {
     if (this.#running === null) return;
     const { witnesses, queue } = this.#options;
     const { replica } = this.#running;
-    const out = this.#orHalt(() => replica.drain());
+    const out = this.#orHalt(() => replica.drain(() => this.turnMs === 0));
     if (out === undefined) return;
     witnesses.onStepped(this);
     this.#send(out.sendNow);
@@ -302,6 +303,7 @@ export class SimulatedNode<Result> implements ObservableNode {
     for (const reply of out.replies) this.#options.onReply(reply);
     const nowMs = this.clock.monotonicMs;
     this.#options.onTurn({ nowMs, runningMs: nowMs - this.#still.forMs });
+    if (out.applied) this.storage.recordApplied?.(out.applied);
     for (const task of out.tasks) this.#startTask(task);
     if (out.hasMore) queue.after(0, this.#process.during(() => this.#drain()));
     this.#armTimer();

@@ -48,6 +48,7 @@ import { LogMatching } from "./log_matching.ts";
 import { LostAppends } from "./lost_appends.ts";
 import { LeaderStickiness } from "./leader_stickiness.ts";
 import { MatchIndex } from "./match_index.ts";
+import { NoGoingBack } from "./no_going_back.ts";
 import { OneVote } from "./one_vote.ts";
 import { StaleTermResponses } from "./stale_term_responses.ts";
 import { ProgressOrder } from "./progress_order.ts";
@@ -121,6 +122,7 @@ export class InvariantChecker implements NodeObserver {
       new CommitQuorum(globalLog, nodes),
       new ProgressOrder(),
       new ApplyOrder(globalLog),
+      new NoGoingBack(globalLog),
       ...statesMayDiffer ? [] : [new EqualStates(node)],
       new UpToDateVotes(),
       responses,

@@ -9,6 +9,7 @@ import type {
   Configuration,
   HardState,
   LogIndex,
+  LogPosition,
   NodeId,
   NodeStatus,
   Term,
@@ -33,6 +34,8 @@ export interface ObservableDisk {
   isLost(index: LogIndex): boolean;
   /** Whether every snapshot that reaches the log was lost to damage: the node waits for another. */
   readonly isStateLost: boolean;
+  /** The last applied entry that is recorded, if any is. */
+  readonly lastApplied?: LogPosition | null;
   /** Whether it lacks entries that it held before it was set back to an earlier state. */
   readonly isSetBack?: boolean;
 }
@@ -53,6 +56,8 @@ export interface ObservableNode {
   readonly configuration: Configuration | null;
   /** Index of that configuration in its log, or null while it is down. */
   readonly configurationIndex: number | null;
+  /** Its replica, or null while it is down. */
+  readonly replica?: { readonly hasState: boolean } | null;
   /** The hash of its state, or null while it is down or if its machine has none. */
   readonly stateHash: string | null;
 }

@@ -11,6 +11,7 @@ import {
   type HardState,
   isStateLost,
   type LogIndex,
+  type LogPosition,
   type PersistBatch,
   type SnapshotMeta,
 } from "@raftkv/core/raft";
@@ -28,6 +29,21 @@ export function noteDamage(ledger: SimulatedDisk, recovered: DurableState): void
     if (kind !== "lost") ledger.restore(entry);
     else if (index > ledger.baseIndex && !ledger.isLost(index)) ledger.lose(index);
   }
+}
+
+/**
+ * Brings the record of the last applied entry that a start found to the ledger. A full disk may have none.
+ *
+ * @throws {InvariantViolation} if it is older than one that was durable
+ */
+export function checkLastApplied(ledger: SimulatedDisk, found: LogPosition | null): void {
+  const durable = ledger.lastApplied;
+  invariant(
+    found === null || found.index >= (durable?.index ?? 0),
+    "I57 no going back: a start finds no outdated record of the last applied entry",
+    () => ({ found, durable }),
+  );
+  ledger.lastApplied = found;
 }
 
 /** Unfinished writes of a node that ended. */

@@ -73,6 +73,9 @@ export class SimulatedDisk {
     return this.#entries[index - this.#base.index - 1]?.kind === "lost";
   }
 
+  /** The last applied entry that is recorded, or null. */
+  lastApplied: LogPosition | null = null;
+
   /** Whether every snapshot that reaches the log was lost to damage. */
   isStateLost = false;
 
@@ -97,7 +100,7 @@ export class SimulatedDisk {
     const base = this.#base;
     const entries = [...this.#entries];
     const snapshots = this.#snapshots;
-    const { isStateLost } = this;
+    const { isStateLost, lastApplied } = this;
     return () => {
       this.#heldIndex = Math.max(this.#heldIndex, this.lastIndex);
       this.#hardState = hardState;
@@ -106,6 +109,7 @@ export class SimulatedDisk {
       this.#snapshots = snapshots;
       this.#staged = null;
       this.isStateLost = isStateLost;
+      this.lastApplied = lastApplied;
     };
   }
 

@@ -9,6 +9,7 @@ import { invariant, type Random, type Storage, StorageFullError } from "@raftkv/
 import type {
   DurableState,
   LogIndex,
+  LogPosition,
   NodeId,
   PersistBatch,
   SnapshotChunk,
@@ -17,7 +18,7 @@ import type {
 import type { StateRestorer, StateSnapshot } from "@raftkv/core/replica";
 import { openStore } from "@raftkv/storage";
 import { type DiskOperation, MemoryVfs } from "@raftkv/storage/memory";
-import { checkRecovered, noteDamage } from "./check_recovered.ts";
+import { checkLastApplied, checkRecovered, noteDamage } from "./check_recovered.ts";
 import type { SimulatedDisk } from "./disk.ts";
 import type { NodeStorage } from "./node_storage.ts";
 import { type BitFlip, StoredFiles } from "./stored_files.ts";
@@ -118,6 +119,7 @@ export class FileStorage implements NodeStorage {
       this.#isDamaged = false;
       if (found.batch !== null) events.onPersisted(found.batch);
       ledger.regain(recovered);
+      checkLastApplied(ledger, store.lastApplied ?? null);
       // A store that is short of room deletes log of its own accord.
       ledger.compact(recovered.base.index);
       noteDamage(ledger, recovered);
@@ -144,6 +146,13 @@ export class FileStorage implements NodeStorage {
       this.#options.events.onPersisted(batch);
       this.#maybeReportRoom();
       done();
+    });
+  }
+
+  recordApplied(applied: LogPosition): void {
+    const { ledger } = this.#options;
+    this.#begin(async () => await this.#opened.recordApplied?.(applied), () => {
+      ledger.lastApplied = applied;
     });
   }
 

@@ -6,7 +6,13 @@
  */
 
 import type { Random } from "@raftkv/core";
-import type { LogIndex, PersistBatch, SnapshotChunk, SnapshotMeta } from "@raftkv/core/raft";
+import type {
+  LogIndex,
+  LogPosition,
+  PersistBatch,
+  SnapshotChunk,
+  SnapshotMeta,
+} from "@raftkv/core/raft";
 import type { StateRestorer, StateSnapshot } from "@raftkv/core/replica";
 import type { SimulatedDisk } from "./disk.ts";
 import type { EventQueue } from "../clock/event_queue.ts";
@@ -63,6 +69,10 @@ export class ModelStorage implements NodeStorage {
       this.#options.events.onPersisted(batch);
       done();
     });
+  }
+
+  recordApplied(applied: LogPosition): void {
+    this.#after(0, () => this.#options.ledger.lastApplied = applied);
   }
 
   compact(through: LogIndex): void {

@@ -8,6 +8,7 @@
 import type {
   DurableState,
   LogIndex,
+  LogPosition,
   PersistBatch,
   SnapshotChunk,
   SnapshotMeta,
@@ -41,6 +42,9 @@ export interface NodeStorage {
 
   /** Makes a batch durable. */
   append(batch: PersistBatch, done: () => void): void;
+
+  /** Records the last applied entry, also in the ledger. */
+  recordApplied?(applied: LogPosition): void;
 
   /** Deletes entries up to `through`. */
   compact(through: LogIndex): void;

@@ -14,7 +14,7 @@ import { type Directory, type File, NoSpaceError, sizeOf } from "../vfs/vfs.ts";
 export const RESERVE_NAME = "reserve";
 
 /** Its name until it is complete. */
-export const UNFINISHED_RESERVE_NAME = "reserve.new";
+export const UNFINISHED_RESERVE_NAME = "reserve.part";
 
 /** Size and dependencies of a reserve. */
 export interface ReserveOptions {

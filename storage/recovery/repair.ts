@@ -7,6 +7,7 @@
  */
 
 import { type DurableState, type HardState, POSITION_ZERO, TERM_ZERO } from "@raftkv/core/raft";
+import { UNFINISHED_APPLIED_RECORD_NAME } from "../directory/applied_record.ts";
 import { FrameWriter } from "../wal/frame.ts";
 import type { NodeIdentity } from "../identity.ts";
 import { addCommit, addSeal } from "../wal/record.ts";
@@ -114,6 +115,7 @@ export const UNFINISHED_NAMES: readonly string[] = [
   UNFINISHED_SEGMENT_NAME,
   SAVING_SNAPSHOT_NAME,
   STAGED_SNAPSHOT_NAME,
+  UNFINISHED_APPLIED_RECORD_NAME,
 ];
 
 async function repairSegment(

@@ -7,6 +7,7 @@
 import { invariant, StorageFullError } from "@raftkv/core";
 import type { Entry, HardState, LogPosition, SnapshotMeta, SnapshotPoint } from "@raftkv/core/raft";
 import { denoVfs } from "../vfs/deno_vfs.ts";
+import { AppliedRecord } from "../directory/applied_record.ts";
 import { DirectoryUnusableError } from "../errors.ts";
 import { checkIdentity, type NodeIdentity } from "../identity.ts";
 import { FrameWriter } from "../wal/frame.ts";
@@ -54,7 +55,11 @@ export async function createDataDirectory(
     if (stranger !== undefined) {
       throw new DirectoryUnusableError(path, `It is not empty: "${stranger}" is in it`);
     }
-    return await writeInitialData(directory, { ...initial, entries: [], sequence: 1 });
+    const meta = await writeInitialData(directory, { ...initial, entries: [], sequence: 1 });
+    // The new cluster has no later state yet, so the member may serve this one without a leader.
+    const record = new AppliedRecord(directory, initial.identity);
+    await record.write(meta.last).finally(() => record.close());
+    return meta;
   } finally {
     lock.release();
   }

@@ -10,6 +10,7 @@
 
 import { isCorrupt, type LogPosition } from "@raftkv/core/raft";
 import type { StateRestorer } from "@raftkv/core/replica";
+import { APPLIED_RECORD_NAME } from "../directory/applied_record.ts";
 import { INCARNATION_NAME, LOG_IS_GONE } from "../directory/incarnation.ts";
 import { RESERVE_NAME, UNFINISHED_RESERVE_NAME } from "../directory/reserved_space.ts";
 import { LostLogError } from "../errors.ts";
@@ -261,10 +262,16 @@ function forecastFrom(plan: RecoveryPlan): OpenForecast {
   return { kind: "opens", hardState, base, last, lost, isStateLost, snapshot, mends: repairs };
 }
 
+const SMALL_FILE_NAMES = [
+  LOCK_NAME,
+  INCARNATION_NAME,
+  RESERVE_NAME,
+  UNFINISHED_RESERVE_NAME,
+  APPLIED_RECORD_NAME,
+];
+
 function isOther(name: string): boolean {
-  if ([LOCK_NAME, INCARNATION_NAME, RESERVE_NAME, UNFINISHED_RESERVE_NAME].includes(name)) {
-    return false;
-  }
+  if (SMALL_FILE_NAMES.includes(name)) return false;
   return UNFINISHED_NAMES.includes(name) ||
     (segmentFilesIn([name]).length === 0 && snapshotIndexOf(name) === null);
 }

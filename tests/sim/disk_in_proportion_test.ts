@@ -20,7 +20,7 @@ async function alone(capacityBytes = Infinity) {
   const policy = { ageMsMax: 3_600_000, revisionsMax: 100_000, bytesMax: 3 * KEYS * VALUE.length };
   const machines: KvStateMachine[] = [];
   const cluster = new Cluster<CommandResult>({
-    seed: 1,
+    seed: 3,
     size: 1,
     segmentBytesMax: SEGMENT_BYTES_MAX,
     snapshotLogBytesMin: LOG_BYTES,

@@ -116,12 +116,12 @@ Deno.test("a store that opens on a full disk is short of room from the start, an
 });
 
 Deno.test("a reserve of another size, or half made, is made anew; without one, it goes", async () => {
-  for (const name of ["reserve", "reserve.new"]) {
+  for (const name of ["reserve", "reserve.part", "reserve.new"]) {
     const vfs = new MemoryVfs();
     vfs.writeFile(PATH, { name, bytes: new Uint8Array(50) });
     const store = await openWithReserve(vfs);
     assertEquals(vfs.readFile(PATH, "reserve").length, RESERVE_BYTES);
-    assert(!vfs.fileNames(PATH).includes("reserve.new"));
+    assertEquals(vfs.fileNames(PATH).filter((each) => each.startsWith("reserve.")), []);
     await store.close();
     await (await openOn(vfs)).close();
     assert(!vfs.fileNames(PATH).includes("reserve"));

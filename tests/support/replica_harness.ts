@@ -50,6 +50,8 @@ export interface ReplicaHarnessOptions {
   readonly stored?: readonly StoredEntry[];
   /** Start of the log, the state before it being lost unless that is at 0. */
   readonly base?: LogPosition;
+  /** The record that storage found; without the option the host keeps none. */
+  readonly lastApplied?: LogPosition | null;
   readonly snapshotLogBytesMin?: number;
   readonly reporting?: Reporting;
   readonly seed?: number;
@@ -64,8 +66,12 @@ export class ReplicaHarness {
   readonly replies: Reply<number>[] = [];
   sent: Envelope[] = [];
   tasks: StorageTask[] = [];
+  /** The index of each entry that storage was to record as applied. */
+  readonly recorded: number[] = [];
   /** Whether the disk completes no batch. */
   diskHangs = false;
+  /** Whether a turn has time for one entry only, and the next turn waits for the test. */
+  isBusy = false;
   hasMore = false;
   nowMs = 0;
   #requests = 0;
@@ -86,6 +92,7 @@ export class ReplicaHarness {
       random: pcg32(options.seed ?? 1),
       now: this.#now(),
       machine: this.machine,
+      ...options.lastApplied !== undefined && { lastApplied: options.lastApplied },
       ...options.reporting && { reporting: options.reporting },
       snapshotLogBytesMin: options.snapshotLogBytesMin ?? 1 << 30,
     });
@@ -99,7 +106,8 @@ export class ReplicaHarness {
 
   /** Executes the replica's requests. */
   drain(): this {
-    const out = this.replica.drain();
+    const out = this.replica.drain(() => !this.isBusy);
+    if (out.applied) this.recorded.push(out.applied.index);
     this.sent.push(...out.sendNow);
     this.replies.push(...out.replies);
     this.tasks.push(...out.tasks);
@@ -108,7 +116,7 @@ export class ReplicaHarness {
       this.#held.push({ ticket: out.persist.ticket, after: out.sendAfterPersist });
     }
     if (!this.diskHangs) this.sync();
-    if (out.hasMore) this.drain();
+    if (out.hasMore && !this.isBusy) this.drain();
     return this;
   }
 
@@ -157,6 +165,13 @@ export class ReplicaHarness {
   read(timeoutMs = 1_000, mode: ReadMode = "linearizable"): number {
     const requestId = ++this.#requests;
     this.step({ kind: "read", requestId, deadlineMs: this.nowMs + timeoutMs, mode });
+    return requestId;
+  }
+
+  /** Sends a client's wait for the node's state. */
+  awaitState(timeoutMs = 1_000): number {
+    const requestId = ++this.#requests;
+    this.step({ kind: "await_state", requestId, deadlineMs: this.nowMs + timeoutMs });
     return requestId;
   }
 

@@ -313,3 +313,18 @@ Deno.test("too many that wait to read are refused", () => {
     reason: "overloaded",
   }]);
 });
+
+// [Q-5]
+Deno.test("a read waits for the turn that applies its index, however far the commit index is", () => {
+  const harness = follower();
+  harness.isBusy = true;
+  const read = harness.read();
+  const [query] = harness.take("read_index_request");
+  harness.receive("n2", append(3, { previous: [1, 3], entries: [3, 3, 3, 3, 3, 3], commit: 7 }));
+  answer(harness, query!.requestId, 6);
+  while (harness.machine.lines.length < 6) {
+    assertEquals(harness.end(read), null, `after ${harness.machine.lines.length} entries`);
+    harness.drain();
+  }
+  assertEquals([harness.end(read), harness.machine.lines.length], ["readable", 6]);
+});

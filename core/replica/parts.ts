@@ -1,0 +1,75 @@
+/**
+ * The parts of a replica. Each has one job, and writes into the common output.
+ *
+ * @module
+ */
+
+import { drawId } from "../random.ts";
+import type { RaftNode } from "../raft/node.ts";
+import { AdminRequests } from "./admin_requests.ts";
+import { AppliedRecorder } from "./applied_recorder.ts";
+import { CatchUp } from "./catch_up.ts";
+import { CorruptionChecker } from "./corruption_checker.ts";
+import { MemberReports } from "./member_reports.ts";
+import type { ReplicaOptions } from "./options.ts";
+import type { ReplicaOutput } from "./output.ts";
+import { PeriodicCommands } from "./periodic_commands.ts";
+import { Proposals } from "./proposals.ts";
+import { ReadIndexRequests, type ReadToken } from "./read_index_requests.ts";
+import { RemovalDetector } from "./removal_detector.ts";
+import { Repairs } from "./repairs.ts";
+import { SnapshotPolicy } from "./snapshot_policy.ts";
+import { Snapshots } from "./snapshots.ts";
+import { StatusQueries } from "./status_queries.ts";
+
+/** The parts of one replica. */
+export class ReplicaParts<Result> {
+  readonly node: RaftNode<ReadToken>;
+  readonly proposals: Proposals<Result>;
+  readonly reads: ReadIndexRequests;
+  readonly catchUp: CatchUp;
+  readonly recorder: AppliedRecorder = new AppliedRecorder();
+  readonly queries: StatusQueries;
+  readonly checker: CorruptionChecker;
+  readonly admin: AdminRequests;
+  readonly snapshots: Snapshots;
+  readonly removal: RemovalDetector;
+  readonly maintenance: PeriodicCommands;
+  readonly repairs: Repairs;
+  readonly reports: MemberReports | null;
+  readonly policy: SnapshotPolicy;
+  readonly heartbeatMs: number;
+  /** The time for which the node waits for the response of a peer that may be gone. */
+  readonly patienceMs: number;
+
+  constructor(
+    options: ReplicaOptions<Result>,
+    { node, output }: {
+      readonly node: RaftNode<ReadToken>;
+      readonly output: ReplicaOutput<Result>;
+    },
+  ) {
+    const { recovered, lastApplied, machine, random, reporting, timing } = options;
+    const { heartbeatMs } = timing;
+    this.node = node;
+    this.heartbeatMs = heartbeatMs;
+    this.patienceMs = 5 * heartbeatMs;
+    const run = { sender: drawId(random), termAtStart: recovered.hardState.term, output };
+    this.proposals = new Proposals(machine, { ...run, reporting });
+    this.admin = new AdminRequests(run);
+    this.removal = new RemovalDetector(options.id);
+    this.reads = new ReadIndexRequests(random, output);
+    this.catchUp = new CatchUp(node, { lastApplied, timing, reads: this.reads, output });
+    this.queries = new StatusQueries(this.patienceMs, output);
+    this.checker = new CorruptionChecker(machine, { heartbeatMs, output });
+    this.maintenance = new PeriodicCommands(machine, heartbeatMs);
+    this.repairs = new Repairs(node, { heartbeatMs, output });
+    this.reports = reporting === undefined
+      ? null
+      : new MemberReports({ ...options, reporting }, output);
+    const newest = recovered.snapshot;
+    this.policy = new SnapshotPolicy(options.snapshotLogBytesMin, newest, random);
+    this.policy.measure(machine);
+    this.snapshots = new Snapshots(node, { policy: this.policy, newest, output, machine });
+  }
+}

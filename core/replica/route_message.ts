@@ -1,0 +1,64 @@
+/**
+ * Passes the messages that replicas exchange beside those of Raft to the parts that handle them.
+ *
+ * @module
+ */
+
+import { unreachable } from "../assert.ts";
+import type { LogIndex, NodeId } from "../raft/ids.ts";
+import type { Instant } from "../raft/instant.ts";
+import type { NodeStatus, ReplicaMessage } from "../raft/message.ts";
+import type { ReplicaParts } from "./parts.ts";
+
+/** A message, and the moment of its arrival. */
+interface Arrival {
+  readonly from: NodeId;
+  readonly message: ReplicaMessage;
+  readonly now: Instant;
+  /** The last applied entry, or null while a received snapshot replaces the state. */
+  readonly stateIndex: LogIndex | null;
+  /** Returns the status of this node. */
+  readonly status: () => NodeStatus;
+}
+
+/** Passes a message to its receiver. */
+export function routeMessage<Result>(
+  parts: ReplicaParts<Result>,
+  { from, message, now, stateIndex, status }: Arrival,
+): void {
+  const timing = { nowMs: now.monotonicMs, backoffMs: parts.heartbeatMs / 2 };
+  switch (message.type) {
+    case "forward_request":
+      return parts.proposals.addForwarded(from, message, timing.nowMs);
+    case "forward_response":
+      return parts.proposals.onResponse(message, timing);
+    case "order_request":
+      return parts.admin.addForwarded(from, message, timing.nowMs);
+    case "order_response":
+      return parts.admin.onResponse(message, timing);
+    case "read_index_request": {
+      const { requestId, lease } = message;
+      return parts.node.read({ kind: "peer", from, requestId }, { lease, from });
+    }
+    case "read_index_response":
+      return parts.reads.onResponse(message.requestId, message.granted, timing);
+    case "status_request":
+      return parts.queries.respond(from, message.requestId, status());
+    case "report_request":
+    case "report_response":
+    case "backup_report":
+    case "host_report":
+      parts.maintenance.wake();
+      return parts.reports?.onMessage(from, message, now);
+    case "state_hash":
+      return parts.checker.onMessage(from, message, stateIndex);
+    case "entries_request":
+    case "entries_response":
+    case "snapshot_supply":
+      return parts.repairs.onMessage(from, message);
+    case "status_response":
+      return parts.queries.onResponse(from, message.requestId, message.status);
+    default:
+      return unreachable(message);
+  }
+}
