@@ -16,6 +16,7 @@ import type { Credentials } from "../auth/credentials.ts";
 import { NODE_ID_DEFAULT, type NodeConfig } from "../config/config.ts";
 import { urlOfAddress } from "../config/listen_address.ts";
 import type { Listener } from "../listener/options.ts";
+import { checkListedUrl } from "../membership/advertised_url.ts";
 import { healEmptyNode } from "../membership/heal.ts";
 import { joinCluster, type Joined } from "../membership/join.ts";
 import { clusterIdOf, ownerUnder } from "../membership/listed_cluster.ts";
@@ -66,6 +67,7 @@ export async function findPlace(options: PlaceOptions, openPort: OpenPort | null
   if (saved !== null) {
     return hasName(saved.nodeId, given) ? { ...place, nodeId: saved.nodeId } : place;
   }
+  checkListedUrl(config, given);
   const { dataDirectory: directory, heals = false, members } = config;
   if (directory === null) return place;
   const isHealing = heals && members.length > 1;

@@ -252,7 +252,6 @@ Deno.test("an address that other machines can reach needs a secret", () => {
 
 Deno.test("settings that contradict each other are refused", () => {
   assertRefused({ flags: { id: "n4" }, file: { cluster: CLUSTER } }, 'node.json: "cluster"');
-  assertRefused({ flags: { cluster: CLUSTER, advertise: "http://other.test" } }, "--advertise");
   assertRefused({ flags: { cluster: CLUSTER, data: ":memory:" } }, "--data");
   assertRefused({ flags: { "heartbeat-ms": "334" } }, "default of --election-timeout-ms-min");
   assertRefused({ flags: { "election-timeout-ms-min": "299" } }, "--election-timeout-ms-min");

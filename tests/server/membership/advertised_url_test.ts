@@ -9,6 +9,7 @@ import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { copy } from "@std/fs/copy";
 import type { MembersAnswer } from "@raftkv/core/api";
 import {
+  ConfigError,
   loadNodeConfig,
   type NodeEvent,
   type RunningNode,
@@ -116,6 +117,23 @@ Deno.test("a member with a new URL connects to the others, though its id is the 
   const url = cluster.url("n3", true);
   await cluster.start("n3", url, { advertise: url });
   await cluster.settled({ moved: ["n3"] });
+});
+
+Deno.test("a member with data moves under its old list, and a node without data is refused", async () => {
+  await using nodes = new Movers();
+  await nodes.begin();
+  await nodes.stop("n2");
+  const advertise = nodes.url("n2", true);
+  const flags = { id: "n2", cluster: nodes.list({ moved: [] }), advertise };
+  for (const heal of ["on", "off"]) {
+    const empty = () => nodes.start("copy", advertise, { ...flags, heal });
+    await assertRejects(empty, ConfigError, `another URL for this node: "${nodes.url("n2")}"`);
+  }
+  for (let start = 0; start < 2; start++) {
+    await nodes.start("n2", advertise, { ...flags, heal: "on" });
+    await nodes.settled({ moved: ["n2"] });
+    await nodes.stop("n2");
+  }
 });
 
 Deno.test("a majority with new URLs finds the member that stayed, and each other through it", async () => {
