@@ -32,7 +32,7 @@ import type { HandshakeFrame, Refusal } from "./handshake_frame.ts";
 import { type Handshake, type HandshakeIo, HandshakeSession } from "./handshake_session.ts";
 import type { Transcript } from "./proof.ts";
 
-/** What a node shows of itself. */
+/** The facts that a node shows about itself. */
 export interface Introduction {
   /** A configuration in its log. */
   readonly configuration: Configuration;

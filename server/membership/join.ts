@@ -108,7 +108,8 @@ export async function askToHeal(
 }
 
 /**
- * Returns the members of the cluster to a node that was added and has received no log entry yet.
+ * Returns the members of the cluster to a node that was added and has received no log entry yet, or
+ * none if no leader confirms them. The node must start all the same: an election may need its vote.
  *
  * @throws {JoinRefusedError} if the nodes at these URLs are of another cluster
  * @throws {NotAMemberError} if the cluster has removed the node since
@@ -117,9 +118,15 @@ export async function findMembers(
   { clusterId, nodeId }: { readonly clusterId: string; readonly nodeId: NodeId },
   request: Pick<JoinRequest, "urls" | keyof MembersClientOptions | "onEvent">,
 ): Promise<readonly Member[]> {
-  return await retry(request, async (url) => {
-    const result = await askMembers(url, { ...request, timeoutMs: REQUEST_MS });
-    if (result.kind !== "answered") return problemOf(result);
+  const { urls, onEvent } = request;
+  const results = await Promise.all(urls.map(async (url) => {
+    return { url, result: await askMembers(url, { ...request, timeoutMs: FIND_MS }) };
+  }));
+  for (const { url, result } of results) {
+    if (result.kind !== "answered") {
+      onEvent({ kind: "joining", url, problem: problemOf(result) });
+      continue;
+    }
     const { answer } = result;
     if (answer.clusterId !== clusterId) {
       throw new JoinRefusedError(
@@ -128,7 +135,8 @@ export async function findMembers(
     }
     if (!answer.members.some(({ id }) => id === nodeId)) throw removedError(nodeId);
     return membersIn(answer);
-  });
+  }
+  return [];
 }
 
 /** Tries one URL after the other until an attempt returns no text, which names a problem. */
@@ -214,5 +222,6 @@ function problemOf(result: Exclude<MembersResult, { kind: "answered" }>): string
 const REMOVED_AGAIN = "The cluster has removed the new member again";
 
 const REQUEST_MS = 5_000;
+const FIND_MS = 500;
 const PAUSE_MS_MIN = 100;
 const PAUSE_MS_MAX = 2_000;

@@ -4,12 +4,13 @@
  * @module
  */
 
-import type { Transport } from "@raftkv/core";
 import type { Configuration, Member, NodeId, RaftTiming } from "@raftkv/core/raft";
 import type { Input, Replica } from "@raftkv/core/replica";
+import type { SocketMesh } from "@raftkv/transport/internal";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import type { KvService } from "../service/kv_service.ts";
 import { AdvertisedUrlUpdater } from "./advertised_url.ts";
+import { Introductions } from "./introductions.ts";
 import { LearnerProgressReporter } from "./learner_progress.ts";
 import { watchListedCluster } from "./listed_cluster.ts";
 import { isNodeAt, type MembersClientOptions } from "./members_client.ts";
@@ -21,7 +22,7 @@ import { RemovalCheck } from "./removal_check.ts";
 export interface MembershipTaskOptions extends MembersClientOptions {
   readonly clusterId: string;
   readonly replica: Replica<unknown>;
-  readonly transport: Transport;
+  readonly transport: SocketMesh;
   readonly service: Pick<KvService, "changeMembership" | "clusterStatus">;
   readonly timing: RaftTiming;
   /** Hands an input to the replica. */
@@ -62,6 +63,7 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
     clock,
     onDropped: (peer) => options.push({ kind: "peer_down", peer }),
   });
+  options.transport.startIntroductions(new Introductions({ ...options, connections: peers }));
   const tasks = [
     peers,
     new RemovalCheck({

@@ -28,8 +28,8 @@ export interface PeerConnectionsOptions {
 
 /**
  * Connects the node to the members in its log. A node whose log is behind may know only former members:
- * until it has caught up, it also connects to members that other nodes named, since the leader may be
- * one of them.
+ * until it has caught up, it also connects to members that other nodes named and to those that it has
+ * admitted, since the leader or the only possible one may be among them.
  *
  * The log may also have an old URL of a member that has moved. So the node tries every URL that the
  * settings or another node named for that member. A node that has moved itself connects to all peers
@@ -42,7 +42,10 @@ export class PeerConnections {
   #knownMembers: readonly Member[];
   /** The peers that the node is or should be connected to. */
   #peers: readonly Member[] = [];
-  /** Removed members among them, each with the timer that closes its connection. */
+  #admitted: readonly Member[] = [];
+  /** The peers that the transport got last. */
+  #linked: readonly Peer[] = [];
+  /** Removed members among the peers, each with the timer that closes its connection. */
   readonly #leaving = new Map<NodeId, Timer>();
 
   /** Connects to no peer before the first call of {@linkcode PeerConnections.update}. */
@@ -54,6 +57,22 @@ export class PeerConnections {
     signal.addEventListener("abort", () => {
       for (const timer of this.#leaving.values()) timer.cancel();
     });
+  }
+
+  /** The peers of the transport. */
+  get peers(): readonly Peer[] {
+    return this.#linked;
+  }
+
+  /** The URLs of the peers, and all others that the settings or a node named for a member. */
+  get urls(): readonly string[] {
+    return [...this.#peers, ...this.#urls.values()].map(({ url }) => url);
+  }
+
+  /** Sets the members that have shown a newer configuration than the log has. */
+  setAdmitted(members: readonly Member[]): void {
+    this.#admitted = members;
+    this.#choosePeers();
   }
 
   /** Adds members that another node named. */
@@ -88,10 +107,10 @@ export class PeerConnections {
 
   #choosePeers(): void {
     const { id, peers } = this.#options.replica;
-    const others = this.#knownMembers.filter((known) =>
-      known.id !== id && !peers.some((peer) => peer.id === known.id)
-    );
-    const wanted = [...peers, ...others];
+    const wanted = [...peers];
+    for (const other of [...this.#admitted, ...this.#knownMembers]) {
+      if (other.id !== id && !wanted.some((peer) => peer.id === other.id)) wanted.push(other);
+    }
     for (const { id: peer } of wanted) {
       this.#leaving.get(peer)?.cancel();
       this.#leaving.delete(peer);
@@ -109,12 +128,13 @@ export class PeerConnections {
     const newestFirst = [...this.#urls.values()].reverse();
     // A removed member may have had the URL of this node, which would connect to itself.
     const peers = this.#peers.filter((peer) =>
-      peer.url !== url || members.some((member) => member.id === peer.id)
+      peer.url !== url || [...members, ...this.#admitted].some((member) => member.id === peer.id)
     );
-    transport.setPeers(peers.map((peer): Peer => {
+    this.#linked = peers.map((peer): Peer => {
       const others = newestFirst.filter(({ id, url }) => id === peer.id && url !== peer.url);
       return { ...peer, isUnaware, otherUrls: others.map(({ url }) => url) };
-    }));
+    });
+    transport.setPeers(this.#linked);
   }
 
   /**
