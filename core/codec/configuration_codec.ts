@@ -2,7 +2,8 @@
  * The encoding of a cluster configuration, in configuration entries and snapshots.
  *
  * ```text
- * version u8 = 1
+ * version u8 = 1, or 2 from version 5 of the state on
+ * index   varint, of the configuration's entry; only in version 2
  * count   varint
  * member  id text, url text, roles u8, [replaces text], [incarnation text]    count times
  *         roles: 1 voter, 2 outgoing voter, 4 learner, 8 to vote once caught up,
@@ -18,7 +19,7 @@ import type { Configuration, Member, PendingVoter } from "../raft/configuration.
 import type { NodeId } from "../raft/ids.ts";
 import { ByteReader } from "./byte_reader.ts";
 import { ByteWriter } from "./byte_writer.ts";
-import { readNodeId } from "./ids_codec.ts";
+import { readLogIndex, readNodeId } from "./ids_codec.ts";
 
 /**
  * Encodes a configuration.
@@ -48,7 +49,8 @@ export function decodeConfiguration(bytes: Uint8Array): Configuration {
 export function writeConfiguration(writer: ByteWriter, configuration: Configuration): void {
   const { members, voters, votersOutgoing, learners, candidates } = configuration;
   checkEncodable(configuration);
-  writer.u8(VERSION);
+  writer.u8(configuration.index === undefined ? VERSION_FIRST : VERSION_INDEXED);
+  if (configuration.index !== undefined) writer.varint(configuration.index);
   writer.varint(members.length);
   for (const { id, url, incarnation } of members) {
     writer.text(id);
@@ -71,7 +73,11 @@ export function writeConfiguration(writer: ByteWriter, configuration: Configurat
  * @throws {DecodeError} if there is none
  */
 export function readConfiguration(reader: ByteReader): Configuration {
-  if (reader.u8() !== VERSION) reader.fail("Configuration is of an unknown version");
+  const version = reader.u8();
+  if (version !== VERSION_FIRST && version !== VERSION_INDEXED) {
+    reader.fail("Configuration is of an unknown version");
+  }
+  const index = version === VERSION_INDEXED ? readLogIndex(reader) : null;
   const members: Member[] = [];
   const voters: NodeId[] = [];
   const votersOutgoing: NodeId[] = [];
@@ -93,7 +99,8 @@ export function readConfiguration(reader: ByteReader): Configuration {
     if (holds(CANDIDATE)) candidates.push({ id, replaces });
     members.push(holds(MET) ? { id, url, incarnation: reader.text() } : { id, url });
   }
-  return { members, voters, votersOutgoing, learners, candidates };
+  const configuration = { members, voters, votersOutgoing, learners, candidates };
+  return index === null ? configuration : { ...configuration, index };
 }
 
 function checkRoles(roles: number, reader: ByteReader): void {
@@ -106,7 +113,8 @@ function checkRoles(roles: number, reader: ByteReader): void {
   if (holds(REPLACES) && !holds(CANDIDATE)) reader.fail("Member without a role replaces another");
 }
 
-const VERSION = 1;
+const VERSION_FIRST = 1;
+const VERSION_INDEXED = 2;
 const VOTER = 1;
 const OUTGOING = 2;
 const LEARNER = 4;

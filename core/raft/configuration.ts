@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { NodeId } from "./ids.ts";
+import type { LogIndex, NodeId } from "./ids.ts";
 
 /** A node of the cluster. */
 export interface Member {
@@ -31,6 +31,11 @@ export interface Configuration {
   readonly learners: readonly NodeId[];
   /** Learners that become voters once caught up, in order of their ids (etcd's `LearnersNext`). */
   readonly candidates: readonly PendingVoter[];
+  /**
+   * The index of the entry with this configuration, so that a snapshot keeps it. Absent until every
+   * member reads it, and in a configuration without an entry.
+   */
+  readonly index?: LogIndex;
 }
 
 /** A learner that becomes a voter once it has caught up. */

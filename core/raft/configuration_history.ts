@@ -8,13 +8,19 @@
 import { invariant } from "../assert.ts";
 import { type Configuration, isVoter, type Member } from "./configuration.ts";
 import type { LogIndex, NodeId } from "./ids.ts";
+import type { SnapshotPoint } from "./snapshot.ts";
 
 /** A configuration and the index of its entry. */
 export interface PlacedConfiguration {
-  /** The entry's index. If the entry is compacted or there is none: that of the snapshot, or 0. */
+  /** The entry's index; that of the snapshot if the snapshot does not record it; 0 without either. */
   readonly index: LogIndex;
   /** The configuration. */
   readonly configuration: Configuration;
+}
+
+/** Returns the configuration of a snapshot, with the index of its entry if the snapshot has that. */
+export function placedConfigurationOf({ last, configuration }: SnapshotPoint): PlacedConfiguration {
+  return { index: configuration.index ?? last.index, configuration };
 }
 
 /** The configurations of the log in memory, and the one that applied before it. */

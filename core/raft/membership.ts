@@ -35,7 +35,7 @@ export interface MembershipChange {
  * - `change_in_progress`: another change has not ended, or the leader is too new to know.
  * - `configuration_changed`: the members have changed since the index that the caller names.
  * - `already_member`: a member has the id or the URL, or a successor's predecessor still answers.
- * - `not_caught_up`: a learner to promote lacks too many entries.
+ * - `not_caught_up`: a learner to promote lacks too many entries, or the memory for the state.
  * - `voters_unreachable`: no majority of the new voters answers. The change could start but not
  *   end, and would block writes meanwhile.
  */

@@ -8,7 +8,7 @@
 import { encodeConfiguration } from "../codec/configuration_codec.ts";
 import { type Configuration, isJoint } from "./configuration.ts";
 import type { ProposalId } from "./entry.ts";
-import type { LogPosition, NodeId } from "./ids.ts";
+import { indexAfter, type LogPosition, type NodeId } from "./ids.ts";
 import { appendEntry, hasCommittedInTerm, sendHeartbeat, trackMembers } from "./leader.ts";
 import { isSuccessorId } from "./member_name.ts";
 import {
@@ -22,6 +22,7 @@ import {
 import type { Progress } from "./progress.ts";
 import { majorityOf } from "./quorum.ts";
 import { becomeFollower } from "./roles.ts";
+import { snapshotIndexOf } from "./snapshot_demand.ts";
 import { isRecentlyActive, type LeaderState, type NodeState } from "./state.ts";
 
 /** Result of proposing a membership change. */
@@ -56,10 +57,11 @@ export function proposeChange<Token>(
     return { kind: "refused", reason: "change_in_progress" };
   }
   if (options.expectedIndex !== null && options.expectedIndex !== index) {
+    role.isIndexDisputed ||= mayMeanLatest(state, options.expectedIndex);
     return { kind: "refused", reason: "configuration_changed" };
   }
   const next = nextConfiguration(configuration, change, {
-    hasCaughtUp: (id) => hasCaughtUp(state, role.progress.get(id)),
+    hasCaughtUp: (id) => isReadyToVote(state, role, id),
   });
   if (typeof next === "string") return { kind: "refused", reason: next };
   if (succeedsLivingMember(state, role, change)) {
@@ -95,9 +97,12 @@ export function advanceChange<Token>(state: NodeState<Token>): void {
     appendConfiguration(state, role, { configuration: withIds });
     return;
   }
-  const ready = configuration.candidates.find(({ id }) =>
-    hasCaughtUp(state, role.progress.get(id))
-  );
+  if (role.isIndexDisputed || lacksIndex(state)) {
+    // All members know the index of an entry that they have in their logs.
+    appendConfiguration(state, role, { configuration });
+    return;
+  }
+  const ready = configuration.candidates.find(({ id }) => isReadyToVote(state, role, id));
   if (ready !== undefined) {
     proposeChange(state, promotionOf(ready), { expectedIndex: null });
   }
@@ -111,10 +116,29 @@ function appendConfiguration<Token>(
     readonly proposal?: ProposalId | undefined;
   },
 ): LogPosition {
-  const payload = encodeConfiguration(configuration);
+  const isIndexed = state.configuration.index !== undefined || lacksIndex(state);
+  const payload = encodeConfiguration(
+    isIndexed ? { ...configuration, index: indexAfter(state.log.lastIndex) } : configuration,
+  );
+  leader.isIndexDisputed = false;
   const { index, term } = appendEntry(state, { leader, kind: "configuration", payload, proposal });
   trackMembers(state, leader);
   return { index, term };
+}
+
+/** Whether the latest configuration does not record its index, although every member would read it. */
+function lacksIndex(state: NodeState<unknown>): boolean {
+  return state.configuration.index === undefined && state.indexesConfigurations?.() === true;
+}
+
+/**
+ * Whether some member may know the latest configuration by this index. A node that has a configuration
+ * without an index from a snapshot takes the snapshot's index for it.
+ */
+function mayMeanLatest(state: NodeState<unknown>, expectedIndex: number): boolean {
+  const { index, configuration } = state.configurations.latest;
+  if (configuration.index !== undefined || expectedIndex > state.commitIndex) return false;
+  return expectedIndex > index || index <= snapshotIndexOf(state);
 }
 
 /** Whether a node that says it has lost its directory would displace a member that still answers. */
@@ -142,6 +166,14 @@ function canDecide(
   { voters }: Configuration,
 ): boolean {
   return voters.filter((id) => answers(state, leader, id)).length >= majorityOf(voters.length);
+}
+
+function isReadyToVote(
+  state: NodeState<unknown>,
+  leader: LeaderState<unknown>,
+  learner: NodeId,
+): boolean {
+  return hasCaughtUp(state, leader.progress.get(learner)) && state.mayPromote?.(learner) !== false;
 }
 
 function hasCaughtUp(state: NodeState<unknown>, progress: Progress | undefined): boolean {

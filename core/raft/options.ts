@@ -68,6 +68,10 @@ export interface RaftOptions {
   readonly random: Random;
   /** Whether a command takes far less than `suspicionMsMin` to apply. Default: each does. */
   readonly isQuick?: (payload: Uint8Array) => boolean;
+  /** Whether every member reads {@linkcode Configuration.index}. Without it, no leader writes that. */
+  readonly indexesConfigurations?: () => boolean;
+  /** Whether a learner that has caught up may become a voter. Without it, catching up is enough. */
+  readonly mayPromote?: (learner: NodeId) => boolean;
   /** The time of the start. */
   readonly now: Instant;
 }

@@ -6,6 +6,7 @@
  */
 
 import { invariant } from "../assert.ts";
+import { placedConfigurationOf } from "./configuration_history.ts";
 import { indexAfter, type LogIndex, type LogPosition, type NodeId } from "./ids.ts";
 import type { SnapshotRequest, SnapshotResponse } from "./message.ts";
 import type { Progress, SnapshotProgress } from "./progress.ts";
@@ -181,7 +182,7 @@ export function onInstalled(
   state.durability.onInstalled(state.log);
   state.isStateLost = false;
   state.snapshot = meta;
-  state.configurations.reset({ index: meta.last.index, configuration: meta.configuration });
+  state.configurations.reset(placedConfigurationOf(meta));
   for (const entry of state.log.intactEntriesAfter(meta.last.index)) {
     applyConfigurationEntry(state.configurations, entry);
   }

@@ -17,6 +17,7 @@ import type {
   ReportResponse,
 } from "../raft/report_message.ts";
 import { drawId } from "../random.ts";
+import { lacksMemory } from "./learner_quota.ts";
 import type { ReceivedReport } from "./messages.ts";
 import type { ReplicaOptions, Reporting } from "./options.ts";
 import type { ReplicaOutput } from "./output.ts";
@@ -28,7 +29,16 @@ const INTERVAL_MS = 1_000;
 /** The age at which the reading of a clock stops to count. */
 const AGE_MS_MAX = 3 * INTERVAL_MS;
 
-type Machine = Pick<StateMachine<unknown>, "revision" | "nextDeadlineMs">;
+type Machine = Pick<
+  StateMachine<unknown>,
+  "revision" | "nextDeadlineMs" | "quotaBytes" | "isFullAt"
+>;
+
+/** The progress of a leader's state machine. */
+interface Applied {
+  /** Whether it has all entries of earlier terms. Until then the leader does not know its size. */
+  readonly isCurrent: boolean;
+}
 
 interface SentRequest {
   readonly requestId: number;
@@ -141,9 +151,20 @@ export class MemberReports {
     return Math.min(this.#reporting.stateVersion, ...versions);
   }
 
-  /** Returns the quota that each member reports. */
-  quotas({ members }: Configuration): readonly ReportedQuota[] {
-    return members.map(({ id }) => ({ id, bytes: this.#latest.get(id)?.quotaBytes ?? null }));
+  /** Returns the quota of each member. That of a learner counts only if the state fits it. */
+  quotas(configuration: Configuration, { isCurrent }: Applied): readonly ReportedQuota[] {
+    return configuration.members.map(({ id }) => {
+      if (!isCurrent && configuration.learners.includes(id)) return { id, bytes: null };
+      if (this.#lacksMemory(id, configuration)) return { id, bytes: 0 };
+      return { id, bytes: this.#latest.get(id)?.quotaBytes ?? null };
+    });
+  }
+
+  /** Whether a learner is known to have memory for the state, or its release has no quota. */
+  hasMemory(learner: NodeId, configuration: Configuration, { isCurrent }: Applied): boolean {
+    if (this.#machine.isFullAt === undefined) return true;
+    if (!this.#latest.has(learner)) return !this.#peers.has(learner);
+    return isCurrent && !this.#lacksMemory(learner, configuration);
   }
 
   /** Returns the latest time that the clocks of a quorum have shown; null without their reports. */
@@ -157,6 +178,10 @@ export class MemberReports {
     if (timeMs === -Infinity) return null;
     const revisionOf = (id: NodeId) => timeOf(id) >= timeMs ? this.#latest.get(id)!.revision : 0;
     return { timeMs, revision: quorumValue(configuration, revisionOf) };
+  }
+
+  #lacksMemory(id: NodeId, configuration: Configuration): boolean {
+    return lacksMemory(id, { machine: this.#machine, configuration, reports: this.#latest });
   }
 
   #isDeadlineNear(configuration: Configuration, now: Instant): boolean {

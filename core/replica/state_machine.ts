@@ -42,6 +42,9 @@ export interface StateMachine<Result> {
   /** Decides whether the state has memory for a client's command. Without it, no quota holds. */
   admit?(payload: Uint8Array, limit: MemoryLimit): Admission;
 
+  /** Whether this quota would leave the state no room to grow. Without it, any quota is enough. */
+  isFullAt?(quotaBytes: number): boolean;
+
   /** The approximate size of a snapshot. Default: the size of the last one. */
   readonly sizeBytes?: number;
 
@@ -105,7 +108,7 @@ export interface LeaderTime {
 export interface ReportedQuota {
   /** The id of the member. */
   readonly id: string;
-  /** Its quota; 0 if it has none, null without a report. */
+  /** Its quota; 0 if it has none or none that counts, null if the leader does not know. */
   readonly bytes: number | null;
 }
 

@@ -40,7 +40,12 @@ export class Configurations implements Rule {
   }
 
   onCommitted({ now, before }: Step): void {
-    const { status } = now;
+    const { status, configuration: { index }, configurationIndex } = now;
+    invariant(
+      index === undefined || index === configurationIndex,
+      "I16 configurations: a node knows a configuration by the index that it records",
+      () => ({ status, index, configurationIndex }),
+    );
     if (before === null || status.role !== "leader" || before.status.role !== "leader") return;
     if (status.term !== before.status.term) return;
     if (now.configurationIndex === before.configurationIndex) return;

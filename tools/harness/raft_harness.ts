@@ -44,6 +44,8 @@ export interface HarnessOptions {
   readonly stored?: readonly StoredEntry[];
   /** Incarnation of its data directory. */
   readonly incarnation?: string;
+  readonly indexesConfigurations?: () => boolean;
+  readonly mayPromote?: (learner: NodeId) => boolean;
 }
 
 /** A node under test. */
@@ -77,6 +79,8 @@ export class RaftHarness {
       timing: { ...DEFAULT_TIMING, ...options.timing },
       windows: { ...DEFAULT_FLOW_CONTROL, ...windows },
       random: pcg32(1),
+      indexesConfigurations: options.indexesConfigurations ?? (() => false),
+      mayPromote: options.mayPromote ?? (() => true),
       now: { monotonicMs: 0, wallMs: 0 },
     });
   }

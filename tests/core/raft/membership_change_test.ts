@@ -81,6 +81,18 @@ function elected(harness: RaftHarness): RaftHarness {
   return harness.sync();
 }
 
+// [M-13]
+Deno.test("a learner that has caught up gets no vote while its replica objects", () => {
+  let mayVote = false;
+  const harness = new RaftHarness({ term: 1, mayPromote: () => mayVote }).becomeLeader().sync();
+  request(acknowledge(harness, "n2", "n3"), { add: [newcomer("n4")] });
+  acknowledge(harness, "n2", "n3", "n4");
+  assertEquals(request(harness, { promote: [id("n4")] }), "not_caught_up");
+  assertEquals(roles(harness.node), "n1 n2 n3||n4");
+  mayVote = true;
+  assertEquals(roles(harness.drain().node), "n1 n2 n3 n4|n1 n2 n3|");
+});
+
 // [M-2]
 Deno.test("a leader refuses changes before it has committed an entry of its own term (M1)", () => {
   const harness = new RaftHarness({ term: 1 }).becomeLeader().sync();
@@ -99,7 +111,7 @@ Deno.test("a leader refuses changes until it has finished that of an earlier lea
 // [M-2] [M-6]
 Deno.test("there is one change at a time, and only of the configuration that the caller names", () => {
   const harness = leader();
-  assertEquals(request(harness, { add: [newcomer("n4")] }, 1), "configuration_changed");
+  assertEquals(request(harness, { add: [newcomer("n4")] }, 2), "configuration_changed");
   assertEquals(request(harness, { add: [newcomer("n4")] }, 0), "appended");
   assertEquals(request(harness, { add: [newcomer("n5")] }), "change_in_progress");
   acknowledge(harness, "n2");

@@ -14,7 +14,15 @@ const hostFor = (stateVersion: number) => stateVersion < 4 ? null : "{}";
 
 /** The reports of the leader n1, whose clock shows 50,000 at the start. */
 class Harness {
-  readonly machine = { revision: 1, nextDeadlineMs: Infinity };
+  readonly machine = {
+    revision: 1,
+    nextDeadlineMs: Infinity,
+    quotaBytes: 100,
+    sizeBytes: 50,
+    isFullAt(quotaBytes: number) {
+      return this.sizeBytes >= quotaBytes;
+    },
+  };
   readonly reports: MemberReports;
   readonly #output = new ReplicaOutput();
   readonly #asked = new Map<NodeId, number>();
@@ -54,8 +62,11 @@ class Harness {
     return this.#output.take().messages.map(({ message }) => message.type);
   }
 
-  answer(from: NodeId, { timeMs = 0, stateVersion = 3, requestId = this.#asked.get(from)! } = {}) {
-    const report = { requestId, timeMs, stateVersion, quotaBytes: 0 };
+  answer(
+    from: NodeId,
+    { timeMs = 0, stateVersion = 3, quotaBytes = 0, requestId = this.#asked.get(from)! } = {},
+  ) {
+    const report = { requestId, timeMs, stateVersion, quotaBytes };
     this.reports.onMessage(from, { type: "report_response", ...report }, this.now);
     return requestId;
   }
@@ -126,4 +137,35 @@ Deno.test("a slow response is no skew", () => {
     harness.answer(n2, { timeMs });
     assertEquals(harness.reports.latest.get(n2)?.skewMs, skewMs);
   }
+});
+
+// [M-13]
+Deno.test("a learner's quota counts, and the learner may vote, only if the state fits it", () => {
+  const joining = { ...configuration, voters: [n1, n2], learners: [n3] };
+  const cases = [
+    { why: "it fits", quotaBytes: 60, counts: 60, mayVote: true },
+    { why: "it has no quota", quotaBytes: 0, counts: 0, mayVote: true },
+    { why: "it is too small", quotaBytes: 40, counts: 0 },
+    { why: "a full store heals", quotaBytes: 100, sizeBytes: 101, counts: 100, mayVote: true },
+    { why: "it has not reported", counts: null },
+    { why: "the leader has not applied its log", quotaBytes: 60, isCurrent: false, counts: null },
+  ];
+  for (const { why, quotaBytes, sizeBytes = 50, isCurrent = true, counts, mayVote } of cases) {
+    const harness = new Harness();
+    harness.machine.sizeBytes = sizeBytes;
+    harness.askAt(0);
+    if (quotaBytes !== undefined) harness.answer(n3, { quotaBytes });
+    const { reports } = harness;
+    assertEquals(reports.quotas(joining, { isCurrent })[2], { id: n3, bytes: counts }, why);
+    assertEquals(reports.hasMemory(n3, joining, { isCurrent }), mayVote === true, why);
+  }
+});
+
+Deno.test("a voter's quota always counts, and a learner without reports may vote", () => {
+  const harness = new Harness((peer) => peer === n2);
+  harness.askAt(0);
+  harness.answer(n2, { quotaBytes: 40 });
+  const joining = { ...configuration, voters: [n1, n2], learners: [n3] };
+  assertEquals(harness.reports.quotas(joining, { isCurrent: false })[1]?.bytes, 40);
+  assertEquals(harness.reports.hasMemory(n3, joining, { isCurrent: true }), true);
 });

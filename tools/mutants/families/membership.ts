@@ -87,8 +87,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
     row: "M11",
     bug: "a received snapshot does not bring its configuration",
     file: "core/raft/snapshot_transfer.ts",
-    anchor:
-      "  state.configurations.reset({ index: meta.last.index, configuration: meta.configuration });",
+    anchor: "  state.configurations.reset(placedConfigurationOf(meta));",
     replacement:
       "  const { configuration } = state;\n  state.configurations.reset({ index: meta.last.index, configuration });",
     killer: { harness: "sim", seeds: 60, rules: ["I16", "I18"] },
