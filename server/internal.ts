@@ -12,5 +12,14 @@ export { repeat, sleep } from "./host/clock.ts";
 export * from "./host/host.ts";
 export { seededRandom } from "./host/random.ts";
 export { systemHost } from "./host/system_host.ts";
-export { type HostedStartOptions, startNodeOn, type StoreSizes } from "./node/start_node.ts";
+export { decode as decodeProtobuf, encode as encodeProtobuf } from "./etcd/protocol/protobuf.ts";
+export { typeOf as protobufTypeOf } from "./etcd/protocol/message_type.ts";
+export { METHODS as ETCD_METHODS } from "./etcd/protocol/methods.ts";
+export { HpackDecoder } from "./listener/http2/hpack.ts";
+export {
+  type HostedStartOptions,
+  startNodeOn,
+  type StoreNode,
+  type StoreSizes,
+} from "./node/start_node.ts";
 export { type EventLoop, type Lane, Scheduler } from "./scheduler.ts";

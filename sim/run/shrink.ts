@@ -26,14 +26,39 @@ const STORM_STEP_MS = 100;
  * @param report Report of the whole run; it must have broken a promise.
  * @param onAttempt Receives each smaller run that still fails.
  */
-export async function shrinkRun<Result>(
+export function shrinkRun<Result>(
   report: SeedReport,
   options: RunOptions<Result>,
   onAttempt: (shrunk: Shrunk) => void = () => {},
 ): Promise<Shrunk> {
-  let best: Shrunk = { limits: limitsOf(options), report };
+  const simulator: Shrinkable = {
+    planOf,
+    runSeed: (seed, limits) => runSeed(seed, { ...options, ...limits }),
+  };
+  return shrink(simulator, { report, limits: limitsOf(options) }, onAttempt);
+}
+
+/** A simulator whose plans can be limited. */
+export interface Shrinkable {
+  /** Returns the classes of faults in a run, and their time. */
+  planOf(
+    seed: number,
+    limits: PlanLimits,
+  ): { readonly faults: readonly string[]; readonly stormMs: number };
+  /** Runs a seed. */
+  runSeed(seed: number, limits: PlanLimits): Promise<SeedReport>;
+}
+
+/** Shrinks a failing run of any simulator, as {@linkcode shrinkRun} does. */
+export async function shrink(
+  simulator: Shrinkable,
+  whole: Shrunk,
+  onAttempt: (shrunk: Shrunk) => void,
+): Promise<Shrunk> {
+  const { report } = whole;
+  let best = whole;
   const attempt = async (limits: PlanLimits): Promise<boolean> => {
-    const smaller = await runSeed(report.seed, { ...options, ...limits });
+    const smaller = await simulator.runSeed(report.seed, limits);
     if (!isSame(smaller, report)) return false;
     best = { limits, report: smaller };
     onAttempt(best);
@@ -41,8 +66,9 @@ export async function shrinkRun<Result>(
   };
   for (;;) {
     const before = best;
-    await shorten(() => best, attempt);
-    for (const fault of planOf(report.seed, best.limits).faults) {
+    const { stormMs } = simulator.planOf(report.seed, best.limits);
+    await shorten(stormMs, (stormMsMax) => attempt({ ...best.limits, stormMsMax }));
+    for (const fault of simulator.planOf(report.seed, best.limits).faults) {
       const without = [...best.limits.without ?? [], fault];
       await attempt({ ...best.limits, without });
     }
@@ -52,14 +78,13 @@ export async function shrinkRun<Result>(
 
 /** Shortens the time with faults by halves. */
 async function shorten(
-  best: () => Shrunk,
-  attempt: (limits: PlanLimits) => Promise<boolean>,
+  stormMs: number,
+  stillFails: (stormMs: number) => Promise<boolean>,
 ): Promise<void> {
-  const { seed } = best().report;
-  let [fails, holds] = [planOf(seed, best().limits).stormMs, 0];
+  let [fails, holds] = [stormMs, 0];
   while (fails - holds > STORM_STEP_MS) {
     const stormMsMax = Math.round((fails + holds) / 2);
-    if (await attempt({ ...best().limits, stormMsMax })) fails = stormMsMax;
+    if (await stillFails(stormMsMax)) fails = stormMsMax;
     else holds = stormMsMax;
   }
 }

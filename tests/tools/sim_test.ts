@@ -5,12 +5,12 @@
  */
 
 import { assertEquals } from "@std/assert";
-import { FAULT_CLASSES, Marks, WORLD_MARKS } from "@raftkv/sim";
+import { FAULT_CLASSES, Marks } from "@raftkv/sim";
 import { missedBy } from "../../tools/sim/batch.ts";
 import { parseOptions } from "../../tools/sim/options.ts";
-import { WORKLOAD } from "../../tools/sim/workload.ts";
+import { SIMULATORS } from "../../tools/sim/simulators.ts";
 
-const ALL_MARKS = [...WORLD_MARKS, ...WORKLOAD.marks];
+const ALL_MARKS = SIMULATORS.replicas.marks;
 
 function marksBut(missing: string): Marks {
   const marks = new Marks();
@@ -19,18 +19,23 @@ function marksBut(missing: string): Marks {
 }
 
 Deno.test("a large batch that misses any one mark names it", () => {
-  const missed = (mark: string) => missedBy({ count: 1_000, marks: marksBut(mark), answered: 1e6 });
+  const missed = (mark: string) =>
+    missedBy(SIMULATORS.replicas, { count: 1_000, marks: marksBut(mark), answered: 1e6 });
   assertEquals(missed(""), []);
   for (const mark of ALL_MARKS) assertEquals(missed(mark), [`it never came about that ${mark}`]);
 });
 
 Deno.test("a large batch in which hardly anything was answered says so", () => {
-  const missed = missedBy({ count: 1_000, marks: marksBut(""), answered: 99_999 });
+  const missed = missedBy(SIMULATORS.replicas, {
+    count: 1_000,
+    marks: marksBut(""),
+    answered: 99_999,
+  });
   assertEquals(missed, ["only 99999 requests were answered"]);
 });
 
 Deno.test("a small batch need not come to everything", () => {
-  assertEquals(missedBy({ count: 999, marks: new Marks(), answered: 0 }), []);
+  assertEquals(missedBy(SIMULATORS.replicas, { count: 999, marks: new Marks(), answered: 0 }), []);
 });
 
 Deno.test("a batch has a line for each seed, unless none is wanted", () => {
@@ -44,6 +49,7 @@ Deno.test("a batch has a line for each seed, unless none is wanted", () => {
 Deno.test("a seed is run again as asked", () => {
   assertEquals(parseOptions(["--seed", "17", "--trace", "--shrink", "--storm-ms", "900"]), {
     kind: "replay",
+    simulator: "replicas",
     seed: 17,
     limits: { stormMsMax: 900 },
     trace: true,
@@ -77,7 +83,7 @@ for (
     ...["--seeds 0", "--seeds -1", "--seeds 1.5", "--seeds many", "--minutes 0", "--jobs 0"],
     ...["--seed -1", "--seed", "--from x", "--storm-ms -5", "--without rain", "--only drop,rain"],
     ...["--only drop --without crash", "--trace", "--timeline page.html", "--sede 17", "17"],
-    ...["--seed 17 --seeds 5", "--seed 17 --minutes 1"],
+    ...["--seed 17 --seeds 5", "--seed 17 --minutes 1", "--nodes --only drop", "--only clone"],
   ]
 ) {
   Deno.test(`what makes no sense is refused, not run: ${args}`, () => {

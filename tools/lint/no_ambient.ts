@@ -61,6 +61,8 @@ const BANNED: Readonly<Partial<Record<Member, Readonly<Record<string, string>>>>
     fetch: WITHIN,
     console: WITHIN,
   },
+  // Its own processes are called `process`.
+  "sim/nodes": { ...TIMELESS, globalThis: CLOCK, Deno: WITHIN, fetch: WITHIN, console: WITHIN },
   server: Object.fromEntries([
     ...Object.keys(TIMELESS),
     ...RUNTIME,
@@ -77,7 +79,7 @@ const INEXACT: ReadonlySet<string> = new Set(
 );
 
 /** Members whose every run must follow from its inputs. */
-const DETERMINISTIC: ReadonlySet<Member> = new Set<Member>(["core", "sim"]);
+const DETERMINISTIC: ReadonlySet<Member> = new Set<Member>(["core", "sim", "sim/nodes"]);
 
 /** Stands for an import from `server/host/system_*`. */
 const SYSTEM_HOST = "the system host";

@@ -10,6 +10,7 @@ import { fileURLToPath } from "node:url";
 export const MEMBERS = [
   "client/denokv",
   "server/embed",
+  "sim/nodes",
   "core",
   "storage",
   "transport",

@@ -4,9 +4,9 @@
  *
  * @module
  */
-import { describePlan, planOf, runSeed } from "@raftkv/sim";
+import { describePlan, planOf } from "@raftkv/sim";
 import { Explorer, type StartName } from "@raftkv/sim/explore";
-import { WORKLOAD } from "../sim/workload.ts";
+import { SIMULATORS } from "../sim/simulators.ts";
 import type { Killer } from "./mutant.ts";
 
 /** Options of a search. */
@@ -29,9 +29,10 @@ if (import.meta.main) {
 async function search(options: SearchOptions): Promise<Find | null> {
   if (options.harness === "explore") return explore(options);
   const { from = 1, plan = [] } = options;
+  const simulator = SIMULATORS[options.harness === "nodes" ? "nodes" : "replicas"];
   for (let seed = from; seed < from + options.seeds; seed++) {
     if (!plan.every((words) => describePlan(planOf(seed)).includes(words))) continue;
-    const { violation } = await runSeed(seed, { workload: WORKLOAD });
+    const { violation } = await simulator.runSeed(seed, {});
     if (violation !== null) {
       // Where something did not happen in time, the states of the nodes do not matter.
       const [rule = ""] = violation.invariant.split(/,? within /);

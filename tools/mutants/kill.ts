@@ -52,9 +52,9 @@ async function killBySearch(
   }
   // The same search must find nothing in sound code, or the rule is what is wrong.
   const sound = await send(
-    options.harness === "sim"
-      ? { ...options, from: after, seeds: 1 }
-      : { ...options, depth: after },
+    options.harness === "explore"
+      ? { ...options, depth: after }
+      : { ...options, from: after, seeds: 1 },
     copy,
   );
   if (sound !== null) return { kind: "wrong", by: `also found in sound code: ${rule}`, after };
@@ -68,7 +68,7 @@ function isNamed(rule: string, name: string): boolean {
 
 /** Result of a search; a text if it was ended before. */
 async function send(options: SearchOptions, copy: Workspace): Promise<Find | string | null> {
-  const flags = ["--quiet", "--no-prompt", "--no-check", "--allow-read"];
+  const flags = ["--quiet", "--no-prompt", "--no-check", "--allow-read", "--allow-env=WS_*"];
   const args = ["run", ...flags, "tools/mutants/find_violation.ts", JSON.stringify(options)];
   const outcome = await copy.deno(args, LIMIT_MS);
   if (outcome.isLate) return "it took too long";

@@ -18,11 +18,11 @@ export interface Edit {
 /** Test that finds a mutant. */
 export type Killer =
   | {
-    /** Simulated clusters with faults. */
-    readonly harness: "sim";
+    /** Simulated clusters with faults: of replicas, or of whole nodes. */
+    readonly harness: "sim" | "nodes";
     /** Most seeds that it may take, from 1 on. */
     readonly seeds: number;
-    /** Words of the plan, as "heavy": seeds whose plan lacks one are passed over. */
+    /** Words of a plan of replicas, as "heavy": seeds whose plan lacks one are passed over. */
     readonly plan?: readonly string[];
     /** First words of the rules that may be broken. */
     readonly rules: readonly string[];

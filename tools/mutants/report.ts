@@ -47,9 +47,9 @@ function rowOf(mutant: Mutant, verdicts: readonly Verdict[]): string {
 function cellsOf({ after, by, kind, mutant }: Verdict): [found: string, took: string] {
   const { harness } = mutant.killer;
   const found = kind === "killed" ? `${HARNESSES[harness]}: ${by}` : `**${kind}**: ${by}`;
-  const unit = harness === "sim" ? "seed" : "event";
+  const unit = harness === "explore" ? "event" : "seed";
   const took = after === null ? "" : `${after} ${unit}${after === 1 ? "" : "s"}`;
   return [found.replaceAll("|", "/"), took];
 }
 
-const HARNESSES = { sim: "simulator", explore: "explorer", test: "test" } as const;
+const HARNESSES = { nodes: "simulator of nodes", sim: "simulator", explore: "explorer", test: "test" } as const;

@@ -3,18 +3,17 @@
  *
  * @module
  */
-import { Marks, type SeedReport, shrinkRun, WORLD_MARKS } from "@raftkv/sim";
+import { Marks, type SeedReport } from "@raftkv/sim";
 import { cpuUsage } from "node:process";
 import type { BatchOptions } from "./options.ts";
-import { failureLines, planFlags, seedLine } from "./text.ts";
+import { shrunk } from "./replay.ts";
+import { type Simulator, SIMULATORS } from "./simulators.ts";
+import { failureLines, seedLine } from "./text.ts";
 import type { Answer, WorkerRequest } from "./worker.ts";
-import { WORKLOAD } from "./workload.ts";
 
 /** Number of seeds from which on a batch must reach all marks. */
 const VACUITY_SEEDS_MIN = 1_000;
 
-/** Least average number of answered client requests in one of its runs. */
-const ANSWERED_MEAN_MIN = 100;
 
 /** Totals of a batch so far. */
 class Batch {
@@ -88,7 +87,7 @@ export async function runBatch(options: BatchOptions): Promise<boolean> {
   clearProgress();
   const [worst] = batch.failed.toSorted((a, b) => a.virtualMs - b.virtualMs);
   if (worst !== undefined) await show(worst, options);
-  const missed = missedBy(batch);
+  const missed = missedBy(SIMULATORS[options.simulator], batch);
   for (const what of missed) console.log(`In ${batch.count} seeds ${what}`);
   console.log(batch.summary());
   if (batch.failed.length > 0) {
@@ -100,7 +99,7 @@ export async function runBatch(options: BatchOptions): Promise<boolean> {
 }
 
 /** One worker takes seed after seed. */
-function work(batch: Batch, { limits }: BatchOptions): Promise<void> {
+function work(batch: Batch, { simulator, limits }: BatchOptions): Promise<void> {
   const worker = new Worker(new URL("./worker.ts", import.meta.url), { type: "module" });
   return new Promise((resolve, reject) => {
     const goOn = () => {
@@ -110,7 +109,7 @@ function work(batch: Batch, { limits }: BatchOptions): Promise<void> {
         resolve();
         return;
       }
-      const request: WorkerRequest = { seed, limits };
+      const request: WorkerRequest = { simulator, seed, limits };
       worker.postMessage(request);
     };
     worker.onmessage = ({ data }: MessageEvent<Answer>) => {
@@ -123,18 +122,14 @@ function work(batch: Batch, { limits }: BatchOptions): Promise<void> {
 }
 
 /** The failure that came first, in its run's time: the shortest to read. */
-async function show(worst: SeedReport, { limits, shrink }: BatchOptions): Promise<void> {
-  const { seed } = worst;
-  const smallest = shrink
-    ? await shrinkRun(worst, { workload: WORKLOAD, ...limits }, (smaller) => {
-      console.error(`still fails: ${planFlags(seed, smaller.limits)}`);
-    })
-    : { report: worst, limits };
-  for (const line of failureLines(smallest.report, smallest.limits)) console.log(line);
+async function show(report: SeedReport, { simulator, limits, shrink }: BatchOptions): Promise<void> {
+  const smallest = shrink ? await shrunk(simulator, { report, limits }) : { report, limits };
+  for (const line of failureLines(simulator, smallest)) console.log(line);
 }
 
 /** Returns the marks and answers that so many seeds lack: without them a batch says too little. */
 export function missedBy(
+  simulator: Simulator,
   { count, marks, answered }: {
     readonly count: number;
     readonly marks: Marks;
@@ -142,9 +137,9 @@ export function missedBy(
   },
 ): readonly string[] {
   if (count < VACUITY_SEEDS_MIN) return [];
-  const missed = [...WORLD_MARKS, ...WORKLOAD.marks].filter((mark) => marks.count(mark) === 0)
+  const missed = simulator.marks.filter((mark) => marks.count(mark) === 0)
     .map((mark) => `it never came about that ${mark}`);
-  const isEnough = answered >= count * ANSWERED_MEAN_MIN;
+  const isEnough = answered >= count * simulator.answeredMeanMin;
   return isEnough ? missed : [...missed, `only ${answered} requests were answered`];
 }
 

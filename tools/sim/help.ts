@@ -3,25 +3,29 @@
  *
  * @module
  */
-import { FAULT_CLASSES } from "@raftkv/sim";
+import { type Simulator, SIMULATORS } from "./simulators.ts";
 
-const FAULTS = FAULT_CLASSES.map(({ name, what }) => `  ${name.padEnd(14)} ${what}`).join("\n");
+function faultLines({ faults }: Simulator): string {
+  return faults.map(({ name, what }) => `  ${name.padEnd(16)} ${what}`).join("\n");
+}
 
 /** The whole text. */
 export const HELP =
-  `Runs the production replica in a simulated cluster with faults. A seed decides everything: the size
-of the cluster, the faults, the requests of clients. After the faults a connected majority must serve,
-agree, and still hold all that was acknowledged.
+  `Runs the production replica, or whole nodes, in a simulated cluster with faults. A seed decides
+everything: the size of the cluster, the faults, the requests of clients. After the faults a connected
+majority must serve, agree, and still hold all that was acknowledged.
 
 Usage
   deno task sim                          200 seeds, from 1
   deno task sim --seeds 5000 --from 1    that many seeds, from there
+  deno task sim --nodes                  whole nodes with real clients and an operator
   deno task sim --minutes 30             as many as there is time for
   deno task sim --seed 17                one seed, and what it draws and hits
   deno task sim --seed 17 --trace        every event of one seed, a line each
   deno task sim --seed 17 --shrink       the smallest run of that seed that still fails
 
 Options
+  --nodes          run whole nodes instead of replicas
   --seed N         run this seed alone
   --seeds N        how many seeds to run (200)
   --from N         the first of them (1)
@@ -36,8 +40,11 @@ Options
   --quiet, -q      print a line only for seeds that fail, not for each
   --help, -h       print this
 
-Faults
-${FAULTS}
+Faults of replicas
+${faultLines(SIMULATORS.replicas)}
+
+Faults and procedures of whole nodes
+${faultLines(SIMULATORS.nodes)}
 
 Ends with 0 if every promise was kept, with 1 if one was broken or a batch of 1,000 seeds or more never
 came to something that it must come to or had too little answered, with 2 if it was asked for something it does not know.

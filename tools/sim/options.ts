@@ -4,11 +4,13 @@
  * @module
  */
 import { parseArgs } from "@std/cli/parse-args";
-import { FAULT_CLASSES, type PlanLimits } from "@raftkv/sim";
+import type { PlanLimits } from "@raftkv/sim";
+import { type SimulatorName, SIMULATORS } from "./simulators.ts";
 
 /** One seed, again. */
 export interface ReplayOptions {
   readonly kind: "replay";
+  readonly simulator: SimulatorName;
   readonly seed: number;
   readonly limits: PlanLimits;
   readonly trace: boolean;
@@ -20,6 +22,7 @@ export interface ReplayOptions {
 /** Many seeds. */
 export interface BatchOptions {
   readonly kind: "batch";
+  readonly simulator: SimulatorName;
   readonly from: number;
   /** Number of seeds; null for as many as there is time. */
   readonly seeds: number | null;
@@ -52,7 +55,7 @@ const STRINGS = [
 ] as const;
 /** A batch of no seeds would find nothing wrong and report success. */
 const MUST_BE_SOME: ReadonlySet<string> = new Set(["seeds", "minutes", "jobs"]);
-const BOOLEANS = ["help", "shrink", "trace", "quiet"] as const;
+const BOOLEANS = ["help", "nodes", "shrink", "trace", "quiet"] as const;
 
 /** Reads the command line. */
 export function parseOptions(args: readonly string[]): Options {
@@ -70,7 +73,8 @@ export function parseOptions(args: readonly string[]): Options {
   if (unknown.length > 0) return wrong(`Cannot understand ${unknown.join(" ")}`);
   const numbers = numbersIn(flags);
   if (typeof numbers === "string") return wrong(numbers);
-  const limits = limitsIn(flags);
+  const simulator = flags.nodes ? "nodes" : "replicas";
+  const limits = limitsIn(flags, simulator);
   if (typeof limits === "string") return wrong(limits);
   if (numbers["storm-ms"] !== null) Object.assign(limits, { stormMsMax: numbers["storm-ms"] });
   const { shrink, trace, quiet, timeline = null } = flags;
@@ -81,7 +85,7 @@ export function parseOptions(args: readonly string[]): Options {
     if (isMany) {
       return wrong("Cannot run one seed and many: --seed goes without --seeds and its like");
     }
-    return { kind: "replay", seed: numbers.seed, limits, trace, shrink, timeline };
+    return { kind: "replay", simulator, seed: numbers.seed, limits, trace, shrink, timeline };
   }
   if (trace || timeline !== null) {
     return wrong("Cannot show many seeds: --trace and --timeline go with --seed");
@@ -89,6 +93,7 @@ export function parseOptions(args: readonly string[]): Options {
   const { seeds, minutes, from, jobs } = numbers;
   return {
     kind: "batch",
+    simulator,
     from: from ?? 1,
     seeds: seeds ?? (minutes === null ? 200 : null),
     minutes,
@@ -124,8 +129,9 @@ function numbersIn(flags: Record<string, unknown>): Numbers | string {
 
 function limitsIn(
   { without, only }: Record<string, unknown>,
+  simulator: SimulatorName,
 ): { without?: string[] } | string {
-  const known = FAULT_CLASSES.map(({ name }) => name);
+  const known = SIMULATORS[simulator].faults.map(({ name }) => name);
   const named = [without, only].flatMap((list) => list === undefined ? [] : `${list}`.split(","))
     .filter((name) => name !== "");
   const stranger = named.find((name) => !known.includes(name));

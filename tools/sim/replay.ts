@@ -3,24 +3,25 @@
  *
  * @module
  */
-import { type PlanLimits, runSeed, type SeedReport, shrinkRun, type Shrunk } from "@raftkv/sim";
-import { WORKLOAD } from "./workload.ts";
+import type { Shrunk } from "@raftkv/sim";
+import { shrink } from "@raftkv/sim/internal";
+import { type SimulatorName, SIMULATORS } from "./simulators.ts";
 import type { ReplayOptions } from "./options.ts";
 import { failureLines, planFlags, seedLine } from "./text.ts";
 
 /** Runs it; returns whether every promise was kept. */
 export async function replay(options: ReplayOptions): Promise<boolean> {
-  const { seed, limits } = options;
+  const { simulator, seed, limits } = options;
   const onLine = options.trace ? { onLine: (line: string) => console.log(line) } : {};
-  const report = await runSeed(seed, { workload: WORKLOAD, ...limits, ...onLine });
+  const report = await SIMULATORS[simulator].runSeed(seed, { ...limits, ...onLine });
   console.log(seedLine(report));
   if (report.violation === null) {
     const marks = [...report.marks].map(([mark, count]) => `${mark} ${count}`);
     if (marks.length > 0) console.log(`hit: ${marks.join(", ")}`);
     return true;
   }
-  const failed = options.shrink ? await shrunk(report, limits) : { report, limits };
-  for (const line of failureLines(failed.report, failed.limits)) console.log(line);
+  const failed = options.shrink ? await shrunk(simulator, { report, limits }) : { report, limits };
+  for (const line of failureLines(simulator, failed)) console.log(line);
   const page = failed.report.violation?.page;
   if (options.timeline !== null && page !== undefined) {
     Deno.writeTextFileSync(options.timeline, page);
@@ -29,8 +30,9 @@ export async function replay(options: ReplayOptions): Promise<boolean> {
   return false;
 }
 
-function shrunk(report: SeedReport, limits: PlanLimits): Promise<Shrunk> {
-  return shrinkRun(report, { workload: WORKLOAD, ...limits }, (smaller) => {
-    console.error(`still fails: ${planFlags(report.seed, smaller.limits)}`);
+/** Shrinks a failing run, and prints each step. */
+export function shrunk(simulator: SimulatorName, failed: Shrunk): Promise<Shrunk> {
+  return shrink(SIMULATORS[simulator], failed, (smaller) => {
+    console.error(`still fails: ${planFlags(simulator, smaller)}`);
   });
 }

@@ -3,7 +3,8 @@
  *
  * @module
  */
-import type { PlanLimits, SeedReport } from "@raftkv/sim";
+import type { PlanLimits, SeedReport, Shrunk } from "@raftkv/sim";
+import type { SimulatorName } from "./simulators.ts";
 
 /** The default port of `deno task playground`. */
 export const PLAYGROUND_PORT = 8010;
@@ -17,8 +18,8 @@ export function seedLine(report: SeedReport): string {
 }
 
 /** Everything about a seed that failed. */
-export function failureLines(report: SeedReport, limits: PlanLimits): string[] {
-  const { seed, plan, violation, lastEvents } = report;
+export function failureLines(simulator: SimulatorName, { report, limits }: Shrunk): string[] {
+  const { plan, violation, lastEvents } = report;
   if (violation === null) return [];
   return [
     "",
@@ -28,8 +29,8 @@ export function failureLines(report: SeedReport, limits: PlanLimits): string[] {
     `Broken: ${violation.invariant}`,
     ...violation.evidence.split("\n").map((line) => `  ${line}`),
     `Drawn:  ${plan}`,
-    `Again:  deno task sim ${planFlags(seed, limits)}`,
-    `Watch:  deno task playground, then ${playgroundLink(report, limits)}`,
+    `Again:  deno task sim ${planFlags(simulator, { report, limits })}`,
+    ...simulator === "replicas" ? [`Watch:  deno task playground, then ${playgroundLink(report, limits)}`] : [],
   ];
 }
 
@@ -43,8 +44,9 @@ export function playgroundLink({ seed, digest }: SeedReport, limits: PlanLimits)
 }
 
 /** The flags that run a seed again within these limits. */
-export function planFlags(seed: number, { without = [], stormMsMax }: PlanLimits): string {
-  const flags = [`--seed ${seed}`];
+export function planFlags(simulator: SimulatorName, { report, limits }: Shrunk): string {
+  const { without = [], stormMsMax } = limits;
+  const flags = [...simulator === "nodes" ? ["--nodes"] : [], `--seed ${report.seed}`];
   if (without.length > 0) flags.push(`--without ${without.join(",")}`);
   if (stormMsMax !== undefined) flags.push(`--storm-ms ${stormMsMax}`);
   return flags.join(" ");

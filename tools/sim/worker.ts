@@ -3,11 +3,12 @@
  *
  * @module
  */
-import { type PlanLimits, runSeed, type SeedReport } from "@raftkv/sim";
-import { WORKLOAD } from "./workload.ts";
+import type { PlanLimits, SeedReport } from "@raftkv/sim";
+import { type SimulatorName, SIMULATORS } from "./simulators.ts";
 
 /** Request to a worker. */
 export interface WorkerRequest {
+  readonly simulator: SimulatorName;
   readonly seed: number;
   readonly limits: PlanLimits;
 }
@@ -24,6 +25,6 @@ const scope = self as unknown as {
 };
 
 scope.onmessage = async ({ data }) => {
-  const report = await runSeed(data.seed, { workload: WORKLOAD, ...data.limits });
+  const report = await SIMULATORS[data.simulator].runSeed(data.seed, data.limits);
   scope.postMessage({ report });
 };

@@ -4,13 +4,20 @@
  * @module
  */
 
+import { createHash } from "node:crypto";
 import {
   configurationOf,
   type LogIndex,
   type Member,
+  type NodeId,
   RESTORED_INDEX_MIN,
+  type SnapshotMeta,
   type SnapshotPoint,
 } from "@raftkv/core/raft";
+import { verifiedSlices } from "@raftkv/core/replica";
+import type { Vfs } from "@raftkv/storage";
+import { createDataDirectory } from "@raftkv/storage/create";
+import type { LoadedBackup } from "./backup_file.ts";
 
 /**
  * The distance between the last index of the state and the first index of the new log. The old
@@ -26,6 +33,37 @@ const INDEX_LEAP = RESTORED_INDEX_MIN;
  */
 export const REVISION_LEAP = 1_000_000_000;
 
+/** The member whose directory a restore makes. */
+export interface RestoreOptions {
+  readonly directory: string;
+  readonly id: NodeId;
+  /** All members of the new cluster. */
+  readonly members: readonly Member[];
+  /** The value of `--cluster-name`; empty if not given. */
+  readonly token?: string;
+  /** The value of `--bump-revision`; {@linkcode REVISION_LEAP} if not given. */
+  readonly leap?: number;
+  /** The file system; that of the machine if not given. */
+  readonly vfs?: Vfs;
+}
+
+/** Raises the revision of a backup's state, and writes that as the data directory of one member. */
+export async function restoreBackup(
+  { summary: { digest, header }, machine }: LoadedBackup,
+  { directory, id, members, token = "", leap = REVISION_LEAP, ...disk }: RestoreOptions,
+): Promise<{ readonly clusterId: string; readonly meta: SnapshotMeta }> {
+  const clusterId = newClusterId({ digest, members, token, leap });
+  machine.bumpRevision(leap);
+  const meta = await createDataDirectory(directory, {
+    ...disk,
+    identity: { clusterId, nodeId: id },
+    point: newPoint(header.point, members),
+    stateVersion: machine.version,
+    slices: verifiedSlices(machine.snapshot(), machine),
+  });
+  return { clusterId, meta };
+}
+
 /** Returns the position before the new cluster's first log entry, with `members` as its voters. */
 export function newPoint({ last }: SnapshotPoint, members: readonly Member[]): SnapshotPoint {
   const index = last.index + INDEX_LEAP as LogIndex;
@@ -39,17 +77,16 @@ export function newPoint({ last }: SnapshotPoint, members: readonly Member[]): S
  * @param parts The digest of the backup, the members, `--cluster-name` and `--bump-revision`.
  * @returns 32 lower-case hex digits
  */
-export async function newClusterId(
-  { digest, members, token, leap = REVISION_LEAP }: {
+function newClusterId(
+  { digest, members, token, leap }: {
     readonly digest: string;
     readonly members: readonly Member[];
     readonly token: string;
-    readonly leap?: number;
+    readonly leap: number;
   },
-): Promise<string> {
+): string {
   const lines = members.map(({ id, url }) => `${id}=${url}`).sort();
   // Members of one cluster must start with the same state, whichever release restored them.
   const text = JSON.stringify(["restored", leap, digest, token, ...lines]);
-  const hash = await crypto.subtle.digest("SHA-256", new TextEncoder().encode(text));
-  return new Uint8Array(hash, 0, 16).toHex();
+  return createHash("sha256").update(text).digest("hex").slice(0, 32);
 }

@@ -5,14 +5,12 @@
  * @module
  */
 
-import { verifiedSlices } from "@raftkv/core/replica";
 import { parseClusterList, parseNodeId, variableOf } from "@raftkv/server";
-import { createDataDirectory } from "@raftkv/storage/create";
 import type { Invocation } from "../../command.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { UsageError } from "../../failures.ts";
 import { describeBackup, jsonOfBackup, loadBackup, type LoadedBackup } from "./backup_file.ts";
-import { newClusterId, newPoint, REVISION_LEAP } from "./new_cluster.ts";
+import { restoreBackup, REVISION_LEAP } from "./new_cluster.ts";
 import { counted, countIn } from "../../parse/units.ts";
 
 /** Leaves most of the safe integers for writes and later restores. */
@@ -33,21 +31,13 @@ export async function inspect({ output, context }: Invocation, path: string): Pr
 /** Makes the data directory of one member. */
 export async function restore(invocation: Invocation, path: string): Promise<ExitCode> {
   const { output } = invocation;
-  const { id, members, directory, token, leap } = settingsOf(invocation);
+  const settings = settingsOf(invocation);
+  const { id, members, directory } = settings;
   const backup = await loadBackup(invocation.context, path);
   const { summary, machine } = backup;
   const warnings = warningsOf(backup);
-  const { digest, header } = summary;
-  const clusterId = await newClusterId({ digest, members, token, leap });
-  const identity = { clusterId, nodeId: id };
-  const point = newPoint(header.point, members);
-  machine.bumpRevision(leap);
-  const meta = await createDataDirectory(directory, {
-    identity,
-    point,
-    stateVersion: machine.version,
-    slices: verifiedSlices(machine.snapshot(), machine),
-  });
+  const { header } = summary;
+  const { clusterId, meta } = await restoreBackup(backup, settings);
   const { index } = meta.last;
   const ids = members.map((member) => member.id).join(", ");
   await output.result({

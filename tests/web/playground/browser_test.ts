@@ -110,7 +110,10 @@ const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
     while (!savesFiles(onFiles) || planOf(onFiles).size !== 3) onFiles++;
     for (const seed of [2, 5, 12, onFiles]) {
       const report = await runSeed(seed, { workload: KV, ...limits });
-      const lines = failureLines({ ...report, violation: { invariant: "", evidence: "" } }, limits);
+      const lines = failureLines("replicas", {
+        report: { ...report, violation: { invariant: "", evidence: "" } },
+        limits,
+      });
       await follow(page, /#\S+$/.exec(lines.at(-1)!)![0]);
       await page.shows("#position", new RegExp(`digest ${report.digest}`));
     }

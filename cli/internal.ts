@@ -1,0 +1,9 @@
+/**
+ * The offline procedures of the command line, for the simulator. These names are outside the promise of
+ * compatibility: any release may change them.
+ *
+ * @module
+ */
+
+export { rebuildFrom } from "./commands/recover/rebuild.ts";
+export { restoreBackup } from "./commands/snapshot/new_cluster.ts";

@@ -1,0 +1,182 @@
+/**
+ * A program that speaks etcd's gRPC to one node, without retries.
+ *
+ * @module
+ */
+
+import type { Outcome } from "@raftkv/client";
+import {
+  decodeProtobuf,
+  encodeProtobuf,
+  ETCD_METHODS,
+  protobufTypeOf,
+} from "@raftkv/server/internal";
+import { GrpcChannel, GrpcFailure } from "../world/grpc_channel.ts";
+import {
+  type Consistency,
+  type Entry,
+  Failure,
+  type FencedWrite,
+  noResponse,
+  type Program,
+  type StoreClient,
+  type WatchMessage,
+  withDeadline,
+} from "./store_client.ts";
+
+interface KeyValue {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+  readonly version: number;
+  readonly createRevision: number;
+  readonly modRevision: number;
+}
+
+/** The fields that this client reads of any response. */
+interface EtcdResponse {
+  readonly header: { readonly revision: number };
+  readonly kvs: readonly KeyValue[];
+  readonly count: number;
+  readonly created: boolean;
+  readonly canceled: boolean;
+  readonly events: readonly { readonly kv: KeyValue }[];
+  readonly id: number;
+  readonly key: Uint8Array;
+  readonly succeeded: boolean;
+  readonly responses: readonly { readonly responseRange: EtcdResponse }[];
+}
+
+type Method = keyof typeof ETCD_METHODS;
+
+/** The client of the first endpoint of a program. */
+export class EtcdClient implements StoreClient {
+  readonly name = "etcd";
+  readonly keyspace = "keys";
+  readonly isPlain = true;
+  readonly #program: Program;
+  readonly #channel: GrpcChannel;
+
+  constructor(program: Program) {
+    this.#program = program;
+    this.#channel = new GrpcChannel(
+      program.network,
+      program.process,
+      new URL(program.endpoints[0]!),
+    );
+  }
+
+  async put(key: string, value: number): Promise<number> {
+    const request = { key: bytesOf(key), value: bytesOf(`${value}`) };
+    return (await this.#call("put", request)).header.revision;
+  }
+
+  async get(key: string): Promise<Entry | null> {
+    const [found] = (await this.#call("range", { key: bytesOf(key) })).kvs;
+    if (found === undefined) return null;
+    const { value, version, modRevision } = found;
+    return { key, value: Number(textOf(value)), version, revision: modRevision };
+  }
+
+  async count(
+    prefix: string,
+    consistency: Consistency,
+  ): Promise<{ count: number; revision: number }> {
+    const serializable = consistency === "stale";
+    const { kvs, header } = await this.#call("range", { ...rangeOf(prefix), serializable });
+    return { count: kvs.length, revision: header.revision };
+  }
+
+  async *watch(prefix: string, signal: AbortSignal): AsyncGenerator<WatchMessage> {
+    const responses = this.#stream("watch", { createRequest: rangeOf(prefix) }, signal);
+    for await (const { created, canceled, header, events } of responses) {
+      if (canceled) return;
+      if (created) yield { kind: "start", revision: header.revision };
+      for (const { kv } of events) {
+        yield { kind: "put", key: textOf(kv.key), revision: kv.modRevision };
+      }
+    }
+  }
+
+  async withLock(work: (write: () => Promise<FencedWrite | null>) => Promise<void>): Promise<void> {
+    const { id: lease } = await this.#call("leaseGrant", { ttl: LOCK_TTL_SECONDS });
+    const { key } = await this.#call("lock", { name: bytesOf("etcd-lock"), lease });
+    await work(async () => {
+      const { succeeded, responses, header } = await this.#call("txn", {
+        compare: [{ key, target: TARGET_CREATE, result: RESULT_GREATER, createRevision: 0 }],
+        success: [{ requestRange: { key } }, { requestPut: { key: bytesOf("owner"), value: key } }],
+      });
+      if (!succeeded) return null;
+      return {
+        token: responses[0]!.responseRange.kvs[0]!.createRevision,
+        revision: header.revision,
+      };
+    });
+    await this.#call("unlock", { key });
+  }
+
+  #call(method: Method, request: Record<string, unknown>): Promise<EtcdResponse> {
+    return withDeadline(
+      this.#program,
+      async (signal) => (await Array.fromAsync(this.#stream(method, request, signal)))[0]!,
+    );
+  }
+
+  async *#stream(
+    name: Method,
+    request: Record<string, unknown>,
+    signal: AbortSignal,
+  ): AsyncGenerator<EtcdResponse> {
+    const method = ETCD_METHODS[name];
+    const staysOpen = method.kind === "bidirectional";
+    const messages = this.#channel.call({
+      path: method.grpcPath,
+      message: encodeProtobuf(protobufTypeOf(method.request), request)!,
+      staysOpen,
+      timeoutMs: staysOpen ? null : this.#program.timeoutMs,
+      signal,
+    });
+    try {
+      for await (const bytes of messages) {
+        yield decodeProtobuf(protobufTypeOf(method.response), bytes) as unknown as EtcdResponse;
+      }
+    } catch (error) {
+      throw error instanceof GrpcFailure ? failureOf(error.message) : noResponse(error);
+    }
+  }
+}
+
+/** The messages of etcd's errors, with their meaning for a client. */
+const FAILURES: readonly (readonly [words: string, code: string, outcome: Outcome])[] = [
+  ["etcdserver: no leader", "no_leader", "not_applied"],
+  ["etcdserver: leader changed", "leadership_lost", "unknown"],
+  ["etcdserver: server stopped", "stopping", "unknown"],
+  ["etcdserver: request timed out", "timeout", "unknown"],
+  ["context deadline exceeded", "timeout", "unknown"],
+  ["database space exceeded", "quota_exceeded", "not_applied"],
+  ["too many requests", "overloaded", "not_applied"],
+  ["must be upgraded", "members_outdated", "not_applied"],
+  ["requested lease not found", "lease_not_found", "not_applied"],
+  ["session is expired", "lease_not_found", "not_applied"],
+];
+
+function failureOf(message: string): Failure {
+  const [, code = "internal", outcome = "unknown"] =
+    FAILURES.find(([words]) => message.includes(words)) ?? [];
+  return new Failure({ code, outcome, message });
+}
+
+function rangeOf(prefix: string): { key: Uint8Array; rangeEnd: Uint8Array } {
+  return { key: bytesOf(prefix), rangeEnd: bytesOf(`${prefix}~`) };
+}
+
+function bytesOf(text: string): Uint8Array {
+  return new TextEncoder().encode(text);
+}
+
+function textOf(bytes: Uint8Array): string {
+  return new TextDecoder().decode(bytes);
+}
+
+const LOCK_TTL_SECONDS = 3;
+const TARGET_CREATE = 1;
+const RESULT_GREATER = 1;

@@ -1,0 +1,112 @@
+/**
+ * One request of a client, with the checks that hold for every request.
+ *
+ * @module
+ */
+
+import { KvError } from "@raftkv/client";
+import { STATE_VERSIONS } from "@raftkv/core/kv";
+import type { Machine } from "../site/machine.ts";
+import type { NodeRun } from "../site/node_run.ts";
+import type { Site } from "../site/site.ts";
+import { Failure, type Program, type StoreClient } from "./store_client.ts";
+
+/** A client in its program. */
+export interface User {
+  /** Its name in the trace. */
+  readonly name: string;
+  readonly client: StoreClient;
+  readonly program: Program;
+}
+
+/** The node that a request goes to, as it was when the request began. */
+export interface Destination {
+  readonly machine: Machine;
+  readonly run: NodeRun;
+}
+
+/** The failures that faults and procedures explain. */
+const EXPECTED: ReadonlySet<string> = new Set([
+  "no_response",
+  "no_leader",
+  "timeout",
+  "leadership_lost",
+  "stopping",
+  "members_outdated",
+  "quota_exceeded",
+  "session_expired",
+  "lease_not_found",
+  "compacted",
+]);
+
+/** Returns the machine that gets all requests of a user; undefined if it has several, or a former one. */
+export function machineOf(
+  { machines }: Site,
+  { program: { endpoints } }: User,
+): Machine | undefined {
+  return endpoints.length === 1 ? [...machines].find(({ url }) => url === endpoints[0]) : undefined;
+}
+
+/** Returns the node of a plain client, if it serves now. */
+export function destinationOf(site: Site, user: User): Destination | null {
+  const machine = user.client.isPlain ? machineOf(site, user) : undefined;
+  return machine?.run?.node ? { machine, run: machine.run } : null;
+}
+
+/** Whether a node has been up since a request began, and is a member that nobody stops. */
+export function hasStayedUp({ store }: Site, { machine, run }: Destination): boolean {
+  return machine.run === run && !run.isStopping && !store.dismissed.has(machine.nodeId) &&
+    machine.expectedErrors.length === 0;
+}
+
+/** Sends a request, and returns its result or its failure. Other exceptions end the run. */
+export async function attempt<T>(
+  site: Site,
+  { user, what }: { readonly user: User; readonly what: string },
+  send: () => Promise<T>,
+): Promise<T | Failure> {
+  const { world } = site;
+  try {
+    const result = await send();
+    world.note(`${user.name} ${what}: ${JSON.stringify(result)}`);
+    return result;
+  } catch (error) {
+    if (!(error instanceof Failure || error instanceof KvError)) throw error;
+    const { code, outcome, message } = error;
+    world.note(`${user.name} ${what}: ${code}, ${outcome}`);
+    if (!EXPECTED.has(code)) world.fail("exception", `${user.name} ${what}: ${code}: ${message}`);
+    return new Failure({ code, outcome, message });
+  }
+}
+
+/** Sends a write or a linearizable read. A plain one must not fail for a change of leader. */
+export async function attemptWithLeader<T>(
+  site: Site,
+  request: { readonly user: User; readonly what: string },
+  send: () => Promise<T>,
+): Promise<T | Failure> {
+  const { user, what } = request;
+  const { world } = site;
+  const destination = destinationOf(site, user);
+  if (destination === null) return await attempt(site, request, send);
+  const { run } = destination;
+  const { installs, status: before } = run;
+  const hasIds = run.node!.service.clusterVersion >= STATE_VERSIONS.proposalIds;
+  const endMs = world.nowMs + user.program.timeoutMs - EARLY_MS;
+  const result = await attempt(site, request, send);
+  if (!hasIds || !hasStayedUp(site, destination) || run.installs > installs) return result;
+  if (!(result instanceof Failure)) {
+    if (before?.leaderId && run.status!.term > before.term) {
+      world.hit("a plain write outlives a change of leader");
+    }
+  } else if (LEADERLESS.has(result.code) && world.nowMs < endMs) {
+    const leftMs = Math.round(endMs + EARLY_MS - world.nowMs);
+    world.fail("leaderChange", `${user.name} ${what}: ${result.code} with ${leftMs} ms left`);
+  }
+  return result;
+}
+
+const LEADERLESS: ReadonlySet<string> = new Set(["no_leader", "leadership_lost", "timeout"]);
+
+/** A node may answer so much before the client's deadline, so that its answer arrives in time. */
+const EARLY_MS = 250;

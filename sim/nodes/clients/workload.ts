@@ -1,0 +1,280 @@
+/**
+ * The programs that use a store while faults and procedures happen.
+ *
+ * @module
+ */
+
+import type { Site } from "../site/site.ts";
+import type { Dice } from "../world/dice.ts";
+import { Process } from "../world/process.ts";
+import { denoKvClient } from "./deno_kv_client.ts";
+import { EtcdClient } from "./etcd_client.ts";
+import { Ledger, type LedgerState, type Watched } from "./ledger.ts";
+import { nativeClient } from "./native_client.ts";
+import { PlainClient } from "./plain_client.ts";
+import { Registers } from "./registers.ts";
+import {
+  attempt,
+  attemptWithLeader,
+  destinationOf,
+  hasStayedUp,
+  machineOf,
+  type User,
+} from "./request.ts";
+import { Failure, type FencedWrite, type Program, type StoreClient } from "./store_client.ts";
+
+/** The kinds of clients, and the share of each that knows only one node. */
+const CLIENTS: readonly (readonly [(program: Program) => StoreClient, number])[] = [
+  [(program) => nativeClient(program, "WebSocket"), 0.3],
+  [(program) => nativeClient(program, "HTTP"), 0.6],
+  [(program) => new PlainClient(program), 1],
+  [(program) => new PlainClient(program), 1],
+  [(program) => new EtcdClient(program), 1],
+  [denoKvClient, 0.3],
+];
+
+/** The mean number of requests after which a program gives way to a new one, with present addresses. */
+const REQUESTS_OF_A_PROGRAM = 12;
+
+/** Sends requests through every interface, and judges the answers. */
+export class Workload {
+  readonly ledger: Ledger;
+  /** The number of requests that have succeeded. */
+  answered = 0;
+  /** The requests that have not ended. */
+  readonly open = new Set<{ readonly what: string }>();
+  readonly #site: Site;
+  readonly #name: string;
+  readonly #dice: Dice;
+  readonly #registers: Registers;
+  readonly #users: (User | undefined)[] = [];
+  readonly #processes: Process[] = [];
+  /** The writes under each lock. */
+  readonly #fenced = new Map<string, FencedWrite[]>();
+  readonly #watches = new Set<AbortController>();
+
+  /** @param name A word that no other workload of the run has. */
+  constructor(site: Site, name: string) {
+    this.#site = site;
+    this.#name = name;
+    this.#dice = site.world.diceFor(`workload ${name}`);
+    this.ledger = new Ledger(site.world, `${name}/ledger/`);
+    this.#registers = new Registers(site.world);
+  }
+
+  /** Lets a random program send a random request. */
+  async act(): Promise<void> {
+    const user = this.#drawUser();
+    const action = this.#dice.pick(this.#actions)!;
+    const request = { what: `a request of ${user.name}, begun at ${this.#site.world.nowMs} ms` };
+    this.open.add(request);
+    await action(user);
+    this.open.delete(request);
+  }
+
+  /** Ends all watches. */
+  endWatches(): void {
+    for (const watch of this.#watches) watch.abort(OVER);
+  }
+
+  /** Ends all programs. */
+  end(): void {
+    for (const process of this.#processes) process.kill({ isPowerCut: false });
+  }
+
+  /** Checks all that the clients were told against the final state. */
+  judge(state: LedgerState): void {
+    const { world } = this.#site;
+    this.ledger.judge(state);
+    this.#registers.judge();
+    for (const [lock, writes] of this.#fenced) {
+      writes.sort((a, b) => a.revision - b.revision).forEach((write, at) => {
+        const last = writes[at - 1] ?? write;
+        if (last.token < write.token) world.hit("a lock changes hands");
+        if (last.token <= write.token) return;
+        world.fail("fencing", `Two held the lock of ${lock}: ${JSON.stringify([last, write])}`);
+      });
+    }
+  }
+
+  readonly #actions: readonly ((user: User) => Promise<void>)[] = ([
+    [8, (user: User) => this.#write(user)],
+    [3, (user: User) => this.#read(user)],
+    [4, (user: User) => this.#useRegister(user)],
+    [1, (user: User) => this.#count(user)],
+    [4, (user: User) => this.#countStale(user)],
+    [1, (user: User) => this.#watch(user)],
+    [1, (user: User) => this.#lock(user)],
+  ] as const).flatMap(([weight, action]) => Array(weight).fill(action));
+
+  #drawUser(): User {
+    const dice = this.#dice;
+    const { world, network, machines } = this.#site;
+    const place = Math.floor(dice.between(0, CLIENTS.length));
+    const known = this.#users[place];
+    if (known !== undefined && !dice.chance(1 / REQUESTS_OF_A_PROGRAM)) return known;
+    const [create, loneShare] = CLIENTS[place]!;
+    const number = this.#processes.push(new Process(world, `10.1.0.${place + 1}`));
+    const urls = dice.shuffled(machines).map(({ url }) => url);
+    const program: Program = {
+      network,
+      process: this.#processes.at(-1)!,
+      dice: world.diceFor(`program ${this.#name} ${number}`),
+      endpoints: dice.chance(loneShare) ? urls.slice(0, 1) : urls,
+      timeoutMs: Math.round(dice.scaled(800, 5_000)),
+    };
+    const client = create(program);
+    const at = program.endpoints.length === 1 ? ` at ${new URL(urls[0]!).hostname}` : "";
+    return this.#users[place] = { name: `c${number} (${client.name}${at})`, client, program };
+  }
+
+  async #write(user: User): Promise<void> {
+    const write = this.ledger.begin(user.name, user.client.keyspace);
+    const { key, value } = write;
+    const request = { user, what: `put ${key}` };
+    const result = await attemptWithLeader(this.#site, request, () => user.client.put(key, value));
+    write.end = result instanceof Failure ? result.outcome : result;
+    if (!(result instanceof Failure)) this.#onAnswer(result);
+  }
+
+  async #read(user: User): Promise<void> {
+    const write = this.ledger.recent(user.client.keyspace, this.#dice);
+    if (write === undefined) return;
+    const known = { ...write };
+    const request = { user, what: `get ${write.key}` };
+    const found = await attemptWithLeader(this.#site, request, () => user.client.get(write.key));
+    if (found instanceof Failure) return;
+    this.ledger.check(known, found);
+    this.#onAnswer(found?.revision ?? 0);
+  }
+
+  async #useRegister(user: User): Promise<void> {
+    const { client, name } = user;
+    const key = `${this.#name}/register`;
+    const isWrite = this.#dice.chance(0.5);
+    const { value, end } = this.#registers.begin(client.keyspace, { client: name, isWrite });
+    const answer = await attemptWithLeader(
+      this.#site,
+      { user, what: isWrite ? `put ${key}` : `get ${key}` },
+      async () =>
+        isWrite ? (await client.put(key, value), value) : (await client.get(key))?.value ?? 0,
+    );
+    if (answer instanceof Failure) {
+      return end({ kind: answer.outcome === "unknown" ? "unknown" : "failed" });
+    }
+    end({ kind: "answered", answer });
+    this.#onAnswer(0);
+  }
+
+  async #count(user: User): Promise<void> {
+    const { client, name } = user;
+    if (client.count === undefined) return;
+    const { prefix, revision: least } = this.ledger;
+    const request = { user, what: "count" };
+    const result = await attemptWithLeader(
+      this.#site,
+      request,
+      () => client.count!(prefix, "linearizable"),
+    );
+    if (result instanceof Failure) return;
+    if (result.revision < least) {
+      this.#site.world.fail(
+        "fresh",
+        `${name} read revision ${result.revision} after ${least} was known`,
+      );
+    }
+    this.ledger.counts.push({ by: name, ...result });
+    this.#onAnswer(result.revision);
+  }
+
+  async #countStale(user: User): Promise<void> {
+    const { client, name } = user;
+    if (client.count === undefined) return;
+    const site = this.#site;
+    const checkRevision = this.#pastCheckOf(user);
+    const destination = destinationOf(site, user);
+    const isOwed = destination?.machine.past.isKept === true && destination.machine.isHealthy;
+    const request = { user, what: "stale count" };
+    const result = await attempt(site, request, () => client.count!(this.ledger.prefix, "stale"));
+    const hasStayed = destination !== null && hasStayedUp(site, destination);
+    if (result instanceof Failure) {
+      if (isOwed && hasStayed && destination.machine.isHealthy && result.code === "no_leader") {
+        site.world.fail(
+          "time",
+          `${name} is refused the state that the node had: ${result.message}`,
+        );
+      }
+      return;
+    }
+    if (hasStayed) destination.run.hasServedState = true;
+    if (hasStayed && isOwed && destination.run.status?.leaderId === null) {
+      site.world.hit("a restarted node serves a stale read without a leader");
+    }
+    checkRevision(result.revision);
+    this.ledger.counts.push({ by: name, ...result });
+    this.#onAnswer(0);
+  }
+
+  async #watch(user: User): Promise<void> {
+    const { client, name, program } = user;
+    if (client.watch === undefined) return;
+    const checkRevision = this.#pastCheckOf(user);
+    const watch = new AbortController();
+    this.#watches.add(watch);
+    program.process.after(this.#dice.scaled(300, 10_000), () => watch.abort(OVER));
+    await attempt(this.#site, { user, what: "watch" }, async () => {
+      let watched: Watched | undefined;
+      try {
+        for await (const message of client.watch!(this.ledger.prefix, watch.signal)) {
+          if (message.kind === "put") watched!.events.push(message);
+          else {
+            checkRevision(message.revision);
+            this.ledger.watches.push(
+              watched = { by: name, startRevision: message.revision, events: [] },
+            );
+          }
+        }
+      } catch (error) {
+        if (error !== OVER) throw error;
+      }
+      return watched?.events.length;
+    });
+    this.#watches.delete(watch);
+  }
+
+  async #lock(user: User): Promise<void> {
+    const { client, program } = user;
+    if (client.withLock === undefined) return;
+    const lock = client.isPlain ? "etcd" : "the client";
+    const writes = this.#fenced.get(lock) ?? [];
+    this.#fenced.set(lock, writes);
+    const holdMs = this.#dice.scaled(10, 2_500);
+    await attempt(this.#site, { user, what: "lock" }, () =>
+      client.withLock!(async (write) => {
+        const first = await write();
+        if (first !== null) writes.push(first);
+        await program.process.wait(holdMs);
+        const second = await write();
+        if (second !== null) writes.push(second);
+      }));
+  }
+
+  /** Returns a check that a revision is not older than what the user's node had before its start. */
+  #pastCheckOf(user: User): (revision: number) => void {
+    const machine = machineOf(this.#site, user);
+    const least = machine?.past.revision ?? 0;
+    return (revision) => {
+      if (revision >= least) return;
+      const evidence =
+        `${user.name} was shown revision ${revision}, and ${machine?.name} owes ${least}`;
+      this.#site.world.fail("time", evidence);
+    };
+  }
+
+  #onAnswer(revision: number): void {
+    this.answered++;
+    this.ledger.revision = Math.max(this.ledger.revision, revision);
+  }
+}
+
+const OVER = new Error("The watch is over");

@@ -1,0 +1,177 @@
+/**
+ * The faults of machines and network. Each begins in its turn, lasts a while and ends.
+ *
+ * @module
+ */
+
+import type { Happening } from "./plan.ts";
+import type { Machine } from "./site/machine.ts";
+import type { Site } from "./site/site.ts";
+import type { Dice } from "./world/dice.ts";
+import type { Cut } from "./world/network.ts";
+import { Socket } from "./world/socket.ts";
+
+/** A class of faults. */
+export interface Fault extends Happening {
+  /** Causes one fault at a machine, or with that machine in it, and resolves at its end. */
+  cause(site: Site, target: Target): Promise<void>;
+}
+
+/** The choices of one fault. */
+export interface Target {
+  readonly machine: Machine;
+  readonly durationMs: number;
+  readonly dice: Dice;
+}
+
+/** All classes of faults. */
+export const FAULTS: readonly Fault[] = [
+  {
+    name: "crash",
+    what: "a node is killed, or its machine loses power",
+    share: 0.7,
+    async cause(site, { machine, durationMs, dice }) {
+      if (dice.chance(0.5)) await nextWrite(site, { machine, dice });
+      if (dice.chance(0.5)) machine.kill();
+      else machine.cutPower();
+      await startAfter(site, [machine], durationMs);
+    },
+  },
+  {
+    name: "blackout",
+    what: "all machines lose power",
+    share: 0.2,
+    async cause(site, { dice }) {
+      const machines = [...site.machines];
+      for (const machine of machines) machine.cutPower();
+      await Promise.all(machines.map((each) => startAfter(site, [each], dice.scaled(100, 4_000))));
+    },
+  },
+  {
+    name: "stop",
+    what: "a node stops cleanly, and stays down for a while",
+    share: 0.5,
+    async cause(site, { machine, durationMs }) {
+      await machine.stop();
+      await startAfter(site, [machine], durationMs);
+    },
+  },
+  {
+    name: "pause",
+    what: "a node stands still",
+    share: 0.4,
+    async cause({ world }, { machine, durationMs }) {
+      const process = machine.run?.process;
+      process?.pause(true);
+      await world.sleep(durationMs / 3);
+      process?.pause(false);
+    },
+  },
+  {
+    name: "partition",
+    what: "a machine, a group or a link is cut off, in one direction or both",
+    share: 0.6,
+    async cause(site, target) {
+      const cut = drawCut(site, target);
+      site.network.cuts.add(cut);
+      await site.world.sleep(target.durationMs);
+      site.network.cuts.delete(cut);
+    },
+  },
+  {
+    name: "reset",
+    what: "connections of a node break, with what is on the way",
+    share: 0.4,
+    async cause(site, { machine, dice }) {
+      await nextWrite(site, { machine, dice });
+      for (const resource of machine.run?.process.resources ?? []) {
+        if (resource instanceof Socket && dice.chance(0.7)) resource.reset();
+      }
+    },
+  },
+  {
+    name: "slow-network",
+    what: "all packets are late",
+    share: 0.3,
+    async cause({ world, network }, { durationMs, dice }) {
+      network.extraMsMax = dice.scaled(5, 400);
+      await world.sleep(durationMs / 2);
+      network.extraMsMax = 0;
+    },
+  },
+  {
+    name: "slow-disk",
+    what: "a disk is slow, or hangs",
+    share: 0.4,
+    async cause({ world }, { machine, durationMs, dice }) {
+      machine.drive.extraMs = dice.chance(0.3) ? Infinity : dice.scaled(5, 200);
+      await world.sleep(durationMs / 2);
+      machine.drive.extraMs = 0;
+    },
+  },
+  {
+    name: "slow-cpu",
+    what: "a processor is so slow that all work runs in slices",
+    share: 0.4,
+    async cause({ world, plan }, { machine, durationMs, dice }) {
+      machine.slowDown(dice.scaled(0.5, 3) / plan.workMs);
+      await world.sleep(durationMs);
+      machine.slowDown(1);
+    },
+  },
+];
+
+/** Draws a fault of these classes, and causes it. The leader is hit more often than others. */
+export async function causeFault(
+  site: Site,
+  { faults, dice }: { readonly faults: readonly Fault[]; readonly dice: Dice },
+): Promise<void> {
+  await site.turn();
+  const fault = dice.pick(faults);
+  if (fault === undefined) return;
+  const machine = (dice.chance(0.3) ? site.leader : undefined) ?? dice.pick([...site.machines])!;
+  const durationMs = dice.scaled(300, 15_000);
+  site.world.note(`fault: ${fault.name} at ${machine.name}, ${Math.round(durationMs)} ms`);
+  await fault.cause(site, { machine, durationMs, dice });
+}
+
+/** Starts nodes after a while, as their service manager does. */
+export async function startAfter(
+  site: Site,
+  machines: readonly Machine[],
+  delayMs: number,
+): Promise<void> {
+  await site.world.sleep(delayMs);
+  await site.turn();
+  for (const machine of machines) if (machine.isEnabled) machine.start();
+}
+
+/** Waits until about the time at which a machine finishes a write, since little happens between writes. */
+async function nextWrite(site: Site, { machine, dice }: Omit<Target, "durationMs">): Promise<void> {
+  const { world, plan } = site;
+  const { promise, resolve } = Promise.withResolvers<void>();
+  machine.drive.files.beforeOperation = () => resolve();
+  await Promise.race([promise, world.sleep(WRITE_WAIT_MS_MAX)]);
+  await world.sleep(dice.between(0, 2 * (plan.syncMs + plan.latencyMs)));
+  await site.turn();
+}
+
+const WRITE_WAIT_MS_MAX = 1_000;
+
+function drawCut(site: Site, { machine, dice }: Target): Cut {
+  const others = [...site.machines].filter((each) => each !== machine).map(({ address }) =>
+    address
+  );
+  const inside = new Set([machine.address]);
+  const shape = dice.pick(["alone", "alone", "with its clients", "group", "link", "mute", "deaf"]);
+  const other = dice.pick(others);
+  if (shape === "group" && other !== undefined) inside.add(other);
+  site.world.note(`partition: ${[...inside]} ${shape}${shape === "link" ? ` to ${other}` : ""}`);
+  const isOutside = (address: string) =>
+    shape === "link"
+      ? address === other
+      : !inside.has(address) && (shape === "alone" || others.includes(address));
+  return (from, to) =>
+    (shape !== "deaf" && inside.has(from) && isOutside(to)) ||
+    (shape !== "mute" && inside.has(to) && isOutside(from));
+}

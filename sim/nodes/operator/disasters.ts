@@ -1,0 +1,162 @@
+/**
+ * The procedures that end a store and begin another: "Restore" in docs/backup.md, and "A lost majority"
+ * in docs/operations.md.
+ *
+ * @module
+ */
+
+import { rebuildFrom, restoreBackup } from "@raftkv/cli/internal";
+import { KvStateMachine } from "@raftkv/core/kv";
+import { configurationOf } from "@raftkv/core/raft";
+import { WALL_AT_START_MS } from "@raftkv/sim/internal";
+import { readBackup } from "@raftkv/storage/backup";
+import { recoverAsNewCluster } from "@raftkv/storage/recover";
+import { Failure } from "../clients/store_client.ts";
+import type { Happening } from "../plan.ts";
+import { DATA, type Machine } from "../site/machine.ts";
+import { PastState } from "../site/past_state.ts";
+import { BACKUPS } from "../site/site.ts";
+import { Store } from "../site/store.ts";
+import { inspectBackup, saveBackup } from "./maintenance.ts";
+import { joinFlags, shutDown, untilVoter } from "./members.ts";
+import { type Backup, type Job, orFailure } from "./operator.ts";
+
+/** The loss of a store whose members agree, and the way to the next one. */
+export interface Disaster extends Happening {
+  /** Resolves to the last revision of the old store that the new one has, once its members vote. */
+  run(job: Job): Promise<number>;
+}
+
+/** The disasters. */
+export const DISASTERS: readonly Disaster[] = [
+  {
+    name: "restore",
+    what: "all members lose their data, and restore a backup",
+    share: 0.15,
+    run: restore,
+  },
+  {
+    name: "recover",
+    what: "a majority loses its data, and one member recovers",
+    share: 0.12,
+    run: recover,
+  },
+];
+
+async function restore(job: Job): Promise<number> {
+  const { site } = job;
+  const { bytes, revision } = await chooseBackup(job);
+  for (const machine of site.members) await shutDown(job, machine);
+  const members = site.list;
+  for (const [at, machine] of [...site.members].entries()) {
+    machine.wipe(revision);
+    const state = new KvStateMachine();
+    const pieces = ReadableStream.from([bytes]);
+    const summary = await readBackup(pieces, { name: "backup", sink: state.restorer() });
+    const vfs = machine.drive.files;
+    await restoreBackup({ summary, machine: state }, {
+      directory: DATA,
+      id: members[at]!.id,
+      members,
+      vfs,
+    });
+  }
+  site.store = site.found();
+  for (const machine of job.dice.shuffled(site.members)) {
+    machine.start();
+    await job.pause(1, 1_500);
+  }
+  return revision;
+}
+
+async function chooseBackup(job: Job): Promise<Backup> {
+  const { site, operator, dice } = job;
+  const { files } = dice.pick([...site.members])!.drive;
+  const name = dice.pick(files.fileNames(BACKUPS).filter((each) => each.endsWith(".backup")));
+  site.world.hit(
+    name === undefined ? "a saved backup is restored" : "a scheduled backup is restored",
+  );
+  if (name !== undefined) return await inspectBackup(files.readFile(BACKUPS, name));
+  return dice.pick(operator.backups) ?? await saveBackup(job);
+}
+
+async function recover(job: Job): Promise<number> {
+  const { site, dice } = job;
+  const [survivor, ...lost] = dice.shuffled(site.members) as [Machine, ...Machine[]];
+  for (const machine of lost) machine.wipe(site.store.revision);
+  const waiting = lost.filter((machine) => findsSurvivor(job, { machine, survivor }));
+  for (const machine of waiting) {
+    machine.expectedErrors = site.plan.heals ? [] : ["NotAMemberError"];
+    machine.start();
+  }
+  await checkNoSecondStore(job, waiting);
+  await shutDown(job, survivor);
+  const revision = await recoverFrom(job, survivor);
+  survivor.start();
+  site.members.clear();
+  site.members.add(survivor);
+  for (const machine of lost) {
+    if (site.plan.heals && waiting.includes(machine)) continue;
+    machine.wipe(revision);
+    machine.expectedErrors = [];
+    machine.flags = joinFlags(job, machine);
+    machine.start();
+  }
+  for (const machine of lost) {
+    await untilVoter(job, machine);
+    site.members.add(machine);
+  }
+  site.world.hit("a cluster is recovered from one member");
+  return revision;
+}
+
+/** Whether the manual promises that an empty node with its old settings notices the survivor. */
+function findsSurvivor(
+  { site }: Job,
+  { machine, survivor }: { readonly machine: Machine; readonly survivor: Machine },
+): boolean {
+  const { cluster = "", join = "" } = machine.flags;
+  if (site.plan.heals) return `${cluster},${join}`.includes(survivor.url);
+  return cluster.includes(`${survivor.nodeId}=${survivor.url}`);
+}
+
+/** Empty members must serve nothing while one with data responds. They exit, or say what they wait for. */
+async function checkNoSecondStore(job: Job, empty: readonly Machine[]): Promise<void> {
+  const { site, operator } = job;
+  job.waitsFor = "the exit of the empty nodes, or their reason to wait";
+  while (empty.some(({ hasFailed, run }) => !hasFailed && !run?.waitsFor)) {
+    await Promise.all(empty.map(async (machine) => {
+      const result = await orFailure(operator.curl(machine).count("", "linearizable"));
+      if (result instanceof Failure) return;
+      site.world.fail(
+        "secondStore",
+        `${machine.name} is empty, and serves ${JSON.stringify(result)}`,
+      );
+    }));
+    await job.pause(100, 500);
+  }
+}
+
+/** Does what `raftkv recover --force-new-cluster` does, and returns the last revision that it keeps. */
+async function recoverFrom({ site, dice }: Job, survivor: Machine): Promise<number> {
+  const member = { id: survivor.nodeId!, url: survivor.url };
+  const nowMs = Math.floor(WALL_AT_START_MS + site.world.nowMs);
+  let revision = 0;
+  await recoverAsNewCluster(DATA, {
+    nodeId: member.id,
+    vfs: survivor.drive.files,
+    verifier: () => new KvStateMachine().verifier(),
+    async rebuild(store) {
+      const rebuilt = await rebuildFrom(store, {
+        clusterId: dice.bytes(16).toHex(),
+        member,
+        nowMs,
+      });
+      revision = rebuilt.lastRevision;
+      return rebuilt.initialData;
+    },
+  });
+  site.store = new Store(site.world, configurationOf([member]));
+  survivor.past = new PastState(revision);
+  return revision;
+}

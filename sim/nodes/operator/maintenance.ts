@@ -1,0 +1,190 @@
+/**
+ * The procedures that keep the members: restarts, upgrades, backups, rollbacks and a full store.
+ *
+ * @module
+ */
+
+import { KvStateMachine } from "@raftkv/core/kv";
+import { readBackup } from "@raftkv/storage/backup";
+import { listEntries } from "../clients/native_client.ts";
+import { Failure } from "../clients/store_client.ts";
+import { shutDown, startEmpty, untilVoter } from "./members.ts";
+import { type Backup, type Job, orFailure, type Procedure } from "./operator.ts";
+
+/** The procedures. */
+export const MAINTENANCE_PROCEDURES: readonly Procedure[] = [
+  {
+    name: "rolling-restart",
+    what:
+      "each member takes a snapshot and restarts, without --cluster-version-max in half of the cases",
+    share: 0.6,
+    async run(job) {
+      const { site, operator, dice } = job;
+      const { "cluster-version-max": versionMax, ...upgraded } = site.flags;
+      if (dice.chance(0.5)) site.flags = upgraded;
+      for (const member of dice.shuffled(site.members)) {
+        if (dice.chance(0.7)) {
+          await orFailure(operator.curl(member).request("POST", "/v1/snapshot"));
+        }
+        await site.turn();
+        if (job.take("restart", [member]) === undefined) continue;
+        await shutDown(job, member);
+        await job.pause(10, 1_500);
+        member.start();
+        await job.ready(member);
+        job.machines.delete(member);
+      }
+      site.world.hit("a rolling restart ends");
+      const version = site.leader?.run?.node?.service.clusterVersion ?? 0;
+      if (version > Number(versionMax)) site.world.hit("the cluster version is raised");
+    },
+  },
+  {
+    name: "move-leader",
+    what: "the leadership is transferred",
+    share: 0.4,
+    async run({ site, operator, dice }) {
+      const { nodeId } = dice.pick([...site.members])!;
+      await operator.command((kv) => kv.moveLeader(nodeId ?? undefined));
+    },
+  },
+  {
+    name: "backup",
+    what: "a backup is saved",
+    share: 0.4,
+    run: async (job) => void await saveBackup(job),
+  },
+  {
+    name: "rollback",
+    what: "keys are overwritten and deleted, and rolled back",
+    share: 0.3,
+    run: rollBack,
+  },
+  {
+    name: "quota",
+    what: "the store fills up; a member may come back with too little memory",
+    share: 0.15,
+    async run(job) {
+      const { operator, site, dice } = job;
+      if (operator.hasBallast) return;
+      operator.hasBallast = true;
+      if (dice.chance(0.5)) await addSmallHost(job);
+      await fill(job, Infinity);
+      await job.pause(100, 3_000);
+      await job.insist(
+        "the deletion of the ballast",
+        () => operator.command((kv) => kv.deletePrefix(BALLAST)),
+      );
+      await job.insist(
+        "a large write after the deletion",
+        () => operator.command((kv) => kv.put("large", BALLAST_VALUE)),
+      );
+      site.world.hit("a full store takes writes again");
+    },
+  },
+];
+
+/** Saves a backup by command, and checks that it has all that was acknowledged before. */
+export async function saveBackup(job: Job): Promise<Backup> {
+  const { operator, site } = job;
+  const least = operator.acknowledgedRevision();
+  const bytes = await job.insist("a backup", () =>
+    operator.command(async (kv) => {
+      const stream = await kv.backup();
+      const broken = new Failure({
+        code: "no_response",
+        outcome: "unknown",
+        message: "It broke off",
+      });
+      const late = site.world.sleep(BACKUP_MS_MAX).then(() => broken);
+      return await Promise.race([new Response(stream).bytes().catch(() => broken), late]);
+    }));
+  const backup = await inspectBackup(bytes);
+  if (backup.revision < least) {
+    site.world.fail(
+      "backup",
+      `A backup has revision ${backup.revision}, after ${least} was acknowledged`,
+    );
+  }
+  operator.backups.push(backup);
+  return backup;
+}
+
+/** Reads a backup with every check of a restore. */
+export async function inspectBackup(bytes: Uint8Array): Promise<Backup> {
+  const sink = new KvStateMachine().verifier();
+  const { header } = await readBackup(ReadableStream.from([bytes]), { name: "backup", sink });
+  return { bytes, revision: header.revision };
+}
+
+/** The time after which the operator interrupts a download that stands still. */
+const BACKUP_MS_MAX = 5_000;
+
+/** It gives up if a write has an unknown outcome, or the history is compacted. */
+async function rollBack(job: Job): Promise<void> {
+  const { operator, site } = job;
+  const prefix = `${job.name.replace(" ", "")}/`;
+  const keys = ["a", "b", "c", "d"].map((name) => prefix + name);
+  const harm = await operator.command(async (kv) => {
+    const written = await Promise.all(keys.slice(1).map((key) => kv.put(key, 1)));
+    await Promise.all([kv.put(keys[0]!, 2), kv.put(keys[1]!, 2), kv.delete(keys[2]!)]);
+    return Math.max(...written.map(({ revision }) => revision));
+  });
+  if (harm instanceof Failure) return;
+  await job.pause(10, 3_000);
+  const entries = await operator.command(async (kv) => {
+    await kv.applyRollback(await kv.planRollback({ prefix, to: harm }));
+    return await listEntries(kv, prefix);
+  });
+  if (entries instanceof Failure) return;
+  const found = entries.map(({ key, value }) => `${key}=${value}`).join();
+  const wanted = keys.slice(1).map((key) => `${key}=1`).join();
+  if (found !== wanted) site.world.fail("backup", `A rollback has left ${found} for ${wanted}`);
+  site.world.hit("a rollback ends");
+}
+
+const BALLAST = "ballast/";
+const BALLAST_VALUE = "x".repeat(100_000);
+const SMALL_QUOTA_BYTES = 1_048_576;
+
+/** Writes ballast until the store refuses it, or has more than `sizeBytes` of it. */
+async function fill(job: Job, sizeBytes: number): Promise<void> {
+  for (let count = 0; count * BALLAST_VALUE.length <= sizeBytes; count++) {
+    const isFull = await job.insist("a write of ballast", async () => {
+      const result = await job.operator.command((kv) => kv.put(BALLAST + count, BALLAST_VALUE));
+      return result instanceof Failure ? result.code === "quota_exceeded" || result : false;
+    });
+    if (isFull) return;
+  }
+}
+
+/** A member comes back with a quota below the store's size, until the operator gives it more. */
+async function addSmallHost(job: Job): Promise<void> {
+  const { site, operator } = job;
+  await fill(job, SMALL_QUOTA_BYTES);
+  await site.turn();
+  const machine = job.take("lose");
+  if (machine === undefined) return;
+  await startEmpty(job, machine, { "quota-bytes": `${SMALL_QUOTA_BYTES}` });
+  await untilVoter(job, machine, () => /quota/.test(machine.run?.waitsFor ?? ""));
+  const result = await job.insist("a write beside the small host", async () => {
+    const written = await operator.command((kv) => kv.put("small", 1));
+    return written instanceof Failure && written.code === "quota_exceeded"
+      ? written.message
+      : written;
+  });
+  if (site.store.configurations.isSettledVoter(machine.nodeId) || typeof result === "string") {
+    site.world.fail(
+      "quota",
+      `${machine.name} has too little memory, and it votes or its quota counts`,
+    );
+  }
+  site.world.hit("a small host stays a learner");
+  await site.turn();
+  await shutDown(job, machine);
+  const { "quota-bytes": _small, ...flags } = machine.flags;
+  machine.flags = flags;
+  machine.start();
+  await untilVoter(job, machine);
+  job.machines.delete(machine);
+}

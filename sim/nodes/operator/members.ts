@@ -1,0 +1,269 @@
+/**
+ * The procedures that change the members: "Members" and "Lost volumes" in docs/operations.md.
+ *
+ * @module
+ */
+
+import { isVoter } from "@raftkv/core/raft";
+import { Failure } from "../clients/store_client.ts";
+import { DATA, type Flags, type Machine } from "../site/machine.ts";
+import type { Job, Procedure } from "./operator.ts";
+
+const MEMBERS_MAX = 5;
+
+/** The procedures. */
+export const MEMBER_PROCEDURES: readonly Procedure[] = [
+  {
+    name: "lost-disk",
+    what: "a member loses its data, and heals or is replaced at its address",
+    share: 0.6,
+    async run(job) {
+      const machine = job.take("lose");
+      if (machine === undefined) return;
+      await startEmpty(job, machine);
+      if (job.site.plan.heals && job.dice.chance(0.2)) {
+        await job.pause(10, 2_000);
+        await startEmpty(job, machine);
+      }
+      await untilVoter(job, machine);
+      job.site.world.hit(job.site.plan.heals ? "a member heals" : "a member is replaced");
+    },
+  },
+  {
+    name: "replace",
+    what: "a new machine replaces a member, which runs or is gone",
+    share: 0.5,
+    async run(job) {
+      const old = job.take("lose");
+      if (old === undefined) return;
+      dismiss(job, old);
+      if (job.dice.chance(0.4)) {
+        old.isEnabled = false;
+        old.cutPower();
+      }
+      const machine = await join(job, { replaces: old.nodeId! });
+      job.site.members.delete(old);
+      job.site.members.add(machine);
+      job.machines.delete(machine);
+      job.site.world.hit("a member is replaced");
+      await seeOff(job, old);
+    },
+  },
+  {
+    name: "add",
+    what: "a new machine joins",
+    share: 0.5,
+    async run(job) {
+      if (job.site.machines.size >= MEMBERS_MAX) return;
+      job.site.members.add(await join(job, {}));
+      job.site.world.hit("a member is added");
+    },
+  },
+  {
+    name: "remove",
+    what: "a member is removed",
+    share: 0.4,
+    async run(job) {
+      const { site, operator } = job;
+      const machine = site.members.size > 3 || job.dice.chance(0.2)
+        ? job.take("remove")
+        : undefined;
+      if (machine === undefined) return;
+      const id = machine.nodeId!;
+      dismiss(job, machine);
+      await job.insist(`the removal of ${id}`, async () => {
+        const result = await operator.command(async (kv) =>
+          await kv.changeMembers({ remove: [id], expectedIndex: (await kv.members()).index })
+        );
+        return isVoter(site.store.configurations.committed, id) && result instanceof Failure
+          ? result
+          : null;
+      });
+      site.members.delete(machine);
+      site.world.hit("a member is removed");
+      await seeOff(job, machine);
+    },
+  },
+  {
+    name: "move",
+    what: "a member starts at a new address, with its new --advertise",
+    share: 0.3,
+    async run(job) {
+      const { site, operator } = job;
+      // Members that move at once need a corrected list.
+      const isAlone = [...operator.jobs].every((other) =>
+        other === job || !other.name.startsWith("move")
+      );
+      const machine = isAlone ? job.take("restart") : undefined;
+      if (machine === undefined) return;
+      await shutDown(job, machine);
+      site.network.silent.add(machine.address);
+      machine.address = site.newAddress();
+      machine.flags = { ...machine.flags, advertise: machine.url };
+      machine.start();
+      await job.until(`the new URL of ${machine.name}`, () => {
+        correctUrls(job, machine);
+        return site.store.configurations.committed.members.some(({ url }) => url === machine.url);
+      });
+      site.world.hit("a member moves");
+    },
+  },
+  {
+    name: "clone",
+    what: "a machine from a member's image runs beside it, with or without its data",
+    share: 0.4,
+    async run(job) {
+      const original = job.take("restart");
+      if (original === undefined) return;
+      // A copy that joins is simply a new member.
+      if (original.flags["cluster"] === undefined || job.site.members.size === 1) return;
+      const clone = job.site.addMachine();
+      clone.flags = original.flags;
+      if (job.site.plan.heals && job.dice.chance(0.7)) {
+        await runEmptyClone(job, clone);
+      } else await runCloneWithData(job, { original, clone });
+      await job.site.turn();
+      job.site.retire(clone);
+    },
+  },
+];
+
+/** Stops a node and disables its service. */
+export async function shutDown(job: Job, machine: Machine): Promise<void> {
+  machine.isEnabled = false;
+  job.waitsFor = `the stop of ${machine.name}`;
+  await machine.stop();
+  await job.site.turn();
+}
+
+/** Lets a member lose its data, and starts it again as the manual says. */
+export async function startEmpty(job: Job, machine: Machine, flags: Flags = {}): Promise<void> {
+  const { site } = job;
+  const { nodeId } = machine;
+  site.store.dismissed.add(nodeId);
+  machine.wipe(site.store.revision);
+  await job.pause(10, 3_000);
+  if (!site.plan.heals) {
+    if (machine.flags["cluster"] !== undefined && job.dice.chance(0.4)) {
+      await startByMistake(job, machine);
+    }
+    machine.flags = { ...joinFlags(job, machine), replaces: nodeId! };
+  }
+  machine.flags = { ...machine.flags, ...flags };
+  machine.start();
+}
+
+/** Without healing, a service manager that starts the empty member must do no harm. */
+async function startByMistake(job: Job, machine: Machine): Promise<void> {
+  machine.expectedErrors = ["NotAMemberError"];
+  machine.start();
+  await job.pause(100, 4_000);
+  machine.wipe(job.site.store.revision);
+  machine.expectedErrors = [];
+}
+
+/** Waits until a node is a voter, or has a reason to stay a learner. */
+export async function untilVoter(
+  job: Job,
+  machine: Machine,
+  hasReason = () => false,
+): Promise<void> {
+  const { configurations, dismissed } = job.site.store;
+  await job.until(`the vote of ${machine.name}`, () => {
+    correctUrls(job, machine);
+    const { nodeId } = machine;
+    return hasReason() || !dismissed.has(nodeId) && configurations.isSettledVoter(nodeId);
+  });
+}
+
+/** Returns the settings with which a machine joins through the other members. */
+export function joinFlags({ site, dice }: Job, machine: Machine): Flags {
+  const urls = dice.shuffled(site.members).filter((each) => each !== machine).map(({ url }) => url);
+  return { join: urls.join() };
+}
+
+/** Gives a node `--join` with present URLs once no other member is at any URL that it knows. */
+function correctUrls(job: Job, machine: Machine): void {
+  const { site } = job;
+  if (
+    site.isHeld || knowsMember(job, machine) || site.members.size === 1 && site.members.has(machine)
+  ) return;
+  const { id: _id, cluster: _cluster, ...kept } = machine.flags;
+  machine.flags = { ...kept, ...joinFlags(job, machine) };
+  machine.kill();
+  machine.start();
+}
+
+function knowsMember({ site }: Job, machine: Machine): boolean {
+  const { cluster, join } = machine.flags;
+  const known = `${cluster},${join},${machine.configuration?.members.map(({ url }) => url)}`;
+  return [...site.members].some((member) => member !== machine && known.includes(member.url));
+}
+
+/** Starts a new machine with `--join`, and waits until it votes. */
+async function join(job: Job, flags: Flags): Promise<Machine> {
+  const { site } = job;
+  const machine = site.addMachine();
+  job.machines.set(machine, "restart");
+  machine.wipe(site.store.revision);
+  machine.flags = { ...joinFlags(job, machine), ...flags };
+  machine.start();
+  await untilVoter(job, machine);
+  return machine;
+}
+
+function dismiss({ site }: Job, machine: Machine): void {
+  site.store.dismissed.add(machine.nodeId);
+  machine.expectedErrors = ["NotAMemberError"];
+}
+
+/** Checks that a former member exits, also if it is started again, and takes its machine away. */
+async function seeOff(job: Job, machine: Machine): Promise<void> {
+  if (machine.isEnabled || job.dice.chance(0.5)) {
+    machine.start();
+    await job.until(
+      `the exit of ${machine.name}`,
+      () => machine.hasFailed || !knowsMember(job, machine),
+    );
+    if (machine.hasFailed) job.site.world.hit("a removed node exits");
+  }
+  job.site.retire(machine);
+}
+
+interface Twins {
+  readonly original: Machine;
+  readonly clone: Machine;
+}
+
+/** The clone stays for a while, in which others may restart the original or faults may hit it. */
+async function runEmptyClone(job: Job, clone: Machine): Promise<void> {
+  const { site } = job;
+  clone.expectedErrors = ["ConfigError", "NotAMemberError"];
+  clone.wipe(site.store.revision);
+  clone.start();
+  await job.pause(4_000, 15_000);
+  await job.until(
+    `a word from ${clone.name}`,
+    () => clone.hasFailed || !!clone.run?.waitsFor,
+  );
+  if (!clone.hasFailed) site.world.hit("an empty clone waits");
+}
+
+/** Two processes with the same votes are safe only while the others hear the first: no fault overlaps. */
+async function runCloneWithData(job: Job, { original, clone }: Twins): Promise<void> {
+  const { site } = job;
+  await site.hold(async () => {
+    site.startEnabled();
+    const others = [...site.members].filter((each) => each !== original && each.isEnabled);
+    const isLinked = () => others.every(({ run }) => run?.peers.has(original.nodeId!));
+    if (!await site.world.until(isLinked, CLONE_MS_MAX)) return;
+    original.drive.copyTo(clone.drive, DATA);
+    clone.expectedErrors = ["RunsTwiceError"];
+    clone.start();
+    await site.world.until(() => clone.hasFailed, CLONE_MS_MAX);
+    if (clone.hasFailed) site.world.hit("a clone with data exits");
+    site.retire(clone);
+  });
+}
+
+const CLONE_MS_MAX = 3_000;

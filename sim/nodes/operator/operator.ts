@@ -1,0 +1,162 @@
+/**
+ * The person who follows the manual: their shell, their patience, and their care not to lose a majority.
+ *
+ * @module
+ */
+
+import { type Client, connect, KvError } from "@raftkv/client";
+import { connectOptionsOf } from "../clients/native_client.ts";
+import { PlainClient } from "../clients/plain_client.ts";
+import { Failure, type Program } from "../clients/store_client.ts";
+import type { Happening } from "../plan.ts";
+import type { Machine } from "../site/machine.ts";
+import type { Site } from "../site/site.ts";
+import type { Dice } from "../world/dice.ts";
+import { Process } from "../world/process.ts";
+
+/** A procedure of the manual. */
+export interface Procedure extends Happening {
+  /** Carries it out. It does nothing if the cluster is in no state for it. */
+  run(job: Job): Promise<void>;
+}
+
+/** A backup file. */
+export interface Backup {
+  readonly bytes: Uint8Array;
+  readonly revision: number;
+}
+
+/** The state that all procedures share. */
+export class Operator {
+  readonly site: Site;
+  /** The procedures in progress. */
+  readonly jobs = new Set<Job>();
+  /** The backups of the present store that were saved by command. */
+  backups: Backup[] = [];
+  /** Whether a procedure has filled the store. */
+  hasBallast = false;
+  /** The highest revision that a client was told. */
+  acknowledgedRevision: () => number = () => 0;
+  readonly #process: Process;
+  readonly #dice: Dice;
+  #count = 0;
+
+  constructor(site: Site) {
+    this.site = site;
+    this.#process = new Process(site.world, "10.2.0.1");
+    this.#dice = site.world.diceFor("operator");
+  }
+
+  /** Runs steps as one job, which holds its machines until it ends. */
+  async carryOut<T>(name: string, steps: (job: Job) => Promise<T>): Promise<T> {
+    const job = new Job(this, `${name} ${++this.#count}`);
+    this.jobs.add(job);
+    job.note("begins");
+    const result = await steps(job);
+    job.note("ends");
+    this.jobs.delete(job);
+    return result;
+  }
+
+  /** Returns the operator's shell, with these endpoints. */
+  programFor(endpoints: readonly string[], timeoutMs = COMMAND_MS): Program {
+    const { network } = this.site;
+    return { network, process: this.#process, dice: this.#dice, endpoints, timeoutMs };
+  }
+
+  /** Returns a client that talks to one machine. */
+  curl({ url }: Machine, timeoutMs = COMMAND_MS): PlainClient {
+    return new PlainClient(this.programFor([url], timeoutMs));
+  }
+
+  /** Runs a command against the members. Returns its failure instead of throwing it. */
+  async command<T>(work: (kv: Client) => Promise<T>): Promise<T | Failure> {
+    const endpoints = [...this.site.members].map(({ url }) => url);
+    await using kv = connect({ ...connectOptionsOf(this.programFor(endpoints)), discover: false });
+    return await orFailure(work(kv));
+  }
+}
+
+const COMMAND_MS = 3_000;
+
+/** Returns the result of a request, or its failure. */
+export async function orFailure<T>(request: Promise<T>): Promise<T | Failure> {
+  try {
+    return await request;
+  } catch (error) {
+    if (error instanceof Failure || error instanceof KvError) return new Failure(error);
+    throw error;
+  }
+}
+
+/** The effect of a job on a member. */
+export type Purpose = "restart" | "lose" | "remove";
+
+/** One procedure in progress. */
+export class Job {
+  readonly name: string;
+  readonly operator: Operator;
+  readonly site: Site;
+  readonly dice: Dice;
+  /** The machines that no other job may touch. */
+  readonly machines = new Map<Machine, Purpose>();
+  /** The reason of its present or last wait. */
+  waitsFor = "its turn";
+
+  constructor(operator: Operator, name: string) {
+    this.operator = operator;
+    this.site = operator.site;
+    this.name = name;
+    this.dice = operator.site.world.diceFor(name);
+  }
+
+  /** Adds a line to the trace. */
+  note(what: string): void {
+    this.site.world.note(`operator, ${this.name}: ${what}`);
+  }
+
+  /** Takes a member that no other job has; undefined if there is none, or a majority would be at risk. */
+  take(purpose: Purpose, among: Iterable<Machine> = this.site.members): Machine | undefined {
+    const { members } = this.site;
+    const taken = new Map([...this.operator.jobs].flatMap((job) => [...job.machines]));
+    const purposes = [purpose, ...[...members].map((member) => taken.get(member))];
+    const count = (wanted: Purpose) => purposes.filter((each) => each === wanted).length;
+    if (2 * count("lose") >= members.size - count("remove")) return undefined;
+    const machine = this.dice.pick(
+      [...among].filter((each) => members.has(each) && !taken.has(each)),
+    );
+    if (machine !== undefined) this.machines.set(machine, purpose);
+    return machine;
+  }
+
+  /** Waits for a condition, and then for the operator's turn. */
+  async until(what: string, holds: () => boolean): Promise<void> {
+    this.waitsFor = what;
+    await this.site.world.until(holds);
+    await this.site.turn();
+  }
+
+  /** Waits for a random time, and then for the operator's turn. */
+  async pause(leastMs: number, mostMs: number): Promise<void> {
+    await this.site.world.sleep(this.dice.scaled(leastMs, mostMs));
+    await this.site.turn();
+  }
+
+  /** Repeats a request until it succeeds. */
+  async insist<T>(what: string, request: () => Promise<T | Failure>): Promise<T> {
+    for (;;) {
+      const result = await orFailure(request());
+      if (!(result instanceof Failure)) return result;
+      this.waitsFor = `${what}, which fails with ${result.code}: ${result.message}`;
+      if (result.code === "internal") this.site.world.fail("exception", this.waitsFor);
+      await this.site.world.sleep(RETRY_MS);
+    }
+  }
+
+  /** Waits until a node serves linearizable reads, as `ready` of the manual does. */
+  async ready(machine: Machine): Promise<void> {
+    await this.insist(`a read at ${machine.name}`, () => this.operator.curl(machine).get("ready"));
+  }
+}
+
+const RETRY_MS = 300;

@@ -1,0 +1,86 @@
+/**
+ * The choices of a seed before a run of whole nodes begins.
+ *
+ * @module
+ */
+
+import { STATE_VERSIONS } from "@raftkv/core/kv";
+import type { PlanLimits } from "@raftkv/sim";
+import { Dice } from "./world/dice.ts";
+
+/** The cluster, its settings, and what happens to it. */
+export interface Plan {
+  /** The number of members at the first start. */
+  readonly founders: number;
+  /** Whether the nodes have `--heal on`. */
+  readonly heals: boolean;
+  /** The value of `--cluster-version-max` until a rolling restart removes it; null for none. */
+  readonly versionMax: number | null;
+  /** The value of `--snapshot-log-bytes-min`. */
+  readonly snapshotLogBytes: number;
+  /** Whether the nodes write scheduled backups. */
+  readonly hasBackups: boolean;
+  /** The usual time of a packet. */
+  readonly latencyMs: number;
+  /** The usual time of a sync. */
+  readonly syncMs: number;
+  /** The work between two readings of a node's clock. */
+  readonly workMs: number;
+  /** The mean time between two requests of the clients. */
+  readonly requestMs: number;
+  /** The mean time between two faults. */
+  readonly faultMs: number;
+  /** The mean time between the starts of two procedures. */
+  readonly procedureMs: number;
+  /** The time in which faults and procedures begin. */
+  readonly stormMs: number;
+  /** The names of the faults, procedures and disasters that may happen. */
+  readonly faults: readonly string[];
+}
+
+/** Something that may happen in a run, by the name that `--without` takes. */
+export interface Happening {
+  readonly name: string;
+  /** Its description in the help. */
+  readonly what: string;
+  /** The share of the runs in which it may happen. */
+  readonly share: number;
+}
+
+/** Draws the plan of a seed. Limits only take away from it. */
+export function drawPlan(
+  seed: number,
+  happenings: readonly Happening[],
+  { without = [], stormMsMax = Infinity }: PlanLimits,
+): Plan {
+  const dice = new Dice(seed, "plan");
+  const versions = Object.values(STATE_VERSIONS)
+    .filter((version) => version >= STATE_VERSIONS.extended && version < STATE_VERSIONS.latest);
+  return {
+    founders: dice.pick([1, 3, 3, 3, 3, 3, 3, 3, 4, 5])!,
+    heals: dice.chance(0.75),
+    versionMax: dice.chance(0.2) ? dice.pick(versions)! : null,
+    snapshotLogBytes: Math.round(dice.scaled(2_000, 60_000)),
+    hasBackups: dice.chance(0.25),
+    latencyMs: dice.scaled(0.1, 8),
+    syncMs: dice.scaled(0.2, 15),
+    workMs: dice.scaled(0.002, 0.2),
+    requestMs: dice.scaled(60, 300),
+    faultMs: dice.scaled(1_000, 6_000),
+    procedureMs: dice.scaled(1_500, 5_000),
+    stormMs: Math.min(stormMsMax, Math.round(dice.between(12_000, 30_000))),
+    faults: happenings.filter(({ share }) => dice.chance(share)).map(({ name }) => name)
+      .filter((name) => !without.includes(name)),
+  };
+}
+
+/** Returns a plan in one line. */
+export function describePlan(plan: Plan): string {
+  return [
+    `${plan.founders} nodes`,
+    ...plan.heals ? ["healing"] : [],
+    ...plan.versionMax === null ? [] : [`version ${plan.versionMax}`],
+    ...plan.hasBackups ? ["scheduled backups"] : [],
+    plan.faults.join(" ") || "no faults",
+  ].join(", ");
+}

@@ -1,0 +1,65 @@
+/**
+ * The promises that a run of whole nodes checks, and the situations that a batch must reach.
+ *
+ * @module
+ */
+
+import { HISTORY_RULES } from "@raftkv/sim/history";
+
+/** The promises, with their numbers in docs/internals/testing.md. */
+export const RULES = {
+  oneLeader: "I1 election safety",
+  acknowledged: HISTORY_RULES.acknowledged,
+  phantom: HISTORY_RULES.phantom,
+  exactlyOnce: HISTORY_RULES.exactlyOnce,
+  serializable: HISTORY_RULES.serializable,
+  fresh: HISTORY_RULES.fresh,
+  watch: HISTORY_RULES.watch,
+  fencing: HISTORY_RULES.fencing,
+  majority: "I38 a connected majority serves",
+  deadline: "I39 every request ends",
+  equalStates: "I45 members agree",
+  quota: "I54 a full store refuses nothing but growth",
+  secondStore: "I55 empty members found no second store",
+  place: "I56 no member loses its place",
+  procedure: "I60 a procedure ends, or says what it waits for",
+  time: "I61 a node does not go back in time",
+  leaderChange: "I62 a change of leader fails no request",
+  backup: "I63 backups and rollbacks bring back the state of their revision",
+  exception: "I64 no unexpected error",
+} as const;
+
+/** One of {@linkcode RULES}. */
+export type Rule = keyof typeof RULES;
+
+/** The situations that a large batch of seeds must reach. */
+export const MARKS = [
+  "a bare majority serves",
+  "a majority serves although a voter's log lacks another",
+  "a rolling restart ends",
+  "the cluster version is raised",
+  "a member heals",
+  "a member is replaced",
+  "a member is added",
+  "a member is removed",
+  "a member moves",
+  "a removed node exits",
+  "an empty clone waits",
+  "a clone with data exits",
+  "a small host stays a learner",
+  "a full store takes writes again",
+  "a rollback ends",
+  "a saved backup is restored",
+  "a scheduled backup is restored",
+  "a cluster is recovered from one member",
+  "a node installs a snapshot",
+  "a restarted node serves a stale read without a leader",
+  "a plain write outlives a change of leader",
+  "a write of unknown outcome took effect",
+  "a write is reported as not applied",
+  "a watch delivers events",
+  "a lock changes hands",
+] as const;
+
+/** One of {@linkcode MARKS}. */
+export type Mark = typeof MARKS[number];

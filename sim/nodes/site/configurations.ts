@@ -1,0 +1,56 @@
+/**
+ * The configurations of a cluster that may decide an election, as an observer of all nodes knows them.
+ *
+ * @module
+ */
+
+import { type Configuration, isJoint, type NodeId } from "@raftkv/core/raft";
+
+/** The configuration of one node, and the index at which it is in force. */
+export interface Membership {
+  readonly index: number;
+  readonly isCommitted: boolean;
+  readonly configuration: Configuration;
+}
+
+/** The newest committed configuration, and the later ones that some log has held. */
+export class Configurations {
+  #committed: Membership;
+  readonly #uncommitted = new Map<Configuration, number>();
+
+  constructor(first: Configuration) {
+    this.#committed = { index: -1, isCommitted: true, configuration: first };
+  }
+
+  /** The newest committed configuration. */
+  get committed(): Configuration {
+    return this.#committed.configuration;
+  }
+
+  /** Takes the configuration of a node. Returns whether it is a newly committed one. */
+  observe(membership: Membership): boolean {
+    const { index, isCommitted, configuration } = membership;
+    if (index <= this.#committed.index || configuration.members.length === 0) return false;
+    if (!isCommitted) {
+      this.#uncommitted.set(configuration, index);
+      return false;
+    }
+    this.#committed = membership;
+    for (const [each, at] of this.#uncommitted) if (at <= index) this.#uncommitted.delete(each);
+    return true;
+  }
+
+  /** Whether a member votes, and no change of the voters is half done. */
+  isSettledVoter(id: NodeId | null): boolean {
+    return id !== null && !isJoint(this.committed) && this.committed.voters.includes(id);
+  }
+
+  /** Whether these members are a majority of every set of voters that may decide an election. */
+  isQuorum(ids: readonly (NodeId | null)[]): boolean {
+    return [this.committed, ...this.#uncommitted.keys()]
+      .flatMap(({ voters, votersOutgoing }) => [voters, votersOutgoing])
+      .every((voters) =>
+        voters.length === 0 || 2 * voters.filter((id) => ids.includes(id)).length > voters.length
+      );
+  }
+}

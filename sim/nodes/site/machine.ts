@@ -1,0 +1,180 @@
+/**
+ * A machine with a disk, settings and a service manager, on which a node runs again and again.
+ *
+ * @module
+ */
+
+import type { Configuration, NodeId } from "@raftkv/core/raft";
+import { loadNodeConfig, type NodeEvent } from "@raftkv/server";
+import type { Plan } from "../plan.ts";
+import type { Dice } from "../world/dice.ts";
+import { Drive } from "../world/drive.ts";
+import type { Network } from "../world/network.ts";
+import { Process } from "../world/process.ts";
+import { virtualHost } from "../world/virtual_host.ts";
+import type { World } from "../world/world.ts";
+import { type Exit, NodeRun } from "./node_run.ts";
+import { PastState } from "./past_state.ts";
+
+/** Settings by the names of their flags. */
+export type Flags = Readonly<Record<string, string>>;
+
+/** The data directory of every machine. */
+export const DATA = "/var/lib/raftkv";
+
+/** The surroundings of a machine. */
+export interface Surroundings {
+  readonly world: World;
+  readonly network: Network;
+  readonly plan: Plan;
+  /** The settings that all machines share. */
+  readonly flags: Flags;
+}
+
+/** A machine of the site. */
+export class Machine {
+  readonly name: string;
+  readonly drive: Drive;
+  /** Its IP address. */
+  address: string;
+  /** Its own settings, which the next start reads. */
+  flags: Flags = {};
+  /** The running process, or null. */
+  run: NodeRun | null = null;
+  /** Whether the service manager starts the node again after a crash. */
+  isEnabled = false;
+  /** The member whose data is on the disk; null until a node has run on it. */
+  nodeId: NodeId | null = null;
+  /** The last configuration that its node had. */
+  configuration: Configuration | null = null;
+  /** The least that its node must still know. */
+  past = new PastState(0);
+  /** The names of the errors with which the operator expects its node to exit. */
+  expectedErrors: readonly string[] = [];
+  /** Whether its last process has ended with such an error. */
+  hasFailed = false;
+  /** The factor by which its processor is slower than usual. */
+  #slowness = 1;
+  readonly #site: Surroundings;
+  readonly #dice: Dice;
+
+  constructor(site: Surroundings, name: string, address: string) {
+    this.#site = site;
+    this.name = name;
+    this.address = address;
+    this.#dice = site.world.diceFor(name);
+    this.drive = new Drive(site.world.diceFor(`disk of ${name}`), site.plan.syncMs);
+  }
+
+  /** The URL of its port. */
+  get url(): string {
+    return `http://${this.address}:${PORT}`;
+  }
+
+  /** Whether its node runs, with no fault of the machine. */
+  get isHealthy(): boolean {
+    return this.run?.process.isPaused === false && this.drive.extraMs === 0 && this.#slowness === 1;
+  }
+
+  /** Slows the processor down by a factor; 1 for its usual speed. */
+  slowDown(factor: number): void {
+    this.#slowness = factor;
+    if (this.run !== null) this.run.process.workMs = this.#site.plan.workMs * factor;
+  }
+
+  /** Enables the service, and starts the node unless it runs. */
+  start(): void {
+    this.isEnabled = true;
+    if (this.run !== null) return;
+    const { world, network } = this.#site;
+    const flags = { ...this.#site.flags, listen: `${this.address}:${PORT}`, ...this.flags };
+    this.#note(`starts ${Object.entries(this.flags).flat().join(" ")}`);
+    network.silent.delete(this.address);
+    this.hasFailed = false;
+    const process = new Process(world, this.address);
+    const aheadMs = this.#dice.between(-CLOCK_ERROR_MS_MAX, CLOCK_ERROR_MS_MAX);
+    const run: NodeRun = new NodeRun({
+      process,
+      host: virtualHost(process, { network, drive: this.drive, dice: this.#dice, aheadMs }),
+      config: loadNodeConfig({ flags: { ...flags, data: DATA }, env: ENVIRONMENT, file: null }),
+      onEvent: (event) => this.#onEvent(run, event),
+      onExit: (exit) => this.#onExit(run, exit),
+    });
+    this.run = run;
+    this.slowDown(this.#slowness);
+  }
+
+  /** Tells the node to stop, and resolves once its process has gone. */
+  async stop(): Promise<void> {
+    if (this.run === null) return;
+    this.#note("is told to stop");
+    await this.run.stop();
+  }
+
+  /** Kills the node. The operating system closes its sockets and keeps its writes. */
+  kill(): void {
+    this.run?.crash({ isPowerCut: false });
+  }
+
+  /** Cuts the power until the next start. */
+  cutPower(): void {
+    this.#note("loses its power");
+    this.run?.crash({ isPowerCut: true });
+    this.drive.cutPower();
+    this.#site.network.silent.add(this.address);
+  }
+
+  /**
+   * Kills the node, disables the service, and empties the data directory.
+   *
+   * @param revision The revision that the store has reached, which a new node must catch up with.
+   */
+  wipe(revision: number): void {
+    this.kill();
+    this.#note("loses its data");
+    this.drive.empty(DATA);
+    this.isEnabled = false;
+    this.nodeId = this.configuration = null;
+    this.past = new PastState(revision);
+  }
+
+  #onEvent(run: NodeRun, event: NodeEvent): void {
+    if (!run.process.isAlive) return;
+    const { kind, ...fields } = event;
+    this.#note(`${kind} ${Object.values(fields).join(" ")}`);
+    if (event.kind === "joining") run.waitsFor = event.problem;
+    if (event.kind === "peer_up") run.peers.add(event.peer);
+    if (event.kind === "peer_down") run.peers.delete(event.peer);
+    const isUnexpected = kind === "internal_error" || kind === "backup_failed" ||
+      kind === "damaged";
+    if (!isUnexpected) return;
+    const detail = "error" in event ? stackOf(event.error) : JSON.stringify(fields);
+    this.#site.world.fail("exception", `${this.name} reports ${kind}: ${detail}`);
+  }
+
+  #onExit(run: NodeRun, exit: Exit): void {
+    this.run = null;
+    this.drive.files.kill();
+    this.past.onExit(run, exit);
+    this.#note(exit.kind === "failed" ? `exits: ${exit.error}` : `has ${exit.kind}`);
+    if (exit.kind !== "failed") return;
+    const { name } = exit.error as Error;
+    this.isEnabled = false;
+    this.hasFailed = true;
+    if (this.expectedErrors.includes(name)) return;
+    const rule = name === "NotAMemberError" || name === "RunsTwiceError" ? "place" : "exception";
+    this.#site.world.fail(rule, `${this.name} (${this.nodeId}) exits: ${stackOf(exit.error)}`);
+  }
+
+  #note(what: string): void {
+    this.#site.world.note(`${this.name} ${what}`);
+  }
+}
+
+function stackOf(error: unknown): string {
+  return error instanceof Error ? error.stack ?? error.message : String(error);
+}
+
+const PORT = 8_001;
+const CLOCK_ERROR_MS_MAX = 200;
+const ENVIRONMENT = { RAFTKV_SECRET: "the secret of a simulated cluster" };

@@ -1,0 +1,96 @@
+/**
+ * One process of a real node, from its start to its exit.
+ *
+ * @module
+ */
+
+import type { NodeStatus } from "@raftkv/core/raft";
+import type { NodeConfig, NodeEvent } from "@raftkv/server";
+import { type Host, startNodeOn, type StoreNode } from "@raftkv/server/internal";
+import type { Process } from "../world/process.ts";
+
+/** The way in which a process has ended. */
+export type Exit =
+  | { readonly kind: "stopped" | "crashed" }
+  | { readonly kind: "failed"; readonly error: unknown };
+
+/** Dependencies of a process. */
+export interface NodeRunOptions {
+  readonly process: Process;
+  readonly host: Host;
+  readonly config: NodeConfig;
+  readonly onEvent: (event: NodeEvent) => void;
+  /** Called once, after the process has gone. */
+  readonly onExit: (exit: Exit) => void;
+}
+
+/** Does for a node what `raftkv serve` does. */
+export class NodeRun {
+  readonly process: Process;
+  /** The node; null while it starts. */
+  node: StoreNode | null = null;
+  /** The node's status after the last event; null while it starts. */
+  status: NodeStatus | null = null;
+  /** The last reason that the node has given for waiting. */
+  waitsFor: string | null = null;
+  /** The peers that it has a link to. */
+  readonly peers = new Set<string>();
+  /** The time in which it was not paused and had a sound disk and processor. */
+  healthyMs = 0;
+  /** The number of snapshots that it has received. */
+  installs = 0;
+  /** Whether it has served a stale read. */
+  hasServedState = false;
+  /** Whether it was told to stop. */
+  isStopping = false;
+  readonly #options: NodeRunOptions;
+  readonly #start = new AbortController();
+  readonly #ended = Promise.withResolvers<void>();
+
+  constructor(options: NodeRunOptions) {
+    this.#options = options;
+    this.process = options.process;
+    this.process.after(0, () => {
+      this.#serve().then(
+        () => this.#exit({ kind: "stopped" }),
+        (error) => {
+          const isAborted = this.#start.signal.aborted && error === this.#start.signal.reason;
+          this.#exit(isAborted ? { kind: "stopped" } : { kind: "failed", error });
+        },
+      );
+    });
+  }
+
+  /** Sends SIGTERM, and resolves once the process has gone. */
+  stop(): Promise<void> {
+    this.isStopping = true;
+    this.process.after(0, () => {
+      this.#start.abort();
+      void this.node?.close();
+    });
+    return this.#ended.promise;
+  }
+
+  /** Ends the process at once. */
+  crash({ isPowerCut }: { readonly isPowerCut: boolean }): void {
+    this.#exit({ kind: "crashed" }, isPowerCut);
+  }
+
+  async #serve(): Promise<void> {
+    const { host, config, onEvent } = this.#options;
+    const { signal } = this.#start;
+    this.node = await startNodeOn(host, config, { onEvent, signal, storeSizes: STORE_SIZES });
+    if (signal.aborted) void this.node.close();
+    await this.node.finished;
+  }
+
+  #exit(exit: Exit, isPowerCut = false): void {
+    if (!this.process.isAlive) return;
+    this.process.kill({ isPowerCut });
+    this.#options.onExit(exit);
+    this.#ended.resolve();
+  }
+}
+
+/** With small segments a short run rotates and compacts its log. */
+const STORE_SIZES = { segmentBytesMax: 16_384, reserveBytes: 4_096 };

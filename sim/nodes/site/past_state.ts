@@ -1,0 +1,51 @@
+/**
+ * The state that a node had, and therefore owes to its readers after a start.
+ *
+ * @module
+ */
+
+import type { Exit, NodeRun } from "./node_run.ts";
+
+/** Follows the processes that run on one data directory. */
+export class PastState {
+  #revision: number;
+  #isKept = false;
+  /** The revisions that the running process has applied, with the time for which it had been healthy. */
+  #applied: { readonly healthyMs: number; readonly revision: number }[] = [];
+
+  /** @param revision The revision of the store when the directory was new. */
+  constructor(revision: number) {
+    this.#revision = revision;
+  }
+
+  /** The least revision that a stale read or a new watch may show. */
+  get revision(): number {
+    return this.#revision;
+  }
+
+  /** Whether the last process stopped cleanly with a state, so that the next one needs no quorum. */
+  get isKept(): boolean {
+    return this.#isKept;
+  }
+
+  /** Notes the revision of the running process. */
+  observe({ healthyMs, status }: NodeRun): void {
+    const revision = status?.revision ?? 0;
+    if (revision > (this.#applied.at(-1)?.revision ?? 0)) {
+      this.#applied.push({ healthyMs, revision });
+    }
+  }
+
+  /** Takes over what a process has left. */
+  onExit(run: NodeRun, { kind }: Exit): void {
+    const isClean = kind === "stopped";
+    const keptMs = isClean ? Infinity : run.healthyMs - LOST_MS_MAX;
+    const last = this.#applied.findLast(({ healthyMs }) => healthyMs <= keptMs);
+    this.#revision = Math.max(this.#revision, last?.revision ?? 0);
+    this.#isKept = isClean && run.hasServedState;
+    this.#applied = [];
+  }
+}
+
+/** The time before a crash whose entries a node may forget. */
+const LOST_MS_MAX = 1_500;

@@ -1,0 +1,56 @@
+/**
+ * One store, from its first start or restore until the next disaster, as an observer of all its nodes
+ * knows it.
+ *
+ * @module
+ */
+
+import { type Configuration, isVoter, type NodeId, type NodeStatus } from "@raftkv/core/raft";
+import type { World } from "../world/world.ts";
+import { Configurations, type Membership } from "./configurations.ts";
+
+/** Checks leaders and changes of the voters as they happen. */
+export class Store {
+  readonly configurations: Configurations;
+  /** The members that the operator has given up: removed, replaced, or without their disk. */
+  readonly dismissed = new Set<NodeId | null>();
+  /** The highest revision that any node has applied. */
+  revision = 0;
+  /** The highest term that has had a leader. */
+  term = 0;
+  /** Whether all its founders have been seen with a leader. */
+  isSetUp = false;
+  readonly #world: World;
+  readonly #leaders = new Map<number, NodeId>();
+
+  constructor(world: World, first: Configuration) {
+    this.#world = world;
+    this.configurations = new Configurations(first);
+  }
+
+  /** Takes the state of a node after an event. */
+  observe({ id, role, term, revision }: NodeStatus, membership: Membership): void {
+    this.revision = Math.max(this.revision, revision);
+    if (role === "leader") this.#checkLeader(id, term);
+    const before = this.configurations.committed;
+    if (this.configurations.observe(membership)) this.#checkChange(before);
+  }
+
+  #checkLeader(id: NodeId, term: number): void {
+    const other = this.#leaders.get(term) ?? id;
+    if (other !== id) this.#world.fail("oneLeader", `${other} and ${id} lead in term ${term}`);
+    this.#leaders.set(term, id);
+    this.term = Math.max(this.term, term);
+  }
+
+  #checkChange(before: Configuration): void {
+    const { committed } = this.configurations;
+    const { voters, votersOutgoing, learners } = committed;
+    this.#world.note(
+      `committed: voters ${voters}; outgoing ${votersOutgoing}; learners ${learners}`,
+    );
+    const lost = before.voters.find((id) => !isVoter(committed, id) && !this.dismissed.has(id));
+    if (lost === undefined) return;
+    this.#world.fail("place", `${lost} has its data, and the voters are now ${voters.join(", ")}`);
+  }
+}

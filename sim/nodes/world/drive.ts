@@ -1,0 +1,166 @@
+/**
+ * The disk of a machine: files in memory, whose operations take virtual time.
+ *
+ * @module
+ */
+
+import { basename, dirname } from "node:path/posix";
+import type { Disk, FileReader, FileWriter } from "@raftkv/server/internal";
+import { type DiskWait, virtualVfs, WALL_AT_START_MS } from "@raftkv/sim/internal";
+import type { Directory, File, Vfs } from "@raftkv/storage";
+import { MemoryVfs } from "@raftkv/storage/memory";
+import type { Dice } from "./dice.ts";
+import type { Process } from "./process.ts";
+
+/** A disk that outlives the processes of its machine. */
+export class Drive {
+  /** The files, without delays: as an operator sees them. */
+  readonly files = new MemoryVfs();
+  /** The time that each operation takes beyond the usual. While it is infinite, the disk hangs. */
+  extraMs = 0;
+  readonly #dice: Dice;
+  readonly #syncMs: number;
+  readonly #modifiedMs = new Map<string, number>();
+
+  /** @param syncMs The usual time of a sync. */
+  constructor(dice: Dice, syncMs: number) {
+    this.#dice = dice;
+    this.#syncMs = syncMs;
+  }
+
+  /** Returns the disk as a process sees it. */
+  mount(process: Process): Disk {
+    const wait: DiskWait = async (kind) => {
+      const usualMs = this.#dice.between(0.5, 1.5) * (kind === "sync" ? this.#syncMs : CACHED_MS);
+      while (this.extraMs === Infinity) await process.wait(HANG_POLL_MS);
+      await process.wait(usualMs + this.extraMs);
+    };
+    return new MountedDisk({
+      files: this.files,
+      vfs: virtualVfs(this.files, wait),
+      wait,
+      modifiedMs: this.#modifiedMs,
+      dateMs: () => Math.floor(WALL_AT_START_MS + process.nowMs()),
+    });
+  }
+
+  /** Loses or tears what was not synced. */
+  cutPower(): void {
+    this.files.crash(this.#dice.random);
+  }
+
+  /** Deletes all files of a directory. */
+  empty(directory: string): void {
+    for (const name of this.files.fileNames(directory)) this.files.removeFile(directory, name);
+  }
+
+  /** Copies the files of a directory to another disk. */
+  copyTo(other: Drive, directory: string): void {
+    for (const name of this.files.fileNames(directory)) {
+      other.files.writeFile(directory, { name, bytes: this.files.readFile(directory, name) });
+    }
+  }
+}
+
+/** The time of an operation that the page cache serves. */
+const CACHED_MS = 0.05;
+const HANG_POLL_MS = 20;
+
+interface Mount {
+  readonly files: MemoryVfs;
+  readonly vfs: Vfs;
+  readonly wait: DiskWait;
+  /** The times of the files that were opened for writing, by path. */
+  readonly modifiedMs: Map<string, number>;
+  readonly dateMs: () => number;
+}
+
+class MountedDisk implements Disk {
+  readonly vfs: Vfs;
+  readonly #mount: Mount;
+
+  constructor(mount: Mount) {
+    this.#mount = mount;
+    this.vfs = mount.vfs;
+  }
+
+  async list(directory: string): Promise<readonly string[] | null> {
+    await this.#mount.wait("read");
+    return await (await this.vfs.openDirectory(directory))?.list() ?? null;
+  }
+
+  async stat(path: string): ReturnType<Disk["stat"]> {
+    const file = await this.#open(path);
+    if (file === null) return null;
+    const modifiedMs = this.#mount.modifiedMs.get(path) ?? null;
+    return { sizeBytes: await file.sizeBytes(), modifiedMs };
+  }
+
+  async openReader(path: string): Promise<FileReader | null> {
+    const file = await this.#open(path);
+    if (file === null) return null;
+    let offsetBytes = 0;
+    return {
+      async read(space) {
+        const count = await file.readAt(offsetBytes, space);
+        offsetBytes += count;
+        return count === 0 ? null : count;
+      },
+      [Symbol.dispose]: () => file.close(),
+    };
+  }
+
+  async openWriter(path: string, mode: "append" | "replace"): Promise<FileWriter> {
+    const { wait, modifiedMs, dateMs } = this.#mount;
+    const found = mode === "append" ? await this.#open(path) : null;
+    const file = found ?? await (await this.#directory(dirname(path))).create(basename(path));
+    modifiedMs.set(path, dateMs());
+    return {
+      async write(bytes) {
+        await wait("change");
+        file.writeAt(await file.sizeBytes(), bytes);
+      },
+      sync: () => file.syncData(),
+      [Symbol.dispose]: () => file.close(),
+    };
+  }
+
+  readTail(path: string, bytesMax: number): Uint8Array | null {
+    const { files } = this.#mount;
+    if (!files.fileNames(dirname(path)).includes(basename(path))) return null;
+    return files.readFile(dirname(path), basename(path)).slice(-bytesMax);
+  }
+
+  async rename(from: string, to: string): Promise<void> {
+    await (await this.#directory(dirname(from))).rename(basename(from), basename(to));
+  }
+
+  async remove(path: string): Promise<void> {
+    if (await this.#open(path) === null) return;
+    await (await this.#directory(dirname(path))).remove(basename(path));
+  }
+
+  async makeDirectory(path: string): Promise<void> {
+    await this.#mount.wait("sync");
+    await this.vfs.createDirectory(path);
+  }
+
+  async syncDirectory(path: string): Promise<void> {
+    await (await this.#directory(path)).sync();
+  }
+
+  freeBytes(): Promise<null> {
+    return Promise.resolve(null);
+  }
+
+  async #open(path: string): Promise<File | null> {
+    if ((await this.list(dirname(path)))?.includes(basename(path)) !== true) return null;
+    return await (await this.#directory(dirname(path))).open(basename(path), "write");
+  }
+
+  async #directory(path: string): Promise<Directory> {
+    const directory = await this.vfs.openDirectory(path);
+    if (directory === null) throw new Error(`Cannot open "${path}": There is no such directory`);
+    return directory;
+  }
+}

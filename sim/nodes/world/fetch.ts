@@ -1,0 +1,145 @@
+/**
+ * `fetch` over the virtual network, with the habits and the errors of Deno's.
+ *
+ * @module
+ */
+
+import { concatBytes } from "@raftkv/core/bytes";
+import type { Network } from "./network.ts";
+import type { Process } from "./process.ts";
+import { requestHead, type ResponseHead, SocketReader } from "./socket_reader.ts";
+
+/**
+ * The way in which a program uses connections.
+ *
+ * - `single`: one for each request.
+ * - `pooled`: it keeps them, and sends each request once.
+ * - `resending`: as Deno, it sends a request again if a kept connection breaks before the response,
+ *   and reports only the second failure.
+ */
+export type Habit = "single" | "pooled" | "resending";
+
+/** The HTTP/1.1 client of a process. */
+export class HttpClient {
+  readonly #network: Network;
+  readonly #process: Process;
+  readonly #habit: Habit;
+  /** The idle connections by host and port. */
+  readonly #pool = new Map<string, SocketReader[]>();
+
+  constructor(network: Network, process: Process, habit: Habit) {
+    this.#network = network;
+    this.#process = process;
+    this.#habit = habit;
+  }
+
+  /** Sends a request whose body is a string, bytes or absent. */
+  readonly fetch = (input: string, init: RequestInit = {}): Promise<Response> => {
+    const signal = init.signal ?? new AbortController().signal;
+    if (signal.aborted) return Promise.reject(signal.reason);
+    return new Promise((resolve, reject) => {
+      const onAbort = () => reject(signal.reason);
+      signal.addEventListener("abort", onAbort);
+      const url = new URL(input);
+      this.#send(url, encodeRequest(url, init), signal).then(resolve, reject)
+        .finally(() => signal.removeEventListener("abort", onAbort));
+    });
+  };
+
+  async #send(url: URL, request: Uint8Array, signal: AbortSignal): Promise<Response> {
+    for (;;) {
+      const kept = this.#takeIdle(url.host);
+      const reader = kept ?? await this.#connect(url);
+      const close = () => reader.socket.close();
+      const receivedBytes = reader.receivedBytes;
+      signal.addEventListener("abort", close);
+      const finish = (isReusable: boolean) => {
+        signal.removeEventListener("abort", close);
+        if (!isReusable || this.#habit === "single") close();
+        else this.#pool.set(url.host, [...this.#pool.get(url.host) ?? [], reader]);
+      };
+      try {
+        signal.throwIfAborted();
+        reader.socket.send(request);
+        return await responseOf(await reader.head(), { reader, signal, finish });
+      } catch (error) {
+        finish(false);
+        signal.throwIfAborted();
+        const isUnanswered = kept !== undefined && reader.receivedBytes === receivedBytes;
+        if (this.#habit !== "resending" || !isUnanswered) throw failure(url, "SendRequest", error);
+      }
+    }
+  }
+
+  #takeIdle(host: string): SocketReader | undefined {
+    for (let reader; (reader = this.#pool.get(host)?.pop()) !== undefined;) {
+      if (reader.socket.isOpen) return reader;
+      reader.socket.close();
+    }
+  }
+
+  async #connect(url: URL): Promise<SocketReader> {
+    try {
+      return new SocketReader(await this.#network.connect(this.#process, url));
+    } catch (error) {
+      throw failure(url, "Connect", error);
+    }
+  }
+}
+
+function encodeRequest(url: URL, { method = "GET", headers, body }: RequestInit): Uint8Array {
+  const bytes = typeof body === "string"
+    ? new TextEncoder().encode(body)
+    : body as Uint8Array | null | undefined ?? new Uint8Array();
+  const all = new Headers(headers);
+  if (method !== "GET") all.set("content-length", `${bytes.length}`);
+  return concatBytes([requestHead(method, url, all), bytes]);
+}
+
+/** A request whose response has begun. */
+interface Exchange {
+  readonly reader: SocketReader;
+  readonly signal: AbortSignal;
+  /** Gives the connection back, or closes it. */
+  readonly finish: (isReusable: boolean) => void;
+}
+
+async function responseOf(head: ResponseHead, exchange: Exchange): Promise<Response> {
+  const { headers } = head;
+  const isKept = headers.get("connection") !== "close";
+  if (headers.has("transfer-encoding")) return new Response(chunksOf(exchange, isKept), head);
+  const body = await exchange.reader.bytes(Number(headers.get("content-length")));
+  exchange.finish(isKept);
+  return new Response(body.length === 0 ? null : body.slice(), head);
+}
+
+function chunksOf(
+  { reader, signal, finish }: Exchange,
+  isKept: boolean,
+): ReadableStream<Uint8Array> {
+  return new ReadableStream({
+    async pull(controller) {
+      try {
+        const sizeBytes = parseInt(await reader.line(), 16);
+        const chunk = await reader.bytes(sizeBytes + 2);
+        if (sizeBytes > 0) return controller.enqueue(chunk.slice(0, sizeBytes));
+        finish(isKept);
+        controller.close();
+      } catch {
+        finish(false);
+        throw signal.aborted
+          ? signal.reason
+          : new TypeError("Error reading a body from connection");
+      }
+    },
+    cancel: () => finish(false),
+  });
+}
+
+function failure(url: URL, phase: "Connect" | "SendRequest", error: unknown): TypeError {
+  const reason = `${phase === "Connect" ? "tcp connect error: " : ""}${(error as Error).message}`;
+  const cause = new Error(
+    `Error sending request for url (${url}): client error (${phase}): ${reason}`,
+  );
+  return new TypeError("Fetch failed", { cause });
+}

@@ -1,0 +1,211 @@
+/**
+ * A client of gRPC over the virtual network: calls that share one HTTP/2 connection (RFC 9113).
+ *
+ * @module
+ */
+
+import { concatBytes } from "@raftkv/core/bytes";
+import { HpackDecoder } from "@raftkv/server/internal";
+import type { Network } from "./network.ts";
+import type { Process } from "./process.ts";
+import type { Socket } from "./socket.ts";
+import { SocketReader } from "./socket_reader.ts";
+
+/** The end of a call with another status than OK. */
+export class GrpcFailure extends Error {
+  override readonly name = "GrpcFailure";
+}
+
+/** A call of a method. */
+export interface GrpcCall {
+  readonly path: string;
+  /** The only message of the request, with its prefix. */
+  readonly message: Uint8Array;
+  /** Whether the client leaves its side of the stream open, as for a watch. */
+  readonly staysOpen: boolean;
+  /** The time that the node has; null for no limit. */
+  readonly timeoutMs: number | null;
+  /** Ends the call and its connection. */
+  readonly signal: AbortSignal;
+}
+
+interface Frame {
+  readonly type: number;
+  readonly flags: number;
+  readonly stream: number;
+  readonly payload: Uint8Array;
+}
+
+/** The way of a process to one node. It connects again after a failure, and never repeats a call. */
+export class GrpcChannel {
+  readonly #connect: () => Promise<Socket>;
+  readonly #authority: string;
+  #connection: Promise<Connection> | null = null;
+
+  constructor(network: Network, process: Process, url: URL) {
+    this.#connect = () => network.connect(process, url);
+    this.#authority = url.host;
+  }
+
+  /**
+   * Yields the messages of the response, without their prefixes.
+   *
+   * @throws {GrpcFailure} if the node ends the call with an error; another error if it has not answered
+   */
+  async *call(call: GrpcCall): AsyncGenerator<Uint8Array> {
+    const connecting = this.#connection ??= this.#connect().then((socket) =>
+      new Connection(socket)
+    );
+    const forget = () => {
+      if (this.#connection === connecting) this.#connection = null;
+    };
+    const aborted = Promise.withResolvers<never>();
+    const onAbort = () => {
+      forget();
+      connecting.then((connection) => connection.close(), () => {});
+      aborted.reject(call.signal.reason);
+    };
+    call.signal.addEventListener("abort", onAbort);
+    try {
+      const connection = await Promise.race([connecting, aborted.promise]);
+      yield* messagesOf(connection.open(this.#authority, call));
+    } catch (error) {
+      if (!(error instanceof GrpcFailure)) forget();
+      throw error;
+    } finally {
+      call.signal.removeEventListener("abort", onAbort);
+    }
+  }
+}
+
+async function* messagesOf(data: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
+  let rest: Uint8Array = new Uint8Array();
+  for await (const piece of data) {
+    rest = concatBytes([rest, piece]);
+    while (rest.length >= PREFIX_BYTES) {
+      const end = PREFIX_BYTES + integerOf(rest.subarray(1, PREFIX_BYTES));
+      if (rest.length < end) break;
+      yield rest.subarray(PREFIX_BYTES, end);
+      rest = rest.subarray(end);
+    }
+  }
+}
+
+/** One HTTP/2 connection. Its windows are so large that no run fills them. */
+class Connection {
+  readonly #socket: Socket;
+  readonly #headers = new HpackDecoder();
+  readonly #streams = new Map<number, ReadableStreamDefaultController<Uint8Array>>();
+  #lastStream = -1;
+  #failure: unknown = null;
+
+  constructor(socket: Socket) {
+    this.#socket = socket;
+    socket.send(new TextEncoder().encode(PREFACE));
+    const windowSetting = Uint8Array.of(0, 4, ...bytesOf(WINDOW_BYTES));
+    this.#send({ type: TYPE.settings, flags: 0, stream: 0, payload: windowSetting });
+    this.#send({ type: TYPE.windowUpdate, flags: 0, stream: 0, payload: bytesOf(WINDOW_BYTES) });
+    this.#readAll(new SocketReader(socket)).catch((error) => {
+      this.#failure = error;
+      socket.close();
+      for (const stream of this.#streams.values()) stream.error(error);
+      this.#streams.clear();
+    });
+  }
+
+  close(): void {
+    this.#socket.close();
+  }
+
+  /** Sends a request, and returns the data of its response. */
+  open(authority: string, call: GrpcCall): ReadableStream<Uint8Array> {
+    if (this.#failure !== null) throw this.#failure;
+    const stream = this.#lastStream += 2;
+    const payload = encodeFields({
+      ":method": "POST",
+      ":scheme": "http",
+      ":authority": authority,
+      ":path": call.path,
+      "content-type": "application/grpc",
+      ...call.timeoutMs === null ? {} : { "grpc-timeout": `${call.timeoutMs}m` },
+    });
+    this.#send({ type: TYPE.headers, flags: END_HEADERS, stream, payload });
+    const flags = call.staysOpen ? 0 : END_STREAM;
+    this.#send({ type: TYPE.data, flags, stream, payload: call.message });
+    return new ReadableStream({
+      start: (controller) => void this.#streams.set(stream, controller),
+      cancel: () => {
+        if (!this.#streams.delete(stream)) return;
+        this.#send({ type: TYPE.reset, flags: 0, stream, payload: bytesOf(CANCEL) });
+      },
+    });
+  }
+
+  async #readAll(reader: SocketReader): Promise<never> {
+    for (;;) {
+      const head = await reader.bytes(9);
+      const payload = await reader.bytes(integerOf(head.subarray(0, 3)));
+      this.#onFrame({
+        type: head[3]!,
+        flags: head[4]!,
+        stream: integerOf(head.subarray(5)),
+        payload,
+      });
+    }
+  }
+
+  #onFrame({ type, flags, stream, payload }: Frame): void {
+    if (type === TYPE.data) this.#streams.get(stream)?.enqueue(payload);
+    else if (type === TYPE.reset) this.#end(stream, new Error("The node has reset the stream"));
+    else if (type === TYPE.headers) {
+      const fields = new Map(this.#headers.decode(payload).map(({ name, value }) => [name, value]));
+      if ((flags & END_STREAM) === 0) return;
+      const message = decodeURIComponent(fields.get("grpc-message") ?? "");
+      this.#end(stream, fields.get("grpc-status") === "0" ? null : new GrpcFailure(message));
+    } else if ((type === TYPE.settings || type === TYPE.ping) && (flags & ACK) === 0) {
+      const echo = type === TYPE.ping ? payload : new Uint8Array();
+      this.#send({ type, flags: ACK, stream: 0, payload: echo });
+    }
+  }
+
+  #end(stream: number, failure: Error | null): void {
+    const controller = this.#streams.get(stream);
+    this.#streams.delete(stream);
+    if (failure === null) controller?.close();
+    else controller?.error(failure);
+  }
+
+  #send({ type, flags, stream, payload }: Frame): void {
+    const head = Uint8Array.of(
+      ...bytesOf(payload.length).subarray(1),
+      type,
+      flags,
+      ...bytesOf(stream),
+    );
+    this.#socket.send(concatBytes([head, payload]));
+  }
+}
+
+/** Encodes short fields as literals that enter no table (RFC 7541, section 6.2.2). */
+function encodeFields(fields: Readonly<Record<string, string>>): Uint8Array {
+  const counted = (text: string) => String.fromCharCode(text.length) + text;
+  const literals = Object.entries(fields).map(([name, value]) =>
+    `\0${counted(name)}${counted(value)}`
+  );
+  return new TextEncoder().encode(literals.join(""));
+}
+
+function bytesOf(integer: number): Uint8Array {
+  return Uint8Array.of(integer >> 24, integer >> 16, integer >> 8, integer);
+}
+
+function integerOf(bytes: Uint8Array): number {
+  return bytes.reduce((sum, byte) => sum * 256 + byte, 0);
+}
+
+const PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
+const TYPE = { data: 0, headers: 1, reset: 3, settings: 4, ping: 6, windowUpdate: 8 } as const;
+const [END_STREAM, ACK, END_HEADERS] = [1, 1, 4];
+const CANCEL = 8;
+const WINDOW_BYTES = 2 ** 30;
+const PREFIX_BYTES = 5;

@@ -1,0 +1,139 @@
+/**
+ * The network between the machines of a run: ports, new connections, latency and partitions.
+ *
+ * @module
+ */
+
+import type { Dice } from "./dice.ts";
+import type { Process, Resource } from "./process.ts";
+import { type Route, Socket } from "./socket.ts";
+import type { World } from "./world.ts";
+
+/** Says whether packets from one IP address to another are dropped. */
+export type Cut = (from: string, to: string) => boolean;
+
+/** An open port. The operating system accepts connections also while the process is paused. */
+export class Port implements Resource {
+  readonly process: Process;
+  readonly #onClose: () => void;
+  readonly #backlog: Socket[] = [];
+  #onChange: (() => void) | null = null;
+  #isClosed = false;
+
+  constructor(process: Process, onClose: () => void) {
+    this.process = process;
+    this.#onClose = onClose;
+    process.resources.add(this);
+  }
+
+  /** Returns the next connection. Rejects once the port is closed. */
+  async accept(): Promise<Socket> {
+    while (this.#backlog.length === 0) {
+      if (this.#isClosed) throw new Error("The port is closed");
+      await new Promise<void>((resolve) => this.#onChange = resolve);
+    }
+    return this.#backlog.shift()!;
+  }
+
+  /** Queues a new connection. */
+  offer(socket: Socket): void {
+    this.#backlog.push(socket);
+    this.#wake();
+  }
+
+  /** Frees the port, and closes the connections that nobody has accepted. */
+  close(): void {
+    for (const socket of this.#backlog.splice(0)) socket.close();
+    this.release();
+  }
+
+  release(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.process.resources.delete(this);
+    this.#onClose();
+    this.#wake();
+  }
+
+  #wake(): void {
+    const wake = this.#onChange;
+    this.#onChange = null;
+    if (wake !== null) this.process.deliver(wake);
+  }
+}
+
+/** The network of a run. */
+export class Network {
+  /** The partitions in force. */
+  readonly cuts = new Set<Cut>();
+  /** The addresses of machines that have no power or are gone. They answer nothing. */
+  readonly silent = new Set<string>();
+  /** The time that a packet may take beyond the usual. */
+  extraMsMax = 0;
+  readonly #world: World;
+  readonly #dice: Dice;
+  readonly #latencyMs: number;
+  readonly #ports = new Map<string, Port>();
+
+  /** @param latencyMs The usual time of a packet. */
+  constructor(world: World, latencyMs: number) {
+    this.#world = world;
+    this.#dice = world.diceFor("network");
+    this.#latencyMs = latencyMs;
+  }
+
+  /** Whether packets pass from one address to another. */
+  reaches(from: string, to: string): boolean {
+    if (this.silent.has(to)) return false;
+    for (const cut of this.cuts) if (from !== to && cut(from, to)) return false;
+    return true;
+  }
+
+  /** Opens a port of a process; null if it is taken. */
+  listen(process: Process, number: number): Port | null {
+    const name = `${process.address}:${number}`;
+    if (this.#ports.has(name)) return null;
+    const port = new Port(process, () => this.#ports.delete(name));
+    this.#ports.set(name, port);
+    return port;
+  }
+
+  /** Connects a process to the host and port of a URL. Rejects with the operating system's words. */
+  async connect(process: Process, { hostname, host }: URL): Promise<Socket> {
+    const there = this.#routeOf(process.address, hostname);
+    const back = this.#routeOf(hostname, process.address);
+    await process.wait(there.latencyMs());
+    for (let pauseMs = SYN_MS_MIN; !there.isOpen() || !back.isOpen(); pauseMs *= 2) {
+      if (pauseMs > SYN_MS_MAX) throw new Error("Connection timed out (os error 110)");
+      await process.wait(pauseMs);
+    }
+    const port = this.#ports.get(host);
+    if (port === undefined) {
+      await process.wait(back.latencyMs());
+      throw new Error("Connection refused (os error 111)");
+    }
+    const near = new Socket(this.#world, process, there);
+    const far = new Socket(this.#world, port.process, back);
+    Socket.join(near, far);
+    port.offer(far);
+    await process.wait(back.latencyMs());
+    return near;
+  }
+
+  #routeOf(from: string, to: string): Route {
+    const dice = this.#dice;
+    return {
+      isOpen: () => this.reaches(from, to),
+      latencyMs: () => this.#latencyMs * dice.between(0.5, 1.5) + dice.between(0, this.extraMsMax),
+      packetBytes: (sizeBytes) =>
+        dice.chance(SPLIT_SHARE) ? Math.ceil(dice.between(0.01, 1) * sizeBytes) : sizeBytes,
+    };
+  }
+}
+
+/** Linux repeats the first packet of a connection after 1, 2, 4, … 64 seconds. */
+const SYN_MS_MIN = 1_000;
+const SYN_MS_MAX = 64_000;
+
+/** The share of writes that arrive in two pieces. */
+const SPLIT_SHARE = 0.03;

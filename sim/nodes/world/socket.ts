@@ -1,0 +1,216 @@
+/**
+ * One end of a TCP connection. Bytes arrive in order or not at all; a partition holds them back.
+ *
+ * @module
+ */
+
+import type { Process, Resource } from "./process.ts";
+import type { World } from "./world.ts";
+
+/** The way from one end of a connection to the other. */
+export interface Route {
+  /** Whether packets pass. */
+  isOpen(): boolean;
+  /** Draws the time of a packet. */
+  latencyMs(): number;
+  /** Draws the number of bytes that the next packet takes of so many. */
+  packetBytes(sizeBytes: number): number;
+}
+
+type Packet = Uint8Array | "fin" | "reset";
+
+/** A socket of a process. It has the methods of a `Deno.Conn` that a listener uses. */
+export class Socket implements Resource {
+  readonly process: Process;
+  readonly #world: World;
+  readonly #route: Route;
+  #peer!: Socket;
+  #inFlight: Packet[] = [];
+  /** The packets whose time has come while the route was closed. */
+  #heldCount = 0;
+  #received: Uint8Array[] = [];
+  /** The bytes that were sent and that the other process has not read. */
+  #unreadBytes = 0;
+  #state: "open" | "ended" | "reset" | "closed" = "open";
+  #hasSentFin = false;
+  #onReadable: (() => void) | null = null;
+  #onWritable: (() => void)[] = [];
+
+  constructor(world: World, process: Process, route: Route) {
+    this.#world = world;
+    this.process = process;
+    this.#route = route;
+    process.resources.add(this);
+  }
+
+  /** Makes two sockets the ends of one connection. */
+  static join(one: Socket, other: Socket): void {
+    one.#peer = other;
+    other.#peer = one;
+  }
+
+  /** The IP address of the other end. */
+  get remoteAddress(): string {
+    return this.#peer.process.address;
+  }
+
+  /** Whether neither side is known to have closed the connection. */
+  get isOpen(): boolean {
+    return this.#state === "open";
+  }
+
+  /** The sent bytes that did not fit into the window. */
+  get bufferedBytes(): number {
+    return Math.max(0, this.#unreadBytes - WINDOW_BYTES);
+  }
+
+  /** Returns the next bytes, at most `bytesMax`; null at the end of what the other side sends. */
+  async receive(bytesMax = Infinity): Promise<Uint8Array | null> {
+    while (this.#received.length === 0 && this.#state === "open") {
+      await new Promise<void>((resolve) => this.#onReadable = resolve);
+    }
+    this.#checkUsable();
+    const first = this.#received.shift();
+    if (first === undefined) return null;
+    if (first.length > bytesMax) this.#received.unshift(first.subarray(bytesMax));
+    const bytes = first.length > bytesMax ? first.subarray(0, bytesMax) : first;
+    this.#peer.#onRead(bytes.length);
+    return bytes;
+  }
+
+  /** Reads into `space`; null at the end of what the other side sends. */
+  async read(space: Uint8Array): Promise<number | null> {
+    const bytes = await this.receive(space.length);
+    if (bytes !== null) space.set(bytes);
+    return bytes?.length ?? null;
+  }
+
+  /** Sends all bytes, whatever the window. A broken connection drops them. */
+  send(bytes: Uint8Array): void {
+    if (this.#state === "closed" || this.#state === "reset" || this.#hasSentFin) return;
+    this.#unreadBytes += bytes.length;
+    for (let at = 0; at < bytes.length;) {
+      const end = at + this.#route.packetBytes(bytes.length - at);
+      this.#transmit(new Uint8Array(bytes.subarray(at, end)));
+      at = end;
+    }
+  }
+
+  /** Writes as many bytes as fit into the window, and waits for room if none does. */
+  async write(bytes: Uint8Array): Promise<number> {
+    while (this.#unreadBytes >= WINDOW_BYTES && !this.#isBroken) {
+      await new Promise<void>((resolve) => this.#onWritable.push(resolve));
+    }
+    this.#checkUsable();
+    const part = bytes.subarray(0, WINDOW_BYTES - this.#unreadBytes);
+    this.send(part);
+    return part.length;
+  }
+
+  /** Tells the other side that nothing more comes. */
+  closeWrite(): Promise<void> {
+    if (!this.#isBroken && !this.#hasSentFin) this.#transmit("fin");
+    this.#hasSentFin = true;
+    return Promise.resolve();
+  }
+
+  /** Closes the socket. With unread bytes that resets the connection, as on Linux. */
+  close(): void {
+    if (this.#state === "closed") return;
+    if (this.#received.length > 0) this.#transmit("reset");
+    else void this.closeWrite();
+    this.#break("closed");
+  }
+
+  release(isPowerCut: boolean): void {
+    if (!isPowerCut) return this.close();
+    this.#inFlight = [];
+    this.#break("closed");
+  }
+
+  /** Resets both ends and drops what is on the way, as a firewall does. */
+  reset(): void {
+    for (const end of [this, this.#peer]) {
+      end.#inFlight = [];
+      if (!end.#isBroken) end.#break("reset");
+    }
+  }
+
+  get #isBroken(): boolean {
+    return this.#state === "reset" || this.#state === "closed";
+  }
+
+  #checkUsable(): void {
+    if (this.#state === "reset") throw new Error("Connection reset by peer (os error 104)");
+    if (this.#state === "closed") throw new Error("The socket is closed");
+  }
+
+  #break(state: "reset" | "closed"): void {
+    this.#state = state;
+    this.#received = [];
+    if (state === "closed") this.process.resources.delete(this);
+    this.#wakeReader();
+    this.#wakeWriters();
+  }
+
+  #transmit(packet: Packet): void {
+    this.#inFlight.push(packet);
+    this.#world.queue.after(this.process.aheadMs + this.#route.latencyMs(), this.#arrive);
+  }
+
+  /** Delivers the oldest packet, so that none overtakes another. */
+  readonly #arrive = (): void => {
+    if (this.#heldCount > 0 || !this.#route.isOpen()) {
+      if (this.#heldCount++ === 0) this.#retransmitAfter(RETRANSMIT_MS_MIN);
+      return;
+    }
+    const packet = this.#inFlight.shift();
+    if (packet !== undefined) this.#peer.#onPacket(packet);
+  };
+
+  #retransmitAfter(delayMs: number): void {
+    const { queue } = this.#world;
+    queue.after(delayMs, () => {
+      if (this.#inFlight.length > 0 && !this.#route.isOpen()) {
+        return this.#retransmitAfter(Math.min(2 * delayMs, RETRANSMIT_MS_MAX));
+      }
+      for (; this.#heldCount > 0; this.#heldCount--) queue.after(0, this.#arrive);
+    });
+  }
+
+  #onPacket(packet: Packet): void {
+    if (this.#isBroken) {
+      if (packet !== "reset" && packet !== "fin") this.#transmit("reset");
+      return;
+    }
+    if (packet === "reset") return this.#break("reset");
+    if (packet === "fin") this.#state = "ended";
+    else {
+      this.#world.record(packet);
+      this.#received.push(packet);
+    }
+    this.#wakeReader();
+  }
+
+  #onRead(sizeBytes: number): void {
+    this.#unreadBytes -= sizeBytes;
+    if (this.#route.isOpen()) this.#wakeWriters();
+    else if (this.#onWritable.length > 0) {
+      this.process.after(RETRANSMIT_MS_MIN, () => this.#onRead(0));
+    }
+  }
+
+  #wakeReader(): void {
+    const wake = this.#onReadable;
+    this.#onReadable = null;
+    if (wake !== null) this.process.deliver(wake);
+  }
+
+  #wakeWriters(): void {
+    for (const wake of this.#onWritable.splice(0)) this.process.after(0, wake);
+  }
+}
+
+const WINDOW_BYTES = 131_072;
+const RETRANSMIT_MS_MIN = 200;
+const RETRANSMIT_MS_MAX = 3_200;

@@ -1,0 +1,83 @@
+/**
+ * The host on which a real node runs in virtual time.
+ *
+ * @module
+ */
+
+import { type Clock, type Host, PortTakenError, Scheduler } from "@raftkv/server/internal";
+import { WALL_AT_START_MS } from "@raftkv/sim/internal";
+import { peerSocketOf } from "@raftkv/transport";
+import type { Dice } from "./dice.ts";
+import type { Drive } from "./drive.ts";
+import { HttpClient } from "./fetch.ts";
+import type { Network } from "./network.ts";
+import type { Process } from "./process.ts";
+import { VirtualWebSocket } from "./web_socket.ts";
+
+/** The machine of a process. */
+export interface Hardware {
+  readonly network: Network;
+  readonly drive: Drive;
+  readonly dice: Dice;
+  /** The error of its system clock. */
+  readonly aheadMs: number;
+}
+
+/** Returns the host of a process. */
+export function virtualHost(process: Process, { network, drive, dice, aheadMs }: Hardware): Host {
+  const clock = clockOf(process, aheadMs);
+  return {
+    clock,
+    scheduler: new Scheduler({
+      nowMs: () => clock.nowMs(),
+      afterMicrotasks: (callback) => void process.after(0, callback),
+      afterTurn: (callback) => void process.after(0, callback),
+      afterPoll: (callback, restMs) => void clock.setTimer(restMs, callback),
+    }),
+    randomBytes: (count) => dice.bytes(count),
+    disk: drive.mount(process),
+    network: networkOf(process, network),
+    resources: {
+      memoryLimits: () => ({ memoryBytes: GIB, heapBytes: GIB / 2 }),
+      usage: () => ({ residentBytes: 0, heapUsedBytes: 0, cpuMs: 0 }),
+      freeDescriptors: (_path, countMax) => countMax,
+    },
+  };
+}
+
+const GIB = 2 ** 30;
+
+/** No timer of the runtime rings sooner. */
+const TIMER_MS_MIN = 1;
+
+function clockOf(process: Process, aheadMs: number): Clock {
+  const startMs = process.nowMs();
+  return {
+    nowMs: () => process.nowMs() - startMs,
+    dateMs: () => Math.floor(WALL_AT_START_MS + aheadMs + process.nowMs()),
+    originMs: WALL_AT_START_MS + aheadMs + startMs,
+    setTimer: (delayMs, ring) => ({
+      cancel: process.after(Math.max(TIMER_MS_MIN, delayMs), ring),
+      keepAlive: () => {},
+    }),
+  };
+}
+
+function networkOf(process: Process, network: Network): Host["network"] {
+  return {
+    listen(address) {
+      const port = network.listen(process, address.port);
+      if (port === null) throw new PortTakenError(address.host, address.port);
+      return {
+        address: { host: address.host, port: address.port },
+        async accept() {
+          const stream = await port.accept();
+          return { stream, remoteAddress: stream.remoteAddress };
+        },
+        close: () => port.close(),
+      };
+    },
+    fetch: new HttpClient(network, process, "single").fetch,
+    dialPeer: (url) => peerSocketOf(new VirtualWebSocket(network, process, { url })),
+  };
+}

@@ -1,0 +1,160 @@
+/**
+ * The dialling side of a WebSocket over the virtual network (RFC 6455). The accepting side is the
+ * node's own.
+ *
+ * @module
+ */
+
+import { concatBytes } from "@raftkv/core/bytes";
+import type { Network } from "./network.ts";
+import type { Process } from "./process.ts";
+import type { Socket } from "./socket.ts";
+import { requestHead, SocketReader } from "./socket_reader.ts";
+
+/** The fields of all events. */
+interface SocketEvent {
+  readonly data: unknown;
+  readonly code: number;
+  readonly message: string;
+}
+
+/** A WebSocket with the part of the `ws` package's interface that peers and clients use. */
+export class VirtualWebSocket {
+  /** Has no effect: binary messages are `Uint8Array`s. */
+  binaryType = "nodebuffer";
+  readyState = CONNECTING;
+  readonly #process: Process;
+  readonly #listeners: { readonly type: string; readonly listen: (event: SocketEvent) => void }[] =
+    [];
+  #socket: Socket | null = null;
+
+  constructor(
+    network: Network,
+    process: Process,
+    { url, protocol }: { readonly url: string; readonly protocol?: string },
+  ) {
+    this.#process = process;
+    void this.#run(network, new URL(url), protocol);
+  }
+
+  get bufferedAmount(): number {
+    return this.#socket?.bufferedBytes ?? 0;
+  }
+
+  addEventListener(type: string, listen: (event: SocketEvent) => void): void {
+    this.#listeners.push({ type, listen });
+  }
+
+  send(data: string | Uint8Array): void {
+    if (this.readyState !== OPEN) return;
+    if (typeof data === "string") this.#sendFrame(OPCODE.text, new TextEncoder().encode(data));
+    else this.#sendFrame(OPCODE.binary, data);
+  }
+
+  /** Starts the closing handshake. */
+  close(code = NORMAL): void {
+    if (this.readyState === CONNECTING) return this.terminate();
+    if (this.readyState !== OPEN) return;
+    this.readyState = CLOSING;
+    this.#sendFrame(OPCODE.close, Uint8Array.of(code >> 8, code));
+    this.#process.after(CLOSE_MS_MAX, () => this.terminate());
+  }
+
+  /** Closes the connection at once. */
+  terminate(): void {
+    this.#end(ABNORMAL);
+  }
+
+  async #run(network: Network, url: URL, protocol?: string): Promise<void> {
+    const frames = this.#frames(network, url, protocol);
+    for (;;) {
+      const next = await frames.next().catch((error: Error) => this.#fail(error));
+      if (next === undefined || next.done === true || this.readyState === CLOSED) return;
+      if (next.value !== "open") this.#onFrame(next.value);
+      else {
+        this.readyState = OPEN;
+        this.#emit("open", {});
+      }
+    }
+  }
+
+  async *#frames(network: Network, url: URL, protocol?: string): AsyncGenerator<Frame | "open"> {
+    const socket = this.#socket = await network.connect(this.#process, url);
+    if (this.readyState === CLOSED) return socket.close();
+    const headers = new Headers(UPGRADE);
+    if (protocol !== undefined) headers.set("sec-websocket-protocol", protocol);
+    socket.send(requestHead("GET", url, headers));
+    const reader = new SocketReader(socket);
+    const { status } = await reader.head();
+    if (status !== 101) throw new Error(`Unexpected server response: ${status}`);
+    yield "open";
+    for (;;) yield await readFrame(reader);
+  }
+
+  #onFrame({ opcode, payload }: Frame): void {
+    if (opcode === OPCODE.binary) this.#emit("message", { data: payload });
+    else if (opcode === OPCODE.text) {
+      this.#emit("message", { data: new TextDecoder().decode(payload) });
+    } else if (opcode === OPCODE.ping) this.#sendFrame(OPCODE.pong, payload);
+    else if (opcode === OPCODE.close) {
+      if (this.readyState === OPEN) this.#sendFrame(OPCODE.close, payload.subarray(0, 2));
+      this.#end(payload.length < 2 ? NO_STATUS : payload[0]! << 8 | payload[1]!);
+    }
+  }
+
+  /** Sends a frame with a mask of zeros. */
+  #sendFrame(opcode: number, payload: Uint8Array): void {
+    const { length } = payload;
+    const size = length < 126
+      ? [MASKED | length]
+      : length < 65_536
+      ? [MASKED | 126, length >> 8, length]
+      : [MASKED | 127, 0, 0, 0, 0, length >> 24, length >> 16, length >> 8, length];
+    this.#socket?.send(concatBytes([Uint8Array.of(FINAL | opcode, ...size, 0, 0, 0, 0), payload]));
+  }
+
+  #fail({ message }: Error): undefined {
+    if (this.readyState === CONNECTING) this.#emit("error", { message });
+    this.#end(ABNORMAL);
+  }
+
+  #end(code: number): void {
+    if (this.readyState === CLOSED) return;
+    this.readyState = CLOSED;
+    this.#socket?.close();
+    this.#process.after(0, () => this.#emit("close", { code }));
+  }
+
+  #emit(type: string, fields: Partial<SocketEvent>): void {
+    const event = { data: null, code: 0, message: "", ...fields };
+    for (const listener of this.#listeners) if (listener.type === type) listener.listen(event);
+  }
+}
+
+/** A whole message: a node never splits one. */
+interface Frame {
+  readonly opcode: number;
+  readonly payload: Uint8Array;
+}
+
+async function readFrame(reader: SocketReader): Promise<Frame> {
+  const [first = 0, short = 0] = await reader.bytes(2);
+  const length = short < 126
+    ? short
+    : (await reader.bytes(short === 126 ? 2 : 8)).reduce((sum, byte) => sum * 256 + byte, 0);
+  return { opcode: first & 0x0f, payload: await reader.bytes(length) };
+}
+
+const [CONNECTING, OPEN, CLOSING, CLOSED]: readonly [number, number, number, number] = [0, 1, 2, 3];
+const [NORMAL, NO_STATUS, ABNORMAL] = [1_000, 1_005, 1_006];
+const OPCODE = { text: 1, binary: 2, close: 8, ping: 9, pong: 10 } as const;
+const FINAL = 0x80;
+const MASKED = 0x80;
+const CLOSE_MS_MAX = 30_000;
+
+const UPGRADE = {
+  "connection": "Upgrade",
+  "upgrade": "websocket",
+  "sec-websocket-key": "AAAAAAAAAAAAAAAAAAAAAA==",
+  "sec-websocket-version": "13",
+};

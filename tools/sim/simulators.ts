@@ -1,0 +1,42 @@
+/**
+ * The two simulators that `deno task sim` runs.
+ *
+ * @module
+ */
+
+import { FAULT_CLASSES, KV, type PlanLimits, planOf, runSeed, type SeedReport, WORLD_MARKS } from "@raftkv/sim";
+import * as nodes from "@raftkv/sim-nodes";
+import type { Shrinkable } from "@raftkv/sim/internal";
+
+/** A simulator, as the task sees it. */
+export interface Simulator extends Shrinkable {
+  /** The classes of faults that `--without` and `--only` take. */
+  readonly faults: readonly { readonly name: string; readonly what: string }[];
+  /** The situations that a large batch must reach. */
+  readonly marks: readonly string[];
+  /** The least average number of answered requests in a run of a large batch. */
+  readonly answeredMeanMin: number;
+  /** Runs a seed, and gives each event to `onLine`. */
+  runSeed(seed: number, options: PlanLimits & { readonly onLine?: (line: string) => void }): Promise<SeedReport>;
+}
+
+/** The name of a simulator. */
+export type SimulatorName = "replicas" | "nodes";
+
+/** The simulators. */
+export const SIMULATORS: Readonly<Record<SimulatorName, Simulator>> = {
+  replicas: {
+    faults: FAULT_CLASSES,
+    marks: [...WORLD_MARKS, ...KV.marks],
+    answeredMeanMin: 100,
+    planOf,
+    runSeed: (seed, options) => runSeed(seed, { workload: KV, ...options }),
+  },
+  nodes: {
+    faults: nodes.HAPPENINGS,
+    marks: nodes.MARKS,
+    answeredMeanMin: 50,
+    planOf: nodes.planOf,
+    runSeed: nodes.runSeed,
+  },
+};
