@@ -10,8 +10,6 @@ import { DEPOSE_LEADER } from "./depose_leader.ts";
 import type { FaultClass } from "./fault.ts";
 import { RUN_TWICE, SET_BACK } from "./directory_faults.ts";
 import { DISK_FAULTS, FAILED_SYNC } from "./disk_faults.ts";
-import { HEALED_VOLUMES } from "./healed_volumes.ts";
-import { LOST_VOLUMES } from "./lost_volumes.ts";
 import { NETWORK_FAULTS } from "./network_faults.ts";
 import { NODE_FAULTS } from "./node_faults.ts";
 import { IMPOSTOR_FAULTS } from "./impostor_faults.ts";
@@ -23,10 +21,8 @@ export const DRAWN_APART: ReadonlySet<FaultClass> = new Set([
   FAILED_SYNC,
   SET_BACK,
   RUN_TWICE,
-  LOST_VOLUMES,
   WRONG_CLOCK,
   UPGRADE,
-  HEALED_VOLUMES,
 ]);
 
 /** Every class of faults there is. */

@@ -34,7 +34,7 @@ export const FAULTS: readonly Fault[] = [
       if (dice.chance(0.5)) await nextWrite(site, { machine, dice });
       if (dice.chance(0.5)) machine.kill();
       else machine.cutPower();
-      await startAfter(site, [machine], durationMs);
+      await site.startAfter(machine, durationMs);
     },
   },
   {
@@ -44,7 +44,7 @@ export const FAULTS: readonly Fault[] = [
     async cause(site, { dice }) {
       const machines = [...site.machines];
       for (const machine of machines) machine.cutPower();
-      await Promise.all(machines.map((each) => startAfter(site, [each], dice.scaled(100, 4_000))));
+      await Promise.all(machines.map((each) => site.startAfter(each, dice.scaled(100, 4_000))));
     },
   },
   {
@@ -53,7 +53,7 @@ export const FAULTS: readonly Fault[] = [
     share: 0.5,
     async cause(site, { machine, durationMs }) {
       await machine.stop();
-      await startAfter(site, [machine], durationMs);
+      await site.startAfter(machine, durationMs);
     },
   },
   {
@@ -133,17 +133,6 @@ export async function causeFault(
   const durationMs = dice.scaled(300, 15_000);
   site.world.note(`fault: ${fault.name} at ${machine.name}, ${Math.round(durationMs)} ms`);
   await fault.cause(site, { machine, durationMs, dice });
-}
-
-/** Starts nodes after a while, as their service manager does. */
-export async function startAfter(
-  site: Site,
-  machines: readonly Machine[],
-  delayMs: number,
-): Promise<void> {
-  await site.world.sleep(delayMs);
-  await site.turn();
-  for (const machine of machines) if (machine.isEnabled) machine.start();
 }
 
 /** Waits until about the time at which a machine finishes a write, since little happens between writes. */

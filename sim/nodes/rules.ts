@@ -52,6 +52,8 @@ export const MARKS = [
   "a saved backup is restored",
   "a scheduled backup is restored",
   "a cluster is recovered from one member",
+  "a second store serves until a member with data returns",
+  "the old directory of a healed member returns in vain",
   "a node installs a snapshot",
   "a restarted node serves a stale read without a leader",
   "a plain write outlives a change of leader",

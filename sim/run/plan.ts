@@ -18,8 +18,6 @@ import { logUniform } from "../clock/chance.ts";
 import { RUN_TWICE, SET_BACK } from "../faults/directory_faults.ts";
 import { DISK_FAULTS, FAILED_SYNC } from "../faults/disk_faults.ts";
 import { DRAWN_APART, FAULT_CLASSES } from "../faults/faults.ts";
-import { HEALED_VOLUMES } from "../faults/healed_volumes.ts";
-import { LOST_VOLUMES } from "../faults/lost_volumes.ts";
 import { UPGRADE } from "../faults/upgrade.ts";
 import { WRONG_CLOCK } from "../faults/wrong_clock.ts";
 
@@ -147,7 +145,7 @@ export function planOf(seed: number, limits: PlanLimits = {}): Plan {
   const apart = pcg32(2 * seed);
   const failsSyncs = apart() < FAILED_SYNC_SHARE && plan.segmentBytesMax !== undefined;
   if (failsSyncs) drawn.push(FAILED_SYNC.name);
-  for (const { name } of [SET_BACK, RUN_TWICE, LOST_VOLUMES, HEALED_VOLUMES]) {
+  for (const { name } of [SET_BACK, RUN_TWICE]) {
     if (apart() < COPIED_DIRECTORY_SHARE) drawn.push(name);
   }
   for (const { name } of [WRONG_CLOCK, UPGRADE]) {

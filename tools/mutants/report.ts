@@ -52,4 +52,9 @@ function cellsOf({ after, by, kind, mutant }: Verdict): [found: string, took: st
   return [found.replaceAll("|", "/"), took];
 }
 
-const HARNESSES = { nodes: "simulator of nodes", sim: "simulator", explore: "explorer", test: "test" } as const;
+const HARNESSES = {
+  nodes: "simulator of nodes",
+  sim: "simulator",
+  explore: "explorer",
+  test: "test",
+} as const;

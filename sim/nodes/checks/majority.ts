@@ -6,7 +6,6 @@
 
 import { DEFAULT_TIMING, isVoter } from "@raftkv/core/raft";
 import { Failure } from "../clients/store_client.ts";
-import { startAfter } from "../faults.ts";
 import { type Operator, orFailure } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 import type { Site } from "../site/site.ts";
@@ -38,7 +37,7 @@ export async function checkMajority(operator: Operator, dice: Dice): Promise<voi
     await demandService(operator, core);
     network.cuts.delete(cut);
     for (const machine of others) {
-      world.spawn(() => startAfter(site, [machine], dice.scaled(50, 8_000)));
+      world.spawn(() => site.startAfter(machine, dice.scaled(50, 8_000)));
     }
   });
 }

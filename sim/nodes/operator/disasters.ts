@@ -11,6 +11,7 @@ import { configurationOf } from "@raftkv/core/raft";
 import { WALL_AT_START_MS } from "@raftkv/sim/internal";
 import { readBackup } from "@raftkv/storage/backup";
 import { recoverAsNewCluster } from "@raftkv/storage/recover";
+import { SERVING_MS_MAX } from "../checks/majority.ts";
 import { Failure } from "../clients/store_client.ts";
 import type { Happening } from "../plan.ts";
 import { DATA, type Machine } from "../site/machine.ts";
@@ -85,10 +86,14 @@ async function recover(job: Job): Promise<number> {
   const [survivor, ...lost] = dice.shuffled(site.members) as [Machine, ...Machine[]];
   for (const machine of lost) machine.wipe(site.store.revision);
   const waiting = lost.filter((machine) => findsSurvivor(job, { machine, survivor }));
+  const isAway = dice.chance(0.5);
+  if (isAway) await shutDown(job, survivor);
   for (const machine of waiting) {
     machine.expectedErrors = site.plan.heals ? [] : ["NotAMemberError"];
+    machine.isStray = !site.plan.heals;
     machine.start();
   }
+  if (isAway) await letReturn(job, { survivor, empty: waiting });
   await checkNoSecondStore(job, waiting);
   await shutDown(job, survivor);
   const revision = await recoverFrom(job, survivor);
@@ -118,6 +123,28 @@ function findsSurvivor(
   const { cluster = "", join = "" } = machine.flags;
   if (site.plan.heals) return `${cluster},${join}`.includes(survivor.url);
   return cluster.includes(`${survivor.nodeId}=${survivor.url}`);
+}
+
+/** Without healing, empty nodes that hear of no data found a second store. It must end on the return. */
+async function letReturn(
+  job: Job,
+  { survivor, empty }: { readonly survivor: Machine; readonly empty: readonly Machine[] },
+): Promise<void> {
+  const { world, plan } = job.site;
+  await job.pause(2_000, 6_000);
+  const founder = empty.find(({ run }) => run?.status?.role === "leader");
+  if (founder !== undefined && plan.heals) {
+    world.fail("secondStore", `${founder.name} leads, and the member with the data is silent`);
+  }
+  survivor.start();
+  if (plan.heals) return;
+  if (!await world.until(() => empty.every(({ hasFailed }) => hasFailed), SERVING_MS_MAX)) {
+    world.fail(
+      "secondStore",
+      `Empty nodes run on beside ${survivor.name}:\n${job.site.describe()}`,
+    );
+  }
+  if (founder !== undefined) world.hit("a second store serves until a member with data returns");
 }
 
 /** Empty members must serve nothing while one with data responds. They exit, or say what they wait for. */

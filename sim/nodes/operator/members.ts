@@ -20,6 +20,7 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
     async run(job) {
       const machine = job.take("lose");
       if (machine === undefined) return;
+      const former = job.dice.chance(0.2) ? keepDisk(job, machine) : null;
       await startEmpty(job, machine);
       if (job.site.plan.heals && job.dice.chance(0.2)) {
         await job.pause(10, 2_000);
@@ -27,6 +28,13 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
       }
       await untilVoter(job, machine);
       job.site.world.hit(job.site.plan.heals ? "a member heals" : "a member is replaced");
+      if (former === null) return;
+      job.machines.delete(machine);
+      former.isEnabled = true;
+      await seeOff(job, former);
+      if (former.hasFailed) {
+        job.site.world.hit("the old directory of a healed member returns in vain");
+      }
     },
   },
   {
@@ -151,6 +159,17 @@ export async function startEmpty(job: Job, machine: Machine, flags: Flags = {}):
   }
   machine.flags = { ...machine.flags, ...flags };
   machine.start();
+}
+
+/** Puts the disk of a member into a machine that stays off for now. */
+function keepDisk({ site }: Job, machine: Machine): Machine {
+  const former = site.addMachine();
+  machine.kill();
+  machine.drive.copyTo(former.drive, DATA);
+  former.flags = machine.flags;
+  former.configuration = machine.configuration;
+  former.expectedErrors = ["NotAMemberError"];
+  return former;
 }
 
 /** Without healing, a service manager that starts the empty member must do no harm. */

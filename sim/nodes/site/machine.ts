@@ -51,6 +51,8 @@ export class Machine {
   past = new PastState(0);
   /** The names of the errors with which the operator expects its node to exit. */
   expectedErrors: readonly string[] = [];
+  /** Whether its node may belong to a second store, whose leaders and members do not count. */
+  isStray = false;
   /** Whether its last process has ended with such an error. */
   hasFailed = false;
   /** The factor by which its processor is slower than usual. */
@@ -134,6 +136,7 @@ export class Machine {
     this.#note("loses its data");
     this.drive.empty(DATA);
     this.isEnabled = false;
+    this.isStray = false;
     this.nodeId = this.configuration = null;
     this.past = new PastState(revision);
   }

@@ -124,6 +124,13 @@ export class Site {
     }
   }
 
+  /** Starts a node after a while, as its service manager does. */
+  async startAfter(machine: Machine, delayMs: number): Promise<void> {
+    await this.world.sleep(delayMs);
+    await this.turn();
+    if (machine.isEnabled) machine.start();
+  }
+
   /** Starts the nodes that are down although their service is enabled. */
   startEnabled(): void {
     for (const machine of this.machines) if (machine.isEnabled) machine.start();
@@ -161,7 +168,7 @@ export class Site {
       machine.nodeId = status.id;
       machine.configuration = membership.configuration;
       machine.past.observe(run);
-      this.store.observe(status, membership);
+      if (!machine.isStray) this.store.observe(status, membership);
     }
   }
 }

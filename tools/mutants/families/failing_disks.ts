@@ -121,7 +121,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
     file: "core/replica/second_store_guard.ts",
     anchor: '  if (provesLoss(answer, own)) return "other_directory";\n',
     replacement: "",
-    killer: { harness: "sim", seeds: 300, plan: ["lost_volumes"], rules: ["I55"] },
+    killer: { harness: "nodes", seeds: 300, rules: ["I55"] },
   },
   {
     row: "own 21",
@@ -129,7 +129,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
     file: "core/replica/second_store_guard.ts",
     anchor: "if (!isOnPurpose && provesLoss",
     replacement: "if (isOnPurpose && provesLoss",
-    killer: { harness: "sim", seeds: 300, plan: ["lost_volumes"], rules: ["I55"] },
+    killer: { harness: "nodes", seeds: 300, rules: ["I55"] },
   },
   {
     row: "own 120",
@@ -137,7 +137,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
     file: "core/replica/healing.ts",
     anchor: "if (answer === null) unknown ??= member;",
     replacement: "if (answer === null) continue;",
-    killer: { harness: "sim", seeds: 300, plan: ["healed_volumes"], rules: ["I56"] },
+    killer: { harness: "nodes", seeds: 300, rules: ["I55", "I56", "I60"] },
   },
   {
     row: "own 121",
@@ -145,7 +145,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
     file: "core/raft/membership_change.ts",
     anchor: "if (succeedsLivingMember(state, role, change))",
     replacement: "if (change.add.length < 0 && succeedsLivingMember(state, role, change))",
-    killer: { harness: "sim", seeds: 300, plan: ["healed_volumes"], rules: ["I56"] },
+    killer: { harness: "nodes", seeds: 300, rules: ["I55", "I56", "I60"] },
   },
   {
     row: "own 122",
@@ -153,7 +153,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
     file: "core/replica/healing.ts",
     anchor: "former.filter((id) => learners.includes(id))",
     replacement: "former.filter((id) => learners.includes(id) && voters.includes(id))",
-    killer: { harness: "sim", seeds: 300, plan: ["healed_volumes"], rules: ["I56"] },
+    killer: { harness: "nodes", seeds: 300, rules: ["I55", "I56", "I60"] },
   },
 ];
 
