@@ -143,9 +143,8 @@ export const RaftKV: Opener<EmbeddedKv & Client> = {
         throw new CommandRefused(outcome.message);
       },
       query: async (query, call = {}) => {
-        const readable = () => running.readable(limitOf(call));
-        if (call.consistency === "stale") running.requireState();
-        else await within(call.signal, readable);
+        const readable = call.consistency === "stale" ? running.awaitState : running.readable;
+        await within(call.signal, () => readable(limitOf(call)));
         return machine.query(query);
       },
       close: () => node.close(),
@@ -260,7 +259,7 @@ export interface ReplicatedStateMachine<Command, Result, Query, Answer> extends 
    * Reads from the state.
    *
    * @throws {ApiError} if there is no leader to confirm that the state is current; for a stale
-   *   query, if the node waits for a snapshot because its own state is damaged
+   *   query, if the node has not caught up since its start, or its own state is damaged
    */
   query(query: Query, options?: MachineQueryOptions): Promise<Answer>;
 

@@ -96,6 +96,8 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
       events: this.events,
       isStopping: () => this.isStopping,
       isStateLost: () => this.isStateLost,
+      hasState: () => this.hasState,
+      awaitState: (limit) => this.awaitState(limit),
       host,
       readIndex: (mode, limit, { resolve, reject }) =>
         this.request(limit, {

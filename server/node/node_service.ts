@@ -28,7 +28,13 @@ import type {
   NewLeader,
   TimeLimit,
 } from "../service/kv_service.ts";
-import { checkMembersFit, membershipFailureOf, transferFailureOf } from "../service/refusals.ts";
+import {
+  catchingUpFailure,
+  checkMembersFit,
+  membershipFailureOf,
+  stateLostFailure,
+  transferFailureOf,
+} from "../service/refusals.ts";
 import type { Credentials } from "../auth/credentials.ts";
 import type { NodeConfig } from "../config/config.ts";
 import type { Origins } from "../config/origins.ts";
@@ -137,6 +143,31 @@ export abstract class NodeService<Result> implements
 
   get isStateLost(): boolean {
     return this.#options.replica.damage.isStateLost;
+  }
+
+  /** Whether the node has caught up since its start, so that it may answer from its own state. */
+  get hasState(): boolean {
+    return this.#options.replica.hasState;
+  }
+
+  /**
+   * Resolves when the node may answer from its own state.
+   *
+   * @throws {ApiError} `no_leader` if that takes too long, or the node lost its state to damage
+   */
+  async awaitState(limit: TimeLimit): Promise<void> {
+    if (this.hasState) return;
+    if (this.isStateLost) throw stateLostFailure();
+    try {
+      await this.replyTo(
+        limit,
+        (requestId, deadlineMs) => ({ kind: "await_state", requestId, deadlineMs }),
+      );
+    } catch (thrown) {
+      throw thrown instanceof ApiError && thrown.code === "no_leader"
+        ? catchingUpFailure()
+        : thrown;
+    }
   }
 
   get isShortOfRoom(): boolean {

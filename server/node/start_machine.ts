@@ -13,7 +13,7 @@ import { createProbeApp } from "../http/app.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
 import { healthOf } from "../service/health.ts";
 import { NodeService, type NodeServiceOptions } from "./node_service.ts";
-import { stateLostFailure } from "../service/refusals.ts";
+import { catchingUpFailure, stateLostFailure } from "../service/refusals.ts";
 import type { RunningNode } from "./running_node.ts";
 import { type StartOptions, startReplicated } from "./start_node.ts";
 import { replyProbe, whyNotReady } from "../http/cluster_handlers.ts";
@@ -46,11 +46,19 @@ export interface MachineNode<Result> {
   readable(limit: MachineLimit): Promise<void>;
 
   /**
-   * Checks that the machine shows some state of the cluster, however old.
+   * Checks that the machine shows a state of the cluster that may be old, but is no older than before
+   * the node's start.
    *
-   * @throws {ApiError} if it is empty because the node lost its state to damage
+   * @throws {ApiError} if the node has not caught up since its start, or lost its state to damage
    */
   requireState(): void;
+
+  /**
+   * Resolves when {@linkcode MachineNode.requireState} no longer throws.
+   *
+   * @throws {ApiError} if that takes too long, or the node lost its state to damage
+   */
+  awaitState(limit: MachineLimit): Promise<void>;
 }
 
 /**
@@ -74,6 +82,7 @@ export async function startMachine<Result>(
     propose: (payload, limit) => service.propose(payload, limit),
     readable: (limit) => service.readable(limit),
     requireState: () => service.requireState(),
+    awaitState: (limit) => service.awaitState(limit),
   };
 }
 
@@ -124,6 +133,7 @@ class MachineService<Result> extends NodeService<Result>
 
   requireState(): void {
     if (this.isStateLost) throw stateLostFailure();
+    if (!this.hasState) throw catchingUpFailure();
   }
 
   acceptClient(socket: ClientSocket): void {

@@ -72,7 +72,7 @@ export const members = operation("members", {
     kind: "read",
     needs: { kind: "token" },
     // Once a read is allowed, the node has applied every earlier configuration.
-    freshness: { consistency },
+    freshness: { consistency, isOfMembers: true },
     timeoutMs,
     respond: (_, { service }) => ({
       json: JSON.stringify(membersResponse(service, service.membership())),

@@ -56,12 +56,13 @@ export function watchCall(service: KvService, request: WatchRequest): ServiceCal
     if (first <= compactRevision) throw new CompactedFailure(compactRevision);
     return { range, revision: first, prevKv, kinds, bookmarkMs };
   };
-  const needs = toRead(range);
-  if (revision !== undefined) return { kind: "node", needs, respond: () => startAt(revision) };
-  // A watch of new events must not miss a write that was acknowledged before the watch.
+  // A watch of new events must not miss a write that was acknowledged before the watch. Any other
+  // needs the node's state all the same, whose tokens decide who may see the past.
+  const consistency = revision === undefined ? "linearizable" : "stale";
   const { timeout: timeoutMs = TIMEOUT_MS_DEFAULT } = request;
-  const respond = (reader: { readonly revision: number }) => startAt(reader.revision + 1);
-  return { kind: "read", needs, freshness: { consistency: "linearizable" }, timeoutMs, respond };
+  const respond = (reader: { readonly revision: number }) =>
+    startAt(revision ?? reader.revision + 1);
+  return { kind: "read", needs: toRead(range), freshness: { consistency }, timeoutMs, respond };
 }
 
 function watchedRange(request: WatchRequest): KeyRange {

@@ -1,6 +1,6 @@
 /**
- * Reads with a given consistency. Stale reads see the node's state at once; others first ask the leader
- * for a read index (thesis §6.4).
+ * Reads with a given consistency. Stale reads see the node's state, once it has caught up after its start.
+ * Others first ask the leader for a read index (thesis §6.4).
  *
  * @module
  */
@@ -8,7 +8,13 @@
 import { ApiError } from "@raftkv/core/api";
 import type { KvReader } from "@raftkv/core/kv";
 import type { ReadMode, ReadTimings } from "@raftkv/core/replica";
-import type { Callbacks, CallOptions, ReadConsistency, RevisionFeed } from "./kv_service.ts";
+import type {
+  Callbacks,
+  CallOptions,
+  ReadConsistency,
+  RevisionFeed,
+  TimeLimit,
+} from "./kv_service.ts";
 import { stateLostFailure } from "./refusals.ts";
 import { readSpans, type ResponseInfo } from "./response_info.ts";
 import { Pacer } from "./pacer.ts";
@@ -21,6 +27,10 @@ export interface ReadingNode {
   readonly isStopping: () => boolean;
   /** Returns whether the reader is empty because the node lost its state to damage. */
   readonly isStateLost: () => boolean;
+  /** Returns whether the node has caught up since its start. */
+  readonly hasState: () => boolean;
+  /** Resolves when it has. */
+  readonly awaitState: (limit: TimeLimit) => Promise<void>;
   readonly host: Host;
   /** Asks the leader for a read index, and calls back when the node has applied it. */
   readonly readIndex: (
@@ -55,7 +65,9 @@ export class ConsistentReads {
     if (isStale || (consistency === "stale" && maxStalenessMs === Infinity)) {
       if (this.#node.isStateLost()) return callbacks.reject(stateLostFailure());
       const served = () => this.#staleInfo(options, startMs);
-      return this.#whenReached({ wanted, options, startMs }, callbacks, served);
+      const serve = () => this.#whenReached({ wanted, options, startMs }, callbacks, served);
+      if (this.#node.hasState() || wanted.isOfMembers === true) return serve();
+      return void this.#node.awaitState(options).then(serve, callbacks.reject);
     }
     const mode = consistency === "lease" ? "lease" : "linearizable";
     this.#node.readIndex(mode, options, {

@@ -37,6 +37,8 @@ export interface ReadConsistency {
   readonly maxStalenessMs?: number;
   /** The read waits until the node has applied this revision. */
   readonly minRevision?: number;
+  /** Whether it reads only the members, which a node must name before it has caught up, too. */
+  readonly isOfMembers?: boolean;
 }
 
 /** The time limit of a call. */

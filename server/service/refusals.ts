@@ -32,6 +32,11 @@ export function stateLostFailure(): ApiError {
   return new ApiError("no_leader", reason);
 }
 
+/** Returns the error of a read on a node that is not yet back at the state of its last run, or is new. */
+export function catchingUpFailure(): ApiError {
+  return new ApiError("no_leader", "The node has not caught up since its start: try another node.");
+}
+
 /** An eighth of the header of a snapshot. The rest is a margin for changes that this node has not seen. */
 const MEMBERS_BYTES_MAX = 131_072;
 /** Most bytes of a member besides its URL. */

@@ -6,6 +6,7 @@
  */
 
 import { assert } from "@std/assert";
+import { ApiError } from "@raftkv/core/api";
 import { type CommandResult, KvStateMachine } from "@raftkv/core/kv";
 import type { Reply, RequestId } from "@raftkv/core/replica";
 import type { Cluster } from "@raftkv/sim";
@@ -38,6 +39,8 @@ export class SimulatedReads {
       events: new MachineFeed(machine, systemHost),
       isStopping: () => false,
       isStateLost: () => node.disk.isStateLost,
+      hasState: () => node.replica?.hasState === true,
+      awaitState: () => Promise.reject(new ApiError("no_leader")),
       host: hostWithClock({ nowMs: () => node.clock.monotonicMs }),
       readIndex: (mode, { timeoutMs }, { resolve, reject }) => {
         this.#waiting.set(cluster.read(id, { mode, timeoutMs }), (reply) => {

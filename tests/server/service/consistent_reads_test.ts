@@ -22,6 +22,8 @@ class Desk {
   responseMs = 0;
   isStopping = false;
   isStateLost = false;
+  hasState = true;
+  readonly state = Promise.withResolvers<void>();
   readonly asked: { readonly mode: ReadMode; readonly settle: Callbacks<ReadTimings> }[] = [];
   readonly #machine = new KvStateMachine();
   readonly #log = new Log();
@@ -31,6 +33,8 @@ class Desk {
     events: this.#feed,
     isStopping: () => this.isStopping,
     isStateLost: () => this.isStateLost,
+    hasState: () => this.hasState,
+    awaitState: () => this.state.promise,
     host: hostWithClock({ nowMs: () => this.nowMs }),
     readIndex: (mode, _options, settle) => this.asked.push({ mode, settle }),
   });
@@ -140,6 +144,18 @@ Deno.test("a node that lost its state refuses stale reads, but not those with a 
   assertEquals([bounded.end, desk.asked.length], [{}, 1]);
   desk.isStateLost = false;
   assertEquals(desk.read(STALE).end.served, { consistency: "stale" });
+});
+
+Deno.test("a stale read waits until the node has caught up, unless it reads the members", async () => {
+  const desk = new Desk();
+  desk.hasState = false;
+  const { end, settled } = desk.read(STALE);
+  assertEquals((await desk.read({ ...STALE, isOfMembers: true }).settled).served, {
+    consistency: "stale",
+  });
+  assertEquals([end, desk.asked], [{}, []]);
+  desk.state.resolve();
+  assertEquals((await settled).served, { consistency: "stale" });
 });
 
 Deno.test("a lease read returns the consistency that the leader confirmed", () => {
