@@ -19,6 +19,7 @@ import {
   type KvRecord,
   prefixEnd,
   STORED_KEY_BYTES_MAX,
+  type TxnResponse,
 } from "@raftkv/core/kv";
 import { ETCD_ERRORS } from "./protocol/status.ts";
 import { readRange, write, writeOne } from "./kv.ts";
@@ -44,9 +45,10 @@ type Method = "lock" | "unlock" | "campaign" | "proclaim" | "leader" | "observe"
 
 /** Returns the methods of the services Lock and Election. */
 export function concurrencyMethods(store: EtcdStore): Pick<EtcdService, Method> {
+  const wins = new Wins();
   return {
     async lock({ name, lease }, call) {
-      const won = await new Queue(store, name, call).join({ lease, value: EMPTY });
+      const won = await new Queue(store, name, call).join({ lease, value: EMPTY }, wins);
       if (won === null) throw ETCD_ERRORS.sessionExpired;
       return { header: store.header(won.revision), key: won.key };
     },
@@ -57,7 +59,7 @@ export function concurrencyMethods(store: EtcdStore): Pick<EtcdService, Method> 
     },
 
     async campaign({ name, lease, value }, call) {
-      const won = await new Queue(store, name, call).join({ lease, value });
+      const won = await new Queue(store, name, call).join({ lease, value }, wins);
       if (won === null) throw ETCD_ERRORS.notElected;
       const leader = { name, key: won.key, rev: won.createRevision, lease: won.lease };
       return { header: store.header(won.joinRevision), leader };
@@ -100,6 +102,30 @@ interface Winner {
   readonly revision: number;
 }
 
+/** The key of a contender, as a call has left it on joining. */
+interface Place extends Pick<Winner, "createRevision" | "joinRevision"> {
+  readonly modRevision: number;
+  /** Whether an earlier call may have won with the key. */
+  readonly mayBeHeld: boolean;
+}
+
+/**
+ * The keys with which calls have lately won at this node, by the revision of their creation. No call
+ * deletes them any more. A forgotten one only costs its holder a write if it asks again.
+ */
+class Wins {
+  readonly #revisions = new Set<number>();
+
+  has(createRevision: number): boolean {
+    return this.#revisions.has(createRevision);
+  }
+
+  add(createRevision: number): void {
+    const revisions = this.#revisions.add(createRevision);
+    if (revisions.size > WINS_MAX) revisions.delete(revisions.values().next().value!);
+  }
+}
+
 /** The contenders for one name, as one call sees them. */
 class Queue {
   readonly #store: EtcdStore;
@@ -119,39 +145,78 @@ class Queue {
     return this.#read({});
   }
 
-  /** Joins the queue and waits to be first. Returns null if the lease has ended by then. */
-  async join(contender: Omit<CampaignRequest, "name">): Promise<Winner | null> {
+  /**
+   * Joins the queue and waits to be first. Returns null if the lease has ended by then.
+   *
+   * Calls with one lease share a key, on whichever nodes they run. A call that gives up deletes the key
+   * only if no call can have won with it before its own write, and none has written it since. A call
+   * therefore wins only as the last writer of its key, or after another that did.
+   */
+  async join(contender: Omit<CampaignRequest, "name">, wins: Wins): Promise<Winner | null> {
     const [store, call] = [this.#store, this.#call];
     const lease = contender.lease || (await grant(store, { id: 0, ttl: TTL_SECONDS }, call)).id;
     const bytes = keyToBytes(`${this.#keys.start}${lease.toString(16)}` as Key);
     const put = contenderPut(bytes, { lease, value: contender.value });
-    const { key } = put;
-    const own = { start: key, end: keyAfter(key) };
-    const { revision: joinRevision, results: [found] } = await write(store, {
-      compares: [{ ...own, target: "create", relation: "=", operand: 0 }],
-      operations: [put],
-      otherwise: [{ ...ONE_RECORD, ...own }],
-    }, call).catch(rethrowAsContender);
-    const [before] = found?.kind === "range" ? found.records : [];
-    const createRevision = before?.createRevision ?? joinRevision;
-    const isOwn = { ...own, target: "create", relation: "=", operand: createRevision } as const;
+    const own = oneKey(bytes);
+    const place = await this.#enter(put, wins).catch(rethrowAsContender);
+    const { createRevision, modRevision, joinRevision } = place;
     try {
-      if (before !== undefined && !bytesEqual(before.value, put.value)) {
-        await write(store, { compares: [isOwn], operations: [put], otherwise: [] }, call);
-      }
       await this.#awaitEarlier(createRevision);
       const { record, revision } = await this.#read(own);
       call.signal.throwIfAborted();
       if (record?.createRevision !== createRevision) return null;
-      return { key, lease, createRevision, joinRevision, revision };
+      if (record.modRevision !== modRevision && !wins.has(createRevision)) {
+        const again = putOf({ ...KEPT, key: bytes });
+        if (!(await this.#rewrite(again, createRevision)).succeeded) return null;
+      }
+      wins.add(createRevision);
+      return { key: put.key, lease, createRevision, joinRevision, revision };
     } catch (thrown) {
       // The key would block the queue for as long as its client renews the lease.
-      const txn = { compares: [isOwn], operations: [deletionOf(own)], otherwise: [] };
-      const { caller, signal } = call;
-      const late = { caller, signal, timeoutMs: null, requiresLeader: false };
-      await write(store, txn, late).catch(() => {});
+      if (!place.mayBeHeld) await this.#leave(own, modRevision);
       throw thrown;
     }
+  }
+
+  /** Creates the key of a contender, or takes it over from an earlier call. */
+  async #enter(put: EtcdPut, wins: Wins): Promise<Place> {
+    const own = { start: put.key, end: keyAfter(put.key) };
+    while (true) {
+      const { revision: joinRevision, results: [found] } = await write(this.#store, {
+        compares: [{ ...own, target: "create", relation: "=", operand: 0 }],
+        operations: [put],
+        otherwise: [{ ...ONE_RECORD, ...own }],
+      }, this.#call);
+      const before = recordIn(found);
+      const { createRevision = joinRevision, modRevision = joinRevision } = before ?? {};
+      const place = { joinRevision, createRevision, modRevision, mayBeHeld: before !== undefined };
+      if (before === undefined) return place;
+      // As in etcd, a holder that asks again takes no revision.
+      if (wins.has(createRevision) && bytesEqual(before.value, put.value)) return place;
+      const { succeeded, revision, results } = await this.#rewrite(put, createRevision);
+      if (!succeeded) continue;
+      return { ...place, modRevision: revision, mayBeHeld: recordIn(results[1])?.key === put.key };
+    }
+  }
+
+  /** Writes a key again unless it was deleted, and reads the oldest key. */
+  #rewrite(put: EtcdPut, createRevision: number) {
+    const own = { start: put.key, end: keyAfter(put.key) };
+    return write(this.#store, {
+      compares: [{ ...own, target: "create", relation: "=", operand: createRevision }],
+      operations: [put, { ...ONE_RECORD, ...this.#keys }],
+      otherwise: [],
+    }, this.#call);
+  }
+
+  /** Deletes a key unless it was written after a revision. It outlasts the call. */
+  async #leave(own: KeyRange, modRevision: number): Promise<void> {
+    const { caller, signal } = this.#call;
+    await write(this.#store, {
+      compares: [{ ...own, target: "mod", relation: "=", operand: modRevision }],
+      operations: [deletionOf(own)],
+      otherwise: [],
+    }, { caller, signal, timeoutMs: null, requiresLeader: false }).catch(() => {});
   }
 
   /** Yields each leader, and each value that it proclaims. */
@@ -207,6 +272,10 @@ class Queue {
   }
 }
 
+function recordIn(result: TxnResponse["results"][number] | undefined): KvRecord | undefined {
+  return result?.kind === "range" ? result.records[0] : undefined;
+}
+
 function rethrowAsContender(thrown: unknown): never {
   const lacksLease = thrown instanceof ApiError && thrown.code === "lease_not_found";
   throw lacksLease ? ETCD_ERRORS.contenderLeaseNotFound : thrown;
@@ -243,3 +312,7 @@ const ONE_RECORD = {
 const KINDS = ["put", "delete"] as const;
 const EMPTY = new Uint8Array(0);
 const WAIT_MS = 3_600_000;
+const WINS_MAX = 4_096;
+
+/** The fields of a put that changes only the revision of a key. */
+const KEPT = { value: EMPTY, lease: 0, prevKv: false, ignoreValue: true, ignoreLease: true };
