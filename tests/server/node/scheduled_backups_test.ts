@@ -139,13 +139,12 @@ Deno.test("a node without a quorum waits, and one that stops leaves no draft", a
 
 Deno.test("a draft that a crash has left is deleted once it is old", async () => {
   using site = new Site();
-  // The files have the time of the system.
-  site.dateMs = Date.now();
   Deno.mkdirSync(site.directory);
   const [old, fresh] = [1, 2].map(() =>
     site.write(`backups/raftkv-${crypto.randomUUID()}.partial`, "")
   );
   Deno.utimeSync(old!, 1, 1);
+  Deno.utimeSync(fresh!, 1, new Date(site.dateMs));
   await site.runHours(site.start(), 1);
   const drafts = [...Deno.readDirSync(site.directory)].filter(({ name }) => /partial/.test(name));
   assertEquals(drafts.map(({ name }) => `${site.directory}/${name}`), [fresh]);
