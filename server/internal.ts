@@ -5,8 +5,7 @@
  * @module
  */
 
-// A node loads gRPC at its first call. With this import, no call waits for a file.
-import "./etcd/protocol/grpc.ts";
+import { loadGrpc } from "./etcd/protocol/load_grpc.ts";
 
 export { repeat, sleep } from "./host/clock.ts";
 export * from "./host/host.ts";
@@ -23,3 +22,7 @@ export {
   type StoreSizes,
 } from "./node/start_node.ts";
 export { type EventLoop, type Lane, Scheduler } from "./scheduler.ts";
+export { ByteBudget as ClockedBudget } from "./service/byte_budget.ts";
+
+// Otherwise the first call of gRPC would wait for a file, in real time.
+await loadGrpc();

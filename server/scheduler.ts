@@ -48,6 +48,7 @@ export class Scheduler {
   /** The time at which the running slice spends the budget. */
   #endMs = -Infinity;
 
+  /** Creates a scheduler without work. */
   constructor(loop: EventLoop) {
     this.#loop = loop;
   }

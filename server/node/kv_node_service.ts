@@ -48,6 +48,7 @@ import type { DenoKvOptions } from "../http/deno_kv_routes.ts";
 import { AtomicWrites } from "../kv_connect/atomic_writes.ts";
 import { Watches } from "../kv_connect/watches.ts";
 import { Dispatcher } from "../etcd/protocol/dispatcher.ts";
+import { loadGrpc } from "../etcd/protocol/load_grpc.ts";
 import { createEtcdService } from "../etcd/service.ts";
 import type { GrpcHandler, GrpcStream } from "../listener/grpc.ts";
 import { MemoryObserver } from "../monitor/memory_level.ts";
@@ -187,9 +188,8 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     return this.#grpc?.(stream) ?? this.#serveFirstGrpc(stream);
   }
 
-  /** Loads the library of Protocol Buffers, which would delay the start of every node. */
   async #serveFirstGrpc(stream: GrpcStream): Promise<void> {
-    const { grpcHandler } = await import("../etcd/protocol/grpc.ts");
+    const { grpcHandler } = await loadGrpc();
     await (this.#grpc ??= grpcHandler(this.#etcd))(stream);
   }
 
