@@ -32,6 +32,8 @@ export interface SimulatedNodeOptions<Result> {
   readonly createMachine: () => StateMachine<Result>;
   /** Whether a peer exchanges reports. Default: none does. */
   readonly hasReports?: (peer: NodeId) => boolean;
+  /** Whether a node, this one or a peer, reads the ids of proposals. Default: none does. */
+  readonly readsProposalIds?: (id: NodeId) => boolean;
   /** The node's source of chance. */
   readonly random: Random;
   /** Events to come. */

@@ -169,7 +169,7 @@ export const FAILURES: Readonly<Record<FailureCode, FailureRow>> = {
   no_leader: retryable(503, "No leader was found before the request's timeout."),
   leadership_lost: retryable(
     503,
-    "The leader changed during the write; it may still be committed.",
+    "The node lost its leader and cannot tell from its log whether the write took effect.",
     "unknown",
   ),
   timeout: retryable(503, "The request was not finished before its timeout.", "unknown"),

@@ -37,7 +37,7 @@ export interface Entry {
   readonly timeMs: number;
   /** The command or configuration in its encoded form; empty for a no-op. Never changed. */
   readonly payload: Uint8Array;
-  /** The request from which it comes, from cluster version 5 on. The state does not depend on it. */
+  /** The request from which it comes. A copy of the entry may lack it, so no state may depend on it. */
   readonly proposal?: ProposalId;
 }
 

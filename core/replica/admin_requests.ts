@@ -1,34 +1,35 @@
 /**
  * Administrative requests: change the membership, transfer the leadership. Any node accepts them, and the
- * leader executes them. A request ends when its change is complete.
+ * leader executes them. A request ends when its change is complete. Like a command, it goes to the next leader
+ * once the log proves that it had no effect.
  *
  * @module
  */
 
 import { unreachable } from "../assert.ts";
 import { isJoint, isVoter } from "../raft/configuration.ts";
-import type { LogIndex, LogPosition, NodeId } from "../raft/ids.ts";
+import type { Entry, ProposalId } from "../raft/entry.ts";
+import type { LogIndex, LogPosition, NodeId, Term } from "../raft/ids.ts";
 import type { AdminRequest, AdminResult, OrderRequest, OrderResponse } from "../raft/message.ts";
 import type { RaftNode } from "../raft/node.ts";
-import {
-  type ForwardingOptions,
-  ForwardingQueue,
-  type Origin,
-  type WaitingRequest,
-} from "./forwarding_queue.ts";
+import type { ForwardedRequest } from "./forwarded_requests.ts";
+import { type ForwardingOptions, ForwardingQueue } from "./forwarding_queue.ts";
 import type { RequestId } from "./messages.ts";
+import type { Origin, WaitingRequest } from "./origin.ts";
 import type { ReplicaOutput } from "./output.ts";
+import type { ProposalIds } from "./proposal_ids.ts";
 
 /** The event that completes a request which the leader has started. */
 type Completion =
-  /** The commit of the final configuration. The change began with the entry at `position`. */
-  | { readonly kind: "configuration"; readonly position: LogPosition }
+  /** The commit of the entry at `position`, with which the change begins, and then of the final one. */
+  | { readonly kind: "entry"; readonly position: LogPosition }
+  /** The commit of the final configuration. */
+  | { readonly kind: "configuration" }
   /** The election of another leader. */
   | { readonly kind: "leader" };
 
-interface Started {
-  readonly origin: Origin;
-  readonly completion: Completion;
+interface Started extends WaitingRequest<AdminRequest> {
+  completion: Completion;
 }
 
 /** Time after which a peer's request is dropped, in milliseconds. No client waits that long. */
@@ -38,11 +39,14 @@ const PEER_TIMEOUT_MS = 60_000;
 export class AdminRequests {
   readonly #output: ReplicaOutput<unknown>;
   readonly #queue: ForwardingQueue<AdminRequest>;
+  readonly #ids: ProposalIds;
   #started: Started[] = [];
+  #appliedTerm = 0;
 
   /** Starts without requests. */
   constructor(options: ForwardingOptions<unknown>) {
     this.#output = options.output;
+    this.#ids = options.ids;
     this.#queue = new ForwardingQueue({
       ...options,
       sizeOf: () => 0,
@@ -74,9 +78,12 @@ export class AdminRequests {
     node: RaftNode<unknown>,
     host: { readonly nowMs: number; readonly isUp: (peer: NodeId) => boolean },
   ): void {
-    const start = ({ origin, body }: WaitingRequest<AdminRequest>) => {
-      const started = startRequest(node, body);
-      if ("completion" in started) this.#started.push({ origin, ...started });
+    if (this.#queue.count > 0) this.#endFulfilledTransfers(node);
+    const start = ({ origin, body }: WaitingRequest<AdminRequest>): "hold" | void => {
+      // A leader refuses changes until it has committed an entry of its term.
+      if (body.kind === "change_membership" && this.#appliedTerm < node.term) return "hold";
+      const started = startRequest(node, body, this.#ids.idOf(origin));
+      if ("completion" in started) this.#started.push({ origin, body, ...started });
       else this.#end(origin, started.result);
     };
     this.#queue.flush(node, { ...host, start });
@@ -91,12 +98,38 @@ export class AdminRequests {
     if (request !== null) this.#end(request.origin, response.end);
   }
 
-  /** Fails the requests that were forwarded to `peer`, since the connection to it closed. */
+  /** Finds the changes that an applied entry begins. */
+  onApplied(entry: Entry): void {
+    if (entry.kind !== "configuration") return;
+    const forwarded = this.#queue.onApplied(entry);
+    if (forwarded !== null) {
+      const { origin, body } = forwarded;
+      this.#started.push({ origin, body, completion: { kind: "configuration" } });
+    }
+    this.#onCommitted(entry);
+  }
+
+  /** Retries the changes of earlier terms, since the state has reached `term` without them. */
+  onTermApplied(term: Term): void {
+    this.#appliedTerm = term;
+    this.#queue.onTermApplied(term);
+    for (const request of this.#takeUncommitted((at) => at.term < term)) this.#queue.retry(request);
+  }
+
+  /** Handles a snapshot that replaced the entries up to `last`. It may contain any change among them. */
+  onSkipped(last: LogPosition): void {
+    this.#queue.onSkipped(last.term);
+    this.#onCommitted(last);
+    const skipped = this.#takeUncommitted(({ index }) => index <= last.index);
+    for (const { origin } of skipped) this.#queue.fail(origin, "unknown");
+  }
+
+  /** Leaves the requests that were forwarded to `peer` to the log, since the connection to it closed. */
   onPeerDown(peer: NodeId): void {
     this.#queue.onPeerDown(peer);
   }
 
-  /** Ends the started requests that are complete or whose outcome this node cannot know. */
+  /** Ends the started requests that are complete. */
   advance(node: RaftNode<unknown>, appliedIndex: LogIndex): void {
     if (this.#started.length === 0) return;
     this.#started = this.#started.filter(({ origin, completion }) => {
@@ -121,6 +154,34 @@ export class AdminRequests {
     this.#queue.stop();
   }
 
+  #onCommitted({ index, term }: LogPosition): void {
+    for (const started of this.#started) {
+      const { completion } = started;
+      const at = completion.kind === "entry" ? completion.position : null;
+      if (at?.index === index && at.term === term) started.completion = { kind: "configuration" };
+    }
+  }
+
+  /** Removes the changes whose first entry is not applied and has a matching position. Returns them. */
+  #takeUncommitted(matches: (position: LogPosition) => boolean): readonly Started[] {
+    const isMeant = ({ completion }: Started) =>
+      completion.kind === "entry" && matches(completion.position);
+    const taken = this.#started.filter(isMeant);
+    this.#started = this.#started.filter((started) => !isMeant(started));
+    return taken;
+  }
+
+  /** Ends the forwarded transfers whose aim an election has reached. They leave no trace in the log. */
+  #endFulfilledTransfers({ leaderId, term }: RaftNode<unknown>): void {
+    if (leaderId === null) return;
+    const isFulfilled = ({ body, to, term: named }: ForwardedRequest<AdminRequest>) =>
+      body.kind === "transfer_leadership" && named < term &&
+      (body.target === null ? leaderId !== to : leaderId === body.target);
+    for (const { origin } of this.#queue.takeForwarded(isFulfilled)) {
+      this.#end(origin, { kind: "leadership_transferred", leaderId, term });
+    }
+  }
+
   #end(origin: Origin, result: AdminResult): void {
     if (result.kind === "failed") return this.#queue.fail(origin, result.reason);
     if (origin.kind === "client") {
@@ -136,12 +197,13 @@ export class AdminRequests {
 function startRequest(
   node: RaftNode<unknown>,
   request: AdminRequest,
+  id: ProposalId | undefined,
 ): Pick<Started, "completion"> | { readonly result: AdminResult } {
   switch (request.kind) {
     case "change_membership": {
-      const result = node.changeMembership(request.change, request.expectedIndex);
+      const result = node.changeMembership(request.change, request.expectedIndex, id);
       if (result.kind === "appended") {
-        return { completion: { kind: "configuration", position: result.position } };
+        return { completion: { kind: "entry", position: result.position } };
       }
       const { reason } = result;
       return reason === "not_leader" || reason === "handing_over"
@@ -186,12 +248,7 @@ function resultOf(
     const { leaderId, term } = node;
     return leaderId === null ? null : { kind: "leadership_transferred", leaderId, term };
   }
-  const { index, term } = completion.position;
-  if (index > appliedIndex) return null;
-  const found = node.termAt(index);
-  // A snapshot may have replaced the entry, so that its term is unknown. Else another leader's entry
-  // was committed instead.
-  if (found !== term) return { kind: "failed", reason: found === null ? "unknown" : "lost" };
+  if (completion.kind === "entry") return null;
   const { configuration, configurationIndex } = node;
   if (isJoint(configuration) || configurationIndex > appliedIndex) return null;
   return { kind: "membership_changed", index: configurationIndex, configuration };

@@ -5,60 +5,17 @@
  * @module
  */
 
-import { unreachable } from "../assert.ts";
-import { PendingMap } from "../pending_map.ts";
+import { invariant, unreachable } from "../assert.ts";
+import type { Entry } from "../raft/entry.ts";
 import type { NodeId, Term } from "../raft/ids.ts";
 import type { ForwardResponse, Message, OrderResponse, ProposalFailure } from "../raft/message.ts";
 import type { RaftNode } from "../raft/node.ts";
-import type { RequestId } from "./messages.ts";
+import { type ForwardedRequest, ForwardedRequests } from "./forwarded_requests.ts";
 import { NotLeaderBackoff } from "./not_leader_backoff.ts";
+import type { Origin, PeerOrigin, WaitingRequest } from "./origin.ts";
 import type { ReplicaOutput } from "./output.ts";
+import type { ProposalIds } from "./proposal_ids.ts";
 import { RequestDeduplicator } from "./request_deduplicator.ts";
-
-/** The sender of a request, who gets its result. */
-export type Origin = ClientOrigin | PeerOrigin | OwnOrigin;
-
-/** A client of this node. */
-export interface ClientOrigin {
-  readonly kind: "client";
-  readonly requestId: RequestId;
-  readonly deadlineMs: number;
-  /** The time of arrival if the client asked for timings, else null. */
-  readonly tracedFromMs: number | null;
-}
-
-/** A peer that forwards a request of its client. */
-export interface PeerOrigin {
-  readonly kind: "peer";
-  readonly from: NodeId;
-  readonly sender: number;
-  readonly requestId: number;
-  /** The term in which the peer takes this node for the leader. */
-  readonly term: Term;
-  readonly deadlineMs: number;
-  /** The time of arrival if the client asked for timings, else null. */
-  readonly tracedFromMs: number | null;
-}
-
-/** This node, on behalf of its state machine. */
-interface OwnOrigin {
-  readonly kind: "own";
-  readonly deadlineMs: number;
-  readonly onEnd: () => void;
-}
-
-/** A request that waits for a leader. */
-export interface WaitingRequest<Body> {
-  readonly origin: Origin;
-  readonly body: Body;
-}
-
-/** A client's request that was sent to the leader. */
-export interface ForwardedRequest<Body> extends WaitingRequest<Body> {
-  readonly origin: ClientOrigin;
-  readonly to: NodeId;
-  readonly atMs: number;
-}
 
 /** Options of everything that forwards requests. */
 export interface ForwardingOptions<Result> {
@@ -67,10 +24,11 @@ export interface ForwardingOptions<Result> {
   readonly sender: number;
   /** The term that storage recovered. An earlier run of this node may have led in it. */
   readonly termAtStart: Term;
+  readonly ids: ProposalIds;
 }
 
 /** Differences between the kinds of requests. */
-interface QueueOptions<Body> extends ForwardingOptions<unknown> {
+interface QueueOptions<Body> extends Omit<ForwardingOptions<unknown>, "ids"> {
   readonly sizeOf: (body: Body) => number;
   readonly toMessage: (
     header: { readonly sender: number; readonly requestId: number; readonly term: Term },
@@ -94,25 +52,28 @@ export class ForwardingQueue<Body> {
   readonly #received = new RequestDeduplicator();
   readonly #backoff = new NotLeaderBackoff();
   #waiting: WaitingRequest<Body>[] = [];
-  readonly #forwarded = new PendingMap<number, ForwardedRequest<Body>>();
-  #lastRequestId = 0;
+  /** Whether requests have come back that arrived before others that wait. */
+  #isUnsorted = false;
+  readonly #forwarded: ForwardedRequests<Body>;
+  /** Whether a link broke that may have lost forwarded requests. */
+  #isCut = false;
   #bytes = 0;
-  /** The size of the forwarded bodies by receiver. Those at a deposed leader hold up no others. */
-  readonly #inFlightBytes = new Map<NodeId, number>();
   /** Whether the waiting requests have a leader, and wait only for its earlier work. */
   #isLeaderBusy = false;
   /** Whether a request may wait that is not from a client of this node. */
   #hasForeign = false;
   #isHolding = false;
+  #isStopping = false;
 
   /** Creates an empty queue. */
   constructor(options: QueueOptions<Body>) {
     this.#options = options;
+    this.#forwarded = new ForwardedRequests(options.sizeOf);
   }
 
   /** The number of requests. */
   get count(): number {
-    return this.#waiting.length + this.#forwarded.size;
+    return this.#waiting.length + this.#forwarded.count;
   }
 
   /** Whether this node leads and has held a request back, with all that came after it. */
@@ -139,44 +100,43 @@ export class ForwardingQueue<Body> {
     // An earlier run may have led in that term and accepted a copy of this request. The peer would
     // send it again after `not_leader`, and it would take effect twice.
     if (term <= this.#options.termAtStart) this.fail(origin, "unknown");
+    else if (this.#isStopping) this.fail(origin, "not_leader");
     else this.add(origin, body);
   }
 
   /**
    * Starts the waiting requests if this node leads, else forwards them to the leader. They go on
    * waiting during a leadership transfer, and from the first one for which `start` returns "hold".
+   *
+   * They also wait while requests of an earlier term are undecided, here or by `isUndecided` in this
+   * node's log. Those may be proposed again, and must then come first.
    */
   flush(
     node: Pick<RaftNode<unknown>, "role" | "term" | "leaderId" | "isHandingOver">,
-    { nowMs, isUp, start }: {
+    { nowMs, isUp, start, isUndecided = false }: {
       readonly nowMs: number;
       readonly isUp: (peer: NodeId) => boolean;
       readonly start: (request: WaitingRequest<Body>) => "hold" | void;
+      readonly isUndecided?: boolean;
     },
   ): void {
-    this.#isLeaderBusy = node.role === "leader" && !node.isHandingOver;
+    const { role, leaderId, term } = node;
+    const mustWait = isUndecided || this.#forwarded.isUndecidedBefore(term);
+    this.#isLeaderBusy = role === "leader" && !node.isHandingOver && !mustWait;
     this.#isHolding = false;
-    if (this.#waiting.length === 0 || node.isHandingOver) return;
-    if (node.role === "leader") {
-      for (const request of this.#takeWaiting()) {
-        const { origin } = request;
-        // The previous request may have started a transfer.
-        if (node.isHandingOver || (this.#isHolding && origin.kind !== "own")) {
-          this.#waiting.push(request);
-          continue;
-        }
-        this.#release(request);
-        if (origin.kind === "peer" && origin.term !== node.term) this.fail(origin, "not_leader");
-        else if (start(request) === "hold") this.#hold(request);
-      }
+    if (this.#isUnsorted) this.#waiting.sort((a, b) => rankOf(a) - rankOf(b));
+    this.#isUnsorted = false;
+    if (role === "leader") {
+      if (this.#isLeaderBusy && this.#waiting.length > 0) this.#start(node, start);
       return;
     }
     // A request is forwarded once. The peer that sent it looks for the leader itself.
     if (this.#hasForeign) this.#failWaiting("not_leader", ({ kind }) => kind !== "client");
     this.#hasForeign = false;
-    const { leaderId, term } = node;
-    if (leaderId === null || !isUp(leaderId) || this.#backoff.covers(leaderId, nowMs)) return;
-    this.#forward(leaderId, { term, nowMs });
+    if (mustWait || leaderId === null || !isUp(leaderId)) return;
+    if (this.#isCut) this.#resend(term);
+    if (this.#waiting.length === 0 || this.#backoff.covers(leaderId, nowMs)) return;
+    this.#forward({ to: leaderId, term, atMs: nowMs });
   }
 
   /** Keeps the requests waiting until the next `flush`, since this node leads and is writing a batch. */
@@ -184,29 +144,21 @@ export class ForwardingQueue<Body> {
     this.#isLeaderBusy = true;
   }
 
-  /** Forwards as many waiting requests as the window has room for. */
-  #forward(to: NodeId, { term, nowMs }: { readonly term: Term; readonly nowMs: number }): void {
-    const { output, sender, sizeOf, toMessage } = this.#options;
-    let inFlightBytes = this.#inFlightBytes.get(to) ?? 0;
-    let count = 0;
-    for (const { origin, body } of this.#waiting) {
-      this.#isLeaderBusy = inFlightBytes > 0 && inFlightBytes + sizeOf(body) > WINDOW_BYTES;
-      if (this.#isLeaderBusy) break;
-      count++;
-      if (origin.kind !== "client") continue;
-      inFlightBytes += sizeOf(body);
-      const requestId = ++this.#lastRequestId;
-      const request = { origin, body, to, atMs: nowMs };
-      this.#forwarded.set(requestId, request);
-      output.send(to, toMessage({ sender, requestId, term }, request));
-    }
-    this.#waiting.splice(0, count);
-    this.#inFlightBytes.set(to, inFlightBytes);
+  /**
+   * Lets a request that is certain to have no effect wait for a leader again. A peer and the state
+   * machine decide that for themselves.
+   */
+  retry({ origin, body }: WaitingRequest<Body>): void {
+    if (origin.kind !== "client") return this.fail(origin, "lost");
+    if (this.#isStopping) return this.fail(origin, "stopping");
+    this.#bytes += this.#options.sizeOf(body);
+    this.#waiting.push({ origin, body });
+    this.#isUnsorted = true;
   }
 
   /**
-   * Handles the response to a forwarded request. If the receiver was not the leader, the request waits
-   * for another one.
+   * Handles the response to a forwarded request. If the receiver was not the leader, or stops, the
+   * request waits for another one.
    *
    * @returns The request if it has a result, else null.
    */
@@ -216,41 +168,80 @@ export class ForwardingQueue<Body> {
   ): ForwardedRequest<Body> | null {
     const request = this.#forwarded.get(requestId);
     if (sender !== this.#options.sender || request === undefined) return null;
-    this.#takeForwarded(requestId);
-    if (end.kind === "failed" && end.reason === "not_leader") {
-      this.#backoff.note(request.to, nowMs + backoffMs);
-      this.#waiting.push(request);
+    if (end.kind !== "failed") return this.#take(request);
+    const { reason } = end;
+    if (reason === "unknown" || reason === "lost") {
+      request.doubt = reason;
+      if (this.#isBeyondProof(request)) this.#giveUp(request);
       return null;
     }
-    this.#release(request);
-    if (end.kind !== "failed") return request;
-    this.fail(request.origin, end.reason);
+    // Another process may answer the second copy of a request. Only the leader of the term gives these.
+    const isOfLeader = reason === "quota_exceeded" || reason === "storage_full";
+    if (request.doubt !== null && !isOfLeader) return null;
+    this.#take(request);
+    if (reason === "not_leader" || reason === "stopping") {
+      this.#backoff.note(request.to, nowMs + backoffMs);
+      this.retry(request);
+    } else this.fail(request.origin, reason);
     return null;
   }
 
-  /** Fails the requests that were forwarded to `peer`, since the connection to it closed. */
+  /** Reads an applied entry of this queue's kind. Returns the forwarded request that it ends, or null. */
+  onApplied({ term, proposal }: Entry): ForwardedRequest<Body> | null {
+    if (proposal === undefined) this.#forwarded.onUnidentified(term);
+    if (proposal?.sender !== this.#options.sender) return null;
+    const request = this.#forwarded.requestOf(proposal.requestId, term);
+    return request === undefined ? null : this.#take(request);
+  }
+
+  /** Handles a snapshot that replaced the entries up to one of `term`. */
+  onSkipped(term: Term): void {
+    this.#forwarded.onUnidentified(term);
+  }
+
+  /** Retries the forwarded requests that the log has passed, since the state has reached `term`. */
+  onTermApplied(term: Term): void {
+    for (const request of this.#forwarded.onTermApplied(term)) this.retry(this.#take(request));
+  }
+
+  /** Removes the forwarded requests that match, and returns them. */
+  takeForwarded(matches: (request: ForwardedRequest<Body>) => boolean): ForwardedRequest<Body>[] {
+    return this.#forwarded.filter(matches).map((request) => this.#take(request));
+  }
+
+  /** Leaves the requests that were forwarded to `peer` to the log, since the connection to it closed. */
   onPeerDown(peer: NodeId): void {
-    this.#failForwarded("unknown", ({ to }) => to === peer);
+    for (const request of this.#forwarded.filter(({ to }) => to === peer)) {
+      request.doubt ??= "unknown";
+      this.#isCut = true;
+    }
+    this.#giveUpBeyondProof();
   }
 
   /**
-   * Fails the requests that a former leader has left unanswered since before `sinceMs`. Its host may be
+   * Expects no more response to the requests that a former leader got before `sinceMs`. Its host may be
    * dead, and their clients can retry long before the link is found broken.
    */
   abandonFormerLeaders(leaderId: NodeId, sinceMs: number): void {
-    this.#failForwarded("unknown", ({ to, atMs }) => to !== leaderId && atMs < sinceMs);
+    const silent = this.#forwarded.filter(({ to, atMs }) => to !== leaderId && atMs < sinceMs);
+    for (const request of silent) request.doubt ??= "unknown";
   }
 
-  /** Fails the requests whose deadline has passed. */
+  /** Fails the requests whose deadline has passed, and those whose outcome nothing can tell any more. */
   expire(nowMs: number): void {
     const reason = this.#isLeaderBusy || this.#isHolding ? "overloaded" : "no_leader";
     this.#failWaiting(reason, ({ deadlineMs }) => deadlineMs <= nowMs);
-    this.#failForwarded("timeout", ({ origin }) => origin.deadlineMs <= nowMs);
+    const expired = this.takeForwarded(({ origin }) => origin.deadlineMs <= nowMs);
+    for (const { origin } of expired) this.fail(origin, "timeout");
+    this.#giveUpBeyondProof();
   }
 
   /** Fails the waiting requests, since the node stops. */
   stop(): void {
+    this.#isStopping = true;
+    this.#failWaiting("not_leader", ({ kind }) => kind === "peer");
     this.#failWaiting("stopping", () => true);
+    this.#giveUpBeyondProof();
   }
 
   /** Sends a failure to the request's origin. */
@@ -271,6 +262,64 @@ export class ForwardingQueue<Body> {
     }
   }
 
+  #start(
+    node: Pick<RaftNode<unknown>, "term" | "isHandingOver">,
+    start: (request: WaitingRequest<Body>) => "hold" | void,
+  ): void {
+    for (const request of this.#takeWaiting()) {
+      const { origin } = request;
+      // The previous request may have started a transfer.
+      if (node.isHandingOver || (this.#isHolding && origin.kind !== "own")) {
+        this.#waiting.push(request);
+        continue;
+      }
+      this.#release(request);
+      if (origin.kind === "peer" && origin.term !== node.term) this.fail(origin, "not_leader");
+      else if (start(request) === "hold") this.#hold(request);
+    }
+  }
+
+  /** Forwards as many waiting requests as the window has room for. */
+  #forward(target: Pick<ForwardedRequest<Body>, "to" | "term" | "atMs">): void {
+    let count = 0;
+    for (const { origin, body } of this.#waiting) {
+      invariant(origin.kind === "client", "a node forwards the requests of its own clients alone");
+      const sentBytes = this.#forwarded.bytesAt(target.to);
+      this.#isLeaderBusy = sentBytes > 0 && sentBytes + this.#options.sizeOf(body) > WINDOW_BYTES;
+      if (this.#isLeaderBusy) break;
+      count++;
+      this.#send(this.#forwarded.add({ origin, body }, target));
+    }
+    this.#waiting.splice(0, count);
+  }
+
+  /** Sends the requests of `term` again after its leader's link broke. The leader takes each id once. */
+  #resend(term: Term): void {
+    this.#isCut = false;
+    const cut = this.#forwarded.filter((request) => request.term === term);
+    for (const request of cut) this.#send(request);
+  }
+
+  #send(request: ForwardedRequest<Body>): void {
+    const { output, sender, toMessage } = this.#options;
+    const { to, requestId, term } = request;
+    output.send(to, toMessage({ sender, requestId, term }, request));
+  }
+
+  /** Whether neither the leader nor the log will tell the outcome of a request. */
+  #isBeyondProof(request: ForwardedRequest<Body>): boolean {
+    return request.doubt !== null && (this.#isStopping || this.#forwarded.mayBeHidden(request));
+  }
+
+  #giveUpBeyondProof(): void {
+    const beyond = this.#forwarded.filter((request) => this.#isBeyondProof(request));
+    for (const request of beyond) this.#giveUp(request);
+  }
+
+  #giveUp(request: ForwardedRequest<Body>): void {
+    this.fail(this.#take(request).origin, request.doubt!);
+  }
+
   #hold(request: WaitingRequest<Body>): void {
     this.#isHolding = true;
     this.#bytes += this.#options.sizeOf(request.body);
@@ -283,9 +332,10 @@ export class ForwardingQueue<Body> {
     return waiting;
   }
 
-  #takeForwarded(requestId: number): void {
-    const { to, body } = this.#forwarded.take(requestId)!;
-    this.#inFlightBytes.set(to, this.#inFlightBytes.get(to)! - this.#options.sizeOf(body));
+  #take(request: ForwardedRequest<Body>): ForwardedRequest<Body> {
+    this.#forwarded.delete(request);
+    this.#release(request);
+    return request;
   }
 
   #failWaiting(reason: ProposalFailure, isMeant: (origin: Origin) => boolean): void {
@@ -299,19 +349,13 @@ export class ForwardingQueue<Body> {
     }
   }
 
-  #failForwarded(
-    reason: ProposalFailure | "timeout",
-    isMeant: (request: ForwardedRequest<Body>) => boolean,
-  ): void {
-    for (const [requestId, request] of this.#forwarded.entries()) {
-      if (!isMeant(request)) continue;
-      this.#takeForwarded(requestId);
-      this.#release(request);
-      this.fail(request.origin, reason);
-    }
-  }
-
   #release({ body }: WaitingRequest<Body>): void {
     this.#bytes -= this.#options.sizeOf(body);
+    invariant(this.#bytes >= 0, "a request leaves the queue once");
   }
+}
+
+/** Orders the requests of this node's clients by their arrival, and before all others. */
+function rankOf({ origin }: WaitingRequest<unknown>): number {
+  return origin.kind === "client" ? origin.requestId : Number.MAX_SAFE_INTEGER;
 }

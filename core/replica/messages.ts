@@ -22,7 +22,7 @@ import type { BackupState, MemberReport } from "../raft/report_message.ts";
 import type { SnapshotChunk, SnapshotMeta, SnapshotPoint } from "../raft/snapshot.ts";
 import type { StateRestorer } from "./state_machine.ts";
 
-/** Identifies a client's request. The host uses each id once. */
+/** Identifies a client's request. The host uses each id once. Retries go in the order of their ids. */
 export type RequestId = number;
 
 /**

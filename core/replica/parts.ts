@@ -11,9 +11,11 @@ import { AppliedRecorder } from "./applied_recorder.ts";
 import { CatchUp } from "./catch_up.ts";
 import { CorruptionChecker } from "./corruption_checker.ts";
 import { MemberReports } from "./member_reports.ts";
+import { OpenRequests } from "./open_requests.ts";
 import type { ReplicaOptions } from "./options.ts";
 import type { ReplicaOutput } from "./output.ts";
 import { PeriodicCommands } from "./periodic_commands.ts";
+import { ProposalIds } from "./proposal_ids.ts";
 import { Proposals } from "./proposals.ts";
 import { ReadIndexRequests, type ReadToken } from "./read_index_requests.ts";
 import { RemovalDetector } from "./removal_detector.ts";
@@ -25,6 +27,8 @@ import { StatusQueries } from "./status_queries.ts";
 /** The parts of one replica. */
 export class ReplicaParts<Result> {
   readonly node: RaftNode<ReadToken>;
+  readonly open: OpenRequests = new OpenRequests();
+  readonly ids: ProposalIds;
   readonly proposals: Proposals<Result>;
   readonly reads: ReadIndexRequests;
   readonly catchUp: CatchUp;
@@ -54,7 +58,8 @@ export class ReplicaParts<Result> {
     this.node = node;
     this.heartbeatMs = heartbeatMs;
     this.patienceMs = 5 * heartbeatMs;
-    const run = { sender: drawId(random), termAtStart: recovered.hardState.term, output };
+    const ids = this.ids = new ProposalIds(options);
+    const run = { sender: drawId(random), termAtStart: recovered.hardState.term, output, ids };
     this.proposals = new Proposals(machine, { ...run, reporting });
     this.admin = new AdminRequests(run);
     this.removal = new RemovalDetector(options.id);

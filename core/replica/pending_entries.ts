@@ -5,29 +5,30 @@
  * @module
  */
 
+import { invariant } from "../assert.ts";
 import { PendingMap } from "../pending_map.ts";
 import type { LogIndex, LogPosition, Term } from "../raft/ids.ts";
-import type { Origin } from "./forwarding_queue.ts";
+import type { Origin, WaitingRequest } from "./origin.ts";
 
-/** A command, and the hash that its copies share. The hash is null if it has no request key. */
-export interface HashedCommand {
-  readonly payload: Uint8Array;
-  readonly hash: number | null;
-}
+/** A command with its sender. */
+type Command = WaitingRequest<Uint8Array>;
 
 /** An entry that is not applied yet. */
-export interface PendingEntry extends HashedCommand {
+export interface PendingEntry {
   readonly term: Term;
+  /** The hash that its copies share; null if it has no request key. */
+  readonly hash: number | null;
   /** The request that the leader appended. */
-  readonly first: Origin;
+  readonly first: Command;
   /** The requests that have not ended: the first one and its copies. */
-  waiting: Origin[];
+  waiting: Command[];
 }
 
-/** The pending entries by index and by hash. */
+/** The pending entries by index and by hash. All of them are of one term. */
 export class PendingEntries {
   readonly #byIndex = new PendingMap<LogIndex, PendingEntry>();
   readonly #byHash = new PendingMap<number, PendingEntry>();
+  #term = 0;
   #waitingCount = 0;
 
   /** The number of requests that wait for an entry. */
@@ -35,22 +36,36 @@ export class PendingEntries {
     return this.#waitingCount;
   }
 
-  /** Adds an entry at a free index. */
-  add({ index, term }: LogPosition, first: Origin, { payload, hash }: HashedCommand): void {
-    const entry = { term, payload, hash, first, waiting: [first] };
-    this.#byIndex.set(index, entry);
-    this.#waitingCount++;
-    if (hash !== null && this.find(hash, term) === undefined) this.#byHash.set(hash, entry);
+  /** Whether a client of this node waits for an entry. */
+  get hasClient(): boolean {
+    return this.#byIndex.entries().some(([, { waiting }]) =>
+      waiting.some(({ origin }) => origin.kind === "client")
+    );
   }
 
-  /** Returns the first entry of a term with this hash. Those of earlier terms may have left the log. */
-  find(hash: number, term: Term): PendingEntry | undefined {
-    const entry = this.#byHash.get(hash);
-    return entry?.term === term ? entry : undefined;
+  /** Whether there are entries of a term before `term`. */
+  isBefore(term: Term): boolean {
+    return this.#term < term && this.#byIndex.size > 0;
+  }
+
+  /** Adds an entry at a free index. */
+  add({ index, term }: LogPosition, first: Command, hash: number | null): void {
+    invariant(!this.isBefore(term), "a leader appends once its earlier entries are decided");
+    invariant(this.#byIndex.get(index) === undefined, "an index has one pending entry");
+    const entry = { term, hash, first, waiting: [first] };
+    this.#term = term;
+    this.#byIndex.set(index, entry);
+    this.#waitingCount++;
+    if (hash !== null && this.find(hash) === undefined) this.#byHash.set(hash, entry);
+  }
+
+  /** Returns the first entry with this hash. */
+  find(hash: number): PendingEntry | undefined {
+    return this.#byHash.get(hash);
   }
 
   /** Lets a copy wait for an entry. */
-  join(entry: PendingEntry, copy: Origin): void {
+  join(entry: PendingEntry, copy: Command): void {
     entry.waiting.push(copy);
     this.#waitingCount++;
   }
@@ -66,7 +81,7 @@ export class PendingEntries {
   }
 
   /** Removes the entries up to `index`, and returns their requests. */
-  takeUpTo(index: LogIndex): readonly Origin[] {
+  takeUpTo(index: number): readonly Command[] {
     return this.#byIndex.entries().flatMap(([at]) => at > index ? [] : this.take(at)!.waiting);
   }
 
@@ -75,9 +90,9 @@ export class PendingEntries {
     const ended: Origin[] = [];
     if (this.#waitingCount === 0) return ended;
     for (const [, entry] of this.#byIndex.entries()) {
-      if (!entry.waiting.some(hasEnded)) continue;
-      for (const origin of entry.waiting) if (hasEnded(origin)) ended.push(origin);
-      entry.waiting = entry.waiting.filter((origin) => !hasEnded(origin));
+      if (!entry.waiting.some(({ origin }) => hasEnded(origin))) continue;
+      for (const { origin } of entry.waiting) if (hasEnded(origin)) ended.push(origin);
+      entry.waiting = entry.waiting.filter(({ origin }) => !hasEnded(origin));
     }
     this.#waitingCount -= ended.length;
     return ended;

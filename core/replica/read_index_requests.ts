@@ -6,6 +6,7 @@
  * @module
  */
 
+import { invariant } from "../assert.ts";
 import { drawId, type Random } from "../random.ts";
 import type { LogIndex, NodeId } from "../raft/ids.ts";
 import type { ReadIndex } from "../raft/message.ts";
@@ -99,7 +100,10 @@ export class ReadIndexRequests {
     },
   ): void {
     const query = this.#query;
-    if (query !== null && host.nowMs - query.askedAtMs >= host.readTimeoutMs) this.#abandonQuery();
+    if (query !== null) {
+      const isDeposed = node.leaderId !== null && node.leaderId !== query.to;
+      if (isDeposed || host.nowMs - query.askedAtMs >= host.readTimeoutMs) this.#abandonQuery();
+    }
     if (this.#waiting.linearizable.length + this.#waiting.lease.length === 0) return;
     if (node.role === "leader") {
       for (const mode of ["linearizable", "lease"] as const) {
@@ -132,8 +136,12 @@ export class ReadIndexRequests {
 
   /** Handles an index that this node confirmed as the leader. */
   onGrant({ token, index, proof }: ReadState<ReadToken>, nowMs: number): void {
-    if (token.kind === "clients") this.#grant(token, { index, proof }, nowMs);
-    else this.#respond(token, { index, proof });
+    if (token.kind === "peer") return this.#respond(token, { index, proof });
+    invariant(
+      token.mode === "lease" || proof === "quorum",
+      "a lease serves only reads that accept it",
+    );
+    this.#grant(token, { index, proof }, nowMs);
   }
 
   #grant(

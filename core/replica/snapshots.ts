@@ -4,6 +4,7 @@
  * @module
  */
 
+import { invariant } from "../assert.ts";
 import { INDEX_ZERO, type LogIndex } from "../raft/ids.ts";
 import type { Instant } from "../raft/instant.ts";
 import type { RaftNode } from "../raft/node.ts";
@@ -84,14 +85,14 @@ export class Snapshots {
     this.#onNewest(meta);
     this.#node.onSnapshotSaved(meta);
     this.#node.compact(through, this.#policy.trailingBytesMax);
-    this.#output.addTask({ kind: "compact", through });
+    this.#compact(through);
   }
 
   /** Handles a snapshot for which the disk had no space. */
   onFailed(nowMs: number): void {
     this.#failAll("storage_full");
     this.#node.onSnapshotFailed();
-    this.#output.addTask({ kind: "compact", through: this.#policy.onFailed(nowMs) });
+    this.#compact(this.#policy.onFailed(nowMs));
   }
 
   /** Handles a snapshot that would not load. The node keeps its log and its older snapshots. */
@@ -117,6 +118,12 @@ export class Snapshots {
   /** Fails all requests, since the node stops. */
   stop(): void {
     this.#failAll("stopping");
+  }
+
+  #compact(through: LogIndex): void {
+    const covered = this.#newest?.last.index ?? INDEX_ZERO;
+    invariant(through <= covered, "the log is deleted only behind a stored snapshot");
+    this.#output.addTask({ kind: "compact", through });
   }
 
   #onNewest(meta: SnapshotMeta): void {

@@ -62,8 +62,8 @@ export class WriteTimings {
     };
   }
 
-  /** Drops the entries up to `index`, since a snapshot replaced them. */
-  skip(index: LogIndex): void {
+  /** Drops the entries up to `index`, since this node will not apply them. */
+  skip(index: number): void {
     for (const at of this.#traced.keys()) if (at <= index) this.#traced.delete(at);
   }
 }

@@ -108,6 +108,7 @@ export class BaseCluster<Result> {
   /** A machine with an empty disk that belongs to no cluster yet; it is down. */
   addNode(id: NodeId = `n${this.#all.length + 1}` as NodeId): NodeId {
     const { windows = DEFAULT_FLOW_CONTROL } = this.#options;
+    const report = this.#options.reportOf?.(this.#all.length) ?? null;
     const node = new SimulatedNode<Result>({
       id,
       configuration: this.#parts.configuration,
@@ -121,6 +122,8 @@ export class BaseCluster<Result> {
       createStorage: (ledger, events) => this.#createStorage(id, { ledger, events }),
       snapshotChunkBytes: this.#options.snapshotChunkBytes ?? LIMITS.snapshotChunkBytes,
       hasReports: (peer) => this.node(peer).report !== null,
+      // Where nodes exchange reports, one without them stands for an earlier release.
+      readsProposalIds: (peer) => report === null || this.node(peer).report !== null,
       onReply: (reply) => {
         this.witnesses.onReplied(node, reply);
         this.requests.onReply(reply);
@@ -137,7 +140,7 @@ export class BaseCluster<Result> {
       },
       witnesses: this.witnesses,
     });
-    node.report = this.#options.reportOf?.(this.#all.length) ?? null;
+    node.report = report;
     this.#byId.set(id, node);
     this.#all.push(node);
     return id;

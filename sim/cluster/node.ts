@@ -183,7 +183,7 @@ export class SimulatedNode<Result> implements ObservableNode {
 
   /** Starts from what the disk holds; `onUp` is called once that is read. */
   start(onUp: () => void = () => {}): void {
-    const { random, hasReports: isUnderstoodBy = () => false } = this.#options;
+    const { random, hasReports: isUnderstoodBy = () => false, readsProposalIds } = this.#options;
     this.#process.renew();
     this.clock.restart(random() * 1_000);
     const machine = this.#options.createMachine();
@@ -203,6 +203,7 @@ export class SimulatedNode<Result> implements ObservableNode {
         machine,
         snapshotLogBytesMin: this.#options.snapshotLogBytesMin,
         ...this.report === null ? {} : { reporting: { ...this.report, isUnderstoodBy } },
+        ...readsProposalIds?.(this.id) === true ? { readsProposalIds } : {},
       });
       this.#running = { replica, machine };
       this.#wakeMs = Infinity;

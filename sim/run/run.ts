@@ -15,6 +15,7 @@ import { Cluster } from "../cluster/cluster.ts";
 import { drawCore, heal } from "./healed_nodes.ts";
 import { FaultPhase, type FaultState, type World } from "../faults/fault.ts";
 import { FAULT_CLASSES } from "../faults/faults.ts";
+import { DecidedProposals } from "../invariants/decided_proposals.ts";
 import { CoverageMarks } from "./coverage_marks.ts";
 import { Marks } from "../observe/marks.ts";
 import { describePlan, type Plan, type PlanLimits, planOf, quotaOf } from "./plan.ts";
@@ -113,6 +114,7 @@ class Run<Result> {
     this.world.trace.onLine = onLine ?? null;
     this.#watch = new CoverageMarks(this.world, this.marks);
     this.world.witnesses.add(this.#watch);
+    this.world.witnesses.add(new DecidedProposals());
     this.#workload = workload.create({
       world: this.world,
       random: pcg32(16 * plan.seed + 3),

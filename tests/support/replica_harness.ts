@@ -10,6 +10,7 @@ import {
   type Configuration,
   DEFAULT_FLOW_CONTROL,
   DEFAULT_TIMING,
+  type Entry,
   type Envelope,
   type LogIndex,
   type LogPosition,
@@ -54,6 +55,7 @@ export interface ReplicaHarnessOptions {
   readonly lastApplied?: LogPosition | null;
   readonly snapshotLogBytesMin?: number;
   readonly reporting?: Reporting;
+  readonly readsProposalIds?: (peer: NodeId) => boolean;
   readonly seed?: number;
   readonly timing?: Partial<RaftTiming>;
 }
@@ -64,6 +66,8 @@ export class ReplicaHarness {
   readonly machine: JournalMachine = new JournalMachine();
   /** Every reply so far. */
   readonly replies: Reply<number>[] = [];
+  /** Every entry that the disk was given. */
+  readonly written: Entry[] = [];
   sent: Envelope[] = [];
   tasks: StorageTask[] = [];
   /** The index of each entry that storage was to record as applied. */
@@ -94,6 +98,7 @@ export class ReplicaHarness {
       machine: this.machine,
       ...options.lastApplied !== undefined && { lastApplied: options.lastApplied },
       ...options.reporting && { reporting: options.reporting },
+      ...options.readsProposalIds && { readsProposalIds: options.readsProposalIds },
       snapshotLogBytesMin: options.snapshotLogBytesMin ?? 1 << 30,
     });
   }
@@ -113,6 +118,7 @@ export class ReplicaHarness {
     this.tasks.push(...out.tasks);
     this.hasMore = out.hasMore;
     if (out.persist !== null) {
+      this.written.push(...out.persist.entries);
       this.#held.push({ ticket: out.persist.ticket, after: out.sendAfterPersist });
     }
     if (!this.diskHangs) this.sync();

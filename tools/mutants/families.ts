@@ -13,6 +13,7 @@ import { FAILING_DISKS, FAILING_DISKS_EXCUSED } from "./families/failing_disks.t
 import { KV, KV_EXCUSED } from "./families/kv.ts";
 import { LIMITS } from "./families/limits.ts";
 import { MEMBERSHIP, MEMBERSHIP_EXCUSED } from "./families/membership.ts";
+import { PROPOSAL_BUGS } from "./families/proposals.ts";
 import { READS, READS_EXCUSED } from "./families/reads.ts";
 import { REPLICATION, REPLICATION_EXCUSED } from "./families/replication.ts";
 import { REPAIR, REPAIR_EXCUSED } from "./families/repair.ts";
@@ -38,6 +39,7 @@ export const FAMILIES: Families = {
   replication: { title: "Replication", mutants: REPLICATION, excused: REPLICATION_EXCUSED },
   membership: { title: "Membership", mutants: MEMBERSHIP, excused: MEMBERSHIP_EXCUSED },
   reads: { title: "Reads and repeated requests", mutants: READS, excused: READS_EXCUSED },
+  proposals: { title: "Writes across a change of leader", mutants: PROPOSAL_BUGS, excused: [] },
   conduct: {
     title: "Causeless elections, strangers, bounds",
     mutants: CONDUCT,

@@ -113,14 +113,16 @@ Deno.test("an administrative request that met no leader is forwarded to the next
 });
 
 // [M-11]
-Deno.test("the outcome of an administrative request is unknown if the connection to the leader closes", () => {
+Deno.test("an administrative request is sent again under its id if the connection to the leader returns", () => {
   const harness = new ReplicaHarness().linked().follow(1);
   const lost = harness.changeMembership(WITHOUT_N3);
   const late = harness.changeMembership(WITHOUT_N3, 50);
   harness.receive("n2", heartbeat(1)).wait(100);
   assertEquals(harness.end(late), "timeout");
   harness.step({ kind: "peer_down", peer: "n2" as NodeId });
-  assertEquals(harness.end(lost), "unknown");
+  const first = forwarded(harness);
+  harness.step({ kind: "peer_up", peer: n2 }).follow(1);
+  assertEquals([harness.end(lost), harness.take("order_request")], [null, [first]]);
 });
 
 /** A peer's order, as it arrives. */
@@ -220,11 +222,11 @@ Deno.test("a node that knows of no members never campaigns", () => {
 });
 
 // [M-11]
-Deno.test("a change whose entry was replaced by another leader's is lost", () => {
+Deno.test("a change whose entry was replaced goes to the next leader", () => {
   const harness = new ReplicaHarness().lead();
   const requestId = harness.changeMembership(WITHOUT_N3);
   harness.receive("n2", append(2, { previous: [1, 1], entries: [2], commit: 2 }));
-  assertEquals(harness.end(requestId), "lost");
+  assertEquals([harness.end(requestId), forwarded(harness).term as number], [null, 2]);
 });
 
 // [M-11]

@@ -67,7 +67,8 @@ Deno.test("a forwarded command and its copy share one entry", () => {
 // [P-8]
 Deno.test("a copy does not wait for an entry of an earlier term", () => {
   const harness = leader();
-  for (const text of ["a", "b", "c"]) harness.propose(text, 60_000);
+  for (const text of ["a", "b", "c"]) harness.propose(text, 100);
+  harness.wait(200);
   const term = harness.replica.term + 1;
   harness.receive("n2", append(term, { previous: [1, term - 1], entries: [term] })).lead();
   const before = harness.lastIndex;

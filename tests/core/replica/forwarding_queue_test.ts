@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import type { NodeId, Term } from "@raftkv/core/raft";
-import { type ClientOrigin, ForwardingQueue } from "../../../core/replica/forwarding_queue.ts";
+import { ForwardingQueue } from "../../../core/replica/forwarding_queue.ts";
+import type { ClientOrigin } from "../../../core/replica/origin.ts";
 import { ReplicaOutput } from "../../../core/replica/output.ts";
 
 const MIB = new Uint8Array(1024 * 1024);
@@ -33,7 +34,7 @@ function empty() {
   });
   const flush = (node: Parameters<typeof queue.flush>[0], isUp = true) =>
     queue.flush(node, { nowMs: 0, isUp: () => isUp, start: () => {} });
-  const respond = (requestId: number, reason: "not_leader" | "lost") => {
+  const respond = (requestId: number, reason: "not_leader" | "overloaded") => {
     const end = { kind: "failed", reason } as const;
     const response = { type: "forward_response", sender: 7, requestId, end } as const;
     queue.onResponse(response, { nowMs: 0, backoffMs: 50 });
@@ -64,8 +65,8 @@ Deno.test("a forwarded request counts until it ends, also while it waits for ano
   assertEquals([fill(held), held.queue.count], [0, 64]);
   held.respond(3, "not_leader");
   assertEquals([fill(held), held.queue.count], [0, 64]);
-  held.respond(4, "lost");
-  held.respond(4, "lost");
+  held.respond(4, "overloaded");
+  held.respond(4, "overloaded");
   assertEquals(fill(held), 1);
 });
 
@@ -78,6 +79,7 @@ Deno.test("a request that leaves the queue makes room for another", () => {
     ({ queue, flush }) => {
       for (let window = 0; window < 16; window++) {
         flush(FOLLOWER);
+        queue.onSkipped(1 as Term);
         queue.onPeerDown(n2);
       }
     },
@@ -147,7 +149,7 @@ Deno.test("a window bounds the bytes on their way to each leader", () => {
   for (let requestId = 1; requestId <= 9; requestId++) queue.add(client(requestId), MIB);
   queue.add(client(10, 500), MIB);
   assertEquals([forwardedTo("n2"), forwardedTo("n2")], [4, 0]);
-  respond(1, "lost");
+  respond(1, "overloaded");
   assertEquals([forwardedTo("n2"), forwardedTo("n3")], [1, 4]);
   queue.expire(500);
   assertEquals(output.take().replies, [{ kind: "failed", requestId: 10, reason: "overloaded" }]);

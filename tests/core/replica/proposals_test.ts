@@ -36,13 +36,17 @@ Deno.test("a leader answers when the command is applied, not before", () => {
   assertEquals([harness.end(requestId), harness.machine.lines], ["applied", ["a"]]);
 });
 
-// [P-1]
-Deno.test("a command whose entry was overwritten is lost, for certain", () => {
+// [P-10]
+Deno.test("a command whose entry was overwritten goes to the next leader, also from a later index", () => {
   const harness = new ReplicaHarness().lead();
-  const requestId = harness.propose("a");
+  for (const text of ["a", "b"]) harness.propose(text);
   const term = harness.replica.term;
-  harness.receive("n2", append(term + 1, { previous: [1, term], entries: [term + 1], commit: 2 }));
-  assertEquals([harness.end(requestId), harness.machine.lines.includes("a")], ["lost", false]);
+  harness.receive("n2", append(term + 1, { previous: [1, term], entries: [term + 1] }));
+  harness.propose("c");
+  assertEquals(harness.take("forward_request"), []);
+  harness.receive("n2", append(term + 1, { previous: [2, term + 1], entries: [], commit: 2 }));
+  const payloads = harness.take("forward_request").map(({ payload }) => payload);
+  assertEquals([harness.replies, payloads], [[], ["a", "b", "c"].map(line)]);
 });
 
 // [P-1]
@@ -54,17 +58,17 @@ Deno.test("a command that a later leader commits after all is applied, not lost"
   assertEquals([harness.end(requestId), harness.machine.lines], ["applied", ["a"]]);
 });
 
-// [P-1]
-Deno.test("a command whose index the same leader uses again in a later term is unknown", () => {
+// [P-10]
+Deno.test("a leader that is elected again appends nothing until its earlier entries are decided", () => {
   const harness = new ReplicaHarness().lead();
   const { term } = harness.replica;
   for (const text of ["x", "y"]) harness.propose(text, 90_000);
   const requestId = harness.propose("a", 90_000);
   harness.receive("n2", append(term + 1, { previous: [1, term], entries: [term + 1] }));
-  harness.lead();
-  assertEquals(harness.end(requestId), null);
-  harness.propose("b", 90_000);
-  assertEquals([harness.lastIndex === 4, harness.end(requestId)], [true, "unknown"]);
+  harness.elect().propose("b", 90_000);
+  assertEquals([harness.lastIndex === 3, harness.end(requestId)], [true, null]);
+  harness.acknowledge().acknowledge();
+  assertEquals(harness.machine.lines.slice(-4), ["x", "y", "a", "b"]);
 });
 
 // [P-1]
@@ -158,23 +162,6 @@ Deno.test("a refusal by the old leader does not delay requests to the new one", 
   assertEquals(harness.take("forward_request").map(({ term }) => term as number), [4]);
 });
 
-// [P-3]
-Deno.test("a broken link leaves what was forwarded unknown, and a late answer is ignored", () => {
-  const { harness, requestId, answer } = forwarding();
-  harness.step({ kind: "peer_down", peer: n2 });
-  assertEquals(harness.end(requestId), "unknown");
-  answer({ kind: "applied", index: 9 as LogIndex, result: line("4"), times: null });
-  assertEquals(harness.replies.length, 1);
-});
-
-// [P-3]
-Deno.test("what a silent former leader got is unknown after five heartbeats, if there is a new leader", () => {
-  const { harness, requestId } = forwarding();
-  harness.receive("n3", heartbeat(4)).wait(450);
-  assertEquals(harness.end(requestId), null);
-  assertEquals(harness.wait(150).end(requestId), "unknown");
-});
-
 // [P-5]
 Deno.test("a forwarded command without an answer is a timeout at its deadline", () => {
   const { harness, requestId } = forwarding();
@@ -185,7 +172,7 @@ Deno.test("a forwarded command without an answer is a timeout at its deadline", 
 // [P-3]
 Deno.test("a response to an earlier run of the process is ignored", () => {
   const { harness, requestId, request, answer } = forwarding();
-  answer({ kind: "failed", reason: "lost" }, request.sender + 1);
+  answer({ kind: "failed", reason: "overloaded" }, request.sender + 1);
   assertEquals(harness.end(requestId), null);
 });
 
@@ -294,6 +281,16 @@ Deno.test("a stopping leader finishes the commands in its log and transfers its 
   const requestId = harness.propose("a");
   harness.step({ kind: "stop" }).acknowledge();
   assertEquals([harness.end(requestId), harness.take("timeout_now").length], ["applied", 1]);
+});
+
+// [T-4]
+Deno.test("a stopping leader returns forwarded commands, so that they go to its successor", () => {
+  const harness = new ReplicaHarness().lead().step({ kind: "transfer_leadership", target: n2 });
+  const { term } = harness.replica;
+  harness.receive("n3", forwardRequest(term, 1)).step({ kind: "stop" });
+  harness.receive("n3", forwardRequest(term, 2));
+  const refusal = { kind: "failed", reason: "not_leader" } as const;
+  assertEquals(harness.take("forward_response").map(({ end }) => end), [refusal, refusal]);
 });
 
 // [P-4]

@@ -1,0 +1,32 @@
+/**
+ * Checks that each request of a client gets exactly one reply, whichever part of the replica has it.
+ *
+ * @module
+ */
+
+import { invariant } from "../assert.ts";
+import { PendingMap } from "../pending_map.ts";
+import type { Input, Reply, RequestId } from "./messages.ts";
+
+const OPEN = {};
+
+/** The requests without a reply. */
+export class OpenRequests {
+  readonly #open = new PendingMap<RequestId, object>();
+
+  /** Notes an input, if it is a request. */
+  onInput(input: Input): void {
+    const request = input.kind === "transfer_leadership" ? input.answer : input;
+    if (request === undefined || !("requestId" in request)) return;
+    invariant(this.#open.get(request.requestId) === undefined, "open requests have distinct ids");
+    this.#open.set(request.requestId, OPEN);
+  }
+
+  /** Checks the replies of a turn. `pendingCount` is the number of requests that the parts still have. */
+  onReplies(replies: readonly Reply<unknown>[], pendingCount: number): void {
+    for (const { requestId } of replies) {
+      invariant(this.#open.take(requestId) !== undefined, "a request gets one reply at most");
+    }
+    invariant(this.#open.size <= pendingCount, "no request is dropped without a reply");
+  }
+}

@@ -1,0 +1,46 @@
+/**
+ * The senders of the requests that a leader executes.
+ *
+ * @module
+ */
+
+import type { NodeId, Term } from "../raft/ids.ts";
+import type { RequestId } from "./messages.ts";
+
+/** The sender of a request, who gets its result. */
+export type Origin = ClientOrigin | PeerOrigin | OwnOrigin;
+
+/** A client of this node. */
+export interface ClientOrigin {
+  readonly kind: "client";
+  readonly requestId: RequestId;
+  readonly deadlineMs: number;
+  /** The time of arrival if the client asked for timings, else null. */
+  readonly tracedFromMs: number | null;
+}
+
+/** A peer that forwards a request of its client. */
+export interface PeerOrigin {
+  readonly kind: "peer";
+  readonly from: NodeId;
+  readonly sender: number;
+  readonly requestId: number;
+  /** The term in which the peer takes this node for the leader. */
+  readonly term: Term;
+  readonly deadlineMs: number;
+  /** The time of arrival if the client asked for timings, else null. */
+  readonly tracedFromMs: number | null;
+}
+
+/** This node, on behalf of its state machine. */
+interface OwnOrigin {
+  readonly kind: "own";
+  readonly deadlineMs: number;
+  readonly onEnd: () => void;
+}
+
+/** A command or an administrative request, with its sender. */
+export interface WaitingRequest<Body> {
+  readonly origin: Origin;
+  readonly body: Body;
+}

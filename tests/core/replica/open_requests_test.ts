@@ -1,0 +1,21 @@
+import { assertThrows } from "@std/assert";
+import { InvariantViolation } from "@raftkv/core";
+import { OpenRequests } from "../../../core/replica/open_requests.ts";
+
+const READ = { kind: "read", requestId: 1, deadlineMs: 0 } as const;
+const REPLY = { kind: "failed", requestId: 1, reason: "timeout" } as const;
+
+// [P-1]
+Deno.test("a replica stops if a request gets two replies or none, or has the id of an open one", () => {
+  const mistakes: [string, (open: OpenRequests) => void][] = [
+    ["one reply at most", (open) => open.onReplies([REPLY, REPLY], 0)],
+    ["without a reply", (open) => open.onReplies([], 0)],
+    ["distinct ids", (open) => open.onInput(READ)],
+  ];
+  for (const [rule, make] of mistakes) {
+    const open = new OpenRequests();
+    open.onInput(READ);
+    open.onReplies([], 1);
+    assertThrows(() => make(open), InvariantViolation, rule);
+  }
+});

@@ -1,0 +1,70 @@
+import { assert, assertEquals } from "@std/assert";
+import { ADAPTIVE_TIMING, DEFERRING_FLOW_CONTROL, type NodeId } from "@raftkv/core/raft";
+import { Cluster } from "@raftkv/sim";
+import { APPLIED_VERSION } from "../../core/versions.ts";
+import { JournalMachine, line } from "../support/journal_machine.ts";
+
+type Fault = (cluster: Cluster<number>, leader: NodeId) => void;
+
+/** Writes the same command at every node that stays up, before and during a fault of the leader. */
+function checkWritesOutlast(fault: Fault, { version = 1, isLeaderUp = true } = {}): void {
+  let changes = 0;
+  for (let seed = 1; seed <= 10; seed++) {
+    const cluster = new Cluster<number>({
+      seed,
+      size: 3,
+      timing: ADAPTIVE_TIMING,
+      windows: DEFERRING_FLOW_CONTROL,
+      createMachine: () => Object.assign(new JournalMachine(), { [APPLIED_VERSION]: version }),
+    });
+    const leader = cluster.runUntilLed();
+    cluster.runFor(1_500);
+    const { term } = cluster.node(leader).status()!;
+    const origins = cluster.nodes.filter(({ id }) => isLeaderUp || id !== leader);
+    const requests: number[] = [];
+    for (let round = 0; round < 12; round++) {
+      if (round === seed) fault(cluster, leader);
+      for (const { id } of origins) {
+        requests.push(cluster.propose(id, line("x"), { timeoutMs: 20_000 }));
+      }
+      cluster.runFor(1);
+    }
+    cluster.runFor(10_000);
+    const results = requests.map((id) => cluster.replies.get(id))
+      .map((reply) => reply?.kind === "applied" ? reply.result : 0);
+    assertEquals(results.toSorted((a, b) => a - b), requests.map((_, at) => at + 1));
+    assertEquals(origins[0]!.machine!.revision, requests.length);
+    if (origins[0]!.status()!.term > term) changes++;
+  }
+  assert(changes > 0, "the leader changed");
+}
+
+// [P-10]
+Deno.test("every write takes effect once while the leader is cut off", () => {
+  checkWritesOutlast((cluster, leader) => {
+    cluster.isolate(leader);
+    cluster.queue.after(3_000, () => cluster.network.heal());
+  });
+});
+
+// [P-10]
+Deno.test("every write takes effect once while the leader is paused", () => {
+  checkWritesOutlast((cluster, leader) => {
+    cluster.node(leader).pause();
+    cluster.queue.after(3_000, () => cluster.node(leader).resume());
+  });
+});
+
+// [P-10]
+Deno.test("every write at a follower takes effect once if the leader crashes", () => {
+  checkWritesOutlast((cluster, leader) => cluster.crash(leader), { isLeaderUp: false });
+});
+
+// [P-12]
+Deno.test("at version 5 that also holds if the leader restarts at once", () => {
+  const restart: Fault = (cluster, leader) => {
+    cluster.crash(leader);
+    cluster.start(leader);
+  };
+  checkWritesOutlast(restart, { version: 5, isLeaderUp: false });
+});

@@ -1,0 +1,135 @@
+/**
+ * Bugs in proposing a write again after a change of leader.
+ *
+ * @module
+ */
+import type { Mutant } from "../mutant.ts";
+
+const FORWARDED = "core/replica/forwarded_requests.ts";
+const QUEUE = "core/replica/forwarding_queue.ts";
+const PROPOSALS = "core/replica/proposals.ts";
+const IDS = "core/replica/proposal_ids.ts";
+const TEST = "core/replica/leader_change_test.ts";
+
+/** A write took effect twice, or although its client was told otherwise. */
+const TWICE = ["I22", "I21"];
+
+/** All of them. */
+export const PROPOSAL_BUGS: readonly Mutant[] = [
+  {
+    row: "P-10",
+    bug: "a write is proposed again as soon as the link to its leader breaks",
+    file: QUEUE,
+    anchor: '      request.doubt ??= "unknown";\n      this.#isCut = true;',
+    replacement: "      this.retry(this.#take(request));",
+    killer: { harness: "sim", seeds: 200, rules: TWICE },
+  },
+  {
+    row: "P-10",
+    bug:
+      "a write is proposed again when its node hears of a later term, before the log has reached it",
+    file: QUEUE,
+    anchor: "    const { role, leaderId, term } = node;",
+    replacement: "    const { role, leaderId, term } = node;\n    this.onTermApplied(term);",
+    killer: { harness: "sim", seeds: 200, rules: TWICE },
+  },
+  {
+    row: "P-10",
+    bug: "a deposed leader proposes its entries again before the log has decided them",
+    file: PROPOSALS,
+    anchor: "    this.#nowMs = host.nowMs;",
+    replacement: `    this.#nowMs = host.nowMs;
+    const early = this.#appended.isBefore(node.term) ? this.#appended.takeUpTo(Infinity) : [];
+    for (const request of early) this.#queue.retry(request);`,
+    killer: { harness: "sim", seeds: 200, rules: TWICE },
+  },
+  {
+    row: "P-10",
+    bug: "a node does not recognize its write in the log",
+    file: FORWARDED,
+    anchor: "    return this.get(requestId);",
+    replacement: "    return undefined;",
+    killer: { harness: "sim", seeds: 200, rules: TWICE },
+  },
+  {
+    row: "P-10",
+    bug: "a write that the log has passed is never proposed again",
+    file: PROPOSALS,
+    anchor: "    this.#queue.onTermApplied(term);",
+    replacement: "",
+    killer: { harness: "sim", seeds: 200, rules: ["I58"] },
+  },
+  {
+    row: "P-10",
+    bug: "later writes overtake those that are proposed again",
+    file: QUEUE,
+    anchor: "    this.#isUnsorted = true;",
+    replacement: "",
+    killer: { harness: "test", file: TEST, name: "keep their order" },
+  },
+  {
+    row: "P-2",
+    bug: "a leader appends a write that was forwarded to it in an earlier term",
+    file: QUEUE,
+    anchor: "origin.term !== node.term",
+    replacement: "origin.term > node.term",
+    also: [{ file: PROPOSALS, anchor: "origin.term === term", replacement: "true" }],
+    killer: { harness: "sim", seeds: 200, rules: ["a request is appended only in the term"] },
+  },
+  {
+    row: "P-3",
+    bug: "a write fails when the link to its leader breaks",
+    file: QUEUE,
+    anchor: "(this.#isStopping || this.#forwarded.mayBeHidden(request))",
+    replacement: "true",
+    killer: { harness: "sim", seeds: 200, rules: ["I58"] },
+  },
+  {
+    row: "P-3",
+    bug: "a node believes the process that refuses the second copy of a write",
+    file: QUEUE,
+    anchor: "    if (request.doubt !== null && !isOfLeader) return null;",
+    replacement: "",
+    killer: { harness: "test", file: TEST, name: "a refusal of the second copy" },
+  },
+  {
+    row: "P-11",
+    bug: "a forwarded write is proposed again although a snapshot may contain it",
+    file: PROPOSALS,
+    anchor: "    this.#queue.onSkipped(last.term);",
+    replacement: "",
+    killer: { harness: "sim", seeds: 200, rules: TWICE },
+  },
+  {
+    row: "P-11",
+    bug: "a deposed leader proposes an entry again although a snapshot may contain it",
+    file: PROPOSALS,
+    anchor: "this.#appended.takeUpTo(last.index)",
+    replacement: "this.#appended.takeUpTo(0)",
+    killer: { harness: "sim", seeds: 200, rules: TWICE },
+  },
+  {
+    row: "P-11",
+    bug: "a write is proposed again although an entry without an id may be it",
+    file: QUEUE,
+    anchor: "    if (proposal === undefined) this.#forwarded.onUnidentified(term);",
+    replacement: "",
+    killer: { harness: "sim", seeds: 200, plan: ["upgrade"], rules: TWICE },
+  },
+  {
+    row: "P-12",
+    bug: "the disk gets ids before every member reads them",
+    file: IDS,
+    anchor: "batch === null || this.#mayStore",
+    replacement: "batch === null || true",
+    killer: { harness: "test", file: "core/replica/proposal_ids_test.ts", name: "the disk gets" },
+  },
+  {
+    row: "P-12",
+    bug: "an older release gets ids from a link",
+    file: IDS,
+    anchor: "this.#isReadBy?.(to) === true",
+    replacement: "true",
+    killer: { harness: "test", file: "core/replica/proposal_ids_test.ts", name: "a link carries" },
+  },
+];
