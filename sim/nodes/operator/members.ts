@@ -123,8 +123,11 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
     async run(job) {
       const original = job.take("restart");
       if (original === undefined) return;
-      // A copy that joins is simply a new member.
-      if (original.flags["cluster"] === undefined || job.site.members.size === 1) return;
+      // A copy that joins is simply a new member, and one that lists no other member a new cluster.
+      const list = original.flags["cluster"] ?? "";
+      if (![...job.site.members].some((each) => each !== original && list.includes(each.url))) {
+        return;
+      }
       const clone = job.site.addMachine();
       clone.flags = original.flags;
       if (job.site.plan.heals && job.dice.chance(0.7)) {
@@ -152,12 +155,14 @@ export async function startEmpty(job: Job, machine: Machine, flags: Flags = {}):
   machine.wipe(site.store.revision);
   await job.pause(10, 3_000);
   if (!site.plan.heals) {
-    if (machine.flags["cluster"] !== undefined && job.dice.chance(0.4)) {
+    const isListed = machine.flags["cluster"] !== undefined && knowsMember(job, machine);
+    if (isListed && job.dice.chance(0.4)) {
       await startByMistake(job, machine);
     }
     machine.flags = { ...joinFlags(job, machine), replaces: nodeId! };
   }
   machine.flags = { ...machine.flags, ...flags };
+  correctUrls(job, machine);
   machine.start();
 }
 
