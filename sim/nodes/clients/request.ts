@@ -32,6 +32,7 @@ const EXPECTED: ReadonlySet<string> = new Set([
   "timeout",
   "leadership_lost",
   "stopping",
+  "overloaded",
   "members_outdated",
   "quota_exceeded",
   "session_expired",
@@ -106,7 +107,12 @@ export async function attemptWithLeader<T>(
   return result;
 }
 
-const LEADERLESS: ReadonlySet<string> = new Set(["no_leader", "leadership_lost", "timeout"]);
+const LEADERLESS: ReadonlySet<string> = new Set([
+  "no_leader",
+  "leadership_lost",
+  "overloaded",
+  "timeout",
+]);
 
 /** A node may answer so much before the client's deadline, so that its answer arrives in time. */
 const EARLY_MS = 250;
