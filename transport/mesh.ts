@@ -21,6 +21,7 @@ import type { DialPeer, PeerSocket } from "./peer_socket.ts";
 import { peerAuthenticatorOf, rotatingAuthenticator } from "./proof.ts";
 import { type DialerClaim, HandshakeServer } from "./handshake_server.ts";
 import type { RosterExchange } from "./roster_exchange.ts";
+import { Runs } from "./runs.ts";
 import { systemTimers, type Timers } from "./timers.ts";
 
 /** The options of a mesh. */
@@ -158,6 +159,7 @@ export class SocketMesh implements Mesh {
       if (wanted.has(id)) continue;
       this.#links.delete(id);
       this.#serials.delete(id);
+      this.#runs.get(id)?.stopWaiting();
       this.#runs.delete(id);
       link.stop();
     }
@@ -201,6 +203,7 @@ export class SocketMesh implements Mesh {
   #addLink(peer: Peer): void {
     const link = new PeerLink(peer, isDialer(this.#nodeId, peer.id), this.#context);
     this.#links.set(peer.id, link);
+    this.#runs.set(peer.id, new Runs(link, this.#context));
     link.start();
   }
 
@@ -211,9 +214,12 @@ export class SocketMesh implements Mesh {
     if (!link.mayPeerDial) return "wrong_direction";
     // An old attempt must not replace the connection of a newer one.
     if (serial < (this.#serials.get(from) ?? 0)) return "superseded";
-    // The dialer stops its process at this refusal, so only an authenticated acceptor may send it.
-    if (isProven && this.#runs.get(from)?.isBarred(run) === true) return "runs_twice";
-    return null;
+    // A run may close the link or be told to stop its process, so both sides must be authenticated.
+    if (!isProven) return null;
+    const objection = this.#runs.get(from)!.objectionTo(run);
+    // Only a socket that is accepted from now on proves that the earlier run is alive.
+    if (objection === "superseded") this.#serials.set(from, serial);
+    return objection;
   }
 
   #onAuthenticated(
@@ -222,14 +228,13 @@ export class SocketMesh implements Mesh {
     version: number,
   ): void {
     this.#serials.set(from, serial);
-    const runs = this.#runs.get(from) ?? new Runs();
-    runs.admit(run);
-    this.#runs.set(from, runs);
+    this.#runs.get(from)?.admit(run);
     this.#links.get(from)?.adopt(socket, incarnation, version);
   }
 
   async #shutDown(): Promise<void> {
     for (const link of this.#links.values()) link.stop();
+    for (const runs of this.#runs.values()) runs.stopWaiting();
     this.#links.clear();
     this.#introducer?.close();
     this.#handshakeServer.close();
@@ -250,36 +255,3 @@ function requireId(what: string, id: string): void {
   if (isEncodableId(id)) return;
   throw new RangeError(`Cannot use ${what} "${id}": It must have 1 to ${ID_BYTES_MAX} bytes`);
 }
-
-/**
- * Detects a peer that runs twice, for example because its machine was copied.
- *
- * Each process has a random id, its run. If an earlier run connects again after a later one, both
- * are running and would vote as one member. The later one is refused.
- */
-class Runs {
-  #current: string | null = null;
-  /** The earlier runs, the oldest first. */
-  #former: readonly string[] = [];
-  #barred: string | null = null;
-
-  /** Whether this run is the later one of two that run at once. */
-  isBarred(run: string | null): boolean {
-    return run !== null && run === this.#barred;
-  }
-
-  /** Records an authenticated run; null from a release that sends none. */
-  admit(run: string | null): void {
-    if (run === null || run === this.#current) return;
-    if (this.#former.includes(run)) {
-      this.#barred = this.#current;
-      this.#former = this.#former.filter((each) => each !== run);
-    } else if (this.#current !== null) {
-      this.#former = [...this.#former, this.#current].slice(-FORMER_MAX);
-    }
-    this.#current = run;
-  }
-}
-
-/** Most earlier runs to remember. One that still runs connects again within seconds. */
-const FORMER_MAX = 8;

@@ -182,6 +182,11 @@ export class PeerLink {
     this.closeIfOutdated();
   }
 
+  /** Closes the open link, which either side may then open again. */
+  reconnect(reason: string): void {
+    this.#fail(reason);
+  }
+
   /** Closes the link for good, without a report. */
   stop(): void {
     this.#on("stop");

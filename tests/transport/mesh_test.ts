@@ -156,20 +156,19 @@ Deno.test("a peer that connects again replaces its old link", async () => {
   const { net, a, b } = await linkedPair();
   const [old] = net.dials;
   if (old === undefined) throw new Error("A link was expected");
-  // The dialer's host lost power: the acceptor's end knows nothing of it.
+  // A firewall has reset the dialer's end: the acceptor's end knows nothing of it.
   old.far.isSilent = true;
-  const again = net.start(A);
-  again.mesh.setPeers([memberOf(B)]);
-  await net.timers.advance(0);
+  old.near.end("Connection reset");
+  await net.timers.advance(MESH_LIMITS.delayMsMax);
   assertEquals(b.log.changes, ["up a", "down a: Peer opened a newer link", "up a"]);
   b.mesh.send(A, Uint8Array.of(1));
   await settle();
-  assertEquals(again.log.messages.length, 1);
+  assertEquals(a.log.messages.length, 1);
   old.far.receive(Uint8Array.of(0x11, 9));
   assertEquals(b.log.messages.length, 0);
   await net.timers.advance(MESH_LIMITS.closeMsMax);
   assertEquals(old.far.isClosed, true);
-  await closeAll(net, a, b, again);
+  await closeAll(net, a, b);
 });
 
 Deno.test("an old attempt does not replace a newer link", async () => {
@@ -195,11 +194,10 @@ Deno.test("a host that removes a peer in response to a report gets no further on
     onPeerDown(peer, reason);
     b.mesh.setPeers([]);
   };
-  const again = net.start(A);
-  again.mesh.setPeers([memberOf(B)]);
-  await net.timers.advance(0);
+  net.dials[0]!.near.end("Connection reset");
+  await net.timers.advance(MESH_LIMITS.delayMsMax);
   assertEquals(b.log.changes, ["up a", "down a: Peer opened a newer link"]);
-  await closeAll(net, a, b, again);
+  await closeAll(net, a, b);
 });
 
 Deno.test("a refusal is reported once however often it is repeated, and again when it changes", async () => {

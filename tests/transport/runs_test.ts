@@ -16,6 +16,27 @@ Deno.test("of two processes with one id only the later one gets a report", async
   await closeAll(net, a, copy, b);
 });
 
+Deno.test("a copy gets no link, not even for a moment, while the original dials again", async () => {
+  const { net, a, b } = await linkedPair();
+  const copy = net.start(A);
+  copy.mesh.setPeers([memberOf(B)]);
+  await net.timers.advance(60_000);
+  assertEquals(copy.log.changes.filter((change) => change.startsWith("up")), []);
+  await closeAll(net, a, copy, b);
+});
+
+Deno.test("a node that returns from a power cut gets the link that its peer still holds", async () => {
+  const { net, a, b } = await linkedPair();
+  net.dials[0]!.near.isSilent = true;
+  a.mesh.setPeers([]);
+  const again = net.start(A);
+  again.mesh.setPeers([memberOf(B)]);
+  await net.timers.advance(1_000 + MESH_LIMITS.delayMsMax);
+  assertEquals(b.log.changes, ["up a", "down a: Another process has the peer's id", "up a"]);
+  assertEquals(again.mesh.isUp(B), true);
+  await closeAll(net, a, again, b);
+});
+
 Deno.test("a node that restarts often is no duplicate", async () => {
   const { net, a, b } = await linkedPair();
   let last = a;
