@@ -1,0 +1,67 @@
+// Pauses, repetitions and time limits follow the host's clock, and leave no timer behind.
+
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import { repeat, sleep, startTimeout } from "../../../server/host/clock.ts";
+import type { ClientSocket } from "../../../server/listener/client_socket.ts";
+import { listen } from "../../../server/listener/listener.ts";
+import { LISTENER_LIMITS } from "../../../server/listener/options.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
+import { ok } from "../../../tools/harness/raw_http.ts";
+import { ManualClock } from "../../support/host.ts";
+import { RawSocket } from "../websocket/raw_socket.ts";
+
+Deno.test("a pause ends after its delay, or with the reason of its signal", async () => {
+  const clock = new ManualClock();
+  const controller = new AbortController();
+  const [short, long] = [10, 20].map((delayMs) => sleep(clock, delayMs, controller.signal));
+  clock.advance(10);
+  await short;
+  controller.abort(new RangeError("Stopped"));
+  await assertRejects(() => long!, RangeError, "Stopped");
+  await assertRejects(() => sleep(clock, 10, controller.signal), RangeError, "Stopped");
+  assertEquals(clock.timerCount, 0);
+});
+
+Deno.test("a repeating timer rings until it is cancelled, also by its own callback", () => {
+  const clock = new ManualClock();
+  const times: number[] = [];
+  const timer = repeat(clock, 10, () => {
+    if (times.push(clock.nowMs()) === 3) timer.cancel();
+  });
+  clock.advance(100);
+  assertEquals([times, clock.timerCount], [[10, 20, 30], 0]);
+});
+
+Deno.test("a time limit aborts its signal, unless it was disposed of", () => {
+  const clock = new ManualClock();
+  const [kept, disposed] = [startTimeout(clock, 10), startTimeout(clock, 10)];
+  clock.advance(9);
+  assert(!kept.signal.aborted);
+  disposed[Symbol.dispose]();
+  clock.advance(1);
+  assertEquals([kept.signal.reason.name, disposed.signal.aborted], ["TimeoutError", false]);
+});
+
+Deno.test("the host's clock ends a WebSocket whose client does not confirm the close", async () => {
+  const clock = new ManualClock();
+  const accepted = Promise.withResolvers<ClientSocket>();
+  const listener = listen({
+    host: { ...systemHost, clock },
+    address: { host: "127.0.0.1", port: 0 },
+    limits: LISTENER_LIMITS,
+    handle: () => ok(""),
+    onPeerSocket() {},
+    onClientSocket: accepted.resolve,
+  });
+  using _client = await RawSocket.open(`http://127.0.0.1:${listener.port}`);
+  const socket = await accepted.promise;
+  const closed = Promise.withResolvers<void>();
+  socket.listen({ onOpen() {}, onMessage() {}, onClose: closed.resolve });
+  const timersBefore = clock.timerCount;
+  socket.close(1012, "Stopping");
+  assertEquals(clock.timerCount, timersBefore + 1);
+  clock.advance(1_000);
+  await closed.promise;
+  await listener.close();
+  assertEquals(clock.timerCount, 0);
+});
