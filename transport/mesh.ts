@@ -98,7 +98,7 @@ export class SocketMesh implements Mesh {
   #introducer: Introducer | null = null;
   #closing: Promise<void> | null = null;
 
-  /** @throws {RangeError} as {@linkcode openMeshOver} */
+  /** Checks the options as {@linkcode openMeshOver} does, and dials nobody yet. */
   constructor(options: MeshOptions) {
     const { nodeId, timers = systemTimers, limits = MESH_LIMITS } = options;
     requireId("cluster id", options.clusterId);

@@ -156,3 +156,12 @@ Deno.test("no snapshot is taken that does not help, that would undo a promise, o
   led.sent = [];
   assertEquals(questions(led.wait(300)), ["n2 -", "n3 -"]);
 });
+
+// [X-3] [L-2]
+Deno.test("a node also asks a linked peer that its log does not name: the lost entry may be what names it", () => {
+  const harness = damaged();
+  harness.step({ kind: "peer_up", peer: "n4" as NodeId });
+  harness.sent = [];
+  const asked = questions(harness.wait(300)).map((question) => question.split(" ")[0]);
+  assertEquals([...new Set(asked)], ["n2", "n3", "n4"]);
+});
