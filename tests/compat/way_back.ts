@@ -4,6 +4,7 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { createHash } from "node:crypto";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { EXIT } from "../../cli/exit_code.ts";
+import { APPLIED_RECORD_NAME } from "../../storage/directory/applied_record.ts";
 import { Cluster } from "../../tools/harness/cluster.ts";
 import { Ports } from "../../tools/harness/ports.ts";
 import { MAIN, ServedNode } from "../../tools/harness/served_node.ts";
@@ -46,10 +47,18 @@ export async function rollBack(main: string, commit: string): Promise<void> {
   assertEquals((await ask(url, { method: "POST", path: "/v1/snapshot" })).status, 200);
   await node.client.put("b", 2);
   await node.stop();
+  const hasRecord = () =>
+    Deno.readDirSync(files.path).some(({ name }) => name === APPLIED_RECORD_NAME);
+  assertEquals(hasRecord(), true);
   start(main);
   assertEquals((await until("a read", () => node.client.get("a"))).value, 1);
   assertEquals((await node.client.get("b"))?.value, 2);
   await node.stop();
+  assertEquals(
+    hasRecord(),
+    false,
+    "the release leaves no outdated record of the last applied entry",
+  );
 
   start(MAIN);
   await untilUpgraded(node);

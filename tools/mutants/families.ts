@@ -12,6 +12,7 @@ import { ETCD } from "./families/etcd.ts";
 import { FAILING_DISKS, FAILING_DISKS_EXCUSED } from "./families/failing_disks.ts";
 import { KV, KV_EXCUSED } from "./families/kv.ts";
 import { LIMITS } from "./families/limits.ts";
+import { LOCAL_STATE } from "./families/local_state.ts";
 import { MEMBERSHIP, MEMBERSHIP_EXCUSED } from "./families/membership.ts";
 import { PROPOSAL_BUGS } from "./families/proposals.ts";
 import { READS, READS_EXCUSED } from "./families/reads.ts";
@@ -40,6 +41,7 @@ export const FAMILIES: Families = {
   membership: { title: "Membership", mutants: MEMBERSHIP, excused: MEMBERSHIP_EXCUSED },
   reads: { title: "Reads and repeated requests", mutants: READS, excused: READS_EXCUSED },
   proposals: { title: "Writes across a change of leader", mutants: PROPOSAL_BUGS, excused: [] },
+  local_state: { title: "Answers from a node's own state", mutants: LOCAL_STATE, excused: [] },
   conduct: {
     title: "Causeless elections, strangers, bounds",
     mutants: CONDUCT,

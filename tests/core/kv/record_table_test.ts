@@ -68,6 +68,22 @@ Deno.test("the table and its views answer as sorted lists do, through growth and
   }
 });
 
+Deno.test("a page that joins the one before it leaves that page as a view has it", () => {
+  const table = new RecordTable(new Arena());
+  const keys = Array.from({ length: 400 }, (_, number) => `${1_000 + number}` as Key);
+  for (const key of keys) write(table, key, 1);
+  const left = new Set(keys);
+  // With a view before each deletion, the page before is always one that a view shares.
+  for (const key of keys.filter((_, at) => at % 8 !== 0)) {
+    const [view, before] = [table.view(), [...left]];
+    table.delete(key);
+    left.delete(key);
+    const scanned: Key[] = [];
+    view.scan("" as Key, (each) => scanned.push(each) > 0);
+    assertEquals(scanned.join(), before.join());
+  }
+});
+
 Deno.test("the heap of a store grows by a few bytes for each key, in whatever order they come", async () => {
   const script = import.meta.resolve("./measure_heap.ts");
   const args = ["run", "--quiet", "--v8-flags=--expose-gc", script];

@@ -18,6 +18,7 @@ import {
 } from "@raftkv/core/raft";
 import { Replica, type Reply, StateDivergedError } from "@raftkv/core/replica";
 import { ReplicaLoop } from "../../../server/node/replica_loop.ts";
+import { append, position } from "../../../tools/harness/raft_messages.ts";
 import { JournalMachine, line } from "../../support/journal_machine.ts";
 import { BUDGET_MS } from "../../../server/scheduler.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
@@ -66,6 +67,8 @@ class Harness {
   readonly sent: Message[] = [];
   readonly replies: Reply<number>[] = [];
   readonly fatal: unknown[] = [];
+  /** The index of each entry that was recorded as applied. */
+  readonly recorded: number[] = [];
   readonly loop: ReplicaLoop<number>;
   /** Whether the snapshot that is being written is waited for; null if none is. */
   isUrgent: (() => boolean) | null = null;
@@ -76,6 +79,7 @@ class Harness {
     const store: Storage = {
       recovered,
       append: (batch) => this.disk.append(batch),
+      recordApplied: ({ index }) => Promise.resolve(void this.recorded.push(index)),
       isShortOfRoom: false,
       reclaimRoom: unused,
       compact: unused,
@@ -103,6 +107,7 @@ class Harness {
         ids.map((id) => ({ id: id as NodeId, url: `http://${id}` })),
       ),
       recovered,
+      lastApplied: position([1, 1]),
       timing: DEFAULT_TIMING,
       windows: DEFAULT_FLOW_CONTROL,
       random: pcg32(1),
@@ -261,4 +266,40 @@ Deno.test("a snapshot is urgent on a full disk, since writes wait for it", async
     assertEquals(harness.isUrgent?.(), isShort);
   }
   void loop.stop();
+});
+
+/** Returns a follower that has applied two entries, while its disk writes only the first. */
+async function aheadOfItsDisk(): Promise<Harness> {
+  const machine = new JournalMachine();
+  const harness = new Harness(["n1", "n2", "n3"], machine);
+  for (const index of [1, 2]) {
+    const message = append(1, { previous: [index - 1, index - 1], entries: [1], commit: index });
+    harness.loop.push({ kind: "message", from: "n2" as NodeId, message });
+    await harness.until(() => machine.lines.length === index);
+  }
+  await harness.disk.asked(1);
+  return harness;
+}
+
+// [Q-14]
+Deno.test("a clean stop writes the entries that were applied before their sync, and then records them", async () => {
+  const { loop, disk, recorded } = await aheadOfItsDisk();
+  const finished = loop.finish();
+  disk.finish(0);
+  await Promise.race([disk.asked(2), finished]);
+  assertEquals([disk.batches[1]?.entries.map(({ index }) => index), recorded.includes(2)], [
+    [2],
+    false,
+  ]);
+  disk.finish(1);
+  await finished;
+  assertEquals(recorded.at(-1), 2);
+});
+
+Deno.test("a stop writes nothing more after a write has failed", async () => {
+  const { loop, disk, recorded } = await aheadOfItsDisk();
+  const finished = loop.finish();
+  disk.fail(0, new Error("Input/output error"));
+  await finished;
+  assertEquals([disk.batches.length, recorded.includes(2)], [1, false]);
 });

@@ -1,0 +1,96 @@
+// What a node answers from its own state after a start, without a quorum.
+
+import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ApiError } from "@raftkv/core/api";
+import { defineStateMachine, RaftKV } from "@raftkv/embed";
+import { loadNodeConfig, startMachine } from "@raftkv/server";
+import { APPLIED_RECORD_NAME } from "../../../storage/directory/applied_record.ts";
+import { Ports } from "../../../tools/harness/ports.ts";
+import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { JournalMachine } from "../../support/journal_machine.ts";
+import { LinkedNodes } from "../../support/linked_nodes.ts";
+import { GrpcClient } from "../etcd/protocol/grpc_client.ts";
+
+/** Writes keys through n1, some before a snapshot and some after it, and stops all nodes. */
+async function writeAndStop(nodes: LinkedNodes): Promise<number> {
+  const put = (key: string) =>
+    nodes.fetch("n1", `/v1/kv/${key}`, { method: "PUT", body: '{"value":1}' });
+  await put("a");
+  assert((await nodes.fetch("n1", "/v1/snapshot", { method: "POST" })).ok);
+  await put("b");
+  const { revision } = await (await put("c")).json();
+  await nodes.ready("n1");
+  await nodes.stop("n1", "n2", "n3");
+  return revision;
+}
+
+// [Q-13]
+Deno.test("after a clean stop a node serves all that it had, alone", async () => {
+  await using nodes = await LinkedNodes.start();
+  const revision = await writeAndStop(nodes);
+  for (let starts = 0; starts < 2; starts++) {
+    await nodes.start("n1");
+    const counted = await nodes.fetch("n1", "/v1/kv?countOnly=true&consistency=stale");
+    assertEquals(await counted.json(), { count: 3, revision });
+    await using grpc = new GrpcClient(nodes.urlOf("n1"));
+    const watch = grpc.open("watch").send({ createRequest: { key: "c" } });
+    assertEquals((await watch.next())!.header!.revision, revision);
+    watch.stream.close(8);
+    await nodes.stop("n1");
+  }
+});
+
+// [Q-13]
+Deno.test("a node without a record refuses until it has caught up, but names its members", async () => {
+  await using nodes = await LinkedNodes.start();
+  await writeAndStop(nodes);
+  await Deno.remove(`${nodes.directoryOf("n1")}/${APPLIED_RECORD_NAME}`);
+  await nodes.start("n1");
+  const stale = "consistency=stale";
+  for (const path of [`/v1/kv/a?${stale}`, `/v1/leases?${stale}`, "/v1/watch?key=a&revision=1"]) {
+    const { error } = await (await nodes.fetch("n1", `${path}&timeout=20ms`)).json();
+    assertEquals([error.code, error.retryable], ["no_leader", true], path);
+    assert(error.message.includes("has not caught up"), error.message);
+  }
+  for (const path of [`/cluster/members?${stale}`, "/cluster/status?timeout=1ms", "/metrics"]) {
+    assert((await nodes.fetch("n1", path)).ok, path);
+  }
+  await nodes.stop("n1");
+  await nodes.start("n1");
+  const waiting = nodes.fetch("n1", `/v1/kv/c?${stale}&timeout=60s`);
+  await nodes.start("n2", 300);
+  await nodes.start("n3", 300);
+  assertEquals((await waiting).status, 200);
+});
+
+Deno.test("a new member with a custom machine shows no state before it has a leader", async () => {
+  using ports = new Ports();
+  using files = new TemporaryDirectory();
+  const hosts = ports.numbers.slice(0, 3).map((port) => `127.0.0.1:${port}`);
+  const cluster = hosts.map((host, at) => `n${at + 1}=http://${host}`).join();
+  const flags = { id: "n1", listen: hosts[0]!, data: files.path, cluster };
+  const running = await startMachine(
+    new JournalMachine(),
+    loadNodeConfig({ flags, env: {}, file: null }),
+  );
+  try {
+    assertEquals(assertThrows(running.requireState, ApiError).code, "no_leader");
+    await assertRejects(() => running.awaitState({ timeoutMs: 20 }), ApiError, "has not caught up");
+  } finally {
+    await running.node.close();
+  }
+});
+
+Deno.test("a stale query right after the start of a custom machine waits for its state", async () => {
+  using files = new TemporaryDirectory();
+  const counter = defineStateMachine({
+    initial: () => 0,
+    apply: (count, by: number) => ({ state: count + by, result: count + by }),
+    query: (count) => count,
+  });
+  for (const expected of [0, 5]) {
+    await using group = await RaftKV.openMachine(counter, { directory: files.path });
+    assertEquals(await group.query(undefined, { consistency: "stale" }), expected);
+    await group.propose(5);
+  }
+});

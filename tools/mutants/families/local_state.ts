@@ -1,0 +1,120 @@
+/**
+ * Bugs in what a node answers from its own state: too early in a turn, after its start, or cut off.
+ *
+ * @module
+ */
+import type { Killer, Mutant } from "../mutant.ts";
+
+const test = (file: string, name: string): Killer => ({ harness: "test", file, name });
+const cutOff = (name: string) => test("server/etcd/partition_test.ts", name);
+
+const BEFORE_ITS_SLICE = {
+  file: "core/replica/replica.ts",
+  anchor: "parts.reads.onApplied(this.#appliedIndex);",
+  replacement:
+    "parts.reads.onApplied(this.#node.isInstalling ? this.#appliedIndex : this.#node.commitIndex);",
+};
+
+/** All of them. */
+export const LOCAL_STATE: readonly Mutant[] = [
+  {
+    row: "own 170",
+    bug: "a read is served once its index is committed, before its slice is applied",
+    ...BEFORE_ITS_SLICE,
+    killer: test("core/replica/read_index_requests_test.ts", "waits for the turn that applies"),
+  },
+  {
+    row: "own 171",
+    bug: "a busy node serves a read before its slice is applied",
+    ...BEFORE_ITS_SLICE,
+    killer: { harness: "sim", seeds: 200, plan: ["slow_cpu"], rules: ["I24", "I25", "I23", "I57"] },
+  },
+  {
+    row: "own 172",
+    bug: "a page joins the one before it in place, though a view shares that",
+    file: "core/kv/mvcc/record_table.ts",
+    anchor: "this.#writable(before).addresses.push",
+    replacement: "before.addresses.push",
+    killer: test("core/kv/record_table_test.ts", "a page that joins the one before it"),
+  },
+  {
+    row: "own 173",
+    bug: "a lock is confirmed by a local read",
+    file: "server/etcd/concurrency.ts",
+    anchor: "await this.#read(own);",
+    replacement: "await this.#read(own, true);",
+    killer: cutOff("grants no lock whose lease has ended"),
+  },
+  {
+    row: "own 174",
+    bug: "all reads of etcd's API are local",
+    file: "server/etcd/store.ts",
+    anchor: "serializable ? STALE : LINEARIZABLE",
+    replacement: "STALE",
+    killer: cutOff("only a serializable read"),
+  },
+  {
+    row: "own 175",
+    bug: "an abandoned wait deletes its key, though a later call has taken it over",
+    file: "server/etcd/concurrency.ts",
+    anchor: '[{ ...own, target: "mod", relation: "=", operand: modRevision }]',
+    replacement: '[{ ...own, target: "create", relation: "=", operand: modRevision }]',
+    killer: cutOff("an abandoned lock leaves the key"),
+  },
+  {
+    row: "own 176",
+    bug: "a holder that asks again and gives up deletes the lock that it holds",
+    file: "server/etcd/concurrency.ts",
+    anchor: "if (!place.mayBeHeld) await",
+    replacement: "await",
+    killer: cutOff("a holder that asks another node again"),
+  },
+  {
+    row: "own 177",
+    bug: "a node without a record takes the state of its start for its own",
+    file: "core/replica/catch_up.ts",
+    anchor: "lastApplied?.index ?? Infinity",
+    replacement: "lastApplied?.index ?? 0",
+    killer: { harness: "sim", seeds: 100, rules: ["I57"] },
+  },
+  {
+    row: "own 178",
+    bug: "a node has its state once the recorded entry is committed, before it is applied",
+    file: "core/replica/catch_up.ts",
+    anchor: "index >= this.#recordedIndex) this.#finish();",
+    replacement: "this.#isReplaying) this.#finish();",
+    killer: { harness: "sim", seeds: 100, rules: ["I57"] },
+  },
+  {
+    row: "own 179",
+    bug: "a record commits entries of another term at its index",
+    file: "core/raft/state.ts",
+    anchor: " || !log.matches(lastApplied)) return;",
+    replacement: ") return;",
+    killer: test("core/replica/catch_up_test.ts", "a record that the log does not confirm"),
+  },
+  {
+    row: "own 180",
+    bug: "a full disk keeps an outdated record of the last applied entry",
+    file: "storage/directory/applied_record.ts",
+    anchor: "      await removeAppliedRecord(this.#directory);\n",
+    replacement: "",
+    killer: test("storage/applied_record_test.ts", "a full disk keeps the record up to date"),
+  },
+  {
+    row: "own 181",
+    bug: "a node serves stale reads from whatever state it starts with",
+    file: "server/service/consistent_reads.ts",
+    anchor: "this.#node.hasState() || wanted.isOfMembers === true",
+    replacement: "true",
+    killer: test("server/node/restart_test.ts", "a node without a record refuses"),
+  },
+  {
+    row: "own 182",
+    bug: "a clean stop leaves the record of up to a second before",
+    file: "server/node/running_node.ts",
+    anchor: "    await this.#loop.finish();\n",
+    replacement: "",
+    killer: test("server/node/restart_test.ts", "after a clean stop a node serves all"),
+  },
+];
