@@ -22,11 +22,11 @@ export const RULES = {
   quota: "I54 a full store refuses nothing but growth",
   secondStore: "I55 empty members found no second store",
   place: "I56 no member loses its place",
-  procedure: "I60 a procedure ends, or says what it waits for",
-  time: "I61 a node does not go back in time",
-  leaderChange: "I62 a change of leader fails no request",
-  backup: "I63 backups and rollbacks bring back the state of their revision",
-  exception: "I64 no unexpected error",
+  procedure: "I59 a procedure ends, or says what it waits for",
+  time: "I57 a node does not go back in time",
+  leaderChange: "I58 a change of leader fails no request",
+  backup: "I60 backups and rollbacks bring back the state of their revision",
+  exception: "I61 no unexpected error",
 } as const;
 
 /** One of {@linkcode RULES}. */

@@ -97,9 +97,9 @@ export const FAILING_DISKS: readonly Mutant[] = [
   {
     row: "own 8",
     bug: "a copy of a member runs beside it for ever, and both count as one voter",
-    file: "transport/mesh.ts",
-    anchor: "return run !== null && run === this.#barred;",
-    replacement: "return run !== run;",
+    file: "transport/runs.ts",
+    anchor: '    if (run === this.#barred) return "runs_twice";\n',
+    replacement: "",
     killer: { harness: "sim", seeds: 30, rules: ["I36"] },
   },
   {

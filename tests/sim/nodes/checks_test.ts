@@ -1,0 +1,88 @@
+// The checks of whole nodes refuse what they are there to find.
+
+import { assertEquals } from "@std/assert";
+import { configurationOf, type NodeId, type NodeStatus } from "@raftkv/core/raft";
+import { Ledger } from "../../../sim/nodes/clients/ledger.ts";
+import { Registers } from "../../../sim/nodes/clients/registers.ts";
+import type { Entry } from "../../../sim/nodes/clients/store_client.ts";
+import { type Rule, RULES } from "../../../sim/nodes/rules.ts";
+import { Store } from "../../../sim/nodes/site/store.ts";
+import { World } from "../../../sim/nodes/world/world.ts";
+
+function assertBreaks(rule: Rule | null, act: (world: World) => void): void {
+  const world = new World(1);
+  act(world);
+  assertEquals(world.violation?.invariant ?? null, rule === null ? null : RULES[rule]);
+}
+
+const STORED: Entry = { key: "k0", value: 0, version: 1, revision: 5 };
+
+/** Judges one write, and whatever `tell` adds, against a final state. */
+function judged(end: number | "unknown" | "not_applied", keys: Entry[], tell = (_: Ledger) => {}) {
+  return (world: World) => {
+    const ledger = new Ledger(world, "k");
+    ledger.begin("a client", "keys").end = end;
+    tell(ledger);
+    ledger.judge({ keys, deno_kv: [] });
+  };
+}
+
+Deno.test("the ledger accepts true outcomes", () => {
+  assertBreaks(null, judged(5, [STORED]));
+  assertBreaks(null, judged("not_applied", []));
+  for (const keys of [[], [STORED]]) assertBreaks(null, judged("unknown", keys));
+});
+
+Deno.test("the ledger finds a write that is lost, moved, repeated or stored after a refusal", () => {
+  assertBreaks("acknowledged", judged(5, []));
+  assertBreaks("acknowledged", judged(4, [STORED]));
+  assertBreaks("exactlyOnce", judged("unknown", [{ ...STORED, version: 2 }]));
+  assertBreaks("phantom", judged("not_applied", [STORED]));
+});
+
+Deno.test("the ledger finds a count or an event that its revision does not explain", () => {
+  const count = { by: "a client", revision: 5, count: 0 };
+  assertBreaks("serializable", judged(5, [STORED], ({ counts }) => counts.push(count)));
+  const watch = { by: "a client", startRevision: 5, events: [STORED] };
+  assertBreaks("watch", judged(5, [STORED], ({ watches }) => watches.push(watch)));
+});
+
+Deno.test("a register finds a read of a value that was overwritten before it", () => {
+  assertBreaks("serializable", (world) => {
+    const registers = new Registers(world);
+    const [first] = [1, 2].map(() => {
+      const { value, end } = registers.begin("r", { client: "a", isWrite: true });
+      end({ kind: "answered", answer: value });
+      return value;
+    });
+    registers.begin("r", { client: "b", isWrite: false }).end({ kind: "answered", answer: first! });
+    registers.judge();
+  });
+});
+
+const votersOf = (...ids: string[]) =>
+  configurationOf(ids.map((id) => ({ id: id as NodeId, url: id })));
+const FOLLOWER = { id: "a", role: "follower", term: 1, revision: 1 } as NodeStatus;
+
+Deno.test("a voter may leave only if the operator has given it up", () => {
+  const replace = (dismissed: string) => (world: World) => {
+    const store = new Store(world, votersOf("a", "b", "c"));
+    store.dismissed.add(dismissed as NodeId);
+    store.observe(FOLLOWER, {
+      index: 9,
+      isCommitted: true,
+      configuration: votersOf("a", "b", "d"),
+    });
+  };
+  assertBreaks(null, replace("c"));
+  assertBreaks("place", replace("b"));
+});
+
+Deno.test("a majority must be one in every configuration that a log may still commit", () => {
+  const store = new Store(new World(1), votersOf("a", "b", "c"));
+  const isQuorum = (...ids: string[]) => store.configurations.isQuorum(ids as NodeId[]);
+  store.observe(FOLLOWER, { index: 9, isCommitted: false, configuration: votersOf("a", "b", "d") });
+  assertEquals([isQuorum("a", "c"), isQuorum("a", "b")], [false, true]);
+  store.observe(FOLLOWER, { index: 9, isCommitted: true, configuration: votersOf("a", "b", "c") });
+  assertEquals(isQuorum("a", "c"), true);
+});
