@@ -32,8 +32,10 @@ switch (Deno.args[0]) {
     throw new TypeError(`Cannot sweep: "${Deno.args[0]}" is not doc, examples or publish`);
 }
 
+/** Returns the entry points that the reference documents. An internal one may use types that it does not export. */
 function ownExports(): string[] {
-  const own = [...exportsOf(tree)].filter(([name]) => name.startsWith("@raftkv/"));
+  const own = [...exportsOf(tree)]
+    .filter(([name]) => name.startsWith("@raftkv/") && !name.endsWith("/internal"));
   return own.map(([, file]) => file);
 }
 

@@ -40,6 +40,7 @@ export interface Plan {
 
 /** Something that may happen in a run, by the name that `--without` takes. */
 export interface Happening {
+  /** Its name. */
   readonly name: string;
   /** Its description in the help. */
   readonly what: string;
