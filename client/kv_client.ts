@@ -103,14 +103,17 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
   private constructor(options: ConnectOptions) {
     const random = options.random ?? Math.random;
     const timers = options.timers ?? systemTimers;
-    const { fetch, webSocket: open, close } = transportOf(options);
+    const { fetch, fetchOnce, webSocket: open, close } = transportOf(options);
+    const http = httpSender({ fetch, fetchOnce });
+    const mayResend = fetchOnce === null;
     const pool = open === false ? null : new SocketPool({
       timers,
       open,
-      fallback: httpSender(fetch),
+      fallback: http,
+      mayResend,
       isChosen: !!options.webSocket,
     });
-    const send = pool?.send ?? httpSender(fetch);
+    const send = pool?.send ?? http;
     const closed = this.#closing.signal;
     const endpoints = new EndpointPicker(options.endpoints, random());
     this.#timers = timers;
@@ -126,8 +129,12 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
     const isLearning = options.discover !== false;
     this.#discovery = new Discovery({ send, timers, endpoints, closed, isLearning });
     const context = { send, timers, random, endpoints, discovery: this.#discovery, timeoutMs };
-    this.#requester = new Requester({ ...context, closed });
-    const afterClose = new Requester({ ...context, closed: new AbortController().signal });
+    this.#requester = new Requester({ ...context, mayResend, closed });
+    const afterClose = new Requester({
+      ...context,
+      mayResend,
+      closed: new AbortController().signal,
+    });
     this.#places = new Places({
       timers,
       doubtMs: () => this.#requester.doubtMs,

@@ -47,6 +47,12 @@ export interface ConnectOptions {
    */
   readonly fetch?: Fetch;
   /**
+   * Sends the writes over HTTP, each at most once. Without it, the client assumes that a custom `fetch`
+   * sends a request again when a connection breaks, as those of Deno and browsers do, and so reports
+   * more outcomes as `unknown`. Node's `fetch` sends once, and Deno's does if the body is a `Blob`.
+   */
+  readonly fetchOnce?: Fetch;
+  /**
    * Opens the WebSockets that carry all requests, one for each node; false to use HTTP only. If not
    * given, the client uses the runtime's. It falls back to HTTP if no socket can be opened.
    */

@@ -29,7 +29,7 @@ export interface TransportHost extends ClientCredentials {
 /** Returns the options of the client that connect it to the nodes. */
 export function clientTransport(
   host: TransportHost,
-): Required<Pick<ConnectOptions, "fetch" | "webSocket" | "onClose" | "token">> {
+): Required<Pick<ConnectOptions, "fetch" | "fetchOnce" | "webSocket" | "onClose" | "token">> {
   const connections = new DirectConnections(host.tls);
   const refusing = new Set<string>();
   const untrusted = new Set<string>();
@@ -41,37 +41,40 @@ export function clientTransport(
     isSettled = true;
     host.onAllRefused();
   };
+  const send = async (url: string, init: RequestInit) => {
+    const hint = proxyHint(url, host.env);
+    host.onHint(hint);
+    try {
+      const response = await fetch(url, { ...init, ...connections.to(url) });
+      isSettled = hasResponse = true;
+      if (!response.headers.has("raftkv-node")) return response;
+      host.onHint("");
+      const endpoint = host.endpoints.find((each) => isBelow(url, each));
+      const isRefused = response.status >= 400 && response.status < 500;
+      if (endpoint === undefined || !isRefused || await isNode(endpoint, connections)) {
+        return response;
+      }
+      await response.body?.cancel();
+      return wrongPath(endpoint);
+    } catch (error) {
+      if (hint === "" && isRefusal(error)) refused(url);
+      host.onHint(tlsHint(error) || hint);
+      const reason = TLS_FAILURE.exec(causeOf(error))?.[0];
+      // A command that has reached a node keeps trying: certificates may be changing.
+      if (reason === undefined || hasResponse) throw error;
+      untrusted.add(originOf(url));
+      if (!host.endpoints.every((each) => untrusted.has(originOf(each)))) throw error;
+      host.onHint("");
+      const advice = tlsHint(error) || "check the URL and the node's log";
+      const shown = reason.replace(/Other\(OtherError\((\w+)\)\)/, "$1");
+      return finalFailure(`Cannot connect to ${originOf(url)}: ${shown}; ${advice}`);
+    }
+  };
   return {
     token: host.token,
-    fetch: async (url, init) => {
-      const hint = proxyHint(url, host.env);
-      host.onHint(hint);
-      try {
-        const response = await fetch(url, { ...init, ...connections.to(url) });
-        isSettled = hasResponse = true;
-        if (!response.headers.has("raftkv-node")) return response;
-        host.onHint("");
-        const endpoint = host.endpoints.find((each) => isBelow(url, each));
-        const isRefused = response.status >= 400 && response.status < 500;
-        if (endpoint === undefined || !isRefused || await isNode(endpoint, connections)) {
-          return response;
-        }
-        await response.body?.cancel();
-        return wrongPath(endpoint);
-      } catch (error) {
-        if (hint === "" && isRefusal(error)) refused(url);
-        host.onHint(tlsHint(error) || hint);
-        const reason = TLS_FAILURE.exec(causeOf(error))?.[0];
-        // A command that has reached a node keeps trying: certificates may be changing.
-        if (reason === undefined || hasResponse) throw error;
-        untrusted.add(originOf(url));
-        if (!host.endpoints.every((each) => untrusted.has(originOf(each)))) throw error;
-        host.onHint("");
-        const advice = tlsHint(error) || "check the URL and the node's log";
-        const shown = reason.replace(/Other\(OtherError\((\w+)\)\)/, "$1");
-        return finalFailure(`Cannot connect to ${originOf(url)}: ${shown}; ${advice}`);
-      }
-    },
+    fetch: send,
+    // Deno streams a blob, and cannot send a stream again when a connection breaks.
+    fetchOnce: (url, init) => send(url, { ...init, body: new Blob([init.body as BlobPart ?? ""]) }),
     webSocket: (url, protocol) =>
       new WebSocket(url, { protocols: [protocol], ...connections.to(url) }),
     onClose: () => Promise.resolve(connections.close()),

@@ -8,7 +8,7 @@ import { KvError, type KvErrorCode } from "../kv_error.ts";
 import { when } from "../txn/compare.ts";
 import { put, remove } from "../txn/txn_operation.ts";
 import type { RollbackChange, RollbackPlan, SkippedKey, SkipReason } from "./plan_rollback.ts";
-import { type BulkOptions, forEachConcurrently, type Send } from "./send.ts";
+import { asOneChange, type BulkOptions, forEachConcurrently, type Send } from "./send.ts";
 
 /** The result of a rollback. */
 export interface RollbackResult {
@@ -34,10 +34,18 @@ const REFUSALS: Partial<Record<KvErrorCode, SkipReason>> = {
 };
 
 /** Writes the changes of a plan as new revisions. After a failure, some of them may be written. */
-export async function applyRollback(
+export function applyRollback(
   send: Send,
   plan: RollbackPlan,
-  { signal, onProgress }: BulkOptions = {},
+  options: BulkOptions = {},
+): Promise<RollbackResult> {
+  return asOneChange(send, (send) => writeBatches(send, plan, options));
+}
+
+async function writeBatches(
+  send: Send,
+  plan: RollbackPlan,
+  { signal, onProgress }: BulkOptions,
 ): Promise<RollbackResult> {
   const skipped = [...plan.skipped];
   let [restored, revision] = [0, plan.revision];

@@ -7,7 +7,7 @@
 import type { TypeOf } from "@raftkv/core/api";
 import { orNull } from "../kv_error.ts";
 import { under } from "../txn/selection.ts";
-import { type BulkOptions, KEY_BYTES_MAX, PAGE_KEYS, type Send } from "./send.ts";
+import { asOneChange, type BulkOptions, KEY_BYTES_MAX, PAGE_KEYS, type Send } from "./send.ts";
 
 /** The result of the deletion of a prefix. */
 export interface PrefixDeleted {
@@ -27,10 +27,18 @@ export interface PrefixDeleted {
  *
  * @throws {TypeError} if the prefix is empty
  */
-export async function deletePrefix(
+export function deletePrefix(
   send: Send,
   prefix: string,
-  { signal, onProgress }: BulkOptions = {},
+  options: BulkOptions = {},
+): Promise<PrefixDeleted> {
+  return asOneChange(send, (send) => deleteInBatches(send, prefix, options));
+}
+
+async function deleteInBatches(
+  send: Send,
+  prefix: string,
+  { signal, onProgress }: BulkOptions,
 ): Promise<PrefixDeleted> {
   const all = under(prefix);
   let [deleted, batches, firstRevision, limit] = [0, 0, Infinity, PAGE_KEYS];

@@ -5,6 +5,7 @@
  */
 
 import type { RequestOf, ResponseOf } from "@raftkv/core/api";
+import { KvError } from "../kv_error.ts";
 
 /** The operations that changes of many keys send. */
 export type BulkOperation = "range" | "txn" | "deleteRange" | "leaseTimeToLive";
@@ -50,3 +51,36 @@ export async function forEachConcurrently<T>(
   }));
   for (const result of results) if (result.status === "rejected") throw result.reason;
 }
+
+/** Runs work that takes many requests. Its failure is `not_applied` only if none of them had an effect. */
+export async function asOneChange<T>(send: Send, work: (send: Send) => Promise<T>): Promise<T> {
+  let mayBeApplied = false;
+  const isNotApplied = (error: unknown): error is KvError =>
+    error instanceof KvError && error.outcome === "not_applied";
+  try {
+    return await work(async (op, fields) => {
+      try {
+        const response = await send(op, fields);
+        mayBeApplied ||= IS_WRITE[op];
+        return response;
+      } catch (error) {
+        mayBeApplied ||= IS_WRITE[op] && !isNotApplied(error);
+        throw error;
+      }
+    });
+  } catch (error) {
+    if (!mayBeApplied || !isNotApplied(error)) throw error;
+    throw new KvError(error.message, {
+      code: error.code,
+      retryable: error.retryable,
+      outcome: "unknown",
+    });
+  }
+}
+
+const IS_WRITE: Readonly<Record<BulkOperation, boolean>> = {
+  range: false,
+  txn: true,
+  deleteRange: true,
+  leaseTimeToLive: false,
+};

@@ -9,7 +9,8 @@ import { isFailureBody, parseJson } from "./response_checks.ts";
 import { httpRequestOf, isTimed, type OperationRequest } from "./operation.ts";
 import { classifyNetworkError } from "./network_failure.ts";
 import { type RequestScope, TIMED_OUT } from "./request_scope.ts";
-import { type AttemptFailure, silence } from "./retry.ts";
+import { afterResending } from "./resending.ts";
+import { type AttemptFailure, attemptLimitMs, type RequestKind, silence } from "./retry.ts";
 
 /** The part of `fetch` that the client uses; any implementation will do. */
 export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
@@ -48,6 +49,7 @@ const SERVER_MS_MAX = 60_000;
 /** An operation to send, and the time limit of its response. */
 export interface Attempt {
   readonly operation: OperationRequest;
+  readonly request: RequestKind;
   readonly scope: RequestScope;
   readonly limitMs: number;
 }
@@ -58,8 +60,49 @@ export interface Attempt {
  */
 export type SendRequest = (endpoint: string, attempt: Attempt) => Promise<AttemptResult>;
 
+/** The ways of sending a request over HTTP. */
+export interface Fetches {
+  /** Sends a request, and may send it again when a connection breaks. */
+  readonly fetch: Fetch;
+  /** Sends a request at most once; null if there is no such way. */
+  readonly fetchOnce: Fetch | null;
+}
+
 /** Sends operations over HTTP. */
-export function httpSender(fetch: Fetch): SendRequest {
+export function httpSender({ fetch, fetchOnce }: Fetches): SendRequest {
+  const send = senderOn(fetch);
+  const sendChange = fetchOnce === null ? resendingSender(send) : senderOn(fetchOnce);
+  return (endpoint, attempt) => (attempt.request === "read" ? send : sendChange)(endpoint, attempt);
+}
+
+/** Sends changes by a `fetch` that may send them twice. */
+function resendingSender(send: SendRequest): SendRequest {
+  return async (endpoint, attempt) => {
+    const { request, scope, limitMs } = attempt;
+    const endMs = scope.elapsedMs + limitMs;
+    if (request === "admin") {
+      // It gets no second attempt after a refused connection, so it goes only to a node that responds.
+      const operation = { op: "health", fields: {} } as const;
+      const probe = {
+        operation,
+        request: "read",
+        scope,
+        limitMs: attemptLimitMs(limitMs),
+      } as const;
+      const probed = await send(endpoint, probe);
+      if (probed.kind === "failure" && probed.from === null) {
+        return noResponse({ kind: "refused", message: probed.failure.message });
+      }
+      attempt = { ...attempt, limitMs: Math.max(1, endMs - scope.elapsedMs) };
+    }
+    const result = await send(endpoint, attempt);
+    if (result.kind === "success") return result;
+    const hasIdempotencyKey = request === "write";
+    return { ...result, failure: afterResending(result.failure, { hasIdempotencyKey }) };
+  };
+}
+
+function senderOn(fetch: Fetch): SendRequest {
   return async (endpoint, { operation, scope, limitMs }) => {
     const { op, fields } = operation;
     const timeout = isTimed(op) ? `${serverMs(limitMs)}ms` : undefined;

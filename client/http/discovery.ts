@@ -122,7 +122,9 @@ export class Discovery {
     if (closed.aborted || this.#underWay.has(question)) return await this.#underWay.get(question);
     const limitMs = STATUS_MS_MAX;
     const asking = this.#within(async (scope) =>
-      onResult(await send(endpoint, { operation: { op, fields: {} }, scope, limitMs }))
+      onResult(
+        await send(endpoint, { operation: { op, fields: {} }, request: "read", scope, limitMs }),
+      )
     );
     this.#underWay.set(question, asking.finally(() => this.#underWay.delete(question)));
     await asking;

@@ -5,11 +5,14 @@
  * @module
  */
 
-import type { OperationName, RequestOf, ResponseOf } from "@raftkv/core/api";
+import { type OperationName, type RequestOf, type ResponseOf, specOf } from "@raftkv/core/api";
 import { KvError } from "../kv_error.ts";
-import { resultOf } from "./attempt.ts";
+import { type Fetch, resultOf } from "./attempt.ts";
 import { parseEndpoint } from "./endpoint_picker.ts";
 import { callOf, httpRequestOf, type OperationRequest } from "./operation.ts";
+import { afterResending } from "./resending.ts";
+import { outcomeOf } from "./retry.ts";
+import { sendingOnce } from "./sending_once.ts";
 
 export { KvError };
 export { RawValue } from "./raw_json.ts";
@@ -36,6 +39,9 @@ export interface StoredBytes {
   readonly lease: string | null;
 }
 
+const fetchAny: Fetch = (url, init) => fetch(url, init);
+const fetchOnce = sendingOnce(fetchAny);
+
 /** Sends requests to one node. They reject with a {@linkcode KvError}. */
 export class NodeConnection {
   readonly #endpoint: string;
@@ -54,18 +60,19 @@ export class NodeConnection {
   ): Promise<{ readonly body: ResponseOf<Name>; readonly headers: Headers }> {
     const call = callOf(op, fields);
     const response = await this.#fetch(call);
-    const body = await bodyOf(response, op);
+    const body = await bodyOf(response, call);
     return call.check(body) ? { body, headers: response.headers } : noResponse();
   }
 
   /** Reads the stored bytes of a key. The node does not send those of `known` again. */
   async getBytes(fields: RequestOf<"get">, known?: StoredBytes | null): Promise<StoredBytes> {
-    const response = await this.#fetch({ op: "get", fields }, {
+    const operation = { op: "get", fields } as const;
+    const response = await this.#fetch(operation, {
       accept: "application/octet-stream",
       "if-none-match": `"${known?.modRevision ?? 0}"`,
     });
     if (known && response.status === 304) return known;
-    await bodyOf(response, "get");
+    await bodyOf(response, operation);
     const header = (name: string) => response.headers.get(`raftkv-${name}`);
     return {
       bytes: new Uint8Array(await response.arrayBuffer().catch(noResponse)),
@@ -82,7 +89,8 @@ export class NodeConnection {
   ): Promise<Response> {
     const { token, timeoutMs } = this.#options;
     const { target, ...init } = httpRequestOf(operation, { isKeyInQuery: true });
-    return fetch(this.#endpoint + target, {
+    const send = isChange(operation) ? fetchOnce ?? fetchAny : fetchAny;
+    return send(this.#endpoint + target, {
       ...init,
       headers: { ...init.headers, ...headers, ...token && { authorization: `Bearer ${token}` } },
       signal: AbortSignal.timeout(timeoutMs),
@@ -91,13 +99,20 @@ export class NodeConnection {
 }
 
 /** Returns the content of a response, or throws its failure. */
-async function bodyOf(response: Response, op: OperationName): Promise<unknown> {
-  const result = await resultOf(response, op).catch(noResponse);
+async function bodyOf(response: Response, operation: OperationRequest): Promise<unknown> {
+  const result = await resultOf(response, operation.op).catch(noResponse);
   if (result.kind === "success") return result.body;
   const { failure } = result;
   // A proxy may respond in the node's place.
   if (failure.kind !== "responded") noResponse();
-  throw new KvError(failure.message, failure);
+  const hasIdempotencyKey = operation.fields["idempotencyKey"] !== undefined;
+  const mayBeResent = fetchOnce === null && isChange(operation);
+  const outcome = outcomeOf(mayBeResent ? afterResending(failure, { hasIdempotencyKey }) : failure);
+  throw new KvError(failure.message, { ...failure, outcome });
+}
+
+function isChange({ op }: OperationRequest): boolean {
+  return specOf(op).method !== "GET";
 }
 
 const NO_RESPONSE = {

@@ -23,6 +23,7 @@ import {
   decideRetry,
   lastAttemptLimitMs,
   outcomeOf,
+  type RequestKind,
 } from "./retry.ts";
 import type { Timers } from "./timers.ts";
 import type { PendingWatch } from "../watch/watcher.ts";
@@ -40,6 +41,8 @@ export interface RequesterContext {
   readonly timeoutMs: number;
   /** Limits the first attempt to this time, the second to twice as much, and so on. */
   readonly attemptStepMs?: number;
+  /** Whether HTTP may send a write twice. */
+  readonly mayResend: boolean;
   /** Aborted when the client is closed. */
   readonly closed: AbortSignal;
 }
@@ -67,8 +70,15 @@ function lengthOf(fields: OperationFields): number {
 /** The longest time that a write waits for a new watch to start, in milliseconds. */
 const HOLD_MS_MAX = 1_000;
 
+/**
+ * The pause after which a client that may send a write twice opens a new session, in milliseconds. It cannot
+ * move a write out of an expired session, since the first copy may have been applied there.
+ */
+const SESSION_PAUSE_MS_MAX = 60_000;
+
 /** The attempts of a request so far. */
 interface History {
+  readonly request: RequestKind;
   attempts: number;
   /** Whether an attempt with the current idempotency key may have been applied. */
   mayBeApplied: boolean;
@@ -87,6 +97,8 @@ export class Requester {
   #revision = 0;
   #pendingWrites = 0;
   #doubtMs = -Infinity;
+  /** The last time at which a write succeeded, or a session was opened. */
+  #sessionUsedMs = Infinity;
 
   constructor(context: RequesterContext) {
     this.#context = context;
@@ -160,13 +172,17 @@ export class Requester {
       await scope.limit(limitMs, (signal) => Promise.race([begun, aborted(signal)]));
     }
     const length = call.message?.length ?? lengthOf(call.fields);
+    const { timers, mayResend } = this.#context;
+    if (mayResend && timers.nowMs() - this.#sessionUsedMs > SESSION_PAUSE_MS_MAX) {
+      this.#session.leave();
+    }
     let ticket = await this.#ticket(scope, length);
     this.#pendingWrites++;
     try {
       await this.#context.discovery.introduce(scope);
       // Any earlier response has a revision below that of this write.
       for (const watch of this.#holds) watch.startFrom(this.#revision + 1);
-      return await this.#repeat(scope, call, {
+      const response = await this.#repeat(scope, call, {
         key: () => ticket.idempotencyKey,
         renew: async () => {
           this.#session.forget(ticket.session);
@@ -174,9 +190,13 @@ export class Requester {
           ticket = await this.#ticket(scope, length);
         },
       });
+      this.#sessionUsedMs = timers.nowMs();
+      return response;
     } catch (error) {
+      const isExpired = error instanceof KvError && error.code === "session_expired";
+      if (isExpired) this.#session.forget(ticket.session);
       const isKnown = error instanceof KvError && error.outcome === "not_applied";
-      if (!isKnown) this.#doubtMs = this.#context.timers.nowMs();
+      if (!isKnown) this.#doubtMs = timers.nowMs();
       throw error;
     } finally {
       this.#pendingWrites--;
@@ -194,13 +214,16 @@ export class Requester {
   }
 
   async #openSession(scope: RequestScope): Promise<string> {
-    return (await this.#repeat(scope, callOf("openSession", {}))).session;
+    const { session } = await this.#repeat(scope, callOf("openSession", {}));
+    this.#sessionUsedMs = this.#context.timers.nowMs();
+    return session;
   }
 
   /** Sends a request and retries it; one with a session slot is a write. */
   async #repeat<T>(scope: RequestScope, call: Call<T>, slot?: SessionSlot): Promise<T> {
     const request = slot !== undefined ? "write" : call.kind ?? "read";
     const history: History = {
+      request,
       attempts: 0,
       mayBeApplied: false,
       endpoint: undefined,
@@ -255,14 +278,13 @@ export class Requester {
     if (call.kind !== "admin") this.#monitor.onSent(endpoint, scope);
     let result: AttemptResult | undefined;
     try {
-      result = await send(endpoint, { operation: call, scope, limitMs });
+      result = await send(endpoint, { operation: call, request: history.request, scope, limitMs });
     } finally {
       this.#monitor.onEnded(endpoint, scope, { hasResponse: Boolean(result?.from) });
     }
     discovery.note(endpoint, result);
     if (result.kind === "failure") return result;
-    const isRead = call.kind === undefined && call.fields["idempotencyKey"] === undefined;
-    if (isRead) this.#demandOneCluster("not_applied");
+    if (history.request === "read") this.#demandOneCluster("not_applied");
     if (call.check(result.body)) {
       this.#revision = Math.max(this.#revision, revisionIn(result.body));
       return { kind: "success", response: result.body };

@@ -36,9 +36,16 @@ export type AttemptFailure =
     readonly message: string;
     readonly retryable: boolean;
     readonly outcome: Outcome;
+    /** Whether it may be the response to a second copy, after a first one that was applied. */
+    readonly mayBeSecondCopy?: true;
   }
   /** The response is not of RaftKV's API. */
-  | { readonly kind: "unrecognized"; readonly message: string; readonly status: number };
+  | {
+    readonly kind: "unrecognized";
+    readonly message: string;
+    readonly status: number;
+    readonly mayBeSecondCopy?: true;
+  };
 
 /** Returns the failure of an attempt that got no response within its time. */
 export function silence(limitMs: number): AttemptFailure {
@@ -89,6 +96,14 @@ const ATTEMPT_MS_MAX = 70_000;
 /** The time of an attempt of a request without a time limit: twice the length of an election. */
 const ATTEMPT_MS_ENDLESS = 5_000;
 
+/**
+ * The statuses with which a proxy refuses a request before it forwards it. It may send 408 and 499 later,
+ * and `raftkv proxy` sends 409 for an unknown outcome.
+ */
+const UNFORWARDED: ReadonlySet<number> = new Set(
+  [400, 401, 403, 404, 405, 407, 411, 413, 414, 415, 421, 424, 426, 429, 431],
+);
+
 /** Decides the next step after a failed attempt. */
 export function decideRetry(question: RetryQuestion): RetryDecision {
   const { failure, request } = question;
@@ -105,6 +120,10 @@ export function decideRetry(question: RetryQuestion): RetryDecision {
 
 /** Returns what one failed attempt says about the fate of a write. */
 export function outcomeOf(failure: AttemptFailure): Outcome {
+  return "mayBeSecondCopy" in failure ? "unknown" : lastCopyOutcomeOf(failure);
+}
+
+function lastCopyOutcomeOf(failure: AttemptFailure): Outcome {
   switch (failure.kind) {
     case "refused":
       return "not_applied";
@@ -113,8 +132,7 @@ export function outcomeOf(failure: AttemptFailure): Outcome {
     case "responded":
       return failure.outcome;
     case "unrecognized":
-      // A proxy that responds with 4xx has not forwarded the request.
-      return isClientError(failure.status) ? "not_applied" : "unknown";
+      return UNFORWARDED.has(failure.status) ? "not_applied" : "unknown";
   }
 }
 
@@ -137,7 +155,8 @@ export function lastAttemptLimitMs(remainingMs: number): number {
 
 function verdictOf(question: RetryQuestion): "retry" | "retry_in_new_session" | "final" {
   const { failure, request, mayBeApplied } = question;
-  if (request === "admin" && outcomeOf(failure) === "unknown") return "final";
+  // A node that refuses a change for now is asked again, as a `fetch` that sends copies has done.
+  if (request === "admin" && lastCopyOutcomeOf(failure) === "unknown") return "final";
   switch (failure.kind) {
     case "refused":
     case "lost":
@@ -145,15 +164,11 @@ function verdictOf(question: RetryQuestion): "retry" | "retry_in_new_session" | 
     case "responded":
       // If an earlier attempt may have been applied, the write could be applied twice in a new
       // session.
-      if (failure.code === "session_expired" && request === "write" && !mayBeApplied) {
-        return "retry_in_new_session";
+      if (failure.code === "session_expired" && request === "write") {
+        if (!mayBeApplied && outcomeOf(failure) === "not_applied") return "retry_in_new_session";
       }
       return failure.retryable ? "retry" : "final";
     case "unrecognized":
       return failure.status >= 500 || failure.status === 429 ? "retry" : "final";
   }
-}
-
-function isClientError(status: number): boolean {
-  return status >= 400 && status < 500;
 }

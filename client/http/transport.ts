@@ -6,17 +6,20 @@
 
 import type { ConnectOptions, TlsOptions } from "../options.ts";
 import type { OpenSocket } from "../socket/socket.ts";
-import type { Fetch } from "./attempt.ts";
+import type { Fetch, Fetches } from "./attempt.ts";
 import { nodeTransport } from "./node_transport.ts";
+import { sendingOnce } from "./sending_once.ts";
 
 /** The ways of a client to its nodes. */
-export interface Transport {
-  readonly fetch: Fetch;
+export interface Transport extends Fetches {
   /** False for HTTP only. */
   readonly webSocket: OpenSocket | false;
   /** Closes the connections that it keeps. */
   readonly close: () => void;
 }
+
+/** The transport of a runtime. */
+type RuntimeTransport = Omit<Transport, "fetchOnce">;
 
 /**
  * Returns the transport for a client's options.
@@ -30,17 +33,20 @@ export function transportOf(options: ConnectOptions): Transport {
       "Cannot use the token: It is empty, or contains spaces or non-ASCII characters",
     );
   }
-  if (options.tls !== undefined && options.fetch !== undefined) {
+  if (options.tls !== undefined && (options.fetch ?? options.fetchOnce) !== undefined) {
     throw new TypeError("Cannot use tls: A custom fetch must configure its own certificates");
   }
   const base = options.tls === undefined ? defaultTransport() : tlsTransport(options.tls);
   // A custom `fetch` must receive all requests.
   const { fetch = base.fetch, webSocket = options.fetch === undefined && base.webSocket } = options;
-  if (token === undefined) return { ...base, fetch, webSocket };
+  const fetchOnce = options.fetchOnce ?? (options.fetch === undefined ? sendingOnce(fetch) : null);
+  if (token === undefined) return { ...base, fetch, fetchOnce, webSocket };
+  const authorized = (fetch: Fetch): Fetch => (url, init) =>
+    fetch(url, { ...init, headers: { ...init.headers, authorization: `Bearer ${token}` } });
   return {
     ...base,
-    fetch: (url, init) =>
-      fetch(url, { ...init, headers: { ...init.headers, authorization: `Bearer ${token}` } }),
+    fetch: authorized(fetch),
+    fetchOnce: fetchOnce && authorized(fetchOnce),
     webSocket: webSocket && ((url, protocol) => {
       const socket = webSocket(url, protocol);
       // Browsers cannot set a header. No request has the id 0, and each will tell of a wrong token.
@@ -53,7 +59,7 @@ export function transportOf(options: ConnectOptions): Transport {
   };
 }
 
-function defaultTransport(): Transport {
+function defaultTransport(): RuntimeTransport {
   return {
     fetch: (url, init) => globalThis.fetch(url, init),
     // Node 20 has no WebSocket. In workerd, one belongs to the request that has opened it.
@@ -78,7 +84,7 @@ export function denoClientOf(
   return deno.createHttpClient({ ...own, caCerts: ca === undefined ? [] : [ca] });
 }
 
-function tlsTransport(tls: TlsOptions): Transport {
+function tlsTransport(tls: TlsOptions): RuntimeTransport {
   for (const [name, text] of Object.entries(tls)) {
     if (text === undefined || `${text}`.includes("-----BEGIN ")) continue;
     throw new TypeError(`Cannot use tls.${name}: Expected the contents of a PEM file`);

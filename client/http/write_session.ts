@@ -85,6 +85,11 @@ export class WriteSession {
     for (const { admit } of this.#waiters.splice(0)) admit(null);
   }
 
+  /** Makes the next write open a new session. Pending writes stay in theirs. */
+  leave(): void {
+    if (this.#current !== null) this.forget(this.#current.id);
+  }
+
   async #open(scope: RequestScope, open: () => Promise<string>): Promise<void> {
     const underWay = this.#opening;
     if (underWay !== null) {

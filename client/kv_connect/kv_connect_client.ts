@@ -59,15 +59,21 @@ export class KvConnectClient implements AsyncDisposable {
     const { random = Math.random, timers = systemTimers, discover: isLearning = true } = options;
     const endpoints = new EndpointPicker(options.endpoints, random());
     const timeoutMs = timeoutMsOf(options, TIMEOUT_MS_DEFAULT);
-    const { fetch, close } = transportOf(options);
-    const shared = { send: httpSender(fetch), timers, endpoints, closed: this.#closing.signal };
+    const { fetch, fetchOnce, close } = transportOf(options);
+    const send = httpSender({ fetch, fetchOnce });
+    const shared = { send, timers, endpoints, closed: this.#closing.signal };
     const discovery = new Discovery({ ...shared, isLearning });
     const context = { ...shared, random, discovery, timeoutMs, attemptStepMs: ATTEMPT_STEP_MS };
     const limiter = () => new Limiter({ timers, places: IN_FLIGHT_MAX });
     this.timers = timers;
     this.random = random;
     this.#timeoutMs = timeoutMs;
-    this.#requesterOn = (fetch) => new Requester({ ...context, send: httpSender(fetch) });
+    this.#requesterOn = (fetch) =>
+      new Requester({
+        ...context,
+        send: httpSender({ fetch, fetchOnce }),
+        mayResend: fetchOnce === null,
+      });
     this.#requester = this.#requesterOn(fetch);
     this.#limiters = { reads: limiter(), writes: limiter(), watches: limiter() };
     this.#lanes = new WatchLanes(options, fetch);

@@ -28,6 +28,8 @@ export interface SocketPoolContext {
   readonly timers: Timers;
   /** Sends the requests that cannot use a socket. */
   readonly fallback: SendRequest;
+  /** Whether HTTP may send a change twice. A socket then carries even an occasional one. */
+  readonly mayResend: boolean;
   /** Whether the program has chosen its sockets: they may have credentials that HTTP lacks. */
   readonly isChosen?: boolean;
 }
@@ -66,7 +68,10 @@ export class SocketPool {
 
   /** Sends an operation over the endpoint's socket, or over HTTP if there is none. */
   readonly send: SendRequest = async (endpoint, attempt) => {
-    if (!isSocketOperation(attempt.operation.op) || this.#isOccasional(endpoint)) {
+    const needsSocket = this.#context.mayResend && attempt.request !== "read";
+    if (
+      !isSocketOperation(attempt.operation.op) || (!needsSocket && this.#isOccasional(endpoint))
+    ) {
       return await this.#context.fallback(endpoint, attempt);
     }
     const { scope } = attempt;

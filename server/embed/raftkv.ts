@@ -167,12 +167,14 @@ async function withNode<Store extends object>(
     onEvent: options.onEvent,
     isShared: options.isShared,
   });
+  const fetch = (url: string, init: RequestInit) => node.fetch(new Request(url, init));
   try {
     const client = await open({
       endpoints: [node.url],
       discover: false,
       token: options.token,
-      fetch: (url, init) => node.fetch(new Request(url, init)),
+      fetch,
+      fetchOnce: fetch,
       onClose: release,
       ...timeoutMs === undefined ? {} : { timeoutMs },
     });

@@ -21,7 +21,7 @@ function connected(options: Pick<ConnectOptions, "endpoints" | "fetch"> & Partia
   // Selects the first endpoint, then waits half of the maximum.
   let asked = 0;
   const random = () => asked++ === 0 ? 0 : 0.5;
-  return { time, kv: connect({ timers: time, random, ...options }) };
+  return { time, kv: connect({ timers: time, random, fetchOnce: options.fetch!, ...options }) };
 }
 
 const pause = (time: VirtualTime, ms: number) =>

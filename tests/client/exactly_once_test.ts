@@ -5,12 +5,12 @@
  */
 
 import { assert, assertEquals } from "@std/assert";
-import { connect, KvError } from "@raftkv/client";
+import { connect, type Fetch, KvError } from "@raftkv/client";
 import { pcg32, type Random } from "../../core/random.ts";
 import { type Arrival, failure, FakeCluster, type Fault } from "./fake_cluster.ts";
 import { VirtualTime } from "./virtual_time.ts";
 
-const SEEDS = 40;
+const SEEDS = 60;
 const WRITES = 100;
 
 function badWeather(cluster: FakeCluster, random: Random): (arrival: Arrival) => Fault {
@@ -39,6 +39,14 @@ function badWeather(cluster: FakeCluster, random: Random): (arrival: Arrival) =>
   };
 }
 
+/** Returns a `fetch` that sends a request again when its connection breaks, as Deno's does. */
+function resending(fetch: Fetch): Fetch {
+  return (url, init) =>
+    fetch(url, init).catch((error) =>
+      /reset/.test(error?.cause?.message) ? fetch(url, init) : Promise.reject(error)
+    );
+}
+
 /** Runs writes with faults of the network; returns the result of each as its caller received it. */
 async function write(seed: number): Promise<{ cluster: FakeCluster; told: Map<string, string> }> {
   const random = pcg32(seed);
@@ -46,7 +54,8 @@ async function write(seed: number): Promise<{ cluster: FakeCluster; told: Map<st
   const time = new VirtualTime();
   cluster.fault = badWeather(cluster, random);
   const { fetch, urls: endpoints } = cluster;
-  const kv = connect({ endpoints, fetch, random, timers: time, timeoutMs: 2_000 });
+  const fetches = seed % 2 === 0 ? { fetch, fetchOnce: fetch } : { fetch: resending(fetch) };
+  const kv = connect({ endpoints, ...fetches, random, timers: time, timeoutMs: 2_000 });
   const told = new Map<string, string>();
   const one = async (key: string) => {
     try {

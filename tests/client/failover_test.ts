@@ -21,6 +21,7 @@ async function during(
   const kv = connect({
     endpoints: cluster.urls,
     fetch: cluster.fetch,
+    fetchOnce: cluster.fetch,
     timers: time,
     random: firstZero(),
     timeoutMs: 5_000,

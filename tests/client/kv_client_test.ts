@@ -231,7 +231,7 @@ Deno.test("reads say which consistency they want, and how long the server has", 
 Deno.test("an answer of another shape is refused, with the write's outcome unknown", async () => {
   const cluster = new FakeCluster();
   const { fetch, urls: endpoints } = cluster;
-  await using kv = connect({ endpoints, fetch, discover: false });
+  await using kv = connect({ endpoints, fetch, fetchOnce: fetch, discover: false });
   cluster.fault = ({ method }) => method === "PUT" ? Response.json({ hello: "world" }) : null;
   const error = await assertRejects(() => kv.put("x", 1), KvError);
   assertEquals([error.code, error.outcome], ["unrecognized", "unknown"]);

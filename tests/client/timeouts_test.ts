@@ -149,6 +149,7 @@ function json(body: unknown, status = 200): Promise<Response> {
 /** Connects to two nodes, without delays between attempts. Each request takes a second. */
 function hurried(fetch: (url: string) => Promise<Response>) {
   let nowMs = 0;
+  const slowly = (url: string) => (nowMs += 1_000, fetch(url));
   const after = (delayMs: number, ring: () => void) => {
     if (delayMs === 0) queueMicrotask(ring);
     return () => {};
@@ -156,7 +157,8 @@ function hurried(fetch: (url: string) => Promise<Response>) {
   return connect({
     ...{ endpoints: ["http://n1.test", "http://n2.test"], discover: false, random: () => 0 },
     timers: { nowMs: () => nowMs, after },
-    fetch: (url) => (nowMs += 1_000, fetch(url)),
+    fetch: slowly,
+    fetchOnce: slowly,
   });
 }
 

@@ -28,6 +28,11 @@ interface Failure {
   readonly repeat: () => void;
 }
 
+/** Whether a repeat may tell more. A browser leaves even a final refusal in doubt, as it may send copies. */
+function isWorthRepeating({ code, retryable, outcome }: KvError): boolean {
+  return outcome === "unknown" && (retryable || code === "internal");
+}
+
 /** Returns an action that calls `onDone` after each success. */
 export function useAction(onDone: () => void = () => {}): Action {
   const { onChanged } = useSession();
@@ -47,7 +52,7 @@ export function useAction(onDone: () => void = () => {}): Action {
       setFailure({
         message: (error as Error).message,
         // The refusal of a repeat says nothing about the first attempt.
-        isOutcomeUnknown: error instanceof KvError && (isRepeat || error.outcome === "unknown"),
+        isOutcomeUnknown: error instanceof KvError && (isRepeat || isWorthRepeating(error)),
         repeat: () => attempt(change, key, { isRepeat: true }),
       });
     }

@@ -1,0 +1,26 @@
+/**
+ * Keeps the runtime's `fetch` from sending a request again when a reused connection breaks.
+ *
+ * @module
+ */
+
+import type { Fetch } from "./attempt.ts";
+
+/** The parts of the global scope that name the runtime. */
+interface Scope {
+  readonly Deno?: object;
+  readonly navigator?: { readonly userAgent?: string };
+  readonly process?: { readonly versions?: { readonly node?: string } };
+}
+
+/** Returns a form of the runtime's `fetch` that sends each request at most once; null if it has none. */
+export function sendingOnce(fetch: Fetch, scope: Scope = globalThis as Scope): Fetch | null {
+  if (scope.Deno !== undefined) {
+    // Deno streams a blob, and cannot send a stream again.
+    return (url, init) => fetch(url, { ...init, body: new Blob([init.body as BlobPart ?? ""]) });
+  }
+  // Bun, workerd and Electron have the versions of Node too. Node 20 has no navigator.
+  const isNode = scope.navigator?.userAgent?.startsWith("Node.js/") ??
+    scope.process?.versions?.node !== undefined;
+  return isNode ? fetch : null;
+}
