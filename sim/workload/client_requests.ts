@@ -143,7 +143,16 @@ export class ClientRequests {
     const { isLinearizable } = request as ReadRequest;
     const { mode = "linearizable" } = call;
     const sent = { node, term: this.#term };
-    const onEnd = (end: RequestEnd<CommandResult>) => this.#onReadEnd(call, { ...sent, end });
+    const committed = Math.max(...world.nodes.map((each) => each.status()?.commitIndex ?? 0));
+    const onEnd = (end: RequestEnd<CommandResult>) => {
+      // The history shows a missing entry only if it changed a key of the read.
+      invariant(
+        end.kind !== "readable" || mode === "lease" || node.status()!.appliedIndex >= committed,
+        "I24 a read sees every entry that was committed before it began",
+        () => ({ committed, status: node.status() }),
+      );
+      this.#onReadEnd(call, { ...sent, end });
+    };
     if (isLinearizable) world.read(node.id, { timeoutMs, mode, onEnd });
     else this.#serve(call, node);
   }

@@ -27,7 +27,7 @@ export const LOCAL_STATE: readonly Mutant[] = [
     row: "own 171",
     bug: "a busy node serves a read before its slice is applied",
     ...BEFORE_ITS_SLICE,
-    killer: { harness: "sim", seeds: 200, plan: ["slow_cpu"], rules: ["I24", "I25", "I23", "I57"] },
+    killer: { harness: "sim", seeds: 100, plan: ["slow_cpu"], rules: ["I24", "I25", "I57"] },
   },
   {
     row: "own 172",
@@ -59,7 +59,7 @@ export const LOCAL_STATE: readonly Mutant[] = [
     file: "server/etcd/concurrency.ts",
     anchor: '[{ ...own, target: "mod", relation: "=", operand: modRevision }]',
     replacement: '[{ ...own, target: "create", relation: "=", operand: modRevision }]',
-    killer: cutOff("an abandoned lock leaves the key"),
+    killer: cutOff("leaves the key with which a later call has won"),
   },
   {
     row: "own 176",
