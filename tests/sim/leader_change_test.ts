@@ -68,3 +68,34 @@ Deno.test("at version 5 that also holds if the leader restarts at once", () => {
   };
   checkWritesOutlast(restart, { version: 5, isLeaderUp: false });
 });
+
+// [P-11]
+Deno.test("a write that its node finds only in a snapshot is unknown, and takes effect once", () => {
+  for (const isAtLeader of [true, false]) {
+    const createMachine = () => new JournalMachine();
+    const cluster = new Cluster<number>({
+      seed: 1,
+      size: 5,
+      snapshotLogBytesMin: 200,
+      createMachine,
+    });
+    const leader = cluster.runUntilLed();
+    cluster.runFor(1_500);
+    const origin = cluster.nodes.find(({ id }) => (id === leader) === isAtLeader)!;
+    const others = cluster.nodes.filter((node) => node !== origin);
+    const endCut = cluster.network.cutAll(others.map(({ id }) => ({ from: id, to: origin.id })));
+    const requestId = cluster.propose(origin.id, line("once"), { timeoutMs: 60_000 });
+    cluster.runFor(100);
+    if (!isAtLeader) cluster.crash(leader);
+    const writer = others.find(({ isUp }) => isUp)!;
+    for (let count = 0; count < 100; count++) {
+      cluster.propose(writer.id, line("other"));
+      cluster.runFor(100);
+    }
+    endCut();
+    cluster.runFor(10_000);
+    const { lines } = origin.machine as JournalMachine;
+    assertEquals(lines.filter((text) => text === "once").length, 1);
+    assertEquals(cluster.replies.get(requestId), { kind: "failed", requestId, reason: "unknown" });
+  }
+});

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Mutant } from "../mutant.ts";
+import type { Killer, Mutant } from "../mutant.ts";
 
 const FORWARDED = "core/replica/forwarded_requests.ts";
 const QUEUE = "core/replica/forwarding_queue.ts";
@@ -13,6 +13,14 @@ const TEST = "core/replica/leader_change_test.ts";
 
 /** A write took effect twice, or although its client was told otherwise. */
 const TWICE = ["I22", "I21"];
+
+const BEHIND_SNAPSHOT: Killer = {
+  harness: "test",
+  file: "sim/leader_change_test.ts",
+  name: "only in a snapshot",
+  why:
+    "A node seldom falls a whole snapshot behind within the timeout of a write without a session.",
+};
 
 /** All of them. */
 export const PROPOSAL_BUGS: readonly Mutant[] = [
@@ -98,7 +106,7 @@ export const PROPOSAL_BUGS: readonly Mutant[] = [
     file: PROPOSALS,
     anchor: "    this.#queue.onSkipped(last.term);",
     replacement: "",
-    killer: { harness: "sim", seeds: 200, rules: TWICE },
+    killer: BEHIND_SNAPSHOT,
   },
   {
     row: "P-11",
@@ -106,7 +114,7 @@ export const PROPOSAL_BUGS: readonly Mutant[] = [
     file: PROPOSALS,
     anchor: "this.#appended.takeUpTo(last.index)",
     replacement: "this.#appended.takeUpTo(0)",
-    killer: { harness: "sim", seeds: 200, rules: TWICE },
+    killer: BEHIND_SNAPSHOT,
   },
   {
     row: "P-11",
@@ -114,7 +122,12 @@ export const PROPOSAL_BUGS: readonly Mutant[] = [
     file: QUEUE,
     anchor: "    if (proposal === undefined) this.#forwarded.onUnidentified(term);",
     replacement: "",
-    killer: { harness: "sim", seeds: 200, plan: ["upgrade"], rules: TWICE },
+    killer: {
+      harness: "test",
+      file: TEST,
+      name: "an entry without an id",
+      why: "Few writes without a session meet an election while entries lack ids.",
+    },
   },
   {
     row: "P-12",
@@ -123,6 +136,14 @@ export const PROPOSAL_BUGS: readonly Mutant[] = [
     anchor: "batch === null || this.#mayStore",
     replacement: "batch === null || true",
     killer: { harness: "test", file: "core/replica/proposal_ids_test.ts", name: "the disk gets" },
+  },
+  {
+    row: "P-12",
+    bug: "a running node sends its peers no ids",
+    file: "server/node/running_node.ts",
+    anchor: "this.#mesh.versionOf(peer) >= VERSIONS.proposalIds.peer",
+    replacement: "false",
+    killer: { harness: "test", file: "server/node/leader_change_test.ts", name: "never reached" },
   },
   {
     row: "P-12",
