@@ -48,7 +48,9 @@ function drawMajority({ machines, store }: Site, dice: Dice): Machine[] | null {
   // Nobody can connect to a member whose new address the cluster has not learnt.
   const isFound = ({ nodeId, url }: Machine) =>
     committed.members.some((member) => member.id === nodeId && member.url === url);
-  let core = dice.shuffled(machines).filter((machine) => machine.isEnabled && isFound(machine));
+  let core = dice.shuffled(machines).filter((machine) =>
+    machine.isEnabled && !machine.isStray && isFound(machine)
+  );
   const isQuorum = (some: readonly Machine[]) =>
     store.configurations.isQuorum(some.map(({ nodeId }) => nodeId));
   if (!isQuorum(core)) return null;

@@ -180,6 +180,7 @@ function keepDisk({ site }: Job, machine: Machine): Machine {
 /** Without healing, a service manager that starts the empty member must do no harm. */
 async function startByMistake(job: Job, machine: Machine): Promise<void> {
   machine.expectedErrors = ["NotAMemberError"];
+  machine.isStray = true;
   machine.start();
   await job.pause(100, 4_000);
   machine.wipe(job.site.store.revision);

@@ -51,7 +51,7 @@ export class Machine {
   past = new PastState(0);
   /** The names of the errors with which the operator expects its node to exit. */
   expectedErrors: readonly string[] = [];
-  /** Whether its node may belong to a second store, whose leaders and members do not count. */
+  /** Whether its node has a member's id without that member's data, so that nothing it holds counts. */
   isStray = false;
   /** Whether its last process has ended with such an error. */
   hasFailed = false;
