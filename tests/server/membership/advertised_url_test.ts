@@ -7,7 +7,9 @@
 
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { copy } from "@std/fs/copy";
-import type { MembersAnswer } from "@raftkv/core/api";
+import { ApiError, type MembersAnswer } from "@raftkv/core/api";
+import { configurationOf, type NodeId } from "@raftkv/core/raft";
+import type { Replica } from "@raftkv/core/replica";
 import {
   ConfigError,
   loadNodeConfig,
@@ -16,6 +18,8 @@ import {
   RunsTwiceError,
   startNode,
 } from "@raftkv/server";
+import { systemHost } from "../../../server/host/system_host.ts";
+import { AdvertisedUrlUpdater } from "../../../server/membership/advertised_url.ts";
 import { Ports } from "../../../tools/harness/ports.ts";
 import { until } from "../../../tools/harness/until.ts";
 
@@ -194,4 +198,25 @@ Deno.test("an outdated list does not undo a later change of an operator", async 
   await nodes.start("n3", url, { id: "n3", cluster });
   await nodes.settled({ moved: ["n3"] });
   assertEquals(nodes.events.filter(({ kind }) => kind === "internal_error"), []);
+});
+
+Deno.test("a move that meets no leader, or has taken effect already, is no error", async () => {
+  const failures = ["no_leader", "nothing_to_change", "already_member"] as const;
+  const reported = Promise.withResolvers<unknown>();
+  const stop = new AbortController();
+  const configuration = configurationOf([{ id: "n1" as NodeId, url: "http://old" }]);
+  const replica = { id: "n1", leaderId: "n1", isConfigurationCommitted: true, configuration };
+  let attempts = 0;
+  new AdvertisedUrlUpdater({
+    clock: systemHost.clock,
+    replica: replica as unknown as Replica<unknown>,
+    url: "http://new",
+    isAdvertised: true,
+    signal: stop.signal,
+    isOwn: () => Promise.resolve(true),
+    move: () => Promise.reject(new ApiError(failures[attempts++]!)),
+    onRefused: reported.resolve,
+  }).update();
+  assertEquals((await reported.promise as ApiError).code, "already_member");
+  stop.abort();
 });
