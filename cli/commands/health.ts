@@ -111,5 +111,6 @@ function describeNodeHealth(node: NodeHealth, style: Style): string {
   const state = node.status === "ok"
     ? ok
     : `${style.red("unavailable")} (${node.reason ?? "no reason given"})`;
-  return `${endpoint}  ${state}  ${nodeId}, ${role}${leader}`;
+  const problem = node.problem === undefined ? "" : `\n  ${node.problem}`;
+  return `${endpoint}  ${state}  ${nodeId}, ${role}${leader}${problem}`;
 }

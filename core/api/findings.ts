@@ -34,7 +34,9 @@ export interface Finding {
 /** Returns the findings in the status of a cluster, critical ones first. */
 export function findingsOf(status: ClusterStatusAnswer): readonly Finding[] {
   const all = [
-    ...[silentMembers, versions, clocks, quota, backups].flatMap((check) => check(status)),
+    ...[silentMembers, waitingLearners, versions, clocks, quota, backups].flatMap((check) =>
+      check(status)
+    ),
     ...[certificate, credentials, disk, syncs, openPort].flatMap((check) =>
       machinesOf(status).flatMap(check)
     ),
@@ -65,8 +67,9 @@ const EXPIRY_CRITICAL_MS = 7 * DAY_MS;
 const SYNC_MS_MAX = 100;
 
 function silentMembers({ nodes, leaderId }: ClusterStatusAnswer): readonly Finding[] {
-  const silent = nodes.filter(({ reachable }) => !reachable).map(({ id }) => id);
-  if (leaderId === null && 2 * silent.length >= nodes.length) {
+  const members = nodes.filter(({ waitsFor }) => waitsFor === undefined);
+  const silent = members.filter(({ reachable }) => !reachable).map(({ id }) => id);
+  if (leaderId === null && 2 * silent.length >= members.length) {
     return [{
       kind: "member",
       level: "critical",
@@ -80,6 +83,27 @@ function silentMembers({ nodes, leaderId }: ClusterStatusAnswer): readonly Findi
     problem: `${id} does not respond.`,
     remedy: "Start it, replace it if its disk is lost, or remove it.",
   }));
+}
+
+function waitingLearners({ nodes, leaderId }: ClusterStatusAnswer): readonly Finding[] {
+  return nodes.flatMap(({ id, url, waitsFor, quotaBytes = 0 }): readonly Finding[] => {
+    if (waitsFor === "quota") {
+      const mebibytes = Number((quotaBytes / 2 ** 20).toFixed(1));
+      return [{
+        kind: "quota",
+        level: "warning",
+        problem: `${id} stays a learner: its quota of ${mebibytes} MiB is too small for the store.`,
+        remedy: "Restart it with more memory or a larger --quota-bytes, or delete keys.",
+      }];
+    }
+    if (waitsFor !== "connection" || leaderId === null) return [];
+    return [{
+      kind: "member",
+      level: "warning",
+      problem: `${id} stays a learner: the leader does not reach it at ${url}.`,
+      remedy: "Start it there, correct its --advertise or the firewall, or remove it.",
+    }];
+  });
 }
 
 function versions({ nodes }: ClusterStatusAnswer): readonly Finding[] {
@@ -146,13 +170,18 @@ function credentials({ host, nodeId }: Machine): readonly Finding[] {
   ];
 }
 
-function quota({ memory }: ClusterStatusAnswer): readonly Finding[] {
+function quota({ memory, nodes }: ClusterStatusAnswer): readonly Finding[] {
   if (memory === undefined || memory.level === "ok") return [];
+  const smallest = nodes.filter(({ quotaBytes }) => quotaBytes === memory.quotaBytes);
+  const isUneven = nodes.some(({ quotaBytes = 0 }) => quotaBytes > memory.quotaBytes);
+  const where = isUneven && smallest.length > 0
+    ? ` on ${smallest.map(({ id }) => id).join(", ")}`
+    : "";
   return [{
     kind: "quota",
     level: memory.level === "full" ? "critical" : "warning",
     problem: `The ${describeMemory(memory).split(":")[0]}.`,
-    remedy: "Delete keys or raise --quota-bytes.",
+    remedy: `Delete keys or raise --quota-bytes${where}.`,
   }];
 }
 

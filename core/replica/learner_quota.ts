@@ -10,7 +10,7 @@ import type { NodeId } from "../raft/ids.ts";
 import type { MemberReport } from "../raft/report_message.ts";
 import type { StateMachine } from "./state_machine.ts";
 
-/** What a node knows of the state and of the members' memory. */
+/** A node's knowledge of the state and of the members' memory. */
 export interface KnownQuotas {
   readonly machine: Pick<StateMachine<unknown>, "quotaBytes" | "isFullAt">;
   readonly configuration: Configuration;

@@ -17,8 +17,9 @@ export interface Fence {
    * - `other_directory`: the witness knows the node by another directory.
    * - `removed`: the node is empty, and the witness has removed it.
    * - `restored`: the node is empty, and the witness belongs to a restored or recovered cluster.
+   * - `other_cluster`: the node is empty, and the witness has the data of some other cluster.
    */
-  readonly kind: "other_directory" | "removed" | "restored";
+  readonly kind: "other_directory" | "removed" | "restored" | "other_cluster";
   /** The member that has the data. */
   readonly witness: NodeId;
 }
@@ -87,8 +88,7 @@ export class SecondStoreGuard {
 
   /** Takes the answer from the URL of a member that was asked; null if there was none. */
   onAnswer(member: NodeId, answer: RosterAnswer | null): void {
-    const isFromMember = answer !== null && hasName(answer.nodeId, member);
-    const kind = isFromMember ? objectionIn({ ...answer, nodeId: member }, this.roster) : null;
+    const kind = answer === null ? null : objectionIn(answer, { member, own: this.roster });
     if (kind !== null) return this.#fence({ kind, witness: member });
     this.#awaited.delete(member);
     if (this.#awaited.size === 0) this.onWaitOver();
@@ -117,12 +117,18 @@ export class SecondStoreGuard {
   }
 }
 
-function objectionIn(answer: RosterAnswer, own: Roster): Fence["kind"] | null {
-  if (provesLoss(answer, own)) return "other_directory";
+/** Returns the objection in the answer from the URL of `member` to an empty node, or null. */
+function objectionIn(
+  answer: RosterAnswer,
+  { member, own }: { readonly member: NodeId; readonly own: Roster },
+): Fence["kind"] | null {
+  const isFromMember = hasName(answer.nodeId, member);
+  if (isFromMember && provesLoss({ ...answer, nodeId: member }, own)) return "other_directory";
   if (answer.clusterId !== own.clusterId) {
-    // Any other cluster may stem from a mistake in that member's list, which it can still correct.
-    return answer.index >= RESTORED_INDEX_MIN ? "restored" : null;
+    if (answer.index >= RESTORED_INDEX_MIN) return "restored";
+    // An empty member with another list can still correct it.
+    return answer.index > 0 ? "other_cluster" : null;
   }
-  if (answer.members.some(({ id }) => id === own.nodeId)) return null;
+  if (!isFromMember || answer.members.some(({ id }) => id === own.nodeId)) return null;
   return answer.members.some(({ id }) => hasName(id, own.nodeId)) ? "other_directory" : "removed";
 }

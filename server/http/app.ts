@@ -9,7 +9,6 @@ import { ApiError } from "@raftkv/core/api";
 import { Origins } from "../config/origins.ts";
 import type { Dispatcher } from "../etcd/protocol/dispatcher.ts";
 import { failureResponse } from "../listener/message.ts";
-import { EMPTY_HEADER } from "../membership/members_client.ts";
 import { failureOf } from "../operations/error_response.ts";
 import { ROUTES } from "../operations/routes.ts";
 import type { KvService } from "../service/kv_service.ts";
@@ -72,12 +71,15 @@ export function createApp(
 /**
  * Creates the app of a node that is still starting, or replicates another state machine. It has `/livez`.
  *
- * @param otherwise The failure for a path without a route. `empty` is `no_leader`, from a node that
- *   tells other members that it has no data.
+ * @param otherwise The failure for a path without a route.
+ * @param options `headers` are added to that failure.
  */
 export function createProbeApp(
-  otherwise: "no_leader" | "empty" | "route_not_found",
-  origins: Origins = new Origins(),
+  otherwise: "no_leader" | "route_not_found",
+  { origins, headers = {} }: {
+    readonly origins: Origins;
+    readonly headers?: Readonly<Record<string, string>>;
+  },
 ): Hono {
   const app = new Hono({ getPath });
   app.use(cors(origins), (c, next) => {
@@ -86,9 +88,8 @@ export function createProbeApp(
   });
   app.all("/livez", (c) => replyProbe(c));
   app.notFound((c) => {
-    const response = failureResponse(new ApiError(otherwise === "empty" ? "no_leader" : otherwise));
-    const mark = otherwise === "empty" ? { [EMPTY_HEADER]: "true" } : {};
-    return newResponse(c, { ...response, headers: { ...response.headers, ...mark } });
+    const response = failureResponse(new ApiError(otherwise));
+    return newResponse(c, { ...response, headers: { ...response.headers, ...headers } });
   });
   app.onError((error, c) => newResponse(c, failureResponse(failureOf(error))));
   return app;

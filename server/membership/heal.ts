@@ -5,9 +5,11 @@
  * @module
  */
 
-import type { Member } from "@raftkv/core/raft";
+import { hasName, type Member } from "@raftkv/core/raft";
 import { type EmptyNode, nextHealingStep, type Survey } from "@raftkv/core/replica";
-import { askToHeal, type Joined, type JoinRequest, pauseAfter } from "./join.ts";
+import type { NodeConfig } from "../config/config.ts";
+import { checkListedUrl } from "./advertised_url.ts";
+import { askToHeal, type Joined, JoinRefusedError, type JoinRequest, pauseAfter } from "./join.ts";
 import {
   askMembers,
   type MembersClientOptions,
@@ -17,8 +19,10 @@ import {
 import { RECOVER } from "./not_a_member_error.ts";
 
 /** An empty node, and the members in its settings. */
-export interface HealRequest extends Pick<JoinRequest, keyof MembersClientOptions | "onEvent"> {
+export interface HealRequest
+  extends Pick<JoinRequest, keyof MembersClientOptions | "run" | "onEvent"> {
   readonly node: EmptyNode;
+  readonly config: NodeConfig;
   /** The other members in its list. */
   readonly others: readonly Member[];
 }
@@ -27,7 +31,8 @@ export interface HealRequest extends Pick<JoinRequest, keyof MembersClientOption
  * Waits until the cluster has added the node as a new member, or is known never to have met it.
  *
  * @returns Null if the node starts under the id in its settings
- * @throws {JoinRefusedError} if the cluster refuses to add it
+ * @throws {ConfigError} if neither the list nor the cluster has the node's URL for it
+ * @throws {JoinRefusedError} if the cluster refuses to add it, or a listed member leads another cluster
  */
 export async function healEmptyNode(request: HealRequest): Promise<Joined | null> {
   const { node, others, onEvent } = request;
@@ -44,10 +49,14 @@ export async function healEmptyNode(request: HealRequest): Promise<Joined | null
       return { member, answer: result.kind === "empty" ? "empty" : rosterIn(result) };
     }));
     const step = nextHealingStep(node, surveys);
-    if (step.kind === "first_start") return null;
+    if (step.kind === "first_start") {
+      checkListedUrl(request.config, node.id);
+      return null;
+    }
+    if (step.kind === "wait") checkNoOtherLeader(node, results);
     const outcome = step.kind === "wait"
       ? { url: step.member.url, problem: whyWaiting(results.get(step.member)!) }
-      : await rejoin(request, step.witnesses.map((member) => [member, results.get(member)!]));
+      : await rejoin(request, { round, witnesses: step.witnesses, results });
     if (!("problem" in outcome)) return outcome;
     // Members that start together miss each other at first.
     if (round >= QUIET_ROUNDS && outcome.problem !== reported) {
@@ -58,24 +67,52 @@ export async function healEmptyNode(request: HealRequest): Promise<Joined | null
   }
 }
 
-/** Asks the first witness that knows a leader. */
+/** Asks one of the witnesses that know a leader, in each round the next. */
 async function rejoin(
   request: HealRequest,
-  witnesses: readonly (readonly [Member, MembersResult])[],
+  { round, witnesses, results }: {
+    readonly round: number;
+    readonly witnesses: readonly Member[];
+    readonly results: ReadonlyMap<Member, MembersResult>;
+  },
 ): Promise<Joined | { readonly url: string; readonly problem: string }> {
   const { id: name, url: own } = request.node;
-  const [{ url } = witnesses[0]![0], led] =
-    witnesses.find(([, result]) => result.kind === "answered" && result.answer.leaderId !== null) ??
-      [];
-  if (led === undefined) return { url, problem: NO_QUORUM };
+  const led = witnesses.flatMap((member) => {
+    const result = results.get(member);
+    const knowsLeader = result?.kind === "answered" && result.answer.leaderId !== null;
+    return knowsLeader ? [{ url: member.url, members: result.answer.members }] : [];
+  });
+  const asked = led[round % led.length];
+  if (asked === undefined) return { url: witnesses[0]!.url, problem: NO_QUORUM };
+  const { url, members } = asked;
+  // Without the cluster's word, a member that has moved looks like a clone with an address of its own.
+  if (!members.some((each) => each.url === own && hasName(each.id, name))) {
+    checkListedUrl(request.config, name);
+  }
   const joined = await askToHeal(url, { ...request, name, url: own });
   return typeof joined === "string" ? { url, problem: joined } : joined;
 }
 
+/**
+ * Ends the wait of a node that no listed member knows, if one of them leads another cluster. A follower's
+ * log may be behind, but a leader that does not know the node will not come to know it.
+ */
+function checkNoOtherLeader(
+  { clusterId }: EmptyNode,
+  results: ReadonlyMap<Member, MembersResult>,
+): void {
+  for (const [{ url }, result] of results) {
+    if (result.kind !== "answered" || result.answer.clusterId === clusterId) continue;
+    if (result.from === null || result.answer.leaderId !== result.from) continue;
+    throw new JoinRefusedError(`${url}: ${whyWaiting(result)}`);
+  }
+}
+
 function whyWaiting(result: MembersResult): string {
   if (result.kind === "answered") {
-    return `It belongs to cluster ${result.answer.clusterId}, which does not know this node: ` +
-      "Compare --cluster of both";
+    return `It belongs to cluster ${result.answer.clusterId}, which does not know this node. ` +
+      "To add the node to that cluster, start it with --join in place of --id and --cluster. If " +
+      "not, compare --cluster of both";
   }
   const reason = result.kind === "refused" ? result.error.message : result.reason;
   return `It may have the cluster's data, so a new cluster needs its answer: ${reason}`;

@@ -42,6 +42,8 @@ export interface JoinRequest extends MembersClientOptions {
   readonly replaces: NodeId | null;
   /** Whether it also replaces a member at its own URL, whose directory is lost. */
   readonly heals?: boolean;
+  /** The random id of its process, which its port shows. */
+  readonly run: string;
   readonly onEvent: (event: NodeEvent) => void;
 }
 
@@ -94,13 +96,21 @@ export async function joinCluster(request: JoinRequest): Promise<Joined> {
  */
 export async function askToHeal(
   memberUrl: string,
-  request: MembersClientOptions & { readonly url: string; readonly name?: string },
+  request: MembersClientOptions & Pick<JoinRequest, "url" | "run"> & { readonly name?: string },
 ): Promise<Joined | string> {
-  const { url, name } = request;
-  const body = { heal: name === undefined ? { url } : { url, name } };
-  const result = await askMembers(memberUrl, { ...request, timeoutMs: REQUEST_MS, body });
+  const { url, name, run } = request;
+  const heal = name === undefined ? { url } : { url, name };
+  const asking = { ...request, timeoutMs: REQUEST_MS };
+  let result = await askMembers(memberUrl, { ...asking, body: { heal: { ...heal, run } } });
+  // An earlier release does not know the field.
+  if (result.kind === "refused" && result.error.code === "invalid_body") {
+    result = await askMembers(memberUrl, { ...asking, body: { heal } });
+  }
   if (result.kind === "refused" && result.error.code === "invalid_body") {
     return `Its release may be too old for --heal: ${result.error.message}`;
+  }
+  if (result.kind === "refused" && result.error.code === "voters_unreachable") {
+    return result.error.message;
   }
   if (result.kind !== "answered") return problemOf(result);
   const added = unusedMemberAt(url, result.answer);

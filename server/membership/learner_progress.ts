@@ -14,6 +14,10 @@ import type { Clock } from "../host/host.ts";
 export interface LearnerProgressOptions {
   readonly clock: Clock;
   readonly replica: Replica<unknown>;
+  /** The URL under which others reach the node. */
+  readonly url: string;
+  /** Whether the node's quota is too small for the state. */
+  readonly lacksMemory: () => boolean;
   /** Returns the status of every member; null for one that does not answer. */
   readonly statuses: () => Promise<readonly (NodeStatus | null)[]>;
   /** Ends the reports when it is aborted. */
@@ -21,12 +25,15 @@ export interface LearnerProgressOptions {
   readonly onEvent: (event: NodeEvent) => void;
 }
 
-/** Reports how much of the log a learner has applied, and its promotion to a voter. */
+/** Reports how much of the log a learner has applied, what it waits for, and its promotion to a voter. */
 export class LearnerProgressReporter {
   readonly #options: LearnerProgressOptions;
   #role: Role | null = null;
   #isReporting = false;
   #percent = -1;
+  /** The number of reports in a row at which the node had no leader. */
+  #leaderlessCount = 0;
+  #waitsFor: Wait | null = null;
 
   constructor(options: LearnerProgressOptions) {
     this.#options = options;
@@ -46,8 +53,9 @@ export class LearnerProgressReporter {
 
   async #report(): Promise<void> {
     this.#isReporting = true;
-    while (this.#isBehind) {
-      await this.#reportOnce();
+    while (!this.#options.signal.aborted && this.#role !== "voter") {
+      this.#reportWait();
+      if (this.#isBehind) await this.#reportOnce();
       await sleep(this.#options.clock, PAUSE_MS, this.#options.signal);
     }
     this.#isReporting = false;
@@ -57,6 +65,22 @@ export class LearnerProgressReporter {
   get #isBehind(): boolean {
     return !this.#options.signal.aborted && this.#role !== "voter" &&
       (this.#role !== "learner" || this.#percent < 100);
+  }
+
+  #reportWait(): void {
+    const { replica, url, lacksMemory, onEvent } = this.#options;
+    const isLeaderless = replica.leaderId === null && this.#role !== "learner";
+    this.#leaderlessCount = isLeaderless ? this.#leaderlessCount + 1 : 0;
+    const isUnreached = this.#leaderlessCount > QUIET_REPORTS;
+    const waitsFor = isUnreached ? "connection" : lacksMemory() ? "quota" : null;
+    if (waitsFor === this.#waitsFor) return;
+    this.#waitsFor = waitsFor;
+    if (waitsFor === null) return;
+    const problem = waitsFor === "quota"
+      ? "Its memory quota is too small for the store. Restart it with more memory or a larger " +
+        "--quota-bytes, or delete keys"
+      : `No leader reaches it at ${url}. Check --advertise, the firewall, and that the cluster has a leader`;
+    onEvent({ kind: "awaits_promotion", waitsFor, problem });
   }
 
   async #reportOnce(): Promise<void> {
@@ -76,6 +100,11 @@ export class LearnerProgressReporter {
 }
 
 const PAUSE_MS = 1_000;
+
+/** Longer than a first connection or an election takes. */
+const QUIET_REPORTS = 3;
+
+type Wait = Extract<NodeEvent, { kind: "awaits_promotion" }>["waitsFor"];
 
 /** A member's role; a candidate here is a learner that will be promoted. */
 type Role = "none" | "learner" | "candidate" | "voter";

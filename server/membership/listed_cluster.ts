@@ -15,6 +15,7 @@ import {
   RESTORED_INDEX_MIN,
 } from "@raftkv/core/raft";
 import { clearUnusedLog, type NodeIdentity } from "@raftkv/storage";
+import type { NodeEvent } from "../monitor/node_events.ts";
 import { ConfigError } from "../config/config_sources.ts";
 import { askMembers, type MembersClientOptions, membersIn } from "./members_client.ts";
 import { sleep } from "../host/clock.ts";
@@ -63,16 +64,17 @@ export interface KnownCluster {
 /**
  * Asks the members for the id of their cluster if the list is not the one that the cluster began with.
  * Half a second without an answer is enough. A restored or recovered cluster differs on purpose.
+ * Empty members do not stop the node: only its answers keep them from founding a store.
  *
  * @returns Whether the check is complete: a member answered, or the list is the first one
- * @throws {ConfigError} if members name another cluster, and none names this one
+ * @throws {ConfigError} if members with data name another cluster, and none names this one
  */
 export async function checkCluster(
-  { clusterId, listed, known, nodeId, snapshotIndex }: KnownCluster,
+  cluster: KnownCluster,
   client: MembersClientOptions,
 ): Promise<boolean> {
-  if (listed.length === 0 || clusterId === clusterIdOf(listed)) return true;
-  if (snapshotIndex >= RESTORED_INDEX_MIN) return true;
+  if (!hasOtherList(cluster)) return true;
+  const { clusterId, listed, known, nodeId } = cluster;
   const others = new Map([...listed, ...known].map((member) => [member.url, member]));
   for (const { id, url } of [...listed, ...known]) if (hasName(nodeId, id)) others.delete(url);
   const results = await Promise.all([...others.values()].map(async (member) => {
@@ -83,6 +85,7 @@ export async function checkCluster(
     });
     if (result.kind !== "answered") return [];
     const { answer } = result;
+    if (answer.index === 0 && answer.clusterId !== clusterId) return [];
     const roster = { clusterId: answer.clusterId, nodeId: member.id, members: membersIn(answer) };
     // Such a member lost its directory. It ends at its first handshake with this node.
     if (provesLoss({ clusterId, nodeId, members: known }, roster)) return [];
@@ -96,19 +99,31 @@ export async function checkCluster(
   throw new ConfigError(
     "--cluster",
     `${member.id} at ${member.url} is of cluster ${theirs}, but the data of this node is of ` +
-      `${clusterId}: Correct the list, or start the node with an empty directory`,
+      `${clusterId}: Correct the list, and keep this directory. ${LIST_ONLY_FOUNDS}`,
   );
 }
 
+/** Whether the list would found another cluster than that of the data, unless on purpose. */
+function hasOtherList({ clusterId, listed, snapshotIndex }: KnownCluster): boolean {
+  return listed.length > 0 && clusterId !== clusterIdOf(listed) &&
+    snapshotIndex < RESTORED_INDEX_MIN;
+}
+
 /**
- * Repeats the check for a minute: nodes that start together do not answer each other at first.
+ * Repeats the check for a minute: nodes that start together do not answer each other at first. Tells
+ * a node that has run alone that its list adds no members.
  *
  * @throws {ConfigError} as {@linkcode checkCluster}
  */
 export async function watchListedCluster(
   cluster: () => KnownCluster,
-  client: MembersClientOptions,
+  client: MembersClientOptions & { readonly onEvent: (event: NodeEvent) => void },
 ): Promise<void> {
+  const atStart = cluster();
+  if (hasOtherList(atStart) && atStart.known.length === 1 && atStart.listed.length > 1) {
+    const problem = `The node is the only member of its cluster. ${LIST_ONLY_FOUNDS}`;
+    client.onEvent({ kind: "list_ignored", problem });
+  }
   const { clock } = client.host;
   const untilMs = clock.nowMs() + WATCH_MS;
   let isComplete = false;
@@ -117,6 +132,11 @@ export async function watchListedCluster(
     isComplete = await checkCluster(cluster(), client);
   }
 }
+
+/** The advice to a node with data whose list would found another cluster. */
+export const LIST_ONLY_FOUNDS =
+  "A list only founds a cluster: to add members, start this node without it, and the " +
+  "others with --join on empty directories";
 
 const REQUEST_MS = 500;
 const PAUSE_MS = 1_000;

@@ -14,6 +14,7 @@ import type { Credentials } from "../auth/credentials.ts";
 import { memberTokenOf } from "../auth/tokens.ts";
 import { startTimeout } from "../host/clock.ts";
 import type { Host } from "../host/host.ts";
+import type { RunAtUrl } from "../service/kv_service.ts";
 
 /** The result of a request; `from` is the id of the node that answered, if it sent one. */
 export type MembersResult =
@@ -24,10 +25,19 @@ export type MembersResult =
     readonly from: NodeId | null;
   }
   /** `empty`: the node has no data directory yet, and asks the others before it makes one. */
-  | { readonly kind: "silent" | "empty"; readonly reason: string };
+  | { readonly kind: "silent" | "empty"; readonly reason: string }
+  /** The node cannot start, and its directory has the data of this cluster. */
+  | { readonly kind: "keeps_data"; readonly clusterId: string; readonly reason: string };
 
-/** The header by which such a node marks its responses. */
-export const EMPTY_HEADER = "raftkv-empty";
+/** The headers by which a node that does not serve yet describes itself. */
+export const STARTING_HEADERS = {
+  /** It has no data directory yet. */
+  empty: "raftkv-empty",
+  /** The random id of its process, while it asks to heal. */
+  run: "raftkv-run",
+  /** The cluster whose data it keeps, although it cannot start. */
+  keepsData: "raftkv-keeps-data",
+} as const;
 
 /** The node that asks. */
 export interface MembersClientOptions {
@@ -38,16 +48,35 @@ export interface MembersClientOptions {
   readonly signal: AbortSignal;
 }
 
+/** A request for the members. */
+interface MembersRequest extends MembersClientOptions {
+  readonly timeoutMs: number;
+  /** Whether the node may answer from its own state, without a leader. */
+  readonly isStale?: boolean;
+  readonly body?: MembersBody;
+}
+
 /** Asks the node at a URL for the members, or for the change in `body`. */
-export async function askMembers(
+export async function askMembers(url: string, request: MembersRequest): Promise<MembersResult> {
+  const response = await send(url, request);
+  if ("reason" in response) return { kind: "silent", reason: response.reason };
+  const { headers, text } = response;
+  if (headers.has(STARTING_HEADERS.empty)) return { kind: "empty", reason: "It has no data" };
+  const clusterId = headers.get(STARTING_HEADERS.keepsData);
+  if (clusterId !== null) return { kind: "keeps_data", clusterId, reason: "It cannot start" };
+  return parseResult(text, parseNodeId(headers.get("raftkv-node") ?? ""));
+}
+
+/** Returns the id of the process that asks to heal at a URL, or the reason why nothing answers there. */
+export async function runAt(url: string, request: MembersRequest): Promise<RunAtUrl> {
+  const response = await send(url, { ...request, isStale: true });
+  return "reason" in response ? response : { run: response.headers.get(STARTING_HEADERS.run) };
+}
+
+async function send(
   memberUrl: string,
-  { host, timeoutMs, credentials, signal, isStale = false, body }: MembersClientOptions & {
-    readonly timeoutMs: number;
-    /** Whether the node may answer from its own state, without a leader. */
-    readonly isStale?: boolean;
-    readonly body?: MembersBody;
-  },
-): Promise<MembersResult> {
+  { host, timeoutMs, credentials, signal, isStale = false, body }: MembersRequest,
+): Promise<{ readonly headers: Headers; readonly text: string } | { readonly reason: string }> {
   const url = credentials?.secured(memberUrl) ?? memberUrl;
   const init = body === undefined ? {} : { method: "POST", body: JSON.stringify(body) };
   const consistency = isStale ? "&consistency=stale" : "";
@@ -59,10 +88,7 @@ export async function askMembers(
       headers: { authorization: `Bearer ${memberTokenOf(credentials?.secrets[0])}` },
       signal: AbortSignal.any([signal, timeout.signal]),
     }, credentials?.certificates ?? null);
-    const from = parseNodeId(response.headers.get("raftkv-node") ?? "");
-    const text = await response.text();
-    if (response.headers.has(EMPTY_HEADER)) return { kind: "empty", reason: "It has no data" };
-    return parseResult(text, from);
+    return { headers: response.headers, text: await response.text() };
   } catch (error) {
     signal.throwIfAborted();
     // The cause says what is wrong with a connection or a certificate.
@@ -70,7 +96,7 @@ export async function askMembers(
     const text = cause instanceof Error ? cause.message : String(cause);
     const reason = explainTlsFailure(text, "--tls-ca") ??
       text.replace(/^.*client error \(\w+\): /s, "");
-    return { kind: "silent", reason };
+    return { reason };
   }
 }
 

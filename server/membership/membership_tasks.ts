@@ -23,7 +23,7 @@ export interface MembershipTaskOptions extends MembersClientOptions {
   readonly clusterId: string;
   readonly replica: Replica<unknown>;
   readonly transport: SocketMesh;
-  readonly service: Pick<KvService, "changeMembership" | "clusterStatus">;
+  readonly service: Pick<KvService, "changeMembership" | "clusterStatus" | "lacksMemory">;
   readonly timing: RaftTiming;
   /** Hands an input to the replica. */
   readonly push: (input: Input) => void;
@@ -88,6 +88,8 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
       replica,
       signal,
       onEvent,
+      url: options.url,
+      lacksMemory: () => service.lacksMemory(replica.id),
       statuses: async () => {
         const members = await service.clusterStatus({ timeoutMs: timing.electionTimeoutMsMin });
         return members.map(({ status }) => status);

@@ -62,6 +62,11 @@ export function explainFence({ kind, witness }: Fence, { id, url }: Member): str
       return `Its directory is empty, and ${witness} belongs to a cluster that was restored or ` +
         "recovered. Delete the directory, then restore the same backup here, or start the node " +
         "with --join in place of --cluster";
+    case "other_cluster":
+      return `Its directory is empty, and ${witness} has the data of another cluster, so a new ` +
+        `store would hide that data. To add this node to the cluster of ${witness}, start it on an ` +
+        "empty directory with --join in place of --id and --cluster. If a list is wrong, correct " +
+        "it and empty this directory";
     case "removed":
       return REMOVED;
     default:

@@ -34,6 +34,9 @@ export interface PeerConnectionsOptions {
  * The log may also have an old URL of a member that has moved. So the node tries every URL that the
  * settings or another node named for that member. A node that has moved itself connects to all peers
  * until the log has its new URL, since they may know only the old one.
+ *
+ * A leader links with a learner that is to become a voter only by dialing its URL. A process to which that
+ * URL does not lead, such as a clone, gets no entry: it never catches up, and replaces no member.
  */
 export class PeerConnections {
   readonly #options: PeerConnectionsOptions;
@@ -122,7 +125,7 @@ export class PeerConnections {
   }
 
   #connect(): void {
-    const { replica: { id, members }, transport, url } = this.#options;
+    const { replica: { id, members, leaderId, configuration }, transport, url } = this.#options;
     const self = members.find((member) => member.id === id);
     const isUnaware = self !== undefined && self.url !== url;
     const newestFirst = [...this.#urls.values()].reverse();
@@ -132,7 +135,9 @@ export class PeerConnections {
     );
     this.#linked = peers.map((peer): Peer => {
       const others = newestFirst.filter(({ id, url }) => id === peer.id && url !== peer.url);
-      return { ...peer, isUnaware, otherUrls: others.map(({ url }) => url) };
+      const mustBeDialed = leaderId === id &&
+        configuration.candidates.some((candidate) => candidate.id === peer.id);
+      return { ...peer, isUnaware, mustBeDialed, otherUrls: others.map(({ url }) => url) };
     });
     transport.setPeers(this.#linked);
   }

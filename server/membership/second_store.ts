@@ -34,7 +34,7 @@ export function startSecondStoreGuard(options: SecondStoreOptions): SecondStoreG
   const guard = new SecondStoreGuard({ ...options, onFenced: (fence) => onFenced(fence, options) });
   const ask = async (member: Member) => {
     while (guard.membersToAsk.length > 0) {
-      guard.onAnswer(member.id, await rosterAt(member.url, options));
+      guard.onAnswer(member.id, await rosterAt(member, options));
       await sleep(clock, timing.electionTimeoutMsMin / 2, signal);
     }
   };
@@ -62,8 +62,16 @@ export async function checkNotFenced(
 }
 
 /** Asks in a way that every release answers, also without a leader. */
-async function rosterAt(url: string, client: MembersClientOptions): Promise<RosterAnswer | null> {
-  return rosterIn(await askMembers(url, { ...client, timeoutMs: REQUEST_MS, isStale: true }));
+async function rosterAt(
+  { id, url }: Member,
+  options: SecondStoreOptions,
+): Promise<RosterAnswer | null> {
+  const result = await askMembers(url, { ...options, timeoutMs: REQUEST_MS, isStale: true });
+  if (result.kind !== "keeps_data" || result.clusterId === options.clusterId) {
+    return rosterIn(result);
+  }
+  // The member has not read its log, and knows only that it has entries.
+  return { clusterId: result.clusterId, nodeId: id, index: 1, members: [] };
 }
 
 function onFenced(fence: Fence, options: SecondStoreOptions): void {

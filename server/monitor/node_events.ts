@@ -46,6 +46,14 @@ export type NodeEvent =
     readonly appliedIndex: LogIndex;
     readonly commitIndex: number;
   }
+  /** A learner cannot become a voter: no leader reaches it at its URL, or its quota is too small. */
+  | {
+    readonly kind: "awaits_promotion";
+    readonly waitsFor: "connection" | "quota";
+    readonly problem: string;
+  }
+  /** The node has data of its own, so its list of members founds no cluster. */
+  | { readonly kind: "list_ignored"; readonly problem: string }
   /** The node was a learner and is a voter now. */
   | { readonly kind: "votes" }
   /** The node follows, or is, the leader of a term. */
@@ -126,6 +134,7 @@ const REFUSAL_HELP: ReadonlyMap<string, string> = new Map([
     "raftkv recover --force-new-cluster on one with the data",
   ],
   ["protocol_unsupported", "the releases are too far apart: upgrade the older one"],
+  ["wrong_direction", "a leader dials a new member itself; else two nodes have this id"],
   ["wrong_cluster", "the two belong to different clusters: compare --cluster and --data of both"],
   [
     "wrong_node",

@@ -19,9 +19,11 @@ import type { Listener } from "../listener/options.ts";
 import { checkListedUrl } from "../membership/advertised_url.ts";
 import { healEmptyNode } from "../membership/heal.ts";
 import { joinCluster, type Joined } from "../membership/join.ts";
-import { clusterIdOf, ownerUnder } from "../membership/listed_cluster.ts";
+import { clusterIdOf, LIST_ONLY_FOUNDS, ownerUnder } from "../membership/listed_cluster.ts";
+import { STARTING_HEADERS } from "../membership/members_client.ts";
 import { checkNotFenced } from "../membership/second_store.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
+import { sleep } from "../host/clock.ts";
 import type { Disk, Host } from "../host/host.ts";
 
 /** A node that starts. */
@@ -48,8 +50,16 @@ export interface Place {
   readonly listener: Listener | null;
 }
 
-/** Opens the port. With `isEmpty`, its responses tell other members that the node has no data. */
-export type OpenPort = (options: { readonly isEmpty: boolean }) => Listener;
+/** The facts that a node's port gives until the node serves. */
+export interface StartingState {
+  /** Those of `STARTING_HEADERS` that apply, for other members. */
+  readonly headers: Readonly<Record<string, string>>;
+  /** The reason why the node waits, for operators. */
+  problem?: string;
+}
+
+/** Opens the port. */
+export type OpenPort = (options: { readonly state: StartingState }) => Listener;
 
 /**
  * Reads the node's identity from its directory. A node with a new directory takes it from the
@@ -65,12 +75,13 @@ export async function findPlace(options: PlaceOptions, openPort: OpenPort | null
   const given = config.id ?? saved?.nodeId ?? NODE_ID_DEFAULT;
   const place: Place = { nodeId: given, saved, joinUrls, urls, joined: null, listener: null };
   if (saved !== null) {
-    return hasName(saved.nodeId, given) ? { ...place, nodeId: saved.nodeId } : place;
+    if (hasName(saved.nodeId, given)) return { ...place, nodeId: saved.nodeId };
+    return { ...place, listener: await warnFounders(options, { saved, openPort }) };
   }
-  checkListedUrl(config, given);
   const { dataDirectory: directory, heals = false, members } = config;
+  const isHealing = heals && members.length > 1 && directory !== null;
+  if (!isHealing) checkListedUrl(config, given);
   if (directory === null) return place;
-  const isHealing = heals && members.length > 1;
   if (!isHealing && urls.length === 0) {
     // Tries the port before a new data directory is made, which a failed start would leave behind.
     if (openPort !== null && config.port !== 0) host.network.listen(config).close();
@@ -81,11 +92,39 @@ export async function findPlace(options: PlaceOptions, openPort: OpenPort | null
     const reason = "Its node joins a cluster, but --cluster begins a new one";
     throw new DirectoryUnusableError(directory, reason);
   }
-  const listener = openPort({ isEmpty: isHealing });
+  const run = host.randomBytes(RUN_BYTES).toHex();
+  const empty = isHealing ? { [STARTING_HEADERS.empty]: "true" } : {};
+  const state: StartingState = { headers: { ...empty, [STARTING_HEADERS.run]: run } };
+  const onEvent = (event: NodeEvent) => {
+    if (event.kind === "joining") state.problem = `${event.url}: ${event.problem}`;
+    options.onEvent(event);
+  };
+  const listener = openPort({ state });
   const joined = isHealing
-    ? await heal(options, { directory, name: given })
-    : await join(options, { directory, urls, listener });
+    ? await heal({ ...options, onEvent }, { directory, name: given, run })
+    : await join({ ...options, onEvent }, { directory, urls, listener, run });
   return { ...place, nodeId: joined?.nodeId ?? given, joined, listener };
+}
+
+const RUN_BYTES = 16;
+
+/**
+ * Delays a start that will fail because the directory has another id, if the list would found a cluster.
+ * The port says meanwhile that the node has data, so that members that start with it found no store.
+ */
+async function warnFounders(
+  { host, config: { members, timing }, signal, onEvent }: PlaceOptions,
+  { saved, openPort }: { readonly saved: NodeIdentity; readonly openPort: OpenPort | null },
+): Promise<Listener | null> {
+  if (openPort === null || members.length < 2 || saved.clusterId === clusterIdOf(members)) {
+    return null;
+  }
+  const problem = `The directory has the data of ${saved.nodeId}. ${LIST_ONLY_FOUNDS}`;
+  onEvent({ kind: "list_ignored", problem });
+  const headers = { [STARTING_HEADERS.keepsData]: saved.clusterId };
+  const listener = openPort({ state: { headers, problem } });
+  await sleep(host.clock, timing.electionTimeoutMsMax, signal);
+  return listener;
 }
 
 /**
@@ -108,26 +147,33 @@ async function readDirectory(
 
 async function join(
   { config, ...client }: PlaceOptions,
-  { directory, urls, listener }: {
+  { directory, urls, listener, run }: {
     readonly directory: string;
     readonly urls: readonly string[];
     readonly listener: Listener;
+    readonly run: string;
   },
 ): Promise<Joined> {
   const { replaces, heals = false } = config;
   await writeJoining(directory, urls, { vfs: client.host.disk.vfs });
   const url = config.url ?? client.credentials.secured(urlOfAddress(listener));
-  return await joinCluster({ ...client, urls, url, replaces, heals });
+  return await joinCluster({ ...client, urls, url, replaces, heals, run });
 }
 
 /** Leaves the directory empty while the node waits, so that an operator can restore a backup into it. */
 async function heal(
-  { config: { members }, ...client }: PlaceOptions,
-  { directory, name }: { readonly directory: string; readonly name: NodeId },
+  { config, ...client }: PlaceOptions,
+  { directory, name, run }: {
+    readonly directory: string;
+    readonly name: NodeId;
+    readonly run: string;
+  },
 ): Promise<Joined | null> {
-  const node = { ...members.find(({ id }) => id === name)!, clusterId: clusterIdOf(members) };
+  const { members } = config;
+  const listedUrl = members.find(({ id }) => id === name)!.url;
+  const node = { id: name, url: config.url ?? listedUrl, clusterId: clusterIdOf(members) };
   const others = members.filter(({ id }) => id !== name);
-  const joined = await healEmptyNode({ ...client, node, others });
+  const joined = await healEmptyNode({ ...client, config, node, others, run });
   const { vfs } = client.host.disk;
   if (joined !== null) await writeJoining(directory, others.map(({ url }) => url), { vfs });
   return joined;

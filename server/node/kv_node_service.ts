@@ -18,8 +18,9 @@ import {
   versionOf,
   withCaller,
 } from "@raftkv/core/kv";
+import { lacksMemory } from "@raftkv/core/internal";
 import { hostStatusOf } from "../service/host_status.ts";
-import type { SnapshotMeta } from "@raftkv/core/raft";
+import type { NodeId, SnapshotMeta } from "@raftkv/core/raft";
 import { createApp } from "../http/app.ts";
 import type { HttpRequest } from "../listener/message.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
@@ -199,7 +200,13 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
 
   get memory(): MemoryJson {
     const { machine, replica } = this.#options;
-    return memoryJsonOf(machine.memory, Math.min(replica.quotaBytes, Number.MAX_SAFE_INTEGER));
+    const { quotaBytes } = this.lacksMemory(replica.id) ? machine : replica;
+    return memoryJsonOf(machine.memory, Math.min(quotaBytes, Number.MAX_SAFE_INTEGER));
+  }
+
+  override lacksMemory(member: NodeId): boolean {
+    const { machine, replica: { configuration, reports } } = this.#options;
+    return lacksMemory(member, { machine, configuration, reports });
   }
 
   get clusterVersion(): number {

@@ -26,6 +26,7 @@ import type {
   KvService,
   Membership,
   NewLeader,
+  RunAtUrl,
   TimeLimit,
 } from "../service/kv_service.ts";
 import {
@@ -38,6 +39,7 @@ import {
 import type { Credentials } from "../auth/credentials.ts";
 import type { NodeConfig } from "../config/config.ts";
 import type { Origins } from "../config/origins.ts";
+import { runAt } from "../membership/members_client.ts";
 import type { Monitor } from "../monitor/monitor.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import type { ByteBudget } from "../service/byte_budget.ts";
@@ -93,6 +95,7 @@ export abstract class NodeService<Result> implements
   readonly budget: ByteBudget;
   readonly #options: NodeServiceOptions<Result>;
   readonly #pending = new PendingMap<RequestId, Callbacks<Success<Result>>>();
+  readonly #closed = new AbortController();
   #requests = 0;
   #isStopping = false;
   #isRemoved = false;
@@ -191,6 +194,15 @@ export abstract class NodeService<Result> implements
     return { index: configurationIndex, isCommitted: isConfigurationCommitted, configuration };
   }
 
+  lacksMemory(_member: NodeId): boolean {
+    return false;
+  }
+
+  async runAt(url: string, { timeoutMs }: TimeLimit): Promise<RunAtUrl> {
+    const { host, credentials } = this.#options;
+    return await runAt(url, { host, credentials, timeoutMs, signal: this.#closed.signal });
+  }
+
   async changeMembership(
     { change, expectedIndex }: ChangeRequest,
     limit: TimeLimit,
@@ -266,6 +278,7 @@ export abstract class NodeService<Result> implements
   /** Fails all pending requests: the replica has stopped and sends no more replies. */
   close(): void {
     this.#isStopping = true;
+    this.#closed.abort(new ApiError("stopping"));
     for (const [requestId, { reject }] of this.#pending.entries()) {
       this.#pending.take(requestId);
       reject(new ApiError("leadership_lost"));

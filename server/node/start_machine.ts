@@ -10,6 +10,7 @@ import type { StateMachine } from "@raftkv/core/replica";
 import type { NodeConfig } from "../config/config.ts";
 import { newResponse } from "../http/adapter.ts";
 import { createProbeApp } from "../http/app.ts";
+import { memberRoutes } from "../http/member_routes.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
 import { healthOf } from "../service/health.ts";
 import { NodeService, type NodeServiceOptions } from "./node_service.ts";
@@ -89,14 +90,15 @@ export async function startMachine<Result>(
 /** A node without peers sends no message, so its commands need only fit in a record of the log. */
 const LONE_PAYLOAD_BYTES_MAX = LIMITS.segmentBytesMax - 1_024;
 
-/** Takes commands and queries from the program alone. Over HTTP the node reports its health only. */
+/** Takes commands and queries from the program alone. Over HTTP the node serves only health and members. */
 class MachineService<Result> extends NodeService<Result>
   implements Omit<MachineNode<Result>, "node"> {
   readonly app: Hono;
 
   constructor(options: NodeServiceOptions<Result>) {
     super(options);
-    this.app = createProbeApp("route_not_found", options.origins);
+    this.app = createProbeApp("route_not_found", options);
+    this.app.route("/", memberRoutes(this, options.credentials));
     this.app.all("/readyz", async (c) => {
       return replyProbe(c, await whyNotReady(this, (limit) => this.readable(limit)));
     });

@@ -15,6 +15,7 @@ import type { MemberStatus } from "@raftkv/core/replica";
 import { hostStatusOf } from "../service/host_status.ts";
 import { clusterBackups } from "../service/cluster_backups.ts";
 import type { KvService } from "../service/kv_service.ts";
+import { waitOf } from "../service/learner_waits.ts";
 import { timeout, TIMEOUT_MS_DEFAULT } from "./fields.ts";
 import { operation, requestSchema } from "./operation.ts";
 
@@ -98,7 +99,11 @@ function nodeStatus(
   { member: { id, url }, status }: MemberStatus,
   service: KvService,
 ): NodeStatusJson {
-  if (status === null) return { id, url, reachable: false };
+  const wait = waitOf(service, { id, configuration: service.membership().configuration });
+  // A learner may be connected to this node, and not to the leader.
+  const waitsFor = wait === "log" && !status?.leaderId ? "connection" : wait;
+  const waiting = waitsFor === undefined ? {} : { waitsFor };
+  if (status === null) return { id, url, reachable: false, ...waiting };
   const report = service.reports.get(id);
   const host = id === service.nodeId ? hostStatusOf(service) : JSON.parse(report?.host ?? "null");
   return {
@@ -116,6 +121,8 @@ function nodeStatus(
     ...(report === undefined
       ? {}
       : { clusterVersionMax: report.stateVersion, clockSkewMs: report.skewMs }),
+    ...(report?.quotaBytes ? { quotaBytes: report.quotaBytes } : {}),
+    ...waiting,
     ...(host === null ? {} : { host }),
   };
 }

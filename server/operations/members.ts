@@ -30,9 +30,26 @@ import {
   timeout,
   TIMEOUT_MS_DEFAULT,
 } from "./fields.ts";
-import { operation } from "./operation.ts";
+import { operation, type Parsed } from "./operation.ts";
+import type { NodeCall } from "./service_call.ts";
+import { waitOf } from "../service/learner_waits.ts";
 import type { Host } from "../host/host.ts";
 import { seededRandom } from "../host/random.ts";
+
+/** The calls of a node that concern its members. */
+export type MemberService = Pick<
+  KvService,
+  | "host"
+  | "nodeId"
+  | "clusterId"
+  | "reports"
+  | "status"
+  | "members"
+  | "membership"
+  | "changeMembership"
+  | "lacksMemory"
+  | "runAt"
+>;
 
 /** Most elements of each list of a change: a change is one log entry. */
 const LIST_MAX = 64;
@@ -55,6 +72,13 @@ const url: z.ZodType<string, string> = text.transform((value, context) => {
   description: "A URL that other members can reach, with only scheme, host and port.",
   override: { type: "string" },
 });
+
+const run = text.refine((value) => /^[\da-f]{32}$/.test(value), rule("must be 32 hex digits")).meta(
+  {
+    description: "The id of the node's process, which must answer at the URL.",
+    override: { type: "string" },
+  },
+);
 
 function listOf<T extends z.ZodType>(item: T, description: string) {
   const expected = `must be a list of at most ${LIST_MAX}`;
@@ -80,30 +104,35 @@ export const members = operation("members", {
   }),
 });
 
+const CHANGE_FIELDS = {
+  timeout,
+  add: listOf(
+    z.strictObject({ url, voter: flag.optional() }, rule("must be an object")),
+    "Nodes that join as learners. Each becomes a voter once it has caught up, unless `voter` is false.",
+  ),
+  replace: listOf(
+    memberUrl,
+    "Voters to replace: each leaves when the new node at `url` becomes a voter.",
+  ),
+  remove: listOf(member, "Members to remove."),
+  promote: listOf(member, "Learners that become voters."),
+  move: listOf(memberUrl, "Members with a new URL."),
+  heal: z.strictObject(
+    { url, name: name.optional(), run: run.optional() },
+    rule("must be an object"),
+  ).optional().meta(
+    {
+      description: "A node that lost its data directory, and replaces its former self.",
+    },
+  ),
+  expectedIndex: integer(0).optional().meta({
+    description: "The `index` of the member list that the caller has read.",
+  }),
+};
+
 /** Changes the membership. */
 export const changeMembers = operation("changeMembers", {
-  fields: {
-    timeout,
-    add: listOf(
-      z.strictObject({ url, voter: flag.optional() }, rule("must be an object")),
-      "Nodes that join as learners. Each becomes a voter once it has caught up, unless `voter` is false.",
-    ),
-    replace: listOf(
-      memberUrl,
-      "Voters to replace: each leaves when the new node at `url` becomes a voter.",
-    ),
-    remove: listOf(member, "Members to remove."),
-    promote: listOf(member, "Learners that become voters."),
-    move: listOf(memberUrl, "Members with a new URL."),
-    heal: z.strictObject({ url, name: name.optional() }, rule("must be an object")).optional().meta(
-      {
-        description: "A node that lost its data directory, and replaces its former self.",
-      },
-    ),
-    expectedIndex: integer(0).optional().meta({
-      description: "The `index` of the member list that the caller has read.",
-    }),
-  },
+  fields: CHANGE_FIELDS,
   condition: "Put the index of the members into the field expectedIndex.",
   failures: [
     "member_not_found",
@@ -116,45 +145,57 @@ export const changeMembers = operation("changeMembers", {
     "no_voter_left",
     "voters_unreachable",
   ],
-  call: (request, host) => {
-    const { add = [], replace = [], remove = [], promote = [], move = [] } = request;
-    const { expectedIndex = null, timeout: timeoutMs = TIMEOUT_MS_DEFAULT } = request;
-    const joining = [
-      ...add.map(({ url, voter = true }) => ({ url, votes: voter, replaces: null })),
-      ...replace.map(({ id, url }) => ({ url, votes: true, replaces: id })),
-    ];
-    const named = [
-      ...replace.map(({ id }) => id),
-      ...remove,
-      ...promote,
-      ...move.map(({ id }) => id),
-    ];
-    const { heal } = request;
-    if (heal !== undefined && (named.length + add.length > 0 || expectedIndex !== null)) {
-      throw new ApiError("invalid_body", "The field heal allows no other field.");
-    }
-    checkOnce(named);
-    const change: MembershipChange = {
-      add: joining.map((node) => ({ id: randomNodeId(host), ...node })),
-      remove,
-      promote,
-      move,
-    };
-    return {
-      kind: "node",
-      needs: { kind: "right", right: "members" },
-      confirmMs: timeoutMs,
-      audited: { action: "change_members", ...heal === undefined ? change : { heal } },
-      respond: async (service) => {
-        const request = { change: withIds(change, service), expectedIndex };
-        const membership = heal === undefined
-          ? await service.changeMembership(request, { timeoutMs })
-          : await healMember(service, { ...heal, timeoutMs });
-        return { json: JSON.stringify(membersResponse(service, membership)) };
-      },
-    };
-  },
+  call: changeCall,
 });
+
+/** A change of the members, which a node with any state machine can make. */
+type ChangeCall = Omit<NodeCall, "respond"> & {
+  readonly respond: (service: MemberService) => Promise<{ readonly json: string }>;
+};
+
+/**
+ * Returns the call for a change of the members.
+ *
+ * @throws {ApiError} if the fields contradict each other
+ */
+export function changeCall(request: Parsed<typeof CHANGE_FIELDS>, host: Host): ChangeCall {
+  const { add = [], replace = [], remove = [], promote = [], move = [] } = request;
+  const { expectedIndex = null, timeout: timeoutMs = TIMEOUT_MS_DEFAULT } = request;
+  const joining = [
+    ...add.map(({ url, voter = true }) => ({ url, votes: voter, replaces: null })),
+    ...replace.map(({ id, url }) => ({ url, votes: true, replaces: id })),
+  ];
+  const named = [
+    ...replace.map(({ id }) => id),
+    ...remove,
+    ...promote,
+    ...move.map(({ id }) => id),
+  ];
+  const { heal } = request;
+  if (heal !== undefined && (named.length + add.length > 0 || expectedIndex !== null)) {
+    throw new ApiError("invalid_body", "The field heal allows no other field.");
+  }
+  checkOnce(named);
+  const change: MembershipChange = {
+    add: joining.map((node) => ({ id: randomNodeId(host), ...node })),
+    remove,
+    promote,
+    move,
+  };
+  return {
+    kind: "node",
+    needs: { kind: "right", right: "members" },
+    confirmMs: timeoutMs,
+    audited: { action: "change_members", ...heal === undefined ? change : { heal } },
+    respond: async (service) => {
+      const request = { change: withIds(change, service), expectedIndex };
+      const membership = heal === undefined
+        ? await service.changeMembership(request, { timeoutMs })
+        : await healMember(service, { ...heal, timeoutMs });
+      return { json: JSON.stringify(membersResponse(service, membership)) };
+    },
+  };
+}
 
 /** Transfers the leadership. */
 export const moveLeader = operation("moveLeader", {
@@ -186,9 +227,15 @@ export const moveLeader = operation("moveLeader", {
 
 /** Adds the successor of a member that lost its directory, unless the members change meanwhile. */
 async function healMember(
-  service: KvService,
-  { url, name: given, timeoutMs }: { url: string; name?: string | undefined; timeoutMs: number },
+  service: MemberService,
+  { url, name: given, run, timeoutMs }: {
+    readonly url: string;
+    readonly name?: string | undefined;
+    readonly run?: string | undefined;
+    readonly timeoutMs: number;
+  },
 ): Promise<Membership> {
+  if (run !== undefined) await checkReached(service, { url, run, timeoutMs });
   const { configuration, index } = service.membership();
   const former = configuration.members.find((member) => member.url === url)?.id;
   const name = given ?? nameOf(former ?? randomNodeId(service.host)).slice(0, NAME_LENGTH_MAX);
@@ -205,10 +252,34 @@ async function healMember(
   }
 }
 
+/**
+ * Refuses a node to which its URL does not lead. Its request would remove the learners at that URL, among
+ * them a node that really heals.
+ */
+async function checkReached(
+  service: MemberService,
+  { url, run, timeoutMs }: {
+    readonly url: string;
+    readonly run: string;
+    readonly timeoutMs: number;
+  },
+): Promise<void> {
+  const found = await service.runAt(url, { timeoutMs: Math.min(timeoutMs, REACH_MS_MAX) });
+  const advice = "It may be a clone: to add it under its own address, start it with --join.";
+  if ("reason" in found) {
+    const message = `The node is not reached at ${url} (${found.reason}). ${advice}`;
+    throw new ApiError("voters_unreachable", message);
+  }
+  if (found.run === run) return;
+  throw new ApiError("already_member", `Another process answers at ${url}. ${advice}`);
+}
+
+const REACH_MS_MAX = 1_000;
+
 /** Returns a change with ids in place of names. */
 function withIds(
   { add, remove, promote, move }: MembershipChange,
-  service: KvService,
+  service: MemberService,
 ): MembershipChange {
   const id = (name: NodeId) => idOf(name, service);
   return {
@@ -220,7 +291,7 @@ function withIds(
 }
 
 /** Returns the id of the only member with a name, or else the name itself. */
-function idOf(name: NodeId, service: KvService): NodeId {
+function idOf(name: NodeId, service: MemberService): NodeId {
   const [only, other] = service.members().filter(({ id }) => hasName(id, name));
   return only === undefined || other !== undefined ? name : only.id;
 }
@@ -239,8 +310,9 @@ function checkOnce(named: readonly NodeId[]): void {
   throw new ApiError("invalid_body", `The body names member ${twice} twice.`);
 }
 
-function membersResponse(
-  service: KvService,
+/** Returns a membership as the API shows it. */
+export function membersResponse(
+  service: MemberService,
   { index, isCommitted, configuration }: Membership,
 ): MembersAnswer {
   return {
@@ -249,7 +321,13 @@ function membersResponse(
     index,
     joint: isJoint(configuration),
     committed: isCommitted,
-    members: configuration.members.map((member) => memberJson(member, configuration)),
+    members: configuration.members.map((member) => {
+      const waitsFor = waitOf(service, { id: member.id, configuration });
+      return {
+        ...memberJson(member, configuration),
+        ...waitsFor === undefined ? {} : { waitsFor },
+      };
+    }),
   };
 }
 

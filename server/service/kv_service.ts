@@ -121,6 +121,9 @@ export interface Membership {
   readonly configuration: Configuration;
 }
 
+/** The process that asks to heal at a URL, null if another answers there, or the reason why none does. */
+export type RunAtUrl = { readonly run: string | null } | { readonly reason: string };
+
 /** The calls that a node answers. */
 export interface KvService {
   /** The source of its time, randomness and files. */
@@ -194,6 +197,12 @@ export interface KvService {
 
   /** Returns the members in the node's log. */
   membership(): Membership;
+
+  /** Whether a member is a learner whose quota is too small for the state. */
+  lacksMemory(member: NodeId): boolean;
+
+  /** Asks which process answers at a URL. */
+  runAt(url: string, limit: TimeLimit): Promise<RunAtUrl>;
 
   /**
    * Asks the leader to change the members and waits until the change is committed.

@@ -176,6 +176,14 @@ export class FakeService implements KvService {
     return { index: 12, isCommitted: true, configuration: this.configuration };
   }
 
+  lacksMemory(): boolean {
+    return false;
+  }
+
+  runAt(): Promise<{ reason: string }> {
+    return Promise.resolve({ reason: "No node listens" });
+  }
+
   async changeMembership(
     request: ChangeRequest,
     { timeoutMs }: TimeLimit,

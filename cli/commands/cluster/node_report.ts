@@ -30,6 +30,7 @@ export type NodeReport =
     readonly appliedIndex: number;
     readonly commitIndex: number;
   }
+  | AsReport<Extract<NodeEvent, { kind: "awaits_promotion" | "list_ignored" }>>
   | { readonly event: "votes" }
   | { readonly event: "leader_elected"; readonly leader: string; readonly term: number }
   | { readonly event: "leader_lost"; readonly leader: string; readonly term: number }
@@ -107,6 +108,8 @@ export const LEVELS: Readonly<Record<NodeReport["event"], LogLevel>> = {
   memory_high: "warn",
   clock_skew: "warn",
   joining: "warn",
+  awaits_promotion: "warn",
+  list_ignored: "warn",
   leader_lost: "warn",
   peer_down: "warn",
   refusing: "warn",
@@ -144,13 +147,12 @@ export function describeReport(report: NodeReport): string {
     case "has_room":
       return "the disk has space again";
     case "joining":
-      return `waiting to join the cluster: ${report.url}: ${report.problem}`;
     case "joined":
-      return `joined cluster ${report.cluster} as ${report.node}, a learner`;
     case "catching_up":
-      return describeProgress(report);
+    case "awaits_promotion":
+    case "list_ignored":
     case "votes":
-      return "caught up and became a voter";
+      return describeJoining(report);
     case "leader_elected":
       return `${report.leader} leads in term ${report.term}`;
     case "leader_lost":
@@ -204,6 +206,33 @@ export function describeSkew(
   const side = skewMs > 0 ? "ahead of" : "behind";
   return `the clock of ${peer} is ${seconds} s ${side} that of ${observer}: check NTP on both hosts`;
 }
+
+function describeJoining(
+  report: Extract<NodeReport, { event: JoiningEvent }>,
+): string {
+  switch (report.event) {
+    case "joining":
+      return `waiting to join the cluster: ${report.url}: ${report.problem}`;
+    case "joined":
+      return `joined cluster ${report.cluster} as ${report.node}, a learner`;
+    case "catching_up":
+      return describeProgress(report);
+    case "awaits_promotion":
+      return `stays a learner: ${report.problem}`;
+    case "list_ignored":
+      return `ignores --cluster: ${report.problem}`;
+    case "votes":
+      return "caught up and became a voter";
+  }
+}
+
+type JoiningEvent =
+  | "joining"
+  | "joined"
+  | "catching_up"
+  | "awaits_promotion"
+  | "list_ignored"
+  | "votes";
 
 function describeDamage(
   { isStateLost, lostEntries }: Extract<NodeReport, { event: "damaged" }>,

@@ -214,10 +214,12 @@ function describeMembers(response: MembersAnswer, style: Style): string {
 }
 
 function describeRole(
-  { id, role, replaces, incarnation }: MemberJson,
+  { id, role, replaces, incarnation, waitsFor }: MemberJson,
   leaderId: string | null,
 ): string {
   const place = replaces === undefined ? "" : `, to replace ${replaces}`;
+  if (waitsFor === "quota") return `learner${place}, waits for a quota that fits the store`;
+  if (waitsFor === "connection") return `learner${place}, waits for the leader to reach its URL`;
   // Neither a member that has not started yet nor a node without a port has an incarnation.
   const absent = incarnation === undefined && id !== leaderId ? ", not started yet" : "";
   return role === "candidate" ? `learner, votes once caught up${place}${absent}` : role + absent;

@@ -142,6 +142,8 @@ export const CLUSTER_OPERATIONS = {
       leaderId: "string | null",
       /** The reason of `unavailable`. */
       reason: "string?",
+      /** With the reason `joining`: what the node waits for, once it has logged that. */
+      problem: "string?",
       /** Whether its disk is full: it may refuse writes. Left out if it is not. */
       shortOfRoom: "boolean?",
       /** Whether the store has reached its memory quota and refuses to grow. Left out if not. */
@@ -207,6 +209,8 @@ export const CLUSTER_SHAPES = {
     replaces: "string?",
     /** The id of its data directory; left out until the node has joined the cluster. */
     incarnation: "string?",
+    /** A learner's need: a `connection` from the leader to its URL, the `log`, or a larger `quota`. */
+    waitsFor: "'connection' | 'log' | 'quota'?",
   },
   Members: {
     /** The cluster's id, the same for all its nodes. */
@@ -233,6 +237,8 @@ export const CLUSTER_SHAPES = {
     url: "string",
     /** The name that its new id begins with; if not given, that of the member at this URL. */
     name: "string?",
+    /** The id of its process. The request is refused unless that process answers at the URL. */
+    run: "string?",
   },
   MemberUrl: {
     /** The member's id. */
@@ -267,6 +273,10 @@ export const CLUSTER_SHAPES = {
     clusterVersionMax: "integer?",
     /** The least by which its clock is ahead of the responding node's; negative if it is behind. */
     clockSkewMs: "integer?",
+    /** Its memory quota; left out if it has none, or its release does not say. */
+    quotaBytes: "integer?",
+    /** Its need as a learner, as in the list of members. */
+    waitsFor: "'connection' | 'log' | 'quota'?",
     /** Its machine; left out until it has reported that, and by earlier releases. */
     host: "Host?",
   },
@@ -275,7 +285,7 @@ export const CLUSTER_SHAPES = {
     usedBytes: "integer",
     /** The part of it that compaction can free. */
     historyBytes: "integer",
-    /** The smallest quota of all members. */
+    /** The smallest quota of the members, without learners that wait for a larger one. */
     quotaBytes: "integer",
     /** `high` from 80% of the quota without the history; `full` while the store refuses to grow. */
     level: "'ok' | 'high' | 'full'",

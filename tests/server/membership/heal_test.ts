@@ -1,7 +1,7 @@
 // Members with --heal on that come back with empty directories and unchanged settings.
 
 import { assertEquals, assertMatch, assertNotEquals, assertRejects } from "@std/assert";
-import { KvError } from "@raftkv/client";
+import { type Client, KvError } from "@raftkv/client";
 import { until } from "../../../tools/harness/until.ts";
 import { slow } from "../../support/needs.ts";
 import { Hosts, IDS, RECOVER } from "./hosts.ts";
@@ -127,4 +127,36 @@ slow.test("a member that has joined heals, too", async () => {
   const after = await settled(hosts, "n3");
   assertNotEquals(after, before);
   assertEquals(after.map((id) => id.split(".")[0]), before);
+});
+
+/** Gives n1 its configuration from a snapshot and n2 the leadership. Returns each member's index. */
+async function indexesAfterRestart(hosts: Hosts): Promise<number[]> {
+  await until("a write", () => hosts.client("n1").put("new", 1));
+  await (hosts.client("n1") as Client).takeSnapshot();
+  await hosts.stop("n1");
+  await hosts.start("n1");
+  await until("a transfer", () => hosts.client("n1").moveLeader("n2"));
+  return await Promise.all(IDS.map(async (id) => (await hosts.client(id).members()).index));
+}
+
+// [M-12]
+Deno.test("all members name one index of the membership after a snapshot and a restart", async () => {
+  await using hosts = new Hosts(HEAL);
+  await hosts.found("old", IDS);
+  await until("version 5", async () => (await hosts.client("n1").status()).clusterVersion! >= 5);
+  const [expectedIndex = 0, ...others] = await indexesAfterRestart(hosts);
+  assertEquals(others, [expectedIndex, expectedIndex]);
+  await hosts.client("n1").changeMembers({ remove: ["n3"], expectedIndex });
+});
+
+// [M-12]
+slow.test("a member heals through a restarted follower of a cluster that is held at version 4", async () => {
+  await using hosts = new Hosts({ ...HEAL, "cluster-version-max": "4" });
+  await hosts.found("old", IDS);
+  const [ofSnapshot, ofLeader] = await indexesAfterRestart(hosts);
+  assertNotEquals(ofSnapshot, ofLeader);
+  await hosts.wipe("n3");
+  const flags = { join: hosts.url("n1"), advertise: hosts.url("n3"), "cluster-version-max": "4" };
+  await hosts.startWith("n3", { ...flags, ...HEAL });
+  assertMatch((await settled(hosts, "n3"))[2]!, /^n3\./);
 });

@@ -14,7 +14,7 @@ export const IDS = ["n1", "n2", "n3"];
 /** The command that messages name as the way out. */
 export const RECOVER = "raftkv recover --force-new-cluster";
 
-/** Three hosts, each of which runs at most one node. */
+/** Three hosts and a spare one named `clone`, each of which runs at most one node. */
 export class Hosts implements AsyncDisposable {
   readonly site = new Site();
   readonly #ports = new Ports();
@@ -33,7 +33,7 @@ export class Hosts implements AsyncDisposable {
   }
 
   port(id: string): number {
-    return this.#ports.numbers[IDS.indexOf(id)]!;
+    return this.#ports.numbers[[...IDS, "clone"].indexOf(id)]!;
   }
 
   client(id: string): Kv {

@@ -96,8 +96,11 @@ async function change(
 /** Waits until `asked` shows the node in this role. */
 function inRole(asked: RunningNode, node: RunningNode, role: MemberJson["role"]): Promise<unknown> {
   return until(`${node.nodeId} to be a ${role}`, async () => {
-    const found = (await members(asked)).members.find(({ id }) => id === node.nodeId);
-    return found?.role === role && found.incarnation !== undefined;
+    const answer = await members(asked);
+    const found = answer.members.find(({ id }) => id === node.nodeId);
+    // Until a change has ended, it may need every voter.
+    return answer.committed && !answer.joint && found?.role === role &&
+      found.incarnation !== undefined;
   });
 }
 

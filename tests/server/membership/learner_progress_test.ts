@@ -16,6 +16,8 @@ function reportsOf(configurations: readonly typeof STRANGER[]): string[] {
   const reporter = new LearnerProgressReporter({
     clock: systemHost.clock,
     replica: replica as unknown as Replica<unknown>,
+    url: "http://n2",
+    lacksMemory: () => false,
     statuses: () => Promise.resolve([]),
     signal: AbortSignal.abort(),
     onEvent: ({ kind }) => kinds.push(kind),

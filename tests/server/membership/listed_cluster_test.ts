@@ -92,12 +92,14 @@ Deno.test("a node with data of another cluster than its list says which, and kee
   await hosts.stop(alone);
   const first = await hosts.start("n1", hosts.list);
   await hosts.start("n2", hosts.list);
+  await until("the others to have data", () => put(first.url, "theirs"));
   const clusterOf = async (url: string): Promise<string> =>
     (await (await fetch(`${url}/cluster/members?consistency=stale`)).json()).clusterId;
   const theirs = await clusterOf(first.url);
   const { message } = await assertRejects(() => hosts.start("n3", hosts.list), ConfigError);
   const again = await hosts.start("n3");
   for (const id of [theirs, await clusterOf(again.url)]) assert(message.includes(id), message);
+  assert(message.includes("keep this directory") && message.includes("--join"), message);
   await until("its data to be there", () => has(again.url, "own"));
   await until(
     "it to say whom it turns away",
@@ -108,12 +110,15 @@ Deno.test("a node with data of another cluster than its list says which, and kee
   );
 });
 
-Deno.test("a node with data of another cluster ends also if those of its list start after it", async () => {
+Deno.test("a node with data of another cluster ends also if those of its list return after it", async () => {
   await using hosts = new Hosts();
   // Nobody dials the smallest id, so that no link tells it of the others.
   const alone = await hosts.start("n1");
   await until("it to take a write", () => put(alone.url, "own"));
   await hosts.stop(alone);
+  const others = [await hosts.start("n2", hosts.list), await hosts.start("n3", hosts.list)];
+  for (const { url } of others) await until("the others to have data", () => put(url, "theirs"));
+  for (const other of others) await hosts.stop(other);
   const { finished } = await hosts.start("n1", hosts.list);
   await hosts.start("n2", hosts.list);
   await hosts.start("n3", hosts.list);

@@ -39,13 +39,19 @@ Deno.test("the members are listed with their roles, and with where their configu
       { id: "n1", url: "http://n1.test:8001", role: "leaving" },
       { id: "n2", url: "http://n2.test:8001", role: "voter", incarnation: "5eed" },
       { id: "n3", url: "http://n3.test:8001", role: "learner" },
-      { id: "n4", url: "http://n4.test:8001", role: "candidate", replaces: "n2" },
+      {
+        id: "n4",
+        url: "http://n4.test:8001",
+        role: "candidate",
+        replaces: "n2",
+        waitsFor: "connection",
+      },
     ],
   });
   await request("/cluster/members?consistency=stale");
   assertEquals(service.reads, [
-    { consistency: "linearizable", timeoutMs: 2_000 },
-    { consistency: "stale", timeoutMs: 5_000 },
+    { consistency: "linearizable", isOfMembers: true, timeoutMs: 2_000 },
+    { consistency: "stale", isOfMembers: true, timeoutMs: 5_000 },
   ]);
 });
 

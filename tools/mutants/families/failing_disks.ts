@@ -119,8 +119,8 @@ export const FAILING_DISKS: readonly Mutant[] = [
     row: "own 20",
     bug: "empty nodes found a second store while a member with data answers",
     file: "core/replica/second_store_guard.ts",
-    anchor: '  if (provesLoss(answer, own)) return "other_directory";\n',
-    replacement: "",
+    anchor: "  if (isFromMember && provesLoss(",
+    replacement: "  if (false && provesLoss(",
     killer: { harness: "nodes", seeds: 300, rules: ["I55"] },
   },
   {
