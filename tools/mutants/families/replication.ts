@@ -226,7 +226,7 @@ export const REPLICATION: readonly Mutant[] = [
       anchor: "const COMMITTED_PER_DRAIN_MAX = 512;",
       replacement: "const COMMITTED_PER_DRAIN_MAX = 8;",
     }],
-    killer: { harness: "sim", seeds: 100, rules: ["I12"] },
+    killer: { harness: "sim", seeds: 100, rules: ["I12", "entries are applied in order"] },
   },
   {
     row: "R19",
