@@ -73,6 +73,7 @@ export class Clients {
   readStale(node: SimulatedNode<unknown>): void {
     const finish = this.#begin({ kind: "stale-read", node: node.id, value: 0 });
     if (!node.isUp || node.isPaused) return finish({ outcome: "failed", reason: "no answer" });
+    if (!node.replica!.hasState) return finish({ outcome: "failed", reason: "not caught up" });
     const { value, revision: index } = node.machine as Register;
     finish({ outcome: "ok", value, index });
   }
