@@ -12,6 +12,7 @@ import {
   isBackupOverdue,
   type NodeStatusJson,
 } from "@raftkv/core/api";
+import { nameOf } from "@raftkv/core/raft";
 import { describeSkew } from "./cluster/node_report.ts";
 import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
@@ -69,6 +70,7 @@ export function describeStatus(response: ClusterStatusAnswer, style: Style): str
     ...skewLines(response).map(style.red),
     ...backupLines(response, style),
     ...versionLines(response),
+    ...wayBackLines(response),
   ].join("\n");
 }
 
@@ -108,6 +110,16 @@ function versionLines({ clusterVersion, leaderId, nodes }: ClusterStatusAnswer):
   const awaited = nodes.filter((node) => node.clusterVersionMax !== newest).map(({ id }) => id);
   if (newest <= clusterVersion || awaited.length === 0) return [];
   return [`cluster version ${clusterVersion}; version ${newest} waits for ${awaited.join(", ")}`];
+}
+
+/** Names the healed members while a release without healing, which knows no id by its name, can return. */
+function wayBackLines({ clusterVersion, leaderId, nodes }: ClusterStatusAnswer): readonly string[] {
+  if (
+    clusterVersion === undefined || leaderId === null || clusterVersion >= VERSION_UNPOSTPONED_MIN
+  ) return [];
+  return nodes.filter(({ id }) => nameOf(id) !== id).map(({ id }) =>
+    `${id} has healed: a release without --heal starts it only without --id and RAFTKV_ID`
+  );
 }
 
 function cells(node: NodeStatusJson): readonly string[] {

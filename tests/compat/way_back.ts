@@ -10,6 +10,7 @@ import { Ports } from "../../tools/harness/ports.ts";
 import { MAIN, ServedNode } from "../../tools/harness/served_node.ts";
 import { until } from "../../tools/harness/until.ts";
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { raftkv } from "../cli/fake_surroundings.ts";
 import { ask } from "./noted.ts";
 import { historyOf, THIRD_RELEASE, withRelease } from "./release.ts";
 import { needs } from "../support/needs.ts";
@@ -73,6 +74,86 @@ export async function rollBack(main: string, commit: string): Promise<void> {
     `Its format is ${STATE_VERSIONS.latest}, the newest known here is ${known}`,
   );
   assertEquals(digestsIn(files.path), before);
+}
+
+/** A member heals while the upgrade is postponed, and returns to the release as the manual says. */
+export async function healAndGoBack(main: string, commit: string): Promise<void> {
+  using files = new TemporaryDirectory();
+  using ports = new Ports();
+  await using stack = new AsyncDisposableStack();
+  const urls = ports.numbers.slice(0, 3).map((port) => `http://127.0.0.1:${port}`);
+  const list = ["--cluster", urls.map((url, at) => `n${at + 1}=${url}`).join()];
+  const nodes = urls.map((url, at) => {
+    const id = `n${at + 1}`;
+    return stack.use(
+      new ServedNode({ id, url, dataDir: `${files.path}/${id}`, origin: [], flags: [] }),
+    );
+  });
+  const settingsOf = (id: string) => [...list, "--id", id, "--heal", "on", ...holdingFor(commit)];
+  for (const node of nodes) node.start(settingsOf(node.id));
+  const [first, healed] = nodes as [ServedNode, ServedNode];
+  const voters = async () => {
+    const { members } = await first.client.members();
+    const isSettled = members.every(({ role, incarnation }) => role === "voter" && incarnation);
+    return isSettled ? members.map(({ id }) => id) : [];
+  };
+  await until("all directories to be known", async () => (await voters()).length === 3);
+  await healed.kill();
+  await Deno.remove(healed.dataDir, { recursive: true });
+  healed.start(settingsOf("n2"));
+  const id = await until(
+    "the healing to end",
+    async () => (await voters()).find((each) => each.startsWith("n2.")),
+  );
+  await healed.client.put("a", 1);
+  const { stdout } = await raftkv(["status", "--node", first.url]);
+  const knowsHealing = commit === THIRD_RELEASE;
+  if (!knowsHealing) {
+    assertStringIncludes(stdout, `${id} has healed: a release without --heal starts it`);
+  }
+
+  healed.main = main;
+  for (const settings of knowsHealing ? [settingsOf("n2")] : [list, []]) {
+    await healed.stop();
+    healed.start(settings);
+    assertEquals((await until("a read", () => healed.client.get("a"))).value, 1);
+  }
+}
+
+/** A finished upgrade is undone by an earlier backup, as the manual says. */
+export async function restoreAndGoBack(main: string, commit: string): Promise<void> {
+  using files = new TemporaryDirectory();
+  using ports = new Ports();
+  const url = `http://127.0.0.1:${ports.numbers[0]}`;
+  const [dataDir, backup] = [`${files.path}/n1`, `${files.path}/backup`];
+  const origin = ["--id", "n1", "--cluster", `n1=${url}`];
+  await using node = new ServedNode({ id: "n1", url, dataDir, origin, flags: [], main });
+  const restart = async (program: string, flags: readonly string[] = []) => {
+    await node.stop();
+    node.main = program;
+    node.start(flags);
+  };
+  node.start();
+  await until("a write", () => node.client.put("a", 1));
+  assertEquals((await raftkv(["snapshot", "save", backup, "--node", url])).code, 0);
+  await restart(MAIN);
+  await untilUpgraded(node);
+  await node.stop();
+
+  const { stdout } = await raftkv(["snapshot", "inspect", backup]);
+  assertStringIncludes(stdout, `cluster version ${commit === THIRD_RELEASE ? 4 : 1}`);
+  await Deno.remove(dataDir, { recursive: true });
+  const env = { RAFTKV_DATA: dataDir, RAFTKV_ID: "n1", RAFTKV_CLUSTER: `n1=${url}` };
+  const restored = await raftkv(["snapshot", "restore", backup], { env });
+  assertEquals(restored.code, 0, restored.stderr);
+  node.start(holdingFor(commit));
+  await until("a write", () => node.client.put("b", 2));
+  await restart(main);
+  const values = await until(
+    "a read",
+    () => Array.fromAsync(node.client.list(), ({ value }) => value),
+  );
+  assertEquals(values, [1, 2]);
 }
 
 /** A node of the release joins an upgraded cluster, gets no link and never votes. */

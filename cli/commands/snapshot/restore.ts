@@ -19,10 +19,14 @@ const LEAP_MAX = 1e14;
 /** Reads a backup as a node would, and says what is in it. */
 export async function inspect({ output, context }: Invocation, path: string): Promise<ExitCode> {
   const { summary, machine } = await loadBackup(context, path);
-  const { size: keys, stateHash } = machine;
+  const { size: keys, stateHash, version: clusterVersion } = machine;
   await output.result({
-    json: { ...jsonOfBackup(summary), keys, stateHash },
-    text: [...describeBackup(path, summary), `${counted(keys, "key")}, state hash ${stateHash}`]
+    json: { ...jsonOfBackup(summary), keys, stateHash, clusterVersion },
+    text: [
+      ...describeBackup(path, summary),
+      `${counted(keys, "key")}, state hash ${stateHash}`,
+      `cluster version ${clusterVersion}`,
+    ]
       .join("\n"),
   });
   return EXIT.ok;
