@@ -6,6 +6,7 @@
 
 import type { Hono } from "hono";
 import { ApiError, invariant } from "@raftkv/core";
+import { peerVersionOf, writeCostOf } from "@raftkv/core/internal";
 import {
   ANONYMOUS,
   type Command,
@@ -54,9 +55,7 @@ import { createEtcdService } from "../etcd/service.ts";
 import type { GrpcHandler, GrpcStream } from "../listener/grpc.ts";
 import { MemoryObserver } from "../monitor/memory_level.ts";
 import type { MemoryJson } from "@raftkv/core/api";
-import { writeCostOf } from "../service/write_cost.ts";
 import { type QueuedWrite, WINDOW_COST, WriteQueue } from "../service/write_queue.ts";
-import { peerVersionOf } from "./version_gate.ts";
 import { ScheduledBackups } from "./scheduled_backups.ts";
 import { LARGE_READS_MAX } from "../kv_connect/snapshot_read.ts";
 import { Semaphore } from "../listener/semaphore.ts";

@@ -10,8 +10,6 @@ import { KvStateMachine, STATE_VERSIONS, versionSetBy } from "@raftkv/core/kv";
 import type { Entry } from "@raftkv/core/raft";
 import type { ReplicaReady, StateMachine } from "@raftkv/core/replica";
 
-export { peerVersionOf };
-
 /** The parts of a node that have a version. */
 export interface VersionGateOptions {
   readonly store: Pick<Storage, "stateVersion" | "raiseStateVersion">;

@@ -1,5 +1,6 @@
 // Every name that a package of an earlier release exports is still exported, and a value is still one.
-// The names.txt of a release has the names that it added; none ever leaves it.
+// The names.txt of a release has the names that it added; none ever leaves it. A new name is a promise
+// too, so it must be listed in promised/unreleased/names.txt. Entry points named `./internal` promise nothing.
 
 import { assert, assertEquals, assertGreater } from "@std/assert";
 import { promisedBy, RELEASES } from "./release.ts";
@@ -11,13 +12,13 @@ interface Exported {
   readonly types: readonly string[];
 }
 
-const PROMISED: readonly Exported[] = RELEASES.flatMap((release) =>
+const PROMISED: readonly Exported[] = [...RELEASES, "unreleased"].flatMap((release) =>
   readNames(Deno.readTextFileSync(promisedBy(release, "names.txt")))
 );
 
 Deno.test("every exported name of an earlier release is still exported", async () => {
   assertGreater(PROMISED.length, 20);
-  const documented = await documentedNames(PROMISED.map(({ specifier }) => specifier));
+  const documented = await exportedNames();
   const missing: string[] = [];
   for (const { specifier, values, types } of PROMISED) {
     const exported: object = await import(specifier);
@@ -34,10 +35,50 @@ Deno.test("every exported name of an earlier release is still exported", async (
   assertEquals(missing, []);
 });
 
+Deno.test("no name is exported unless it is listed", async () => {
+  const added: string[] = [];
+  for (const [specifier, names] of await exportedNames()) {
+    const listed = PROMISED.filter((each) => each.specifier === specifier)
+      .flatMap(({ values, types }) => [...values, ...types]);
+    added.push(...[...names.difference(new Set(listed))].map((name) => `${specifier}: ${name}`));
+  }
+  assertEquals(
+    added,
+    [],
+    "Export these from ./internal, or list them in promised/unreleased/names.txt",
+  );
+});
+
+let exportedOnce: ReturnType<typeof documentedNames> | undefined;
+
+/** Returns the names of each public entry point. */
+function exportedNames(): ReturnType<typeof documentedNames> {
+  return exportedOnce ??= documentedNames(publicEntryPoints());
+}
+
+/** The fields of a `deno.json` that say what it publishes. */
+interface Manifest {
+  readonly name: string;
+  readonly exports: string | Readonly<Record<string, string>>;
+  readonly publish?: false | object;
+  readonly workspace?: readonly string[];
+}
+
+function publicEntryPoints(): readonly string[] {
+  const manifestOf = (member: string): Manifest =>
+    JSON.parse(Deno.readTextFileSync(new URL(`../../${member}/deno.json`, import.meta.url)));
+  const published = [".", ...manifestOf(".").workspace ?? []].map(manifestOf)
+    .filter(({ publish }) => publish !== false);
+  return published.flatMap(({ name, exports }) =>
+    (typeof exports === "string" ? ["."] : Object.keys(exports))
+      .filter((path) => path !== "./internal").map((path) => name + path.slice(1))
+  );
+}
+
 /** Returns the exported names that `deno doc` lists, types included. */
 async function documentedNames(
   specifiers: readonly string[],
-): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
+): Promise<ReadonlyMap<string, Set<string>>> {
   const urls = specifiers.map((specifier) => import.meta.resolve(specifier));
   const command = new Deno.Command(Deno.execPath(), { args: ["doc", "--json", ...new Set(urls)] });
   const { success, stdout, stderr } = await command.output();
@@ -55,7 +96,7 @@ async function documentedNames(
  * and `types:`.
  */
 function readNames(text: string): readonly Exported[] {
-  return text.trimEnd().split(/\n(?=\S)/).map((section) => {
+  return text.trimEnd().split(/\n(?=\S)/).filter(Boolean).map((section) => {
     const after = (kind: string) =>
       new RegExp(`${kind}: ([^:]+)(?:\n  \\w|$)`).exec(section)?.[1]?.trim().split(/\s+/) ?? [];
     const [specifier = ""] = section.split("\n");

@@ -6,7 +6,7 @@
  * replacement of a member. One is killed before the end, so that its log is torn off and behind. A
  * release with tokens and Deno KV uses them before and after its last snapshot. With `--large-replies`,
  * that snapshot has cached replies of more than a megabyte. With `--etcd`, the set also has the commands of
- * version 4 of the state.
+ * etcd's API.
  *
  * @module
  */

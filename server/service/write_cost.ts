@@ -1,7 +1,0 @@
-/**
- * The cost of a write.
- *
- * @module
- */
-
-export { writeCostOf } from "@raftkv/core/internal";
