@@ -35,6 +35,17 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     await delay(draw.between(2_000, 5_000));
     for (const node of nodes) site.throttle(node, null);
   },
+  async "lost disk"(victims, { site, draw }) {
+    // The members that the empty node asks know their configuration only from a snapshot.
+    await site.installation.operate(["snapshot", "take"], site.urls);
+    const victim = draw.pick(victims);
+    for (const node of site.members.filter((each) => each !== victim)) {
+      await node.kill();
+      node.start();
+      await site.leader();
+    }
+    await site.heal(victim);
+  },
 };
 
 /** Chooses the leader most often, else a follower, a majority or all. */

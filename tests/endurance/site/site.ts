@@ -115,6 +115,16 @@ export class Site implements AsyncDisposable {
     return node;
   }
 
+  /** Kills a member, deletes its data, and waits until it votes again under a new id. */
+  async heal(node: ServedNode): Promise<void> {
+    await node.kill();
+    await Deno.remove(node.dataDir, { recursive: true });
+    node.start();
+    await node.report("its vote", ({ event }) => event === "votes");
+    await node.status();
+    this.#journal.note(`  ${node.id} has healed`);
+  }
+
   /** Starts a new cluster of one node from a backup. */
   async restore(backup: string): Promise<ServedNode> {
     const url = this.#urls.at(-1) ?? "";
@@ -146,7 +156,7 @@ export class Site implements AsyncDisposable {
   }
 
   #member(url: string, flags: readonly string[]): ServedNode {
-    const origin = [...flags, "--advertise", relayOf(url)];
+    const origin = [...flags, "--advertise", relayOf(url), "--heal", "on"];
     const node = this.#node(`n${++this.#lastId}`, { url, origin });
     this.throttle(node, null);
     return node;

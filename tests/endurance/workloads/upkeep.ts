@@ -15,7 +15,8 @@ export const UPKEEP: Workload = {
   create: () => ({
     async step(user) {
       const { kv, draw } = user;
-      assertEquals((await kv.status()).nodes.length, 3);
+      // A member that heals shares its URL with its former self.
+      assertEquals(new Set((await kv.status()).nodes.map(({ url }) => url)).size, 3);
       await user.fetch("/metrics");
       if (draw.chance(0.2)) await user.fetch("/v1/snapshot?timeout=30s", { method: "POST" });
       if (draw.chance(0.05)) await user.fetch("/v1/snapshot?timeout=30s");
