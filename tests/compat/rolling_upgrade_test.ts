@@ -1,7 +1,8 @@
 // A cluster of an earlier release that is upgraded node by node while clients of both releases write.
 
-import { assertEquals, assertGreater, assertRejects } from "@std/assert";
+import { assertEquals, assertGreater, assertLess, assertRejects } from "@std/assert";
 import { connect } from "@raftkv/client";
+import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { Cluster } from "../../tools/harness/cluster.ts";
 import { contentsOf } from "../process/contents.ts";
 import { MAIN, type ServedNode } from "../../tools/harness/served_node.ts";
@@ -47,8 +48,16 @@ async function upgrade(main: string, release: string): Promise<void> {
     await database.set(["a"], 1, { expireIn: 3_600_000 });
     await beAway(second, { cluster, main });
   }
+  // The old member leads the new ones for a while.
+  await until("the old member to lead", () => second.client.moveLeader(second.id));
+  await writers.more(100);
+  assertLess(await versionAt(first), STATE_VERSIONS.latest);
   await beAway(second, { cluster, main: MAIN });
   await until("all members to read Deno KV", () => database.atomic().delete(["a"]).commit());
+  await until("the latest version", async () => await versionAt(second) === STATE_VERSIONS.latest);
+  // The first snapshot and the first entries of that version.
+  await beAway(first, { cluster, main: MAIN });
+  await writers.more(100);
 
   await writers.stop();
   await cluster.settled();
@@ -58,6 +67,10 @@ async function upgrade(main: string, release: string): Promise<void> {
   }
   await second.stop();
   await database.set(["a"], 1);
+}
+
+async function versionAt({ client }: ServedNode): Promise<number> {
+  return (await client.status()).clusterVersion!;
 }
 
 /** Stops a node until only a snapshot can update it, and starts it with `main`. */
