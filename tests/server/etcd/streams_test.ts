@@ -125,6 +125,12 @@ Deno.test("contenders hold a lock one at a time", async () => {
   assertEquals(most, 1);
 });
 
+Deno.test("a holder that asks its node again takes no revision", async () => {
+  await using store = await startStore();
+  const request = { name: "l", lease: await store.grant() };
+  assertEquals(await store.grpc.call("lock", request), await store.grpc.call("lock", request));
+});
+
 Deno.test("a contender that leaves or loses its lease does not get the lock, or block it", async () => {
   await using store = await startStore();
   const { grpc } = store;
