@@ -103,10 +103,11 @@ export class PeerLink {
 
   /**
    * Whether the peer may dial. If this node dials, only until a socket of its own has connected, so
-   * that one side decides which of two sockets becomes the link.
+   * that one side decides which of two sockets becomes the link. Nobody takes over an open link that
+   * this node has dialled: it cannot tell the process at the other end from a copy.
    */
   get mayPeerDial(): boolean {
-    if (this.#peer.mustBeDialed === true) return false;
+    if (this.#peer.mustBeDialed === true || (this.isUp && this.#dialedUrl !== null)) return false;
     return !this.#isDialer || this.#phase === "waiting" || this.#phase === "dialing";
   }
 

@@ -3,7 +3,7 @@
 import { assertEquals } from "@std/assert";
 import { MESH_LIMITS } from "@raftkv/transport";
 import { A, B, closeAll, linkedPair } from "./linked_pair.ts";
-import { memberOf } from "./virtual.ts";
+import { memberOf, VirtualNet } from "./virtual.ts";
 
 Deno.test("of two processes with one id only the later one gets a report", async () => {
   const { net, a, b } = await linkedPair();
@@ -21,6 +21,20 @@ Deno.test("a copy gets no link, not even for a moment, while the original dials 
   const copy = net.start(A);
   copy.mesh.setPeers([memberOf(B)]);
   await net.timers.advance(60_000);
+  assertEquals(copy.log.changes.filter((change) => change.startsWith("up")), []);
+  await closeAll(net, a, copy, b);
+});
+
+Deno.test("a copy does not take over a link that the peer has dialled", async () => {
+  const net = new VirtualNet();
+  const [a, b] = [net.start(A), net.start(B)];
+  a.mesh.setPeers([{ ...memberOf(B), url: "http://elsewhere" }]);
+  b.mesh.setPeers([{ ...memberOf(A), isUnaware: true }]);
+  await net.timers.advance(1_000);
+  const copy = net.start(A);
+  copy.mesh.setPeers([memberOf(B)]);
+  await net.timers.advance(10_000);
+  assertEquals([a.mesh.isUp(B), copy.mesh.isUp(B)], [true, false]);
   assertEquals(copy.log.changes.filter((change) => change.startsWith("up")), []);
   await closeAll(net, a, copy, b);
 });
