@@ -5,10 +5,11 @@
  * @module
  */
 
+import type { MemberJson } from "@raftkv/core/api";
 import { hasName, type Member } from "@raftkv/core/raft";
 import { type EmptyNode, nextHealingStep, type Survey } from "@raftkv/core/replica";
 import type { NodeConfig } from "../config/config.ts";
-import { checkListedUrl } from "./advertised_url.ts";
+import { checkListedUrl, isListedUrl } from "./advertised_url.ts";
 import { askToHeal, type Joined, JoinRefusedError, type JoinRequest, pauseAfter } from "./join.ts";
 import {
   askMembers,
@@ -85,9 +86,13 @@ async function rejoin(
   const asked = led[round % led.length];
   if (asked === undefined) return { url: witnesses[0]!.url, problem: NO_QUORUM };
   const { url, members } = asked;
+  const isOwn = (each: MemberJson) => each.url === own && hasName(each.id, name);
   // Without the cluster's word, a member that has moved looks like a clone with an address of its own.
-  if (!members.some((each) => each.url === own && hasName(each.id, name))) {
-    checkListedUrl(request.config, name);
+  if (!members.some(isOwn) && !isListedUrl(request.config, name)) {
+    // A follower may not have heard of the move yet.
+    const latest = await askMembers(url, { ...request, timeoutMs: REQUEST_MS });
+    if (latest.kind !== "answered") return { url, problem: NO_QUORUM };
+    if (!latest.answer.members.some(isOwn)) checkListedUrl(request.config, name);
   }
   const joined = await askToHeal(url, { ...request, name, url: own });
   return typeof joined === "string" ? { url, problem: joined } : joined;

@@ -82,6 +82,11 @@ export async function joinCluster(request: JoinRequest): Promise<Joined> {
       ? { add: [{ url: own }] }
       : { replace: [{ id: replaces, url: own }] };
     const change = await askMembers(url, { ...request, timeoutMs: REQUEST_MS, body });
+    if (change.kind === "refused" && change.error.code === "member_not_found") {
+      throw new JoinRefusedError(
+        `There is no member ${replaces} to replace: correct --replaces, or leave it out to add this node`,
+      );
+    }
     if (change.kind !== "answered") return problemOf(change);
     const added = ownMember(request, change.answer);
     return added === null ? REMOVED_AGAIN : joinedAs(added, change.answer);

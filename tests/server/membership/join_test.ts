@@ -244,6 +244,12 @@ Deno.test("a node that lost its directory does not return under the old id, but 
   await third.close();
   const again = { listen, join: first.url };
   await assertRejects(() => nodes.start("empty", { flags: again }), JoinRefusedError, "--replaces");
+  const mistaken = { flags: { listen: "127.0.0.1:0", join: first.url, replaces: "n9" } };
+  await assertRejects(
+    () => nodes.start("other", mistaken),
+    JoinRefusedError,
+    "no member n9 to replace",
+  );
   const flags = { ...again, replaces: third.nodeId };
   const heir = await nodes.start("new", { flags });
   await inRole(first, heir, "voter");
