@@ -179,7 +179,7 @@ function keepDisk({ site }: Job, machine: Machine): Machine {
 
 /** Without healing, a service manager that starts the empty member must do no harm. */
 async function startByMistake(job: Job, machine: Machine): Promise<void> {
-  machine.expectedErrors = ["NotAMemberError"];
+  machine.expectedErrors = ["NotAMemberError", "ConfigError"];
   machine.isStray = true;
   machine.start();
   await job.pause(100, 4_000);
@@ -263,7 +263,7 @@ interface Twins {
 /** The clone stays for a while, in which others may restart the original or faults may hit it. */
 async function runEmptyClone(job: Job, clone: Machine): Promise<void> {
   const { site } = job;
-  clone.expectedErrors = ["ConfigError", "NotAMemberError"];
+
   clone.wipe(site.store.revision);
   clone.start();
   await job.pause(4_000, 15_000);

@@ -145,7 +145,7 @@ export class Machine {
     if (!run.process.isAlive) return;
     const { kind, ...fields } = event;
     this.#note(`${kind} ${Object.values(fields).join(" ")}`);
-    if (event.kind === "joining") run.waitsFor = event.problem;
+    if (event.kind === "joining" || event.kind === "awaits_promotion") run.waitsFor = event.problem;
     if (event.kind === "peer_up") run.peers.add(event.peer);
     if (event.kind === "peer_down") run.peers.delete(event.peer);
     const isUnexpected = kind === "internal_error" || kind === "backup_failed" ||
