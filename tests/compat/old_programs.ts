@@ -8,7 +8,7 @@
 import { fileURLToPath } from "node:url";
 import { assert, assertMatch } from "@std/assert";
 import { LoneNode } from "./lone_node.ts";
-import { historyOf, withRelease } from "./release.ts";
+import { historyOf, THIRD_RELEASE, withRelease } from "./release.ts";
 import { needs } from "../support/needs.ts";
 
 const CONFIG = fileURLToPath(new URL("../../deno.json", import.meta.url));
@@ -44,7 +44,9 @@ export function testProgramsOf(release: string): void {
         assert(examples.length > 5);
         const flags = ["--quiet", "--config", CONFIG];
         await deno(directory, ["check", ...flags, ...examples, CASES]);
-        const tests = ["tests/client/contract/doors_test.ts", "tests/embed"];
+        const tests = release === THIRD_RELEASE
+          ? ["tests/client/contract/transports_test.ts", "tests/server/embed"]
+          : ["tests/client/contract/doors_test.ts", "tests/embed"];
         const output = await deno(directory, ["test", ...flags, "--no-check", "-A", ...tests]);
         assertMatch(output, /\| \d{2,} passed/);
       }),
