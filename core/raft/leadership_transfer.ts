@@ -8,6 +8,7 @@
 
 import { isVoter } from "./configuration.ts";
 import type { NodeId } from "./ids.ts";
+import type { Progress } from "./progress.ts";
 import { isRecentlyActive, type LeaderState, type NodeState } from "./state.ts";
 
 /**
@@ -25,7 +26,9 @@ export function beginTransfer<Token>(state: NodeState<Token>, target: NodeId | n
     .filter((progress) => isVoter(state.configuration, progress.id))
     .filter((progress) => target === null || progress.id === target)
     .filter((progress) => isRecentlyActive(state, progress))
-    .sort((a, b) => b.matchIndex - a.matchIndex);
+    .sort((a, b) =>
+      Number(isReplicating(b)) - Number(isReplicating(a)) || b.matchIndex - a.matchIndex
+    );
   if (chosen === undefined) return false;
   role.transfer = {
     target: chosen.id,
@@ -33,6 +36,11 @@ export function beginTransfer<Token>(state: NodeState<Token>, target: NodeId | n
     asked: false,
   };
   return true;
+}
+
+/** A follower whose connection has just broken is still active, but the leader only probes it. */
+function isReplicating({ state }: Progress): boolean {
+  return state.kind === "replicate";
 }
 
 /** Asks the target to campaign once it has the whole log. */

@@ -39,6 +39,16 @@ Deno.test("a leadership transfer waits until its target has the whole log (thesi
 });
 
 // [T-3]
+Deno.test("a leadership transfer passes over a voter whose connection has broken", () => {
+  for (const [gone, heir] of [["n2", "n3"], ["n3", "n2"]]) {
+    const harness = settled();
+    harness.node.onPeerDown(gone as NodeId);
+    harness.node.transferLeadership(null);
+    assertEquals(harness.drain().take().includes(`${heir} <- timeout_now t2`), true);
+  }
+});
+
+// [T-3]
 Deno.test("a leadership transfer goes to the voter with the longest log, and needs one", () => {
   const harness = settled();
   harness.node.propose(payload);
