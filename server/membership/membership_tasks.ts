@@ -29,6 +29,8 @@ export interface MembershipTaskOptions extends MembersClientOptions {
   readonly push: (input: Input) => void;
   /** Identifies the node's data directory; undefined without one. */
   readonly incarnation: string | undefined;
+  /** Whether other nodes can connect to this one. */
+  readonly hasPort: boolean;
   /** The URL under which others reach the node. */
   readonly url: string;
   /** Whether the operator set that URL with `--advertise`. */
@@ -63,7 +65,10 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
     clock,
     onDropped: (peer) => options.push({ kind: "peer_down", peer }),
   });
-  options.transport.startIntroductions(new Introductions({ ...options, connections: peers }));
+  // A node without a port has no peers, and the timer of the rounds would keep its program alive.
+  if (options.hasPort) {
+    options.transport.startIntroductions(new Introductions({ ...options, connections: peers }));
+  }
   const tasks = [
     peers,
     new RemovalCheck({
