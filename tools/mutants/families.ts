@@ -15,6 +15,7 @@ import { LIMITS } from "./families/limits.ts";
 import { LOCAL_STATE } from "./families/local_state.ts";
 import { MEMBERSHIP, MEMBERSHIP_EXCUSED } from "./families/membership.ts";
 import { PROPOSAL_BUGS } from "./families/proposals.ts";
+import { NODES } from "./families/nodes.ts";
 import { READS, READS_EXCUSED } from "./families/reads.ts";
 import { REPLICATION, REPLICATION_EXCUSED } from "./families/replication.ts";
 import { REPAIR, REPAIR_EXCUSED } from "./families/repair.ts";
@@ -42,6 +43,7 @@ export const FAMILIES: Families = {
   reads: { title: "Reads and repeated requests", mutants: READS, excused: READS_EXCUSED },
   proposals: { title: "Writes across a change of leader", mutants: PROPOSAL_BUGS, excused: [] },
   local_state: { title: "Answers from a node's own state", mutants: LOCAL_STATE, excused: [] },
+  nodes: { title: "Whole nodes", mutants: NODES, excused: [] },
   conduct: {
     title: "Causeless elections, strangers, bounds",
     mutants: CONDUCT,

@@ -1,0 +1,94 @@
+/**
+ * Bugs around the replica: in links, healing, the start of a node and the client. Random seeds of whole
+ * nodes must find them. Where two checks guard against one bug, the mutant removes both.
+ *
+ * @module
+ */
+import type { Killer, Mutant } from "../mutant.ts";
+
+const seeds = (...rules: string[]): Killer => ({ harness: "nodes", seeds: 200, rules });
+
+/** All of them. */
+export const NODES: readonly Mutant[] = [
+  {
+    row: "own 200",
+    bug: "a node links only with members that its log names, so a majority elects no leader",
+    file: "server/membership/introductions.ts",
+    anchor: "if (!mayAdmit(this.#options, sender)) return;",
+    replacement: 'if (id !== "") return;',
+    killer: seeds("I38"),
+  },
+  {
+    row: "own 201",
+    bug: "a restarted follower names another index of the membership, and healing never ends",
+    file: "core/raft/configuration_history.ts",
+    anchor: "configuration.index ?? last.index",
+    replacement: "last.index",
+    also: [
+      {
+        file: "server/membership/heal.ts",
+        anchor: "led[round % led.length]",
+        replacement: "led[0]",
+      },
+    ],
+    killer: seeds("I45", "I59"),
+  },
+  {
+    row: "own 202",
+    bug: "a waiting clone takes the place of a member that is down for a while",
+    file: "server/membership/peer_connections.ts",
+    anchor: "const mustBeDialed = leaderId === id &&",
+    replacement: "const mustBeDialed = false &&",
+    also: [{
+      file: "server/operations/members.ts",
+      anchor: "if (run !== undefined) await checkReached(",
+      replacement: "if (false) await checkReached(",
+    }],
+    killer: seeds("I56"),
+  },
+  {
+    row: "own 203",
+    bug: "a restarted node answers from an empty store",
+    file: "core/replica/catch_up.ts",
+    anchor: "#hasState = false;",
+    replacement: "#hasState = true;",
+    also: [{
+      file: "core/raft/state.ts",
+      anchor: "lastApplied: options.lastApplied ?? null,",
+      replacement: "lastApplied: null,",
+    }],
+    killer: seeds("I57"),
+  },
+  {
+    row: "own 204",
+    bug: "the client takes a refused connection for a write that was never sent",
+    file: "client/http/resending.ts",
+    anchor: 'return { kind: "lost", message: failure.message };',
+    replacement: "return failure;",
+    killer: seeds("I21"),
+  },
+  {
+    row: "own 205",
+    bug: "a copy of a member takes over its open link, and acknowledges entries for it",
+    file: "transport/runs.ts",
+    anchor: "this.#current !== null && this.#link.isUp",
+    replacement: "false",
+    killer: seeds("I56", "I61"),
+  },
+  {
+    row: "own 206",
+    bug: "a change of leader fails the writes that a follower has forwarded",
+    file: "server/node/running_node.ts",
+    anchor: "this.#mesh.versionOf(peer) >= VERSIONS.proposalIds.peer",
+    replacement: "this.#mesh.versionOf(peer) < 0",
+    killer: seeds("I58"),
+  },
+  {
+    row: "own 207",
+    bug: "a learner with too little memory becomes a voter",
+    file: "core/replica/learner_quota.ts",
+    anchor: "if (!configuration.learners.includes(id)) return false;",
+    replacement: "return false;",
+    killer: seeds("I54"),
+  },
+];
