@@ -75,7 +75,7 @@ export class Stage {
         deadlineMs,
         mode: "lease",
       }), ms),
-    // change ID (add ID [votes] | remove ID | promote ID | replace ID ID) …
+    // change ID (add ID [votes] | remove ID | promote ID | replace ID ID) … [MS]
     change: ([id, ...words]) =>
       this.#ask(id, `change ${words.join(" ")}`, (requestId, deadlineMs) => ({
         kind: "change_membership",
@@ -83,7 +83,7 @@ export class Stage {
         change: changeOf(words),
         expectedIndex: null,
         deadlineMs,
-      })),
+      }), words.find((word) => /^\d+$/.test(word))),
     transfer: ([id, target]) =>
       this.#act(
         id,

@@ -131,8 +131,8 @@ export const READS: readonly Mutant[] = [
     row: "L10",
     bug: "a client repeats a write in a new session although the first may have happened",
     file: "client/http/retry.ts",
-    anchor: 'request === "write" && !mayBeApplied) {',
-    replacement: 'request === "write") {',
+    anchor: 'if (!mayBeApplied && outcomeOf(failure) === "not_applied") return',
+    replacement: 'if (outcomeOf(failure) === "not_applied") return',
     killer: {
       harness: "test",
       file: "client/failover_test.ts",
