@@ -98,6 +98,7 @@ export class Player {
     const recovered = this.disk.recover();
     if (recovered.snapshot !== null) this.#restore(machine, recovered.snapshot.last.index);
     const replica = new Replica<number>({
+      readsProposalIds: () => true,
       id,
       initialConfiguration: configuration,
       recovered,
@@ -105,7 +106,7 @@ export class Player {
       windows: isNarrow
         ? { ...DEFAULT_FLOW_CONTROL, appendBytesMax: 1, inFlightMessagesMax: 1 }
         : DEFAULT_FLOW_CONTROL,
-      random: pcg32(1),
+      random: pcg32(Number(id.slice(1))),
       now: this.#now(),
       machine,
       snapshotLogBytesMin: Infinity,
