@@ -35,6 +35,8 @@ const expiringOn = (day: number) =>
 
 const TROUBLES: readonly (readonly [Partial<ClusterStatusAnswer>, RegExp])[] = [
   [withPeer({ reachable: false }), /^member warning n2 does not respond/],
+  [withPeer({ reachable: false, waitsFor: "connection" }), /^member warning n2 stays a learner/],
+  [withPeer({ waitsFor: "quota", quotaBytes: 2 ** 23 }), /^quota warning n2 stays .* of 8 MiB/],
   [{ ...withPeer({ reachable: false }), leaderId: null }, /^member critical .* raftkv recover/],
   [withPeer({ clusterVersionMax: 3 }), /^version warning n2 holds the cluster at version 3/],
   [withPeer({ clockSkewMs: -5_000 }), /^clock warning The clock of n1 is 5 s ahead of that of n2/],

@@ -136,7 +136,10 @@ needs("bash").test("members come and go by the lines of the help", async () => {
     shell.paste("raftkv member replace", { ...nodes, "10.0.0.5:8001": shell.host(2) }),
     /./,
   );
-  await done(shell.paste("raftkv member list", nodes), /learner, votes once caught up/);
+  await done(
+    shell.paste("raftkv member list", nodes),
+    /learner, votes once caught up, .*waits for the leader/,
+  );
 });
 
 needs("bash").test("a backup is restored by the line of the help", async () => {

@@ -38,11 +38,11 @@ slow.test("every member is replaced by another while clients write, and no write
 const CURL_LINES: readonly (readonly [line: string, prints: RegExp])[] = [
   [
     `curl http://localhost:8001/cluster/members -d '{"add": [{"url": "http://127.0.0.1:8004"}]}'`,
-    /^{"clusterId":.*"url":"http:\/\/127\.0\.0\.1:8004","role":"candidate"}/,
+    /^{"clusterId":.*"url":"http:\/\/127\.0\.0\.1:8004","role":"candidate","waitsFor":"connection"}/,
   ],
   [
     `curl http://localhost:8001/cluster/members -d '{"replace": [{"id": "n3", "url": "http://127.0.0.1:8005"}]}'`,
-    /"url":"http:\/\/127\.0\.0\.1:8005","role":"candidate","replaces":"n3"}/,
+    /"url":"http:\/\/127\.0\.0\.1:8005","role":"candidate","replaces":"n3","waitsFor":"connection"}/,
   ],
   [
     `curl http://localhost:8001/cluster/members -d '{"remove": ["n2"], "expectedIndex": 12}'`,

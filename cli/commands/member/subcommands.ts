@@ -219,7 +219,9 @@ function describeRole(
 ): string {
   const place = replaces === undefined ? "" : `, to replace ${replaces}`;
   if (waitsFor === "quota") return `learner${place}, waits for a quota that fits the store`;
-  if (waitsFor === "connection") return `learner${place}, waits for the leader to reach its URL`;
+  if (waitsFor === "connection") {
+    return `learner, votes once caught up${place}, waits for the leader to reach its URL`;
+  }
   // Neither a member that has not started yet nor a node without a port has an incarnation.
   const absent = incarnation === undefined && id !== leaderId ? ", not started yet" : "";
   return role === "candidate" ? `learner, votes once caught up${place}${absent}` : role + absent;
