@@ -147,9 +147,9 @@ const SPLIT_BRAIN: Scenario = {
     script: ["write n4", told("write", 3), told("write", 2, { outcome: "waiting" })],
   }, {
     text:
-      "The network heals. n1 sees the later term and steps down. x=2 is replaced, and its client is told that it failed: no promise was broken.",
+      "The network heals. n1 sees the later term and steps down. Its entry x=2 is replaced, which breaks no promise. n1 then hands the write to the new leader, and only now is it acknowledged.",
     rule: "R-3",
-    script: ["heal", "clock n1 1", converged, told("write", 2, { outcome: "failed" })],
+    script: ["heal", "clock n1 1", told("write", 2), converged],
   }],
 };
 
@@ -199,9 +199,9 @@ export const FIGURE_8: Scenario = {
     ],
   }, {
     text:
-      "That is why n1 did not commit x=2: a leader counts copies only for entries of its own term. The client was promised nothing, and learns that its write failed.",
+      "That is why n1 did not commit x=2: a leader counts copies only for entries of its own term. The client was promised nothing. Its write is acknowledged only as a new entry of the new leader.",
     rule: "C-2",
-    script: [committed, "heal", converged, told("write", 2, { outcome: "failed" })],
+    script: [committed, "heal", told("write", 2), converged],
   }],
 };
 
