@@ -23,7 +23,11 @@ export interface Reservation {
   readonly end: () => void;
 }
 
-/** The bytes in work on all interfaces of a node. */
+/**
+ * The bytes in work on all interfaces of a node.
+ *
+ * @ignore Programs get the subclass in `plain_listener.ts`, which has the system's clock.
+ */
 export class ByteBudget {
   /** The size of the whole budget. */
   readonly sizeBytes: number;

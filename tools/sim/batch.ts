@@ -14,7 +14,6 @@ import type { Answer, WorkerRequest } from "./worker.ts";
 /** Number of seeds from which on a batch must reach all marks. */
 const VACUITY_SEEDS_MIN = 1_000;
 
-
 /** Totals of a batch so far. */
 class Batch {
   readonly marks = new Marks();
@@ -122,7 +121,10 @@ function work(batch: Batch, { simulator, limits }: BatchOptions): Promise<void> 
 }
 
 /** The failure that came first, in its run's time: the shortest to read. */
-async function show(report: SeedReport, { simulator, limits, shrink }: BatchOptions): Promise<void> {
+async function show(
+  report: SeedReport,
+  { simulator, limits, shrink }: BatchOptions,
+): Promise<void> {
   const smallest = shrink ? await shrunk(simulator, { report, limits }) : { report, limits };
   for (const line of failureLines(simulator, smallest)) console.log(line);
 }

@@ -4,7 +4,15 @@
  * @module
  */
 
-import { FAULT_CLASSES, KV, type PlanLimits, planOf, runSeed, type SeedReport, WORLD_MARKS } from "@raftkv/sim";
+import {
+  FAULT_CLASSES,
+  KV,
+  type PlanLimits,
+  planOf,
+  runSeed,
+  type SeedReport,
+  WORLD_MARKS,
+} from "@raftkv/sim";
 import * as nodes from "@raftkv/sim-nodes";
 import type { Shrinkable } from "@raftkv/sim/internal";
 
@@ -17,7 +25,10 @@ export interface Simulator extends Shrinkable {
   /** The least average number of answered requests in a run of a large batch. */
   readonly answeredMeanMin: number;
   /** Runs a seed, and gives each event to `onLine`. */
-  runSeed(seed: number, options: PlanLimits & { readonly onLine?: (line: string) => void }): Promise<SeedReport>;
+  runSeed(
+    seed: number,
+    options: PlanLimits & { readonly onLine?: (line: string) => void },
+  ): Promise<SeedReport>;
 }
 
 /** The name of a simulator. */

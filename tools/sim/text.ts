@@ -30,7 +30,9 @@ export function failureLines(simulator: SimulatorName, { report, limits }: Shrun
     ...violation.evidence.split("\n").map((line) => `  ${line}`),
     `Drawn:  ${plan}`,
     `Again:  deno task sim ${planFlags(simulator, { report, limits })}`,
-    ...simulator === "replicas" ? [`Watch:  deno task playground, then ${playgroundLink(report, limits)}`] : [],
+    ...simulator === "replicas"
+      ? [`Watch:  deno task playground, then ${playgroundLink(report, limits)}`]
+      : [],
   ];
 }
 

@@ -78,9 +78,9 @@ export const NODES: readonly Mutant[] = [
   {
     row: "own 206",
     bug: "a change of leader fails the writes that a follower has forwarded",
-    file: "server/node/running_node.ts",
-    anchor: "this.#mesh.versionOf(peer) >= VERSIONS.proposalIds.peer",
-    replacement: "this.#mesh.versionOf(peer) < 0",
+    file: "server/node/create_replica.ts",
+    anchor: "versionOf(peer) >= VERSIONS.proposalIds.peer",
+    replacement: "versionOf(peer) < 0",
     killer: seeds("I58"),
   },
   {

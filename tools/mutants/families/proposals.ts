@@ -140,8 +140,8 @@ export const PROPOSAL_BUGS: readonly Mutant[] = [
   {
     row: "P-12",
     bug: "a running node sends its peers no ids",
-    file: "server/node/running_node.ts",
-    anchor: "this.#mesh.versionOf(peer) >= VERSIONS.proposalIds.peer",
+    file: "server/node/create_replica.ts",
+    anchor: "versionOf(peer) >= VERSIONS.proposalIds.peer",
     replacement: "false",
     killer: { harness: "test", file: "server/node/leader_change_test.ts", name: "never reached" },
   },

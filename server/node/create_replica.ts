@@ -1,0 +1,59 @@
+/**
+ * Creates the replica of a node from its settings and its stored state.
+ *
+ * @module
+ */
+
+import type { Random, Storage } from "@raftkv/core";
+import { VERSIONS } from "@raftkv/core/internal";
+import { STATE_VERSIONS } from "@raftkv/core/kv";
+import { type Configuration, DEFERRING_FLOW_CONTROL, type NodeId } from "@raftkv/core/raft";
+import { Replica, type StateMachine } from "@raftkv/core/replica";
+import type { NodeConfig } from "../config/config.ts";
+import { timingOf } from "../config/timing.ts";
+import { instantOf } from "../host/clock.ts";
+import type { Host } from "../host/host.ts";
+import type { Monitor } from "../monitor/monitor.ts";
+
+/** The parts of a node that its replica needs. */
+export interface ReplicaParts<Result> {
+  readonly host: Host;
+  readonly config: NodeConfig;
+  readonly nodeId: NodeId;
+  /** Identifies the data directory; undefined without one. */
+  readonly incarnation: string | undefined;
+  readonly machine: StateMachine<Result>;
+  readonly store: Storage;
+  /** The members before the first entry of the log. */
+  readonly initialConfiguration: Configuration;
+  readonly random: Random;
+  readonly monitor: Monitor;
+  /** Returns the protocol version of the link to a peer; 0 if it is not open. */
+  readonly versionOf: (peer: NodeId) => number;
+}
+
+/** Creates a replica that continues from the store. */
+export function createReplica<Result>(parts: ReplicaParts<Result>): Replica<Result> {
+  const { config, incarnation, store, monitor, versionOf } = parts;
+  return new Replica({
+    id: parts.nodeId,
+    ...incarnation === undefined ? {} : { incarnation },
+    machine: parts.machine,
+    random: parts.random,
+    now: instantOf(parts.host.clock),
+    timing: timingOf(config),
+    windows: DEFERRING_FLOW_CONTROL,
+    initialConfiguration: parts.initialConfiguration,
+    recovered: store.recovered,
+    lastApplied: store.lastApplied ?? null,
+    snapshotLogBytesMin: config.snapshotLogBytesMin,
+    readsProposalIds: (peer) => versionOf(peer) >= VERSIONS.proposalIds.peer,
+    reporting: {
+      stateVersion: config.clusterVersionMax ?? STATE_VERSIONS.latest,
+      quotaBytes: config.quotaBytes ?? 0,
+      isUnderstoodBy: (peer) => versionOf(peer) >= VERSIONS.deadlines.peer,
+      backupsFor: (version) => version < STATE_VERSIONS.etcd ? null : monitor.backups?.() ?? null,
+      hostFor: (version) => version < STATE_VERSIONS.etcd ? null : monitor.hostReport?.() ?? null,
+    },
+  });
+}
