@@ -80,9 +80,9 @@ async function send(
   const url = credentials?.secured(memberUrl) ?? memberUrl;
   const init = body === undefined ? {} : { method: "POST", body: JSON.stringify(body) };
   const consistency = isStale ? "&consistency=stale" : "";
+  using timeout = startTimeout(host.clock, timeoutMs + TRANSFER_MS);
   try {
     const at = `${url}/cluster/members?timeout=${timeoutMs}ms${consistency}`;
-    using timeout = startTimeout(host.clock, timeoutMs + TRANSFER_MS);
     const response = await host.network.fetch(at, {
       ...init,
       headers: { authorization: `Bearer ${memberTokenOf(credentials?.secrets[0])}` },
@@ -91,6 +91,7 @@ async function send(
     return { headers: response.headers, text: await response.text() };
   } catch (error) {
     signal.throwIfAborted();
+    if (timeout.signal.aborted) return { reason: "It does not respond" };
     // The cause says what is wrong with a connection or a certificate.
     const cause = error instanceof Error ? error.cause ?? error : error;
     const text = cause instanceof Error ? cause.message : String(cause);
