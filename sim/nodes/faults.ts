@@ -38,6 +38,25 @@ export const FAULTS: readonly Fault[] = [
     },
   },
   {
+    name: "last-word",
+    what: "a node is killed between a write and its next answer to a client",
+    share: 0.5,
+    async cause(site, { machine, durationMs }) {
+      const process = machine.run?.process;
+      await nextOperation(site, machine);
+      if (process === undefined) return;
+      process.beforeSend = (to) => {
+        if (site.isHeld || [...site.machines].some(({ address }) => address === to)) return true;
+        process.beforeSend = () => false;
+        site.world.queue.after(0, () => process.isAlive && machine.kill());
+        site.world.spawn(() => site.startAfter(machine, durationMs));
+        return false;
+      };
+      await site.world.sleep(WRITE_WAIT_MS_MAX);
+      process.beforeSend = () => true;
+    },
+  },
+  {
     name: "blackout",
     what: "all machines lose power",
     share: 0.2,
@@ -45,6 +64,15 @@ export const FAULTS: readonly Fault[] = [
       const machines = [...site.machines];
       for (const machine of machines) machine.cutPower();
       await Promise.all(machines.map((each) => site.startAfter(each, dice.scaled(100, 4_000))));
+    },
+  },
+  {
+    name: "outage",
+    what: "while all other nodes run, one stays down until a check of progress needs it",
+    share: 0.7,
+    cause(site, { machine }) {
+      if ([...site.members].every(({ run }) => run !== null)) machine.cutPower();
+      return Promise.resolve();
     },
   },
   {
@@ -138,11 +166,16 @@ export async function causeFault(
 /** Waits until about the time at which a machine finishes a write, since little happens between writes. */
 async function nextWrite(site: Site, { machine, dice }: Omit<Target, "durationMs">): Promise<void> {
   const { world, plan } = site;
-  const { promise, resolve } = Promise.withResolvers<void>();
-  machine.drive.files.beforeOperation = () => resolve();
-  await Promise.race([promise, world.sleep(WRITE_WAIT_MS_MAX)]);
+  await nextOperation(site, machine);
   await world.sleep(dice.between(0, 2 * (plan.syncMs + plan.latencyMs)));
   await site.turn();
+}
+
+/** Waits until a machine changes its disk, or has been idle for a while. */
+async function nextOperation({ world }: Site, { drive }: Machine): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  drive.files.beforeOperation = () => resolve();
+  await Promise.race([promise, world.sleep(WRITE_WAIT_MS_MAX)]);
 }
 
 const WRITE_WAIT_MS_MAX = 1_000;

@@ -58,7 +58,7 @@ export function drawPlan(
   const versions = Object.values(STATE_VERSIONS)
     .filter((version) => version >= STATE_VERSIONS.extended && version < STATE_VERSIONS.latest);
   return {
-    founders: dice.pick([1, 3, 3, 3, 3, 3, 3, 3, 4, 5])!,
+    founders: dice.pick([1, 3, 3, 3, 3, 3, 3, 4, 5, 5])!,
     heals: dice.chance(0.75),
     versionMax: dice.chance(0.2) ? dice.pick(versions)! : null,
     snapshotLogBytes: Math.round(dice.scaled(2_000, 60_000)),

@@ -141,7 +141,11 @@ class Run {
     repeat("procedures", plan.procedureMs, async (dice) => {
       const procedure = dice.pick(procedures);
       if (procedure === undefined || !isStormy() || !site.isSetUp) return;
-      if (operator.jobs.size < JOBS_MAX) await operator.carryOut(procedure.name, procedure.run);
+      if (operator.jobs.size >= JOBS_MAX) return;
+      const before = site.store.configurations.committed;
+      await operator.carryOut(procedure.name, procedure.run);
+      const hasChanged = site.store.configurations.committed !== before;
+      if (hasChanged && isStormy()) await checkMajority(operator, dice);
     });
     await world.sleep(stormMs);
     if (site.isSetUp) await checkMajority(operator, world.diceFor(`${name} last check`));

@@ -25,7 +25,7 @@ export async function checkMajority(operator: Operator, dice: Dice): Promise<voi
   await site.hold(async () => {
     const core = drawMajority(site, dice);
     if (core === null) return;
-    const others = [...site.machines].filter((machine) => !core.includes(machine));
+    const others = [...site.machines].filter((each) => each.run !== null && !core.includes(each));
     world.note(`check: ${core.map(({ name }) => name)} must serve`);
     const cutOff = others.filter(() => dice.chance(0.4)).map(({ address }) => address);
     const cut: Cut = (from, to) => cutOff.includes(from) || cutOff.includes(to);
@@ -54,6 +54,9 @@ function drawMajority({ machines, store }: Site, dice: Dice): Machine[] | null {
   const isQuorum = (some: readonly Machine[]) =>
     store.configurations.isQuorum(some.map(({ nodeId }) => nodeId));
   if (!isQuorum(core)) return null;
+  // Most of the time it keeps the nodes that have had the least time to learn of each other.
+  const uptimeOf = ({ run }: Machine) => run?.healthyMs ?? 0;
+  if (dice.chance(0.7)) core.sort((a, b) => uptimeOf(b) - uptimeOf(a));
   for (const machine of core) {
     const fewer = core.filter((each) => each !== machine);
     if (isQuorum(fewer)) core = fewer;

@@ -228,7 +228,8 @@ export class Workload {
         for await (const message of client.watch!(this.ledger.prefix, watch.signal)) {
           if (message.kind === "put") watched!.events.push(message);
           else {
-            checkRevision(message.revision);
+            // The real client may name the revision of a write of its own instead of "now".
+            if (client.isPlain) checkRevision(message.revision);
             this.ledger.watches.push(
               watched = { by: name, startRevision: message.revision, events: [] },
             );

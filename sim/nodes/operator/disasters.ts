@@ -120,9 +120,10 @@ function findsSurvivor(
   { site }: Job,
   { machine, survivor }: { readonly machine: Machine; readonly survivor: Machine },
 ): boolean {
-  const { cluster = "", join = "", replaces } = machine.flags;
-  // A node that was to replace a member of the old cluster is refused by the new one.
-  if (site.plan.heals) return replaces === undefined && `${cluster},${join}`.includes(survivor.url);
+  const { cluster = "", join = "", replaces, advertise } = machine.flags;
+  // The new cluster knows neither a member to replace nor the new address of one that has moved.
+  if (replaces !== undefined || advertise !== undefined) return false;
+  if (site.plan.heals) return `${cluster},${join}`.includes(survivor.url);
   return cluster.includes(`${survivor.nodeId}=${survivor.url}`);
 }
 

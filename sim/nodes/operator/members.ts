@@ -40,12 +40,12 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
   {
     name: "replace",
     what: "a new machine replaces a member, which runs or is gone",
-    share: 0.5,
+    share: 0.7,
     async run(job) {
       const old = job.take("lose");
       if (old === undefined) return;
       dismiss(job, old);
-      if (job.dice.chance(0.4)) {
+      if (job.dice.chance(0.25)) {
         old.isEnabled = false;
         old.cutPower();
       }
@@ -222,7 +222,9 @@ function correctUrls(job: Job, machine: Machine): void {
 function knowsMember({ site }: Job, machine: Machine): boolean {
   const { cluster, join } = machine.flags;
   const known = `${cluster},${join},${machine.configuration?.members.map(({ url }) => url)}`;
-  return [...site.members].some((member) => member !== machine && known.includes(member.url));
+  return [...site.members].some((member) =>
+    member !== machine && !site.store.dismissed.has(member.nodeId) && known.includes(member.url)
+  );
 }
 
 /** Starts a new machine with `--join`, and waits until it votes. */

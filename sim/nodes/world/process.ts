@@ -20,6 +20,8 @@ export class Process {
   readonly resources = new Set<Resource>();
   /** The work that passes between two readings of the clock. Slices of long work end by it. */
   workMs = 0;
+  /** Called before the process sends bytes to an address. If it returns false, they never leave. */
+  beforeSend: (to: string) => boolean = () => true;
   readonly #world: World;
   /** The events that are due while the process is busy or paused. */
   readonly #backlog: (() => void)[] = [];

@@ -88,6 +88,7 @@ export class Socket implements Resource {
   /** Sends all bytes, whatever the window. A broken connection drops them. */
   send(bytes: Uint8Array): void {
     if (this.#state === "closed" || this.#state === "reset" || this.#hasSentFin) return;
+    if (!this.process.beforeSend(this.remoteAddress)) return;
     this.#unreadBytes += bytes.length;
     for (let at = 0; at < bytes.length;) {
       const end = at + this.#route.packetBytes(bytes.length - at);

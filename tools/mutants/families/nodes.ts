@@ -62,9 +62,9 @@ export const NODES: readonly Mutant[] = [
   {
     row: "own 204",
     bug: "the client takes a refused connection for a write that was never sent",
-    file: "client/http/resending.ts",
-    anchor: 'return { kind: "lost", message: failure.message };',
-    replacement: "return failure;",
+    file: "client/http/attempt.ts",
+    anchor: "fetchOnce === null ? resendingSender(send) : senderOn(fetchOnce)",
+    replacement: "send",
     killer: seeds("I21"),
   },
   {
