@@ -222,8 +222,9 @@ function correctUrls(job: Job, machine: Machine): void {
 function knowsMember({ site }: Job, machine: Machine): boolean {
   const { cluster, join } = machine.flags;
   const known = `${cluster},${join},${machine.configuration?.members.map(({ url }) => url)}`;
+  const hasData = ({ nodeId }: Machine) => nodeId !== null && !site.store.dismissed.has(nodeId);
   return [...site.members].some((member) =>
-    member !== machine && !site.store.dismissed.has(member.nodeId) && known.includes(member.url)
+    member !== machine && hasData(member) && known.includes(member.url)
   );
 }
 
