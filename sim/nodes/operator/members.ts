@@ -283,7 +283,10 @@ async function runCloneWithData(job: Job, { original, clone }: Twins): Promise<v
   await site.hold(async () => {
     site.startEnabled();
     const others = [...site.members].filter((each) => each !== original && each.isEnabled);
-    const isLinked = () => others.every(({ run }) => run?.peers.has(original.nodeId!));
+    const hasLink = (from: Machine, to: Machine) => from.run?.peers.has(to.nodeId!) === true;
+    const isLinked = () =>
+      original.run?.isStopping === false &&
+      others.every((other) => hasLink(other, original) && hasLink(original, other));
     if (!await site.world.until(isLinked, CLONE_MS_MAX)) return;
     original.drive.copyTo(clone.drive, DATA);
     clone.expectedErrors = ["RunsTwiceError"];
