@@ -202,6 +202,18 @@ Deno.test("a change is refused if no majority of its voters answers", () => {
   assertEquals(request(harness, { remove: [id("n3")] }), "appended");
 });
 
+Deno.test("a successor takes the place of a silent member, and of none that answers", () => {
+  const harness = leader();
+  for (let waited = 0; waited < 1_100; waited += 50) {
+    harness.receive("n2", heartbeatAnswer(harness.node.term)).wait(50);
+  }
+  const succeed = (name: string) =>
+    request(harness, { add: [{ ...newcomer(`${name}.0123abcd`), replaces: id(name) }] });
+  assertEquals(succeed("n1"), "already_member");
+  assertEquals(succeed("n2"), "already_member");
+  assertEquals(succeed("n3"), "appended");
+});
+
 // [M-5]
 Deno.test("a learner becomes a voter once it has caught up", () => {
   const harness = leader();

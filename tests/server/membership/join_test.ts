@@ -6,7 +6,7 @@
  */
 
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { JoinRefusedError, NotAMemberError } from "@raftkv/server";
+import { JoinRefusedError, NotAMemberError, type RunningNode } from "@raftkv/server";
 import { Ports } from "../../../tools/harness/ports.ts";
 import { until } from "../../../tools/harness/until.ts";
 import { change, HASTY, inRole, members, Nodes, put, seen } from "./joining_nodes.ts";

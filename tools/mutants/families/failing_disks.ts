@@ -121,7 +121,11 @@ export const FAILING_DISKS: readonly Mutant[] = [
     file: "core/replica/second_store_guard.ts",
     anchor: "  if (isFromMember && provesLoss(",
     replacement: "  if (false && provesLoss(",
-    killer: { harness: "nodes", seeds: 300, rules: ["I55"] },
+    killer: {
+      harness: "test",
+      file: "core/replica/second_store_guard_test.ts",
+      name: "an empty node gets no message until all members",
+    },
   },
   {
     row: "own 21",
@@ -129,7 +133,11 @@ export const FAILING_DISKS: readonly Mutant[] = [
     file: "core/replica/second_store_guard.ts",
     anchor: "if (!isOnPurpose && provesLoss",
     replacement: "if (isOnPurpose && provesLoss",
-    killer: { harness: "nodes", seeds: 300, rules: ["I55"] },
+    killer: {
+      harness: "test",
+      file: "core/replica/second_store_guard_test.ts",
+      name: "only a member that a store has never met can end it",
+    },
   },
   {
     row: "own 120",
@@ -137,7 +145,11 @@ export const FAILING_DISKS: readonly Mutant[] = [
     file: "core/replica/healing.ts",
     anchor: "if (answer === null) unknown ??= member;",
     replacement: "if (answer === null) continue;",
-    killer: { harness: "nodes", seeds: 300, rules: ["I55", "I56", "I60"] },
+    killer: {
+      harness: "test",
+      file: "core/replica/healing_test.ts",
+      name: "an empty node founds a store only if",
+    },
   },
   {
     row: "own 121",
@@ -145,7 +157,11 @@ export const FAILING_DISKS: readonly Mutant[] = [
     file: "core/raft/membership_change.ts",
     anchor: "if (succeedsLivingMember(state, role, change))",
     replacement: "if (change.add.length < 0 && succeedsLivingMember(state, role, change))",
-    killer: { harness: "nodes", seeds: 300, rules: ["I55", "I56", "I60"] },
+    killer: {
+      harness: "test",
+      file: "core/raft/membership_change_test.ts",
+      name: "a successor takes the place of a silent member",
+    },
   },
   {
     row: "own 122",
@@ -153,7 +169,11 @@ export const FAILING_DISKS: readonly Mutant[] = [
     file: "core/replica/healing.ts",
     anchor: "former.filter((id) => learners.includes(id))",
     replacement: "former.filter((id) => learners.includes(id) && voters.includes(id))",
-    killer: { harness: "nodes", seeds: 300, rules: ["I55", "I56", "I60"] },
+    killer: {
+      harness: "test",
+      file: "core/replica/healing_test.ts",
+      name: "a successor takes the role of its former self",
+    },
   },
 ];
 
