@@ -172,6 +172,7 @@ function keepDisk({ site }: Job, machine: Machine): Machine {
   machine.kill();
   machine.drive.copyTo(former.drive, DATA);
   former.flags = machine.flags;
+  former.nodeId = machine.nodeId;
   former.configuration = machine.configuration;
   former.expectedErrors = ["NotAMemberError"];
   return former;
@@ -220,8 +221,11 @@ function correctUrls(job: Job, machine: Machine): void {
 }
 
 function knowsMember({ site }: Job, machine: Machine): boolean {
-  const { cluster, join } = machine.flags;
-  const known = `${cluster},${join},${machine.configuration?.members.map(({ url }) => url)}`;
+  const { id: name, cluster = "", join } = machine.flags;
+  // A node does not call the URL that it has for itself, where its successor may be.
+  const listed = cluster.split(",").filter((entry) => !entry.startsWith(`${name}=`));
+  const logged = machine.configuration?.members.filter(({ id }) => id !== machine.nodeId);
+  const known = `${listed},${join},${logged?.map(({ url }) => url)}`;
   const hasData = ({ nodeId }: Machine) => nodeId !== null && !site.store.dismissed.has(nodeId);
   return [...site.members].some((member) =>
     member !== machine && hasData(member) && known.includes(member.url)
