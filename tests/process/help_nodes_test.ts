@@ -81,10 +81,13 @@ needs("bash").test(
       "9001,9002,9003,9004,9005": listOf(3, 5),
       "/tmp/five": `${shell.directory}/five`,
     });
-    for (const cluster of [three, five]) {
-      await said(cluster, /Ctrl-C stops the cluster/);
-      await interrupted(cluster);
-    }
+    for (const cluster of [three, five]) await said(cluster, /Ctrl-C stops the cluster/);
+    // A cluster is up once it has a leader, who then writes the members' URLs to the log.
+    await until("n2 to have the members in its log", async () => {
+      const response = await fetch(`http://${shell.host(1)}/v1/members`);
+      return (await response.json()).index > 0;
+    });
+    for (const cluster of [three, five]) await interrupted(cluster);
     await done(
       shell.paste("raftkv recover", {
         // Answers the prompt in place of a person.
