@@ -87,19 +87,22 @@ export interface OperationSpec {
   readonly statuses?: Readonly<Record<string, string>>;
 }
 
+// A bundler keeps an unused table that is built by spreading, and drops one that is marked pure.
+
 /** All operations by name. Each is an {@linkcode OperationSpec}. */
 export const OPERATIONS:
   & typeof KEY_OPERATIONS
   & typeof STORE_OPERATIONS
   & typeof CLUSTER_OPERATIONS
   & typeof ACCESS_OPERATIONS
-  & typeof PROTOCOL_OPERATIONS = {
-    ...KEY_OPERATIONS,
-    ...STORE_OPERATIONS,
-    ...CLUSTER_OPERATIONS,
-    ...ACCESS_OPERATIONS,
-    ...PROTOCOL_OPERATIONS,
-  };
+  & typeof PROTOCOL_OPERATIONS = /* @__PURE__ */ Object.assign(
+    {},
+    KEY_OPERATIONS,
+    STORE_OPERATIONS,
+    CLUSTER_OPERATIONS,
+    ACCESS_OPERATIONS,
+    PROTOCOL_OPERATIONS,
+  );
 
 /** The shapes that have a name. */
 export const SHAPES:
@@ -107,19 +110,20 @@ export const SHAPES:
   & typeof STORE_SHAPES
   & typeof CLUSTER_SHAPES
   & typeof ACCESS_SHAPES
-  & typeof PROTOCOL_SHAPES = {
-    ...KEY_SHAPES,
-    ...STORE_SHAPES,
-    ...CLUSTER_SHAPES,
-    ...ACCESS_SHAPES,
-    ...PROTOCOL_SHAPES,
-  };
+  & typeof PROTOCOL_SHAPES = /* @__PURE__ */ Object.assign(
+    {},
+    KEY_SHAPES,
+    STORE_SHAPES,
+    CLUSTER_SHAPES,
+    ACCESS_SHAPES,
+    PROTOCOL_SHAPES,
+  );
 
 /** The name of an operation, which is the `op` of a WebSocket message. */
 export type OperationName = keyof typeof OPERATIONS;
 
 /** The names of all operations. */
-export const OPERATION_NAMES = Object.keys(OPERATIONS) as readonly OperationName[];
+export const OPERATION_NAMES = /* @__PURE__ */ Object.keys(OPERATIONS) as readonly OperationName[];
 
 /**
  * The path that takes the `{key}` of a path in the query instead. It serves keys that no path can
