@@ -291,6 +291,7 @@ async function runCloneWithData(job: Job, { original, clone }: Twins): Promise<v
     const isLinked = () =>
       original.run?.isStopping === false &&
       others.every((other) => hasLink(other, original) && hasLink(original, other));
+    await site.world.until(() => !site.network.mayBeStalled);
     if (!await site.world.until(isLinked, CLONE_MS_MAX)) return;
     original.drive.copyTo(clone.drive, DATA);
     clone.expectedErrors = ["RunsTwiceError"];

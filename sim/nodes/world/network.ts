@@ -6,7 +6,7 @@
 
 import type { Dice } from "./dice.ts";
 import type { Process, Resource } from "./process.ts";
-import { type Route, Socket } from "./socket.ts";
+import { RETRANSMIT_MS_MAX, type Route, Socket } from "./socket.ts";
 import type { World } from "./world.ts";
 
 /** Says whether packets from one IP address to another are dropped. */
@@ -74,6 +74,7 @@ export class Network {
   readonly #dice: Dice;
   readonly #latencyMs: number;
   readonly #ports = new Map<string, Port>();
+  #lastDropMs = -Infinity;
 
   /** @param latencyMs The usual time of a packet. */
   constructor(world: World, latencyMs: number) {
@@ -85,8 +86,17 @@ export class Network {
   /** Whether packets pass from one address to another. */
   reaches(from: string, to: string): boolean {
     if (this.silent.has(to)) return false;
-    for (const cut of this.cuts) if (from !== to && cut(from, to)) return false;
+    for (const cut of this.cuts) {
+      if (from === to || !cut(from, to)) continue;
+      this.#lastDropMs = this.#world.nowMs;
+      return false;
+    }
     return true;
+  }
+
+  /** Whether a connection may still wait to repeat a packet that a partition has dropped. */
+  get mayBeStalled(): boolean {
+    return this.#world.nowMs - this.#lastDropMs <= RETRANSMIT_MS_MAX;
   }
 
   /** Opens a port of a process; null if it is taken. */

@@ -214,4 +214,5 @@ export class Socket implements Resource {
 
 const WINDOW_BYTES = 131_072;
 const RETRANSMIT_MS_MIN = 200;
-const RETRANSMIT_MS_MAX = 3_200;
+/** The longest pause before a dropped packet is repeated. */
+export const RETRANSMIT_MS_MAX = 3_200;
