@@ -49,8 +49,11 @@ export function nativeClient(program: Program, transport: "HTTP" | "WebSocket"):
       let hasStarted = false;
       for await (const event of kv.watch({ prefix, signal, bookmarks: true })) {
         const { type, revision } = event;
-        if (type === "put") yield { kind: "put", key: event.entry.key, revision };
-        else if (type === "reset" || !hasStarted) yield { kind: "start", revision };
+        if (type === "put") {
+          // A node that is behind this client's last write has no bookmark to begin with.
+          if (!hasStarted) yield { kind: "start", revision: revision - 1 };
+          yield { kind: "put", key: event.entry.key, revision };
+        } else if (type === "reset" || !hasStarted) yield { kind: "start", revision };
         hasStarted = true;
       }
     },
