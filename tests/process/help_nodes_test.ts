@@ -84,7 +84,7 @@ needs("bash").test(
     for (const cluster of [three, five]) await said(cluster, /Ctrl-C stops the cluster/);
     // A cluster is up once it has a leader, who then writes the members' URLs to the log.
     await until("n2 to have the members in its log", async () => {
-      const response = await fetch(`http://${shell.host(1)}/v1/members`);
+      const response = await fetch(`http://${shell.host(1)}/cluster/members`);
       return (await response.json()).index > 0;
     });
     for (const cluster of [three, five]) await interrupted(cluster);
