@@ -37,13 +37,14 @@ export function noteDamage(ledger: SimulatedDisk, recovered: DurableState): void
  * @throws {InvariantViolation} if it is older than one that was durable
  */
 export function checkLastApplied(ledger: SimulatedDisk, found: LogPosition | null): void {
-  const durable = ledger.lastApplied;
+  const durable = ledger.durableApplied;
   invariant(
     found === null || found.index >= (durable?.index ?? 0),
     "I57 no going back: a start finds no outdated record of the last applied entry",
     () => ({ found, durable }),
   );
   ledger.lastApplied = found;
+  if (found === null) ledger.durableApplied = null;
 }
 
 /** Unfinished writes of a node that ended. */

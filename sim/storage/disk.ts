@@ -75,6 +75,8 @@ export class SimulatedDisk {
 
   /** The last applied entry that is recorded, or null. */
   lastApplied: LogPosition | null = null;
+  /** The last such record that storage has called durable. A start may find a later one that is not. */
+  durableApplied: LogPosition | null = null;
 
   /** Whether every snapshot that reaches the log was lost to damage. */
   isStateLost = false;
@@ -100,7 +102,7 @@ export class SimulatedDisk {
     const base = this.#base;
     const entries = [...this.#entries];
     const snapshots = this.#snapshots;
-    const { isStateLost, lastApplied } = this;
+    const { isStateLost, lastApplied, durableApplied } = this;
     return () => {
       this.#heldIndex = Math.max(this.#heldIndex, this.lastIndex);
       this.#hardState = hardState;
@@ -110,6 +112,7 @@ export class SimulatedDisk {
       this.#staged = null;
       this.isStateLost = isStateLost;
       this.lastApplied = lastApplied;
+      this.durableApplied = durableApplied;
     };
   }
 

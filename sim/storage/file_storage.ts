@@ -152,7 +152,7 @@ export class FileStorage implements NodeStorage {
   recordApplied(applied: LogPosition): void {
     const { ledger } = this.#options;
     this.#begin(async () => await this.#opened.recordApplied?.(applied), () => {
-      ledger.lastApplied = applied;
+      ledger.lastApplied = ledger.durableApplied = applied;
     });
   }
 
