@@ -65,7 +65,7 @@ export const NODES: readonly Mutant[] = [
     file: "client/http/attempt.ts",
     anchor: "fetchOnce === null ? resendingSender(send) : senderOn(fetchOnce)",
     replacement: "send",
-    killer: seeds("I21"),
+    killer: seeds("I21", "I23"),
   },
   {
     row: "own 205",
