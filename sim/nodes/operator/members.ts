@@ -214,6 +214,9 @@ function correctUrls(job: Job, machine: Machine): void {
   if (
     site.isHeld || knowsMember(job, machine) || site.members.size === 1 && site.members.has(machine)
   ) return;
+  // A member that is about to be removed may be the only one that is left to name.
+  const joined = machine.flags["join"] ?? "";
+  if ([...site.members].every((each) => each === machine || joined.includes(each.url))) return;
   const { id: _id, cluster: _cluster, ...kept } = machine.flags;
   machine.flags = { ...kept, ...joinFlags(job, machine) };
   machine.kill();
