@@ -22,7 +22,11 @@ export function hostStatusOf({ host, monitor, guard, isShortOfRoom }: KvService)
     ...requiresTls ? [] : ["tls" as const],
   ];
   return {
-    ...{ timeMs: host.clock.dateMs(), unusable, faults, isReachable, shortOfRoom: isShortOfRoom },
+    timeMs: host.clock.dateMs(),
+    unusable,
+    faults,
+    isReachable,
+    shortOfRoom: isShortOfRoom,
     lacks: isReachable ? lacks : [],
     ...certificate === null ? {} : { certificate },
     ...disk === null ? {} : { disk: { ...disk, boundBytes } },

@@ -41,7 +41,8 @@ export class Nodes implements AsyncDisposable {
         // No port 0: another process could take it while the node restarts.
         listen: `127.0.0.1:${this.#ports.numbers[++this.#starts]}`,
         data: this.directory(name),
-        ...{ "heartbeat-ms": "20", ...STEADY },
+        "heartbeat-ms": "20",
+        ...STEADY,
         ...flags,
       },
       env: secret === undefined ? {} : { RAFTKV_SECRET: secret },
