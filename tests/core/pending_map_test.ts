@@ -1,6 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { PendingMap } from "@raftkv/core";
 import fc from "fast-check";
+import { HEAP_MEASURING_FLAGS } from "../support/heap.ts";
 
 Deno.test("a map of pending entries has what the language's own has, in the order of keys", () => {
   // Many of these share a slot.
@@ -27,7 +28,7 @@ Deno.test("a map of pending entries has what the language's own has, in the orde
 Deno.test("ended requests are garbage at once, however old the map of pending ones is", async () => {
   const script = new URL("./pending_map_churn.ts", import.meta.url).href;
   const command = new Deno.Command(Deno.execPath(), {
-    args: ["run", "--quiet", "--no-check", "--no-prompt", "--v8-flags=--expose-gc", script],
+    args: ["run", "--quiet", "--no-check", "--no-prompt", HEAP_MEASURING_FLAGS, script],
     stderr: "inherit",
   });
   const { stdout } = await command.output();

@@ -14,6 +14,7 @@ import { del, keyOf, Log, put, restored, snapshotBytes } from "./apply.ts";
 import { someBranches } from "./arbitrary_commit.ts";
 import type { Measured } from "./measure_memory.ts";
 import { usedBytesOf } from "./sizes.ts";
+import { HEAP_MEASURING_FLAGS } from "../../support/heap.ts";
 
 const VERSION_3: Command = { kind: "set_version", version: 3 };
 const quotaOf = (bytes: number): Command => ({ kind: "set_quotas", quotas: [{ id: "n1", bytes }] });
@@ -33,7 +34,7 @@ Deno.test("every part counts at least its real memory, and at most twice as much
   const args = [
     "run",
     "--quiet",
-    "--v8-flags=--expose-gc",
+    HEAP_MEASURING_FLAGS,
     import.meta.resolve("./measure_memory.ts"),
   ];
   const { stdout, success } = await new Deno.Command(Deno.execPath(), { args, stderr: "inherit" })

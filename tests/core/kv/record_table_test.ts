@@ -4,6 +4,7 @@ import { type RecordReader, RecordTable } from "../../../core/kv/mvcc/record_tab
 import { Arena } from "../../../core/kv/records/arena.ts";
 import { pcg32, type Random } from "../../../core/random.ts";
 import type { BytesPerKey } from "./measure_heap.ts";
+import { HEAP_MEASURING_FLAGS } from "../../support/heap.ts";
 
 const KEYS = 2_000;
 /** Keys of which some begin others, with the smallest and the largest byte. */
@@ -86,7 +87,7 @@ Deno.test("a page that joins the one before it leaves that page as a view has it
 
 Deno.test("the heap of a store grows by a few bytes for each key, in whatever order they come", async () => {
   const script = import.meta.resolve("./measure_heap.ts");
-  const args = ["run", "--quiet", "--v8-flags=--expose-gc", script];
+  const args = ["run", "--quiet", HEAP_MEASURING_FLAGS, script];
   const { stdout } = await new Deno.Command(Deno.execPath(), { args, stderr: "inherit" }).output();
   const bytesPerKey: BytesPerKey = JSON.parse(new TextDecoder().decode(stdout));
   assertEquals(Object.keys(bytesPerKey), ["ascending", "descending", "scattered"]);
