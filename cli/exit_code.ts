@@ -8,7 +8,7 @@
 export const EXIT: {
   /** Success. */
   readonly ok: 0;
-  /** A failure that certainly had no effect. */
+  /** A step failed, and certainly had no effect. Earlier steps of the command stay done. */
   readonly failed: 1;
   /** A wrong command line or configuration; nothing was tried. */
   readonly usage: 2;

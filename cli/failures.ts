@@ -4,6 +4,7 @@
  * @module
  */
 
+import { KvError } from "@raftkv/client";
 import { EXIT, type ExitCode } from "./exit_code.ts";
 
 /** A wrong command line: exit code 2, and a hint at the help. */
@@ -58,6 +59,13 @@ export class BadLine extends Error {
 export function reasonOf(error: unknown): string {
   if (error instanceof BadLine) return `Line ${error.line}: ${error.message}`;
   return error instanceof Error ? error.message : String(error);
+}
+
+/** Whether a failure is that of a write that may have been applied. */
+export function isInDoubt(error: unknown): boolean {
+  return error instanceof KvError
+    ? error.outcome === "unknown"
+    : error instanceof CommandFailure && error.exitCode === EXIT.unknown;
 }
 
 /** Whether a message is that of a refused connection. Windows words it in the user's language. */

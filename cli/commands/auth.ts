@@ -44,14 +44,15 @@ async function enable(invocation: Invocation): Promise<ExitCode> {
   await using client = connectFor(invocation);
   let token: string | undefined;
   if ((await client.auth.status()).token === null) {
-    const created = await client.auth.createToken("root", { roles: ["root"] }).catch(explainTaken);
+    const created = await output.track(client.auth.createToken("root", { roles: ["root"] }))
+      .catch(explainTaken);
     ({ token } = created);
     // Before authentication is enabled: if the output fails, nobody is locked out.
     await output.result({ json: created, text: token });
     await output.note("this is the root token; it is not shown again");
   }
   await using root = connectFor(invocation, { token });
-  await root.auth.configure({ enabled: true });
+  await output.track(root.auth.configure({ enabled: true }));
   // Anybody could create tokens until now.
   const names = (await root.auth.tokens()).map(({ name }) => name);
   const text = `authentication is enabled; tokens: ${names.join(", ") || "none"}`;

@@ -5,7 +5,7 @@
  */
 
 import { KvError } from "@raftkv/client";
-import { BadLine, CommandFailure, reasonOf, UsageError } from "../failures.ts";
+import { BadLine, CommandFailure, isInDoubt, reasonOf, UsageError } from "../failures.ts";
 import type { Command, Invocation } from "../command.ts";
 import { connectFor, timeoutMsOf } from "../connect/connection.ts";
 import { DATABASE_FLAG, isServerUrl, isSqlite } from "./deno_kv/location.ts";
@@ -142,7 +142,7 @@ async function store(
     pairs,
     skip,
     signal,
-    put,
+    put: (pair) => invocation.output.track(put(pair)),
     onStored: (count, bytes) => {
       const elapsedMs = performance.now() - startedMs;
       painter.paint({ count, bytes, bytesTotal: end, elapsedMs });
@@ -231,7 +231,7 @@ function failureOf(
     : stored > 0
     ? `${counted(stored, "key")} after it are stored`
     : "nothing was stored";
-  const isUnknown = error instanceof KvError && error.outcome === "unknown";
+  const isUnknown = isInDoubt(error);
   return new CommandFailure(isUnknown && before + stored === 0 ? what : `${what}; ${rest}`, {
     code: isStopped
       ? "interrupted"

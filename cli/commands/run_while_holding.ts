@@ -44,7 +44,8 @@ export async function runWhileHolding(invocation: Invocation, holding: Holding):
   await using client = connectFor(invocation, { isLong: true });
   // The claim waits through any outage. At the start, a wrong address is more likely.
   await client.health({ signal: stop.signal });
-  const claim = await holding.claim(client, { ...claimOptions(invocation), signal: stop.signal });
+  const options = { ...claimOptions(invocation), signal: stop.signal };
+  const claim = await output.track(holding.claim(client, options));
   try {
     const { key, token } = claim;
     if (holding.program.length === 0) {

@@ -41,7 +41,7 @@ export function describeProgram(width: number = COLUMNS): string {
 
 const EXIT_CODES: readonly string[] = [
   "success",
-  "failed, without effect",
+  "failed without effect, except for the steps that it names as done",
   "wrong usage or configuration",
   "outcome unknown: a write may have been applied",
   "no such key, lease, member, role or token",

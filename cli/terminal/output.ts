@@ -24,6 +24,8 @@ export class Output {
   readonly #context: CliContext;
   /** A possible reason why the last request failed; empty if none is known. */
   #explanation = "";
+  /** Whether a step of the command has taken effect, or may have. */
+  #mayBeApplied = false;
 
   constructor(context: CliContext, { isJson }: { readonly isJson: boolean }) {
     this.#context = context;
@@ -33,7 +35,13 @@ export class Output {
 
   /** Writes a result as JSON or as text. */
   async result({ json, text }: { readonly json: unknown; readonly text: string }): Promise<void> {
-    await this.write(this.isJson ? responseJson(json) : text);
+    try {
+      await this.write(this.isJson ? responseJson(json) : text);
+    } catch (error) {
+      // It may be the result of a write.
+      this.#mayBeApplied = true;
+      throw error;
+    }
   }
 
   /** Writes lines unchanged. */
@@ -53,10 +61,26 @@ export class Output {
     this.#explanation = explanation;
   }
 
+  /**
+   * Awaits one change of a command that has several steps. Unless the cluster refuses it, no later
+   * failure has the outcome `not_applied`.
+   */
+  async track<T>(change: Promise<T>): Promise<T> {
+    try {
+      const result = await change;
+      this.#mayBeApplied = true;
+      return result;
+    } catch (error) {
+      this.#mayBeApplied ||= !(error instanceof KvError) || error.outcome === "unknown";
+      throw error;
+    }
+  }
+
   /** Writes in one line why the command failed, and returns its exit code. */
   async fail(error: unknown): Promise<ExitCode> {
     const { stderr } = this.#context;
     const { exitCode, hint: usual, ...report } = reportOf(error);
+    if (this.#mayBeApplied) report.outcome = "unknown";
     const hint = error instanceof UsageError
       ? `see raftkv ${this.command === undefined ? "" : `${this.command} `}--help`
       : error instanceof KvError && this.#explanation !== ""

@@ -174,6 +174,28 @@ Deno.test("an import whose fate is unknown has the exit code for that", () =>
     assertEquals(ran.code, 3);
   }));
 
+Deno.test("an import reports not_applied only if it has stored nothing", () =>
+  against(async (run, cluster) => {
+    const outcomeOf = async (stdin: string) =>
+      JSON.parse((await run(["import", "-", "--json"], { stdin })).stderr).error.outcome;
+    const [good, bad] = ['{"key":"a","value":1}\n', '{"key":"b"}\n'];
+    assertEquals(await outcomeOf(bad + good), "not_applied");
+    assertEquals(await outcomeOf(good + bad), "unknown");
+    cluster.fault = ({ method }) => method === "PUT" ? failure("quota_exceeded") : null;
+    assertEquals(await outcomeOf(good), "not_applied");
+  }));
+
+Deno.test("a write whose result cannot be printed does not report not_applied", () =>
+  against(async (_, cluster) => {
+    const surroundings = new FakeSurroundings(["put", "a", "1", "--json"], {
+      env: { RAFTKV_ENDPOINTS: cluster.urls.join(",") },
+    });
+    surroundings.stdout.write = () => Promise.reject(new Error("No space left on device"));
+    await runProgram(surroundings);
+    assertEquals(JSON.parse(surroundings.stderr.text).error.outcome, "unknown");
+    assertEquals([...cluster.store.keys()], ["a"]);
+  }));
+
 Deno.test("a terminal sees the import's progress on standard error", () =>
   against(async (run) => {
     const files = { f: '{"key":"a","value":1}\n' };

@@ -133,8 +133,8 @@ Deno.test("an import that cannot go on says why, and what it has stored", async 
   assertMatch(compacted.stderr, /has been compacted \(stop the programs .*; nothing was stored/);
 
   await target.call("grant", { ID: WAITER, TTL: 5_000 });
-  const { code, stderr } = await raftkv(args);
-  assertEquals(code, 1);
+  const { code, stderr } = await raftkv([...args, "--json"]);
+  assertEquals([code, JSON.parse(stderr).error.outcome], [1, "unknown"]);
   assertMatch(stderr, /Cannot grant lease ff: .* already exists; .* continue with --skip 304/);
   await target.call("revoke", { ID: WAITER });
   assertMatch((await raftkv([...args, "--skip", "304"])).stdout, /^stored 3 keys and 2 leases/);

@@ -189,7 +189,7 @@ Deno.test("--wait ends with --timeout, and the newcomer stays a member", async (
   const args = ["member", "add", "http://n4.test:8001", "--wait", "--timeout", "3s", "--json"];
   const { code, stderr } = await cluster.run(args);
   const { error } = JSON.parse(stderr);
-  assertEquals([code, error.code], [1, "not_caught_up"]);
+  assertEquals([code, error.code, error.outcome], [1, "not_caught_up", "unknown"]);
   assertEquals(cluster.members.length, 4);
 });
 

@@ -41,7 +41,8 @@ export async function exportDatabase(invocation: Invocation, location: string): 
     await using server = new RemoteDatabase(new ServerPaths(invocation, { url: location, signal }));
     // A server cannot take writes back, so a first pass checks all values.
     await copyTo(null, NOTHING);
-    exported = await copyTo(server, "the export is incomplete");
+    const target: Target = { store: (entries) => output.track(server.store(entries)) };
+    exported = await copyTo(target, "the export is incomplete");
   } else {
     exported = await writeFileTarget(location, (file) => copyTo(file, NOTHING));
   }

@@ -32,7 +32,8 @@ export async function importDatabase(invocation: Invocation, location: string): 
   using stop = stopSignal(context);
   const { signal } = stop;
   await using cluster = new RemoteDatabase(clusterPaths(invocation, database));
-  const tally = new ImportTally(isDry ? null : cluster, countIn(flags, "skip") ?? 0);
+  const target: Target = { store: (entries) => output.track(cluster.store(entries)) };
+  const tally = new ImportTally(isDry ? null : target, countIn(flags, "skip") ?? 0);
   await using source: Source & (Disposable | AsyncDisposable) = isServerUrl(location)
     ? new RemoteDatabase(new ServerPaths(invocation, { url: location, signal }))
     : await openFileSource(location);

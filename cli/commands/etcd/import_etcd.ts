@@ -8,7 +8,7 @@ import { KvError } from "@raftkv/client";
 import type { Invocation } from "../../command.ts";
 import { connectFor } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
-import { UsageError } from "../../failures.ts";
+import { isInDoubt, UsageError } from "../../failures.ts";
 import { counted, countIn, describeSeconds, durationMsIn } from "../../parse/units.ts";
 import { stopSignal } from "../../stop_signal.ts";
 import { ProgressBar } from "../../terminal/progress.ts";
@@ -60,7 +60,7 @@ async function store(
   });
   try {
     first = await source.head();
-    await client.raiseRevision(first.revision + 1, limits).catch(explainHistory);
+    await output.track(client.raiseRevision(first.revision + 1, limits)).catch(explainHistory);
     await copy.run(first.revision, skip);
     last = await source.head();
     // A client that resumes at a revision of etcd finds it compacted, and reads again.
@@ -68,9 +68,10 @@ async function store(
   } catch (error) {
     const { stored, done } = copy;
     const next = done > 0 ? `; continue with --skip ${done}` : "";
+    const isUntouched = stored === 0 && !isInDoubt(error);
     throw moveFailure(
       error,
-      stored > 0 ? `${counted(stored, "key")} stored${next}` : "nothing was stored",
+      isUntouched ? "nothing was stored" : `${counted(stored, "key")} stored${next}`,
     );
   } finally {
     await bar.clear();

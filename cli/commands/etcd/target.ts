@@ -10,7 +10,8 @@ import { EtcdClient, type EtcdPair } from "@raftkv/server/etcd-client";
 import type { Invocation } from "../../command.ts";
 import { endpointsOf } from "../../connect/connection.ts";
 import { credentialsOf } from "../../connect/credentials.ts";
-import { CommandFailure, reasonOf } from "../../failures.ts";
+import { EXIT } from "../../exit_code.ts";
+import { CommandFailure, isInDoubt, reasonOf } from "../../failures.ts";
 import { printable, shortened } from "../../terminal/printable.ts";
 import { type CallLimits, hasStatus } from "./calls.ts";
 
@@ -90,5 +91,10 @@ export function describeKey({ key }: EtcdPair): string {
 /** Returns the failure of the command, with what was tried before the reason. */
 export function failureOf(error: unknown, what = ""): unknown {
   if (error instanceof DOMException) return error;
-  return new CommandFailure(what + printable(reasonOf(error)), { code: "server_failed" });
+  // A call that got no response has the same status as one that the cluster could not finish.
+  const mayBeApplied = isInDoubt(error) || hasStatus(error, "unavailable");
+  return new CommandFailure(what + printable(reasonOf(error)), {
+    code: "server_failed",
+    exitCode: mayBeApplied ? EXIT.unknown : EXIT.failed,
+  });
 }

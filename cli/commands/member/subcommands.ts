@@ -87,7 +87,7 @@ export async function move(invocation: Invocation): Promise<ExitCode> {
 async function change(invocation: Invocation, body: MembersBody): Promise<MembersAnswer> {
   const order = orderOf(invocation, body);
   await using client = connectFor(invocation);
-  return await client.changeMembers(order);
+  return await invocation.output.track(client.changeMembers(order));
 }
 
 /**

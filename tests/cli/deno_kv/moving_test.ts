@@ -163,6 +163,17 @@ Deno.test("a database moves to a server, and back with the permissions of the co
   assert(await here.kv.expiresAt([0]) !== null);
 });
 
+Deno.test("an import that has stored a part does not report not_applied", async () => {
+  await using here = await stage();
+  let pages = 0;
+  await using there = await otherServer(() => void (++pages === 8 && here.interrupt()));
+  await fillWithNumbers(there.kv);
+  assertMatch(
+    await here.raftkv(["import", there.url, "--json"], WITH_TOKEN),
+    /500 keys done.*"outcome":"unknown"/,
+  );
+});
+
 Deno.test("an interrupted import says how to continue", async () => {
   await using here = await stage();
   let pages = 0;
