@@ -58,7 +58,8 @@ interface MembersRequest extends MembersClientOptions {
 
 /** Asks the node at a URL for the members, or for the change in `body`. */
 export async function askMembers(url: string, request: MembersRequest): Promise<MembersResult> {
-  const response = await send(url, request);
+  const authorization = `Bearer ${memberTokenOf(request.credentials?.secrets[0])}`;
+  const response = await send(url, request, { authorization });
   if ("reason" in response) return { kind: "silent", reason: response.reason };
   const { headers, text } = response;
   if (headers.has(STARTING_HEADERS.empty)) return { kind: "empty", reason: "It has no data" };
@@ -67,15 +68,19 @@ export async function askMembers(url: string, request: MembersRequest): Promise<
   return parseResult(text, parseNodeId(headers.get("raftkv-node") ?? ""));
 }
 
-/** Returns the id of the process that asks to heal at a URL, or the reason why nothing answers there. */
+/**
+ * Returns the id of the process that asks to heal at a URL, or the reason why nothing answers there. The
+ * request has no token, since a client has chosen the URL.
+ */
 export async function runAt(url: string, request: MembersRequest): Promise<RunAtUrl> {
-  const response = await send(url, { ...request, isStale: true });
+  const response = await send(url, { ...request, isStale: true }, {});
   return "reason" in response ? response : { run: response.headers.get(STARTING_HEADERS.run) };
 }
 
 async function send(
   memberUrl: string,
   { host, timeoutMs, credentials, signal, isStale = false, body }: MembersRequest,
+  headers: Readonly<Record<string, string>>,
 ): Promise<{ readonly headers: Headers; readonly text: string } | { readonly reason: string }> {
   const url = credentials?.secured(memberUrl) ?? memberUrl;
   const init = body === undefined ? {} : { method: "POST", body: JSON.stringify(body) };
@@ -85,7 +90,7 @@ async function send(
     const at = `${url}/cluster/members?timeout=${timeoutMs}ms${consistency}`;
     const response = await host.network.fetch(at, {
       ...init,
-      headers: { authorization: `Bearer ${memberTokenOf(credentials?.secrets[0])}` },
+      headers,
       signal: AbortSignal.any([signal, timeout.signal]),
     }, credentials?.certificates ?? null);
     return { headers: response.headers, text: await response.text() };

@@ -47,6 +47,19 @@ slow.test("a clone that heals changes no member, and hinders neither the real on
   await until("n2 to heal", async () => (await rolesAt(hosts, "n2")).join() === VOTERS.join());
 });
 
+Deno.test("a node sends no token to the URL that a request to heal names", async () => {
+  await using hosts = new Hosts(HEAL);
+  await hosts.found("old", IDS);
+  const tokens: (string | null)[] = [];
+  await using other = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, (request) => {
+    tokens.push(request.headers.get("authorization"));
+    return new Response();
+  });
+  const heal = { url: `http://127.0.0.1:${other.addr.port}`, run: "0".repeat(32) };
+  await assertRejects(() => hosts.client("n1").changeMembers({ heal }), Error, "Another process");
+  assertEquals(tokens, [null]);
+});
+
 // [M-14]
 slow.test("a learner that the leader does not reach at its URL replaces nobody, and says so", async () => {
   await using hosts = new Hosts(HEAL);
