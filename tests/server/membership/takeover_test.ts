@@ -51,11 +51,18 @@ Deno.test("a node sends no token to the URL that a request to heal names", async
   await using hosts = new Hosts(HEAL);
   await hosts.found("old", IDS);
   const tokens: (string | null)[] = [];
-  await using other = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, (request) => {
+  const options = {
+    hostname: "127.0.0.1",
+    port: 0,
+    cert: hosts.site.read("n1.crt"),
+    key: hosts.site.read("n1.key"),
+    onListen() {},
+  };
+  await using other = Deno.serve(options, (request) => {
     tokens.push(request.headers.get("authorization"));
     return new Response();
   });
-  const heal = { url: `http://127.0.0.1:${other.addr.port}`, run: "0".repeat(32) };
+  const heal = { url: `https://localhost:${other.addr.port}`, run: "0".repeat(32) };
   await assertRejects(() => hosts.client("n1").changeMembers({ heal }), Error, "Another process");
   assertEquals(tokens, [null]);
 });
