@@ -114,9 +114,8 @@ function versionLines({ clusterVersion, leaderId, nodes }: ClusterStatusAnswer):
 
 /** Names the healed members while a release without healing, which knows no id by its name, can return. */
 function wayBackLines({ clusterVersion, leaderId, nodes }: ClusterStatusAnswer): readonly string[] {
-  if (
-    clusterVersion === undefined || leaderId === null || clusterVersion >= VERSION_UNPOSTPONED_MIN
-  ) return [];
+  if (clusterVersion === undefined || leaderId === null) return [];
+  if (clusterVersion >= VERSION_UNPOSTPONED_MIN) return [];
   return nodes.filter(({ id }) => nameOf(id) !== id).map(({ id }) =>
     `${id} has healed: a release without --heal starts it only without --id and RAFTKV_ID`
   );

@@ -155,7 +155,7 @@ export function lastAttemptLimitMs(remainingMs: number): number {
 
 function verdictOf(question: RetryQuestion): "retry" | "retry_in_new_session" | "final" {
   const { failure, request, mayBeApplied } = question;
-  // A node that refuses a change for now is asked again, as a `fetch` that sends copies has done.
+  // The last copy decides: after a refusal, another attempt risks no more than that copy did.
   if (request === "admin" && lastCopyOutcomeOf(failure) === "unknown") return "final";
   switch (failure.kind) {
     case "refused":

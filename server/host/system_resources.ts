@@ -6,7 +6,7 @@
 
 import process from "node:process";
 import { getHeapStatistics } from "node:v8";
-import { isOutOfFiles } from "@raftkv/storage/internal";
+import { isOutOfFiles } from "@raftkv/storage";
 import type { MemoryLimits, Resources } from "./host.ts";
 
 /** The resources of this process. */

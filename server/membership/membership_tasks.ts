@@ -79,8 +79,11 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
       onFound: (member) => peers.addUrl(member),
     }),
     new AdvertisedUrlUpdater({
-      ...{ replica, url: options.url, isAdvertised, signal },
       clock,
+      replica,
+      url: options.url,
+      isAdvertised,
+      signal,
       isOwn: (url) => isNodeAt(url, { clusterId, nodeId: replica.id }, { ...options, timeoutMs }),
       move: (self) => {
         const change = { add: [], remove: [], promote: [], move: [self] };

@@ -16,7 +16,7 @@ import type { Host } from "../host/host.ts";
 import type { Monitor } from "../monitor/monitor.ts";
 
 /** The parts of a node that its replica needs. */
-export interface ReplicaParts<Result> {
+export interface ReplicaSources<Result> {
   readonly host: Host;
   readonly config: NodeConfig;
   readonly nodeId: NodeId;
@@ -33,7 +33,7 @@ export interface ReplicaParts<Result> {
 }
 
 /** Creates a replica that continues from the store. */
-export function createReplica<Result>(parts: ReplicaParts<Result>): Replica<Result> {
+export function createReplica<Result>(parts: ReplicaSources<Result>): Replica<Result> {
   const { config, incarnation, store, monitor, versionOf } = parts;
   return new Replica({
     id: parts.nodeId,

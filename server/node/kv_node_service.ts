@@ -6,7 +6,7 @@
 
 import type { Hono } from "hono";
 import { ApiError, invariant } from "@raftkv/core";
-import { peerVersionOf, writeCostOf } from "@raftkv/core/internal";
+import { lacksMemory, peerVersionOf, writeCostOf } from "@raftkv/core/internal";
 import {
   ANONYMOUS,
   type Command,
@@ -19,7 +19,6 @@ import {
   versionOf,
   withCaller,
 } from "@raftkv/core/kv";
-import { lacksMemory } from "@raftkv/core/internal";
 import { hostStatusOf } from "../service/host_status.ts";
 import type { NodeId, SnapshotMeta } from "@raftkv/core/raft";
 import { createApp } from "../http/app.ts";

@@ -73,12 +73,12 @@ const url: z.ZodType<string, string> = text.transform((value, context) => {
   override: { type: "string" },
 });
 
-const run = text.refine((value) => /^[\da-f]{32}$/.test(value), rule("must be 32 hex digits")).meta(
-  {
+const run = text
+  .refine((value) => /^[\da-f]{32}$/.test(value), rule("must be 32 hex digits"))
+  .meta({
     description: "The id of the node's process, which must answer at the URL.",
     override: { type: "string" },
-  },
-);
+  });
 
 function listOf<T extends z.ZodType>(item: T, description: string) {
   const expected = `must be a list of at most ${LIST_MAX}`;
@@ -117,14 +117,10 @@ const CHANGE_FIELDS = {
   remove: listOf(member, "Members to remove."),
   promote: listOf(member, "Learners that become voters."),
   move: listOf(memberUrl, "Members with a new URL."),
-  heal: z.strictObject(
-    { url, name: name.optional(), run: run.optional() },
-    rule("must be an object"),
-  ).optional().meta(
-    {
-      description: "A node that lost its data directory, and replaces its former self.",
-    },
-  ),
+  heal: z
+    .strictObject({ url, name: name.optional(), run: run.optional() }, rule("must be an object"))
+    .optional()
+    .meta({ description: "A node that lost its data directory, and replaces its former self." }),
   expectedIndex: integer(0).optional().meta({
     description: "The `index` of the member list that the caller has read.",
   }),

@@ -26,8 +26,7 @@ export async function inspect({ output, context }: Invocation, path: string): Pr
       ...describeBackup(path, summary),
       `${counted(keys, "key")}, state hash ${stateHash}`,
       `cluster version ${clusterVersion}`,
-    ]
-      .join("\n"),
+    ].join("\n"),
   });
   return EXIT.ok;
 }
