@@ -76,7 +76,7 @@ export async function attempt<T>(
     const { code, outcome, message } = error;
     world.note(`${user.name} ${what}: ${code}, ${outcome}`);
     if (!EXPECTED.has(code)) world.fail("exception", `${user.name} ${what}: ${code}: ${message}`);
-    return new Failure({ code, outcome, message });
+    return new Failure(error);
   }
 }
 

@@ -5,7 +5,6 @@
  */
 
 import type { Outcome, Timers } from "@raftkv/client";
-import { WALL_AT_START_MS } from "@raftkv/sim/internal";
 import type { Dice } from "../world/dice.ts";
 import type { Network } from "../world/network.ts";
 import type { Process } from "../world/process.ts";
@@ -89,7 +88,7 @@ export interface Program {
 export function timersOf(process: Process): Timers {
   return {
     nowMs: () => process.nowMs(),
-    dateMs: () => Math.floor(WALL_AT_START_MS + process.nowMs()),
+    dateMs: () => process.dateMs(),
     after: (delayMs, callback) => process.after(Math.max(1, delayMs), callback),
   };
 }

@@ -7,7 +7,7 @@
 import { KvStateMachine } from "@raftkv/core/kv";
 import { readBackup } from "@raftkv/storage/backup";
 import { listEntries } from "../clients/native_client.ts";
-import { Failure } from "../clients/store_client.ts";
+import { Failure, noResponse } from "../clients/store_client.ts";
 import { shutDown, startEmpty, untilVoter } from "./members.ts";
 import { type Backup, type Job, orFailure, type Procedure } from "./operator.ts";
 
@@ -91,11 +91,7 @@ export async function saveBackup(job: Job): Promise<Backup> {
   const bytes = await job.insist("a backup", () =>
     operator.command(async (kv) => {
       const stream = await kv.backup();
-      const broken = new Failure({
-        code: "no_response",
-        outcome: "unknown",
-        message: "It broke off",
-      });
+      const broken = noResponse("The download broke off");
       const late = site.world.sleep(BACKUP_MS_MAX).then(() => broken);
       return await Promise.race([new Response(stream).bytes().catch(() => broken), late]);
     }));

@@ -12,7 +12,7 @@ import { Drive } from "../world/drive.ts";
 import type { Network } from "../world/network.ts";
 import { Process } from "../world/process.ts";
 import { virtualHost } from "../world/virtual_host.ts";
-import type { World } from "../world/world.ts";
+import { stackOf, type World } from "../world/world.ts";
 import { type Exit, NodeRun } from "./node_run.ts";
 import { PastState } from "./past_state.ts";
 
@@ -172,10 +172,6 @@ export class Machine {
   #note(what: string): void {
     this.#site.world.note(`${this.name} ${what}`);
   }
-}
-
-function stackOf(error: unknown): string {
-  return error instanceof Error ? error.stack ?? error.message : String(error);
 }
 
 const PORT = 8_001;

@@ -6,7 +6,7 @@
 
 import { basename, dirname } from "node:path/posix";
 import type { Disk, FileReader, FileWriter } from "@raftkv/server/internal";
-import { type DiskWait, virtualVfs, WALL_AT_START_MS } from "@raftkv/sim/internal";
+import { type DiskWait, virtualVfs } from "@raftkv/sim/internal";
 import type { Directory, File, Vfs } from "@raftkv/storage";
 import { MemoryVfs } from "@raftkv/storage/memory";
 import type { Dice } from "./dice.ts";
@@ -40,7 +40,7 @@ export class Drive {
       vfs: virtualVfs(this.files, wait),
       wait,
       modifiedMs: this.#modifiedMs,
-      dateMs: () => Math.floor(WALL_AT_START_MS + process.nowMs()),
+      dateMs: () => process.dateMs(),
     });
   }
 

@@ -9,7 +9,7 @@ import { HpackDecoder } from "@raftkv/server/internal";
 import type { Network } from "./network.ts";
 import type { Process } from "./process.ts";
 import type { Socket } from "./socket.ts";
-import { SocketReader } from "./socket_reader.ts";
+import { integerOf, SocketReader } from "./socket_reader.ts";
 
 /** The end of a call with another status than OK. */
 export class GrpcFailure extends Error {
@@ -199,13 +199,11 @@ function bytesOf(integer: number): Uint8Array {
   return Uint8Array.of(integer >> 24, integer >> 16, integer >> 8, integer);
 }
 
-function integerOf(bytes: Uint8Array): number {
-  return bytes.reduce((sum, byte) => sum * 256 + byte, 0);
-}
-
 const PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 const TYPE = { data: 0, headers: 1, reset: 3, settings: 4, ping: 6, windowUpdate: 8 } as const;
-const [END_STREAM, ACK, END_HEADERS] = [1, 1, 4];
+const END_STREAM = 0x1;
+const ACK = 0x1;
+const END_HEADERS = 0x4;
 const CANCEL = 8;
 const WINDOW_BYTES = 2 ** 30;
 const PREFIX_BYTES = 5;

@@ -4,6 +4,7 @@
  * @module
  */
 
+import { WALL_AT_START_MS } from "@raftkv/sim/internal";
 import type { World } from "./world.ts";
 
 /** Something that the operating system takes back when a process ends. */
@@ -53,6 +54,11 @@ export class Process {
   /** Returns the true time as the process sees it, and counts some work. */
   nowMs(): number {
     return this.#busyUntilMs = Math.max(this.#busyUntilMs, this.#world.nowMs) + this.workMs;
+  }
+
+  /** Returns the same time in whole milliseconds since 1970. */
+  dateMs(): number {
+    return Math.floor(WALL_AT_START_MS + this.nowMs());
   }
 
   /** Runs a callback after a delay, unless the returned function is called first. */

@@ -9,7 +9,7 @@ import { concatBytes } from "@raftkv/core/bytes";
 import type { Network } from "./network.ts";
 import type { Process } from "./process.ts";
 import type { Socket } from "./socket.ts";
-import { requestHead, SocketReader } from "./socket_reader.ts";
+import { integerOf, requestHead, SocketReader } from "./socket_reader.ts";
 
 /** The fields of all events. */
 interface SocketEvent {
@@ -22,7 +22,7 @@ interface SocketEvent {
 export class VirtualWebSocket {
   /** Has no effect: binary messages are `Uint8Array`s. */
   binaryType = "nodebuffer";
-  readyState = CONNECTING;
+  readyState: number = CONNECTING;
   readonly #process: Process;
   readonly #listeners: { readonly type: string; readonly listen: (event: SocketEvent) => void }[] =
     [];
@@ -52,7 +52,7 @@ export class VirtualWebSocket {
   }
 
   /** Starts the closing handshake. */
-  close(code = NORMAL): void {
+  close(code: number = CLOSE_CODE.normal): void {
     if (this.readyState === CONNECTING) return this.terminate();
     if (this.readyState !== OPEN) return;
     this.readyState = CLOSING;
@@ -62,7 +62,7 @@ export class VirtualWebSocket {
 
   /** Closes the connection at once. */
   terminate(): void {
-    this.#end(ABNORMAL);
+    this.#end(CLOSE_CODE.abnormal);
   }
 
   async #run(network: Network, url: URL, protocol?: string): Promise<void> {
@@ -98,7 +98,7 @@ export class VirtualWebSocket {
     } else if (opcode === OPCODE.ping) this.#sendFrame(OPCODE.pong, payload);
     else if (opcode === OPCODE.close) {
       if (this.readyState === OPEN) this.#sendFrame(OPCODE.close, payload.subarray(0, 2));
-      this.#end(payload.length < 2 ? NO_STATUS : payload[0]! << 8 | payload[1]!);
+      this.#end(payload.length < 2 ? CLOSE_CODE.noStatus : payload[0]! << 8 | payload[1]!);
     }
   }
 
@@ -115,7 +115,7 @@ export class VirtualWebSocket {
 
   #fail({ message }: Error): undefined {
     if (this.readyState === CONNECTING) this.#emit("error", { message });
-    this.#end(ABNORMAL);
+    this.#end(CLOSE_CODE.abnormal);
   }
 
   #end(code: number): void {
@@ -139,14 +139,15 @@ interface Frame {
 
 async function readFrame(reader: SocketReader): Promise<Frame> {
   const [first = 0, short = 0] = await reader.bytes(2);
-  const length = short < 126
-    ? short
-    : (await reader.bytes(short === 126 ? 2 : 8)).reduce((sum, byte) => sum * 256 + byte, 0);
+  const length = short < 126 ? short : integerOf(await reader.bytes(short === 126 ? 2 : 8));
   return { opcode: first & 0x0f, payload: await reader.bytes(length) };
 }
 
-const [CONNECTING, OPEN, CLOSING, CLOSED]: readonly [number, number, number, number] = [0, 1, 2, 3];
-const [NORMAL, NO_STATUS, ABNORMAL] = [1_000, 1_005, 1_006];
+const CONNECTING = 0;
+const OPEN = 1;
+const CLOSING = 2;
+const CLOSED = 3;
+const CLOSE_CODE = { normal: 1_000, noStatus: 1_005, abnormal: 1_006 } as const;
 const OPCODE = { text: 1, binary: 2, close: 8, ping: 9, pong: 10 } as const;
 const FINAL = 0x80;
 const MASKED = 0x80;

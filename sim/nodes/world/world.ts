@@ -70,7 +70,7 @@ export class World {
 
   /** Ends the run with an exception that no code has caught. */
   readonly onUncaught = (error: unknown): void => {
-    this.fail("exception", error instanceof Error ? error.stack ?? error.message : String(error));
+    this.fail("exception", stackOf(error));
   };
 
   /** A rejection that nobody handles would end the process of a real node. */
@@ -128,3 +128,8 @@ export class World {
 }
 
 const POLL_MS = 50;
+
+/** Returns all that is known of an exception, as the evidence of a broken promise. */
+export function stackOf(error: unknown): string {
+  return error instanceof Error ? error.stack ?? error.message : String(error);
+}
