@@ -24,6 +24,9 @@ export interface Target {
   readonly dice: Dice;
 }
 
+/** The longest wait of a fault for the moment at which it strikes. */
+const WRITE_WAIT_MS_MAX = 1_000;
+
 /** All classes of faults. */
 export const FAULTS: readonly Fault[] = [
   {
@@ -46,7 +49,8 @@ export const FAULTS: readonly Fault[] = [
       await nextOperation(site, machine);
       if (process === undefined) return;
       process.beforeSend = (to) => {
-        if (site.isHeld || [...site.machines].some(({ address }) => address === to)) return true;
+        const isToPeer = [...site.machines].some(({ address }) => address === to);
+        if (site.isHeld || isToPeer) return true;
         process.beforeSend = () => false;
         site.world.queue.after(0, () => process.isAlive && machine.kill());
         site.world.spawn(() => site.startAfter(machine, durationMs));
@@ -178,12 +182,10 @@ async function nextOperation({ world }: Site, { drive }: Machine): Promise<void>
   await Promise.race([promise, world.sleep(WRITE_WAIT_MS_MAX)]);
 }
 
-const WRITE_WAIT_MS_MAX = 1_000;
-
 function drawCut(site: Site, { machine, dice }: Target): Cut {
-  const others = [...site.machines].filter((each) => each !== machine).map(({ address }) =>
-    address
-  );
+  const others = [...site.machines]
+    .filter((each) => each !== machine)
+    .map(({ address }) => address);
   const inside = new Set([machine.address]);
   const shape = dice.pick(["alone", "alone", "with its clients", "group", "link", "mute", "deaf"]);
   const other = dice.pick(others);

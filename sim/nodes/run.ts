@@ -113,24 +113,24 @@ class Run {
     workload: Workload,
     { name, stormMs }: { name: string; stormMs: number },
   ): Promise<void> {
-    const [site, world, operator] = [this.#site, this.#world, this.#operator];
-    const { plan } = site;
+    const operator = this.#operator;
+    const { site } = operator;
+    const { world, plan } = site;
     const endMs = world.nowMs + stormMs;
     let isOver = false;
     const repeat = (part: string, meanMs: number, task: (dice: Dice) => Promise<void>) => {
       const dice = world.diceFor(`${name} ${part}`);
       world.spawn(async () => {
-        for (
+        for (;;) {
           await world.sleep(dice.waitMs(meanMs));
-          !isOver;
-          await world.sleep(dice.waitMs(meanMs))
-        ) {
+          if (isOver) return;
           world.spawn(() => task(dice));
         }
       });
     };
     const isStormy = () => !site.isHeld && world.nowMs < endMs;
-    const [faults, procedures] = [this.#planned(FAULTS), this.#planned(PROCEDURES)];
+    const faults = this.#planned(FAULTS);
+    const procedures = this.#planned(PROCEDURES);
     repeat("requests", plan.requestMs, () => workload.act());
     repeat("faults", plan.faultMs, async (dice) => {
       if (isStormy()) await causeFault(site, { faults, dice });
@@ -154,13 +154,16 @@ class Run {
 
   /** Ends the faults, and waits for the procedures and the requests. */
   async #calmDown(workload: Workload): Promise<void> {
-    const [site, world, { jobs }] = [this.#site, this.#world, this.#operator];
+    const { site, jobs } = this.#operator;
+    const { world } = site;
     world.note("the storm is over");
     workload.endWatches();
     const isCalm = () => {
       // A fault that was drawn in the storm may strike a little later.
-      if (!site.isHeld) site.endFaults();
-      if (!site.isHeld) site.startEnabled();
+      if (!site.isHeld) {
+        site.endFaults();
+        site.startEnabled();
+      }
       return jobs.size === 0 && workload.open.size === 0 && site.isSetUp;
     };
     if (await world.until(isCalm, CALM_MS_MAX)) return;

@@ -9,6 +9,7 @@ import { openKv } from "@raftkv/denokv";
 import { listDenoKvEntries } from "../clients/deno_kv_client.ts";
 import type { LedgerState } from "../clients/ledger.ts";
 import { connectOptionsOf, listEntries } from "../clients/native_client.ts";
+import type { Entry } from "../clients/store_client.ts";
 import type { Job } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 import type { Site } from "../site/site.ts";
@@ -59,14 +60,14 @@ export function checkRestored(
   { before, after, revision }: { before: LedgerState; after: LedgerState; revision: number },
 ): void {
   for (const keyspace of ["keys", "deno_kv"] as const) {
-    const [wanted, found] = [
-      before[keyspace].filter((entry) => entry.revision <= revision),
-      after[keyspace],
-    ]
-      .map((entries) => new Set(entries.map((entry) => JSON.stringify(entry))));
-    const [different] = wanted!.symmetricDifference(found!);
+    const wanted = setOf(before[keyspace].filter((entry) => entry.revision <= revision));
+    const [different] = wanted.symmetricDifference(setOf(after[keyspace]));
     if (different === undefined) continue;
-    const verb = wanted!.has(different) ? "lacks" : "has";
+    const verb = wanted.has(different) ? "lacks" : "has";
     world.fail("backup", `The store that continues from revision ${revision} ${verb} ${different}`);
   }
+}
+
+function setOf(entries: readonly Entry[]): Set<string> {
+  return new Set(entries.map((entry) => JSON.stringify(entry)));
 }

@@ -17,7 +17,7 @@ export function connectOptionsOf(program: Program): ConnectOptions {
     timeoutMs,
     discover: endpoints.length > 1,
     fetch: new HttpClient(network, process, "resending").fetch,
-    // The client knows such a one of Deno and Node, but not of browsers.
+    // The client has a `fetch` that sends once in Deno and Node, and none in browsers.
     ...dice.chance(0.5) ? { fetchOnce: new HttpClient(network, process, "pooled").fetch } : {},
     random: dice.random,
     timers: timersOf(process),

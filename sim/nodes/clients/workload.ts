@@ -23,14 +23,20 @@ import {
 } from "./request.ts";
 import { Failure, type FencedWrite, type Program, type StoreClient } from "./store_client.ts";
 
-/** The kinds of clients, and the share of each that knows only one node. */
-const CLIENTS: readonly (readonly [(program: Program) => StoreClient, number])[] = [
-  [(program) => nativeClient(program, "WebSocket"), 0.3],
-  [(program) => nativeClient(program, "HTTP"), 0.6],
-  [(program) => new PlainClient(program), 1],
-  [(program) => new PlainClient(program), 1],
-  [(program) => new EtcdClient(program), 1],
-  [denoKvClient, 0.3],
+interface ClientKind {
+  readonly create: (program: Program) => StoreClient;
+  /** The share of its programs that know only one node. */
+  readonly oneNodeShare: number;
+}
+
+/** One program of each row runs at a time. */
+const CLIENTS: readonly ClientKind[] = [
+  { create: (program) => nativeClient(program, "WebSocket"), oneNodeShare: 0.3 },
+  { create: (program) => nativeClient(program, "HTTP"), oneNodeShare: 0.6 },
+  { create: (program) => new PlainClient(program), oneNodeShare: 1 },
+  { create: (program) => new PlainClient(program), oneNodeShare: 1 },
+  { create: (program) => new EtcdClient(program), oneNodeShare: 1 },
+  { create: denoKvClient, oneNodeShare: 0.3 },
 ];
 
 /** The mean number of requests after which a program gives way to a new one, with present addresses. */
@@ -110,22 +116,23 @@ export class Workload {
   #drawUser(): User {
     const dice = this.#dice;
     const { world, network, machines } = this.#site;
-    const place = Math.floor(dice.between(0, CLIENTS.length));
-    const known = this.#users[place];
+    const row = Math.floor(dice.between(0, CLIENTS.length));
+    const known = this.#users[row];
     if (known !== undefined && !dice.chance(1 / REQUESTS_OF_A_PROGRAM)) return known;
-    const [create, loneShare] = CLIENTS[place]!;
-    const number = this.#processes.push(new Process(world, `10.1.0.${place + 1}`));
+    const { create, oneNodeShare } = CLIENTS[row]!;
+    const process = new Process(world, `10.1.0.${row + 1}`);
+    const number = this.#processes.push(process);
     const urls = dice.shuffled(machines).map(({ url }) => url);
     const program: Program = {
       network,
-      process: this.#processes.at(-1)!,
+      process,
       dice: world.diceFor(`program ${this.#name} ${number}`),
-      endpoints: dice.chance(loneShare) ? urls.slice(0, 1) : urls,
+      endpoints: dice.chance(oneNodeShare) ? urls.slice(0, 1) : urls,
       timeoutMs: Math.round(dice.scaled(800, 5_000)),
     };
     const client = create(program);
     const at = program.endpoints.length === 1 ? ` at ${new URL(urls[0]!).hostname}` : "";
-    return this.#users[place] = { name: `c${number} (${client.name}${at})`, client, program };
+    return this.#users[row] = { name: `c${number} (${client.name}${at})`, client, program };
   }
 
   async #write(user: User): Promise<void> {
@@ -145,7 +152,7 @@ export class Workload {
     const found = await attemptWithLeader(this.#site, request, () => user.client.get(write.key));
     if (found instanceof Failure) return;
     this.ledger.check(known, found);
-    this.#onAnswer(found?.revision ?? 0);
+    this.#onAnswer(found?.revision);
   }
 
   async #useRegister(user: User): Promise<void> {
@@ -156,14 +163,17 @@ export class Workload {
     const answer = await attemptWithLeader(
       this.#site,
       { user, what: isWrite ? `put ${key}` : `get ${key}` },
-      async () =>
-        isWrite ? (await client.put(key, value), value) : (await client.get(key))?.value ?? 0,
+      async () => {
+        if (!isWrite) return (await client.get(key))?.value ?? 0;
+        await client.put(key, value);
+        return value;
+      },
     );
     if (answer instanceof Failure) {
       return end({ kind: answer.outcome === "unknown" ? "unknown" : "failed" });
     }
     end({ kind: "answered", answer });
-    this.#onAnswer(0);
+    this.#onAnswer();
   }
 
   async #count(user: User): Promise<void> {
@@ -212,7 +222,7 @@ export class Workload {
     }
     checkRevision(result.revision);
     this.ledger.counts.push({ by: name, ...result });
-    this.#onAnswer(0);
+    this.#onAnswer();
   }
 
   async #watch(user: User): Promise<void> {
@@ -230,9 +240,8 @@ export class Workload {
           else {
             // The real client may name the revision of a write of its own instead of "now".
             if (client.isPlain) checkRevision(message.revision);
-            this.ledger.watches.push(
-              watched = { by: name, startRevision: message.revision, events: [] },
-            );
+            watched = { by: name, startRevision: message.revision, events: [] };
+            this.ledger.watches.push(watched);
           }
         }
       } catch (error) {
@@ -272,7 +281,8 @@ export class Workload {
     };
   }
 
-  #onAnswer(revision: number): void {
+  /** Counts a success. `revision` is one that every later linearizable read must reach. */
+  #onAnswer(revision = 0): void {
     this.answered++;
     this.ledger.revision = Math.max(this.ledger.revision, revision);
   }

@@ -116,20 +116,20 @@ export async function inspectBackup(bytes: Uint8Array): Promise<Backup> {
 /** The time after which the operator interrupts a download that stands still. */
 const BACKUP_MS_MAX = 5_000;
 
-/** It gives up if a write has an unknown outcome, or the history is compacted. */
+/** Gives up at any failure, such as a write of unknown outcome or a compacted history. */
 async function rollBack(job: Job): Promise<void> {
   const { operator, site } = job;
   const prefix = `${job.name.replace(" ", "")}/`;
   const keys = ["a", "b", "c", "d"].map((name) => prefix + name);
-  const harm = await operator.command(async (kv) => {
+  const revision = await operator.command(async (kv) => {
     const written = await Promise.all(keys.slice(1).map((key) => kv.put(key, 1)));
     await Promise.all([kv.put(keys[0]!, 2), kv.put(keys[1]!, 2), kv.delete(keys[2]!)]);
-    return Math.max(...written.map(({ revision }) => revision));
+    return Math.max(...written.map((each) => each.revision));
   });
-  if (harm instanceof Failure) return;
+  if (revision instanceof Failure) return;
   await job.pause(10, 3_000);
   const entries = await operator.command(async (kv) => {
-    await kv.applyRollback(await kv.planRollback({ prefix, to: harm }));
+    await kv.applyRollback(await kv.planRollback({ prefix, to: revision }));
     return await listEntries(kv, prefix);
   });
   if (entries instanceof Failure) return;
@@ -146,30 +146,33 @@ const SMALL_QUOTA_BYTES = 1_048_576;
 /** Writes ballast until the store refuses it, or has more than `sizeBytes` of it. */
 async function fill(job: Job, sizeBytes: number): Promise<void> {
   for (let count = 0; count * BALLAST_VALUE.length <= sizeBytes; count++) {
-    const isFull = await job.insist("a write of ballast", async () => {
-      const result = await job.operator.command((kv) => kv.put(BALLAST + count, BALLAST_VALUE));
-      return result instanceof Failure ? result.code === "quota_exceeded" || result : false;
-    });
-    if (isFull) return;
+    if (!await maybePut(job, { key: BALLAST + count, value: BALLAST_VALUE })) return;
   }
+}
+
+/** Repeats a write until the store takes it, or refuses it for its quota. Returns whether it took it. */
+function maybePut(
+  job: Job,
+  { key, value }: { readonly key: string; readonly value: string | number },
+): Promise<boolean> {
+  return job.insist(`a write of ${key}`, async () => {
+    const result = await job.operator.command((kv) => kv.put(key, value));
+    if (!(result instanceof Failure)) return true;
+    return result.code === "quota_exceeded" ? false : result;
+  });
 }
 
 /** A member comes back with a quota below the store's size, until the operator gives it more. */
 async function addSmallHost(job: Job): Promise<void> {
-  const { site, operator } = job;
+  const { site } = job;
   await fill(job, SMALL_QUOTA_BYTES);
   await site.turn();
   const machine = job.take("lose");
   if (machine === undefined) return;
   await startEmpty(job, machine, { "quota-bytes": `${SMALL_QUOTA_BYTES}` });
   await untilVoter(job, machine, () => /quota/.test(machine.run?.waitsFor ?? ""));
-  const result = await job.insist("a write beside the small host", async () => {
-    const written = await operator.command((kv) => kv.put("small", 1));
-    return written instanceof Failure && written.code === "quota_exceeded"
-      ? written.message
-      : written;
-  });
-  if (site.store.configurations.isSettledVoter(machine.nodeId) || typeof result === "string") {
+  const hasRoom = await maybePut(job, { key: "small", value: 1 });
+  if (site.store.configurations.isSettledVoter(machine.nodeId) || !hasRoom) {
     site.world.fail(
       "quota",
       `${machine.name} has too little memory, and it votes or its quota counts`,

@@ -125,9 +125,8 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
       if (original === undefined) return;
       // A copy that joins is simply a new member, and one that lists no other member a new cluster.
       const list = original.flags["cluster"] ?? "";
-      if (![...job.site.members].some((each) => each !== original && list.includes(each.url))) {
-        return;
-      }
+      const others = [...job.site.members].filter((each) => each !== original);
+      if (!others.some(({ url }) => list.includes(url))) return;
       const clone = job.site.addMachine();
       clone.flags = original.flags;
       if (job.site.plan.heals && job.dice.chance(0.7)) {
@@ -198,7 +197,7 @@ export async function untilVoter(
   await job.until(`the vote of ${machine.name}`, () => {
     correctUrls(job, machine);
     const { nodeId } = machine;
-    return hasReason() || !dismissed.has(nodeId) && configurations.isSettledVoter(nodeId);
+    return hasReason() || (!dismissed.has(nodeId) && configurations.isSettledVoter(nodeId));
   });
 }
 
@@ -211,10 +210,8 @@ export function joinFlags({ site, dice }: Job, machine: Machine): Flags {
 /** Gives a node `--join` with present URLs once no other member is at any URL that it knows. */
 function correctUrls(job: Job, machine: Machine): void {
   const { site } = job;
-  if (
-    site.isHeld || knowsMember(job, machine) || site.members.size === 1 && site.members.has(machine)
-  ) return;
-  // A member that is about to be removed may be the only one that is left to name.
+  if (site.isHeld || knowsMember(job, machine)) return;
+  // The list may stay the same: no other member is left, or only one that is about to be removed.
   const joined = machine.flags["join"] ?? "";
   if ([...site.members].every((each) => each === machine || joined.includes(each.url))) return;
   const { id: _id, cluster: _cluster, ...kept } = machine.flags;
@@ -265,27 +262,21 @@ async function seeOff(job: Job, machine: Machine): Promise<void> {
   job.site.retire(machine);
 }
 
-interface Twins {
-  readonly original: Machine;
-  readonly clone: Machine;
-}
-
 /** The clone stays for a while, in which others may restart the original or faults may hit it. */
 async function runEmptyClone(job: Job, clone: Machine): Promise<void> {
   const { site } = job;
-
   clone.wipe(site.store.revision);
   clone.start();
   await job.pause(4_000, 15_000);
-  await job.until(
-    `a word from ${clone.name}`,
-    () => clone.hasFailed || !!clone.run?.waitsFor,
-  );
-  if (!clone.hasFailed) site.world.hit("an empty clone waits");
+  await job.until(`the reason for which ${clone.name} waits`, () => !!clone.run?.waitsFor);
+  site.world.hit("an empty clone waits");
 }
 
 /** Two processes with the same votes are safe only while the others hear the first: no fault overlaps. */
-async function runCloneWithData(job: Job, { original, clone }: Twins): Promise<void> {
+async function runCloneWithData(
+  job: Job,
+  { original, clone }: { readonly original: Machine; readonly clone: Machine },
+): Promise<void> {
   const { site } = job;
   await site.hold(async () => {
     site.startEnabled();
