@@ -67,7 +67,7 @@ export const FAULTS: readonly Fault[] = [
     async cause(site, { dice }) {
       const machines = [...site.machines];
       for (const machine of machines) machine.cutPower();
-      await Promise.all(machines.map((each) => site.startAfter(each, dice.scaled(100, 4_000))));
+      await Promise.all(machines.map((each) => site.startAfter(each, dice.logUniform(100, 4_000))));
     },
   },
   {
@@ -126,7 +126,7 @@ export const FAULTS: readonly Fault[] = [
     what: "all packets are late",
     share: 0.3,
     async cause({ world, network }, { durationMs, dice }) {
-      network.extraMsMax = dice.scaled(5, 400);
+      network.extraMsMax = dice.logUniform(5, 400);
       await world.sleep(durationMs / 2);
       network.extraMsMax = 0;
     },
@@ -136,7 +136,7 @@ export const FAULTS: readonly Fault[] = [
     what: "a disk is slow, or hangs",
     share: 0.4,
     async cause({ world }, { machine, durationMs, dice }) {
-      machine.drive.extraMs = dice.chance(0.3) ? Infinity : dice.scaled(5, 200);
+      machine.drive.extraMs = dice.chance(0.3) ? Infinity : dice.logUniform(5, 200);
       await world.sleep(durationMs / 2);
       machine.drive.extraMs = 0;
     },
@@ -146,7 +146,7 @@ export const FAULTS: readonly Fault[] = [
     what: "a processor is so slow that all work runs in slices",
     share: 0.4,
     async cause({ world, plan }, { machine, durationMs, dice }) {
-      machine.slowDown(dice.scaled(0.5, 3) / plan.workMs);
+      machine.slowDown(dice.logUniform(0.5, 3) / plan.workMs);
       await world.sleep(durationMs);
       machine.slowDown(1);
     },
@@ -162,7 +162,7 @@ export async function causeFault(
   const fault = dice.pick(faults);
   if (fault === undefined) return;
   const machine = (dice.chance(0.3) ? site.leader : undefined) ?? dice.pick([...site.machines])!;
-  const durationMs = dice.scaled(300, 15_000);
+  const durationMs = dice.logUniform(300, 15_000);
   site.world.note(`fault: ${fault.name} at ${machine.name}, ${Math.round(durationMs)} ms`);
   await fault.cause(site, { machine, durationMs, dice });
 }

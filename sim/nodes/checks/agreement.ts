@@ -45,8 +45,8 @@ function viewOf({ run }: Machine): string {
 /** Reads all keys with a prefix, in both keyspaces. */
 export async function readLedger(job: Job, prefix: string): Promise<LedgerState> {
   const { operator, site } = job;
-  const keys = await job.insist("a list", () => operator.command((kv) => listEntries(kv, prefix)));
-  const entries = await job.insist("a list of Deno KV", async () => {
+  const keys = await job.retry("a list", () => operator.command((kv) => listEntries(kv, prefix)));
+  const entries = await job.retry("a list of Deno KV", async () => {
     const endpoints = [...site.members].map(({ url }) => url);
     using kv = await openKv(connectOptionsOf(operator.programFor(endpoints)));
     return await listDenoKvEntries(kv, prefix);

@@ -23,10 +23,12 @@ export async function checkMajority(operator: Operator, dice: Dice): Promise<voi
   const { site } = operator;
   const { world, network } = site;
   await site.hold(async () => {
-    const core = drawMajority(site, dice);
-    if (core === null) return;
-    const others = [...site.machines].filter((each) => each.run !== null && !core.includes(each));
-    world.note(`check: ${core.map(({ name }) => name)} must serve`);
+    const majority = drawMajority(site, dice);
+    if (majority === null) return;
+    const others = [...site.machines].filter((each) =>
+      each.run !== null && !majority.includes(each)
+    );
+    world.note(`check: ${majority.map(({ name }) => name)} must serve`);
     const cutOff = others.filter(() => dice.chance(0.4)).map(({ address }) => address);
     const cut: Cut = (from, to) => cutOff.includes(from) || cutOff.includes(to);
     network.cuts.add(cut);
@@ -34,10 +36,10 @@ export async function checkMajority(operator: Operator, dice: Dice): Promise<voi
       if (dice.chance(0.5)) machine.kill();
       else machine.cutPower();
     }
-    await demandService(operator, core);
+    await demandService(operator, majority);
     network.cuts.delete(cut);
     for (const machine of others) {
-      world.spawn(() => site.startAfter(machine, dice.scaled(50, 8_000)));
+      world.spawn(() => site.startAfter(machine, dice.logUniform(50, 8_000)));
     }
   });
 }
@@ -48,33 +50,33 @@ function drawMajority({ machines, store }: Site, dice: Dice): Machine[] | null {
   // Nobody can connect to a member whose new address the cluster has not learnt.
   const isFound = ({ nodeId, url }: Machine) =>
     committed.members.some((member) => member.id === nodeId && member.url === url);
-  let core = dice.shuffled(machines).filter((machine) =>
+  let majority = dice.shuffled(machines).filter((machine) =>
     machine.isEnabled && !machine.isStray && isFound(machine)
   );
   const isQuorum = (some: readonly Machine[]) =>
     store.configurations.isQuorum(some.map(({ nodeId }) => nodeId));
-  if (!isQuorum(core)) return null;
+  if (!isQuorum(majority)) return null;
   // Most of the time it keeps the nodes that have had the least time to learn of each other.
   const uptimeOf = ({ run }: Machine) => run?.healthyMs ?? 0;
-  if (dice.chance(0.7)) core.sort((a, b) => uptimeOf(b) - uptimeOf(a));
-  for (const machine of core) {
-    const fewer = core.filter((each) => each !== machine);
-    if (isQuorum(fewer)) core = fewer;
+  if (dice.chance(0.7)) majority.sort((a, b) => uptimeOf(b) - uptimeOf(a));
+  for (const machine of majority) {
+    const fewer = majority.filter((each) => each !== machine);
+    if (isQuorum(fewer)) majority = fewer;
   }
-  return core;
+  return majority;
 }
 
-async function demandService(operator: Operator, core: readonly Machine[]): Promise<void> {
+async function demandService(operator: Operator, majority: readonly Machine[]): Promise<void> {
   const { site } = operator;
   const { world, store: { configurations } } = site;
-  await Promise.all(core.filter(({ run }) => run?.isStopping).map((machine) => machine.stop()));
-  for (const machine of core) machine.start();
-  const isBehind = core.some(({ configuration }) =>
-    core.some(({ nodeId }) => configuration?.members.every(({ id }) => id !== nodeId))
+  await Promise.all(majority.filter(({ run }) => run?.isStopping).map((machine) => machine.stop()));
+  for (const machine of majority) machine.start();
+  const isBehind = majority.some(({ configuration }) =>
+    majority.some(({ nodeId }) => configuration?.members.every(({ id }) => id !== nodeId))
   );
-  const waiting = new Map(core.map((machine) => [machine, "no response yet"]));
+  const waiting = new Map(majority.map((machine) => [machine, "no response yet"]));
   let isOver = false;
-  for (const machine of core) {
+  for (const machine of majority) {
     world.spawn(async () => {
       while (!isOver && waiting.has(machine)) {
         const failure = await probe(operator, machine);
@@ -85,7 +87,7 @@ async function demandService(operator: Operator, core: readonly Machine[]): Prom
     });
   }
   // A change that was on its way may take the majority, or a vote, from these machines.
-  const isMajority = () => configurations.isQuorum(core.map(({ nodeId }) => nodeId));
+  const isMajority = () => configurations.isQuorum(majority.map(({ nodeId }) => nodeId));
   const owing = () =>
     [...waiting].filter(([{ nodeId }]) => isVoter(configurations.committed, nodeId!));
   const hasEnded = await world.until(() => owing().length === 0 || !isMajority(), SERVING_MS_MAX);
@@ -97,7 +99,7 @@ async function demandService(operator: Operator, core: readonly Machine[]): Prom
       [`Not within ${SERVING_MS_MAX} ms:`, ...reasons, site.describe()].join("\n"),
     );
   } else if (isMajority()) {
-    if (core.length < site.members.size) world.hit("a bare majority serves");
+    if (majority.length < site.members.size) world.hit("a bare majority serves");
     if (isBehind) world.hit("a majority serves although a voter's log lacks another");
   }
 }

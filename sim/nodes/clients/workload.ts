@@ -128,7 +128,7 @@ export class Workload {
       process,
       dice: world.diceFor(`program ${this.#name} ${number}`),
       endpoints: dice.chance(oneNodeShare) ? urls.slice(0, 1) : urls,
-      timeoutMs: Math.round(dice.scaled(800, 5_000)),
+      timeoutMs: Math.round(dice.logUniform(800, 5_000)),
     };
     const client = create(program);
     const at = program.endpoints.length === 1 ? ` at ${new URL(urls[0]!).hostname}` : "";
@@ -231,7 +231,7 @@ export class Workload {
     const checkRevision = this.#pastCheckOf(user);
     const watch = new AbortController();
     this.#watches.add(watch);
-    program.process.after(this.#dice.scaled(300, 10_000), () => watch.abort(OVER));
+    program.process.after(this.#dice.logUniform(300, 10_000), () => watch.abort(OVER));
     await attempt(this.#site, { user, what: "watch" }, async () => {
       let watched: Watched | undefined;
       try {
@@ -258,7 +258,7 @@ export class Workload {
     const lock = client.isPlain ? "etcd" : "the client";
     const writes = this.#fenced.get(lock) ?? [];
     this.#fenced.set(lock, writes);
-    const holdMs = this.#dice.scaled(10, 2_500);
+    const holdMs = this.#dice.logUniform(10, 2_500);
     await attempt(this.#site, { user, what: "lock" }, () =>
       client.withLock!(async (write) => {
         const first = await write();

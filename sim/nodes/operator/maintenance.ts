@@ -71,11 +71,11 @@ export const MAINTENANCE_PROCEDURES: readonly Procedure[] = [
       if (dice.chance(0.5)) await addSmallHost(job);
       await fill(job, Infinity);
       await job.pause(100, 3_000);
-      await job.insist(
+      await job.retry(
         "the deletion of the ballast",
         () => operator.command((kv) => kv.deletePrefix(BALLAST)),
       );
-      await job.insist(
+      await job.retry(
         "a large write after the deletion",
         () => operator.command((kv) => kv.put("large", BALLAST_VALUE)),
       );
@@ -88,7 +88,7 @@ export const MAINTENANCE_PROCEDURES: readonly Procedure[] = [
 export async function saveBackup(job: Job): Promise<Backup> {
   const { operator, site } = job;
   const least = operator.acknowledgedRevision();
-  const bytes = await job.insist("a backup", () =>
+  const bytes = await job.retry("a backup", () =>
     operator.command(async (kv) => {
       const stream = await kv.backup();
       const broken = noResponse("The download broke off");
@@ -155,7 +155,7 @@ function maybePut(
   job: Job,
   { key, value }: { readonly key: string; readonly value: string | number },
 ): Promise<boolean> {
-  return job.insist(`a write of ${key}`, async () => {
+  return job.retry(`a write of ${key}`, async () => {
     const result = await job.operator.command((kv) => kv.put(key, value));
     if (!(result instanceof Failure)) return true;
     return result.code === "quota_exceeded" ? false : result;

@@ -31,7 +31,7 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
       if (former === null) return;
       job.machines.delete(machine);
       former.isEnabled = true;
-      await seeOff(job, former);
+      await retireAfterExit(job, former);
       if (former.hasFailed) {
         job.site.world.hit("the old directory of a healed member returns in vain");
       }
@@ -54,7 +54,7 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
       job.site.members.add(machine);
       job.machines.delete(machine);
       job.site.world.hit("a member is replaced");
-      await seeOff(job, old);
+      await retireAfterExit(job, old);
     },
   },
   {
@@ -79,7 +79,7 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
       if (machine === undefined) return;
       const id = machine.nodeId!;
       dismiss(job, machine);
-      await job.insist(`the removal of ${id}`, async () => {
+      await job.retry(`the removal of ${id}`, async () => {
         const result = await operator.command(async (kv) =>
           await kv.changeMembers({ remove: [id], expectedIndex: (await kv.members()).index })
         );
@@ -89,7 +89,7 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
       });
       site.members.delete(machine);
       site.world.hit("a member is removed");
-      await seeOff(job, machine);
+      await retireAfterExit(job, machine);
     },
   },
   {
@@ -250,7 +250,7 @@ function dismiss({ site }: Job, machine: Machine): void {
 }
 
 /** Checks that a former member exits, also if it is started again, and takes its machine away. */
-async function seeOff(job: Job, machine: Machine): Promise<void> {
+async function retireAfterExit(job: Job, machine: Machine): Promise<void> {
   if (machine.isEnabled || job.dice.chance(0.5)) {
     machine.start();
     await job.until(

@@ -138,12 +138,12 @@ export class Job {
 
   /** Waits for a random time, and then for the operator's turn. */
   async pause(leastMs: number, mostMs: number): Promise<void> {
-    await this.site.world.sleep(this.dice.scaled(leastMs, mostMs));
+    await this.site.world.sleep(this.dice.logUniform(leastMs, mostMs));
     await this.site.turn();
   }
 
   /** Repeats a request until it succeeds. */
-  async insist<T>(what: string, request: () => Promise<T | Failure>): Promise<T> {
+  async retry<T>(what: string, request: () => Promise<T | Failure>): Promise<T> {
     for (;;) {
       const result = await orFailure(request());
       if (!(result instanceof Failure)) return result;
@@ -155,7 +155,7 @@ export class Job {
 
   /** Waits until a node serves linearizable reads, as `ready` of the manual does. */
   async ready(machine: Machine): Promise<void> {
-    await this.insist(`a read at ${machine.name}`, () => this.operator.curl(machine).get("ready"));
+    await this.retry(`a read at ${machine.name}`, () => this.operator.curl(machine).get("ready"));
   }
 }
 

@@ -32,7 +32,7 @@ export class Dice {
   }
 
   /** Returns a number from `least` up to `most`, with each order of magnitude equally likely. */
-  scaled(least: number, most: number): number {
+  logUniform(least: number, most: number): number {
     return logUniform(this.random, { least, most });
   }
 

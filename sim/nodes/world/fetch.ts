@@ -1,5 +1,5 @@
 /**
- * `fetch` over the virtual network, with the habits and the errors of Deno's.
+ * `fetch` over the virtual network, with the behaviour and the errors of Deno's.
  *
  * @module
  */
@@ -17,20 +17,20 @@ import { requestHead, type ResponseHead, SocketReader } from "./socket_reader.ts
  * - `resending`: as Deno, it sends a request again if a kept connection breaks before the response,
  *   and reports only the second failure.
  */
-export type Habit = "single" | "pooled" | "resending";
+export type ConnectionUse = "single" | "pooled" | "resending";
 
 /** The HTTP/1.1 client of a process. */
 export class HttpClient {
   readonly #network: Network;
   readonly #process: Process;
-  readonly #habit: Habit;
+  readonly #use: ConnectionUse;
   /** The idle connections by host and port. */
   readonly #pool = new Map<string, SocketReader[]>();
 
-  constructor(network: Network, process: Process, habit: Habit) {
+  constructor(network: Network, process: Process, use: ConnectionUse) {
     this.#network = network;
     this.#process = process;
-    this.#habit = habit;
+    this.#use = use;
   }
 
   /** Sends a request whose body is a string, bytes or absent. */
@@ -55,7 +55,7 @@ export class HttpClient {
       signal.addEventListener("abort", close);
       const finish = (isReusable: boolean) => {
         signal.removeEventListener("abort", close);
-        if (!isReusable || this.#habit === "single") close();
+        if (!isReusable || this.#use === "single") close();
         else this.#pool.set(url.host, [...this.#pool.get(url.host) ?? [], reader]);
       };
       try {
@@ -66,7 +66,7 @@ export class HttpClient {
         finish(false);
         signal.throwIfAborted();
         const isUnanswered = kept !== undefined && reader.receivedBytes === receivedBytes;
-        if (this.#habit !== "resending" || !isUnanswered) throw failure(url, "SendRequest", error);
+        if (this.#use !== "resending" || !isUnanswered) throw failure(url, "SendRequest", error);
       }
     }
   }

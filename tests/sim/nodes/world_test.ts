@@ -1,4 +1,4 @@
-// The virtual processes, sockets and `fetch` have the habits of the real ones.
+// The virtual processes, sockets and `fetch` behave as the real ones do.
 
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { HttpClient } from "../../../sim/nodes/world/fetch.ts";
@@ -73,10 +73,10 @@ test("after a power cut the other side learns nothing until it sends", async (sc
   await assertRejects(() => socket.receive(), Error, "reset");
 });
 
-for (const [habit, phase] of [["resending", "Connect"], ["pooled", "SendRequest"]] as const) {
-  test(`a ${habit} fetch whose server dies with the request fails in ${phase}`, async (scene) => {
+for (const [use, phase] of [["resending", "Connect"], ["pooled", "SendRequest"]] as const) {
+  test(`a ${use} fetch whose server dies with the request fails in ${phase}`, async (scene) => {
     const { world, network, client, server, port } = scene;
-    const { fetch } = new HttpClient(network, client, habit);
+    const { fetch } = new HttpClient(network, client, use);
     world.spawn(async () => {
       const reader = new SocketReader(await port.accept());
       await reader.head();
