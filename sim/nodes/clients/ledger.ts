@@ -19,6 +19,8 @@ export interface LedgerWrite {
   readonly by: string;
   /** The revision that the client was told, or the outcome of the failure. */
   end: number | Outcome;
+  /** The revision with which a linearizable read has shown it; null until one has. */
+  readRevision: number | null;
 }
 
 /** The number of keys that a read has shown at a revision. */
@@ -62,6 +64,7 @@ export class Ledger {
       keyspace,
       by,
       end: "unknown",
+      readRevision: null,
     };
     this.#writes.push(write);
     return write;
@@ -74,8 +77,8 @@ export class Ledger {
     );
   }
 
-  /** Checks a linearizable read of a key against the end that its write had when the read began. */
-  check({ key, value, by, end }: LedgerWrite, found: Entry | null): void {
+  /** Checks a linearizable read of a key against what was known of its write when the read began. */
+  check({ key, value, by, end, readRevision }: LedgerWrite, found: Entry | null): void {
     const write = `The write of ${key} by ${by}`;
     const shown = JSON.stringify(found);
     if (found !== null && end === "not_applied") {
@@ -87,6 +90,11 @@ export class Ledger {
       this.#world.fail("exactlyOnce", `${write} took effect ${found.version} times`);
     } else if (typeof end === "number" && found?.revision !== end) {
       this.#world.fail("acknowledged", `${write} got revision ${end}, and a read shows ${shown}`);
+    } else if (readRevision !== null && found?.revision !== readRevision) {
+      this.#world.fail(
+        "fresh",
+        `${write} was read at revision ${readRevision}, and then as ${shown}`,
+      );
     } else if (found !== null && found.value !== value) {
       this.#world.fail("phantom", `${write} had the value ${value}, and a read shows ${shown}`);
     }
@@ -102,6 +110,10 @@ export class Ledger {
         this.#world.hit("a write of unknown outcome took effect");
       }
     }
+    const [unwritten] = new Set(found.keys()).difference(
+      new Set(this.#writes.map(({ key }) => key)),
+    );
+    if (unwritten !== undefined) this.#world.fail("phantom", `No client has written ${unwritten}`);
     const history = state.keys.toSorted((a, b) => a.revision - b.revision);
     for (const count of this.counts) this.#judgeCount(count, history);
     for (const watch of this.watches) this.#judgeWatch(watch, history);

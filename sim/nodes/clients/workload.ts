@@ -152,6 +152,7 @@ export class Workload {
     const found = await attemptWithLeader(this.#site, request, () => user.client.get(write.key));
     if (found instanceof Failure) return;
     this.ledger.check(known, found);
+    if (found !== null) write.readRevision = found.revision;
     this.#onAnswer(found?.revision);
   }
 

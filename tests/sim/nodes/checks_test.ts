@@ -40,6 +40,18 @@ Deno.test("the ledger finds a write that is lost, moved, repeated or stored afte
   assertBreaks("phantom", judged("not_applied", [STORED]));
 });
 
+Deno.test("the ledger finds a write that is gone or moved after a read, and a key without a write", () => {
+  const afterRead = (keys: Entry[]) => (world: World) => {
+    const ledger = new Ledger(world, "k");
+    ledger.begin("a client", "keys").readRevision = STORED.revision;
+    ledger.judge({ keys, deno_kv: [] });
+  };
+  assertBreaks(null, afterRead([STORED]));
+  assertBreaks("fresh", afterRead([]));
+  assertBreaks("fresh", afterRead([{ ...STORED, revision: 6 }]));
+  assertBreaks("phantom", judged(5, [STORED, { ...STORED, key: "k1" }]));
+});
+
 Deno.test("the ledger finds a count or an event that its revision does not explain", () => {
   const count = { by: "a client", revision: 5, count: 0 };
   assertBreaks("serializable", judged(5, [STORED], ({ counts }) => counts.push(count)));
