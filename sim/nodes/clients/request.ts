@@ -83,10 +83,10 @@ export async function attempt<T>(
 /** Sends a write or a linearizable read. A plain one must not fail for a change of leader. */
 export async function attemptWithLeader<T>(
   site: Site,
-  request: { readonly user: User; readonly what: string },
+  request: { readonly user: User; readonly what: string; readonly isWrite?: boolean },
   send: () => Promise<T>,
 ): Promise<T | Failure> {
-  const { user, what } = request;
+  const { user, what, isWrite = false } = request;
   const { world } = site;
   const destination = destinationOf(site, user);
   if (destination === null) return await attempt(site, request, send);
@@ -97,7 +97,7 @@ export async function attemptWithLeader<T>(
   const result = await attempt(site, request, send);
   if (!hasIds || !hasStayedUp(site, destination) || run.installs > installs) return result;
   if (!(result instanceof Failure)) {
-    if (before?.leaderId && run.status!.term > before.term) {
+    if (isWrite && before?.leaderId && run.status!.term > before.term) {
       world.hit("a plain write outlives a change of leader");
     }
   } else if (LEADERLESS.has(result.code) && world.nowMs < endMs) {

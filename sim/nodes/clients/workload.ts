@@ -138,7 +138,7 @@ export class Workload {
   async #write(user: User): Promise<void> {
     const write = this.ledger.begin(user.name, user.client.keyspace);
     const { key, value } = write;
-    const request = { user, what: `put ${key}` };
+    const request = { user, what: `put ${key}`, isWrite: true };
     const result = await attemptWithLeader(this.#site, request, () => user.client.put(key, value));
     write.end = result instanceof Failure ? result.outcome : result;
     if (!(result instanceof Failure)) this.#onAnswer(result);
@@ -163,7 +163,7 @@ export class Workload {
     const { value, end } = this.#registers.begin(client.keyspace, { client: name, isWrite });
     const answer = await attemptWithLeader(
       this.#site,
-      { user, what: isWrite ? `put ${key}` : `get ${key}` },
+      { user, what: isWrite ? `put ${key}` : `get ${key}`, isWrite },
       async () => {
         if (!isWrite) return (await client.get(key))?.value ?? 0;
         await client.put(key, value);
