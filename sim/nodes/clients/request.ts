@@ -25,7 +25,7 @@ export interface Destination {
   readonly run: NodeRun;
 }
 
-/** The failures that faults and procedures explain. */
+/** The failures that faults and procedures explain in any run. */
 const EXPECTED: ReadonlySet<string> = new Set([
   "no_response",
   "no_leader",
@@ -34,7 +34,6 @@ const EXPECTED: ReadonlySet<string> = new Set([
   "stopping",
   "overloaded",
   "members_outdated",
-  "quota_exceeded",
   "session_expired",
   "lease_not_found",
   "compacted",
@@ -75,7 +74,9 @@ export async function attempt<T>(
     if (!(error instanceof Failure || error instanceof KvError)) throw error;
     const { code, outcome, message } = error;
     world.note(`${user.name} ${what}: ${code}, ${outcome}`);
-    if (!EXPECTED.has(code)) world.fail("exception", `${user.name} ${what}: ${code}: ${message}`);
+    const isExpected = EXPECTED.has(code) ||
+      (code === "quota_exceeded" && site.plan.faults.includes("quota"));
+    if (!isExpected) world.fail("exception", `${user.name} ${what}: ${code}: ${message}`);
     return new Failure(error);
   }
 }
