@@ -85,7 +85,8 @@ class Run {
     if (disaster === undefined) return;
     await this.#finish(disaster.name, async (job) => {
       const revision = await disaster.run(job);
-      checkRestored(site, { before, after: await readLedger(job, "first/ledger/"), revision });
+      const after = await readLedger(job, "first/ledger/");
+      checkRestored(this.#world, { before, after, revision });
     });
     this.#operator.backups = [];
     await this.#live("second", site.plan.stormMs / 2);

@@ -13,6 +13,7 @@ import type { Entry } from "../clients/store_client.ts";
 import type { Job } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 import type { Site } from "../site/site.ts";
+import type { World } from "../world/world.ts";
 import { SERVING_MS_MAX } from "./majority.ts";
 
 /** Waits until all members have the same revision and membership, with just these members as voters. */
@@ -56,7 +57,7 @@ export async function readLedger(job: Job, prefix: string): Promise<LedgerState>
 
 /** Checks that a new store has just the entries of the old one up to a revision. */
 export function checkRestored(
-  { world }: Site,
+  world: World,
   { before, after, revision }: { before: LedgerState; after: LedgerState; revision: number },
 ): void {
   for (const keyspace of ["keys", "deno_kv"] as const) {

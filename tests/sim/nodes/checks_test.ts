@@ -2,6 +2,7 @@
 
 import { assertEquals } from "@std/assert";
 import { configurationOf, type NodeId, type NodeStatus } from "@raftkv/core/raft";
+import { checkRestored } from "../../../sim/nodes/checks/agreement.ts";
 import { Ledger } from "../../../sim/nodes/clients/ledger.ts";
 import { Registers } from "../../../sim/nodes/clients/registers.ts";
 import type { Entry } from "../../../sim/nodes/clients/store_client.ts";
@@ -72,9 +73,35 @@ Deno.test("a register finds a read of a value that was overwritten before it", (
   });
 });
 
+Deno.test("a restored store must have the entries up to its revision, and no later one", () => {
+  const later = { ...STORED, key: "k1", revision: 6 };
+  const restored = (keys: Entry[]) => (world: World) =>
+    checkRestored(world, {
+      before: { keys: [STORED, later], deno_kv: [] },
+      after: { keys, deno_kv: [] },
+      revision: 5,
+    });
+  assertBreaks(null, restored([STORED]));
+  assertBreaks("backup", restored([]));
+  assertBreaks("backup", restored([STORED, later]));
+});
+
 const votersOf = (...ids: string[]) =>
   configurationOf(ids.map((id) => ({ id: id as NodeId, url: id })));
 const FOLLOWER = { id: "a", role: "follower", term: 1, revision: 1 } as NodeStatus;
+
+Deno.test("a term may have only one leader", () => {
+  const lead = (secondTerm: number) => (world: World) => {
+    const configuration = votersOf("a", "b", "c");
+    const store = new Store(world, configuration);
+    for (const [id, term] of [["a", 1], ["b", secondTerm]]) {
+      const status = { ...FOLLOWER, id, role: "leader", term } as NodeStatus;
+      store.observe(status, { index: 0, isCommitted: true, configuration });
+    }
+  };
+  assertBreaks(null, lead(2));
+  assertBreaks("oneLeader", lead(1));
+});
 
 Deno.test("a voter may leave only if the operator has given it up", () => {
   const replace = (dismissed: string) => (world: World) => {
