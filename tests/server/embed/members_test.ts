@@ -4,6 +4,7 @@ import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
 import { JoinRefusedError, type NodeEvent } from "@raftkv/server";
 import { Ports } from "../../../tools/harness/ports.ts";
+import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
 import { until } from "../../../tools/harness/until.ts";
 import { slow } from "../../support/needs.ts";
 
@@ -16,7 +17,7 @@ const counter = defineStateMachine({
 /** The directories and ports of three members. */
 class Places extends AsyncDisposableStack {
   readonly events: NodeEvent[] = [];
-  readonly root = this.adopt(Deno.makeTempDirSync(), (at) => Deno.remove(at, { recursive: true }));
+  readonly root = this.use(new TemporaryDirectory()).path;
   readonly #ports = this.use(new Ports());
 
   urlOf(at: number): string {

@@ -27,7 +27,9 @@ function open(options: Partial<ListenerOptions>) {
     address: { host: "127.0.0.1", port: 0 },
     limits: LISTENER_LIMITS,
     handle: () => ok(""),
-    ...{ onPeerSocket: () => {}, onClientSocket: () => {}, ...options },
+    onPeerSocket: () => {},
+    onClientSocket: () => {},
+    ...options,
   });
   return Object.assign(listener, { [Symbol.asyncDispose]: () => listener.close() });
 }

@@ -25,7 +25,9 @@ Deno.test("a node joins only when it can connect to all members", async () => {
   const { clusterId, nodeId, members } = await joinCluster({
     host: systemHost,
     run: "1",
-    ...{ urls: [`http://127.0.0.1:${door.addr.port}`], url: own, replaces: null },
+    urls: [`http://127.0.0.1:${door.addr.port}`],
+    url: own,
+    replaces: null,
     signal: AbortSignal.timeout(60_000),
     onEvent: (event) => {
       events.push(event);

@@ -24,7 +24,7 @@ import type { ProvenIntroduction } from "@raftkv/transport/internal";
 import { Introductions } from "../../../server/membership/introductions.ts";
 import { PeerConnections } from "../../../server/membership/peer_connections.ts";
 import { position, snapshot } from "../../../tools/harness/raft_messages.ts";
-import { hostWithClock } from "../../support/host.ts";
+import { ManualClock } from "../../support/host.ts";
 
 const urlOf = (id: string) => `http://${id}.test`;
 const directoryOf = (id: string) => `directory of ${id}`;
@@ -60,8 +60,7 @@ class Started implements Disposable {
   readonly #replica: Replica<unknown>;
   readonly #connections: PeerConnections;
   readonly #stop = new AbortController();
-  /** The timers that end the links to dropped peers. */
-  readonly #timers = new Set<() => void>();
+  readonly #clock = new ManualClock();
   #peers: readonly Peer[] = [];
 
   constructor(id: string, entries: readonly StoredEntry[], state: Partial<DurableState> = {}) {
@@ -84,14 +83,10 @@ class Started implements Disposable {
       isUp: (peer: string) => this.up.has(peer),
       close: () => Promise.resolve(),
     };
-    const setTimer = (_: number, ring: () => void) => {
-      this.#timers.add(ring);
-      return { cancel: () => void this.#timers.delete(ring), keepAlive: () => {} };
-    };
     const shared = { replica, transport, url: urlOf(id) };
     const connections = this.#connections = new PeerConnections({
       ...shared,
-      clock: hostWithClock({ setTimer }).clock,
+      clock: this.#clock,
       listed: [],
       knownMembers: [],
       signal: this.#stop.signal,
@@ -116,8 +111,7 @@ class Started implements Disposable {
 
   /** Returns the peers of the transport, once the links to dropped ones have ended. */
   peers(): readonly Peer[] {
-    for (const ring of this.#timers) ring();
-    this.#timers.clear();
+    this.#clock.advance(60_000);
     return this.#peers;
   }
 

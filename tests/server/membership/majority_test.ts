@@ -9,13 +9,14 @@ import { assertEquals } from "@std/assert";
 import type { MembersAnswer } from "@raftkv/core/api";
 import { loadNodeConfig, type RunningNode, startNode } from "@raftkv/server";
 import { Ports } from "../../../tools/harness/ports.ts";
+import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
 import { until } from "../../../tools/harness/until.ts";
 
 type Flags = Readonly<Record<string, string>>;
 
 /** Numbered hosts. Each keeps its directory and its settings, and has a port for each address. */
 class Cluster implements AsyncDisposable {
-  readonly #root = Deno.makeTempDirSync({ prefix: "raftkv_" });
+  readonly #files = new TemporaryDirectory();
   readonly #ports = new Ports();
   readonly #flags = new Map<number, Flags>();
   readonly #running = new Map<number, RunningNode>();
@@ -41,7 +42,7 @@ class Cluster implements AsyncDisposable {
     this.#flags.set(host, flags);
     const config = loadNodeConfig({
       flags: {
-        data: `${this.#root}/${host}`,
+        data: `${this.#files.path}/${host}`,
         "heartbeat-ms": "50",
         "election-timeout-ms-min": "300",
         "election-timeout-ms-max": "600",
@@ -65,7 +66,7 @@ class Cluster implements AsyncDisposable {
 
   async wipe(host: number): Promise<void> {
     await this.stop(host);
-    await Deno.remove(`${this.#root}/${host}`, { recursive: true });
+    await Deno.remove(`${this.#files.path}/${host}`, { recursive: true });
   }
 
   /** Waits until a node knows these as the only members, each as a voter at its present URL. */
@@ -99,7 +100,7 @@ class Cluster implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.stop(...this.#running.keys());
     this.#ports[Symbol.dispose]();
-    await Deno.remove(this.#root, { recursive: true });
+    this.#files[Symbol.dispose]();
   }
 }
 
