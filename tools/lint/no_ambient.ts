@@ -25,14 +25,28 @@ const TIMELESS: Readonly<Record<string, string>> = {
 };
 
 /** The further globals that lead out of a node. */
-const RUNTIME: readonly string[] =
-  "Deno process globalThis navigator console fetch MessageChannel Worker".split(" ");
+const RUNTIME: readonly string[] = [
+  "Deno",
+  "process",
+  "globalThis",
+  "navigator",
+  "console",
+  "fetch",
+  "MessageChannel",
+  "Worker",
+];
 
 /** The names by which RaftKV's packages offer the runtime. */
-const SYSTEM_DEFAULTS: readonly string[] =
-  "denoVfs makeDurably syncDirectory pauseFor systemTimers dialWs directWay readMemoryLimits".split(
-    " ",
-  );
+const SYSTEM_DEFAULTS: readonly string[] = [
+  "denoVfs",
+  "makeDurably",
+  "syncDirectory",
+  "pauseFor",
+  "systemTimers",
+  "dialWs",
+  "directWay",
+  "readMemoryLimits",
+];
 
 /** The modules of the runtime that only compute, and those of their exports that do if not all. */
 const COMPUTING: Readonly<Record<string, readonly string[] | "all">> = {
@@ -79,7 +93,7 @@ const INEXACT: ReadonlySet<string> = new Set(
 );
 
 /** Members whose every run must follow from its inputs. */
-const DETERMINISTIC: ReadonlySet<Member> = new Set<Member>(["core", "sim", "sim/nodes"]);
+const DETERMINISTIC: ReadonlySet<Member> = new Set<Member>(["core", "sim", "sim/nodes", "server"]);
 
 /** Stands for an import from `server/host/system_*`. */
 const SYSTEM_HOST = "the system host";
@@ -116,7 +130,7 @@ export const noAmbient: Deno.lint.Rule = {
     if (member === null || exempt === "all") return {};
     const banned = new Map(Object.entries(BANNED[member] ?? {}));
     const isHosted = member === "server";
-    const deterministic = isHosted || DETERMINISTIC.has(member);
+    const deterministic = DETERMINISTIC.has(member);
     const report = (node: Deno.lint.Node, { reason, name }: { reason: string; name: string }) => {
       if (exempt.includes(name)) return;
       context.report({ node, message: `${isHosted ? HOSTED : reason}: ${name}` });
@@ -143,7 +157,7 @@ export const noAmbient: Deno.lint.Rule = {
           report(node, { reason: CLOCK, name: text });
         }
         if (text === "Math.random") report(node, { reason: CHANCE, name: text });
-        // Only a run in one engine must be repeatable for the server.
+        // A run of the server must be repeatable only within one engine.
         if (!isHosted && INEXACT.has(text)) report(node, { reason: EXACT, name: text });
       },
       NewExpression(node) {

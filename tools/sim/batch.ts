@@ -6,9 +6,9 @@
 import { Marks, type SeedReport } from "@raftkv/sim";
 import { cpuUsage } from "node:process";
 import type { BatchOptions } from "./options.ts";
-import { shrunk } from "./replay.ts";
+import { showFailure } from "./replay.ts";
 import { type Simulator, SIMULATORS } from "./simulators.ts";
-import { failureLines, seedLine } from "./text.ts";
+import { seedLine } from "./text.ts";
 import type { Answer, WorkerRequest } from "./worker.ts";
 
 /** Number of seeds from which on a batch must reach all marks. */
@@ -84,8 +84,9 @@ export async function runBatch(options: BatchOptions): Promise<boolean> {
   const batch = new Batch(options);
   await Promise.all(Array.from({ length: options.jobs }, () => work(batch, options)));
   clearProgress();
+  // The failure that came first in the time of its run is the shortest to read.
   const [worst] = batch.failed.toSorted((a, b) => a.virtualMs - b.virtualMs);
-  if (worst !== undefined) await show(worst, options);
+  if (worst !== undefined) await showFailure(worst, options);
   const missed = missedBy(SIMULATORS[options.simulator], batch);
   for (const what of missed) console.log(`In ${batch.count} seeds ${what}`);
   console.log(batch.summary());
@@ -118,15 +119,6 @@ function work(batch: Batch, { simulator, limits }: BatchOptions): Promise<void> 
     worker.onerror = (event) => reject(new Error(`A worker ended: ${event.message}`));
     goOn();
   });
-}
-
-/** The failure that came first, in its run's time: the shortest to read. */
-async function show(
-  report: SeedReport,
-  { simulator, limits, shrink }: BatchOptions,
-): Promise<void> {
-  const smallest = shrink ? await shrunk(simulator, { report, limits }) : { report, limits };
-  for (const line of failureLines(simulator, smallest)) console.log(line);
 }
 
 /** Returns the marks and answers that so many seeds lack: without them a batch says too little. */

@@ -3,10 +3,10 @@
  *
  * @module
  */
-import type { Shrunk } from "@raftkv/sim";
+import type { SeedReport } from "@raftkv/sim";
 import { shrink } from "@raftkv/sim/internal";
-import { type SimulatorName, SIMULATORS } from "./simulators.ts";
-import type { ReplayOptions } from "./options.ts";
+import { SIMULATORS } from "./simulators.ts";
+import type { BatchOptions, ReplayOptions } from "./options.ts";
 import { failureLines, planFlags, seedLine } from "./text.ts";
 
 /** Runs it; returns whether every promise was kept. */
@@ -20,9 +20,7 @@ export async function replay(options: ReplayOptions): Promise<boolean> {
     if (marks.length > 0) console.log(`hit: ${marks.join(", ")}`);
     return true;
   }
-  const failed = options.shrink ? await shrunk(simulator, { report, limits }) : { report, limits };
-  for (const line of failureLines(simulator, failed)) console.log(line);
-  const page = failed.report.violation?.page;
+  const page = (await showFailure(report, options)).violation?.page;
   if (options.timeline !== null && page !== undefined) {
     Deno.writeTextFileSync(options.timeline, page);
     console.log(`What clients saw: ${options.timeline}`);
@@ -30,9 +28,18 @@ export async function replay(options: ReplayOptions): Promise<boolean> {
   return false;
 }
 
-/** Shrinks a failing run, and prints each step. */
-export function shrunk(simulator: SimulatorName, failed: Shrunk): Promise<Shrunk> {
-  return shrink(SIMULATORS[simulator], failed, (smaller) => {
-    console.error(`still fails: ${planFlags(simulator, smaller)}`);
-  });
+/** Prints a failing run, after shrinking it if that is asked for. Returns the report that it printed. */
+export async function showFailure(
+  report: SeedReport,
+  options: BatchOptions | ReplayOptions,
+): Promise<SeedReport> {
+  const { simulator, limits } = options;
+  let failed = { report, limits };
+  if (options.shrink) {
+    failed = await shrink(SIMULATORS[simulator], failed, (smaller) => {
+      console.error(`still fails: ${planFlags(simulator, smaller)}`);
+    });
+  }
+  for (const line of failureLines(simulator, failed)) console.log(line);
+  return failed.report;
 }
