@@ -16,11 +16,11 @@ const KEYS = 30;
 const VALUE = "x".repeat(400);
 
 /** A node alone, which keeps little of the past, and the most that its directory has taken. */
-async function alone(capacityBytes = Infinity) {
+async function alone({ capacityBytes = Infinity, seed = 1 } = {}) {
   const policy = { ageMsMax: 3_600_000, revisionsMax: 100_000, bytesMax: 3 * KEYS * VALUE.length };
   const machines: KvStateMachine[] = [];
   const cluster = new Cluster<CommandResult>({
-    seed: 3,
+    seed,
     size: 1,
     segmentBytesMax: SEGMENT_BYTES_MAX,
     snapshotLogBytesMin: LOG_BYTES,
@@ -85,15 +85,24 @@ Deno.test("a directory takes no more than five times the state and some log, and
   assert(vfs.usedBytes < 3 * SEGMENT_BYTES_MAX, `${vfs.usedBytes} bytes are left`);
 });
 
-Deno.test("on a disk with room for four times what is stored and some log, writes go on within seconds, without an operator", async () => {
-  const liveBytes = KEYS * VALUE.length;
-  const { commit, most } = await alone(4 * liveBytes + LOG_BYTES);
-  for (let n = 0; n < 3_000; n++) await commit(put(`k${n % KEYS}`, VALUE + n));
-  assert(most.waitMs < 10_000, `one write took ${most.waitMs} ms`);
+Deno.test("on a disk with room for the state, its keys once more and some log, writes go on within seconds, without an operator", async () => {
+  const overwrite = async (options: { capacityBytes?: number; seed: number }) => {
+    const { commit, most } = await alone(options);
+    for (let n = 0; n < 1_000; n++) await commit(put(`k${n % KEYS}`, VALUE + n));
+    return most;
+  };
+  for (const seed of [1, 2, 3, 4]) {
+    const roomy = await overwrite({ seed });
+    const logBytes = LOG_BYTES + 2 * SEGMENT_BYTES_MAX;
+    const capacityBytes = roomy.stateBytes + KEYS * VALUE.length + logBytes;
+    assert(capacityBytes < roomy.usedBytes, "the disk is too small for all snapshots");
+    const { waitMs } = await overwrite({ capacityBytes, seed });
+    assert(waitMs < 10_000, `with seed ${seed}, one write took ${waitMs} ms`);
+  }
 });
 
 Deno.test("a disk that is full of what is stored takes deletes, and writes within seconds of them", async () => {
-  const { commit, maybeCommit, most } = await alone(100_000);
+  const { commit, maybeCommit, most } = await alone({ capacityBytes: 100_000 });
   let count = 0;
   while (await maybeCommit([put(`k${count}`, VALUE)], 20_000)) count++;
   assert(count > 50, `${count} keys fill it`);
