@@ -63,7 +63,7 @@ export interface KnownCluster {
 
 /**
  * Asks the members for the id of their cluster if the list is not the one that the cluster began with.
- * Half a second without an answer is enough. A restored or recovered cluster differs on purpose.
+ * It waits 1.5 s for their answers. A restored or recovered cluster differs on purpose.
  * Empty members do not stop the node: only its answers keep them from founding a store.
  *
  * @returns Whether the check is complete: a member answered, or the list is the first one

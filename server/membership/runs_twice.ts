@@ -27,26 +27,27 @@ export class RunsTwiceError extends Error {
   }
 }
 
-/** A node that has a new URL and does not serve yet. */
-export interface MovedNode {
+/** A node that does not serve yet. */
+export interface StartingNode {
   readonly clusterId: string;
   readonly nodeId: NodeId;
   /** The node's URL in the log. */
-  readonly formerUrl: string;
+  readonly loggedUrl: string;
 }
 
 /**
- * Checks that the node does not answer at its former URL. Half a second without an answer is enough.
+ * Checks that no process answers as the node at its URL in the log. The handshake finds only a copy that
+ * dials, and the member with the largest id does not. A silent URL delays the start by 1.5 s.
  *
  * @throws {RunsTwiceError} if it does
  */
 export async function checkNotRunning(
-  node: MovedNode,
+  node: StartingNode,
   client: MembersClientOptions,
 ): Promise<void> {
-  const { nodeId, formerUrl } = node;
-  if (await isNodeAt(formerUrl, node, { ...client, timeoutMs: REQUEST_MS })) {
-    throw new RunsTwiceError(nodeId, `${formerUrl} still leads to`);
+  const { nodeId, loggedUrl } = node;
+  if (await isNodeAt(loggedUrl, node, { ...client, timeoutMs: REQUEST_MS })) {
+    throw new RunsTwiceError(nodeId, `${loggedUrl} still leads to`);
   }
 }
 

@@ -68,9 +68,8 @@ slow.test("of members that have forgotten what another remembers the majority go
 
 slow.test("a copy of a member that runs beside it ends, and the member stays", async () => {
   await using cluster = await Cluster.start();
-  // The node with the smaller id opens the connection of a pair: a copy of the node with the
-  // greatest id opens none.
-  const [member, other] = cluster.nodes;
+  // The member with the largest id dials no other, so no handshake meets its copy.
+  const [member, other] = cluster.nodes.toReversed();
   if (member === undefined || other === undefined) throw new Error("Cannot go on: Nobody is there");
   await other.client.put("a", 1);
   await cluster.settled();
