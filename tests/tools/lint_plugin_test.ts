@@ -154,6 +154,8 @@ Deno.test("no-ambient lets a node reach the runtime only through the system host
     'import { gunzip } from "node:zlib";',
     'await import("node:fs");',
     'export * from "node:fs";',
+    'import { walk } from "@std/fs/walk";',
+    "new WebSocket(url);",
     'import { systemHost } from "../host/system_host.ts";',
   ];
   const paths = ["server/node/a.ts", "server/host/system_a.ts", "server/embed/a.ts"];

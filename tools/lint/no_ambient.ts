@@ -161,6 +161,8 @@ export const noAmbient: Deno.lint.Rule = {
         if (!isHosted && INEXACT.has(text)) report(node, { reason: EXACT, name: text });
       },
       NewExpression(node) {
+        const dials = node.callee.type === "Identifier" && node.callee.name === "WebSocket";
+        if (isHosted && dials) report(node, { reason: HOSTED, name: "new WebSocket()" });
         if (deterministic && node.arguments.length === 0 && isDate(node.callee)) {
           report(node, { reason: CLOCK, name: "new Date()" });
         }
@@ -186,6 +188,7 @@ function ambientModuleOf(node: Import): string | null {
   if (source?.type !== "Literal" || typeof source.value !== "string") return null;
   if (source.value.includes("/system_")) return SYSTEM_HOST;
   const allowed = COMPUTING[source.value] ?? [];
+  if (source.value.startsWith("@std/fs")) return source.value;
   if (!source.value.startsWith("node:") || allowed === "all") return null;
   if (node.type !== "ImportDeclaration") return source.value;
   const isHarmless = node.importKind === "type" ||
