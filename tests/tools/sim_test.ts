@@ -83,6 +83,7 @@ for (
     ...["--seeds 0", "--seeds -1", "--seeds 1.5", "--seeds many", "--minutes 0", "--jobs 0"],
     ...["--seed -1", "--seed", "--from x", "--storm-ms -5", "--without rain", "--only drop,rain"],
     ...["--only drop --without crash", "--trace", "--timeline page.html", "--sede 17", "17"],
+    "--nodes --seed 17 --timeline page.html",
     ...["--seed 17 --seeds 5", "--seed 17 --minutes 1", "--nodes --only drop", "--only clone"],
   ]
 ) {

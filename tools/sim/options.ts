@@ -78,6 +78,9 @@ export function parseOptions(args: readonly string[]): Options {
   if (typeof limits === "string") return wrong(limits);
   if (numbers["storm-ms"] !== null) Object.assign(limits, { stormMsMax: numbers["storm-ms"] });
   const { shrink, trace, quiet, timeline = null } = flags;
+  if (timeline !== null && simulator === "nodes") {
+    return wrong("Cannot draw whole nodes: --timeline goes without --nodes");
+  }
   if (numbers.seed !== null) {
     const isMany = [numbers.seeds, numbers.minutes, numbers.from, numbers.jobs].some(
       Number.isFinite,

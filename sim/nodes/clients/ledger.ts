@@ -70,6 +70,12 @@ export class Ledger {
     return write;
   }
 
+  /** Returns the revision of the last acknowledged write to a keyspace, or 0. */
+  lastRevisionIn(keyspace: Keyspace): number {
+    const ends = this.#writes.filter((each) => each.keyspace === keyspace).map(({ end }) => end);
+    return Math.max(0, ...ends.filter((end) => typeof end === "number"));
+  }
+
   /** Returns one of the last writes to a keyspace. */
   recent(keyspace: Keyspace, dice: Dice): LedgerWrite | undefined {
     return dice.pick(

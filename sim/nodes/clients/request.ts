@@ -94,16 +94,27 @@ export async function attemptWithLeader<T>(
   const { run } = destination;
   const { installs, status: before } = run;
   const hasIds = run.node!.service.clusterVersion >= STATE_VERSIONS.proposalIds;
-  const endMs = world.nowMs + user.program.timeoutMs - EARLY_MS;
+  const { timeoutMs } = user.program;
+  const startMs = world.nowMs;
+  const endMs = startMs + timeoutMs - EARLY_MS;
   const result = await attempt(site, request, send);
   if (!hasIds || !hasStayedUp(site, destination) || run.installs > installs) return result;
   if (!(result instanceof Failure)) {
+    if (isWrite) run.plainWrites.push({ startMs, endMs: world.nowMs });
     if (isWrite && before?.leaderId && run.status!.term > before.term) {
       world.hit("a plain write outlives a change of leader");
     }
   } else if (LEADERLESS.has(result.code) && world.nowMs < endMs) {
     const leftMs = Math.round(endMs + EARLY_MS - world.nowMs);
     world.fail("leaderChange", `${user.name} ${what}: ${result.code} with ${leftMs} ms left`);
+  } else if (LEADERLESS.has(result.code) && isWrite) {
+    // The node has had the request since then at the latest, and proposes writes in their order.
+    const arrivedMs = world.nowMs - timeoutMs + EARLY_MS;
+    const later = run.plainWrites.find((each) => each.startMs > arrivedMs && each.endMs < endMs);
+    if (later !== undefined) {
+      const evidence = `${result.code}, although a later write succeeded at ${later.endMs} ms`;
+      world.fail("leaderChange", `${user.name} ${what}: ${evidence}`);
+    }
   }
   return result;
 }

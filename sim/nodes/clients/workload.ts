@@ -16,6 +16,7 @@ import { Registers } from "./registers.ts";
 import {
   attempt,
   attemptWithLeader,
+  type Destination,
   destinationOf,
   hasStayedUp,
   machineOf,
@@ -42,6 +43,17 @@ const CLIENTS: readonly ClientKind[] = [
 /** The mean number of requests after which a program gives way to a new one, with present addresses. */
 const REQUESTS_OF_A_PROGRAM = 12;
 
+/** The time after the last fault in which a watch must catch up, or end. */
+const DRAIN_MS_MAX = 40_000;
+
+interface OpenWatch {
+  readonly user: User;
+  readonly destination: Destination | null;
+  readonly end: AbortController;
+  /** The revision of its last message. */
+  revision: number;
+}
+
 /** Sends requests through every interface, and judges the answers. */
 export class Workload {
   readonly ledger: Ledger;
@@ -57,7 +69,8 @@ export class Workload {
   readonly #processes: Process[] = [];
   /** The writes under each lock. */
   readonly #fenced = new Map<string, FencedWrite[]>();
-  readonly #watches = new Set<AbortController>();
+  readonly #watches = new Set<OpenWatch>();
+  #isStormOver = false;
 
   /** @param name A word that no other workload of the run has. */
   constructor(site: Site, name: string) {
@@ -78,9 +91,10 @@ export class Workload {
     this.open.delete(request);
   }
 
-  /** Ends all watches. */
+  /** Ends each watch once it has delivered the writes that are acknowledged by now. */
   endWatches(): void {
-    for (const watch of this.#watches) watch.abort(OVER);
+    this.#isStormOver = true;
+    for (const watch of this.#watches) this.#site.world.spawn(() => this.#drain(watch));
   }
 
   /** Ends all programs. */
@@ -230,13 +244,22 @@ export class Workload {
     const { client, name, program } = user;
     if (client.watch === undefined) return;
     const checkRevision = this.#pastCheckOf(user);
-    const watch = new AbortController();
+    const end = new AbortController();
+    const watch: OpenWatch = {
+      user,
+      destination: destinationOf(this.#site, user),
+      end,
+      revision: 0,
+    };
     this.#watches.add(watch);
-    program.process.after(this.#dice.logUniform(300, 10_000), () => watch.abort(OVER));
+    program.process.after(this.#dice.logUniform(300, 10_000), () => {
+      if (!this.#isStormOver) end.abort(OVER);
+    });
     await attempt(this.#site, { user, what: "watch" }, async () => {
       let watched: Watched | undefined;
       try {
-        for await (const message of client.watch!(this.ledger.prefix, watch.signal)) {
+        for await (const message of client.watch!(this.ledger.prefix, end.signal)) {
+          watch.revision = message.revision;
           if (message.kind === "put") watched!.events.push(message);
           else {
             // The real client may name the revision of a write of its own instead of "now".
@@ -251,6 +274,25 @@ export class Workload {
       return watched?.events.length;
     });
     this.#watches.delete(watch);
+  }
+
+  async #drain(watch: OpenWatch): Promise<void> {
+    const site = this.#site;
+    const { user: { name, client, program }, destination } = watch;
+    const due = this.ledger.lastRevisionIn(client.keyspace);
+    // The real client finds another node by itself. A plain one may not notice that its node is gone.
+    const hasNode = () =>
+      client.isPlain
+        ? destination !== null && hasStayedUp(site, destination)
+        : [...site.members].some(({ url }) => program.endpoints.includes(url));
+    const isDone = () => watch.revision >= due || !this.#watches.has(watch) || !hasNode();
+    if (!await site.world.until(isDone, DRAIN_MS_MAX)) {
+      site.world.fail(
+        "watch",
+        `The watch of ${name} stands at revision ${watch.revision} of ${due}`,
+      );
+    }
+    watch.end.abort(OVER);
   }
 
   async #lock(user: User): Promise<void> {

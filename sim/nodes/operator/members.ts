@@ -7,6 +7,7 @@
 import { isVoter } from "@raftkv/core/raft";
 import { Failure } from "../clients/store_client.ts";
 import { DATA, type Flags, type Machine } from "../site/machine.ts";
+import type { Cut } from "../world/network.ts";
 import type { Job, Procedure } from "./operator.ts";
 
 const MEMBERS_MAX = 5;
@@ -100,7 +101,7 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
       const { site, operator } = job;
       // Members that move at once need a corrected list.
       const isAlone = [...operator.jobs].every((other) =>
-        other === job || !other.name.startsWith("move")
+        other === job || !other.name.startsWith("move ")
       );
       const machine = isAlone ? job.take("restart") : undefined;
       if (machine === undefined) return;
@@ -289,11 +290,20 @@ async function runCloneWithData(
     if (!await site.world.until(isLinked, CLONE_MS_MAX)) return;
     original.drive.copyTo(clone.drive, DATA);
     clone.expectedErrors = ["RunsTwiceError"];
+    // A clone that cannot ask its original must be found by a member that it dials.
+    const isHidden = others.some(({ nodeId }) => nodeId! > original.nodeId!) &&
+      job.dice.chance(0.7);
+    const firewall: Cut = (from, to) => from === clone.address && to === original.address;
+    if (isHidden) site.network.cuts.add(firewall);
     clone.start();
-    await site.world.until(() => clone.hasFailed, CLONE_MS_MAX);
-    if (clone.hasFailed) site.world.hit("a clone with data exits");
+    if (await site.world.until(() => clone.hasFailed, CLONE_MS_MAX)) {
+      site.world.hit("a clone with data exits");
+    } else {
+      site.world.fail("place", `${clone.name} runs on beside its original:\n${site.describe()}`);
+    }
+    site.network.cuts.delete(firewall);
     site.retire(clone);
   });
 }
 
-const CLONE_MS_MAX = 3_000;
+const CLONE_MS_MAX = 5_000;

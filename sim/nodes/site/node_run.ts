@@ -39,6 +39,8 @@ export class NodeRun {
   healthyMs = 0;
   /** The number of snapshots that it has received. */
   installs = 0;
+  /** The times of the writes of plain clients that it has acknowledged. */
+  readonly plainWrites: { readonly startMs: number; readonly endMs: number }[] = [];
   /** Whether it has served a stale read. */
   hasServedState = false;
   /** Whether it was told to stop. */

@@ -102,7 +102,8 @@ slow.test("empty nodes found no store while the member with the data refuses to 
   await places.runAlone();
   const ids = ["a", "b", "c"];
   const settings = { "election-timeout-ms-min": 4_000, "election-timeout-ms-max": 8_000 };
-  const refused = assertRejects(() => RaftKV.open({ ...places.optionsOf(0, ids), settings }));
+  const open = () => RaftKV.open({ ...places.optionsOf(0, ids), settings });
+  const refused = assertRejects(open, Error, "n1");
   await places.advised("list_ignored", 1);
   for (const at of [1, 2]) {
     places.use(await RaftKV.open({ ...places.optionsOf(at, ids), settings: PATIENT }));
