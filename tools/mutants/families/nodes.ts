@@ -95,8 +95,8 @@ export const NODES: readonly Mutant[] = [
     row: "own 208",
     bug: "empty members go on as a second store when the member with the data returns",
     file: "core/replica/second_store_guard.ts",
-    anchor: "this.#options.onFenced(fence);",
-    replacement: "",
+    anchor: "if (!isOnPurpose && provesLoss(peer, roster)) {",
+    replacement: "if (false) {",
     killer: seeds("I55"),
   },
   {
