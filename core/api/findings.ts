@@ -69,7 +69,8 @@ const SYNC_MS_MAX = 100;
 function silentMembers({ nodes, leaderId }: ClusterStatusAnswer): readonly Finding[] {
   const members = nodes.filter(({ waitsFor }) => waitsFor === undefined);
   const silent = members.filter(({ reachable }) => !reachable).map(({ id }) => id);
-  if (leaderId === null && 2 * silent.length >= members.length) {
+  // A new node that has received no entry yet knows no members.
+  if (leaderId === null && silent.length > 0 && 2 * silent.length >= members.length) {
     return [{
       kind: "member",
       level: "critical",

@@ -77,6 +77,10 @@ Deno.test("each trouble gives one finding with a remedy", () => {
   }
 });
 
+Deno.test("a node that knows no members yet does not advise a recovery", () => {
+  assertEquals(findingsOf({ ...SOUND, leaderId: null, nodes: [] }), []);
+});
+
 Deno.test("critical findings come first", () => {
   const findings = findingsOf({ ...SOUND, ...withPeer({ reachable: false }), shortOfRoom: true });
   assertEquals(findings.map(({ kind }) => kind), ["disk", "member"]);
