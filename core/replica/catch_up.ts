@@ -2,7 +2,7 @@
  * Keeps a node from going back in time. A node starts from a snapshot or from nothing, and must not
  * show that state to clients. It has its state once it has applied the last entry that its earlier
  * run recorded, which needs no leader. Without such a record it must apply a read index first, since
- * that covers all that the node can have shown before.
+ * that covers all that the node can have shown before. The only voter always does: it asks nobody.
  *
  * @module
  */
@@ -88,10 +88,7 @@ export class CatchUp {
   /** Fails the requests that have waited long enough. Those that need no other node wait longest. */
   expire(nowMs: number): void {
     if (this.#waiting.size === 0) return;
-    const { id, configuration: { voters, votersOutgoing } } = this.#node;
-    const isOnlyVoter = voters.length > 0 &&
-      [...voters, ...votersOutgoing].every((voter) => voter === id);
-    const needsOthers = !this.#isReplaying && !isOnlyVoter;
+    const needsOthers = !this.#isReplaying && !this.#isOnlyVoter;
     for (const [requestId, { deadlineMs, patienceEndMs }] of this.#waiting) {
       if (nowMs >= (needsOthers ? patienceEndMs : deadlineMs)) this.#fail(requestId, "no_leader");
     }
@@ -102,8 +99,15 @@ export class CatchUp {
     for (const requestId of this.#waiting.keys()) this.#fail(requestId, "stopping");
   }
 
+  get #isOnlyVoter(): boolean {
+    const { id, configuration: { voters, votersOutgoing } } = this.#node;
+    return voters.length > 0 && [...voters, ...votersOutgoing].every((voter) => voter === id);
+  }
+
+  /** The index up to which the node must apply its log; infinity if it needs a read index. */
   get #recordedIndex(): number {
-    return this.#options.lastApplied?.index ?? Infinity;
+    // A short program may end without a last record, run after run. A read index covers its whole log.
+    return this.#isOnlyVoter ? Infinity : this.#options.lastApplied?.index ?? Infinity;
   }
 
   /** Whether the node only has to apply entries that it knows to be committed. */

@@ -106,6 +106,16 @@ Deno.test("the only voter needs no record, and its requests wait for a slow disk
   assertEquals([harness.sync().end(waiting), harness.machine.lines.length], ["has_state", 5]);
 });
 
+// [Q-13]
+Deno.test("the only voter has its state only with its whole log, whatever it has recorded", () => {
+  const harness = new ReplicaHarness({ size: 1, term: 3, log: LOG, lastApplied: position([2, 3]) });
+  harness.diskHangs = true;
+  const waiting = harness.awaitState(900);
+  assertEquals(harness.wait(800).end(waiting), null);
+  harness.diskHangs = false;
+  assertEquals([harness.sync().end(waiting), harness.machine.lines.length], ["has_state", 5]);
+});
+
 // [Q-14]
 Deno.test("a node records its last applied entry once a second, and not while it is idle", () => {
   const harness = serving();
