@@ -17,7 +17,7 @@ import { metricsText } from "../service/metrics.ts";
 import { auditLog, TO_AUDIT } from "../operations/auth.ts";
 import { readCall } from "../operations/read.ts";
 import { execute } from "../operations/service_call.ts";
-import type { TimeLimit } from "../service/kv_service.ts";
+import type { KvService, TimeLimit } from "../service/kv_service.ts";
 import { failureOf } from "../operations/error_response.ts";
 import { newResponse } from "./adapter.ts";
 import { pacedStream } from "./paced_stream.ts";
@@ -54,13 +54,17 @@ export const readyzHandler: RouteHandler = async (c, route) => {
 
 /** Returns the reason for which a node with any state machine should get no requests, if it has one. */
 export async function whyNotReady(
-  node: HealthSource,
+  node: HealthSource & Pick<KvService, "membership">,
   read: (limit: TimeLimit) => Promise<unknown>,
 ): Promise<string | undefined> {
   // Kubernetes waits for a second.
   const readFailure = () =>
     read({ timeoutMs: 800 }).then(() => undefined, (thrown) => failureOf(thrown).code);
-  return healthOf(node).reason ?? await readFailure();
+  const reason = healthOf(node).reason ?? await readFailure();
+  // The cluster lacks a voter until then, so a rolling restart must not go on.
+  const isReplacing = node.membership().configuration.candidates
+    .some(({ id, replaces }) => id === node.nodeId && replaces !== null);
+  return reason ?? (isReplacing ? "not_voting" : undefined);
 }
 
 /** Responds to `/livez` or `/readyz`; with a 503 if there is a reason. */

@@ -120,8 +120,12 @@ slow.test("a node whose quota is too small stays a learner, is named, and stops 
   assertStringIncludes(await problemsAt(hosts, "n1"), "its quota of 8 MiB is too small");
   assertEquals(await rolesAt(hosts, "n1"), [...VOTERS, "n3 quota"]);
   await client.put("later", 1);
+  const readiness = async () =>
+    (await (await fetch(`http://127.0.0.1:${hosts.port("n3")}/readyz`)).json()).reason;
+  await until("the reason of its probe", async () => await readiness() === "not_voting");
   assert((await client.status()).memory!.quotaBytes > 8 * 2 ** 20);
   await hosts.stop("n3");
   await hosts.start("n3");
   await until("n3 to vote", async () => (await rolesAt(hosts, "n3")).join() === VOTERS.join());
+  await until("n3 to be ready", async () => await readiness() === undefined);
 });
