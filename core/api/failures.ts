@@ -154,7 +154,10 @@ export const FAILURES: Readonly<Record<FailureCode, FailureRow>> = {
   configuration_changed: row(409, "The membership has changed since `expectedIndex`."),
   already_member: row(409, "A member already has this URL."),
   not_a_learner: row(409, "Only a learner can be promoted."),
-  not_caught_up: retryable(409, "The learner is too far behind the leader's log to vote."),
+  not_caught_up: retryable(
+    409,
+    "The learner is too far behind the leader's log to vote, or its quota is too small.",
+  ),
   not_a_voter: row(409, "Only a voter can become leader."),
   no_voter_left: row(409, "The change would leave no voter."),
   voters_unreachable: retryable(409, "Too few of the new voters respond to the leader."),

@@ -36,7 +36,10 @@ export function memberRoutes(node: MemberRoutesNode, credentials: Credentials): 
   app.use(path, (c, next) => {
     const token = bearerIn(c.req.header("authorization"));
     if (token !== undefined && credentials.vouched.has(hashOf(token))) return next();
-    throw new ApiError("unauthenticated");
+    throw new ApiError(
+      "unauthenticated",
+      "The node accepts only the token of its root token file.",
+    );
   });
   app.get(path, async (c) => {
     const { consistency, timeout = TIMEOUT_MS_DEFAULT } = members.parse(c.req.query());

@@ -119,6 +119,11 @@ function whyWaiting(result: MembersResult): string {
       "To add the node to that cluster, start it with --join in place of --id and --cluster. If " +
       "not, compare --cluster of both";
   }
+  const isDenied = result.kind === "refused" && result.error.code === "unauthenticated";
+  if (isDenied) {
+    return "It refuses this node, which needs the cluster secret and, with TLS, a certificate from " +
+      `the cluster's CA: ${result.error.message}`;
+  }
   const reason = result.kind === "refused" ? result.error.message : result.reason;
   return `It may have the cluster's data, so a new cluster needs its answer: ${reason}`;
 }

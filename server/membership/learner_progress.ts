@@ -14,8 +14,8 @@ import type { Clock } from "../host/host.ts";
 export interface LearnerProgressOptions {
   readonly clock: Clock;
   readonly replica: Replica<unknown>;
-  /** The URL under which others reach the node. */
-  readonly url: string;
+  /** Returns the URL that the cluster has for the node, which a leader dials. */
+  readonly registeredUrl: () => string;
   /** Whether the node's quota is too small for the state. */
   readonly lacksMemory: () => boolean;
   /** Returns the status of every member; null for one that does not answer. */
@@ -68,7 +68,7 @@ export class LearnerProgressReporter {
   }
 
   #reportWait(): void {
-    const { replica, url, lacksMemory, onEvent } = this.#options;
+    const { replica, registeredUrl, lacksMemory, onEvent } = this.#options;
     const isLeaderless = replica.leaderId === null && this.#role !== "learner";
     this.#leaderlessCount = isLeaderless ? this.#leaderlessCount + 1 : 0;
     const isUnreached = this.#leaderlessCount > QUIET_REPORTS;
@@ -79,7 +79,8 @@ export class LearnerProgressReporter {
     const problem = waitsFor === "quota"
       ? "Its memory quota is too small for the store. Restart it with more memory or a larger " +
         "--quota-bytes, or delete keys"
-      : `No leader reaches it at ${url}. Check --advertise, the firewall, and that the cluster has a leader`;
+      : `No leader reaches it at ${registeredUrl()}. If that is not its URL, start it with the right ` +
+        "--advertise. Else check the firewall, and that the cluster has a leader";
     onEvent({ kind: "awaits_promotion", waitsFor, problem });
   }
 

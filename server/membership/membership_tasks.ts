@@ -96,7 +96,9 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
       replica,
       signal,
       onEvent,
-      url: options.url,
+      registeredUrl: () =>
+        [...replica.members, ...options.knownMembers].find(({ id }) => id === replica.id)?.url ??
+          options.url,
       lacksMemory: () => service.lacksMemory(replica.id),
       statuses: async () => {
         const members = await service.clusterStatus({ timeoutMs: timing.electionTimeoutMsMin });

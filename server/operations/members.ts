@@ -261,7 +261,8 @@ async function checkReached(
   },
 ): Promise<void> {
   const found = await service.runAt(url, { timeoutMs: Math.min(timeoutMs, REACH_MS_MAX) });
-  const advice = "It may be a clone: to add it under its own address, start it with --join.";
+  const advice =
+    "It may be a clone: to add it, start it with --join and its own URL as --advertise.";
   if ("reason" in found) {
     const message = `The node is not reached at ${url} (${found.reason}). ${advice}`;
     throw new ApiError("voters_unreachable", message);

@@ -16,7 +16,7 @@ function reportsOf(configurations: readonly typeof STRANGER[]): string[] {
   const reporter = new LearnerProgressReporter({
     clock: systemHost.clock,
     replica: replica as unknown as Replica<unknown>,
-    url: "http://n2",
+    registeredUrl: () => "http://n2",
     lacksMemory: () => false,
     statuses: () => Promise.resolve([]),
     signal: AbortSignal.abort(),

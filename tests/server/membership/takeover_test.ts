@@ -3,6 +3,7 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { findingsOf } from "@raftkv/core/api/findings";
 import { ConfigError, type NodeEvent } from "@raftkv/server";
+import { Ports } from "../../../tools/harness/ports.ts";
 import { until } from "../../../tools/harness/until.ts";
 import { slow } from "../../support/needs.ts";
 import { Hosts, IDS } from "./hosts.ts";
@@ -86,6 +87,18 @@ slow.test("a learner that the leader does not reach at its URL replaces nobody, 
   await hosts.start("n2");
   await until("n2 to heal", async () => (await rolesAt(hosts, "n2")).join() === VOTERS.join());
   await hosts.ended("clone", "It was removed");
+});
+
+slow.test("a learner names the URL that the leader dials, also if its settings have another", async () => {
+  await using hosts = new Hosts();
+  await hosts.found("old", IDS);
+  using unused = new Ports();
+  const mistyped = `https://localhost:${unused.numbers[0]}`;
+  await hosts.startWith("clone", { join: hosts.url("n1"), advertise: mistyped });
+  await hosts.stop("clone");
+  hosts.site.events.length = 0;
+  await hosts.startWith("clone", { join: hosts.url("n1") });
+  await reported(hosts, "awaits_promotion", `No leader reaches it at ${mistyped}.`);
 });
 
 slow.test("an empty node heals under a new URL only if the cluster knows its member there", async () => {
