@@ -91,20 +91,7 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
       },
       onRefused: (error) => onEvent({ kind: "internal_error", error }),
     }),
-    new LearnerProgressReporter({
-      clock,
-      replica,
-      signal,
-      onEvent,
-      registeredUrl: () =>
-        [...replica.members, ...options.knownMembers].find(({ id }) => id === replica.id)?.url ??
-          options.url,
-      lacksMemory: () => service.lacksMemory(replica.id),
-      statuses: async () => {
-        const members = await service.clusterStatus({ timeoutMs: timing.electionTimeoutMsMin });
-        return members.map(({ status }) => status);
-      },
-    }),
+    learnerProgressOf(options),
   ];
   const { snapshotIndex } = replica.status();
   watchListedCluster(
@@ -127,6 +114,23 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
   };
   onTurn();
   return onTurn;
+}
+
+function learnerProgressOf(options: MembershipTaskOptions): LearnerProgressReporter {
+  const { host: { clock }, replica, service, timing, knownMembers, url, signal, onEvent } = options;
+  return new LearnerProgressReporter({
+    clock,
+    replica,
+    signal,
+    onEvent,
+    registeredUrl: () =>
+      [...replica.members, ...knownMembers].find(({ id }) => id === replica.id)?.url ?? url,
+    lacksMemory: () => service.lacksMemory(replica.id),
+    statuses: async () => {
+      const members = await service.clusterStatus({ timeoutMs: timing.electionTimeoutMsMin });
+      return members.map(({ status }) => status);
+    },
+  });
 }
 
 const REQUEST_MS = 5_000;
