@@ -15,13 +15,16 @@ import { until } from "../../tools/harness/until.ts";
 import { assertDatabase } from "./golden_database.ts";
 import { GOLDEN, GOLDEN_PORTS, GOLDEN_SETS, unpack, unpackFile } from "./golden_set.ts";
 import { assertAsNoted, type Noted, readNoted } from "./noted.ts";
+import { slow } from "../support/needs.ts";
 
 const MEMBERS = ["n1", "n2", "n4"];
 
 for (const format of GOLDEN_SETS) {
   const set = new URL(`${format}/`, GOLDEN);
+  // Each set takes seconds of several processes.
+  const { test } = format === "v4/12989dbe" ? Deno : slow;
 
-  Deno.test(`${format}: three members' directories go on as the cluster that they were`, async () => {
+  test(`${format}: three members' directories go on as the cluster that they were`, async () => {
     using _ports = await goldenPorts();
     await using nodes = new Nodes();
     for (const member of MEMBERS) {
@@ -33,7 +36,7 @@ for (const format of GOLDEN_SETS) {
     await assertAllThere(nodes, { set, isNoted: () => true });
   });
 
-  Deno.test(`${format}: a backup begins a new cluster with all that was in it`, async () => {
+  test(`${format}: a backup begins a new cluster with all that was in it`, async () => {
     using ports = new Ports();
     await using nodes = new Nodes();
     const backup = `${nodes.directory}/backup`;

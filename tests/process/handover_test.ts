@@ -17,7 +17,7 @@ async function stopCleanly(node: ServedNode): Promise<void> {
   assertEquals(await node.ended(), { code: 0, said: "" });
 }
 
-Deno.test("a leader that is stopped hands over: no write fails, and no timeout is waited for", async () => {
+slow.test("a leader that is stopped hands over: no write fails, and no timeout is waited for", async () => {
   await using cluster = await Cluster.startSteady();
   const leader = await cluster.leader();
   await using load = new Load({ urls: cluster.urls, prefix: "k", clients: 16, writes: 2_000 });

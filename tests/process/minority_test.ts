@@ -68,7 +68,7 @@ async function testMinority(cluster: Cluster, survivor: ServedNode): Promise<voi
   assertEquals((await client.health()).status, "ok");
 }
 
-Deno.test("a leader left alone answers 503 until another node is back", async () => {
+slow.test("a leader left alone answers 503 until another node is back", async () => {
   await using cluster = await Cluster.start();
   await testMinority(cluster, await cluster.leader());
 });

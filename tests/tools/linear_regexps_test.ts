@@ -5,6 +5,7 @@ import { assert, assertEquals } from "@std/assert";
 import { walkSync } from "@std/fs/walk";
 import { MEMBERS, ROOT } from "../../tools/lint/source_file.ts";
 import { requireLargePackage } from "../support/large_package.ts";
+import { slow } from "../support/needs.ts";
 
 // The build for browsers starts no programs.
 const { checkSync } = requireLargePackage("recheck@4.5.0", "lib/browser.js");
@@ -62,7 +63,7 @@ function faultsIn(path: string, code: string): string[] {
   return faults;
 }
 
-Deno.test("every regular expression of the product is linear", () => {
+slow.test("every regular expression of the product is linear", () => {
   const faults: string[] = [];
   const options = { includeDirs: false, includeSymlinks: false } as const;
   for (const member of MEMBERS) {

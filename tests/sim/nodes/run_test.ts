@@ -22,6 +22,6 @@ async function runSeeds(from: number, count: number): Promise<void> {
   assert(answered >= count * answeredMeanMin, `${answered} requests were answered`);
 }
 
-Deno.test("whole nodes keep their promises, and a seed is one run", () => runSeeds(1, 10));
+Deno.test("whole nodes keep their promises, and a seed is one run", () => runSeeds(1, 4));
 
-slow.test("whole nodes keep their promises in further seeds", () => runSeeds(11, 60));
+slow.test("whole nodes keep their promises in further seeds", () => runSeeds(5, 66));
