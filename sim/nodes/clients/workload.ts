@@ -280,11 +280,13 @@ export class Workload {
     const site = this.#site;
     const { user: { name, client, program }, destination } = watch;
     const due = this.ledger.lastRevisionIn(client.keyspace);
-    // The real client finds another node by itself. A plain one may not notice that its node is gone.
-    const hasNode = () =>
-      client.isPlain
-        ? destination !== null && hasStayedUp(site, destination)
-        : [...site.members].some(({ url }) => program.endpoints.includes(url));
+    const hasNode = () => {
+      // A plain client may not notice that its node is gone.
+      if (client.isPlain) return destination !== null && hasStayedUp(site, destination);
+      // The real one finds another, but waits 15 s at each address that is silent.
+      const isInTime = program.endpoints.length === 1 || site.network.silent.size <= 1;
+      return isInTime && [...site.members].some(({ url }) => program.endpoints.includes(url));
+    };
     const isDone = () => watch.revision >= due || !this.#watches.has(watch) || !hasNode();
     if (!await site.world.until(isDone, DRAIN_MS_MAX)) {
       site.world.fail(

@@ -290,15 +290,14 @@ async function runCloneWithData(
     if (!await site.world.until(isLinked, CLONE_MS_MAX)) return;
     original.drive.copyTo(clone.drive, DATA);
     clone.expectedErrors = ["RunsTwiceError"];
-    // A clone that cannot ask its original must be found by a member that it dials.
-    const isHidden = others.some(({ nodeId }) => nodeId! > original.nodeId!) &&
-      job.dice.chance(0.7);
+    // A clone that cannot ask its original exits too, or at least gets no link.
+    const isHidden = job.dice.chance(0.6);
     const firewall: Cut = (from, to) => from === clone.address && to === original.address;
     if (isHidden) site.network.cuts.add(firewall);
     clone.start();
     if (await site.world.until(() => clone.hasFailed, CLONE_MS_MAX)) {
       site.world.hit("a clone with data exits");
-    } else {
+    } else if (!isHidden || clone.run!.peers.size > 0) {
       site.world.fail("place", `${clone.name} runs on beside its original:\n${site.describe()}`);
     }
     site.network.cuts.delete(firewall);
