@@ -5,7 +5,7 @@
  */
 
 import { KvError, RawValue } from "@raftkv/client";
-import { CommandFailure, reasonOf, saysRefused, UsageError } from "../failures.ts";
+import { CommandFailure, isInDoubt, reasonOf, saysRefused, UsageError } from "../failures.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { REMEDIES } from "./remedies.ts";
 import { type Style, styleOf } from "./style.ts";
@@ -113,7 +113,7 @@ function reportOf(error: unknown): Report {
   if (error instanceof KvError) return reportOfRequest(error);
   if (error instanceof UsageError) return { ...certain, code: "usage", exitCode: EXIT.usage };
   if (error instanceof CommandFailure) {
-    const outcome = error.exitCode === EXIT.unknown ? "unknown" : "not_applied";
+    const outcome = isInDoubt(error) ? "unknown" : "not_applied";
     return { ...certain, outcome, code: error.code, exitCode: error.exitCode };
   }
   if (error instanceof Error && error.name === "LostLogError") {
