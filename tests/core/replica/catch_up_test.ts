@@ -97,23 +97,16 @@ Deno.test("a request that waits for other nodes leaves its client time to ask on
   assertEquals(harness.replies.length, 3, "the node's own read gets no reply");
 });
 
-Deno.test("the only voter needs no record, and its requests wait for a slow disk", () => {
-  const harness = new ReplicaHarness({ size: 1, term: 3, log: LOG, lastApplied: null });
-  harness.diskHangs = true;
-  const waiting = harness.awaitState(900);
-  assertEquals(harness.wait(800).end(waiting), null);
-  harness.diskHangs = false;
-  assertEquals([harness.sync().end(waiting), harness.machine.lines.length], ["has_state", 5]);
-});
-
 // [Q-13]
-Deno.test("the only voter has its state only with its whole log, whatever it has recorded", () => {
-  const harness = new ReplicaHarness({ size: 1, term: 3, log: LOG, lastApplied: position([2, 3]) });
-  harness.diskHangs = true;
-  const waiting = harness.awaitState(900);
-  assertEquals(harness.wait(800).end(waiting), null);
-  harness.diskHangs = false;
-  assertEquals([harness.sync().end(waiting), harness.machine.lines.length], ["has_state", 5]);
+Deno.test("the only voter has its state only with its whole log, with a record or without", () => {
+  for (const lastApplied of [null, position([2, 3])]) {
+    const harness = new ReplicaHarness({ size: 1, term: 3, log: LOG, lastApplied });
+    harness.diskHangs = true;
+    const waiting = harness.awaitState(900);
+    assertEquals(harness.wait(800).end(waiting), null);
+    harness.diskHangs = false;
+    assertEquals([harness.sync().end(waiting), harness.machine.lines.length], ["has_state", 5]);
+  }
 });
 
 // [Q-14]
