@@ -185,6 +185,16 @@ Deno.test("an import reports not_applied only if it has stored nothing", () =>
     assertEquals(await outcomeOf(good), "not_applied");
   }));
 
+Deno.test("auth enable that fails after its change does not report not_applied", () =>
+  against(async (run, cluster) => {
+    const token = { name: "root", roles: ["root"], expires: null };
+    const status = { enabled: false, audit: false, token, revision: 1 };
+    cluster.fault = ({ path }) =>
+      path.endsWith("/tokens") ? failure("permission_denied") : Response.json(status);
+    const { error } = JSON.parse((await run(["auth", "enable", "--json"])).stderr);
+    assertEquals([error.code, error.outcome], ["permission_denied", "unknown"]);
+  }));
+
 Deno.test("a write whose result cannot be printed does not report not_applied", () =>
   against(async (_, cluster) => {
     const surroundings = new FakeSurroundings(["put", "a", "1", "--json"], {

@@ -6,6 +6,9 @@
 
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { run } from "@raftkv/cli";
+import { moveFailure } from "../../cli/commands/deno_kv/copy.ts";
+import { failureOf } from "../../cli/commands/etcd/target.ts";
+import type { CommandFailure } from "../../cli/failures.ts";
 import { Ports } from "../../tools/harness/ports.ts";
 import { Program } from "../../tools/harness/program.ts";
 import { Site } from "../../tools/harness/site.ts";
@@ -139,6 +142,15 @@ Deno.test("an import that cannot go on says why, and what it has stored", async 
   await target.call("revoke", { ID: WAITER });
   assertMatch((await raftkv([...args, "--skip", "304"])).stdout, /^stored 3 keys and 2 leases/);
   assertEquals(await contentsOf(target), await contentsOf(source));
+});
+
+Deno.test("a write that gets no response ends an import with the exit code for an unknown outcome", () => {
+  const exitCodeAfter = (status: number) => {
+    const failure = failureOf(Object.assign(new Error("Failed"), { code: status }));
+    return (moveFailure(failure, "0 keys stored") as CommandFailure).exitCode;
+  };
+  const [unavailable, failedPrecondition] = [14, 9];
+  assertEquals([exitCodeAfter(unavailable), exitCodeAfter(failedPrecondition)], [3, 1]);
 });
 
 Deno.test("wrong arguments for an import of etcd are refused", async () => {

@@ -120,6 +120,15 @@ Deno.test("lock runs a program while the lock is held, and hands on its exit cod
     assertEquals(await kv.count({ prefix: "raftkv/locks/" }), 0, "it was let go");
   }));
 
+Deno.test("a lock whose program cannot start does not report not_applied", () =>
+  withNode(async ({ env }) => {
+    const { stderr } = await raftkv(["lock", "nightly", "--json", "--", "backup"], {
+      env,
+      runProgram: () => Promise.reject(new Error("No such program")),
+    });
+    assertMatch(stderr, /No such program.*"outcome":"unknown"/);
+  }));
+
 Deno.test("elect lets everyone see who leads", () =>
   withNode(async ({ env, command }) => {
     assertEquals((await command("elect cron")).code, 4);

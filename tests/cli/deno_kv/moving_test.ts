@@ -163,11 +163,17 @@ Deno.test("a database moves to a server, and back with the permissions of the co
   assert(await here.kv.expiresAt([0]) !== null);
 });
 
+/** Starts a server with 900 keys, which interrupts an import once it has stored 500. */
+async function interruptingServer(interrupt: () => void) {
+  let pages = 0;
+  const server = await otherServer(() => void (++pages === 8 && interrupt()));
+  await fillWithNumbers(server.kv);
+  return server;
+}
+
 Deno.test("an import that has stored a part does not report not_applied", async () => {
   await using here = await stage();
-  let pages = 0;
-  await using there = await otherServer(() => void (++pages === 8 && here.interrupt()));
-  await fillWithNumbers(there.kv);
+  await using there = await interruptingServer(here.interrupt);
   assertMatch(
     await here.raftkv(["import", there.url, "--json"], WITH_TOKEN),
     /500 keys done.*"outcome":"unknown"/,
@@ -176,9 +182,7 @@ Deno.test("an import that has stored a part does not report not_applied", async 
 
 Deno.test("an interrupted import says how to continue", async () => {
   await using here = await stage();
-  let pages = 0;
-  await using there = await otherServer(() => void (++pages === 8 && here.interrupt()));
-  await fillWithNumbers(there.kv);
+  await using there = await interruptingServer(here.interrupt);
   assertEquals(
     await here.raftkv(["import", there.url], WITH_TOKEN),
     "1 error: Stopped; 500 keys done; continue with --skip 500\n",
@@ -188,6 +192,16 @@ Deno.test("an interrupted import says how to continue", async () => {
     /^0 stored 400 keys.*not report expiry times/s,
   );
   assertEquals(await here.kv.count({ prefix: [] }), 900);
+});
+
+Deno.test("an interrupted export to a server does not report not_applied", async () => {
+  await using here = await stage();
+  await using there = await otherServer(here.interrupt);
+  await fillWithNumbers(here.kv);
+  assertMatch(
+    await here.raftkv(["export", "--deno-kv", there.url, "--json"], WITH_TOKEN),
+    /the export is incomplete.*"outcome":"unknown"/,
+  );
 });
 
 Deno.test("a source that cannot be read is named with the reason, and nothing is stored", async () => {

@@ -52,6 +52,18 @@ Deno.test("a member heals each time under a new id, and answers to its name", as
   await hosts.ended("n2", "It was removed");
 });
 
+slow.test("an empty node with another secret waits, and names the secret", async () => {
+  await using hosts = new Hosts(HEAL);
+  await hosts.found("old", IDS);
+  await hosts.wipe("n2");
+  const secret = { "secret-file": hosts.site.files.write("other", "another secret".repeat(3)) };
+  const started = hosts.startWith("n2", { id: "n2", cluster: hosts.list, ...HEAL, ...secret });
+  const ended = assertRejects(() => started);
+  await waiting(hosts, "needs the cluster secret");
+  await hosts.site[Symbol.asyncDispose]();
+  await ended;
+});
+
 slow.test("the old volume of a healed member is refused, and the new one serves on", async () => {
   await using hosts = new Hosts(HEAL);
   await hosts.found("old", IDS);
