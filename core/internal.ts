@@ -4,6 +4,7 @@
  * @module
  */
 
+export { isIncomingVoter } from "./raft/configuration.ts";
 export { areTwoStores } from "./raft/roster.ts";
 export { appliedVersionOf, LATEST_VERSION, peerVersionOf, VERSIONS } from "./versions.ts";
 export { writeCostOf } from "./kv/commands/command_traits.ts";

@@ -63,6 +63,15 @@ export function isJoint(configuration: Configuration): boolean {
   return configuration.votersOutgoing.length > 0;
 }
 
+/**
+ * Whether `id` is only a new voter of a joint configuration. The cluster still needs a majority of the
+ * old voters, so it cannot spare a member in return yet.
+ */
+export function isIncomingVoter(configuration: Configuration, id: NodeId): boolean {
+  const { voters, votersOutgoing } = configuration;
+  return isJoint(configuration) && voters.includes(id) && !votersOutgoing.includes(id);
+}
+
 /** Whether `id` is a voter, in a joint configuration an old or a new one. */
 export function isVoter(configuration: Configuration, id: NodeId): boolean {
   return configuration.voters.includes(id) || configuration.votersOutgoing.includes(id);

@@ -5,7 +5,8 @@
  */
 
 import type { Context } from "hono";
-import type { NodeId } from "@raftkv/core/raft";
+import { isIncomingVoter } from "@raftkv/core/internal";
+import type { Configuration, NodeId } from "@raftkv/core/raft";
 import { encodeBackup } from "@raftkv/storage/backup";
 import { healthOf, type HealthSource } from "../service/health.ts";
 import type { RouteHandler } from "./context.ts";
@@ -62,9 +63,16 @@ export async function whyNotReady(
     read({ timeoutMs: 800 }).then(() => undefined, (thrown) => failureOf(thrown).code);
   const reason = healthOf(node).reason ?? await readFailure();
   // The cluster lacks a voter until then, so a rolling restart must not go on.
-  const isReplacing = node.membership().configuration.candidates
-    .some(({ id, replaces }) => id === node.nodeId && replaces !== null);
-  return reason ?? (isReplacing ? "not_voting" : undefined);
+  const isWaiting = isReplacing(node.membership().configuration, node.nodeId);
+  return reason ?? (isWaiting ? "not_voting" : undefined);
+}
+
+/** Whether a member is to replace a voter that still counts for a majority. */
+function isReplacing(configuration: Configuration, member: string): boolean {
+  const { candidates, voters, votersOutgoing } = configuration;
+  return isIncomingVoter(configuration, member as NodeId)
+    ? votersOutgoing.some((id) => !voters.includes(id))
+    : candidates.some(({ id, replaces }) => id === member && replaces !== null);
 }
 
 /** Responds to `/livez` or `/readyz`; with a 503 if there is a reason. */

@@ -4,6 +4,7 @@
  * @module
  */
 
+import { isIncomingVoter } from "@raftkv/core/internal";
 import type { NodeStatus } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
 import type { NodeEvent } from "../monitor/node_events.ts";
@@ -107,11 +108,12 @@ const QUIET_REPORTS = 3;
 
 type Wait = Extract<NodeEvent, { kind: "awaits_promotion" }>["waitsFor"];
 
-/** A member's role; a candidate here is a learner that will be promoted. */
+/** A member's role; a candidate here is a learner whose promotion is still to come or to end. */
 type Role = "none" | "learner" | "candidate" | "voter";
 
 function roleOf({ id, configuration }: Replica<unknown>): Role {
   const { voters, learners, candidates } = configuration;
+  if (isIncomingVoter(configuration, id)) return "candidate";
   if (voters.includes(id)) return "voter";
   if (candidates.some((candidate) => candidate.id === id)) return "candidate";
   return learners.includes(id) ? "learner" : "none";

@@ -23,6 +23,7 @@ class FakeMembership implements AsyncDisposable {
   /** Called with each question for the status. */
   onStatus: () => void = () => {};
   appliedIndex = 0;
+  joint = false;
   readonly #server = Deno.serve(
     { port: 0, hostname: "127.0.0.1", onListen: () => {} },
     (request) => this.#answer(request),
@@ -51,7 +52,7 @@ class FakeMembership implements AsyncDisposable {
   }
 
   #answerOf() {
-    const state = { index: 12, joint: false, committed: true };
+    const state = { index: 12, joint: this.joint, committed: true };
     return { clusterId: "c1", leaderId: "n1", ...state, members: this.members };
   }
 
@@ -182,6 +183,17 @@ Deno.test("--wait shows how far a newcomer has come, and ends when it votes", as
     stderr,
     /n-4: catching up, 50% of 200 entries.*n-4: catching up, 100% of 200 entries/s,
   );
+});
+
+Deno.test("--wait does not end while the old voters are still needed", async () => {
+  await using cluster = new FakeMembership();
+  cluster.onStatus = () => {
+    cluster.members = cluster.members.map((member) => ({ ...member, role: "voter" }));
+    cluster.joint = !cluster.joint;
+  };
+  const args = ["member", "add", "http://n4.test:8001", "--wait", "--json"];
+  const { code, stdout } = await cluster.run(args);
+  assertEquals([code, JSON.parse(stdout).joint], [0, false]);
 });
 
 Deno.test("--wait ends with --timeout, and the newcomer stays a member", async () => {

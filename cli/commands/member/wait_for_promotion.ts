@@ -33,7 +33,8 @@ export async function waitForPromotion(
   for (;;) {
     const response = order === null ? await client.members() : await promoted(client, order);
     const role = response.members.find((member) => member.id === id)?.role;
-    if (role === "voter") {
+    // A joint configuration still needs a majority of the old voters.
+    if (role === "voter" && !response.joint) {
       await show("");
       return response;
     }

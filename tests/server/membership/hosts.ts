@@ -68,8 +68,9 @@ export class Hosts implements AsyncDisposable {
   async untilVoters(id: string, count: number): Promise<void> {
     const client = this.client(id);
     await until(`${id} to have met ${count} voters`, async () => {
-      const { members } = await client.members();
-      return members.filter((each) => each.role === "voter" && each.incarnation).length === count;
+      const { members, joint } = await client.members();
+      const voters = members.filter((each) => each.role === "voter" && each.incarnation);
+      return !joint && voters.length === count;
     });
   }
 

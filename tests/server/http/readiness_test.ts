@@ -1,0 +1,41 @@
+// The reasons of `/readyz` while the members change.
+
+import { assertEquals } from "@std/assert";
+import type { Configuration, LogIndex, NodeId } from "@raftkv/core/raft";
+import { whyNotReady } from "../../../server/http/cluster_handlers.ts";
+
+const [N1, N2, N3, NEW] = ["n1", "n2", "n3", "new"] as [NodeId, NodeId, NodeId, NodeId];
+const OLD = [N1, N2, N3];
+
+/** Returns the reason of a member that has a leader, and whose reads succeed. */
+function reasonOf(nodeId: NodeId, roles: Partial<Configuration>): Promise<string | undefined> {
+  const none = { members: [], votersOutgoing: [], learners: [], candidates: [] };
+  const configuration = { ...none, voters: OLD, ...roles };
+  const node = {
+    nodeId,
+    clusterId: "c1",
+    isRemoved: false,
+    isStopping: false,
+    isStateLost: false,
+    isShortOfRoom: false,
+    status: () => ({ role: "follower", leaderId: N1 } as const),
+    membership: () => ({ index: 1 as LogIndex, isCommitted: true, configuration }),
+  };
+  return whyNotReady(node, () => Promise.resolve());
+}
+
+Deno.test("a member that replaces a voter is ready only once that voter no longer counts", async () => {
+  const waiting = { learners: [NEW], candidates: [{ id: NEW, replaces: N3 }] };
+  const replaced = { voters: [N1, N2, NEW] };
+  const joint = { ...replaced, votersOutgoing: OLD };
+  assertEquals(await reasonOf(NEW, waiting), "not_voting");
+  assertEquals(await reasonOf(NEW, joint), "not_voting");
+  assertEquals(await reasonOf(NEW, replaced), undefined);
+  assertEquals(await reasonOf(N2, joint), undefined);
+});
+
+Deno.test("a member that is added stays ready during its promotion", async () => {
+  const waiting = { learners: [NEW], candidates: [{ id: NEW, replaces: null }] };
+  assertEquals(await reasonOf(NEW, waiting), undefined);
+  assertEquals(await reasonOf(NEW, { voters: [...OLD, NEW], votersOutgoing: OLD }), undefined);
+});
