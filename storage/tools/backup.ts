@@ -77,8 +77,10 @@ export interface BackupSummary {
   readonly header: BackupHeader;
   /** Size of the state in bytes. */
   readonly sizeBytes: number;
-  /** SHA-256 of the backup, as 64 lower-case hex digits. */
+  /** The checksum that ends the backup: SHA-256 of the bytes before it, as 64 lower-case hex digits. */
   readonly digest: string;
+  /** SHA-256 of the whole file, as `sha256sum` prints it. */
+  readonly sha256: string;
 }
 
 /** Encodes a backup piece by piece; `slices` are read on demand. */
@@ -226,11 +228,13 @@ export class BackupReader {
   #takeTrailer(bytes: Uint8Array): number {
     if (bytes.length < TRAILER_BYTES) return 0;
     this.#hash.update(bytes.subarray(0, TRAILER_BYTES - DIGEST_BYTES));
-    const digest = bytes.subarray(TRAILER_BYTES - DIGEST_BYTES, TRAILER_BYTES).toHex();
+    const checksum = bytes.subarray(TRAILER_BYTES - DIGEST_BYTES, TRAILER_BYTES);
+    const digest = checksum.toHex();
+    const sha256 = this.#hash.copy().update(checksum).digest("hex");
     if (digest !== this.#hash.digest("hex")) return this.#refuse("Its digest does not match");
     const size = new ByteReader(bytes.subarray(LENGTH_BYTES, TRAILER_BYTES - DIGEST_BYTES)).u64();
     if (size !== this.#sizeBytes) return this.#refuse("Its size does not match");
-    this.#summary = { header: this.#header!, sizeBytes: this.#sizeBytes, digest };
+    this.#summary = { header: this.#header!, sizeBytes: this.#sizeBytes, digest, sha256 };
     return TRAILER_BYTES;
   }
 

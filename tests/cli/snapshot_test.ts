@@ -7,6 +7,7 @@ import { readIdentity } from "@raftkv/storage";
 import { Ports } from "../../tools/harness/ports.ts";
 import { until } from "../../tools/harness/until.ts";
 import { raftkv } from "./fake_surroundings.ts";
+import { withNode } from "./in_process_node.ts";
 
 const KEYS = 600;
 
@@ -39,6 +40,21 @@ async function saved(folder: string): Promise<{ file: string; clusterId: string 
   assertMatch(stdout, /^saved revision 602 \(entry \d+ of term 1, \d+ bytes\) to \S+\nof cluster /);
   return { file, clusterId: (await client.status()).clusterId };
 }
+
+Deno.test("save and inspect print the SHA-256 of the whole file", () =>
+  withFolder((folder) =>
+    withNode(async ({ command }) => {
+      const file = `${folder}/backup`;
+      const saving = await command(`snapshot save ${file}`);
+      const digest = await crypto.subtle.digest("SHA-256", await Deno.readFile(file));
+      const sha256 = new Uint8Array(digest).toHex();
+      for (const { stdout } of [saving, await command(`snapshot inspect ${file}`)]) {
+        assertEquals(/^SHA-256 (.*)$/m.exec(stdout)?.[1], sha256);
+      }
+      const { stdout } = await command(`snapshot inspect ${file} --json`);
+      assertEquals(JSON.parse(stdout).sha256, sha256);
+    })
+  ));
 
 Deno.test("a backup restored for three members is a cluster in which everything is there", () =>
   withFolder(async (folder) => {

@@ -50,16 +50,16 @@ export function fileFailure(error: unknown, action: string): CommandFailure {
 }
 
 /** Returns the description of a backup as JSON. */
-export function jsonOfBackup({ header, sizeBytes, digest }: BackupSummary): object {
+export function jsonOfBackup({ header, sizeBytes, digest, sha256 }: BackupSummary): object {
   const { identity: { clusterId, nodeId }, takenAtMs, revision, point } = header;
   const { last, configuration } = point;
-  return { clusterId, nodeId, takenAtMs, revision, last, configuration, sizeBytes, digest };
+  return { clusterId, nodeId, takenAtMs, revision, last, configuration, sizeBytes, digest, sha256 };
 }
 
 /** Returns the description of a backup as lines. */
 export function describeBackup(
   path: string,
-  { header, sizeBytes, digest }: BackupSummary,
+  { header, sizeBytes, sha256 }: BackupSummary,
 ): readonly string[] {
   const { identity: { clusterId, nodeId }, takenAtMs, revision, point } = header;
   const { last, configuration } = point;
@@ -69,6 +69,6 @@ export function describeBackup(
     `written by ${nodeId} at ${new Date(takenAtMs).toISOString()}`,
     `revision ${revision}, entry ${last.index} of term ${last.term}`,
     ...configuration.members.map(({ id, url }) => `member ${id} ${url}`),
-    `SHA-256 ${digest}`,
+    `SHA-256 ${sha256}`,
   ];
 }

@@ -31,7 +31,7 @@ export async function save(invocation: Invocation, path: string): Promise<ExitCo
   const json = { file: path, ...jsonOfBackup(summary) };
   const text = `saved revision ${revision} (entry ${last.index} of term ${last.term}, ` +
     `${sizeBytes} bytes) to ${target.name}\n` +
-    `of cluster ${clusterId}, from node ${nodeId}\nSHA-256 ${summary.digest}`;
+    `of cluster ${clusterId}, from node ${nodeId}\nSHA-256 ${summary.sha256}`;
   // A device may be standard output, where a report would become a part of the backup.
   if (target.kind === "stream") {
     await context.stderr.write(`${output.isJson ? JSON.stringify(json) : text}\n`);

@@ -40,7 +40,7 @@ export function describeSnapshot(report: SnapshotReport): string {
   const content = meta === null
     ? ""
     : `  up to ${position(meta.last)}, voters ${meta.configuration.voters.join(",")}, ` +
-      `SHA-256 ${meta.digest}`;
+      `digest of the state ${meta.digest}`;
   return `${name}  ${condition}  ${sizeBytes} bytes${content}${
     reason === null ? "" : `  ${reason}`
   }`;
