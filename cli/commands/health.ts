@@ -5,70 +5,110 @@
  */
 
 import type { HealthAnswer } from "@raftkv/core/api";
-import { type Finding, findingsOf } from "@raftkv/core/api/findings";
+import type { Finding } from "@raftkv/core/api/findings";
 import { type Client, KvError } from "@raftkv/client";
 import type { Command, Invocation } from "../command.ts";
 import { type NodeResult, requestEach } from "../connect/connection.ts";
-import { CommandFailure } from "../failures.ts";
+import { CommandFailure, UsageError } from "../failures.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import type { Style } from "../terminal/style.ts";
+import {
+  findingsIn,
+  mergeFindings,
+  type View,
+  type WriteRefusal,
+  writeRefusalOf,
+} from "./health/views.ts";
 
 /** Checks every endpoint separately; fails unless all can serve requests. */
 export const healthCommand: Command = {
   name: "health",
   summary: "Check each node, and find trouble before it happens",
-  flags: [{ name: "strict", summary: "also exit with code 1 if there is a finding" }],
+  flags: [
+    {
+      name: "fail-on",
+      value: "LEVEL",
+      summary: "also exit with code 1 on a finding of this level or above: critical or warning",
+    },
+    { name: "strict", summary: "the same as --fail-on warning" },
+  ],
   details: [
     "Exits with code 1 unless all nodes respond, can serve requests and belong to the same " +
-    "cluster. A node with a full disk or memory quota still serves reads and deletes.",
-    "Then lists the findings, each with its remedy: silent members, versions, clocks, " +
+    "cluster. A cluster with a full disk or memory quota refuses writes, but still serves reads " +
+    "and deletes: to fail then too, use --fail-on critical.",
+    "Then lists the findings, each with its remedy: silent members, cut links, versions, clocks, " +
     "certificates, quota, disks, slow syncs, backups and open ports. Findings cover all members, " +
-    "and need a token if the cluster requires one.",
+    "and need a token if the cluster requires one. Without it, --fail-on fails.",
   ],
   examples: [
     {
       line: "raftkv health --node http://localhost:8001 --timeout 1s",
       meaning: "Check one node, for example in a probe",
     },
-    { line: "raftkv health --strict", meaning: "Fail on any finding, for example in a cron job" },
+    {
+      line: "raftkv health --fail-on critical",
+      meaning: "Fail if writes fail or data is at risk, for example in a cron job",
+    },
   ],
   run: health,
 };
 
 /** The health of a node, and its findings or the reason why it did not send its status. */
 type NodeHealth = NodeResult<
-  HealthAnswer & { readonly findings: readonly Finding[]; readonly unchecked?: string }
+  HealthAnswer & {
+    readonly findings: readonly Finding[];
+    readonly unchecked: string | undefined;
+    readonly refusesWrites: WriteRefusal | undefined;
+  }
 >;
 
 async function health(invocation: Invocation): Promise<ExitCode> {
-  const { output, flags } = invocation;
-  const nodes: NodeHealth[] = await requestEach(invocation, async (client) => {
-    const answer = await client.health();
-    // A node that waits to join has no status yet.
-    return { ...answer, ...answer.reason === "joining" ? { findings: [] } : await examine(client) };
-  });
-  const answers = nodes.flatMap((node) => "error" in node ? [] : [node]);
-  // Each node reports on all members, and their figures differ a little.
-  const subjectOf = ({ problem }: Finding) => problem.replaceAll(/ \d+ /g, " ");
-  const findings = new Map(answers.flatMap((node) => node.findings).map((f) => [subjectOf(f), f]));
-  const reasons = new Set(answers.flatMap(({ unchecked }) => unchecked ?? []));
+  const { output } = invocation;
+  const failing = failingLevelsIn(invocation);
+  const results = await requestEach(invocation, examine);
+  const views = results.flatMap((result) => "error" in result ? [] : [result]);
+  const nodes = results.map((result): NodeHealth =>
+    "error" in result ? result : {
+      endpoint: result.endpoint,
+      ...result.health,
+      findings: findingsIn(result, views),
+      unchecked: result.unchecked,
+      refusesWrites: writeRefusalOf(result, views),
+    }
+  );
+  const findings = mergeFindings(nodes.flatMap((node) => "error" in node ? [] : node.findings));
+  const reasons = new Set(views.flatMap(({ unchecked }) => unchecked ?? []));
   const lines = [
     ...nodes.map((node) => describeNodeHealth(node, output.style)),
-    ...[...findings.values()].map((finding) => describeFinding(finding, output.style)),
+    ...findings.map((finding) => describeFinding(finding, output.style)),
   ];
   await output.result({ json: nodes, text: lines.join("\n") });
   for (const reason of reasons) await output.note(`cannot look for findings: ${reason}`);
   requireOneCluster(nodes);
-  const isClean = findings.size + reasons.size === 0 || !flags.has("strict");
+  const isClean = failing.length === 0 ||
+    (reasons.size === 0 && !findings.some(({ level }) => failing.includes(level)));
   return nodes.every(canServe) && isClean ? EXIT.ok : EXIT.failed;
 }
 
-async function examine(client: Client) {
+/** Returns the levels of findings that fail the command. */
+function failingLevelsIn({ flags }: Invocation): readonly Finding["level"][] {
+  const least = flags.get("fail-on");
+  if (least !== undefined && least !== "critical" && least !== "warning") {
+    throw new UsageError(`Cannot read --fail-on: Expected critical or warning: "${least}"`);
+  }
+  if (least === "warning" || flags.has("strict")) return ["critical", "warning"];
+  return least === undefined ? [] : [least];
+}
+
+async function examine(client: Client): Promise<View & { readonly unchecked?: string }> {
+  const health = await client.health();
+  // A node that waits to join has no status yet.
+  if (health.reason === "joining") return { health };
   try {
-    return { findings: findingsOf(await client.status()) };
+    return { health, status: await client.status() };
   } catch (error) {
     if (!(error instanceof KvError)) throw error;
-    return { findings: [], unchecked: error.message };
+    return { health, unchecked: error.message };
   }
 }
 
@@ -104,13 +144,24 @@ function describeNodeHealth(node: NodeHealth, style: Style): string {
   }
   const { endpoint, nodeId, role, leaderId } = node;
   const leader = role === "leader" || leaderId === null ? "" : ` of ${leaderId}`;
-  const warnings = [node.shortOfRoom && "disk full", node.quotaFull && "memory quota full"].filter(
-    Boolean,
-  ).join(", ");
-  const ok = warnings === "" ? style.green("ok") : style.yellow(`ok (${warnings})`);
-  const state = node.status === "ok"
-    ? ok
-    : `${style.red("unavailable")} (${node.reason ?? "no reason given"})`;
+  const state = describeState(node, style);
   const problem = node.problem === undefined ? "" : `\n  ${node.problem}`;
   return `${endpoint}  ${state}  ${nodeId}, ${role}${leader}${problem}`;
 }
+
+function describeState(
+  { status, reason, shortOfRoom, refusesWrites }: Exclude<NodeHealth, { readonly error: string }>,
+  style: Style,
+): string {
+  if (status !== "ok") return `${style.red("unavailable")} (${reason ?? "no reason given"})`;
+  if (refusesWrites !== undefined) {
+    return `${style.red("refuses writes")} (${REFUSALS[refusesWrites]})`;
+  }
+  return shortOfRoom === true ? style.yellow("ok (disk full)") : style.green("ok");
+}
+
+const REFUSALS: Readonly<Record<WriteRefusal, string>> = {
+  no_leader: "no leader",
+  quota_exceeded: "memory quota full",
+  storage_full: "disk of the leader or of a majority full",
+};

@@ -14,6 +14,7 @@ export interface Finding {
   /** The subject of the check that found it. */
   readonly kind:
     | "member"
+    | "link"
     | "version"
     | "clock"
     | "certificate"
@@ -82,7 +83,8 @@ function silentMembers({ nodes, leaderId }: ClusterStatusAnswer): readonly Findi
     kind: "member",
     level: "warning",
     problem: `${id} does not respond.`,
-    remedy: "Start it, replace it if its disk is lost, or remove it.",
+    remedy: "Start it, replace it if its disk is lost, or remove it. If it runs, check the " +
+      "network to it.",
   }));
 }
 
@@ -173,17 +175,26 @@ function credentials({ host, nodeId }: Machine): readonly Finding[] {
 
 function quota({ memory, nodes }: ClusterStatusAnswer): readonly Finding[] {
   if (memory === undefined || memory.level === "ok") return [];
-  const smallest = nodes.filter(({ quotaBytes }) => quotaBytes === memory.quotaBytes);
-  const isUneven = nodes.some(({ quotaBytes = 0 }) => quotaBytes > memory.quotaBytes);
-  const where = isUneven && smallest.length > 0
-    ? ` on ${smallest.map(({ id }) => id).join(", ")}`
-    : "";
   return [{
     kind: "quota",
     level: memory.level === "full" ? "critical" : "warning",
     problem: `The ${describeMemory(memory).split(":")[0]}.`,
-    remedy: `Delete keys or raise --quota-bytes${where}.`,
+    remedy: `Delete keys, or raise --quota-bytes${whereQuotaIsSet(nodes, memory.quotaBytes)}.`,
   }];
+}
+
+/** Names the members whose quota is the cluster's. That of a member that is down still counts. */
+function whereQuotaIsSet(nodes: ClusterStatusAnswer["nodes"], bytes: number): string {
+  const members = nodes.filter(({ waitsFor }) => waitsFor !== "quota");
+  const smallest = members.filter(({ quotaBytes }) => quotaBytes === bytes).map(({ id }) => id);
+  if (smallest.length > 0) {
+    const isUneven = members.some(({ quotaBytes = 0 }) => quotaBytes > bytes);
+    return ` on ${smallest.join(", ")}${isUneven ? ": the smallest quota counts" : ""}`;
+  }
+  const silent = members.filter(({ reachable }) => !reachable).map(({ id }) => id);
+  return silent.length === 0
+    ? ""
+    : ` on ${silent.join(" or ")}: its quota counts until it returns or is removed`;
 }
 
 function disk({ host, nodeId, shortOfRoom }: Machine): readonly Finding[] {

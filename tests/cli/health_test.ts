@@ -11,21 +11,26 @@ import { until } from "../../tools/harness/until.ts";
 import { Hosts, IDS } from "../server/membership/hosts.ts";
 import { raftkv } from "./fake_surroundings.ts";
 
-Deno.test("health warns for as long as the memory quota is full", async () => {
+Deno.test("health does not say ok while the memory quota is full, and fails if asked to", async () => {
   await using kv = await RaftKV.open({
     listen: "127.0.0.1:0",
     settings: { "quota-bytes": 2 ** 20 },
   });
-  const health = () => raftkv(["health", "--node", kv.node.url]);
+  const health = (...flags: string[]) => raftkv(["health", "--node", kv.node.url, ...flags]);
+  const codeOn = async (level: string) => (await health("--fail-on", level)).code;
   await kv.put("large", "v".repeat(1_030_000));
   await assertRejects(() => kv.put("more", 1), Error, "quota");
   const { code, stdout } = await health();
-  assertEquals([code, stdout.split("  ")[1]], [0, "ok (memory quota full)"]);
+  assertEquals([code, stdout.split("  ")[1]], [0, "refuses writes (memory quota full)"]);
+  assertEquals(JSON.parse((await health("--json")).stdout)[0].refusesWrites, "quota_exceeded");
+  assertEquals([await codeOn("critical"), await codeOn("warning")], [1, 1]);
   await kv.delete("large");
-  assertStringIncludes((await health()).stdout, "  ok  ");
+  await kv.put("smaller", "v".repeat(900_000));
+  assertMatch((await health()).stdout, / {2}ok {2}.*\nwarning: The store/);
+  assertEquals([await codeOn("critical"), await codeOn("warning"), await codeOn("x")], [0, 1, 2]);
 });
 
-Deno.test("health lists a node's findings, which need a token and fail only --strict", async () => {
+Deno.test("health lists a node's findings, which need a token and fail it only with a flag", async () => {
   await using site = new Site();
   const { url } = await site.start({ ...site.tls, ...site.closed });
   const health = (...flags: string[]) =>
@@ -34,6 +39,7 @@ Deno.test("health lists a node's findings, which need a token and fail only --st
   await until("a leader", async () => (await health()).code === 0);
   assertStringIncludes((await health()).stderr, "cannot look for findings: ");
   assertEquals((await health("--strict")).code, 1);
+  assertEquals((await health("--fail-on", "critical")).code, 1);
 
   const { code, stdout } = await health(...token);
   assertEquals(code, 0);

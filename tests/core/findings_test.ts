@@ -85,3 +85,18 @@ Deno.test("critical findings come first", () => {
   const findings = findingsOf({ ...SOUND, ...withPeer({ reachable: false }), shortOfRoom: true });
   assertEquals(findings.map(({ kind }) => kind), ["disk", "member"]);
 });
+
+Deno.test("a quota finding names the member that sets the quota, even if it is down", () => {
+  const remedyWith = (...others: readonly object[]) => {
+    const nodes = others.map((other, at) => ({ ...N1, id: `n${at + 1}`, ...other }));
+    const findings = findingsOf({ ...SOUND, nodes, memory: { ...MEMORY, level: "full" } });
+    return findings[0]!.remedy.split("--quota-bytes ")[1];
+  };
+  const [small, large] = [{ quotaBytes: 10 * MIB }, { quotaBytes: 99 * MIB }];
+  assertEquals(remedyWith(small, small), "on n1, n2.");
+  assertEquals(remedyWith(large, small), "on n2: the smallest quota counts.");
+  assertEquals(
+    remedyWith(large, large, { reachable: false }),
+    "on n3: its quota counts until it returns or is removed.",
+  );
+});

@@ -1,0 +1,94 @@
+/**
+ * Compares what several nodes see. One node cannot tell a stopped member from a cut link, and a node
+ * says that it is well while the disks of others refuse its writes.
+ *
+ * @module
+ */
+
+import type { ClusterStatusAnswer, HealthAnswer } from "@raftkv/core/api";
+import { type Finding, findingsOf } from "@raftkv/core/api/findings";
+
+/** The responses of one node. */
+export interface View {
+  readonly health: HealthAnswer;
+  /** Absent if the node has refused it, or has not joined yet. */
+  readonly status?: ClusterStatusAnswer;
+}
+
+/** The reason why writes fail, by its error code. */
+export type WriteRefusal = "no_leader" | "quota_exceeded" | "storage_full";
+
+/** Returns the reason why a put through a node would fail; undefined if no view shows one. */
+export function writeRefusalOf(view: View, all: readonly View[]): WriteRefusal | undefined {
+  // The status is the later of the two.
+  const { leaderId } = view.status ?? view.health;
+  if (leaderId === null) return "no_leader";
+  if (view.health.quotaFull || view.status?.memory?.level === "full") return "quota_exceeded";
+  return lacksDiskSpace(viewsOfCluster(view, all), leaderId) ? "storage_full" : undefined;
+}
+
+/** Whether the leader's disk is full, or full disks leave it no majority. */
+function lacksDiskSpace(views: readonly View[], leaderId: string): boolean {
+  // Without a token, the endpoints are all that is known of the members.
+  const reports = views.flatMap(({ health, status }) => [
+    { id: health.nodeId, role: health.role, reachable: true, isFull: health.shortOfRoom },
+    ...(status?.nodes ?? []).map(({ id, role, reachable, host, waitsFor }) => ({
+      id,
+      role: waitsFor === undefined ? role : "learner",
+      reachable,
+      isFull: host?.shortOfRoom,
+    })),
+  ]);
+  const idsOf = (some: typeof reports) => new Set(some.map(({ id }) => id));
+  const voters = idsOf(reports).difference(idsOf(reports.filter(({ role }) => role === "learner")));
+  const full = idsOf(reports.filter(({ isFull }) => isFull)).intersection(voters);
+  const running = idsOf(reports.filter(({ reachable }) => reachable)).intersection(voters);
+  return full.has(leaderId) || (full.size > 0 && 2 * running.difference(full).size <= voters.size);
+}
+
+/** Returns the findings of a node. A member that only this node misses is reported as a cut link. */
+export function findingsIn(view: View, all: readonly View[]): readonly Finding[] {
+  const { status } = view;
+  if (status === undefined) return [];
+  const statuses = viewsOfCluster(view, all).flatMap((each) => each.status ?? []);
+  const running = new Map(
+    statuses.flatMap(({ nodes }) => nodes.filter(({ reachable }) => reachable))
+      .map((node) => [node.id, node]),
+  );
+  const hasLeader = statuses.some(({ leaderId }) => leaderId !== null);
+  const links: Finding[] = [];
+  const nodes = status.nodes.map((node) => {
+    const seen = running.get(node.id);
+    // A learner's wait has a finding of its own.
+    if (node.reachable || node.waitsFor !== undefined || seen === undefined) return node;
+    links.push(cutLink([status.nodeId, node.id], hasLeader ? "warning" : "critical"));
+    // The skew is from the clock of another node.
+    return { ...seen, clockSkewMs: 0 };
+  });
+  return criticalFirst([...links, ...findingsOf({ ...status, nodes })]);
+}
+
+/** Returns each finding of several nodes once. */
+export function mergeFindings(findings: readonly Finding[]): readonly Finding[] {
+  // Each node reports on all members, and their figures differ a little.
+  const subjectOf = ({ problem }: Finding) => problem.replaceAll(/ \d+ /g, " ");
+  return criticalFirst([...new Map(findings.map((each) => [subjectOf(each), each])).values()]);
+}
+
+function viewsOfCluster({ health }: View, all: readonly View[]): readonly View[] {
+  return all.filter((other) => other.health.clusterId === health.clusterId);
+}
+
+function cutLink(ends: readonly string[], level: Finding["level"]): Finding {
+  return {
+    kind: "link",
+    level,
+    problem: `The link between ${ends.toSorted().join(" and ")} is down, although both run.`,
+    remedy: "Check the network and the firewall between them, and their logs for a refusal.",
+  };
+}
+
+function criticalFirst(findings: readonly Finding[]): readonly Finding[] {
+  const { critical = [], warning = [] } = Object.groupBy(findings, ({ level }) => level);
+  return [...critical, ...warning];
+}
