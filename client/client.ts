@@ -152,7 +152,8 @@ export interface Client extends Kv {
   revisionAt(options: OptionsOf<"revisionAt">): Promise<ResponseOf<"revisionAt">>;
 
   /**
-   * Finds the writes that bring a prefix back to an earlier state. It changes nothing.
+   * Finds the writes that bring a prefix back to an earlier state. It changes nothing. The plan skips
+   * keys that a lease holds now, since they may be locks, unless `includeLeased` is set.
    *
    * @example
    * ```ts

@@ -26,6 +26,10 @@ export const rollbackCommand: Command = {
       summary: "take the keys from a backup, or from a directory of scheduled backups",
     },
     { name: "all", summary: "roll back all keys, in place of PREFIX" },
+    {
+      name: "include-leased",
+      summary: "also delete and overwrite keys that have a lease or TTL now, and may be locks",
+    },
     { name: "dry-run", summary: "list every change, and write nothing" },
     { name: "yes", summary: "do not ask for confirmation" },
   ],
@@ -33,8 +37,9 @@ export const rollbackCommand: Command = {
     "Shows what it would change, and asks. It then restores deleted and changed keys with their " +
     "exact values, and deletes keys that were created since. These are new revisions, which " +
     "watches see and another rollback can undo. It is not atomic: a transaction takes up to 128 keys.",
-    "It skips and lists keys that change meanwhile, locks and elections, keys whose lease has " +
-    "ended, and keys or values that are too large for a transaction. If it is interrupted, " +
+    "It skips and lists keys that change meanwhile, locks and elections, keys that a lease " +
+    "holds now, keys whose lease has ended, and keys or values that are too large for a " +
+    "transaction. If it is interrupted, " +
     "resume it with the command that it has printed. --timeout is for each request, and 30s by default.",
     MOMENT_HELP,
   ],

@@ -37,6 +37,11 @@ export interface RollbackOptions extends BulkOptions {
    * To resume a rollback, pass the `until` of its plan.
    */
   readonly until?: number | undefined;
+  /**
+   * Whether to delete and overwrite keys that have a lease or a time to live now. Such a key may be a
+   * lock, which then gets a second holder.
+   */
+  readonly includeLeased?: boolean | undefined;
 }
 
 /** The write that rolls one key back. */
@@ -55,6 +60,7 @@ export interface RollbackChange {
 export type SkipReason =
   | "changed"
   | "lock"
+  | "leased"
   | "lease_ended"
   | "lease_full"
   | "too_large"
@@ -64,6 +70,7 @@ export type SkipReason =
 export const SKIP_REASONS: Readonly<Record<SkipReason, string>> = {
   changed: "it changed meanwhile",
   lock: "it belongs to a lock or an election",
+  leased: "a lease holds it now, so it may be a lock",
   lease_ended: "its lease has ended",
   lease_full: "its lease has too many keys",
   too_large: "it is too large for a transaction",
@@ -92,7 +99,7 @@ export interface RollbackPlan {
 
 /** Compares a prefix with an earlier state. It changes nothing. */
 export async function planRollback(send: Send, options: RollbackOptions): Promise<RollbackPlan> {
-  const { prefix, to, signal, onProgress } = options;
+  const { prefix, to, includeLeased, signal, onProgress } = options;
   const { revision } = await send("range", { prefix, countOnly: true });
   const { until = revision } = options;
   const list = (revision: number) => entriesAt(send, { prefix, revision, signal });
@@ -101,18 +108,14 @@ export async function planRollback(send: Send, options: RollbackOptions): Promis
   const changes: RollbackChange[] = [];
   const skipped: SkippedKey[] = [];
   let keys = 0;
-  for await (const { key, entries } of byKey<PastEntry & { modRevision?: number }>(lists)) {
+  for await (const { key, entries } of byKey<ListedEntry>(lists)) {
     if (++keys % PAGE_KEYS === 0) onProgress?.(keys);
     const [past = null, present = null] = entries;
     const undone = entries.at(-1) ?? null;
     if (isSame(past, present) || isSame(past, undone)) continue;
     const kind = past === null ? "delete" : present === null ? "create" : "update";
     const change = { key, kind, past, modRevision: present?.modRevision ?? 0 } as const;
-    const reason = isClaimKey(key, past?.lease ?? present?.lease)
-      ? "lock"
-      : undone?.modRevision !== present?.modRevision
-      ? "changed"
-      : obstacleOf(change);
+    const reason = claimOn(key, { past, present, undone, includeLeased }) ?? obstacleOf(change);
     if (reason === null) changes.push(change);
     else skipped.push({ key, reason });
   }
@@ -120,6 +123,22 @@ export async function planRollback(send: Send, options: RollbackOptions): Promis
   const hasEnded = ({ past }: RollbackChange) => ended.has(past?.lease);
   for (const { key } of changes.filter(hasEnded)) skipped.push({ key, reason: "lease_ended" });
   return { revision, until, changes: changes.filter((change) => !hasEnded(change)), skipped };
+}
+
+/** An entry of the store, or one that the caller has given. */
+type ListedEntry = PastEntry & { readonly modRevision?: number };
+
+/** Returns the reason why a key is somebody else's. `undone` is its entry at the last revision to undo. */
+function claimOn(
+  key: string,
+  { past, present, undone, includeLeased }:
+    & Record<"past" | "present" | "undone", ListedEntry | null>
+    & Pick<RollbackOptions, "includeLeased">,
+): SkipReason | null {
+  if (isClaimKey(key, past?.lease) || isClaimKey(key, present?.lease)) return "lock";
+  if (undone?.modRevision !== present?.modRevision) return "changed";
+  // A key that gets a lease later has changed, and the transaction's comparison fails.
+  return typeof present?.lease === "string" && includeLeased !== true ? "leased" : null;
 }
 
 async function* entriesAt(

@@ -204,3 +204,21 @@ Deno.test("what only etcd's API can write is listed, and comes back by export an
     assertEquals((await command("import -", { stdin })).code, 0);
     assert((await command("export")).stdout === before);
   }));
+
+Deno.test("a rollback lists keys with a lease, and changes them only with --include-leased", () =>
+  withNode(async ({ kv, command }) => {
+    const lease = await kv.lease({ ttl: 600 });
+    const { revision } = await kv.put("s/service", "up", { lease });
+    await kv.delete("s/service");
+    await kv.put("s/lock", "holder", { lease });
+    const line = `rollback s/ --to ${revision} --yes`;
+    const careful = await command(line);
+    assertMatch(careful.stdout, /^skip s\/lock: a lease holds it now.*\nrolled back 1 key and/);
+    assertStringIncludes(careful.stderr, "1 key with a lease; if none is a lock, add --include-");
+    assertStringIncludes(careful.stderr, "that skips the 1 restored key with a lease");
+    assertEquals((await kv.get("s/lock"))?.value, "holder");
+    const forced = await command(`${line} --include-leased`);
+    assertMatch(advised(forced.stderr, "to resume"), / --include-leased$/);
+    assertMatch(advised(forced.stderr, "to undo"), / --until \d+$/);
+    assertEquals(await kv.get("s/lock"), null);
+  }));

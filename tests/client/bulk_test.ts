@@ -1,7 +1,14 @@
 // Rollbacks, the deletion of large prefixes, and the history of a key, on a node in this process.
 
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { type Client, type PastEntry, put, rawJson, RawValue } from "@raftkv/client";
+import {
+  type Client,
+  type PastEntry,
+  put,
+  rawJson,
+  RawValue,
+  type RollbackPlan,
+} from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
 import { RaftKV } from "@raftkv/embed";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
@@ -49,7 +56,8 @@ Deno.test("a rollback restores exact values, and a rollback of it the state befo
   assertEquals(await contentOf(kv, "p/"), after);
   const { restored, skipped } = await kv.applyRollback(plan);
   assertEquals([restored, skipped, await contentOf(kv, "p/")], [6, [], before]);
-  await kv.applyRollback(await kv.planRollback({ prefix: "p/", to: plan.revision }));
+  const undo = { prefix: "p/", to: plan.revision, includeLeased: true };
+  await kv.applyRollback(await kv.planRollback(undo));
   assertEquals([await contentOf(kv, "p/"), await kv.count({ prefix: "q" })], [after, 1]);
 });
 
@@ -80,6 +88,42 @@ Deno.test("a rollback skips and lists locks, ended leases and keys that change m
     1,
   ]);
   await held.release();
+});
+
+Deno.test("a rollback touches a key that a lease holds now only if it is told to", async () => {
+  await using kv = await RaftKV.open();
+  const lease = await kv.lease({ ttl: 600 });
+  await kv.put("freed", "old", { lease });
+  const to = await fill(kv, ["late", "overwritten"]);
+  await kv.txn().then(put("freed", "new"), put("late", "new")).commit();
+  await kv.txn().then(
+    put("created", "held", { lease }),
+    put("overwritten", "held", { lease }),
+    put("ttl", "held", { ttl: 600 }),
+  ).commit();
+  await using _held = await kv.lock("known");
+  const reasons = ({ skipped }: Pick<RollbackPlan, "skipped">) =>
+    skipped.map(({ key, reason }) => `${key.split("/")[0]} ${reason}`);
+  const values = async () =>
+    (await Array.fromAsync(kv.list())).flatMap(({ key, value }) =>
+      key.startsWith("raftkv/") ? [] : [`${key} ${value}`]
+    );
+
+  const plan = await kv.planRollback({ prefix: "", to });
+  await kv.put("late", "held", { lease });
+  assertEquals(reasons(await kv.applyRollback(plan)), [
+    "created leased",
+    "overwritten leased",
+    "raftkv lock",
+    "ttl leased",
+    "late changed",
+  ]);
+  const held = ["created held", "freed old", "late held", "overwritten held", "ttl held"];
+  assertEquals(await values(), held);
+
+  const forced = await kv.planRollback({ prefix: "", to, includeLeased: true });
+  assertEquals(reasons(await kv.applyRollback(forced)), ["raftkv lock"]);
+  assertEquals(await values(), ["freed old", "late 4", "overwritten 11"]);
 });
 
 Deno.test("a resumed rollback writes the rest, and keeps what others did since", async () => {

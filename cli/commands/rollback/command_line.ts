@@ -11,11 +11,16 @@ export interface RollbackLine {
   readonly until: number;
   /** The backup file, if the keys come from one. */
   readonly from?: string | undefined;
+  readonly includeLeased?: boolean;
 }
 
 /** Returns the command, quoted for a POSIX shell. */
-export function rollbackLine({ prefix, to, until, from }: RollbackLine): string {
-  const flags = `${from === undefined ? "" : `--from ${quoted(from)} `}--to ${to} --until ${until}`;
+export function rollbackLine({ prefix, to, until, from, includeLeased }: RollbackLine): string {
+  const flags = [
+    ...from === undefined ? [] : [`--from ${quoted(from)}`],
+    `--to ${to} --until ${until}`,
+    ...includeLeased === true ? ["--include-leased"] : [],
+  ].join(" ");
   if (prefix.startsWith("-")) return `raftkv rollback ${flags} -- ${quoted(prefix)}`;
   return `raftkv rollback ${prefix === "" ? "--all" : quoted(prefix)} ${flags}`;
 }

@@ -49,6 +49,12 @@ export async function rollback(invocation: Invocation, argument = ""): Promise<E
   await using client = connectFor(invocation, { isLong: true, isBulk: true });
   const planned = await planOf(invocation, client, argument);
   const { prefix, target, plan } = planned;
+  const leased = plan.skipped.filter(({ reason }) => reason === "leased").length;
+  if (leased > 0) {
+    await output.note(
+      `skipping ${counted(leased, "key")} with a lease; if none is a lock, add --include-leased`,
+    );
+  }
   if (flags.has("dry-run") || plan.changes.length === 0) {
     const changes = plan.changes.map(({ key, kind }) => ({ key, kind }));
     await output.result({
@@ -75,7 +81,15 @@ export async function rollback(invocation: Invocation, argument = ""): Promise<E
     ].join("\n"),
   });
   if (restored > 0) await output.note(`to undo this: ${undo}`);
+  const kept = restoredWithLease(plan, skipped);
+  // With --include-leased the undo could free a lock that was taken during this rollback.
+  if (kept > 0) await output.note(`that skips the ${counted(kept, "restored key")} with a lease`);
   return EXIT.ok;
+}
+
+function restoredWithLease({ changes }: RollbackPlan, skipped: readonly SkippedKey[]): number {
+  const unwritten = new Set(skipped.map(({ key }) => key));
+  return changes.filter(({ key, past }) => past?.lease && !unwritten.has(key)).length;
 }
 
 function checkUsage({ flags }: Invocation, argument: string): void {
@@ -108,20 +122,22 @@ async function planOf(invocation: Invocation, client: Client, argument: string):
     );
   }
   const to = target.entries ?? target.revision;
+  const includeLeased = flags.has("include-leased");
   const plan = await withProgress(
     context.stderr,
     { unit: "keys compared" },
-    (onProgress) => client.planRollback({ prefix, to, until, onProgress }),
+    (onProgress) => client.planRollback({ prefix, to, until, includeLeased, onProgress }),
   );
   return { prefix, target, plan };
 }
 
 async function apply(
-  { context, output }: Invocation,
+  { context, flags, output }: Invocation,
   client: Client,
   { prefix, target: { revision: to, from }, plan }: Planned,
 ): Promise<RollbackResult> {
-  const resume = rollbackLine({ prefix, to, until: plan.until, from });
+  const includeLeased = flags.has("include-leased");
+  const resume = rollbackLine({ prefix, to, until: plan.until, from, includeLeased });
   await output.note(`to resume after an interruption: ${resume}`);
   using stop = stopSignal(context);
   const total = plan.changes.length;

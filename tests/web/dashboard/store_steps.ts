@@ -149,6 +149,20 @@ export const STORE_STEPS: Steps = {
     await page.waitFor(CLOSED);
   },
 
+  async "an undo does not delete a key that a lease holds"({ node: { client }, page }) {
+    await client.put("app/lock", "holder", { ttl: 600 });
+    await page.shows("#revisions li", /created\s+app\/lock/);
+    await page.evaluate(`document.querySelector("#revisions li a").click()`);
+    await page.shows("#diff", /holder/);
+    await page.click("Undo");
+    await page.shows("dialog", /1 key/);
+    await page.click("Undo");
+    await page.shows("dialog", /app\/lock: a lease holds it now/);
+    await page.press("Escape");
+    await page.waitFor(CLOSED);
+    assertEquals((await client.delete("app/lock")).deleted, 1);
+  },
+
   async "leases count down while nothing is written, and holders have names"({ node, page }) {
     await using elected = await node.client.elect("a/b", { value: "worker-3", ttl: 3_600 });
     await node.client.put("cache", "", { ttl: 100 });

@@ -6,9 +6,11 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { SKIP_REASONS } from "@raftkv/client/bulk";
 import type { DiffAnswer } from "@raftkv/core/api";
 import { type Commit, commit, readEntry } from "../api/store.ts";
 import { counted, grouped } from "../format.ts";
+import { nameOfKey } from "../keys/names.ts";
 import { covers } from "../permissions.ts";
 import { useSession } from "../session.ts";
 import { Dialog } from "../ui/dialog.tsx";
@@ -31,6 +33,7 @@ export function Undo(
   if (count === 0 || !written.every((key) => covers(permissions.write, key))) return null;
 
   async function undo(idempotencyKey: string): Promise<Commit> {
+    await Promise.all(changes.map(({ key, after }) => after === 0 || refuseLeased(key, revision)));
     const writes = await Promise.all(changes.map(async ({ key, before, after }) => (
       { key, expected: after, value: before === 0 ? null : await readEntry(key, from) }
     )));
@@ -57,12 +60,19 @@ export function Undo(
         >
           <p>
             One transaction restores the listed keys as they were at revision{" "}
-            {grouped(from)}. It writes nothing if one of them has changed again, or had a lease that
-            has ended.
+            {grouped(from)}. It writes nothing if one of them has changed again, has a lease now, or
+            had one that has ended.
             {prefix && " Changes outside of the prefix stay."}
           </p>
         </Dialog>
       )}
     </>
   );
+}
+
+/** Throws if a key has a lease at a revision. If it gets one later, the transaction's comparison fails. */
+async function refuseLeased(key: string, revision: number): Promise<void> {
+  const entry = await readEntry(key, revision);
+  if (entry === null || entry.lease === null) return;
+  throw new Error(`Cannot undo the change of ${nameOfKey(key)}: ${SKIP_REASONS.leased}`);
 }
