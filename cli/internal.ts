@@ -1,9 +1,10 @@
 /**
- * The offline procedures of the command line, for the simulator. These names are outside the promise of
+ * The procedures of the command line, for the simulator. These names are outside the promise of
  * compatibility: any release may change them.
  *
  * @module
  */
 
+export { importPairs, writerFor } from "./commands/import/importer.ts";
 export { rebuildFrom } from "./commands/recover/rebuild.ts";
 export { restoreBackup } from "./commands/snapshot/new_cluster.ts";

@@ -14,9 +14,10 @@ import type { EtcdTarget } from "./etcd/target.ts";
 import { beyondLimits } from "./import/beyond_limits.ts";
 import { counted, countIn, describeSeconds } from "../parse/units.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { type Format, FORMATS, type Pair } from "./import/pair.ts";
+import { type Format, FORMATS } from "./import/pair.ts";
 import type { Input } from "./import/input.ts";
-import { type ImportFailure, importPairs } from "./import/importer.ts";
+import type { PairWriter } from "./import/batch.ts";
+import { type ImportFailure, importPairs, writerFor } from "./import/importer.ts";
 import { printable, printablePair, shortened } from "../terminal/printable.ts";
 import { ProgressBar } from "../terminal/progress.ts";
 import { stopSignal } from "../stop_signal.ts";
@@ -45,8 +46,8 @@ export const importCommand: Command = {
     "From the URL of a running etcd it copies all keys of one revision, with their leases. The " +
     "revisions of the cluster then continue above those of etcd, and its history is compacted.",
     `If the format is not detected, specify it with --format: ${FORMAT_NAMES.join(", ")}.`,
-    "The import stops at the first key that cannot be stored, and at Ctrl-C. All keys before " +
-    "it are stored. Continue with --skip, or run the whole import again.",
+    "A file is written in transactions of up to 128 keys. The import stops at the first key that " +
+    "cannot be stored, and at Ctrl-C. All keys before it are stored. Continue with --skip, or run the whole import again.",
     "Keys of a file that had a lease are not imported, because nothing would delete them. " +
     "The same is true of the holders of locks and elections.",
   ],
@@ -131,18 +132,25 @@ async function store(
     const { EtcdTarget } = await import("./etcd/target.ts");
     return owned.use(new EtcdTarget(invocation, { timeoutMs: timeoutMsOf(invocation), signal }));
   };
-  const put = async (pair: Pair) => {
-    const large = format === "raftkv" || format === "etcd" ? beyondLimits(pair) : null;
-    if (large === null) await client.put(pair.key, pair.value);
-    else await (await (etcd ??= openEtcd())).put([large]);
+  const { output } = invocation;
+  const putAll = writerFor(client);
+  const native: PairWriter = (pairs) => output.track(putAll(pairs));
+  const viaEtcd: PairWriter = async (pairs) => {
+    const target = await (etcd ??= openEtcd());
+    await output.track(target.put(pairs.map((pair) => beyondLimits(pair)!)));
   };
+  const mayExceed = format === "raftkv" || format === "etcd";
   const painter = new ProgressBar(invocation.context.stderr);
   const startedMs = performance.now();
   const { stored, leased, failure } = await importPairs({
     pairs,
     skip,
     signal,
-    put: (pair) => invocation.output.track(put(pair)),
+    writerOf: (pair) => mayExceed && beyondLimits(pair) !== null ? viaEtcd : native,
+    after: (delayMs, run) => {
+      const timer = setTimeout(run, delayMs);
+      return () => clearTimeout(timer);
+    },
     onStored: (count, bytes) => {
       const elapsedMs = performance.now() - startedMs;
       painter.paint({ count, bytes, bytesTotal: end, elapsedMs });
@@ -152,7 +160,7 @@ async function store(
   if (failure !== null) throw failureOf(failure, { stored, signal });
   const elapsedMs = Math.round(performance.now() - startedMs);
   const text = `stored ${counted(stored, "pair")} in ${describeSeconds(elapsedMs)}`;
-  await invocation.output.result({
+  await output.result({
     json: { stored, leased, format, notes, elapsedMs },
     text: `${text}, read as ${format}${skipped(leased)}`,
   });

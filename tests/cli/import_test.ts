@@ -5,15 +5,19 @@
  */
 
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { rawJson } from "@raftkv/client";
+import { KvError, rawJson } from "@raftkv/client";
 import { BadLine } from "../../cli/failures.ts";
+import { BATCH_PAIRS_MAX, type PairWriter } from "../../cli/commands/import/batch.ts";
 import type { PlacedPair } from "../../cli/commands/import/input.ts";
 import { readLines } from "../../cli/commands/import/lines.ts";
 import {
   IMPORT_BYTES,
   IMPORT_CONCURRENCY,
+  type ImportOptions,
   importPairs,
 } from "../../cli/commands/import/importer.ts";
+import { until } from "../../tools/harness/until.ts";
+import { withNode } from "./in_process_node.ts";
 
 const encoder = new TextEncoder();
 
@@ -62,90 +66,140 @@ function pairs(keys: number | readonly string[]): readonly PlacedPair[] {
   }));
 }
 
-Deno.test("as many requests are under way at once as the limit says", async () => {
+/** Imports through one writer. No pair has waited too long, unless the options say so. */
+function importWith(writer: PairWriter, options: Partial<ImportOptions>) {
+  return importPairs({ pairs: [], writerOf: () => writer, after: () => () => {}, ...options });
+}
+
+/** Returns a writer that notes the keys of each transaction. */
+function recorder(sent: string[][]): PairWriter {
+  return (batch) => Promise.resolve(sent.push(batch.map(({ key }) => key)));
+}
+
+async function turns(count: number): Promise<void> {
+  for (let turn = 0; turn < count; turn += 1) await Promise.resolve();
+}
+
+Deno.test("as many full transactions are under way at once as the limit says", async () => {
   const waiting: (() => void)[] = [];
+  const sizes = new Set<number>();
+  const count = 3 * IMPORT_CONCURRENCY * BATCH_PAIRS_MAX;
   let most = 0;
-  const result = await importPairs({
-    pairs: pairs(6 * IMPORT_CONCURRENCY),
-    put: () => {
-      const stored = new Promise<void>((resolve) => waiting.push(resolve));
-      most = Math.max(most, waiting.length);
-      // None is answered before as many are sent as may be.
-      if (waiting.length >= IMPORT_CONCURRENCY) waiting.splice(0).forEach((resolve) => resolve());
-      return stored;
-    },
-  });
-  assertEquals(result, { stored: 6 * IMPORT_CONCURRENCY, leased: 0, failure: null });
-  assertEquals(most, IMPORT_CONCURRENCY);
+  const result = await importWith((batch) => {
+    const stored = new Promise<void>((resolve) => waiting.push(resolve));
+    sizes.add(batch.length);
+    most = Math.max(most, waiting.length);
+    // None is answered before the import can do nothing but wait.
+    if (waiting.length === 1) setTimeout(() => waiting.splice(0).forEach((resolve) => resolve()));
+    return stored;
+  }, { pairs: pairs(count) });
+  assertEquals(result, { stored: count, leased: 0, failure: null });
+  assertEquals([most, [...sizes]], [IMPORT_CONCURRENCY, [BATCH_PAIRS_MAX]]);
 });
 
 Deno.test("large values wait for one another, however few they are", async () => {
-  const value = rawJson(`"${"x".repeat(IMPORT_BYTES / 2 - 2)}"`);
+  const value = rawJson(`"${"x".repeat(IMPORT_BYTES / 2 - 10)}"`);
   const large = pairs(9).map(({ pair, place }) => ({ pair: { ...pair, value }, place }));
   let [underWay, most] = [0, 0];
-  const { stored } = await importPairs({
-    pairs: large,
-    put: async () => {
-      underWay += 1;
-      most = Math.max(most, underWay);
-      for (let turn = 0; turn < 20; turn += 1) await Promise.resolve();
-      underWay -= 1;
-    },
-  });
+  const { stored } = await importWith(async (batch) => {
+    underWay += batch.length;
+    most = Math.max(most, underWay);
+    await turns(200);
+    underWay -= batch.length;
+  }, { pairs: large });
   assertEquals([stored, most], [9, 2]);
 });
 
 Deno.test("of two pairs with one key the later one is sent after the earlier is stored", async () => {
   const log: string[] = [];
-  await importPairs({
-    pairs: pairs(["a", "b", "a"]),
-    put: async ({ value }) => {
-      log.push(`send ${value.json}`);
-      for (let turn = 0; turn < 20; turn += 1) await Promise.resolve();
-      log.push(`stored ${value.json}`);
-    },
-  });
-  assert(log.indexOf("stored 1") < log.indexOf("send 3"), log.join(", "));
+  await importWith(async (batch) => {
+    log.push(`send ${batch.map(({ value }) => value.json)}`);
+    await turns(200);
+    log.push("stored");
+  }, { pairs: pairs(["a", "b", "a", "c"]) });
+  assertEquals(log, ["send 1,2", "stored", "send 3,4", "stored"]);
 });
 
-Deno.test("the first pair that failed is named, whichever failed sooner", async () => {
-  for (const [soon, late] of [["k5", "k3"], ["k3", "k5"]]) {
-    const result = await importPairs({
-      pairs: pairs(20),
-      put: async ({ key }) => {
-        const turns = key === soon ? 200 : key === late ? 400 : 0;
-        for (let turn = 0; turn < turns; turn += 1) await Promise.resolve();
-        if (turns > 0) throw new Error("No luck");
-      },
-    });
-    assertEquals([result.failure?.before, result.failure?.pair?.key], [2, "k3"]);
+Deno.test("pairs of different writers share no transaction", async () => {
+  const [small, large]: [string[][], string[][]] = [[], []];
+  const [ofSmall, ofLarge] = [recorder(small), recorder(large)];
+  await importWith(ofSmall, {
+    pairs: pairs(["a", "b", "C", "D", "e"]),
+    writerOf: ({ key }) => key < "a" ? ofLarge : ofSmall,
+  });
+  assertEquals([small, large], [[["a", "b"], ["e"]], [["C", "D"]]]);
+});
+
+Deno.test("the first refused pair is named, and all before it are stored", async () => {
+  for (const [soon, late] of [["k200", "k77"], ["k77", "k200"], ["k78", "k77"]]) {
+    const stored = new Set<string>();
+    const { failure } = await importWith(async (batch) => {
+      const has = (key?: string) => batch.some((pair) => pair.key === key);
+      await turns(has(late) ? 9_000 : 10);
+      if (has(soon) || has(late)) throw new Error("No luck");
+      for (const { key } of batch) stored.add(key);
+    }, { pairs: pairs(300) });
+    assertEquals([failure?.before, failure?.pair?.key], [76, "k77"]);
+    assert(pairs(76).every(({ pair }) => stored.has(pair.key)));
+    assert(!stored.has("k79"));
   }
 });
 
-Deno.test("an input that ends badly ends the import after what was under way", async () => {
-  const result = await importPairs({
+Deno.test("a transaction that fails for no fault of a pair is not sent again in parts", async () => {
+  for (const outcome of ["unknown", "not_applied"] as const) {
+    const retryable = outcome === "not_applied";
+    const error = new KvError("No luck", { code: "timeout", retryable, outcome });
+    let requests = 0;
+    const { failure } = await importWith(() => {
+      requests += 1;
+      return Promise.reject(error);
+    }, { pairs: pairs(20) });
+    assertEquals([requests, failure?.before, failure?.error], [1, 0, error]);
+  }
+});
+
+Deno.test("an input that ends badly ends the import after the pairs before it", async () => {
+  const result = await importWith(recorder([]), {
     pairs: (function* () {
       yield* pairs(4);
       throw new BadLine(5, "No pair");
     })(),
-    put: () => Promise.resolve(),
   });
   assertEquals([result.stored, result.failure?.before, result.failure?.pair], [4, 4, undefined]);
 });
 
 Deno.test("an import goes on behind the pairs that are stored, and stops when it is told", async () => {
   const stop = new AbortController();
-  const sent: string[] = [];
-  const result = await importPairs({
-    pairs: pairs(9),
-    skip: 3,
-    signal: stop.signal,
-    put: ({ key }) => {
-      sent.push(key);
-      if (key === "k6") stop.abort();
-      return Promise.resolve();
-    },
-  });
-  assertEquals(sent, ["k4", "k5", "k6"]);
-  assertEquals([result.stored, result.failure?.before], [3, 6]);
+  const sent: string[][] = [];
+  const result = await importWith((batch) => {
+    stop.abort();
+    return recorder(sent)(batch);
+  }, { pairs: pairs(300), skip: 3, signal: stop.signal });
+  assertEquals(sent.map((keys) => [keys[0], keys.length]), [["k4", BATCH_PAIRS_MAX]]);
+  assertEquals([result.stored, result.failure?.before], [BATCH_PAIRS_MAX, 3 + BATCH_PAIRS_MAX]);
 });
+
+Deno.test("pairs from a pipe are stored while it waits for more", () =>
+  withNode(async ({ kv, command }) => {
+    const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
+    const importing = command("import - --format raftkv", { stdinStream: readable });
+    const pipe = writable.getWriter();
+    await pipe.write(encoder.encode('{"key":"a","value":1}\n{"key":"b","value":2}\n'));
+    await until("both keys", async () => await kv.count() === 2);
+    await pipe.close();
+    assertEquals((await importing).code, 0);
+  }));
+
+Deno.test("an import takes few revisions, also with the longest keys and values", () =>
+  withNode(async ({ kv, command }) => {
+    const lines = [
+      ...Array.from({ length: 1_000 }, (_, at) => ({ key: `k${at}`, value: at })),
+      ...Array.from({ length: 128 }, (_, at) => ({ key: `${at}`.padEnd(2_048, "\x01"), value: 1 })),
+      ...Array.from({ length: 8 }, (_, at) => ({ key: `v${at}`, value: "☃".repeat(99_000) })),
+    ];
+    const files = { "pairs.ndjson": lines.map((line) => JSON.stringify(line)).join("\n") };
+    assertEquals((await command("import pairs.ndjson", { files })).code, 0);
+    const { revision } = await kv.put("last", 1);
+    assertEquals(await kv.count(), lines.length + 1);
+    assert(revision < lines.length / 10, `${revision}`);
+  }));

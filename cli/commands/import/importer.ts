@@ -1,18 +1,23 @@
 /**
- * Stores pairs with concurrent requests, and reports up to which one all are stored.
+ * Stores pairs in concurrent transactions, and reports up to which one all are stored. A transaction
+ * takes one revision, so that a large import leaves room in the history for what came before it.
  *
  * @module
  */
 
+import { type Kv, KvError, put } from "@raftkv/client";
+import { isInDoubt } from "../../failures.ts";
+import { Batch, type NumberedPair, type PairWriter } from "./batch.ts";
 import type { PlacedPair } from "./input.ts";
 import type { Pair } from "./pair.ts";
 
-/**
- * The number of concurrent requests: enough to fill batches, few enough to leave room for others.
- */
-export const IMPORT_CONCURRENCY: number = 32;
-/** The total size of their values: with more, the leader's heartbeats would be late. */
+/** The transactions in flight: enough to hide round trips, few enough to leave room for others. */
+export const IMPORT_CONCURRENCY: number = 4;
+/** The total size of their pairs: with more, the leader's heartbeats would be late. */
 export const IMPORT_BYTES: number = 2_097_152;
+
+/** The time for which a pair waits for further ones, as from a slow pipe. */
+const LINGER_MS = 200;
 
 /** The result of an import. */
 export interface ImportResult {
@@ -36,13 +41,25 @@ export interface ImportFailure {
 /** The options of an import. */
 export interface ImportOptions {
   readonly pairs: AsyncIterable<PlacedPair> | Iterable<PlacedPair>;
-  readonly put: (pair: Pair) => Promise<unknown>;
+  /** Returns the writer of a pair. Only pairs of the same writer share a transaction. */
+  readonly writerOf: (pair: Pair) => PairWriter;
+  /** Runs a callback after a delay, unless the returned function is called first. */
+  readonly after: (delayMs: number, run: () => void) => () => void;
   /** The number of pairs to skip because they are stored; 0 if not given. */
   readonly skip?: number;
   /** Ends the import after the current requests. */
   readonly signal?: AbortSignal;
-  /** Called after each pair that was stored. */
+  /** Called after each request that has stored pairs. */
   readonly onStored?: (stored: number, place: number) => void;
+}
+
+/** Returns the writer for the native API. */
+export function writerFor(kv: Kv): PairWriter {
+  return async (pairs) =>
+    // The refusal of a put speaks of its key and value, not of an operation.
+    pairs.length === 1
+      ? await kv.put(pairs[0]!.key, pairs[0]!.value)
+      : await kv.txn().then(...pairs.map(({ key, value }) => put(key, value))).commit();
 }
 
 /**
@@ -50,46 +67,104 @@ export interface ImportOptions {
  * with the same key, the later is sent after the earlier is stored, so that its value remains.
  */
 export async function importPairs(options: ImportOptions): Promise<ImportResult> {
-  const { skip = 0, signal, onStored } = options;
-  const underWay = new Map<string, Promise<void>>();
-  let [read, stored, leased, bytes] = [0, 0, 0, 0];
-  let failure = null as ImportFailure | null;
-  const fail = (found: ImportFailure) => {
-    if (failure === null || found.before < failure.before) failure = found;
-  };
-  const send = async ({ pair, place }: PlacedPair, before: number) => {
-    const { length } = pair.value.json;
-    bytes += length;
-    try {
-      await options.put(pair);
-      stored += 1;
-      onStored?.(stored, place);
-    } catch (error) {
-      fail({ before, pair, error });
-    } finally {
-      bytes -= length;
-      underWay.delete(pair.key);
-    }
-  };
-  const hasRoom = ({ value }: Pair) =>
-    underWay.size === 0 ||
-    (underWay.size < IMPORT_CONCURRENCY && bytes + value.json.length <= IMPORT_BYTES);
+  const { skip = 0 } = options;
+  const sender = new BatchSender(options);
+  let [read, leased] = [0, 0];
   try {
-    for await (const placed of options.pairs) {
-      const { pair } = placed;
+    for await (const { pair, place } of options.pairs) {
       if (read >= skip && pair.isLeased === true) leased += 1;
-      else if (read >= skip) {
-        await underWay.get(pair.key);
-        while (!hasRoom(pair)) await Promise.race(underWay.values());
-        if (failure !== null) break;
-        signal?.throwIfAborted();
-        underWay.set(pair.key, send(placed, read));
-      }
+      else if (read >= skip) await sender.add({ pair, place, before: read });
+      if (sender.failure !== null) break;
       read += 1;
     }
   } catch (error) {
-    fail({ before: read, pair: undefined, error });
+    sender.fail({ before: read, pair: undefined, error });
   }
-  await Promise.all(underWay.values());
-  return { stored, leased, failure };
+  await sender.finish();
+  return { stored: sender.stored, leased, failure: sender.failure };
+}
+
+/** Collects pairs into batches, and sends those in order. */
+class BatchSender {
+  stored = 0;
+  /** The failure that is first in the input. */
+  failure: ImportFailure | null = null;
+  readonly #options: ImportOptions;
+  readonly #inFlight = new Map<Batch, Promise<void>>();
+  #open: Batch | null = null;
+  #endLinger = () => {};
+  /** Resolves once the last closed batch is in flight, or is given up. */
+  #sent = Promise.resolve();
+
+  constructor(options: ImportOptions) {
+    this.#options = options;
+  }
+
+  /** Adds a pair. Waits while an earlier batch waits, so that the input is read no faster than stored. */
+  async add(item: NumberedPair): Promise<void> {
+    const writer = this.#options.writerOf(item.pair);
+    if (this.#open?.takes(item.pair, writer) === false) this.#close();
+    await this.#sent;
+    if (this.#open === null) {
+      this.#open = new Batch(writer);
+      this.#endLinger = this.#options.after(LINGER_MS, () => this.#close());
+    }
+    this.#open.add(item);
+  }
+
+  /** Sends the rest, and waits for all responses. */
+  async finish(): Promise<void> {
+    this.#close();
+    await this.#sent;
+    await Promise.all(this.#inFlight.values());
+  }
+
+  fail(failure: ImportFailure): void {
+    if (this.failure === null || failure.before < this.failure.before) this.failure = failure;
+  }
+
+  #close(): void {
+    const batch = this.#open;
+    if (batch === null) return;
+    this.#open = null;
+    this.#endLinger();
+    this.#sent = this.#send(batch);
+  }
+
+  async #send(batch: Batch): Promise<void> {
+    while (!this.#hasRoomFor(batch)) await Promise.race(this.#inFlight.values());
+    const done = this.#store(batch.items, batch.writer);
+    this.#inFlight.set(batch, done.then(() => void this.#inFlight.delete(batch)));
+  }
+
+  #hasRoomFor(batch: Batch): boolean {
+    const others = [...this.#inFlight.keys()];
+    const length = others.reduce((sum, other) => sum + other.length, batch.length);
+    return others.length === 0 || (others.length < IMPORT_CONCURRENCY && length <= IMPORT_BYTES &&
+      !others.some((other) => other.sharesKeyWith(batch)));
+  }
+
+  /** Stores pairs, unless one before them has failed. */
+  async #store(items: readonly NumberedPair[], writer: PairWriter): Promise<void> {
+    const { signal, onStored } = this.#options;
+    const { before, pair } = items[0]!;
+    if (this.failure !== null && this.failure.before < before) return;
+    if (signal?.aborted) return this.fail({ before, pair, error: signal.reason });
+    try {
+      await writer(items.map((item) => item.pair));
+    } catch (error) {
+      if (items.length === 1 || !mayBeCausedByOne(error)) return this.fail({ before, pair, error });
+      // The pairs before the refused one must be stored, and the failure must name it.
+      const half = items.length >> 1;
+      await this.#store(items.slice(0, half), writer);
+      return await this.#store(items.slice(half), writer);
+    }
+    this.stored += items.length;
+    onStored?.(this.stored, items.at(-1)!.place);
+  }
+}
+
+/** Whether a transaction had no effect, and would fail again as it is. */
+function mayBeCausedByOne(error: unknown): boolean {
+  return !isInDoubt(error) && !(error instanceof KvError && error.retryable);
 }
