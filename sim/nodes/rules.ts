@@ -27,6 +27,8 @@ export const RULES = {
   leaderChange: "I58 a change of leader fails no request",
   backup: "I60 backups and rollbacks bring back the state of their revision",
   exception: "I61 no unexpected error",
+  heldLock: "I62 a rollback leaves a held lock alone",
+  imported: "I63 an import leaves out no key",
 } as const;
 
 /** One of {@linkcode RULES}. */
@@ -49,6 +51,9 @@ export const MARKS = [
   "a small host stays a learner",
   "a full store takes writes again",
   "a rollback ends",
+  "a rollback meets a lock that was taken after its plan",
+  "an import ends",
+  "an import is continued",
   "a saved backup is restored",
   "a scheduled backup is restored",
   "a cluster is recovered from one member",

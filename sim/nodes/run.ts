@@ -12,6 +12,7 @@ import type { LedgerState } from "./clients/ledger.ts";
 import { Workload } from "./clients/workload.ts";
 import { causeFault, FAULTS } from "./faults.ts";
 import { DISASTERS } from "./operator/disasters.ts";
+import { BULK_PROCEDURES } from "./operator/bulk_changes.ts";
 import { MAINTENANCE_PROCEDURES } from "./operator/maintenance.ts";
 import { MEMBER_PROCEDURES } from "./operator/members.ts";
 import { type Job, Operator } from "./operator/operator.ts";
@@ -20,7 +21,7 @@ import { Site } from "./site/site.ts";
 import type { Dice } from "./world/dice.ts";
 import { World } from "./world/world.ts";
 
-const PROCEDURES = [...MEMBER_PROCEDURES, ...MAINTENANCE_PROCEDURES];
+const PROCEDURES = [...MEMBER_PROCEDURES, ...MAINTENANCE_PROCEDURES, ...BULK_PROCEDURES];
 
 /** All that may happen in a run. */
 export const HAPPENINGS: readonly Happening[] = [...FAULTS, ...PROCEDURES, ...DISASTERS];

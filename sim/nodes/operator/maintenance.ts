@@ -1,12 +1,11 @@
 /**
- * The procedures that keep the members: restarts, upgrades, backups, rollbacks and a full store.
+ * The procedures that keep the members: restarts, upgrades, backups and a full store.
  *
  * @module
  */
 
 import { KvStateMachine } from "@raftkv/core/kv";
 import { readBackup } from "@raftkv/storage/backup";
-import { listEntries } from "../clients/native_client.ts";
 import { Failure, noResponse } from "../clients/store_client.ts";
 import { shutDown, startEmpty, untilVoter } from "./members.ts";
 import { type Backup, type Job, orFailure, type Procedure } from "./operator.ts";
@@ -53,12 +52,6 @@ export const MAINTENANCE_PROCEDURES: readonly Procedure[] = [
     what: "a backup is saved",
     share: 0.4,
     run: async (job) => void await saveBackup(job),
-  },
-  {
-    name: "rollback",
-    what: "keys are overwritten and deleted, and rolled back",
-    share: 0.3,
-    run: rollBack,
   },
   {
     name: "quota",
@@ -115,29 +108,6 @@ export async function inspectBackup(bytes: Uint8Array): Promise<Backup> {
 
 /** The time after which the operator interrupts a download that stands still. */
 const BACKUP_MS_MAX = 5_000;
-
-/** Gives up at any failure, such as a write of unknown outcome or a compacted history. */
-async function rollBack(job: Job): Promise<void> {
-  const { operator, site } = job;
-  const prefix = `${job.name.replace(" ", "")}/`;
-  const keys = ["a", "b", "c", "d"].map((name) => prefix + name);
-  const revision = await operator.command(async (kv) => {
-    const written = await Promise.all(keys.slice(1).map((key) => kv.put(key, 1)));
-    await Promise.all([kv.put(keys[0]!, 2), kv.put(keys[1]!, 2), kv.delete(keys[2]!)]);
-    return Math.max(...written.map((each) => each.revision));
-  });
-  if (revision instanceof Failure) return;
-  await job.pause(10, 3_000);
-  const entries = await operator.command(async (kv) => {
-    await kv.applyRollback(await kv.planRollback({ prefix, to: revision }));
-    return await listEntries(kv, prefix);
-  });
-  if (entries instanceof Failure) return;
-  const found = entries.map(({ key, value }) => `${key}=${value}`).join();
-  const wanted = keys.slice(1).map((key) => `${key}=1`).join();
-  if (found !== wanted) site.world.fail("backup", `A rollback has left ${found} for ${wanted}`);
-  site.world.hit("a rollback ends");
-}
 
 const BALLAST = "ballast/";
 const BALLAST_VALUE = "x".repeat(100_000);

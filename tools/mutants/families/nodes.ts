@@ -123,4 +123,20 @@ export const NODES: readonly Mutant[] = [
     replacement: "",
     killer: seeds("I27"),
   },
+  {
+    row: "own 212",
+    bug: "a rollback deletes a lock that is one key with a lease",
+    file: "client/bulk/plan_rollback.ts",
+    anchor: "includeLeased !== true ?",
+    replacement: "includeLeased === true ?",
+    killer: seeds("I62"),
+  },
+  {
+    row: "own 213",
+    bug: "an import continues behind a transaction that has failed",
+    file: "cli/commands/import/importer.ts",
+    anchor: "failure.before < this.failure.before",
+    replacement: "failure.before > this.failure.before",
+    killer: seeds("I63"),
+  },
 ];

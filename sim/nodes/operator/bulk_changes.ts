@@ -1,0 +1,110 @@
+/**
+ * The procedures that change many keys: rollbacks and imports.
+ *
+ * @module
+ */
+
+import { importPairs, writerFor } from "@raftkv/cli/internal";
+import { type Client, put, rawJson, when } from "@raftkv/client";
+import { listEntries } from "../clients/native_client.ts";
+import { Failure } from "../clients/store_client.ts";
+import type { Job, Procedure } from "./operator.ts";
+
+/** The procedures. */
+export const BULK_PROCEDURES: readonly Procedure[] = [
+  {
+    name: "rollback",
+    what: "keys are overwritten and deleted, a lock is taken among them, and they are rolled back",
+    share: 0.3,
+    run: rollBack,
+  },
+  {
+    name: "import",
+    what: "a file is imported, and continued with --skip after each failure",
+    share: 0.2,
+    run: importFile,
+  },
+];
+
+/** Gives up at any failure, such as a write of unknown outcome or a compacted history. */
+async function rollBack(job: Job): Promise<void> {
+  const { operator, site: { world }, dice } = job;
+  const prefix = prefixOf(job);
+  const keys = ["a", "b", "c", "d"].map((name) => prefix + name);
+  const revision = await operator.command(async (kv) => {
+    const written = await Promise.all(keys.slice(1).map((key) => kv.put(key, 1)));
+    await Promise.all([kv.put(keys[0]!, 2), kv.put(keys[1]!, 2), kv.delete(keys[2]!)]);
+    return Math.max(...written.map((each) => each.revision));
+  });
+  if (revision instanceof Failure) return;
+  await job.pause(10, 3_000);
+  // The rollback would delete the first of these keys, and write the second.
+  const lock = dice.pick([`${prefix}lock`, keys[2]!])!;
+  const isLate = dice.chance(0.3);
+  const outcome = await operator.command(async (kv) => {
+    if (!isLate) await tryLock(kv, lock);
+    const plan = await kv.planRollback({ prefix, to: revision });
+    if (isLate) await tryLock(kv, lock);
+    await kv.applyRollback(plan);
+    return { entries: await listEntries(kv, prefix), hasSecondHolder: await tryLock(kv, lock) };
+  });
+  if (outcome instanceof Failure) return;
+  const { entries, hasSecondHolder } = outcome;
+  if (hasSecondHolder || entries.find(({ key }) => key === lock)?.value !== HELD) {
+    world.fail("heldLock", `A rollback has taken ${lock} from its holder`);
+  }
+  const isOther = (key: string) => key !== lock;
+  const found = entries.filter(({ key }) => isOther(key)).map(({ key, value }) =>
+    `${key}=${value}`
+  );
+  const wanted = keys.slice(1).filter(isOther).map((key) => `${key}=1`);
+  if (found.join() !== wanted.join()) {
+    world.fail("backup", `A rollback has left ${found} for ${wanted}`);
+  }
+  world.hit("a rollback ends");
+  if (isLate) world.hit("a rollback meets a lock that was taken after its plan");
+}
+
+const HELD = 3;
+
+/** Takes a lock as many of etcd's clients do: one key with a lease, which outlasts the run. */
+async function tryLock(kv: Client, key: string): Promise<boolean> {
+  const { succeeded } = await kv.txn().if(when(key).modRevision("=", 0))
+    .then(put(key, HELD, { ttl: 86_400 })).commit();
+  return succeeded;
+}
+
+/** Enough for several transactions in flight. */
+const IMPORTED_KEYS = 300;
+
+async function importFile(job: Job): Promise<void> {
+  const { operator, site: { world } } = job;
+  const prefix = prefixOf(job);
+  const pairs = Array.from({ length: IMPORTED_KEYS }, (_, at) => ({
+    pair: { key: prefix + `${at}`.padStart(3, "0"), value: rawJson(`${at}`), line: at + 1 },
+    place: at,
+  }));
+  const { process } = operator.programFor([]);
+  let skip = 0;
+  await job.retry("the import", () => {
+    if (skip > 0) world.hit("an import is continued");
+    return operator.command(async (kv) => {
+      const writer = writerFor(kv);
+      const after = (delayMs: number, run: () => void) => process.after(delayMs, run);
+      const { failure } = await importPairs({ pairs, skip, after, writerOf: () => writer });
+      skip = failure?.before ?? IMPORTED_KEYS;
+      if (failure !== null) throw failure.error;
+    });
+  });
+  const entries = await job.retry(
+    "the list of the imported keys",
+    () => operator.command((kv) => listEntries(kv, prefix)),
+  );
+  const missing = pairs.find(({ place }) => entries[place]?.value !== place);
+  if (missing !== undefined) world.fail("imported", `An import has left out ${missing.pair.key}`);
+  world.hit("an import ends");
+}
+
+function prefixOf({ name }: Job): string {
+  return `${name.replace(" ", "")}/`;
+}
