@@ -5,6 +5,7 @@
  */
 
 import { OPERATIONS } from "@raftkv/core/api";
+import { endOfString } from "@raftkv/core/api/json-scanner";
 import { parseJson } from "../http/response_checks.ts";
 import type { ResponseSource } from "../http/attempt.ts";
 import { messageText } from "../http/raw_json.ts";
@@ -105,13 +106,13 @@ export class Socket {
   /**
    * Sends a request; `listener` is called with the response, or null.
    *
-   * @returns Its id, for {@linkcode Socket.forget}; null if it is too large for a frame and was not
-   *   sent.
+   * @returns Its id, for {@linkcode Socket.forget}; null if it is too large or too deep for a frame,
+   *   and was not sent.
    */
   request(fields: Readonly<Record<string, unknown>>, listener: Listener): number | null {
     const id = this.#ids + 1;
     const text = messageText({ id, ...fields });
-    if (text.length > FRAME_LENGTH_MAX) return null;
+    if (text.length > FRAME_LENGTH_MAX || isTooDeep(text)) return null;
     this.#ids = id;
     if (this.#isEnded) {
       listener(null);
@@ -175,6 +176,21 @@ export class Socket {
     this.#watches.clear();
     for (const listener of listeners) listener(null);
   }
+}
+
+/** The deepest nesting of a message. A node reads 200 levels, and a frame of several adds one. */
+const MESSAGE_DEPTH_MAX = 199;
+
+/** Whether a node would refuse the whole frame of a message, and so answer none of its requests. */
+function isTooDeep(text: string): boolean {
+  if (text.length <= 2 * MESSAGE_DEPTH_MAX) return false;
+  for (let at = 0, depth = 0; at < text.length; at++) {
+    const character = text[at];
+    if (character === '"') at = endOfString(text, at) - 1;
+    else if (character === "]" || character === "}") depth--;
+    else if ((character === "[" || character === "{") && ++depth > MESSAGE_DEPTH_MAX) return true;
+  }
+  return false;
 }
 
 /** Divides messages into frames. */

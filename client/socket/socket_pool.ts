@@ -166,7 +166,7 @@ export class SocketPool {
     cancel();
   }
 
-  /** Sends an operation over a socket; resolves to null if it is too large for one. */
+  /** Sends an operation over a socket; resolves to null if it does not fit into a frame. */
   async #ask(
     socket: Socket,
     { operation, scope, limitMs }: Attempt,
