@@ -4,7 +4,7 @@
  * @module
  */
 
-import { assert, assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { KvError, rawJson } from "@raftkv/client";
 import { BadLine } from "../../cli/failures.ts";
 import { BATCH_PAIRS_MAX, type PairWriter } from "../../cli/commands/import/batch.ts";
@@ -144,6 +144,26 @@ Deno.test("the first refused pair is named, and all before it are stored", async
     assert(!stored.has("k79"));
   }
 });
+
+Deno.test("an import sends no further transaction while it looks for a refused pair", async () => {
+  const { stored } = await importWith(async (batch) => {
+    if (batch[0]!.key !== "k1") return;
+    await turns(9_000);
+    throw new Error("No luck");
+  }, { pairs: pairs(2_000) });
+  assertEquals(stored, (IMPORT_CONCURRENCY - 1) * BATCH_PAIRS_MAX);
+});
+
+Deno.test("a value that nests too deep is named by its line, however deep it is", () =>
+  withNode(async ({ kv, command }) => {
+    for (const depth of [101, 196, 197, 199, 200, 300]) {
+      const deep = "[".repeat(depth) + "]".repeat(depth);
+      const stdin = `{"key":"a","value":${depth}}\n{"key":"b","value":${deep}}\n`;
+      const { code, stderr } = await command("import - --format raftkv", { stdin });
+      assertMatch(stderr, /^error: Cannot store b of line 2: .* nests deeper .* --skip 1\n$/);
+      assertEquals([code, (await kv.get("a"))?.value], [1, depth]);
+    }
+  }));
 
 Deno.test("a transaction that fails for no fault of a pair is not sent again in parts", async () => {
   for (const outcome of ["unknown", "not_applied"] as const) {

@@ -133,7 +133,8 @@ class BatchSender {
 
   async #send(batch: Batch): Promise<void> {
     while (!this.#hasRoomFor(batch)) await Promise.race(this.#inFlight.values());
-    const done = this.#store(batch.items, batch.writer);
+    // A batch keeps its place until all before it are stored, so the import cannot run far past a refusal.
+    const done = Promise.all([...this.#inFlight.values(), this.#store(batch.items, batch.writer)]);
     this.#inFlight.set(batch, done.then(() => void this.#inFlight.delete(batch)));
   }
 
