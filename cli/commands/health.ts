@@ -85,8 +85,9 @@ async function health(invocation: Invocation): Promise<ExitCode> {
   await output.result({ json: nodes, text: lines.join("\n") });
   for (const reason of reasons) await output.note(`cannot look for findings: ${reason}`);
   requireOneCluster(nodes);
-  const isClean = failing.length === 0 ||
-    (reasons.size === 0 && !findings.some(({ level }) => failing.includes(level)));
+  const hasTrouble = reasons.size > 0 || findings.some(({ level }) => failing.includes(level)) ||
+    nodes.some((node) => "status" in node && node.refusesWrites !== undefined);
+  const isClean = failing.length === 0 || !hasTrouble;
   return nodes.every(canServe) && isClean ? EXIT.ok : EXIT.failed;
 }
 
@@ -105,10 +106,27 @@ async function examine(client: Client): Promise<View & { readonly unchecked?: st
   // A node that waits to join has no status yet.
   if (health.reason === "joining") return { health };
   try {
-    return { health, status: await client.status() };
+    const status = await client.status();
+    const silent = status.nodes.filter(({ reachable }) => !reachable);
+    // A leader that has lost its majority takes an election timeout to notice.
+    const isInDoubt = status.leaderId !== null && 2 * silent.length >= status.nodes.length;
+    return isInDoubt && !await hasQuorum(client)
+      ? { health, status: await client.status(), lacksQuorum: true }
+      : { health, status };
   } catch (error) {
     if (!(error instanceof KvError)) throw error;
     return { health, unchecked: error.message };
+  }
+}
+
+/** Whether a linearizable read succeeds. Every token may read the members. */
+async function hasQuorum(client: Client): Promise<boolean> {
+  try {
+    await client.members();
+    return true;
+  } catch (error) {
+    if (error instanceof KvError) return false;
+    throw error;
   }
 }
 
@@ -150,14 +168,16 @@ function describeNodeHealth(node: NodeHealth, style: Style): string {
 }
 
 function describeState(
-  { status, reason, shortOfRoom, refusesWrites }: Exclude<NodeHealth, { readonly error: string }>,
+  node: Exclude<NodeHealth, { readonly error: string }>,
   style: Style,
 ): string {
+  const { status, reason, shortOfRoom, unchecked, refusesWrites } = node;
   if (status !== "ok") return `${style.red("unavailable")} (${reason ?? "no reason given"})`;
   if (refusesWrites !== undefined) {
     return `${style.red("refuses writes")} (${REFUSALS[refusesWrites]})`;
   }
-  return shortOfRoom === true ? style.yellow("ok (disk full)") : style.green("ok");
+  if (shortOfRoom === true) return style.yellow("ok (disk full)");
+  return unchecked === undefined ? style.green("ok") : style.yellow("ok (writes not checked)");
 }
 
 const REFUSALS: Readonly<Record<WriteRefusal, string>> = {

@@ -38,6 +38,7 @@ Deno.test("health lists a node's findings, which need a token and fail it only w
   const token = ["--token-file", site.path("root.token")];
   await until("a leader", async () => (await health()).code === 0);
   assertStringIncludes((await health()).stderr, "cannot look for findings: ");
+  assertStringIncludes((await health()).stdout, "  ok (writes not checked)  ");
   assertEquals((await health("--strict")).code, 1);
   assertEquals((await health("--fail-on", "critical")).code, 1);
 
@@ -47,6 +48,23 @@ Deno.test("health lists a node's findings, which need a token and fail it only w
   assertEquals((await health(...token, "--strict")).code, 1);
   const [{ findings }] = JSON.parse((await health(...token, "--json")).stdout);
   assertEquals(findings[0].kind, "certificate");
+});
+
+Deno.test("health does not say ok of a leader that has not noticed the loss of its majority", async () => {
+  const leader = { nodeId: "n1", clusterId: "c1", leaderId: "n1" };
+  const nodes = IDS.map((id) => ({ id, url: `http://${id}.test`, reachable: id === "n1" }));
+  const error = { code: "timeout", message: "Too late", retryable: false, outcome: "not_applied" };
+  const responses: Readonly<Record<string, object>> = {
+    "/health": { ...leader, status: "ok", role: "leader" },
+    "/cluster/status": { ...leader, term: 1, nodes },
+  };
+  await using node = Deno.serve({ port: 0, hostname: "127.0.0.1", onListen() {} }, ({ url }) => {
+    const response = responses[new URL(url).pathname];
+    return Response.json(response ?? { error }, { status: response === undefined ? 503 : 200 });
+  });
+  const args = ["health", "--node", `http://127.0.0.1:${node.addr.port}`, "--fail-on", "critical"];
+  const { code, stdout } = await raftkv(args);
+  assertEquals([code, stdout.split("  ")[1]], [1, "refuses writes (no leader)"]);
 });
 
 Deno.test("any node knows the disks and certificates of all", async () => {

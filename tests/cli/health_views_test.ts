@@ -25,7 +25,7 @@ interface Seen {
   readonly clusterId?: string;
 }
 
-function viewOf(nodeId: string, seen: Seen = {}): Required<View> {
+function viewOf(nodeId: string, seen: Seen = {}): Required<Pick<View, "health" | "status">> {
   const { misses = [], fullDisks = [], leaderId = "n1", clusterId = "c1" } = seen;
   const nodes = IDS.map((id) => {
     const host = { ...HOST, shortOfRoom: fullDisks.includes(id) };

@@ -13,6 +13,8 @@ export interface View {
   readonly health: HealthAnswer;
   /** Absent if the node has refused it, or has not joined yet. */
   readonly status?: ClusterStatusAnswer;
+  /** Whether a linearizable read has failed. */
+  readonly lacksQuorum?: boolean;
 }
 
 /** The reason why writes fail, by its error code. */
@@ -22,7 +24,7 @@ export type WriteRefusal = "no_leader" | "quota_exceeded" | "storage_full";
 export function writeRefusalOf(view: View, all: readonly View[]): WriteRefusal | undefined {
   // The status is the later of the two.
   const { leaderId } = view.status ?? view.health;
-  if (leaderId === null) return "no_leader";
+  if (leaderId === null || view.lacksQuorum === true) return "no_leader";
   if (view.health.quotaFull || view.status?.memory?.level === "full") return "quota_exceeded";
   return lacksDiskSpace(viewsOfCluster(view, all), leaderId) ? "storage_full" : undefined;
 }
