@@ -7,7 +7,7 @@
 import { importPairs, writerFor } from "@raftkv/cli/internal";
 import { type Client, put, rawJson, when } from "@raftkv/client";
 import { listEntries } from "../clients/native_client.ts";
-import { Failure } from "../clients/store_client.ts";
+import { Failure, noResponse } from "../clients/store_client.ts";
 import type { Job, Procedure } from "./operator.ts";
 
 /** The procedures. */
@@ -20,7 +20,7 @@ export const BULK_PROCEDURES: readonly Procedure[] = [
   },
   {
     name: "import",
-    what: "a file is imported, and continued with --skip after each failure",
+    what: "a file is imported, and continued with --skip after each failure or Ctrl-C",
     share: 0.2,
     run: importFile,
   },
@@ -74,11 +74,11 @@ async function tryLock(kv: Client, key: string): Promise<boolean> {
   return succeeded;
 }
 
-/** Enough for several transactions in flight. */
-const IMPORTED_KEYS = 300;
+/** More than the transactions in flight take. */
+const IMPORTED_KEYS = 700;
 
 async function importFile(job: Job): Promise<void> {
-  const { operator, site: { world } } = job;
+  const { operator, site: { world }, dice } = job;
   const prefix = prefixOf(job);
   const pairs = Array.from({ length: IMPORTED_KEYS }, (_, at) => ({
     pair: { key: prefix + `${at}`.padStart(3, "0"), value: rawJson(`${at}`), line: at + 1 },
@@ -91,7 +91,15 @@ async function importFile(job: Job): Promise<void> {
     return operator.command(async (kv) => {
       const writer = writerFor(kv);
       const after = (delayMs: number, run: () => void) => process.after(delayMs, run);
-      const { failure } = await importPairs({ pairs, skip, after, writerOf: () => writer });
+      const interrupt = new AbortController();
+      const { failure } = await importPairs({
+        pairs,
+        skip,
+        after,
+        writerOf: () => writer,
+        signal: interrupt.signal,
+        onStored: () => dice.chance(0.3) && interrupt.abort(noResponse("Ctrl-C")),
+      });
       skip = failure?.before ?? IMPORTED_KEYS;
       if (failure !== null) throw failure.error;
     });

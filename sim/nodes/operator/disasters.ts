@@ -86,7 +86,8 @@ async function recover(job: Job): Promise<number> {
   const [survivor, ...lost] = dice.shuffled(site.members) as [Machine, ...Machine[]];
   for (const machine of lost) machine.wipe(site.store.revision);
   const waiting = lost.filter((machine) => findsSurvivor(job, { machine, survivor }));
-  const isAway = dice.chance(0.5);
+  // Only without healing can a second store arise, and few runs are without.
+  const isAway = dice.chance(site.plan.heals ? 0.5 : 0.9);
   if (isAway) await shutDown(job, survivor);
   for (const machine of waiting) {
     machine.expectedErrors = site.plan.heals ? [] : ["NotAMemberError"];

@@ -133,10 +133,10 @@ export const NODES: readonly Mutant[] = [
   },
   {
     row: "own 213",
-    bug: "an import continues behind a transaction that has failed",
+    bug: "an interrupted import counts a key as stored that it has not sent",
     file: "cli/commands/import/importer.ts",
-    anchor: "failure.before < this.failure.before",
-    replacement: "failure.before > this.failure.before",
+    anchor: "{ before, pair, error: signal.reason }",
+    replacement: "{ before: before + 1, pair, error: signal.reason }",
     killer: seeds("I63"),
   },
 ];
