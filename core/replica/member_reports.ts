@@ -151,10 +151,18 @@ export class MemberReports {
     return Math.min(this.#reporting.stateVersion, ...versions);
   }
 
-  /** Returns the quota of each member. That of a learner counts only if the state fits it. */
-  quotas(configuration: Configuration, { isCurrent }: Applied): readonly ReportedQuota[] {
+  /**
+   * Returns the quota of each member. That of a learner counts only if the state fits it.
+   *
+   * @returns Undefined until the state is current: the leader takes the quota of a silent member from
+   *   its state, and would replace a later one in the log.
+   */
+  quotas(
+    configuration: Configuration,
+    { isCurrent }: Applied,
+  ): readonly ReportedQuota[] | undefined {
+    if (!isCurrent) return undefined;
     return configuration.members.map(({ id }) => {
-      if (!isCurrent && configuration.learners.includes(id)) return { id, bytes: null };
       if (this.#lacksMemory(id, configuration)) return { id, bytes: 0 };
       return { id, bytes: this.#latest.get(id)?.quotaBytes ?? null };
     });

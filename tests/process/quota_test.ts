@@ -18,7 +18,8 @@ slow.test("the smallest member's quota holds while it is away, until it is remov
   small!.start(["--quota-bytes", `${MIB}`]);
   await until("the small quota", async () => await quotaBytes() === MIB);
   await Promise.all(cluster.nodes.map((node) => node.kill()));
-  for (const node of others) node.start();
+  // Their new quotas make the next leader write all quotas again.
+  for (const node of others) node.start(["--quota-bytes", `${99 * MIB}`]);
   await cluster.leader();
 
   await client.put("large", "v".repeat(MIB - 2));

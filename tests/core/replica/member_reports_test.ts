@@ -148,7 +148,7 @@ Deno.test("a learner's quota counts, and the learner may vote, only if the state
     { why: "it is too small", quotaBytes: 40, counts: 0 },
     { why: "a full store heals", quotaBytes: 100, sizeBytes: 101, counts: 100, mayVote: true },
     { why: "it has not reported", counts: null },
-    { why: "the leader has not applied its log", quotaBytes: 60, isCurrent: false, counts: null },
+    { why: "the leader has not applied its log", quotaBytes: 60, isCurrent: false },
   ];
   for (const { why, quotaBytes, sizeBytes = 50, isCurrent = true, counts, mayVote } of cases) {
     const harness = new Harness();
@@ -156,7 +156,7 @@ Deno.test("a learner's quota counts, and the learner may vote, only if the state
     harness.askAt(0);
     if (quotaBytes !== undefined) harness.answer(n3, { quotaBytes });
     const { reports } = harness;
-    assertEquals(reports.quotas(joining, { isCurrent })[2], { id: n3, bytes: counts }, why);
+    assertEquals(reports.quotas(joining, { isCurrent })?.[2]?.bytes, counts, why);
     assertEquals(reports.hasMemory(n3, joining, { isCurrent }), mayVote === true, why);
   }
 });
@@ -166,6 +166,7 @@ Deno.test("a voter's quota always counts, and a learner without reports may vote
   harness.askAt(0);
   harness.answer(n2, { quotaBytes: 40 });
   const joining = { ...configuration, voters: [n1, n2], learners: [n3] };
-  assertEquals(harness.reports.quotas(joining, { isCurrent: false })[1]?.bytes, 40);
+  assertEquals(harness.reports.quotas(joining, { isCurrent: true })?.[1]?.bytes, 40);
+  assertEquals(harness.reports.quotas(joining, { isCurrent: false }), undefined);
   assertEquals(harness.reports.hasMemory(n3, joining, { isCurrent: true }), true);
 });
