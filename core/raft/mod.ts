@@ -5,7 +5,14 @@
  */
 
 export { CommitForgottenError, LogSetBackError } from "./errors.ts";
-export * from "./configuration.ts";
+export {
+  type Configuration,
+  configurationOf,
+  isJoint,
+  isVoter,
+  type Member,
+  type PendingVoter,
+} from "./configuration.ts";
 export * from "./entry.ts";
 export * from "./ids.ts";
 export type { Inspection } from "./inspection.ts";
