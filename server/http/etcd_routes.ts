@@ -39,7 +39,7 @@ export function etcdRoutes(dispatcher: Dispatcher): Hono<ApiEnv> {
     }
   }
   // Three routes in place of eighty, which the router would compile at every start and try for every path.
-  for (const version of ["/v3", "/v3beta", "/v3alpha"]) {
+  for (const version of GATEWAY_PREFIXES) {
     app.post(`${version}/*`, async (c) => {
       const request = c.get("raftkv");
       const { address } = request.caller;
@@ -55,6 +55,17 @@ export function etcdRoutes(dispatcher: Dispatcher): Hono<ApiEnv> {
   return app;
 }
 
+/** Creates the gateway of a node that is still starting. It refuses each call in etcd's form. */
+export function startingEtcdRoutes(): Hono {
+  const app = new Hono();
+  const { code, message } = ETCD_ERRORS.noLeader;
+  for (const version of GATEWAY_PREFIXES) {
+    app.post(`${version}/*`, (c) => c.json({ error: message, code, message }, 503));
+  }
+  return app;
+}
+
+const GATEWAY_PREFIXES = ["/v3", "/v3beta", "/v3alpha"];
 const VERSIONS = JSON.stringify({ etcdserver: ETCD_VERSION, etcdcluster: "3.5.0" });
 const JSON_TYPE = { type: "application/json" };
 

@@ -71,6 +71,23 @@ Deno.test("a node that was stopped while it joined takes over its membership", a
   assertEquals(after.map((member) => member.url).sort(), [own!.url, url].sort());
 });
 
+Deno.test("a node that waits to join refuses etcd's gateway in etcd's form", async () => {
+  await using nodes = new Nodes();
+  using ports = new Ports();
+  const listen = `127.0.0.1:${ports.numbers[0]}`;
+  const stop = new AbortController();
+  const starting = nodes.start("b", {
+    flags: { join: nodes.deadUrl, listen },
+    signal: stop.signal,
+  });
+  await until("it to try", () => nodes.events.some(({ kind }) => kind === "joining"));
+  const response = await fetch(`http://${listen}/v3/kv/range`, { method: "POST", body: "{}" });
+  const { code, message } = await response.json();
+  stop.abort(new Error("stopped"));
+  await assertRejects(() => starting, Error, "stopped");
+  assertEquals([response.status, code, message], [503, 14, "etcdserver: no leader"]);
+});
+
 Deno.test("a URL belongs to one member only", async () => {
   await using nodes = new Nodes();
   const first = await nodes.start("a");
