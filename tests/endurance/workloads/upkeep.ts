@@ -15,8 +15,9 @@ export const UPKEEP: Workload = {
   create: () => ({
     async step(user) {
       const { kv, draw } = user;
-      // A member that heals shares its URL with its former self.
-      assertEquals(new Set((await kv.status()).nodes.map(({ url }) => url)).size, 3);
+      // A member that heals shares its URL with its former self, and knows no member before its first entry.
+      const { nodes } = await kv.status();
+      if (nodes.length > 0) assertEquals(new Set(nodes.map(({ url }) => url)).size, 3);
       await user.fetch("/metrics");
       if (draw.chance(0.2)) await user.fetch("/v1/snapshot?timeout=30s", { method: "POST" });
       if (draw.chance(0.05)) await user.fetch("/v1/snapshot?timeout=30s");
