@@ -58,9 +58,8 @@ export function etcdRoutes(dispatcher: Dispatcher): Hono<ApiEnv> {
 /** Creates the gateway of a node that is still starting. It refuses each call in etcd's form. */
 export function startingEtcdRoutes(): Hono {
   const app = new Hono();
-  const { code, message } = ETCD_ERRORS.noLeader;
   for (const version of GATEWAY_PREFIXES) {
-    app.post(`${version}/*`, (c) => c.json({ error: message, code, message }, 503));
+    app.post(`${version}/*`, (c) => c.json(errorBodyOf(ETCD_ERRORS.noLeader), 503));
   }
   return app;
 }
@@ -214,8 +213,10 @@ function errorLineOf({ code, message }: GrpcError): Uint8Array {
 }
 
 function fail(c: ApiContext, dispatcher: Dispatcher, thrown: unknown): Response {
-  const { code, message } = dispatcher.errorOf(thrown, c.get("raftkv").caller);
-  return reply(c, JSON.stringify({ error: message, code, message }), {
-    status: httpStatusOf(code),
-  });
+  const error = dispatcher.errorOf(thrown, c.get("raftkv").caller);
+  return reply(c, JSON.stringify(errorBodyOf(error)), { status: httpStatusOf(error.code) });
+}
+
+function errorBodyOf({ code, message }: GrpcError): object {
+  return { error: message, code, message };
 }

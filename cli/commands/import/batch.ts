@@ -4,13 +4,14 @@
  * @module
  */
 
+import { LIMITS } from "@raftkv/core";
 import type { PlacedPair } from "./input.ts";
 import type { Pair } from "./pair.ts";
 
 /** The most operations of a transaction. */
-export const BATCH_PAIRS_MAX: number = 128;
+export const BATCH_PAIRS_MAX: number = LIMITS.commitOperationsMax;
 /** Each unit of a length is at most three bytes, so a batch fits into a request of 1.5 MiB. */
-export const BATCH_LENGTH_MAX: number = 400_000;
+const BATCH_LENGTH_MAX = 400_000;
 
 /** Stores all of the pairs at one revision, or none. Their keys differ. */
 export type PairWriter = (pairs: readonly Pair[]) => Promise<unknown>;

@@ -5,7 +5,7 @@
  * @module
  */
 
-import { type Kv, KvError, put } from "@raftkv/client";
+import { type Kv, KvError, put, type Timers } from "@raftkv/client";
 import { isInDoubt } from "../../failures.ts";
 import { Batch, type NumberedPair, type PairWriter } from "./batch.ts";
 import type { PlacedPair } from "./input.ts";
@@ -44,7 +44,7 @@ export interface ImportOptions {
   /** Returns the writer of a pair. Only pairs of the same writer share a transaction. */
   readonly writerOf: (pair: Pair) => PairWriter;
   /** Runs a callback after a delay, unless the returned function is called first. */
-  readonly after: (delayMs: number, run: () => void) => () => void;
+  readonly after: Timers["after"];
   /** The number of pairs to skip because they are stored; 0 if not given. */
   readonly skip?: number;
   /** Ends the import after the current requests. */

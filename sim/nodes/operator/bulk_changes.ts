@@ -7,7 +7,7 @@
 import { importPairs, writerFor } from "@raftkv/cli/internal";
 import { type Client, put, rawJson, when } from "@raftkv/client";
 import { listEntries } from "../clients/native_client.ts";
-import { Failure, noResponse } from "../clients/store_client.ts";
+import { Failure, noResponse, timersOf } from "../clients/store_client.ts";
 import type { Job, Procedure } from "./operator.ts";
 
 /** The procedures. */
@@ -84,13 +84,12 @@ async function importFile(job: Job): Promise<void> {
     pair: { key: prefix + `${at}`.padStart(3, "0"), value: rawJson(`${at}`), line: at + 1 },
     place: at,
   }));
-  const { process } = operator.programFor([]);
+  const { after } = timersOf(operator.programFor([]).process);
   let skip = 0;
   await job.retry("the import", () => {
     if (skip > 0) world.hit("an import is continued");
     return operator.command(async (kv) => {
       const writer = writerFor(kv);
-      const after = (delayMs: number, run: () => void) => process.after(delayMs, run);
       const interrupt = new AbortController();
       const { failure } = await importPairs({
         pairs,
