@@ -5,37 +5,18 @@
  * @module
  */
 
-import { describeAge, isBackupOverdue } from "./backups.ts";
+import { backupFindings } from "./backup_findings.ts";
+import { describeAge } from "./backups.ts";
+import type { Finding } from "./finding.ts";
 import { CLOCK_SKEW_MS_MAX, type ClusterStatusAnswer, type HostJson } from "./json.ts";
 import { describeMemory } from "./memory.ts";
 
-/** A condition that harms the cluster, or will. */
-export interface Finding {
-  /** The subject of the check that found it. */
-  readonly kind:
-    | "member"
-    | "link"
-    | "version"
-    | "clock"
-    | "certificate"
-    | "credentials"
-    | "quota"
-    | "disk"
-    | "sync"
-    | "backup"
-    | "open_port";
-  /** `critical` if requests fail already or will within days, or if data is at risk. */
-  readonly level: "warning" | "critical";
-  /** The condition, as a sentence. */
-  readonly problem: string;
-  /** The operator's next step, as a sentence. */
-  readonly remedy: string;
-}
+export type { Finding };
 
 /** Returns the findings in the status of a cluster, critical ones first. */
 export function findingsOf(status: ClusterStatusAnswer): readonly Finding[] {
   const all = [
-    ...[silentMembers, waitingLearners, versions, clocks, quota, backups].flatMap((check) =>
+    ...[silentMembers, waitingLearners, versions, clocks, quota, backupFindings].flatMap((check) =>
       check(status)
     ),
     ...[certificate, credentials, disk, syncs, openPort].flatMap((check) =>
@@ -219,25 +200,6 @@ function syncs({ host, nodeId }: Machine): readonly Finding[] {
     problem: `The disk of ${nodeId} takes ${Math.round(host.syncMs)} ms for a sync.`,
     remedy: "Move its data to a faster disk, or other programs off this one.",
   }];
-}
-
-function backups({ backups, nodes }: ClusterStatusAnswer): readonly Finding[] {
-  const finding = { kind: "backup", level: "warning" } as const;
-  if (backups === undefined) {
-    // A cluster that only its own machine can reach is a trial.
-    if (!nodes.some(({ host }) => host?.isReachable)) return [];
-    const remedy = "Start the nodes with --backup-dir.";
-    return [{ ...finding, problem: "No member writes scheduled backups.", remedy }];
-  }
-  const failures = backups.failures.map(({ nodeId, reason }) => ({
-    ...finding,
-    problem: `${nodeId} cannot save backups: ${reason}.`,
-    remedy: "Check the space and the owner of its --backup-dir.",
-  }));
-  if (!isBackupOverdue(backups)) return failures;
-  const problem = `The newest backup is ${describeAge(backups.last!.ageMs)} old.`;
-  const remedy = "Save one with raftkv snapshot save, and read the logs of the nodes.";
-  return [{ ...finding, level: "critical", problem, remedy }, ...failures];
 }
 
 function openPort({ host, nodeId }: Machine): readonly Finding[] {

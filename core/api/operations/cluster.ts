@@ -325,23 +325,6 @@ export const CLUSTER_SHAPES = {
     /** The free space; left out unless the node has the permission `--allow-sys=statfs`. */
     freeBytes: "integer?",
   },
-  Backups: {
-    /** The time between two backups: the shortest of any member. */
-    intervalMs: "integer",
-    /** The newest verified backup of any connected member; null if there is none yet. */
-    last: "LastBackup | null",
-    /** The members whose last attempt failed. */
-    failures: "BackupFailure[]",
-  },
-  LastBackup: {
-    /** The member in whose directory it is. */
-    nodeId: "string",
-    /** The time since it was taken. */
-    ageMs: "integer",
-    /** The last revision in it. */
-    revision: "integer",
-  },
-  BackupFailure: { nodeId: "string", reason: "string" },
   Sample: {
     /** The time since the sample was taken. */
     ageMs: "integer",
