@@ -35,6 +35,12 @@ export interface Storage {
    */
   recordApplied?(applied: LogPosition): Promise<void>;
 
+  /**
+   * Rejects if the log was deleted or replaced since the first call. All later calls of the store then fail
+   * too. It may run beside them.
+   */
+  checkInPlace?(): Promise<void>;
+
   /** The version of the state that a release must read to open the log; 1 if not given. */
   readonly stateVersion?: number;
 

@@ -29,6 +29,7 @@ function virtualDirectory(directory: Directory, wait: DiskWait): Directory {
     path: directory.path,
     list: () => directory.list(),
     tryLock: (name) => directory.tryLock(name),
+    fileId: (name) => directory.fileId!(name),
     async create(name) {
       await wait("change");
       return virtualFile(await directory.create(name), wait);

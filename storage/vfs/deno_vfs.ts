@@ -5,6 +5,7 @@
  * @module
  */
 
+import { isAbsolute, resolve } from "node:path";
 import { DirectoryUnusableError } from "../errors.ts";
 import { type Directory, type File, type Lock, NoSpaceError, type Vfs } from "./vfs.ts";
 
@@ -36,16 +37,19 @@ const FILE_MODE = 0o600;
 
 class DenoDirectory implements Directory {
   readonly path: string;
+  /** The absolute path, which stays right if the program changes its working directory. */
+  readonly #location: string;
 
   constructor(path: string) {
     this.path = path;
+    this.#location = isAbsolute(path) ? path : join(resolve(), path);
   }
 
   list(): Promise<readonly string[]> {
     return withUsableDirectory(this.path, () =>
       withDescriptor(async () => {
         const names: string[] = [];
-        for await (const { name, isFile } of Deno.readDir(this.path)) {
+        for await (const { name, isFile } of Deno.readDir(this.#location)) {
           if (isFile) names.push(name);
         }
         return names;
@@ -61,7 +65,7 @@ class DenoDirectory implements Directory {
   }
 
   async rename(from: string, to: string): Promise<void> {
-    await changeName(() => Deno.rename(join(this.path, from), join(this.path, to)));
+    await changeName(() => Deno.rename(join(this.#location, from), join(this.#location, to)));
     if (Deno.build.os !== "windows") return;
     // The rename is not written through, and the directory cannot be synced: flush the file.
     await changeName(async () => {
@@ -75,7 +79,7 @@ class DenoDirectory implements Directory {
     using file = options?.isGradual === true && Deno.build.os !== "windows"
       ? await this.#openFile(name, { write: true }).catch(() => null)
       : null;
-    await changeName(() => Deno.remove(join(this.path, name)));
+    await changeName(() => Deno.remove(join(this.#location, name)));
     if (file === null) return;
     const { size, nlink } = await file.stat();
     if (nlink !== 0 || size <= FREED_BYTES) return;
@@ -85,7 +89,7 @@ class DenoDirectory implements Directory {
   }
 
   async sync(): Promise<void> {
-    await syncDirectory(this.path);
+    await syncDirectory(this.#location);
   }
 
   async tryLock(name: string): Promise<Lock | null> {
@@ -105,8 +109,20 @@ class DenoDirectory implements Directory {
     };
   }
 
+  async fileId(name: string): Promise<string | null> {
+    try {
+      const { dev, ino } = await Deno.stat(join(this.#location, name));
+      return `${dev}:${ino}`;
+    } catch (error) {
+      if (error instanceof Deno.errors.NotFound || codeOf(error) === "ENOTDIR") return null;
+      throw error;
+    }
+  }
+
   #openFile(name: string, options: Deno.OpenOptions): Promise<Deno.FsFile> {
-    return withNoSpaceError(() => withDescriptor(() => Deno.open(join(this.path, name), options)));
+    return withNoSpaceError(() =>
+      withDescriptor(() => Deno.open(join(this.#location, name), options))
+    );
   }
 }
 

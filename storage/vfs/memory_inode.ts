@@ -15,6 +15,9 @@ type Change =
 
 /** The content of one file, with the changes since its last sync. */
 export class MemoryInode {
+  static #count = 0;
+  /** A number that no other file has. */
+  readonly number: number = ++MemoryInode.#count;
   #content = new Content();
   #durable = new Content();
   #unsynced: Change[] = [];

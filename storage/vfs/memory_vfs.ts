@@ -223,6 +223,12 @@ class DirectoryHandle implements Directory {
     locks.add(path);
     return { release: () => locks.delete(path) };
   }
+
+  async fileId(name: string): Promise<string | null> {
+    this.#machine.check();
+    const inode = this.#directory.names.get(name);
+    return inode === undefined ? null : `${inode.number}`;
+  }
 }
 
 class FileHandle implements File {

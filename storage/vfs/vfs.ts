@@ -50,6 +50,12 @@ export interface Directory {
   sync(): Promise<void>;
   /** Locks the file `name` exclusively; returns null if it is locked. */
   tryLock(name: string): Promise<Lock | null>;
+  /**
+   * Returns the id of the file that has this name at the directory's path now; null if there is none. No
+   * other file gets the id while this one is open. Without this method, a store does not notice that its
+   * files were deleted or replaced.
+   */
+  fileId?(name: string): Promise<string | null>;
 }
 
 /** An open file. */

@@ -1,0 +1,63 @@
+// A node ends when its data directory is deleted or replaced under it.
+
+import { assertNotEquals, assertRejects } from "@std/assert";
+import { LostLogError } from "@raftkv/server";
+import { outcomeOf, Site } from "../../../tools/harness/site.ts";
+import { until } from "../../../tools/harness/until.ts";
+
+function namesIn(directory: string): string[] {
+  return [...Deno.readDirSync(directory)].map(({ name }) => name);
+}
+
+function removeAll(directory: string, pattern: RegExp): void {
+  for (const name of namesIn(directory).filter((name) => pattern.test(name))) {
+    Deno.removeSync(`${directory}/${name}`);
+  }
+}
+
+const MISHAPS: Readonly<Record<string, (directory: string) => void>> = {
+  "is deleted": (directory) => Deno.removeSync(directory, { recursive: true }),
+  "is emptied": (directory) => removeAll(directory, /./),
+  "loses its log": (directory) => removeAll(directory, /^wal-/),
+  "is replaced by a copy": (directory) => {
+    Deno.mkdirSync(`${directory}.copy`);
+    for (const name of namesIn(directory).filter((name) => name !== "reserve")) {
+      Deno.copyFileSync(`${directory}/${name}`, `${directory}.copy/${name}`);
+    }
+    Deno.renameSync(directory, `${directory}.old`);
+    Deno.renameSync(`${directory}.copy`, directory);
+  },
+};
+
+Deno.test("a node ends, and takes no more writes, if its data directory is taken away", async () => {
+  await Promise.all(
+    Object.entries(MISHAPS).map(async ([what, happen]) => {
+      await using site = new Site();
+      const node = await site.start();
+      const kv = site.connect(node);
+      await kv.put("before", 1);
+      happen(site.path("n1"));
+      await until(
+        `the end of a node whose directory ${what}`,
+        () => site.events.some(({ kind }) => kind === "failed"),
+      );
+      await assertRejects(
+        () => node.finished,
+        LostLogError,
+        "deleted or replaced while the node ran",
+      );
+      assertNotEquals(await outcomeOf(kv.put("after", 1, { timeoutMs: 100 })), "ok");
+    }),
+  );
+});
+
+Deno.test("a snapshot that fails for the missing directory ends the node for that cause", async () => {
+  await using site = new Site();
+  const node = await site.start();
+  const kv = site.connect(node);
+  await kv.put("before", 1);
+  Deno.removeSync(site.path("n1"), { recursive: true });
+  const outcome = outcomeOf(kv.takeSnapshot({ timeoutMs: 1_000 }));
+  await assertRejects(() => node.finished, LostLogError);
+  assertNotEquals(await outcome, "ok");
+});
