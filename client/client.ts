@@ -188,7 +188,8 @@ export interface Client extends Kv {
 
   /**
    * Streams the whole state as a backup file. `timeoutMs` limits the wait for its start. The stream
-   * fails if the connection breaks, the signal is aborted or the client is closed.
+   * fails if the connection breaks, the signal is aborted or the client is closed. With
+   * `consistency: "stale"` a node needs no majority, and the file may lack acknowledged writes.
    *
    * @example
    * ```ts
@@ -196,7 +197,7 @@ export interface Client extends Kv {
    * const file = await new Response(await kv.backup()).blob();
    * ```
    */
-  backup(options?: RequestOptions): Promise<ReadableStream<Uint8Array>>;
+  backup(options?: OptionsOf<"snapshot">): Promise<ReadableStream<Uint8Array>>;
 
   /**
    * Streams the audit log of one node as lines of JSON, like {@linkcode Client.backup}.
@@ -300,8 +301,9 @@ export function plainMethods(requester: Requester): PlainMethods {
         { ...callOf("metrics", {}, "any"), check: (body) => typeof body === "string" },
         options,
       ),
-    backup: (options = {}) => requester.stream("snapshot", options),
-    auditLog: (options = {}) => requester.stream("auditLog", options),
+    backup: (options = {}) =>
+      requester.stream({ op: "snapshot", fields: fieldsIn("snapshot", options) }, options),
+    auditLog: (options = {}) => requester.stream({ op: "auditLog", fields: {} }, options),
     takeSnapshot: (options = {}) => requester.admin(callOf("takeSnapshot", {}, "any"), options),
     raiseRevision: (revision, options = {}) =>
       requester.idempotentWrite(callOf("raiseRevision", { revision }), options),

@@ -19,7 +19,7 @@ export interface Version {
 }
 
 /** The names of the versions: what each adds. */
-export type VersionName = "first" | "extended" | "deadlines" | "etcd" | "proposalIds";
+export type VersionName = "first" | "extended" | "deadlines" | "etcd" | "proposalIds" | "storeId";
 
 /** All versions, oldest first. From `deadlines` on, the command `set_version` begins each. */
 export const VERSIONS: Readonly<Record<VersionName, Version>> = {
@@ -33,6 +33,8 @@ export const VERSIONS: Readonly<Record<VersionName, Version>> = {
   etcd: { state: 4, peer: 5 },
   /** The ids of proposals in entries, and the index of the membership in snapshots. */
   proposalIds: { state: 5, peer: 6 },
+  /** The id of the store. */
+  storeId: { state: 6, peer: 7 },
 };
 
 /** The newest version that this release reads. */

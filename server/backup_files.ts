@@ -13,9 +13,11 @@ import {
   scheduledAmong,
   type ScheduledBackup,
   writeBackup,
-} from "./node/backup_files.ts";
+} from "./backups/files.ts";
+import { storesOf } from "./backups/stores.ts";
 
-export { type ScheduledBackup, scheduledPath } from "./node/backup_files.ts";
+export { type StoreBackups, storesOf } from "./backups/stores.ts";
+export { type ScheduledBackup, scheduledPath } from "./backups/files.ts";
 
 /**
  * Writes a file that only its owner can read. It gets its name once it is complete, synced and verified.
@@ -34,10 +36,10 @@ export async function writeBackupFile<Verified>(
   return await writeBackup(pieces, { disk: systemDisk, path, draft, verify });
 }
 
-/** Lists the scheduled backups in a directory, the one with the latest data last. */
+/** Lists the scheduled backups in a directory, store by store, and the one to restore last. */
 export async function listScheduled(directory: string): Promise<ScheduledBackup[]> {
   const names = await Array.fromAsync(Deno.readDir(directory), ({ name }) => name);
-  return scheduledAmong(names, directory);
+  return storesOf(scheduledAmong(names, directory)).flatMap(({ backups }) => backups);
 }
 
 /**

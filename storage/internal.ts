@@ -6,4 +6,4 @@
  */
 
 export { restMsAfter } from "./snapshot/snapshot_throttle.ts";
-export { denoVfs } from "./vfs/deno_vfs.ts";
+export { denoVfs, isOutOfSpace } from "./vfs/deno_vfs.ts";

@@ -20,11 +20,14 @@ export const snapshotCommand: Command = {
     summary: "Write a backup to a file or to standard output",
     usage: "FILE",
     arity: [1, 1],
+    flags: [{ name: "stale", summary: "save what one node has, without a majority" }],
     details: [
       "The cluster keeps serving requests meanwhile. The file appears only when it is complete, " +
       "and only its owner can read it.",
       "With - as FILE, or with a pipe or a device, the backup is streamed and the report goes to " +
       "standard error. The backup is whole only if the exit code is 0.",
+      "A backup with --stale may lack acknowledged writes. The file is marked, and inspect and " +
+      "restore say so.",
     ],
     examples: [{
       line: "raftkv snapshot save monday.backup",
@@ -39,13 +42,37 @@ export const snapshotCommand: Command = {
     summary: "List the scheduled backups in a directory",
     usage: "[DIR]",
     arity: [0, 1],
-    details: ["The last line has the latest data. DIR defaults to RAFTKV_BACKUP_DIR."],
+    flags: [{ name: "store", value: "ID", summary: "list only the backups of this store" }],
+    details: [
+      "The last line has the latest data. A store that began empty after another is listed before " +
+      "that one. DIR defaults to RAFTKV_BACKUP_DIR.",
+    ],
     examples: [{
       line: "raftkv snapshot list /var/lib/raftkv-backups",
       meaning: "Find the backup to restore",
     }],
     run: async (invocation, directory) =>
       (await import("./snapshot/list.ts")).list(invocation, directory),
+  }, {
+    name: "remove",
+    summary: "Delete the scheduled backups of an earlier store",
+    usage: "[DIR]",
+    arity: [0, 1],
+    flags: [
+      { name: "store", value: "ID", summary: "the store, as snapshot list and health name it" },
+      { name: "force", summary: "delete them even if no later backup is in DIR" },
+      { name: "yes", summary: "do not ask for confirmation" },
+    ],
+    details: [
+      "A node deletes only the backups of its own store. Run this on each machine that has others. " +
+      "DIR defaults to RAFTKV_BACKUP_DIR.",
+    ],
+    examples: [{
+      line: "raftkv snapshot remove /var/lib/raftkv-backups --store 5e1f09c3a7d24b68",
+      meaning: "Delete the backups from before a restore",
+    }],
+    run: async (invocation, directory) =>
+      (await import("./snapshot/remove.ts")).remove(invocation, directory),
   }, {
     name: "inspect",
     summary: "Check a backup and summarize it",

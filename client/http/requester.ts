@@ -5,7 +5,7 @@
  * @module
  */
 
-import type { OperationName, Outcome } from "@raftkv/core/api";
+import type { Outcome } from "@raftkv/core/api";
 import { isStream } from "./response_checks.ts";
 import { type AttemptResult, type SendRequest, unrecognized } from "./attempt.ts";
 import type { Discovery } from "./discovery.ts";
@@ -116,8 +116,11 @@ export class Requester {
   }
 
   /** Opens a stream, which fails when the caller aborts it or the client is closed. */
-  async stream(op: OperationName, options: RequestOptions): Promise<ReadableStream<Uint8Array>> {
-    const body = await this.read({ op, fields: {}, check: isStream, prefer: "any" }, options);
+  async stream(
+    { op, fields }: Pick<Call<unknown>, "op" | "fields">,
+    options: RequestOptions,
+  ): Promise<ReadableStream<Uint8Array>> {
+    const body = await this.read({ op, fields, check: isStream, prefer: "any" }, options);
     const { timers, closed } = this.#context;
     return new RequestScope(timers, Infinity, [closed, options.signal]).adopt(body);
   }

@@ -4,26 +4,81 @@
  * @module
  */
 
-import { describeAge, isBackupOverdue } from "./backups.ts";
+import { describeAge, isBackupOverdue, type OtherBackupsJson } from "./backups.ts";
 import type { Finding } from "./finding.ts";
 import type { ClusterStatusAnswer } from "./json.ts";
 
 /** Returns the findings about backups in the status of a cluster. */
-export function backupFindings({ backups, nodes }: ClusterStatusAnswer): readonly Finding[] {
-  const finding = { kind: "backup", level: "warning" } as const;
+export function backupFindings(status: ClusterStatusAnswer): readonly Finding[] {
+  return [...otherStores(status), ...schedule(status), ...cutShort(status)];
+}
+
+const WARNING = { kind: "backup", level: "warning" } as const;
+
+function schedule({ backups, nodes }: ClusterStatusAnswer): readonly Finding[] {
   if (backups === undefined) {
     // A cluster that only its own machine can reach is a trial.
     if (!nodes.some(({ host }) => host?.isReachable)) return [];
     const remedy = "Start the nodes with --backup-dir.";
-    return [{ ...finding, problem: "No member writes scheduled backups.", remedy }];
+    return [{ ...WARNING, problem: "No member writes scheduled backups.", remedy }];
   }
   const failures = backups.failures.map(({ nodeId, reason }) => ({
-    ...finding,
+    ...WARNING,
     problem: `${nodeId} cannot save backups: ${reason}.`,
-    remedy: "Check the space and the owner of its --backup-dir.",
+    remedy: "Check the volume, the space and the owner of its --backup-dir.",
   }));
   if (!isBackupOverdue(backups)) return failures;
   const problem = `The newest backup is ${describeAge(backups.last!.ageMs)} old.`;
   const remedy = "Save one with raftkv snapshot save, and read the logs of the nodes.";
-  return [{ ...finding, level: "critical", problem, remedy }, ...failures];
+  return [{ ...WARNING, level: "critical", problem, remedy }, ...failures];
+}
+
+function cutShort({ nodes }: ClusterStatusAnswer): readonly Finding[] {
+  return nodes.flatMap(({ id, host }) => {
+    if (host?.backups?.shortOfRoom !== true) return [];
+    const { count, keep, path } = host.backups;
+    return [{
+      ...WARNING,
+      problem: `${id} has deleted backups for lack of space, and has ${count} of ${keep}.`,
+      remedy: `Extend the file system of ${path}, or lower --backup-keep.`,
+    }];
+  });
+}
+
+/** The backups of another store in the directory of one member. */
+interface Found extends OtherBackupsJson {
+  readonly nodeId: string;
+  readonly directory: string;
+}
+
+function otherStores({ nodes }: ClusterStatusAnswer): readonly Finding[] {
+  const all = nodes.flatMap(({ id: nodeId, host }): readonly Found[] => {
+    if (host?.backups === undefined) return [];
+    const { others, path: directory } = host.backups;
+    return others.map((other) => ({ ...other, nodeId, directory }));
+  });
+  return Array.from(Map.groupBy(all, ({ store }) => store).values(), otherStore);
+}
+
+function otherStore(found: readonly Found[]): Finding {
+  const { store, kind, nodeId, directory, file, revision, ageMs } = found
+    .reduce((latest, each) => each.revision > latest.revision ? each : latest);
+  const holders = found.map((each) => each.nodeId).join(", ");
+  const newest = `up to revision ${revision}, ${describeAge(ageMs)} old`;
+  const removal = `run raftkv snapshot remove ${directory} --store ${store} on ${holders}.`;
+  if (kind === "lost") {
+    return {
+      kind: "backup",
+      level: "critical",
+      problem: `The store began empty, beside the backups of the store ${store} (${newest}).`,
+      remedy: `If the data was lost, restore it with raftkv snapshot restore ${file}, a file of ` +
+        `${nodeId}. If not, ${removal}`,
+    };
+  }
+  const what = kind === "other" ? `of another store, ${store},` : "that name no store";
+  return {
+    ...WARNING,
+    problem: `Backups ${what} stay on ${holders} (${newest}).`,
+    remedy: `No node deletes them. Once you do not need them, ${removal}`,
+  };
 }

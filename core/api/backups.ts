@@ -9,6 +9,12 @@ import type { TypeOf } from "./shape.ts";
 /** The scheduled backups of a cluster. */
 export interface BackupsJson extends TypeOf<"Backups"> {}
 
+/** The directory of one node's scheduled backups. */
+export interface BackupDirectoryJson extends TypeOf<"BackupDirectory"> {}
+
+/** The backups in it that are not certainly of the running store. */
+export interface OtherBackupsJson extends TypeOf<"OtherBackups"> {}
+
 /** Whether the newest backup is older than two intervals, so that at least one is missing. */
 export function isBackupOverdue({ last, intervalMs }: BackupsJson): boolean {
   return last !== null && last.ageMs > 2 * intervalMs;

@@ -38,6 +38,8 @@ export interface KvState {
   readonly auth: AuthTable;
   /** One of {@linkcode STATE_VERSIONS}. */
   version: number;
+  /** The id of the store; null until a leader has committed one, from version 6 on. */
+  storeId: string | null;
   /** The quotas of the members; empty before version 3. */
   quotas: readonly MemberQuota[];
   /** The last lease id that the store chose. */
@@ -87,6 +89,7 @@ export function emptyState(): KvState {
     leases: new LeaseTable(),
     auth: new AuthTable(),
     version: STATE_VERSIONS.first,
+    storeId: null,
     quotas: [],
     leaseLast: 0,
     revision: 1,

@@ -67,7 +67,7 @@ export class ReplicaParts<Result> {
     this.catchUp = new CatchUp(node, { lastApplied, timing, reads: this.reads, output });
     this.queries = new StatusQueries(this.patienceMs, output);
     this.checker = new CorruptionChecker(machine, { heartbeatMs, output });
-    this.maintenance = new PeriodicCommands(machine, heartbeatMs);
+    this.maintenance = new PeriodicCommands(machine, { heartbeatMs, random: options.random });
     this.repairs = new Repairs(node, { heartbeatMs, output });
     this.reports = reporting === undefined
       ? null

@@ -6,6 +6,7 @@
 
 import type { Term } from "../raft/ids.ts";
 import type { Instant } from "../raft/instant.ts";
+import type { Random } from "../random.ts";
 import type { Proposals } from "./proposals.ts";
 import type { LeaderTime, StateMachine } from "./state_machine.ts";
 
@@ -13,12 +14,17 @@ import type { LeaderTime, StateMachine } from "./state_machine.ts";
 export class PeriodicCommands {
   readonly #machine: StateMachine<unknown>;
   readonly #heartbeatMs: number;
+  readonly #random: Random;
   #dueMs = -Infinity;
   /** Whether the last call returned a command. The next call then follows at once: more may be due. */
   #hadWork = false;
 
   /** Creates a schedule. It stays empty if the machine has no `maintenance`. */
-  constructor(machine: StateMachine<unknown>, heartbeatMs: number) {
+  constructor(
+    machine: StateMachine<unknown>,
+    { heartbeatMs, random }: { readonly heartbeatMs: number; readonly random: Random },
+  ) {
+    this.#random = random;
     this.#machine = machine;
     this.#heartbeatMs = heartbeatMs;
   }
@@ -51,7 +57,7 @@ export class PeriodicCommands {
     // replica in a busy loop.
     this.#dueMs = monotonicMs + this.#heartbeatMs;
     if (proposals.isOwnPending) return;
-    const time = { term, timeMs: wallMs, isShortOfRoom, ...members?.() };
+    const time = { term, timeMs: wallMs, isShortOfRoom, random: this.#random, ...members?.() };
     const payload = this.#machine.maintenance?.(time) ?? null;
     this.#hadWork = payload !== null;
     if (payload !== null) proposals.addOwn(payload);

@@ -5,6 +5,7 @@
  */
 
 import type { Entry } from "../raft/entry.ts";
+import type { Random } from "../random.ts";
 
 /**
  * A deterministic state machine. Its state depends on the applied entries alone: not on a clock, randomness
@@ -102,6 +103,8 @@ export interface LeaderTime {
   readonly quotaBytes?: number;
   /** The quotas of all members, ordered by id. */
   readonly quotas?: readonly ReportedQuota[] | undefined;
+  /** The leader's random numbers. They reach the state only within a command. */
+  readonly random?: Random;
 }
 
 /** The quota that a member reports. */

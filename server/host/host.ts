@@ -72,6 +72,8 @@ export interface Disk {
   syncDirectory(path: string): Promise<void>;
   /** Returns the free space of a directory's volume; null if the process may not ask for it. */
   freeBytes(directory: string): Promise<number | null>;
+  /** Returns a number that is the same for all directories of one volume. */
+  volumeOf(directory: string): Promise<number>;
 }
 
 /** The size and age of a file. */

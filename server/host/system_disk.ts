@@ -34,6 +34,7 @@ export const systemDisk: Disk = {
     const { bavail, bsize } = await statfs(directory);
     return bavail * bsize;
   },
+  volumeOf: async (directory) => (await Deno.stat(directory)).dev,
 };
 
 const FILE_MODE = 0o600;

@@ -108,18 +108,22 @@ export const auditHandler: RouteHandler = async (c, route) => {
 /** Sends the whole state as a backup file. */
 export const backupHandler: RouteHandler = async (c, route) => {
   const { service, caller } = c.get("raftkv");
-  const { timeout = TIMEOUT_MS_DEFAULT } = snapshot.parse(await requestFields(c, route));
+  const { timeout: timeoutMs = TIMEOUT_MS_DEFAULT, consistency = "linearizable" } = snapshot.parse(
+    await requestFields(c, route),
+  );
+  const isStale = consistency === "stale";
   const needs = { kind: "right", right: "snapshots" } as const;
   const { result: { point, revision, slices } } = await execute(service, {
     kind: "node",
     needs,
-    confirmMs: timeout,
+    ...isStale ? {} : { confirmMs: timeoutMs },
     audited: { action: "backup" },
-    respond: () => service.capture({ timeoutMs: timeout }),
+    respond: () => service.capture({ timeoutMs, consistency }),
   }, caller);
   const { clock, scheduler } = service.host;
   const identity = { clusterId: service.clusterId, nodeId: service.nodeId as NodeId };
-  const pieces = encodeBackup({ identity, takenAtMs: clock.dateMs(), revision, point }, slices);
+  const header = { identity, takenAtMs: clock.dateMs(), revision, point };
+  const pieces = encodeBackup(isStale ? { ...header, isStale } : header, slices);
   const name = `raftkv-${service.clusterId}-${point.last.index}.backup`;
   const check = () => service.guard.check(caller, [needs]);
   return replyBytes(c, pacedStream(pieces, { scheduler, check }), {

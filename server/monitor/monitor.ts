@@ -10,6 +10,7 @@ import { Histogram } from "./prometheus.ts";
 import { RecentEvents } from "./recent_events.ts";
 import { type RequestLog, RouteMonitor } from "./route_monitor.ts";
 import { Sampler } from "./sampler.ts";
+import type { BackupDirectoryJson } from "@raftkv/core/api";
 import type { MemoryUsage } from "@raftkv/core/kv";
 import type { BackupState } from "@raftkv/core/raft";
 import type { Clock, Host } from "../host/host.ts";
@@ -60,6 +61,8 @@ export class Monitor implements RequestLog {
   store: (() => StoreGauges) | null = null;
   /** Null if the node writes no backups. */
   backups: (() => BackupState) | null = null;
+  /** Null if the node writes no backups. */
+  backupDirectory: (() => BackupDirectoryJson | null) | null = null;
   readonly #routes = new Map<string, Map<string, RouteMonitor>>();
   readonly #clock: Clock;
 

@@ -28,6 +28,7 @@ import { ConsistentReads } from "../service/consistent_reads.ts";
 import type {
   Callbacks,
   CallOptions,
+  CaptureOptions,
   KvService,
   ReadConsistency,
   StoreView,
@@ -55,7 +56,8 @@ import type { GrpcHandler, GrpcStream } from "../listener/grpc.ts";
 import { MemoryObserver } from "../monitor/memory_level.ts";
 import type { MemoryJson } from "@raftkv/core/api";
 import { type QueuedWrite, WINDOW_COST, WriteQueue } from "../service/write_queue.ts";
-import { ScheduledBackups } from "./scheduled_backups.ts";
+import type { ScheduledBackups } from "../backups/schedule.ts";
+import { startBackups } from "./start_backups.ts";
 import { LARGE_READS_MAX } from "../kv_connect/snapshot_read.ts";
 import { Semaphore } from "../listener/semaphore.ts";
 
@@ -123,7 +125,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     this.#authTasks = new AuthTasks(this, options);
     this.monitor = options.monitor;
     this.#feedMonitor(machine);
-    this.#backups = this.#startBackups();
+    this.#backups = startBackups(this, options);
     if (config.logLevel === "debug") logRequests(this, machine, options.onEvent);
     const databases = {
       service: this,
@@ -152,21 +154,6 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
       etcd: this.#etcd,
       sockets: this.#sockets,
     });
-  }
-
-  #startBackups(): ScheduledBackups | null {
-    const { host, config, machine, onEvent } = this.#options;
-    if (config.backups === undefined) return null;
-    const backups = new ScheduledBackups({
-      ...config.backups,
-      host,
-      service: this,
-      machine,
-      onEvent,
-    });
-    this.monitor.backups = () => backups.state;
-    backups.start();
-    return backups;
   }
 
   #feedMonitor(machine: KvStateMachine): void {
@@ -209,6 +196,10 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
 
   get clusterVersion(): number {
     return this.#options.machine.version;
+  }
+
+  get storeId(): string | null {
+    return this.#options.machine.storeId;
   }
 
   override async flush(): Promise<void> {
@@ -313,10 +304,10 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     this.#reads.readThen(consistency, options, callbacks);
   }
 
-  async capture(limit: TimeLimit): Promise<StoreView> {
-    const { revision } = await this.#read(limit);
+  async capture(options: CaptureOptions): Promise<StoreView> {
+    const { revision } = await this.#read(options);
     const captured = this.#options.replica.capture();
-    if (captured !== null) return { ...captured, revision };
+    if (captured !== null) return { ...captured, revision, storeId: this.storeId };
     throw new ApiError("no_leader", "The node is installing a snapshot: try another node.");
   }
 
@@ -339,9 +330,9 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     return await super.takeSnapshot({ timeoutMs: endMs - clock.nowMs() });
   }
 
-  #read(limit: TimeLimit): Promise<KvReader> {
+  #read({ consistency = "linearizable", timeoutMs }: CaptureOptions): Promise<KvReader> {
     return new Promise((resolve, reject) =>
-      this.readThen({ consistency: "linearizable" }, limit, { resolve, reject })
+      this.readThen({ consistency }, { timeoutMs }, { resolve, reject })
     );
   }
 

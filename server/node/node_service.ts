@@ -88,6 +88,7 @@ export abstract class NodeService<Result> implements
     | "guard"
     | "auditLog"
     | "clusterVersion"
+    | "storeId"
     | "memory"
     | "monitor"
   > {

@@ -16,7 +16,7 @@ import { hostStatusOf } from "../service/host_status.ts";
 import { clusterBackups } from "../service/cluster_backups.ts";
 import type { KvService } from "../service/kv_service.ts";
 import { waitOf } from "../service/learner_waits.ts";
-import { timeout, TIMEOUT_MS_DEFAULT } from "./fields.ts";
+import { choice, timeout, TIMEOUT_MS_DEFAULT } from "./fields.ts";
 import { operation, requestSchema } from "./operation.ts";
 
 /** Shorter than for a write: a person waits for the response, also if a member is down. */
@@ -34,6 +34,7 @@ export const status = operation("status", {
       const backups = clusterBackups(service);
       const response: ClusterStatusAnswer = {
         clusterId: service.clusterId,
+        ...(service.storeId === null ? {} : { storeId: service.storeId }),
         nodeId: service.nodeId,
         leaderId,
         term,
@@ -78,7 +79,16 @@ export const readyz = requestSchema("readyz", { fields: {} });
 export const metrics = requestSchema("metrics", { fields: {} });
 
 /** Returns the whole state. */
-export const snapshot = requestSchema("snapshot", { fields: { timeout } });
+export const snapshot = requestSchema("snapshot", {
+  fields: {
+    timeout,
+    consistency: choice(["linearizable", "stale"]).optional().meta({
+      description:
+        "With `stale`, the node needs no majority, and marks the backup as possibly stale.",
+    }),
+  },
+  failures: ["no_leader"],
+});
 
 /** Writes a snapshot to the node's disk. */
 export const takeSnapshot = operation("takeSnapshot", {

@@ -16,6 +16,7 @@ export function hostStatusOf({ host, monitor, guard, isShortOfRoom }: KvService)
   const { certificate, unusable, faults, isReachable, requiresTls } = node;
   const disk = monitor.disk.read(node.dataDirectory);
   const boundBytes = diskBoundBytesOf(node, monitor.store?.().sizeBytes ?? 0);
+  const backups = monitor.backupDirectory?.() ?? null;
   const syncMs = monitor.sampler.medianSyncMs;
   const lacks = [
     ...guard.isEnforced ? [] : ["tokens" as const],
@@ -28,6 +29,7 @@ export function hostStatusOf({ host, monitor, guard, isShortOfRoom }: KvService)
     isReachable,
     shortOfRoom: isShortOfRoom,
     lacks: isReachable ? lacks : [],
+    ...backups === null ? {} : { backups },
     ...certificate === null ? {} : { certificate },
     ...disk === null ? {} : { disk: { ...disk, boundBytes } },
     ...syncMs === null ? {} : { syncMs },
@@ -35,6 +37,9 @@ export function hostStatusOf({ host, monitor, guard, isShortOfRoom }: KvService)
 }
 
 /** Returns the space that log and snapshots may need: the rule of docs/deployment.md, Sizing. */
-export function diskBoundBytesOf({ snapshotLogBytesMin }: NodeGauges, stateBytes: number): number {
+export function diskBoundBytesOf(
+  { snapshotLogBytesMin }: Pick<NodeGauges, "snapshotLogBytesMin">,
+  stateBytes: number,
+): number {
   return 5 * stateBytes + 2 * snapshotLogBytesMin + 72 * 2 ** 20;
 }

@@ -95,6 +95,14 @@ export interface WaitLimit {
 /** The whole store at one revision. */
 export interface StoreView extends StateSnapshot {
   readonly revision: number;
+  /** The id of the store; null if it has none yet. */
+  readonly storeId: string | null;
+}
+
+/** Options of a capture. */
+export interface CaptureOptions extends TimeLimit {
+  /** The read whose state to return; a linearizable one if not given. */
+  readonly consistency?: "linearizable" | "stale";
 }
 
 /** A change of the members. */
@@ -144,6 +152,9 @@ export interface KvService {
   readonly memory: MemoryJson;
   /** The version of its state. */
   readonly clusterVersion: number;
+
+  /** The id of the store; null until a leader has committed one. */
+  readonly storeId: string | null;
   /** The latest reports of this node and its connected peers. */
   readonly reports: ReadonlyMap<NodeId, ReceivedReport>;
   /** Checks the permissions of callers. */
@@ -175,11 +186,11 @@ export interface KvService {
   readonly events: RevisionFeed;
 
   /**
-   * Returns the state that a linearizable read sees. It does not change while it is read.
+   * Returns the state that a read sees. It does not change while it is read.
    *
    * @throws {ApiError} if the read fails
    */
-  capture(limit: TimeLimit): Promise<StoreView>;
+  capture(options: CaptureOptions): Promise<StoreView>;
 
   /**
    * Writes a snapshot of the present state to the node's disk and removes log entries that an earlier one

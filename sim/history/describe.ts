@@ -118,6 +118,8 @@ function describeCommand(command: Command): string {
       return `set version ${command.version}`;
     case "set_quotas":
       return `set quotas ${command.quotas.map(({ id, bytes }) => `${id}=${bytes}`).join(", ")}`;
+    case "set_store_id":
+      return `set store id ${command.id}`;
     case "set_time":
       return `set time to ${command.timeMs} as of revision ${command.revision}`;
     case "maintain":

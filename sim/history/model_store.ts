@@ -249,6 +249,8 @@ export class ModelStore {
         return this.#passDeadlines(command);
       case "set_quotas":
         return command.quotas.forEach(({ bytes }) => this.#memory.onQuota(bytes));
+      case "set_store_id":
+        return;
       default:
         unreachable(command);
     }

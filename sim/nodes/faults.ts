@@ -8,6 +8,7 @@ import type { Happening } from "./plan.ts";
 import type { Machine } from "./site/machine.ts";
 import type { Site } from "./site/site.ts";
 import type { Dice } from "./world/dice.ts";
+import { CAPACITY_BYTES } from "./world/drive.ts";
 import type { Cut } from "./world/network.ts";
 import { Socket } from "./world/socket.ts";
 
@@ -26,6 +27,9 @@ export interface Target {
 
 /** The longest wait of a fault for the moment at which it strikes. */
 const WRITE_WAIT_MS_MAX = 1_000;
+
+/** The part of the sizing rule that depends neither on the state nor on the settings. */
+const LOG_ROOM_BYTES_MIN = 72 * 2 ** 20;
 
 /** All classes of faults. */
 export const FAULTS: readonly Fault[] = [
@@ -149,6 +153,30 @@ export const FAULTS: readonly Fault[] = [
       machine.slowDown(dice.logUniform(0.5, 3) / plan.workMs);
       await world.sleep(durationMs);
       machine.slowDown(1);
+    },
+  },
+  {
+    name: "small-disk",
+    what: "other files leave a disk about the room that the log may need",
+    share: 0.3,
+    async cause({ world }, { machine, durationMs, dice }) {
+      machine.drive.files.capacityBytes = LOG_ROOM_BYTES_MIN + dice.logUniform(10_000, 2_000_000);
+      await world.sleep(durationMs);
+      machine.drive.files.capacityBytes = CAPACITY_BYTES;
+    },
+  },
+  {
+    name: "damaged-backup",
+    what: "the latest backup of a machine is damaged while it is off, and its disk is small after",
+    share: 0.3,
+    async cause(site, { machine, durationMs }) {
+      if (!site.plan.hasBackups) return;
+      machine.cutPower();
+      if (machine.backups.maybeDamageLast()) site.world.hit("the latest backup is damaged");
+      machine.drive.files.capacityBytes = LOG_ROOM_BYTES_MIN;
+      await site.startAfter(machine, durationMs / 4);
+      await site.world.sleep(durationMs);
+      machine.drive.files.capacityBytes = CAPACITY_BYTES;
     },
   },
 ];

@@ -62,7 +62,7 @@ export function drawPlan(
     heals: dice.chance(0.75),
     versionMax: dice.chance(0.2) ? dice.pick(versions)! : null,
     snapshotLogBytes: Math.round(dice.logUniform(2_000, 60_000)),
-    hasBackups: dice.chance(0.25),
+    hasBackups: dice.chance(0.35),
     latencyMs: dice.logUniform(0.1, 8),
     syncMs: dice.logUniform(0.2, 15),
     workMs: dice.logUniform(0.002, 0.2),

@@ -29,6 +29,8 @@ export const RULES = {
   exception: "I61 no unexpected error",
   heldLock: "I62 a rollback leaves a held lock alone",
   imported: "I63 an import leaves out no key",
+  lastBackup: "I64 the last good backup of every store survives",
+  deletedData: "I65 a node without its data directory exits",
 } as const;
 
 /** One of {@linkcode RULES}. */
@@ -56,6 +58,11 @@ export const MARKS = [
   "an import is continued",
   "a saved backup is restored",
   "a scheduled backup is restored",
+  "a backup is skipped for the log",
+  "the latest backup is damaged",
+  "a stale backup is saved without a majority",
+  "an empty store passes the revision of a lost one's backups",
+  "a node notices that its data was deleted",
   "a cluster is recovered from one member",
   "a second store serves until a member with data returns",
   "the old directory of a healed member returns in vain",

@@ -73,6 +73,7 @@ export const ACTIONS: Readonly<
   set_version: "leader",
   set_time: "leader",
   set_quotas: "leader",
+  set_store_id: "leader",
 };
 
 /** Writes values that fill a small quota soon. */

@@ -8,6 +8,7 @@
  *   taken at     u64      that member's clock, in milliseconds since 1970
  *   revision     u64      of the store
  *   point        as in core/codec/snapshot_codec.ts
+ *   stale        flag     only in version 2, which only a stale backup has
  * chunk          length u32 from 1 to 16 MiB, that many bytes of the state     as often as it takes
  * end            u32 = 0
  * size           u64      of the state
@@ -69,6 +70,8 @@ export interface BackupHeader {
   readonly revision: number;
   /** Position of the state in the log, and the members at that time. */
   readonly point: SnapshotPoint;
+  /** Whether the member wrote it without asking a majority, so that it may lack acknowledged writes. */
+  readonly isStale?: true;
 }
 
 /** Summary of a complete backup. */
@@ -85,7 +88,7 @@ export interface BackupSummary {
 
 /** Encodes a backup piece by piece; `slices` are read on demand. */
 export function* encodeBackup(
-  { identity, takenAtMs, revision, point }: BackupHeader,
+  { identity, takenAtMs, revision, point, isStale }: BackupHeader,
   slices: Iterable<Uint8Array>,
 ): Generator<Uint8Array> {
   const hash = createHash("sha256");
@@ -99,7 +102,8 @@ export function* encodeBackup(
     writer.u64(takenAtMs);
     writer.u64(revision);
     writeSnapshotPoint(writer, point);
-  }));
+    if (isStale) writer.flag(true);
+  }, { version: isStale ? STALE_VERSION : FORMAT_VERSION }));
   let sizeBytes = 0;
   for (const slice of slices) {
     for (let at = 0; at < slice.length; at += CHUNK_BYTES_MAX) {
@@ -195,10 +199,10 @@ export class BackupReader {
     // For another kind of file there is no size to wait for; the parser below refuses it.
     const isOurs = startsWithMagic(bytes);
     if (isOurs && bytes.length < wanted && wanted <= HEADER_BYTES_MAX) return 0;
-    const header = parseFileHeader(bytes, { magic: MAGIC, readFields });
+    const header = parseFileHeader(bytes, { magic: MAGIC, readFields, versions: VERSIONS });
     if (header.kind === "newer") {
       const { version } = header;
-      throw new UnsupportedFormatError(this.#name, { version, versionMax: FORMAT_VERSION });
+      throw new UnsupportedFormatError(this.#name, { version, versionMax: STALE_VERSION });
     }
     if (header.kind === "damaged") return this.#refuse(header.reason, header.offsetBytes);
     this.#header = header.fields;
@@ -278,11 +282,12 @@ export async function readBackup(
   return summary;
 }
 
-function readFields(reader: ByteReader): BackupHeader {
+function readFields(reader: ByteReader, version: number): BackupHeader {
   const identity = { clusterId: reader.text(), nodeId: reader.text() as NodeId };
   const takenAtMs = reader.u64();
   const revision = reader.u64();
-  return { identity, takenAtMs, revision, point: readSnapshotPoint(reader) };
+  const header = { identity, takenAtMs, revision, point: readSnapshotPoint(reader) };
+  return version >= STALE_VERSION && reader.flag() ? { ...header, isStale: true } : header;
 }
 
 function startsWithMagic(bytes: Uint8Array): boolean {
@@ -290,6 +295,9 @@ function startsWithMagic(bytes: Uint8Array): boolean {
 }
 
 const MAGIC = "RaftKVbk";
+/** A release that cannot show the mark of a stale backup refuses this version. */
+const STALE_VERSION = 2;
+const VERSIONS = [FORMAT_VERSION, STALE_VERSION];
 const ENVELOPE_BYTES = 16;
 const SIZE_OFFSET_BYTES = 12;
 const LENGTH_BYTES = 4;

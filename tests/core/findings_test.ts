@@ -30,6 +30,12 @@ const withHost = (host: object) => withPeer({ host: { ...HOST, ...host } });
 const withBackup = (ageMs: number, failures: { nodeId: string; reason: string }[] = []) => ({
   backups: { intervalMs: DAY_MS, last: { nodeId: "n1", ageMs, revision: 1 }, failures },
 });
+const withDirectory = (changes: object) =>
+  withHost({
+    backups: { path: "/b", count: 2, keep: 24, shortOfRoom: false, others: [], ...changes },
+  });
+const withOther = (kind: string) =>
+  withDirectory({ others: [{ store: "ab", kind, count: 3, file: "/b/f", revision: 9, ageMs: 0 }] });
 const expiringOn = (day: number) =>
   withHost({ certificate: { subject: "CN=ca", expiresMs: day * DAY_MS } });
 
@@ -57,6 +63,13 @@ const TROUBLES: readonly (readonly [Partial<ClusterStatusAnswer>, RegExp])[] = [
     withBackup(2 * DAY_MS, [{ nodeId: "n2", reason: "Full" }]),
     /^backup warning n2 cannot .*: Full/,
   ],
+  [withDirectory({ shortOfRoom: true }), /^backup warning n2 has deleted .* 2 of 24/],
+  [
+    withOther("lost"),
+    /^backup critical The store began empty.* snapshot restore \/b\/f, a file of n2/,
+  ],
+  [withOther("other"), /^backup warning .* another store, ab,.* remove \/b --store ab on n2/],
+  [withOther("uncertain"), /^backup warning Backups that name no store .* --store ab on n2/],
   [withHost({ lacks: ["tokens"] }), /^open_port warning .* raftkv auth enable/],
   [withHost({ lacks: ["tls"] }), /^open_port warning .* without TLS/],
 ];

@@ -141,11 +141,15 @@ export class FakeService implements KvService {
     return this.#machine;
   }
 
+  get storeId(): string | null {
+    return this.#machine.storeId;
+  }
+
   async capture(limit: TimeLimit): Promise<StoreView> {
     const { revision } = await this.#read({ consistency: "linearizable" }, limit);
     const last = { index: this.#index as LogIndex, term: 7 as Term };
     const point = { last, configuration: configurationOf(this.members()) };
-    return { point, revision, slices: this.#machine.snapshot() };
+    return { point, revision, storeId: this.storeId, slices: this.#machine.snapshot() };
   }
 
   async takeSnapshot(limit: TimeLimit): Promise<SnapshotMeta> {

@@ -35,7 +35,7 @@ const MAY_IMPORT: Readonly<Record<Member, readonly string[]>> = {
 const SERVER_ORDER: readonly string[] = [
   ...["scheduler.ts", "host", "config", "proxy_bypass.ts", "json", "monitor", "auth", "service"],
   ...["operations", "openapi", "membership", "listener", "websocket", "kv_connect"],
-  ...["etcd", "page", "http", "node", "backup_files.ts", "mod.ts", "internal.ts"],
+  ...["etcd", "page", "http", "backups", "node", "backup_files.ts", "mod.ts", "internal.ts"],
 ];
 
 /** Members that run in any JavaScript runtime, hence take no package and no `node:` module. */

@@ -9,11 +9,12 @@ import { type Client, type PastEntry, RawValue } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
 import { escapeBytes } from "@raftkv/core/codec";
 import { type Key, keyFromBytes, type KvRecord, type KvView, prefixEnd } from "@raftkv/core/kv";
+import type { ScheduledBackup, StoreBackups } from "@raftkv/server/backup-files";
 import type { CliContext } from "../../context.ts";
 import { CommandFailure } from "../../failures.ts";
 import { describeTime, type Moment } from "../../parse/moment.ts";
 import { loadBackup } from "../snapshot/backup_file.ts";
-import { backupsIn } from "../snapshot/list.ts";
+import { storesIn } from "../snapshot/list.ts";
 
 /** The keys of a prefix at one revision of a backup. */
 export interface BackupSource {
@@ -43,7 +44,8 @@ export async function backupSource(
   const point = "agoMs" in moment
     ? { timeMs: (await client.revisionAt({})).timeMs - moment.agoMs }
     : moment;
-  for (const from of await candidatesFor(path, point)) {
+  const { clusterId, storeId = null } = await client.status();
+  for await (const from of candidatesFor(path, { point, running: { clusterId, storeId } })) {
     const { summary: { header }, machine } = await loadBackup(context, from);
     const view = machine.view();
     const isAfterEnd = "revision" in point
@@ -51,8 +53,9 @@ export async function backupSource(
       : point.timeMs >= header.takenAtMs;
     const revision = isAfterEnd ? header.revision : revisionIn(view, point);
     if (revision === undefined) continue;
-    // A store that began anew after a loss has the same id, and gives the same ids to other leases.
-    const isOwn = header.identity.clusterId === (await client.status()).clusterId &&
+    // A store that began anew after a loss has the same cluster id, and gives the same ids to other leases.
+    const isOwn =
+      mayBeOf({ clusterId, storeId }, { ...header.identity, storeId: machine.storeId }) &&
       header.revision <= (await client.revisionAt({})).revision;
     const timeMs = isAfterEnd ? header.takenAtMs : view.times.timeOf(revision);
     return { from, revision, timeMs, entries: entriesOf(view, { prefix, revision, isOwn }) };
@@ -63,11 +66,41 @@ export async function backupSource(
   throw new CommandFailure(message, { code: "compacted" });
 }
 
-/** Returns the first backup after the point, whose history may reach back to it, then the one before. */
-async function candidatesFor(path: string, point: Point): Promise<readonly string[]> {
+/** The ids of a store. */
+type StoreIds = Pick<ScheduledBackup, "clusterId" | "storeId">;
+
+/** Whether a backup is of a store, or of its cluster from a time without the id of a store. */
+function mayBeOf(store: StoreIds, { clusterId, storeId }: StoreIds): boolean {
+  return clusterId === store.clusterId && (storeId === null || storeId === store.storeId);
+}
+
+/**
+ * Yields the files that may have the point: those of the running store, then those of the one before it.
+ *
+ * @throws {CommandFailure} if several stores came before it
+ */
+async function* candidatesFor(
+  path: string,
+  { point, running }: { readonly point: Point; readonly running: StoreIds },
+): AsyncGenerator<string> {
   const found = path === "-" ? null : await Deno.stat(path).catch(() => null);
-  if (found?.isDirectory !== true) return [path];
-  const backups = await backupsIn(path);
+  if (found?.isDirectory !== true) return yield path;
+  const stores = (await storesIn(path)).toSorted((a, b) => a.beginMs - b.beginMs);
+  const own = stores.filter(({ latest }) => mayBeOf(running, latest));
+  yield* around(point, own);
+  const beginMs = own[0]?.beginMs ?? Infinity;
+  const earlier = stores.filter((store) => !own.includes(store) && store.endMs <= beginMs);
+  const isOne = earlier.every(({ latest }) => mayBeOf(earlier.at(-1)!.latest, latest));
+  if (isOne) return yield* around(point, earlier);
+  const names = earlier.map(({ name }) => name).join(", ");
+  const message = `Cannot choose a backup in "${path}": It has those of the earlier stores ` +
+    `${names}; name a file from raftkv snapshot list`;
+  throw new CommandFailure(message, { code: "several_stores" });
+}
+
+/** Returns the first backup after the point, whose history may reach back to it, then the one before. */
+function around(point: Point, stores: readonly StoreBackups[]): readonly string[] {
+  const backups = stores.flatMap((store) => store.backups);
   const before = backups.findLastIndex(({ revision, takenAtMs }) =>
     "revision" in point ? revision < point.revision : takenAtMs < point.timeMs
   );

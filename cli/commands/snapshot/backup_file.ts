@@ -49,11 +49,27 @@ export function fileFailure(error: unknown, action: string): CommandFailure {
   return new CommandFailure(`${action}: ${reason}`, { code: "file_not_usable" });
 }
 
+/** The words for a backup that was saved with `--stale`. */
+export const STALE_MARK =
+  "possibly stale: saved without a majority, it may lack acknowledged writes";
+
 /** Returns the description of a backup as JSON. */
 export function jsonOfBackup({ header, sizeBytes, digest, sha256 }: BackupSummary): object {
   const { identity: { clusterId, nodeId }, takenAtMs, revision, point } = header;
   const { last, configuration } = point;
-  return { clusterId, nodeId, takenAtMs, revision, last, configuration, sizeBytes, digest, sha256 };
+  const stale = header.isStale === true;
+  return {
+    clusterId,
+    nodeId,
+    takenAtMs,
+    revision,
+    stale,
+    last,
+    configuration,
+    sizeBytes,
+    digest,
+    sha256,
+  };
 }
 
 /** Returns the description of a backup as lines. */
@@ -68,6 +84,7 @@ export function describeBackup(
     `of cluster ${clusterId}`,
     `written by ${nodeId} at ${new Date(takenAtMs).toISOString()}`,
     `revision ${revision}, entry ${last.index} of term ${last.term}`,
+    ...header.isStale ? [STALE_MARK] : [],
     ...configuration.members.map(({ id, url }) => `member ${id} ${url}`),
     `SHA-256 ${sha256}`,
   ];

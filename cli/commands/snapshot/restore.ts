@@ -9,7 +9,13 @@ import { parseClusterList, parseNodeId, variableOf } from "@raftkv/server";
 import type { Invocation } from "../../command.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { UsageError } from "../../failures.ts";
-import { describeBackup, jsonOfBackup, loadBackup, type LoadedBackup } from "./backup_file.ts";
+import {
+  describeBackup,
+  jsonOfBackup,
+  loadBackup,
+  type LoadedBackup,
+  STALE_MARK,
+} from "./backup_file.ts";
 import { restoreBackup, REVISION_LEAP } from "./new_cluster.ts";
 import { counted, countIn } from "../../parse/units.ts";
 
@@ -19,13 +25,14 @@ const LEAP_MAX = 1e14;
 /** Reads a backup as a node would, and says what is in it. */
 export async function inspect({ output, context }: Invocation, path: string): Promise<ExitCode> {
   const { summary, machine } = await loadBackup(context, path);
-  const { size: keys, stateHash, version: clusterVersion } = machine;
+  const { size: keys, stateHash, version: clusterVersion, storeId } = machine;
   await output.result({
-    json: { ...jsonOfBackup(summary), keys, stateHash, clusterVersion },
+    json: { ...jsonOfBackup(summary), keys, stateHash, clusterVersion, storeId },
     text: [
       ...describeBackup(path, summary),
       `${counted(keys, "key")}, state hash ${stateHash}`,
       `cluster version ${clusterVersion}`,
+      ...storeId === null ? [] : [`store ${storeId}`],
     ].join("\n"),
   });
   return EXIT.ok;
@@ -72,6 +79,7 @@ function warningsOf({ summary: { header }, machine }: LoadedBackup): readonly st
   const takenAt = new Date(header.takenAtMs).toISOString();
   return [
     `the last revision kept is ${header.revision}, as of ${takenAt}; later writes may be gone`,
+    ...header.isStale ? [`the backup is ${STALE_MARK}`] : [],
     ...machine.auth.isUsed
       ? [
         "tokens and roles are those of that time: tokens revoked since are valid again, and " +

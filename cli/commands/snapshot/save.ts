@@ -4,6 +4,7 @@
  * @module
  */
 
+import { KvError, type KvErrorCode } from "@raftkv/client";
 import { DecodeError } from "@raftkv/core/codec";
 import { KvStateMachine } from "@raftkv/core/kv";
 import { writeBackupFile } from "@raftkv/server/backup-files";
@@ -14,7 +15,7 @@ import { type CliContext, OutputClosed } from "../../context.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
 import { ProgressBar } from "../../terminal/progress.ts";
-import { fileFailure, jsonOfBackup } from "./backup_file.ts";
+import { fileFailure, jsonOfBackup, STALE_MARK } from "./backup_file.ts";
 import { stopSignal } from "../../stop_signal.ts";
 
 /** Saves a backup from the first node that sends one. */
@@ -22,8 +23,11 @@ export async function save(invocation: Invocation, path: string): Promise<ExitCo
   const { output, context } = invocation;
   const target = await targetOf(context, path);
   await using client = connectFor(invocation, { isInOrder: true });
-  const body = await client.backup().catch((error) => {
-    throw failure(`No node sent a backup: ${reasonOf(error)}`, "no_backup");
+  const isStale = invocation.flags.has("stale");
+  const body = await client.backup(isStale ? { consistency: "stale" } : {}).catch((error) => {
+    const lacksMajority = !isStale && error instanceof KvError && NO_MAJORITY.includes(error.code);
+    const hint = lacksMajority ? "\nIf a majority is down, --stale saves what one node has." : "";
+    throw failure(`No node sent a backup: ${reasonOf(error)}${hint}`, "no_backup");
   });
   const summary = await receive(context, body, target);
   const { header, sizeBytes } = summary;
@@ -31,7 +35,9 @@ export async function save(invocation: Invocation, path: string): Promise<ExitCo
   const json = { file: path, ...jsonOfBackup(summary) };
   const text = `saved revision ${revision} (entry ${last.index} of term ${last.term}, ` +
     `${sizeBytes} bytes) to ${target.name}\n` +
-    `of cluster ${clusterId}, from node ${nodeId}\nSHA-256 ${summary.sha256}`;
+    `of cluster ${clusterId}, from node ${nodeId}\n${
+      header.isStale ? `${STALE_MARK}\n` : ""
+    }SHA-256 ${summary.sha256}`;
   // A device may be standard output, where a report would become a part of the backup.
   if (target.kind === "stream") {
     await context.stderr.write(`${output.isJson ? JSON.stringify(json) : text}\n`);
@@ -39,6 +45,8 @@ export async function save(invocation: Invocation, path: string): Promise<ExitCo
   if (target.kind === "old_file") await output.note(`replaced the earlier ${path}`);
   return EXIT.ok;
 }
+
+const NO_MAJORITY: readonly KvErrorCode[] = ["no_leader", "timeout"];
 
 /** A node that sends nothing for this long during a backup has failed. */
 const SILENCE_MS_MAX = 30_000;

@@ -47,6 +47,8 @@ export const CLUSTER_OPERATIONS = {
     response: {
       /** The cluster's id, the same for all its nodes. */
       clusterId: "string",
+      /** The id that no other store has, not even one with the same settings; from cluster version 6 on. */
+      storeId: "string?",
       /** The responding node. */
       nodeId: "string",
       /** The leader that it follows, or null if it knows none. */
@@ -293,6 +295,8 @@ export const CLUSTER_SHAPES = {
   Host: {
     /** Its wall clock, in milliseconds since 1970. */
     timeMs: "integer",
+    /** Its `--backup-dir`; left out without one, and until the node has reached a majority. */
+    backups: "BackupDirectory?",
     /** The certificate of the node's chain that expires first; left out without TLS. */
     certificate: "CertificateExpiry?",
     /** The credentials whose files the node cannot use, so that it keeps the old ones. */

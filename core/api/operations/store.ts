@@ -203,7 +203,11 @@ export const STORE_OPERATIONS = {
     path: "/v1/snapshot",
     subject: "Store",
     permission: "snapshots",
-    query: "Timed",
+    query: {
+      "...": "Timed",
+      /** With `stale`, the node sends its own state without a majority, and marks the file. */
+      consistency: "'linearizable' | 'stale'?",
+    },
     media: { "application/octet-stream": "The backup file." },
   },
   takeSnapshot: {
@@ -301,6 +305,32 @@ export const STORE_SHAPES = {
     ageMs: "integer",
     /** The last revision in it. */
     revision: "integer",
+  },
+  BackupDirectory: {
+    /** Its path on the node's machine. */
+    path: "string",
+    /** The number of backups of this store in it. */
+    count: "integer",
+    /** The number that the node is set to keep. */
+    keep: "integer",
+    /** Whether it has fewer than that because space was short. */
+    shortOfRoom: "boolean",
+    /** The backups that the node does not delete, by store; of eight stores at most. */
+    others: "OtherBackups[]",
+  },
+  OtherBackups: {
+    /** The store, as `raftkv snapshot list` names it. */
+    store: "string",
+    /** `lost` if the running store began empty in its place; `uncertain` if it may be the running one. */
+    kind: "'other' | 'lost' | 'uncertain'",
+    /** The number of its backups. */
+    count: "integer",
+    /** The path of the one with the latest data. */
+    file: "string",
+    /** The last revision in that one. */
+    revision: "integer",
+    /** The time since that one was taken. */
+    ageMs: "integer",
   },
   BackupFailure: { nodeId: "string", reason: "string" },
 } as const;

@@ -8,6 +8,7 @@ import type { LeaderTime, QuorumTime } from "../../replica/state_machine.ts";
 import type { LeaderCommand } from "../commands/command.ts";
 import type { KvState } from "../state.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
+import { drawStoreId } from "../store_id.ts";
 import { compactionDue, type RetentionPolicy } from "./compaction.ts";
 import { changedQuotas } from "../memory/member_quotas.ts";
 
@@ -20,6 +21,10 @@ export function maintenanceDue(
   // Releases before that version do not know the command.
   if (version > state.version && version >= STATE_VERSIONS.deadlines) {
     return { kind: "set_version", version };
+  }
+  const lacksId = state.version >= STATE_VERSIONS.storeId && state.storeId === null;
+  if (lacksId && time.random !== undefined) {
+    return { kind: "set_store_id", id: drawStoreId(time.random) };
   }
   if (state.version >= STATE_VERSIONS.deadlines && time.quotas !== undefined) {
     const quotas = changedQuotas(state.quotas, time.quotas);

@@ -5,7 +5,7 @@
  */
 
 import type { AuthChange } from "../auth/auth_change.ts";
-import type { SetQuotasCommand, SetTimeCommand } from "../commands/command.ts";
+import type { SetQuotasCommand, SetStoreIdCommand, SetTimeCommand } from "../commands/command.ts";
 import type { CommandResult, RefusalReason } from "../commands/result.ts";
 import { smallestOf } from "../memory/member_quotas.ts";
 import { type ReplyBudget, replyBudgetOf } from "../sessions/reply_budget.ts";
@@ -48,6 +48,12 @@ export function maintain(state: KvState, compactRevision: number): CommandResult
 export function setQuotas(state: KvState, { quotas }: SetQuotasCommand): CommandResult {
   state.quotas = quotas;
   trimReplies(state);
+  return { kind: "maintained", revision: state.revision };
+}
+
+/** Gives the store its id. The first one stays: a new leader may propose before it has applied that. */
+export function setStoreId(state: KvState, { id }: SetStoreIdCommand): CommandResult {
+  state.storeId ??= id;
   return { kind: "maintained", revision: state.revision };
 }
 

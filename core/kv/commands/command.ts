@@ -67,7 +67,12 @@ export interface CompactCommand extends Idempotent {
 }
 
 /** A command that no client can send. */
-export type LeaderCommand = MaintainCommand | SetVersionCommand | SetTimeCommand | SetQuotasCommand;
+export type LeaderCommand =
+  | MaintainCommand
+  | SetVersionCommand
+  | SetTimeCommand
+  | SetQuotasCommand
+  | SetStoreIdCommand;
 
 /** Raises the version of the state. Every member has agreed to it. */
 export interface SetVersionCommand {
@@ -89,6 +94,14 @@ export interface SetQuotasCommand {
   readonly kind: "set_quotas";
   /** The quota of each member that has one. */
   readonly quotas: readonly MemberQuota[];
+}
+
+/** Gives the store its id, unless it has one. */
+export interface SetStoreIdCommand {
+  /** The kind of command. */
+  readonly kind: "set_store_id";
+  /** The id, as 16 lower-case hex digits. */
+  readonly id: string;
 }
 
 /** The leader's periodic command: expires leases and compacts history. */

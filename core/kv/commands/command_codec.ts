@@ -16,6 +16,7 @@
  *  11 set_time         timeMs varint, revision varint
  *  12 set_quotas       quotas (member_quotas.ts)
  *  13 etcd_txn, 14 etcd_lease_grant, 15 etcd_compact, 16 raise_revision (etcd/commands.ts)
+ *  17 set_store_id     id (store_id.ts)
  * ```
  *
  * @module

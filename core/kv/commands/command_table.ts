@@ -16,6 +16,7 @@ import {
   openSession,
   raiseVersion,
   setQuotas,
+  setStoreId,
   setTime,
 } from "../apply/store_commands.ts";
 import { executeTxn } from "../apply/txn.ts";
@@ -32,6 +33,7 @@ import { authChangeBytesOf, mutationsBytesOf, txnBytesOf, WRITE_BYTES } from "..
 import { readQuotas, writeQuotas } from "../memory/member_quotas.ts";
 import { KEY_FIRST } from "../records/key.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
+import { readStoreId, writeStoreId } from "../store_id.ts";
 import { readAtomicWrite, writeAtomicWrite } from "./atomic_write.ts";
 import type { Command, LeaseGrantCommand } from "./command.ts";
 import type { CommandRows } from "./command_row.ts";
@@ -45,7 +47,7 @@ import {
 import { validateEtcdTxn } from "./validate_txn.ts";
 import { atomicWriteCost, AUTH_TIMES, txnCost } from "./write_cost.ts";
 
-const { first, extended, deadlines, etcd, latest } = STATE_VERSIONS;
+const { first, extended, deadlines, etcd, storeId, latest } = STATE_VERSIONS;
 
 const COMPACTION: Permission = { kind: "right", right: "compaction" };
 
@@ -322,6 +324,20 @@ export const COMMANDS: CommandRows<Command> = {
     cost: copyCostOf,
     isQuick: () => true,
     apply: (state, { revision }) => raiseRevision(state, revision),
+  },
+  set_store_id: {
+    tag: 17,
+    firstVersion: storeId,
+    partsVersion: null,
+    sender: "leader",
+    takesRequestKey: false,
+    write: (writer, { id }) => writeStoreId(writer, id),
+    read: (reader) => ({ kind: "set_store_id", id: readStoreId(reader) }),
+    permissions: () => [COMPACTION],
+    growthBytes: () => 0,
+    cost: copyCostOf,
+    isQuick: () => true,
+    apply: setStoreId,
   },
 };
 

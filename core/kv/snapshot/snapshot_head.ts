@@ -14,6 +14,7 @@ import { STORED_KEY_BYTES_MAX } from "../records/record.ts";
 import { RollingHash } from "../records/rolling_hash.ts";
 import type { KvState, TimeMark } from "../state.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
+import { readStoreId, writeStoreId } from "../store_id.ts";
 
 /** The fields of the state that the head contains. From version 3 on, its marks are empty. */
 export type SnapshotHead = Pick<
@@ -30,6 +31,7 @@ export type SnapshotHead = Pick<
   | "marks"
   | "leaseLast"
   | "quotas"
+  | "storeId"
 >;
 
 /** The sections in their order, each with the first version that has it. */
@@ -67,6 +69,9 @@ export function writeHead(writer: ByteWriter, head: SnapshotHead): void {
   writer.varint(head.leaseLast);
   if (head.version >= STATE_VERSIONS.deadlines) writeQuotas(writer, head.quotas);
   if (head.version >= STATE_VERSIONS.etcd) writer.varint(head.etcdCompactRevision);
+  if (head.version < STATE_VERSIONS.storeId) return;
+  writer.flag(head.storeId !== null);
+  if (head.storeId !== null) writeStoreId(writer, head.storeId);
 }
 
 /** Reads what {@linkcode writeHead} wrote. */
@@ -94,6 +99,7 @@ export function readHead(reader: ByteReader): SnapshotHead {
     leaseLast: reader.varint(),
     quotas: version >= STATE_VERSIONS.deadlines ? readQuotas(reader) : [],
     etcdCompactRevision: version >= STATE_VERSIONS.etcd ? reader.varint() : 0,
+    storeId: version >= STATE_VERSIONS.storeId && reader.flag() ? readStoreId(reader) : null,
   };
 }
 

@@ -6,17 +6,18 @@
  */
 
 import { rebuildFrom, restoreBackup } from "@raftkv/cli/internal";
+import { findingsOf } from "@raftkv/core/api/findings";
 import { KvStateMachine } from "@raftkv/core/kv";
 import { configurationOf } from "@raftkv/core/raft";
 import { WALL_AT_START_MS } from "@raftkv/sim/internal";
 import { readBackup } from "@raftkv/storage/backup";
 import { recoverAsNewCluster } from "@raftkv/storage/recover";
+import { BACKUPS } from "../checks/backup_shelf.ts";
 import { SERVING_MS_MAX } from "../checks/majority.ts";
-import { Failure } from "../clients/store_client.ts";
+import { Failure, noResponse } from "../clients/store_client.ts";
 import type { Happening } from "../plan.ts";
 import { DATA, type Machine } from "../site/machine.ts";
 import { PastState } from "../site/past_state.ts";
-import { BACKUPS } from "../site/site.ts";
 import { Store } from "../site/store.ts";
 import { inspectBackup, saveBackup } from "./maintenance.ts";
 import { joinFlags, shutDown, untilVoter } from "./members.ts";
@@ -42,7 +43,40 @@ export const DISASTERS: readonly Disaster[] = [
     share: 0.12,
     run: recover,
   },
+  {
+    name: "total-loss",
+    what: "all members lose their data, and start empty beside their scheduled backups",
+    share: 0.2,
+    run: startAnew,
+  },
 ];
+
+async function startAnew(job: Job): Promise<number> {
+  const { site, operator } = job;
+  const { revision } = site.store;
+  for (const machine of site.members) machine.wipe(0);
+  const backups = await Promise.all(
+    [...site.members].flatMap(({ drive: { files }, backups }) =>
+      backups.good.map((name) => inspectBackup(files.readFile(BACKUPS, name)))
+    ),
+  );
+  site.store = site.found();
+  for (const machine of site.members) machine.start();
+  if (backups.every((backup) => backup.revision === 1)) return 0;
+  await job.retry("the finding about the lost store", () =>
+    operator.command(async (kv) => {
+      const isNamed = findingsOf(await kv.status())
+        .some(({ level, remedy }) => level === "critical" && remedy.includes("snapshot restore"));
+      return isNamed || noResponse("No finding names the restore");
+    }));
+  while (site.store.revision <= revision) {
+    await operator.command((kv) =>
+      Promise.all(Array.from({ length: 50 }, () => kv.put("anew", 1)))
+    );
+  }
+  site.world.hit("an empty store passes the revision of a lost one's backups");
+  return 0;
+}
 
 async function restore(job: Job): Promise<number> {
   const { site } = job;
@@ -72,8 +106,8 @@ async function restore(job: Job): Promise<number> {
 
 async function chooseBackup(job: Job): Promise<Backup> {
   const { site, operator, dice } = job;
-  const { files } = dice.pick([...site.members])!.drive;
-  const name = dice.pick(files.fileNames(BACKUPS).filter((each) => each.endsWith(".backup")));
+  const { drive: { files }, backups } = dice.pick([...site.members])!;
+  const name = dice.pick(backups.good);
   site.world.hit(
     name === undefined ? "a saved backup is restored" : "a scheduled backup is restored",
   );
@@ -85,6 +119,7 @@ async function recover(job: Job): Promise<number> {
   const { site, dice } = job;
   const [survivor, ...lost] = dice.shuffled(site.members) as [Machine, ...Machine[]];
   for (const machine of lost) machine.wipe(site.store.revision);
+  if (dice.chance(0.5)) await saveStaleBackup(job, survivor);
   const waiting = lost.filter((machine) => findsSurvivor(job, { machine, survivor }));
   // Only without healing can a second store arise, and few runs are without.
   const isAway = dice.chance(site.plan.heals ? 0.5 : 0.9);
@@ -114,6 +149,25 @@ async function recover(job: Job): Promise<number> {
   }
   site.world.hit("a cluster is recovered from one member");
   return revision;
+}
+
+/** Saves a backup of the only member that is left, which had agreed with the others. */
+async function saveStaleBackup(job: Job, survivor: Machine): Promise<void> {
+  const { site: { world, store }, operator } = job;
+  const least = survivor.run!.status!.revision;
+  await job.pause(10, 3_000);
+  const bytes = await job.retry(
+    "a stale backup",
+    () =>
+      operator.command(async (kv) =>
+        await new Response(await kv.backup({ consistency: "stale" })).bytes()
+      ),
+  );
+  const { revision, isStale } = await inspectBackup(bytes);
+  if (!isStale || revision < least || revision > store.revision) {
+    world.fail("backup", `A stale backup has revision ${revision} of ${least}; marked: ${isStale}`);
+  }
+  world.hit("a stale backup is saved without a majority");
 }
 
 /** Whether the manual promises that an empty node with its old settings notices the survivor. */

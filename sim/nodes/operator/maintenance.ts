@@ -103,7 +103,7 @@ export async function saveBackup(job: Job): Promise<Backup> {
 export async function inspectBackup(bytes: Uint8Array): Promise<Backup> {
   const sink = new KvStateMachine().verifier();
   const { header } = await readBackup(ReadableStream.from([bytes]), { name: "backup", sink });
-  return { bytes, revision: header.revision };
+  return { bytes, revision: header.revision, isStale: header.isStale === true };
 }
 
 /** The time after which the operator interrupts a download that stands still. */

@@ -39,6 +39,18 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
     },
   },
   {
+    name: "deleted-data",
+    what: "the data directory of a running member is emptied",
+    share: 0.2,
+    async run(job) {
+      const machine = job.take("lose");
+      if (machine === undefined) return;
+      if (machine.run?.status) await deleteUnderNode(job, machine);
+      await startEmpty(job, machine);
+      await untilVoter(job, machine);
+    },
+  },
+  {
     name: "replace",
     what: "a new machine replaces a member, which runs or is gone",
     share: 0.7,
@@ -165,6 +177,24 @@ export async function startEmpty(job: Job, machine: Machine, flags: Flags = {}):
   correctUrls(job, machine);
   machine.start();
 }
+
+/** Empties the data directory of a running node, and waits for its end. */
+async function deleteUnderNode(job: Job, machine: Machine): Promise<void> {
+  const { site: { world, store } } = job;
+  const run = machine.run!;
+  const endMs = run.healthyMs + NOTICE_MS_MAX;
+  store.dismissed.add(machine.nodeId);
+  machine.isEnabled = false;
+  machine.expectedErrors = ["LostLogError"];
+  machine.drive.empty(DATA);
+  await job.until("the exit of the node", () => machine.run !== run || run.healthyMs > endMs);
+  if (machine.run === run) world.fail("deletedData", `${machine.name} runs on without its data`);
+  if (machine.hasFailed) world.hit("a node notices that its data was deleted");
+  machine.expectedErrors = [];
+}
+
+/** The time in which a healthy node must notice that. */
+const NOTICE_MS_MAX = 5_000;
 
 /** Puts the disk of a member into a machine that stays off for now. */
 function keepDisk({ site }: Job, machine: Machine): Machine {

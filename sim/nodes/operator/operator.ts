@@ -24,6 +24,8 @@ export interface Procedure extends Happening {
 export interface Backup {
   readonly bytes: Uint8Array;
   readonly revision: number;
+  /** Whether it is marked as possibly stale. */
+  readonly isStale: boolean;
 }
 
 /** The state that all procedures share. */

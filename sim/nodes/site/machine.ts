@@ -6,6 +6,7 @@
 
 import type { Configuration, NodeId } from "@raftkv/core/raft";
 import { loadNodeConfig, type NodeEvent } from "@raftkv/server";
+import { BackupShelf } from "../checks/backup_shelf.ts";
 import type { Plan } from "../plan.ts";
 import type { Dice } from "../world/dice.ts";
 import { Drive } from "../world/drive.ts";
@@ -29,12 +30,16 @@ export interface Surroundings {
   readonly plan: Plan;
   /** The settings that all machines share. */
   readonly flags: Flags;
+  /** The name of the present store. */
+  readonly storeName: string;
 }
 
 /** A machine of the site. */
 export class Machine {
   readonly name: string;
   readonly drive: Drive;
+  /** The scheduled backups on it. */
+  readonly backups: BackupShelf;
   /** Its IP address. */
   address: string;
   /** Its own settings, which the next start reads. */
@@ -66,6 +71,8 @@ export class Machine {
     this.address = address;
     this.#dice = site.world.diceFor(name);
     this.drive = new Drive(site.world.diceFor(`disk of ${name}`), site.plan.syncMs);
+    const store = () => this.isStray ? `a second store beside ${site.storeName}` : site.storeName;
+    this.backups = new BackupShelf(site.world, { name, drive: this.drive, store });
   }
 
   /** The URL of its port. */
@@ -123,6 +130,7 @@ export class Machine {
     this.#note("loses its power");
     this.run?.crash({ isPowerCut: true });
     this.drive.cutPower();
+    this.backups.check();
     this.#site.network.silent.add(this.address);
   }
 
@@ -148,11 +156,21 @@ export class Machine {
     if (event.kind === "joining" || event.kind === "awaits_promotion") run.waitsFor = event.problem;
     if (event.kind === "peer_up") run.peers.add(event.peer);
     if (event.kind === "peer_down") run.peers.delete(event.peer);
+    if (event.kind === "backup_saved") this.backups.onSaved(event.file);
+    if (event.kind === "backup_failed" && this.#maySkip(event.reason)) {
+      return this.#site.world.hit("a backup is skipped for the log");
+    }
     const isUnexpected = kind === "internal_error" || kind === "backup_failed" ||
       kind === "damaged";
     if (!isUnexpected) return;
     const detail = "error" in event ? stackOf(event.error) : JSON.stringify(fields);
     this.#site.world.fail("exception", `${this.name} reports ${kind}: ${detail}`);
+  }
+
+  #maySkip(reason: string): boolean {
+    const { faults } = this.#site.plan;
+    return reason.startsWith("Skipped") &&
+      (faults.includes("small-disk") || faults.includes("damaged-backup"));
   }
 
   #onExit(run: NodeRun, exit: Exit): void {

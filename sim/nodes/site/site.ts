@@ -5,14 +5,13 @@
  */
 
 import { configurationOf, type Member, type NodeId } from "@raftkv/core/raft";
+import { BACKUPS } from "../checks/backup_shelf.ts";
 import type { Plan } from "../plan.ts";
+import { CAPACITY_BYTES } from "../world/drive.ts";
 import { Network } from "../world/network.ts";
 import type { World } from "../world/world.ts";
 import { type Flags, Machine } from "./machine.ts";
 import { Store } from "./store.ts";
-
-/** The directory of scheduled backups on every machine. */
-export const BACKUPS = "/var/lib/raftkv-backups";
 
 /** The quota of every node, unless it has a smaller one. */
 export const QUOTA_BYTES = 1_572_864;
@@ -51,6 +50,11 @@ export class Site {
     const cluster = list.map(({ id, url }) => `${id}=${url}`).join();
     [...this.members].forEach((machine, at) => machine.flags = { id: list[at]!.id, cluster });
     return new Store(this.world, configurationOf(list));
+  }
+
+  /** The name of the present store. A later one has another. */
+  get storeName(): string {
+    return this.store.name;
   }
 
   /** The members as `--cluster` would list them for a new cluster. */
@@ -120,6 +124,7 @@ export class Site {
     for (const machine of this.machines) {
       machine.run?.process.pause(false);
       machine.drive.extraMs = 0;
+      machine.drive.files.capacityBytes = CAPACITY_BYTES;
       machine.slowDown(1);
     }
   }

@@ -11,6 +11,8 @@ import { Configurations, type Membership } from "./configurations.ts";
 
 /** Checks leaders and changes of the voters as they happen. */
 export class Store {
+  /** Its name in messages, which no other store has. */
+  readonly name: string;
   readonly configurations: Configurations;
   /** The members that the operator has given up: removed, replaced, or without their disk. */
   readonly dismissed = new Set<NodeId | null>();
@@ -25,6 +27,7 @@ export class Store {
 
   constructor(world: World, first: Configuration) {
     this.#world = world;
+    this.name = `the store that began at ${Math.floor(world.nowMs)} ms`;
     this.configurations = new Configurations(first);
   }
 

@@ -18,6 +18,10 @@ export class Drive {
   readonly files = new MemoryVfs();
   /** The time that each operation takes beyond the usual. While it is infinite, the disk hangs. */
   extraMs = 0;
+  /** Called when a process has renamed a file outside its data directory. */
+  onNamed: (path: string) => void = () => {};
+  /** Called when it has removed such a file. */
+  onRemoved: (path: string) => void = () => {};
   readonly #dice: Dice;
   readonly #syncMs: number;
   readonly #modifiedMs = new Map<string, number>();
@@ -26,6 +30,7 @@ export class Drive {
   constructor(dice: Dice, syncMs: number) {
     this.#dice = dice;
     this.#syncMs = syncMs;
+    this.files.capacityBytes = CAPACITY_BYTES;
   }
 
   /** Returns the disk as a process sees it. */
@@ -41,6 +46,7 @@ export class Drive {
       wait,
       modifiedMs: this.#modifiedMs,
       dateMs: () => process.dateMs(),
+      observer: this,
     });
   }
 
@@ -62,6 +68,9 @@ export class Drive {
   }
 }
 
+/** The size of a disk, unless other files take a part of it. */
+export const CAPACITY_BYTES = 2 ** 30;
+
 /** The time of an operation that the page cache serves. */
 const CACHED_MS = 0.05;
 const HANG_POLL_MS = 20;
@@ -73,6 +82,7 @@ interface Mount {
   /** The times of the files that were opened for writing, by path. */
   readonly modifiedMs: Map<string, number>;
   readonly dateMs: () => number;
+  readonly observer: Pick<Drive, "onNamed" | "onRemoved">;
 }
 
 class MountedDisk implements Disk {
@@ -133,11 +143,13 @@ class MountedDisk implements Disk {
 
   async rename(from: string, to: string): Promise<void> {
     await (await this.#directory(dirname(from))).rename(basename(from), basename(to));
+    this.#mount.observer.onNamed(to);
   }
 
   async remove(path: string): Promise<void> {
     if (await this.#open(path) === null) return;
     await (await this.#directory(dirname(path))).remove(basename(path));
+    this.#mount.observer.onRemoved(path);
   }
 
   async makeDirectory(path: string): Promise<void> {
@@ -149,8 +161,14 @@ class MountedDisk implements Disk {
     await (await this.#directory(path)).sync();
   }
 
-  freeBytes(): Promise<null> {
-    return Promise.resolve(null);
+  async freeBytes(): Promise<number> {
+    await this.#mount.wait("read");
+    const { capacityBytes, usedBytes } = this.#mount.files;
+    return Math.max(0, capacityBytes - usedBytes);
+  }
+
+  volumeOf(): Promise<number> {
+    return Promise.resolve(0);
   }
 
   async #open(path: string): Promise<File | null> {

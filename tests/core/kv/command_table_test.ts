@@ -70,6 +70,7 @@ Deno.test("the store refuses a command before its version, as the releases that 
     { kind: "set_time", timeMs: 1, revision: 1 },
     { kind: "set_quotas", quotas: [] },
     { kind: "raise_revision", revision: 10 },
+    { kind: "set_store_id", id: "0123456789abcdef" },
   ];
   for (const command of commands) {
     const kindAt = (version: number) => {

@@ -8,7 +8,7 @@ const HEARTBEAT_MS = 100;
 /** A machine that always has something to do, and the commands that were proposed for it. */
 function busy() {
   const machine = Object.assign(new JournalMachine(), { maintenance: () => line("due") });
-  const maintenance = new PeriodicCommands(machine, HEARTBEAT_MS);
+  const maintenance = new PeriodicCommands(machine, { heartbeatMs: HEARTBEAT_MS, random: () => 0 });
   const proposals = { isOwnPending: false, proposed: 0, addOwn: () => void proposals.proposed++ };
   const flush = (monotonicMs: number) =>
     maintenance.flush(proposals, { term: 1 as Term, now: { monotonicMs, wallMs: 0 } });

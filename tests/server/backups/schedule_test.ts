@@ -1,82 +1,30 @@
 // The schedule of backups, on a clock that the tests set; and the status of a cluster that has one.
 
-import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { ApiError } from "@raftkv/core/api";
-import { keyFromText, KvStateMachine } from "@raftkv/core/kv";
-import { loadNodeConfig, type NodeEvent, startNode } from "@raftkv/server";
+import { KvStateMachine } from "@raftkv/core/kv";
+import { loadNodeConfig, startNode } from "@raftkv/server";
 import { listScheduled } from "@raftkv/server/backup-files";
 import { readBackup } from "@raftkv/storage/backup";
-import { ScheduledBackups } from "../../../server/node/scheduled_backups.ts";
 import { Ports } from "../../../tools/harness/ports.ts";
 import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
 import { until } from "../../../tools/harness/until.ts";
-import { FakeService } from "../fake_service.ts";
-import { hostWithClock } from "../../support/host.ts";
-
-const MINUTE_MS = 60_000;
-const HOUR_MS = 60 * MINUTE_MS;
-
-/** A store, a clock, and a directory for the backups of the store's members. */
-class Site extends TemporaryDirectory {
-  readonly directory = `${this.path}/backups`;
-  readonly events: NodeEvent[] = [];
-  store = new FakeService();
-  dateMs = Date.UTC(2030, 0, 1);
-
-  start(nodeId = "n1", clusterId = "c0ffee"): ScheduledBackups {
-    const { store, directory } = this;
-    return new ScheduledBackups({
-      host: hostWithClock({ dateMs: () => this.dateMs }),
-      directory,
-      intervalMs: HOUR_MS,
-      keep: 3,
-      service: {
-        ...{ nodeId, clusterId, members: () => store.members() },
-        capture: (limit) => store.capture(limit),
-      },
-      machine: {
-        get revision() {
-          return store.events.revision;
-        },
-        verifier: () => new KvStateMachine().verifier(),
-      },
-      onEvent: (event) => this.events.push(event),
-    });
-  }
-
-  put(): Promise<unknown> {
-    const [key, value] = [keyFromText("key")!, new Uint8Array(3)];
-    const operations = [{ kind: "put", key, value, encoding: "bytes" }] as const;
-    return new Promise((resolve, reject) =>
-      this.store.proposeThen({ kind: "commit", operations }, { timeoutMs: 1 }, { resolve, reject })
-    );
-  }
-
-  /** Writes a key and gives the schedule a chance, once in each of so many hours. */
-  async runHours(backups: ScheduledBackups, hours: number): Promise<void> {
-    for (let left = hours; left > 0; left--, this.dateMs += HOUR_MS) {
-      await this.put();
-      assert(await backups.maybeSave());
-    }
-  }
-
-  async revisions(): Promise<number[]> {
-    return (await listScheduled(this.directory)).map(({ revision }) => revision);
-  }
-}
+import { BackupSite, HOUR_MS, MINUTE_MS } from "./backup_site.ts";
 
 Deno.test("a node writes one backup that loads in each interval, and keeps the last ones", async () => {
-  using site = new Site();
+  using site = new BackupSite();
   const backups = site.start();
-  await site.runHours(backups, 5);
-  site.dateMs -= MINUTE_MS;
+  await site.runHours(backups, 4);
+  site.store.put();
+  assertEquals(await backups.maybeSave(), true);
+  site.clock.advance(59 * MINUTE_MS);
   assertEquals([await backups.maybeSave(), await site.revisions()], [false, [4, 5, 6]]);
   const last = { ageMs: 59 * MINUTE_MS, revision: 6 };
   assertEquals(backups.state, { intervalMs: HOUR_MS, last, failure: null });
 
   const { path } = (await listScheduled(site.directory)).at(-1)!;
-  assertMatch(path, /raftkv-20300101T040000Z-6-c0ffee\.backup$/);
+  assertMatch(path, /raftkv-20300101T040000Z-6-c0ffee-1{16}\.backup$/);
   const machine = new KvStateMachine();
   await readBackup((await Deno.open(path)).readable, { name: path, sink: machine.restorer() });
   assertEquals([machine.revision, machine.size], [6, 1]);
@@ -86,35 +34,24 @@ Deno.test("a node writes one backup that loads in each interval, and keeps the l
 });
 
 Deno.test("members that share a directory write one backup, and stand in for each other", async () => {
-  using site = new Site();
-  await site.put();
+  using site = new BackupSite();
+  site.store.put();
   const [first, second] = [site.start("n1"), site.start("n2")];
   assertEquals([await second.maybeSave(), await first.maybeSave()], [false, true]);
-  site.dateMs += MINUTE_MS;
+  site.clock.advance(MINUTE_MS);
   assertEquals(await second.maybeSave(), false);
-  site.dateMs += HOUR_MS;
+  site.clock.advance(HOUR_MS);
   assertEquals([await second.maybeSave(), await first.maybeSave()], [true, false]);
 });
 
-Deno.test("an empty store neither counts nor deletes the backups of a lost one", async () => {
-  using site = new Site();
-  for (let left = 10; left > 0; left--) await site.put();
-  await site.runHours(site.start(), 2);
-  await site.runHours(site.start("n1", "abc"), 1);
-  site.store = new FakeService();
-  const backups = site.start();
-  await site.runHours(backups, 5);
-  assertEquals([await site.revisions(), backups.state.last?.revision], [[4, 5, 6, 12, 13, 14], 6]);
-});
-
 Deno.test("a backup that would not load gets no name and replaces none", async () => {
-  using site = new Site();
+  using site = new BackupSite();
   const backups = site.start();
   await site.runHours(backups, 3);
   const { store } = site;
   const capture = store.capture.bind(store);
-  store.capture = async (limit) => {
-    const view = await capture(limit);
+  store.capture = async () => {
+    const view = await capture();
     return { ...view, slices: [...view.slices].slice(0, -1) };
   };
   assertEquals([await backups.maybeSave(), await backups.maybeSave()], [false, false]);
@@ -127,7 +64,7 @@ Deno.test("a backup that would not load gets no name and replaces none", async (
 });
 
 Deno.test("a node without a quorum waits, and one that stops leaves no draft", async () => {
-  using site = new Site();
+  using site = new BackupSite();
   const backups = site.start();
   site.store.failure = new ApiError("no_leader");
   assertEquals([await backups.maybeSave(), backups.state.failure], [false, null]);
@@ -137,14 +74,44 @@ Deno.test("a node without a quorum waits, and one that stops leaves no draft", a
   assertEquals([await saving, [...Deno.readDirSync(site.directory)], site.events], [false, [], []]);
 });
 
+Deno.test("a disk that hangs is a failure, delays a stop only briefly, and may return", async () => {
+  for (const isStopped of [true, false]) {
+    using site = new BackupSite();
+    const [called, returned] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const { openWriter } = site.disk;
+    site.disk.openWriter = async (path, mode) => {
+      called.resolve();
+      await returned.promise;
+      return await openWriter(path, mode);
+    };
+    const backups = site.start();
+    backups.start();
+    site.clock.advance(0);
+    await called.promise;
+    site.clock.advance(29_999);
+    assertEquals(backups.state.failure, null);
+    site.clock.advance(1);
+    assertMatch(backups.state.failure ?? "", /^The disk has not responded for 30 s, in "/);
+    assertEquals(site.events.map(({ kind }) => kind), ["backup_failed"]);
+    if (!isStopped) {
+      returned.resolve();
+      await until("the backup", () => backups.state.failure === null && backups.state.last);
+    }
+    const stopped = backups.stop();
+    site.clock.advance(5_000);
+    await stopped;
+    assertEquals(site.clock.timerCount, 0);
+  }
+});
+
 Deno.test("a draft that a crash has left is deleted once it is old", async () => {
-  using site = new Site();
+  using site = new BackupSite();
   Deno.mkdirSync(site.directory);
   const [old, fresh] = [1, 2].map(() =>
     site.write(`backups/raftkv-${crypto.randomUUID()}.partial`, "")
   );
   Deno.utimeSync(old!, 1, 1);
-  Deno.utimeSync(fresh!, 1, new Date(site.dateMs));
+  Deno.utimeSync(fresh!, 1, new Date(site.clock.dateMs()));
   await site.runHours(site.start(), 1);
   const drafts = [...Deno.readDirSync(site.directory)].filter(({ name }) => /partial/.test(name));
   assertEquals(drafts.map(({ name }) => `${site.directory}/${name}`), [fresh]);

@@ -52,9 +52,10 @@ async function writeSynced(
   await file.sync();
 }
 
-async function* piecesOf(disk: Disk, path: string): AsyncGenerator<Uint8Array> {
+/** Reads a file in pieces. */
+export async function* piecesOf(disk: Disk, path: string): AsyncGenerator<Uint8Array> {
   using file = await disk.openReader(path);
-  if (file === null) throw new Error("Cannot verify the backup: Its draft is gone");
+  if (file === null) throw new Error("Cannot verify the backup: Its file is gone");
   for (;;) {
     const space = new Uint8Array(PIECE_BYTES);
     const count = await file.read(space);
@@ -74,38 +75,51 @@ export interface ScheduledBackup {
   readonly path: string;
   /** The cluster whose state it holds. */
   readonly clusterId: string;
+  /** The store whose state it holds; null if that had no id yet. */
+  readonly storeId: string | null;
   /** The time at which it was taken, in milliseconds since 1970, rounded down to a second. */
   readonly takenAtMs: number;
   /** The last revision in it. */
   readonly revision: number;
 }
 
-/** Returns the path of a scheduled backup: `raftkv-20270104T090000Z-REVISION-CLUSTER.backup`. */
+/**
+ * Returns the path of a scheduled backup: `raftkv-20270104T090000Z-REVISION-CLUSTER-STORE.backup`. Without
+ * the id of a store, the name ends after that of the cluster.
+ */
 export function scheduledPath(
   directory: string,
   { takenAtMs, revision, identity }: BackupHeader,
+  { storeId }: { readonly storeId: string | null } = { storeId: null },
 ): string {
   const time = new Date(takenAtMs).toISOString().replace(/[-:]|\.\d{3}/g, "");
-  return join(directory, `raftkv-${time}-${revision}-${identity.clusterId}.backup`);
+  const ids = storeId === null ? identity.clusterId : `${identity.clusterId}-${storeId}`;
+  return join(directory, `raftkv-${time}-${revision}-${ids}.backup`);
 }
 
 /**
- * Returns the scheduled backups among the names in a directory, the one with the latest data last. The
- * revision decides before the time: a clock may be wrong, and nodes that lost their data back up an
- * empty store.
+ * Returns the scheduled backups among the names in a directory, by revision and then by time: a clock may
+ * be wrong.
  */
 export function scheduledAmong(names: readonly string[], directory: string): ScheduledBackup[] {
   const backups: ScheduledBackup[] = [];
   for (const name of names) {
-    const [, time = "", revision, clusterId] = SCHEDULED_NAME.exec(name) ?? [];
+    const [, time = "", revision, clusterId, storeId = null] = SCHEDULED_NAME.exec(name) ?? [];
     const takenAtMs = Date.parse(time.replace(/^(.{4})(..)(.{5})(..)/, "$1-$2-$3:$4:"));
     if (clusterId === undefined || Number.isNaN(takenAtMs)) continue;
-    backups.push({ path: join(directory, name), clusterId, takenAtMs, revision: Number(revision) });
+    backups.push({
+      path: join(directory, name),
+      clusterId,
+      storeId,
+      takenAtMs,
+      revision: Number(revision),
+    });
   }
   return backups.sort((a, b) => a.revision - b.revision || a.takenAtMs - b.takenAtMs);
 }
 
-const SCHEDULED_NAME = /^raftkv-(\d{8}T\d{6}Z)-(\d{1,16})-([\da-f]{1,64})\.backup$/;
+const SCHEDULED_NAME =
+  /^raftkv-(\d{8}T\d{6}Z)-(\d{1,16})-([\da-f]{1,64})(?:-([\da-f]{16}))?\.backup$/;
 
 /**
  * Creates a directory for scheduled backups if it is missing, and deletes drafts that a crash has left.

@@ -1,0 +1,58 @@
+/**
+ * `raftkv snapshot remove`: deletes the scheduled backups of a store that has ended.
+ *
+ * @module
+ */
+
+import { removeBackup, type ScheduledBackup, type StoreBackups } from "@raftkv/server/backup-files";
+import type { Invocation } from "../../command.ts";
+import { EXIT, type ExitCode } from "../../exit_code.ts";
+import { CommandFailure, UsageError } from "../../failures.ts";
+import { counted } from "../../parse/units.ts";
+import { confirm } from "../../terminal/confirm.ts";
+import { fileFailure } from "./backup_file.ts";
+import { directoryOf, storeAmong, storesIn } from "./list.ts";
+
+/** Deletes the backups of one store, after the user has agreed. */
+export async function remove(invocation: Invocation, given?: string): Promise<ExitCode> {
+  const { flags, output } = invocation;
+  const directory = directoryOf(invocation, given);
+  const name = flags.get("store");
+  if (name === undefined) {
+    throw new UsageError(`Missing --store: Choose one from raftkv snapshot list ${directory}`);
+  }
+  const stores = await storesIn(directory);
+  const store = storeAmong(stores, name);
+  const backups = flags.has("force") ? store.backups : removable(store, stores);
+  const what = `${counted(backups.length, "backup")} of the store ${name}`;
+  const explanation = `This deletes ${what} from ${directory}, up to revision ` +
+    `${backups.at(-1)!.revision}. It cannot be undone.`;
+  if (!flags.has("yes") && !await confirm(invocation, { explanation, word: "yes" })) {
+    throw new CommandFailure("Nothing was deleted", { code: "not_agreed" });
+  }
+  const removed = backups.map(({ path }) => path);
+  for (const path of removed) {
+    await removeBackup(path).catch((error) => {
+      throw fileFailure(error, `Cannot delete "${path}"`);
+    });
+  }
+  await output.result({ json: { store: name, removed }, text: `deleted ${what}` });
+  return EXIT.ok;
+}
+
+/**
+ * Returns the backups of a store that a later backup in the directory follows.
+ *
+ * @throws {CommandFailure} if there are none
+ */
+function removable(
+  store: StoreBackups,
+  stores: readonly StoreBackups[],
+): readonly ScheduledBackup[] {
+  if (stores.some((other) => other !== store && other.endMs >= store.endMs)) return store.backups;
+  // A running store without an id cannot prune the backups of its earlier processes.
+  if (store.latest.storeId === null && store.backups.length > 1) return store.backups.slice(0, -1);
+  const message = `Cannot delete the backups of ${store.name}: No other store has a later backup ` +
+    "here, so this one may still run or be the one to restore; add --force if you are sure";
+  throw new CommandFailure(message, { code: "latest_store" });
+}

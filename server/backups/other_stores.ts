@@ -1,0 +1,46 @@
+/**
+ * Describes the backups of other stores that a node finds beside its own.
+ *
+ * @module
+ */
+
+import type { OtherBackupsJson } from "@raftkv/core/api";
+import type { ScheduledBackup } from "./files.ts";
+import { EMPTY_REVISION, type StoreBackups, storesOf } from "./stores.ts";
+
+/** The store of a node that has caught up with its cluster. */
+export interface RunningStore {
+  readonly clusterId: string;
+  readonly revision: number;
+  /** Whether it was restored or recovered. Otherwise it began empty. */
+  readonly isRestored: boolean;
+  /** The time of its oldest backup in the directory; infinity if it has none. */
+  readonly beginMs: number;
+}
+
+/** The most stores in a report to the peers. */
+const STORES_MAX = 8;
+
+/** Returns the stores of other backups, the one to restore last. */
+export function describeOthers(
+  others: readonly ScheduledBackup[],
+  { running, dateMs }: { readonly running: RunningStore; readonly dateMs: number },
+): OtherBackupsJson[] {
+  return storesOf(others).slice(-STORES_MAX).map((store) => ({
+    store: store.name,
+    count: store.backups.length,
+    file: store.latest.path,
+    revision: store.latest.revision,
+    ageMs: Math.max(0, dateMs - store.latest.takenAtMs),
+    kind: kindOf(store, running),
+  }));
+}
+
+function kindOf({ latest, endMs }: StoreBackups, running: RunningStore): OtherBackupsJson["kind"] {
+  const isOfCluster = latest.clusterId === running.clusterId;
+  const mayBeOwn = isOfCluster && latest.storeId === null && latest.revision <= running.revision;
+  if (mayBeOwn) return "uncertain";
+  if (running.isRestored || latest.revision === EMPTY_REVISION) return "other";
+  // Another cluster that still writes to the directory has lost nothing.
+  return isOfCluster || endMs <= running.beginMs ? "lost" : "other";
+}

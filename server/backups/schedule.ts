@@ -1,0 +1,264 @@
+/**
+ * Writes backups on a schedule, and deletes the oldest when they are too many or space is short.
+ *
+ * Time is divided into intervals, and a node writes a backup if its directory has none of the current
+ * one. Members take turns, so those that share a directory write one backup in all. A node that restarts
+ * continues the schedule from the names of the files.
+ *
+ * @module
+ */
+
+import { ApiError, type BackupDirectoryJson } from "@raftkv/core/api";
+import type { KvStateMachine } from "@raftkv/core/kv";
+import { type BackupState, type NodeId, RESTORED_INDEX_MIN } from "@raftkv/core/raft";
+import { NoSpaceError } from "@raftkv/storage";
+import { isOutOfSpace } from "@raftkv/storage/internal";
+import type { BackupConfig } from "../config/backup_settings.ts";
+import type { Host, Timer } from "../host/host.ts";
+import type { NodeEvent } from "../monitor/node_events.ts";
+import type { KvService, StoreView } from "../service/kv_service.ts";
+import { BackupDirectory } from "./directory.ts";
+import type { ScheduledBackup } from "./files.ts";
+import { describeOthers } from "./other_stores.ts";
+import { type DataNeeds, spareBytesIn } from "./room.ts";
+
+/** Dependencies of the schedule. */
+export interface ScheduledBackupsOptions extends BackupConfig {
+  readonly service: Pick<KvService, "nodeId" | "clusterId" | "members" | "capture">;
+  readonly machine: Pick<KvStateMachine, "revision" | "storeId" | "memory" | "verifier">;
+  /** Returns the needs of the data directory; null if the node has none. */
+  readonly dataNeeds: () => DataNeeds | null;
+  readonly host: Host;
+  readonly onEvent: (event: NodeEvent) => void;
+}
+
+/** The backups of one node. */
+export class ScheduledBackups {
+  readonly #options: ScheduledBackupsOptions;
+  readonly #directory: BackupDirectory;
+  readonly #stopped = new AbortController();
+  readonly #startedMs: number;
+  /** The time between the turns of two members, and between two attempts. */
+  readonly #turnMs: number;
+  /** Null until the node has caught up with a majority. Before that it may not know its store's id. */
+  #origin: { readonly isRestored: boolean } | null = null;
+  #failure: string | null = null;
+  /** Whether backups were deleted for lack of space, and the directory has had too few since. */
+  #isCutShort = false;
+  /** The monotonic time at which the disk last responded. */
+  #progressMs = 0;
+  #timer: Timer | undefined;
+  #running: Promise<void> = Promise.resolve();
+
+  constructor(options: ScheduledBackupsOptions) {
+    const { clock } = options.host;
+    this.#options = options;
+    this.#startedMs = clock.dateMs();
+    this.#turnMs = Math.min(options.intervalMs / TURNS, TURN_MS_MAX);
+    this.#directory = new BackupDirectory({
+      ...options,
+      signal: this.#stopped.signal,
+      onProgress: () => this.#progressMs = clock.nowMs(),
+    });
+  }
+
+  /** The newest backup, and the last failure. */
+  get state(): BackupState {
+    const { intervalMs, host: { clock } } = this.#options;
+    const newest = this.#counted.at(-1);
+    const last = newest === undefined
+      ? null
+      : { ageMs: Math.max(0, clock.dateMs() - newest.takenAtMs), revision: newest.revision };
+    return { intervalMs, last, failure: this.#failure };
+  }
+
+  /** The content of the directory; null until the node can tell its own backups from others. */
+  get directory(): BackupDirectoryJson | null {
+    if (this.#origin === null) return null;
+    const { service: { clusterId }, machine, directory, keep, host: { clock } } = this.#options;
+    const { own } = this.#directory;
+    const beginMs = own.reduce((least, { takenAtMs }) => Math.min(least, takenAtMs), Infinity);
+    const running = { ...this.#origin, clusterId, revision: machine.revision, beginMs };
+    // Without an id, those are the backups of the members that share the directory.
+    const isOfPeer = (backup: ScheduledBackup) =>
+      machine.storeId === null && backup.storeId === null && backup.clusterId === clusterId &&
+      backup.takenAtMs >= this.#startedMs;
+    const others = this.#directory.others.filter((backup) => !isOfPeer(backup));
+    return {
+      path: directory,
+      count: own.length,
+      keep,
+      shortOfRoom: this.#isCutShort,
+      others: describeOthers(others, { running, dateMs: clock.dateMs() }),
+    };
+  }
+
+  /** Calls {@linkcode ScheduledBackups.maybeSave} from now on. */
+  start(delayMs = 0): void {
+    this.#timer = this.#options.host.clock.setTimer(delayMs, () => {
+      this.#running = this.maybeSave().then(() => {
+        if (this.#stopped.signal.aborted) return;
+        this.#timer?.cancel();
+        this.start(this.#failure === null ? Math.min(this.#turnMs, LOOK_MS_MAX) : this.#turnMs);
+      });
+      this.#reportHangAfter(HANG_MS);
+    });
+  }
+
+  /** Ends the schedule, and abandons a backup in progress. A disk that hangs delays it only briefly. */
+  async stop(): Promise<void> {
+    this.#stopped.abort();
+    this.#timer?.cancel();
+    const late = Promise.withResolvers<void>();
+    const timer = this.#options.host.clock.setTimer(STOP_MS_MAX, late.resolve);
+    await Promise.race([this.#running, late.promise]);
+    timer.cancel();
+  }
+
+  /** Saves a backup if one is due. Returns whether it did; a failure becomes a part of the state. */
+  async maybeSave(): Promise<boolean> {
+    try {
+      await this.#directory.list();
+      // The log may have grown into the space of the backups, with or without a quorum.
+      if (this.#directory.own.length > 1) await this.#makeRoom(0);
+      if (this.#origin === null) await this.#capture();
+      const isSaved = this.#isDue && await this.#save();
+      if (isSaved || this.#hasCurrent) {
+        await this.#prune();
+        this.#failure = null;
+      }
+      return isSaved;
+    } catch (error) {
+      // Without a quorum there is nothing to back up. Other alarms say so, and the last backup ages.
+      if (this.#stopped.signal.aborted || error instanceof ApiError) return false;
+      const message = error instanceof Error ? error.message : String(error);
+      // Deno appends the call and its path, which differs for each draft.
+      this.#fail(message.split(/: \w+ '/)[0]!);
+      return false;
+    }
+  }
+
+  /** The backups that satisfy the schedule. A store without an id takes those of its cluster on trust. */
+  get #counted(): readonly ScheduledBackup[] {
+    const { service, machine } = this.#options;
+    const { own, others } = this.#directory;
+    const trusted = machine.storeId !== null
+      ? []
+      : others.filter(({ clusterId, revision }) =>
+        clusterId === service.clusterId && revision <= machine.revision
+      );
+    return [...trusted, ...own].filter((backup) => !this.#directory.isDamaged(backup))
+      .sort((a, b) => a.revision - b.revision || a.takenAtMs - b.takenAtMs);
+  }
+
+  /** Whether the directory has a backup of the current interval. */
+  get #hasCurrent(): boolean {
+    const { intervalMs, host: { clock } } = this.#options;
+    const current = Math.floor(clock.dateMs() / intervalMs);
+    return this.#counted.some(({ takenAtMs }) => Math.floor(takenAtMs / intervalMs) === current);
+  }
+
+  get #isDue(): boolean {
+    const { service, machine, intervalMs, host: { clock } } = this.#options;
+    const runningMs = Math.abs(clock.dateMs() - this.#startedMs);
+    // A new store gets its id once all members have connected. A backup before that stays uncertain.
+    if (machine.storeId === null && runningMs < Math.min(intervalMs, ID_WAIT_MS_MAX)) return false;
+    const turn = service.members().findIndex(({ id }) => id === service.nodeId) % TURNS;
+    const waitedMs = Math.min(clock.dateMs() % intervalMs, runningMs);
+    return turn >= 0 && waitedMs >= turn * this.#turnMs && !this.#hasCurrent;
+  }
+
+  async #capture(): Promise<StoreView> {
+    const view = await this.#options.service.capture({ timeoutMs: CAPTURE_MS_MAX });
+    this.#origin ??= { isRestored: view.point.last.index >= RESTORED_INDEX_MIN };
+    return view;
+  }
+
+  async #save(): Promise<boolean> {
+    const { service, machine, host, onEvent } = this.#options;
+    const { point, revision, storeId, slices } = await this.#capture();
+    // The node has caught up now, so further files may count.
+    if (this.#hasCurrent) return false;
+    const identity = { clusterId: service.clusterId, nodeId: service.nodeId as NodeId };
+    const header = { identity, takenAtMs: host.clock.dateMs(), revision, point };
+    // A backup is no larger than the store is in memory.
+    const { records, history, replies, leases, auth } = machine.memory;
+    const sizeBytes = records + history + replies + leases + auth;
+    const draft = await this.#directory.newDraft();
+    if (!await this.#makeRoom(sizeBytes)) throw new Error(NO_ROOM);
+    try {
+      const file = await this.#directory.write(header, { storeId, slices, draft });
+      onEvent({ kind: "backup_saved", file, revision });
+      return true;
+    } catch (error) {
+      // The free space was unknown or has shrunk. The next attempt gets that of the oldest backup.
+      if (error instanceof NoSpaceError || isOutOfSpace(error)) await this.#removeOldestForRoom();
+      throw error;
+    }
+  }
+
+  /**
+   * Deletes the oldest backups until the log has its room, and `sizeBytes` more are free. Returns whether
+   * they are. If they cannot be, it deletes only for the log.
+   */
+  async #makeRoom(sizeBytes: number): Promise<boolean> {
+    const { directory, host: { disk }, dataNeeds, keep } = this.#options;
+    let spareBytes = await spareBytesIn(directory, { disk, data: dataNeeds() });
+    if (spareBytes >= sizeBytes) return true;
+    const sizes = new Map<ScheduledBackup, number>();
+    for (const backup of await this.#directory.expendable()) {
+      sizes.set(backup, await this.#directory.sizeBytesOf(backup));
+    }
+    const fits = sizes.values().reduce((sum, size) => sum + size, spareBytes) >= sizeBytes;
+    for (const [backup, freedBytes] of sizes) {
+      if (spareBytes >= (fits ? sizeBytes : 0)) break;
+      await this.#directory.remove(backup);
+      spareBytes += freedBytes;
+      this.#isCutShort = this.#directory.own.length < keep;
+    }
+    return fits;
+  }
+
+  async #removeOldestForRoom(): Promise<void> {
+    const [oldest] = await this.#directory.expendable();
+    if (oldest === undefined) return;
+    await this.#directory.remove(oldest);
+    this.#isCutShort = true;
+  }
+
+  async #prune(): Promise<void> {
+    const excess = this.#directory.own.length - this.#options.keep;
+    if (excess >= 0) this.#isCutShort = false;
+    if (excess <= 0) return;
+    const expendable = await this.#directory.expendable();
+    for (const backup of expendable.slice(0, excess)) await this.#directory.remove(backup);
+  }
+
+  #reportHangAfter(delayMs: number): void {
+    const { clock } = this.#options.host;
+    this.#timer = clock.setTimer(delayMs, () => {
+      const leftMs = this.#progressMs + HANG_MS - clock.nowMs();
+      if (leftMs > 0) this.#reportHangAfter(leftMs);
+      else this.#fail(`The disk has not responded for ${HANG_MS / 1_000} s`);
+    });
+  }
+
+  #fail(cause: string): void {
+    const reason = `${cause}, in "${this.#options.directory}"`;
+    if (reason !== this.#failure) this.#options.onEvent({ kind: "backup_failed", reason });
+    this.#failure = reason;
+  }
+}
+
+const NO_ROOM = "Skipped: A backup would fill the disk, or take the room that the log needs";
+
+/** The number of members whose turns fit into an interval. */
+const TURNS = 10;
+const TURN_MS_MAX = 60_000;
+/** The longest time between two looks at the directory. */
+const LOOK_MS_MAX = 5_000;
+const CAPTURE_MS_MAX = 10_000;
+const ID_WAIT_MS_MAX = 60_000;
+/** The silence of the disk that counts as a failure. It is longer than two captures. */
+const HANG_MS = 30_000;
+const STOP_MS_MAX = 5_000;

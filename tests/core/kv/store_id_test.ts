@@ -1,0 +1,42 @@
+// The id of a store: who draws it, how long it stays, and what clears it.
+
+import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
+import { pcg32 } from "@raftkv/core";
+import { KvStateMachine, STATE_VERSIONS } from "@raftkv/core/kv";
+import { Log, restored, snapshotBytes } from "./apply.ts";
+
+/** Applies all commands that a leader finds due. */
+function maintain(
+  machine: KvStateMachine,
+  { log, seed, stateVersion = STATE_VERSIONS.latest }: {
+    log: Log;
+    seed: number;
+    stateVersion?: number;
+  },
+): void {
+  const time = { term: 1, timeMs: log.timeMs, stateVersion, random: pcg32(seed) };
+  for (let due = machine.maintenance(time); due !== null; due = machine.maintenance(time)) {
+    machine.apply(log.entry(due));
+  }
+}
+
+Deno.test("a leader gives a store its id once all members read that, without a revision", () => {
+  const [machine, log] = [new KvStateMachine(), new Log()];
+  maintain(machine, { log, seed: 1, stateVersion: STATE_VERSIONS.storeId - 1 });
+  assertEquals(restored(snapshotBytes(machine)).storeId, null);
+  maintain(machine, { log, seed: 1 });
+  assertMatch(machine.storeId ?? "", /^[\da-f]{16}$/);
+  assertEquals([restored(snapshotBytes(machine)).storeId, machine.revision], [machine.storeId, 1]);
+});
+
+Deno.test("the first id stays until a restore or a recovery clears it", () => {
+  const [machine, log] = [new KvStateMachine(), new Log()];
+  maintain(machine, { log, seed: 1 });
+  const first = machine.storeId;
+  log.apply(machine, { kind: "set_store_id", id: "0".repeat(16) });
+  assertEquals(machine.storeId, first);
+  machine.bumpRevision(1_000);
+  assertEquals(restored(snapshotBytes(machine)).storeId, null);
+  maintain(machine, { log, seed: 2 });
+  assertNotEquals(machine.storeId ?? first, first);
+});

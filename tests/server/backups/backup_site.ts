@@ -1,0 +1,102 @@
+// A store, a clock and a disk for the schedule of backups.
+
+import { assert } from "@std/assert";
+import { keyFromText, KvStateMachine } from "@raftkv/core/kv";
+import { configurationOf, type LogIndex, type NodeId, type Term } from "@raftkv/core/raft";
+import type { NodeEvent } from "@raftkv/server";
+import { listScheduled } from "@raftkv/server/backup-files";
+import type { DataNeeds } from "../../../server/backups/room.ts";
+import { ScheduledBackups } from "../../../server/backups/schedule.ts";
+import type { Disk } from "../../../server/host/host.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
+import type { StoreView } from "../../../server/service/kv_service.ts";
+import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { Log } from "../../core/kv/apply.ts";
+import { ManualClock } from "../../support/host.ts";
+
+export const MINUTE_MS = 60_000;
+export const HOUR_MS = 60 * MINUTE_MS;
+
+/** The ids of stores. */
+export const [FIRST, SECOND] = ["1".repeat(16), "2".repeat(16)];
+
+const MEMBERS = ["n1", "n2", "n3"].map((id) => ({ id: id as NodeId, url: `http://${id}` }));
+
+/** The state of a cluster. */
+export class Store {
+  readonly machine = new KvStateMachine();
+  readonly #log = new Log();
+  /** The index of its last entry. */
+  index = 1;
+  /** Thrown by the next captures. */
+  failure: Error | null = null;
+
+  constructor(id: string | null) {
+    if (id !== null) this.identify(id);
+  }
+
+  identify(id: string): void {
+    this.#log.apply(this.machine, { kind: "set_version", version: 6 });
+    this.#log.apply(this.machine, { kind: "set_store_id", id });
+  }
+
+  /** Replaces the only key, and drops its past. */
+  put(sizeBytes = 3): void {
+    const [key, value] = [keyFromText("key")!, new Uint8Array(sizeBytes)];
+    const { revision } = this.#log.commit(this.machine, {
+      kind: "put",
+      key,
+      value,
+      encoding: "bytes",
+    });
+    this.#log.apply(this.machine, { kind: "compact", revision });
+  }
+
+  capture(): Promise<StoreView> {
+    if (this.failure !== null) return Promise.reject(this.failure);
+    const { revision, storeId } = this.machine;
+    const last = { index: this.index as LogIndex, term: 1 as Term };
+    const point = { last, configuration: configurationOf(MEMBERS) };
+    return Promise.resolve({ point, revision, storeId, slices: this.machine.snapshot() });
+  }
+}
+
+/** A directory for the backups of a store's members. */
+export class BackupSite extends TemporaryDirectory {
+  readonly directory = `${this.path}/backups`;
+  readonly events: NodeEvent[] = [];
+  readonly clock = new ManualClock();
+  /** The disk of all schedules. A test may replace its methods. */
+  readonly disk: Disk = { ...systemHost.disk };
+  store = new Store(FIRST);
+  dataNeeds: DataNeeds | null = null;
+
+  /** Returns the schedule of a member of the present store. */
+  start(nodeId = "n1", clusterId = "c0ffee"): ScheduledBackups {
+    const { store, directory, clock, disk } = this;
+    return new ScheduledBackups({
+      host: { ...systemHost, clock, disk },
+      directory,
+      intervalMs: HOUR_MS,
+      keep: 3,
+      service: { nodeId, clusterId, members: () => MEMBERS, capture: () => store.capture() },
+      machine: store.machine,
+      dataNeeds: () => this.dataNeeds,
+      onEvent: (event) => this.events.push(event),
+    });
+  }
+
+  /** Writes a key and has the schedule save a backup, once in each of so many hours. */
+  async runHours(backups: ScheduledBackups, hours: number, valueBytes?: number): Promise<void> {
+    for (let left = hours; left > 0; left--, this.clock.advance(HOUR_MS)) {
+      this.store.put(valueBytes);
+      assert(await backups.maybeSave(), backups.state.failure ?? "No backup was due");
+    }
+  }
+
+  /** Returns the revisions of the backups that have this id of a store. */
+  async revisions(id: string | null = FIRST): Promise<number[]> {
+    const backups = await listScheduled(this.directory);
+    return backups.filter(({ storeId }) => storeId === id).map(({ revision }) => revision);
+  }
+}

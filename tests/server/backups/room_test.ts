@@ -1,0 +1,96 @@
+// Backups on a small disk. Each takes a little more than one unit of space.
+
+import { assertEquals, assertMatch } from "@std/assert";
+import { ApiError } from "@raftkv/core/api";
+import { listScheduled } from "@raftkv/server/backup-files";
+import { NoSpaceError } from "@raftkv/storage";
+import { sizeBytesOf } from "../../../server/monitor/disk_gauge.ts";
+import { BackupSite, FIRST, SECOND, Store } from "./backup_site.ts";
+
+const UNIT = 100_000;
+const LOG_BYTES = 100 * UNIT;
+
+/** A site whose disk has room for the log, and for so many units beside it. */
+class SmallSite extends BackupSite {
+  readonly data = `${this.path}/data`;
+  units = 10;
+
+  constructor() {
+    super();
+    Deno.mkdirSync(this.data);
+    this.dataNeeds = { directory: this.data, boundBytes: LOG_BYTES, isFull: false };
+    this.disk.freeBytes = async () =>
+      LOG_BYTES + this.units * UNIT - await sizeBytesOf(this.disk, this.directory);
+  }
+}
+
+Deno.test("the oldest backups make room for a new one, and the status says so", async () => {
+  using site = new SmallSite();
+  site.units = 2.5;
+  const backups = site.start();
+  await site.runHours(backups, 5, UNIT);
+  assertEquals([await site.revisions(), backups.directory?.shortOfRoom], [[5, 6], true]);
+  site.units = 10;
+  await site.runHours(backups, 1, UNIT);
+  assertEquals([await site.revisions(), backups.directory?.shortOfRoom], [[5, 6, 7], false]);
+});
+
+Deno.test("a backup that cannot fit is skipped, and costs no older one", async () => {
+  using site = new SmallSite();
+  site.units = 3.5;
+  const backups = site.start();
+  await site.runHours(backups, 3, UNIT);
+  site.store.put(3 * UNIT);
+  assertEquals([await backups.maybeSave(), await site.revisions()], [false, [2, 3, 4]]);
+  assertMatch(backups.state.failure ?? "", /^Skipped: .* the log needs, in "/);
+});
+
+Deno.test("the log gets its room without a majority too, but not that of the last backup", async () => {
+  using site = new SmallSite();
+  site.store = new Store(SECOND);
+  await site.runHours(site.start(), 2, UNIT);
+  site.store = new Store(FIRST);
+  await site.runHours(site.start(), 3, UNIT);
+  site.store.failure = new ApiError("no_leader");
+  const restarted = site.start();
+  for (const [units, revisions] of [[5.5, [2, 3, 4]], [4.5, [3, 4]], [-50, [4]]] as const) {
+    site.units = units;
+    await restarted.maybeSave();
+    assertEquals(await site.revisions(), [...revisions]);
+  }
+  assertEquals(await site.revisions(SECOND), [2, 3]);
+});
+
+Deno.test("the backup that stays is the latest that loads", async () => {
+  using site = new SmallSite();
+  const backups = site.start();
+  await site.runHours(backups, 3, UNIT);
+  Deno.truncateSync((await listScheduled(site.directory)).at(-1)!.path, UNIT);
+  site.units = 0;
+  await backups.maybeSave();
+  assertEquals([await site.revisions(), backups.state.last?.revision], [[3], 3]);
+});
+
+Deno.test("backups leave room only on the volume of the log, or in its pool", async () => {
+  for (const [dataFreeBytes, isSaved] of [[50 * UNIT, true], [2 * UNIT, false]] as const) {
+    using site = new SmallSite();
+    site.disk.volumeOf = (directory) => Promise.resolve(directory === site.data ? 1 : 2);
+    site.disk.freeBytes = (directory) =>
+      Promise.resolve(directory === site.data ? dataFreeBytes : 2 * UNIT);
+    site.store.put(UNIT);
+    assertEquals(await site.start().maybeSave(), isSaved);
+  }
+});
+
+Deno.test("a node that may not see the free space acts once a write has found none", async () => {
+  using site = new SmallSite();
+  site.disk.freeBytes = () => Promise.resolve(null);
+  const backups = site.start();
+  await site.runHours(backups, 3, UNIT);
+  const { openWriter } = site.disk;
+  site.disk.openWriter = () => Promise.reject(new NoSpaceError("No space left on the disk"));
+  assertEquals([await backups.maybeSave(), await site.revisions()], [false, [3, 4]]);
+  site.disk.openWriter = openWriter;
+  site.dataNeeds = { ...site.dataNeeds!, isFull: true };
+  assertEquals([await backups.maybeSave(), await site.revisions()], [false, [4]]);
+});
