@@ -5,10 +5,11 @@
  */
 
 // @ts-types="./ws.d.ts"
-import { WebSocket } from "ws";
+import { type ClientOptions, WebSocket } from "ws";
 import { FRAME_BYTES_MAX } from "./frame.ts";
 import { type Mesh, type MeshOptions as SocketMeshOptions, openMeshOver } from "./mesh.ts";
 import { type DialPeer, type PeerSocket, peerSocketOf } from "./peer_socket.ts";
+import { connectTls, type ConnectTlsOptions } from "./tls/connect.ts";
 
 /** The options of a mesh over WebSockets. */
 export interface MeshOptions extends Omit<SocketMeshOptions, "dial"> {
@@ -39,20 +40,47 @@ export interface DialCertificates {
 /**
  * Opens a WebSocket of the `ws` package, which sets TCP_NODELAY. The runtime's own `WebSocket` does
  * not: with Nagle's algorithm a leader's second frame waits up to 40 ms for a delayed
- * acknowledgement.
+ * acknowledgement. Over TLS, it sends nothing to a server whose certificate is refused.
  *
  * @throws {SyntaxError} if `url` is not a WebSocket URL
  */
 export function dialWs(url: string, tls: DialCertificates = {}): PeerSocket {
-  return peerSocketOf(
-    new WebSocket(url, {
-      ...tls,
-      perMessageDeflate: false,
-      maxPayload: FRAME_BYTES_MAX,
-      followRedirects: false,
-      // A mask of zeros, which both sides skip. Masks keep the scripts of web pages from posing as HTTP
-      // to a cache on the way (RFC 6455, section 10.3), and take a pass over every byte.
-      generateMask: (mask) => mask.fill(0),
-    }),
-  );
+  return dialWsWith(url, tls, {});
+}
+
+/** What a node adds to a socket that it dials. */
+export interface DialExtras extends Pick<ConnectTlsOptions, "onServer"> {
+  /** Further headers of the request. */
+  readonly headers?: Readonly<Record<string, string>>;
+  /** Called once the socket has closed, whoever listens to it. */
+  readonly onEnd?: () => void;
+}
+
+/** Opens a WebSocket like {@linkcode dialWs}. */
+export function dialWsWith(
+  url: string,
+  tls: DialCertificates,
+  { headers = {}, onServer, onEnd }: DialExtras,
+): PeerSocket {
+  const ended = new AbortController();
+  const createConnection: ClientOptions["createConnection"] = (_options, onDone) => {
+    connectTls(url, { ...tls, protocol: "http/1.1", signal: ended.signal, onServer })
+      .then((socket) => onDone(null, socket), (error) => ended.signal.aborted || onDone(error));
+  };
+  const isSecure = ["wss:", "https:"].includes(URL.parse(url)?.protocol ?? "");
+  const webSocket = new WebSocket(url, {
+    ...isSecure ? { createConnection } : {},
+    headers,
+    perMessageDeflate: false,
+    maxPayload: FRAME_BYTES_MAX,
+    followRedirects: false,
+    // A mask of zeros, which both sides skip. Masks keep the scripts of web pages from posing as HTTP
+    // to a cache on the way (RFC 6455, section 10.3), and take a pass over every byte.
+    generateMask: (mask) => mask.fill(0),
+  });
+  webSocket.addEventListener("close", () => {
+    ended.abort();
+    onEnd?.();
+  });
+  return peerSocketOf(webSocket);
 }

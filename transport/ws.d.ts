@@ -7,6 +7,11 @@ export interface ClientOptions {
   readonly perMessageDeflate: boolean;
   readonly maxPayload: number;
   readonly followRedirects: boolean;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly createConnection?: (
+    options: unknown,
+    onDone: (error: Error | null, socket?: unknown) => void,
+  ) => void;
   readonly generateMask?: (mask: Uint8Array) => void;
 }
 

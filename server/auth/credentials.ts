@@ -44,6 +44,7 @@ export class Credentials implements Disposable {
   readonly #timer: Pick<Timer, "cancel"> | undefined;
   /** The last problem of each part, which is reported once. */
   readonly #problems = new Map<keyof Content, string>();
+  readonly #watchers: ((certificates: Certificates) => void)[] = [];
   readonly #use: CertificateUse;
   /** The faults of the credentials in use, each of which is reported once. */
   #faults: readonly string[] = [];
@@ -115,6 +116,11 @@ export class Credentials implements Disposable {
     return this.requiresTls ? url.replace(/^(http|ws):/, "$1s:") : url;
   }
 
+  /** Calls back after each change of the certificates, for as long as the credentials live. */
+  watchCertificates(onChange: (certificates: Certificates) => void): void {
+    this.#watchers.push(onChange);
+  }
+
   /** Reads the files. A part whose files cannot be used stays as it is. */
   reload(): void {
     for (const what of ["certificates", "secret", "root token"] as const) {
@@ -144,6 +150,7 @@ export class Credentials implements Disposable {
     if (fault !== null && this.#faultOf(this.#content) === null) throw new Error(fault);
     this.#content[what] = content;
     this.#vouched = null;
+    if (what === "certificates") this.#watchers.forEach((each) => each(this.certificates!));
     this.#onEvent({ kind: "reloaded", what });
   }
 

@@ -22,19 +22,19 @@ const FAILURES: readonly (readonly [RegExp, string])[] = [
     "its certificates exceed 64 KiB; leave only the cluster's own CAs in its --tls-ca",
   ],
   [
-    /UnknownIssuer|BadSignature|unable to get local issuer|self.signed certificate/,
+    /UnknownIssuer|BadSignature|is neither in|name of a trusted CA|is self-signed|unable to get local issuer|self.signed certificate/,
     "its certificate is from an unknown CA; specify the CA certificate with FLAG",
   ],
   [
-    /certificate: Expired|certificate (?:has )?expired/,
+    /certificate: Expired|certificate (?:has )?expired|" expired at/,
     "its certificate or CA has expired; renew it with raftkv certs --renew, or check the clocks",
   ],
   [
-    /NotValidYet|not valid yet|not yet valid/,
+    /NotValidYet|not valid yet|not yet valid|not valid before/,
     "its certificate or CA is not valid yet; check the clocks",
   ],
   [
-    /not valid for name|NotValidForName|does not match certificate's altnames/,
+    /not valid for name|NotValidForName|does not match certificate's altnames|but the URL has/,
     "its certificate is for other hosts; use one of them in the URL, or renew it with this one",
   ],
   [

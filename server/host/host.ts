@@ -7,6 +7,7 @@
 
 import type { Vfs } from "@raftkv/storage";
 import type { DialCertificates, PeerSocket } from "@raftkv/transport";
+import type { DialExtras } from "@raftkv/transport/internal";
 import type { Scheduler } from "../scheduler.ts";
 
 /** Everything that a node takes from outside. */
@@ -107,7 +108,7 @@ export interface Network {
   /** Sends a request like the standard `fetch`. An `http:` request passes no proxy. */
   fetch(url: string, init: RequestInit, certificates: DialCertificates | null): Promise<Response>;
   /** Opens a WebSocket to a peer's `ws:` or `wss:` URL. Its handlers receive the result. */
-  dialPeer(url: string, certificates: DialCertificates | null): PeerSocket;
+  dialPeer(url: string, certificates: DialCertificates | null, extras?: DialExtras): PeerSocket;
 }
 
 /** The address of a port. */

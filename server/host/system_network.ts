@@ -4,7 +4,7 @@
  * @module
  */
 
-import { dialWs } from "@raftkv/transport";
+import { dialWsWith } from "@raftkv/transport/internal";
 import { type IncomingConnection, type Network, type PortAddress, PortTakenError } from "./host.ts";
 import { directWay } from "./system_proxy_bypass.ts";
 
@@ -25,7 +25,7 @@ export const systemNetwork: Network = {
     // The body must arrive before its client is closed.
     return response.body === null ? response : new Response(await response.bytes(), response);
   },
-  dialPeer: (url, certificates) => dialWs(url, certificates ?? {}),
+  dialPeer: (url, certificates, extras = {}) => dialWsWith(url, certificates ?? {}, extras),
 };
 
 function openPort({ host, port }: PortAddress): Deno.TcpListener {

@@ -44,7 +44,7 @@ class PortListener implements Listener {
 
   constructor(options: ListenerOptions) {
     const { host, limits, credentials, dataDirectory = null } = options;
-    this.#tls = credentials?.tlsMode ? new TlsServer(credentials, host.clock) : null;
+    this.#tls = credentials?.tlsMode ? new TlsServer(credentials, host) : null;
     this.#files = dataDirectory === null ? null : new OpenFiles(host.resources, dataDirectory);
     this.#options = options;
     this.#port = host.network.listen(options.address);

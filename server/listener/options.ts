@@ -41,7 +41,7 @@ export interface ListenerOptions {
   /** Answers a call of gRPC, if the port serves any. */
   readonly handleGrpc?: GrpcHandler;
   /** Takes a WebSocket of a peer; must set its callbacks in the same turn. */
-  readonly onPeerSocket: (socket: PeerSocket) => void;
+  readonly onPeerSocket: (socket: PeerSocket, request: HttpRequest) => void;
   /** Takes a WebSocket of a client; must set its callbacks in the same turn. */
   readonly onClientSocket: (socket: ClientSocket, request: HttpRequest) => void;
   /** The web pages that may open WebSockets besides the node's own; none if not given. */

@@ -4,13 +4,14 @@
  * @module
  */
 
-import { createServer, type PeerCertificate, type Server } from "node:tls";
+import { createServer, type Server } from "node:tls";
 import { ApiError } from "@raftkv/core/api";
+import { peerChainOf } from "@raftkv/transport/internal";
 import type { Credentials } from "../auth/credentials.ts";
+import { type CertifiedConnection, TrustedConnections } from "../auth/trusted_connections.ts";
 import type { Certificates } from "../config/credential_files.ts";
-import { faultOf, isTrusted } from "./client_certificates.ts";
 import { TlsStream } from "./tls_stream.ts";
-import type { ByteStream, Clock } from "../host/host.ts";
+import type { ByteStream, Host } from "../host/host.ts";
 
 /** A connection after its handshake, if it has one. */
 export interface Accepted {
@@ -29,10 +30,10 @@ export interface Accepted {
 /** Runs handshakes with the present certificates. */
 export class TlsServer {
   readonly #credentials: Credentials;
-  readonly #clock: Clock;
+  readonly #clients: TrustedConnections;
 
-  constructor(credentials: Credentials, clock: Clock) {
-    this.#clock = clock;
+  constructor(credentials: Credentials, host: Host) {
+    this.#clients = new TrustedConnections(credentials, host);
     this.#credentials = credentials;
   }
 
@@ -53,24 +54,25 @@ export class TlsServer {
     const stream = new TlsStream(raw);
     const certificates = this.#credentials.certificates!;
     const secure = await stream.handshake(newServer(certificates), first);
-    const trust = { ca: certificates.ca, nowMs: this.#clock.dateMs() };
-    const authorized = isTrusted(secure, trust);
-    const { subject, subjectaltname = "" } = authorized ? secure.getPeerCertificate() : NOBODY;
-    // The certificate of a client names no host, so that it cannot pose as a node.
-    const isNode = /(?:^|, )(?:DNS|IP Address):/.test(subjectaltname);
+    const connection: CertifiedConnection = {
+      chain: () => peerChainOf(secure),
+      role: { kind: "client" },
+      end: () => stream.abort(),
+    };
+    const verdict = this.#clients.admit(connection);
+    secure.once("close", () => this.#clients.forget(connection));
+    const client = verdict.kind === "accepted" ? verdict : null;
     const lacking = (what: string) =>
-      refusalOf(
-        what,
-        authorized ? null : faultOf(secure, trust) ??
-          (secure.isSessionReused() ? RESUMED : null),
-      );
+      refusalOf(what, verdict.kind === "refused" ? verdict.reason : "It names no host");
     return {
       stream,
       isSecure: true,
-      // A subject with several common names has a list.
-      commonName: typeof subject?.CN === "string" ? subject.CN : null,
-      clientFailure: tlsMode === "mutual" && !authorized ? lacking("a client certificate") : null,
-      peerFailure: requiresTls && !isNode ? lacking("the certificate of a node") : null,
+      commonName: client?.commonName ?? null,
+      clientFailure: tlsMode === "mutual" && client === null
+        ? lacking("a client certificate")
+        : null,
+      // The certificate of a client names no host, so that it cannot pose as a node.
+      peerFailure: requiresTls && !client?.hasHost ? lacking("the certificate of a node") : null,
     };
   }
 }
@@ -103,17 +105,12 @@ function withFirstByte(raw: ByteStream, byte: number): ByteStream {
   };
 }
 
-function refusalOf(what: string, fault: string | null): ApiError {
+function refusalOf(what: string, fault: string): ApiError {
   return new ApiError(
     "unauthenticated",
-    `The connection needs ${what} that is valid and signed by the node's --tls-ca. ` +
-      `${fault ?? "It must be of X.509 version 3"}.`,
+    `The connection needs ${what} that is valid and signed by the node's --tls-ca. ${fault}.`,
   );
 }
-
-const RESUMED = "The client has resumed a session without one: it must begin a new session";
-
-const NOBODY: Partial<PeerCertificate> = {};
 
 /** The first byte of TLS (RFC 8446, section 5.1). No method of HTTP begins with it. */
 const HANDSHAKE_RECORD = 22;

@@ -100,6 +100,12 @@ export class TlsStream implements ByteStream {
     this.#onEnd();
   }
 
+  /** Ends the connection, and drops the requests that have arrived and were not read. */
+  abort(): void {
+    this.close();
+    this.#decrypted.length = 0;
+  }
+
   #awaitMore(): Promise<void> {
     this.#receive();
     return new Promise((resolve) => this.#wake = resolve);

@@ -56,7 +56,7 @@ export class WebSocketServer {
     };
     const socket = socketOf();
     server.handleUpgrade(incoming as unknown as IncomingMessage, socket, NO_BYTES, (webSocket) => {
-      if (isPeer) return this.#options.onPeerSocket(peerSocketOf(webSocket));
+      if (isPeer) return this.#options.onPeerSocket(peerSocketOf(webSocket), request);
       const onControlFrame = ({ length }: Uint8Array) =>
         socket.onControlFrame(CONTROL_HEAD_BYTES + length);
       webSocket.on("message", () => socket.onMessage());

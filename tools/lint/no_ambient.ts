@@ -44,6 +44,8 @@ const SYSTEM_DEFAULTS: readonly string[] = [
   "pauseFor",
   "systemTimers",
   "dialWs",
+  "dialWsWith",
+  "connectTls",
   "directWay",
   "readMemoryLimits",
 ];
@@ -51,7 +53,7 @@ const SYSTEM_DEFAULTS: readonly string[] = [
 /** The modules of the runtime that only compute, and those of their exports that do if not all. */
 const COMPUTING: Readonly<Record<string, readonly string[] | "all">> = {
   "node:buffer": "all",
-  "node:crypto": ["createHash", "createHmac", "timingSafeEqual", "X509Certificate"],
+  "node:crypto": ["createHash", "createHmac", "timingSafeEqual"],
   "node:net": ["isIP"],
   "node:path": "all",
   "node:stream": ["Duplex"],

@@ -18,7 +18,10 @@ const ADVICE: readonly (readonly [RegExp, string])[] = [
   [/has been compacted/, "stop the programs that write to etcd or compact it, and import again"],
   [/user name is empty/, "give --user"],
   [/permission denied/, "give a --user who may read all keys"],
-  [/self.signed|unable to (?:verify|get)|issuer/i, "give its CA certificate with --etcd-cacert"],
+  [
+    /self.signed|neither in|of a trusted CA|UnknownIssuer|BadSignature/,
+    "give its CA certificate with --etcd-cacert",
+  ],
   [/certificate ?required|bad ?certificate/i, "give --etcd-cert and --etcd-key"],
   [
     /closed|reset|EPIPE|disconnected|protocol error|corrupt/i,

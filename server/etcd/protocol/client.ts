@@ -6,7 +6,9 @@
 
 import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from "node:http2";
 import { unescape } from "node:querystring";
+import type { Duplex } from "node:stream";
 import { concatBytes } from "@raftkv/core/bytes";
+import { connectTls } from "@raftkv/transport/internal";
 import { PREFIX_BYTES } from "../../listener/grpc.ts";
 import { typeOf } from "./message_type.ts";
 import type { Decoded, Encodable } from "./messages.ts";
@@ -63,6 +65,8 @@ export class EtcdClient implements Disposable {
   readonly #options: EtcdClientOptions;
   #token: string | undefined;
   #session: ClientHttp2Session | undefined;
+  #connecting: Promise<ClientHttp2Session> | undefined;
+  readonly #disposed = new AbortController();
 
   /** Creates a client, which connects at its first call, and again if the connection is lost. */
   constructor(url: string, options: EtcdClientOptions) {
@@ -115,6 +119,7 @@ export class EtcdClient implements Disposable {
 
   /** Closes the connection. */
   [Symbol.dispose](): void {
+    this.#disposed.abort();
     this.#session?.destroy();
   }
 
@@ -132,7 +137,8 @@ export class EtcdClient implements Disposable {
   async #exchange(path: string, body: Uint8Array): Promise<Uint8Array> {
     const { signal, timeoutMs } = this.#options;
     signal.throwIfAborted();
-    const session = this.#connected();
+    const session = await this.#connected();
+    signal.throwIfAborted();
     const stream = session.request({
       ":method": "POST",
       ":path": path,
@@ -171,12 +177,30 @@ export class EtcdClient implements Disposable {
     });
   }
 
-  #connected(): ClientHttp2Session {
-    if (this.#session === undefined || this.#session.closed || this.#session.destroyed) {
-      // The streams of a session report its errors.
-      this.#session = connect(this.url, { ...this.#options.tls }).on("error", () => {});
+  #connected(): ClientHttp2Session | Promise<ClientHttp2Session> {
+    if (this.#session?.closed === false && !this.#session.destroyed) return this.#session;
+    return this.#connecting ??= this.#connect().finally(() => this.#connecting = undefined);
+  }
+
+  async #connect(): Promise<ClientHttp2Session> {
+    const socket = new URL(this.url).protocol === "https:" ? await this.#secureSocket() : null;
+    const options = socket === null ? {} : { createConnection: () => socket };
+    // The streams of a session report its errors.
+    return this.#session = connect(this.url, options).on("error", () => {});
+  }
+
+  async #secureSocket(): Promise<Duplex> {
+    const { tls, timeoutMs, signal: ended } = this.#options;
+    const timeout = AbortSignal.timeout(timeoutMs);
+    const signal = AbortSignal.any([ended, timeout, this.#disposed.signal]);
+    try {
+      return await connectTls(this.url, { ...tls, protocol: "h2", signal });
+    } catch (error) {
+      ended.throwIfAborted();
+      const reason = error instanceof Error ? error.message : String(error);
+      const message = timeout.aborted ? `No response within ${timeoutMs} ms` : reason;
+      throw new GrpcError(STATUS.unavailable, message);
     }
-    return this.#session;
   }
 }
 

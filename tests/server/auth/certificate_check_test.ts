@@ -95,8 +95,8 @@ Deno.test("names match as in a handshake, and dates count for the whole chain", 
     chain.faultFor({ ...MEMBER, url: `https://${host}` }, nowMs) === null;
   assertEquals(["a.KV.test", "[0::1]", "10.0.0.1"].map(fits), [true, true, true]);
   assertEquals(["kv.test", "a.b.kv.test", "[::2]"].map(fits), [false, false, false]);
-  assertMatch(chain.expiry.subject, /^CN=RaftKV CA/);
-  assertEquals(Math.round((chain.expiry.expiresMs - nowMs) / DAY_MS), 3_650);
+  assertMatch(chain.expiry!.subject, /^CN=RaftKV CA/);
+  assertEquals(Math.round((chain.expiry!.expiresMs - nowMs) / DAY_MS), 3_650);
   assertMatch(chain.faultFor(MEMBER, nowMs + 3_651 * DAY_MS)!, /^Its CA ".*" expired at/);
   assertMatch(chain.faultFor(MEMBER, nowMs - 2 * DAY_MS)!, /^The certificate is not valid before/);
 });
@@ -152,7 +152,7 @@ basicConstraints=critical,CA:FALSE\\ncrlDistributionPoints=critical,URI:http://l
     };
     const faultOf = (...names: string[]) => `${chainOf(...names).faultFor(MEMBER, Date.now())}`;
     assertEquals(faultOf("leaf", "middle"), "null");
-    assertEquals(chainOf("leaf", "middle").expiry.subject, "CN=middle");
+    assertEquals(chainOf("leaf", "middle").expiry?.subject, "CN=middle");
     assertMatch(faultOf("leaf"), /^Its CA "CN=middle" is neither/);
     assertMatch(faultOf("server"), /lacks client authentication/);
     assertEquals(chainOf("server").faultFor({ ...MEMBER, isClient: false }, Date.now()), null);

@@ -1,8 +1,6 @@
 // Clients that resume their TLS sessions, as most do.
 
 import { assertEquals } from "@std/assert";
-import { X509Certificate } from "node:crypto";
-import { isTrusted } from "../../../server/listener/client_certificates.ts";
 import { Site } from "../../../tools/harness/site.ts";
 import { until } from "../../../tools/harness/until.ts";
 
@@ -46,19 +44,4 @@ Deno.test("a session outlasts a further CA, and ends with the removal of its own
     await until("the new CAs", () => site.events.some(({ kind }) => kind === "reloaded"));
     assertEquals(await statusesOf(url, client), [status, status, status]);
   }
-});
-
-Deno.test("a session ends with its certificate", async () => {
-  await using site = new Site();
-  const { ca, cert } = site.certificates("client");
-  const { raw, fingerprint256, validTo } = new X509Certificate(cert);
-  const socketOf = (isResumed: boolean) => ({
-    authorized: true,
-    isSessionReused: () => isResumed,
-    getPeerCertificate: () => ({ raw, fingerprint256 }),
-  } as never);
-  const endMs = Date.parse(validTo);
-  const steps = [[true, endMs], [false, endMs], [true, endMs], [true, endMs + 1]] as const;
-  const verdicts = steps.map(([isResumed, nowMs]) => isTrusted(socketOf(isResumed), { ca, nowMs }));
-  assertEquals(verdicts, [false, true, true, false]);
 });

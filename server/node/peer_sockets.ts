@@ -1,0 +1,83 @@
+/**
+ * The sockets of a node's links. With TLS, a link moves to a new connection when a certificate at either
+ * end changes, and ends when the CAs no longer accept the other end.
+ *
+ * @module
+ */
+
+import type { PeerSocket } from "@raftkv/transport";
+import { LINK_HEADERS, MovingSocket } from "@raftkv/transport/internal";
+import type { Credentials } from "../auth/credentials.ts";
+import { type CertifiedConnection, TrustedConnections } from "../auth/trusted_connections.ts";
+import type { Host } from "../host/host.ts";
+import type { HttpRequest } from "../listener/message.ts";
+
+/** Stands between the network and the mesh. */
+export class PeerSockets {
+  readonly #host: Host;
+  readonly #credentials: Credentials;
+  readonly #servers: TrustedConnections;
+  readonly #dialed = new Set<MovingSocket>();
+  /** By the id that the dialer has chosen. */
+  readonly #accepted = new Map<string, MovingSocket>();
+
+  constructor(credentials: Credentials, host: Host) {
+    this.#host = host;
+    this.#credentials = credentials;
+    this.#servers = new TrustedConnections(credentials, host);
+    let shown = credentials.certificates?.cert;
+    credentials.watchCertificates(({ cert }) => {
+      if (cert === shown) return;
+      shown = cert;
+      for (const link of [...this.#dialed, ...this.#accepted.values()]) link.renew();
+    });
+  }
+
+  /** Opens a socket to a peer's `ws:` or `wss:` URL. */
+  dial(givenUrl: string): PeerSocket {
+    const url = this.#credentials.secured(givenUrl);
+    const { certificates } = this.#credentials;
+    if (certificates === null || !url.startsWith("wss:")) {
+      return this.#host.network.dialPeer(url, certificates);
+    }
+    const id = this.#host.randomBytes(16).toHex();
+    const link = new MovingSocket(this.#connect(url, { [LINK_HEADERS.opens]: id }), {
+      redial: () => this.#connect(url, { [LINK_HEADERS.moves]: id }),
+      onEnd: () => this.#dialed.delete(link),
+    });
+    this.#dialed.add(link);
+    return link;
+  }
+
+  /** Returns the socket for the mesh; null if the connection only continues a link, or was ended. */
+  accept(socket: PeerSocket, { headers, isSecure }: HttpRequest): PeerSocket | null {
+    const [moved, id] = [headers.get(LINK_HEADERS.moves), headers.get(LINK_HEADERS.opens)];
+    if (moved !== undefined) {
+      const link = isSecure === true ? this.#accepted.get(moved) : undefined;
+      if (link === undefined) socket.terminate();
+      else link.moveTo(socket);
+      return null;
+    }
+    // Behind a proxy that ends TLS, the dialer may still move its link, and stays where it is.
+    if (id === undefined || isSecure !== true || this.#accepted.has(id)) return socket;
+    const link = new MovingSocket(socket, { redial: null, onEnd: () => this.#accepted.delete(id) });
+    this.#accepted.set(id, link);
+    return link;
+  }
+
+  #connect(url: string, headers: Readonly<Record<string, string>>): PeerSocket {
+    let server: CertifiedConnection | null = null;
+    const socket = this.#host.network.dialPeer(url, this.#credentials.certificates, {
+      headers,
+      onServer: (shown) => {
+        server = { ...shown, end: () => socket.terminate() };
+        // The CAs may have changed during the handshake.
+        const verdict = this.#servers.admit(server);
+        if (verdict.kind === "accepted") return;
+        throw new Error(`Refused the server's certificate: ${verdict.reason}`);
+      },
+      onEnd: () => void (server !== null && this.#servers.forget(server)),
+    });
+    return socket;
+  }
+}

@@ -1,0 +1,184 @@
+/**
+ * A link that moves to a new connection without losing or reordering a frame. A connection shows the
+ * certificates of its handshake for life, so a link that stayed on it would end with the old CA.
+ * PROTOCOL.md describes the steps.
+ *
+ * @module
+ */
+
+import { IGNORE_EVENTS, type PeerSocket, type PeerSocketHandlers } from "./peer_socket.ts";
+
+/** The headers of a dialer's request. Each has the link's random id. */
+export const LINK_HEADERS = { opens: "raftkv-link", moves: "raftkv-moves-link" } as const;
+
+/** Asks the dialer for a new connection. */
+const RENEW = 0x23;
+/** The last frame of its sender on the old connection. */
+const MOVED = 0x24;
+
+/** Bounds the frames that overtake the end of the old connection: twice a full send buffer. */
+export const HELD_BYTES_MAX = 16 * 1_048_576;
+/** What a held frame costs besides its bytes. */
+const FRAME_COST_BYTES = 128;
+
+/** The side of a link. */
+export interface MovingSocketOptions {
+  /** Opens the next connection; null on the side that accepts it. */
+  readonly redial: (() => PeerSocket) | null;
+  /** Called once the link has ended. */
+  readonly onEnd: () => void;
+}
+
+/** The connection to which a link moves. */
+interface Move {
+  readonly socket: PeerSocket;
+  /** The frames that it has brought before the old connection's last one. */
+  readonly held: Uint8Array[];
+  heldBytes: number;
+  isOpen: boolean;
+  /** Whether the other side's last frame has arrived on the old connection. */
+  isDrained: boolean;
+}
+
+/** Looks like one socket to the mesh. */
+export class MovingSocket implements PeerSocket {
+  readonly #options: MovingSocketOptions;
+  #handlers: PeerSocketHandlers = IGNORE_EVENTS;
+  #reading: PeerSocket;
+  #writing: PeerSocket;
+  #move: Move | null = null;
+  /** The connection before the last move, which may still be closing. */
+  #left: PeerSocket | null = null;
+  #isOpen: boolean;
+  #isClosing = false;
+  /** Whether a further move is due once the link is open and the present move has ended. */
+  #isOutdated = false;
+
+  /** @param first A socket that is connecting on the side that dials, and open on the other. */
+  constructor(first: PeerSocket, options: MovingSocketOptions) {
+    this.#options = options;
+    this.#reading = this.#writing = first;
+    this.#isOpen = options.redial === null;
+    this.#listenTo(first);
+  }
+
+  get bufferedBytes(): number {
+    return this.#writing.bufferedBytes;
+  }
+
+  listen(handlers: PeerSocketHandlers): void {
+    this.#handlers = handlers;
+  }
+
+  send(bytes: Uint8Array<ArrayBuffer>): void {
+    this.#writing.send(bytes);
+  }
+
+  close(): void {
+    this.#isClosing = true;
+    this.#writing.close();
+  }
+
+  terminate(): void {
+    this.#isClosing = true;
+    this.#reading.terminate();
+    this.#move?.socket.terminate();
+  }
+
+  /** Moves the link, or asks the dialer to. If the attempt fails, the link stays where it is. */
+  renew(): void {
+    const { redial } = this.#options;
+    if (this.#isClosing) return;
+    this.#isOutdated = !this.#isOpen || this.#move !== null;
+    if (this.#isOutdated) return;
+    if (redial === null) this.send(Uint8Array.of(RENEW));
+    else this.#begin(redial(), { isOpen: false });
+  }
+
+  /** Takes the connection to which the dialer moves the link. */
+  moveTo(socket: PeerSocket): void {
+    if (this.#isClosing || this.#move !== null) {
+      // The dialer has finished the last move first. It is asked again afterwards.
+      this.#isOutdated = true;
+      return socket.terminate();
+    }
+    this.#begin(socket, { isOpen: true });
+    this.#writeTo(socket);
+  }
+
+  #begin(socket: PeerSocket, { isOpen }: Pick<Move, "isOpen">): void {
+    this.#move = { socket, held: [], heldBytes: 0, isOpen, isDrained: false };
+    this.#listenTo(socket);
+  }
+
+  #writeTo(socket: PeerSocket): void {
+    this.send(Uint8Array.of(MOVED));
+    this.#writing = socket;
+  }
+
+  #listenTo(socket: PeerSocket): void {
+    socket.listen({
+      onOpen: () => this.#onOpen(),
+      onMessage: (bytes) => socket === this.#reading ? this.#onFrame(bytes) : this.#hold(bytes),
+      onClose: (reason) => this.#onClose(socket, reason),
+    });
+  }
+
+  #onOpen(): void {
+    if (this.#move !== null) {
+      this.#move.isOpen = true;
+      return this.#finishMove();
+    }
+    this.#isOpen = true;
+    this.#handlers.onOpen();
+    if (this.#isOutdated) this.renew();
+  }
+
+  #onFrame(bytes: Uint8Array): void {
+    const type = bytes.length === 1 ? bytes[0] : undefined;
+    if (type === RENEW && this.#options.redial !== null) return this.renew();
+    if (type !== MOVED) return this.#handlers.onMessage(bytes);
+    if (this.#move === null) return this.terminate();
+    this.#move.isDrained = true;
+    this.#finishMove();
+  }
+
+  #hold(bytes: Uint8Array): void {
+    const move = this.#move!;
+    move.heldBytes += bytes.length + FRAME_COST_BYTES;
+    if (move.heldBytes > HELD_BYTES_MAX) this.terminate();
+    else move.held.push(bytes.slice());
+  }
+
+  #finishMove(): void {
+    const move = this.#move!;
+    if (!move.isOpen || !move.isDrained) return;
+    const old = this.#reading;
+    if (this.#writing === old) this.#writeTo(move.socket);
+    this.#reading = move.socket;
+    this.#move = null;
+    this.#left?.terminate();
+    this.#left = old;
+    old.listen(IGNORE_EVENTS);
+    old.close();
+    if (this.#isClosing) move.socket.close();
+    for (const bytes of move.held) this.#onFrame(bytes);
+    if (this.#isOutdated) this.renew();
+  }
+
+  #onClose(socket: PeerSocket, reason: string): void {
+    const move = this.#move;
+    if (socket !== this.#reading && socket !== this.#writing && move?.isDrained === false) {
+      this.#move = null;
+      if (this.#isOutdated) this.renew();
+      return;
+    }
+    this.#isClosing = true;
+    for (const each of [this.#reading, move?.socket, this.#left]) {
+      each?.listen(IGNORE_EVENTS);
+      if (each !== socket) each?.terminate();
+    }
+    this.#options.onEnd();
+    this.#handlers.onClose(reason);
+  }
+}

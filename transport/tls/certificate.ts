@@ -1,0 +1,196 @@
+/**
+ * Reads the fields of an X.509 certificate (RFC 5280, section 4). The runtime shows only some of them.
+ * Object identifiers are the hex digits of their content.
+ *
+ * @module
+ */
+
+import {
+  contentOf,
+  type DerElement,
+  DerReader,
+  fieldsOf,
+  naturalOf,
+  requireForm,
+  TAG,
+} from "./der.ts";
+import { type DistinguishedName, latin1Of, parseName } from "./distinguished_name.ts";
+
+/** A certificate. */
+export interface Certificate extends Extensions {
+  /** Its bytes in Base64. */
+  readonly id: string;
+  /** 1, 2 or 3. */
+  readonly version: number;
+  readonly subject: DistinguishedName;
+  readonly issuer: DistinguishedName;
+  /** The first moment of its validity, in milliseconds since 1970. */
+  readonly startsMs: number;
+  /** The last one. */
+  readonly expiresMs: number;
+  /** The SubjectPublicKeyInfo. */
+  readonly publicKey: Uint8Array;
+  /** Whether it has the unique identifiers of version 2. */
+  readonly hasUniqueIds: boolean;
+  /** The bytes that its issuer has signed. */
+  readonly signed: Uint8Array;
+  /** The AlgorithmIdentifier of the signature. */
+  readonly algorithm: Uint8Array;
+  readonly signature: Uint8Array;
+}
+
+/** The extensions of a certificate. Null stands for one that is missing. */
+export interface Extensions {
+  /** Whether its basic constraints make it a CA. */
+  readonly isAuthority: boolean | null;
+  /** The most CAs that may follow it on the way to a peer's certificate. */
+  readonly pathLengthMax: number;
+  /** The first eight bits of its key usage. */
+  readonly keyUsage: number | null;
+  /** Its extended key usage. */
+  readonly purposes: readonly string[] | null;
+  /** Its subject alternative names. */
+  readonly names: readonly DerElement[];
+  /** The permitted subtrees of its name constraints. */
+  readonly permitted: readonly DerElement[];
+  /** The excluded ones. */
+  readonly excluded: readonly DerElement[];
+  readonly keyId: string | null;
+  readonly issuerKeyId: string | null;
+  /** The critical extensions that the check does not know. */
+  readonly unknownCritical: readonly string[];
+}
+
+/** Returns the certificate in DER; null if it is malformed. */
+export function parseCertificate(der: Uint8Array): Certificate | null {
+  try {
+    return readCertificate(der);
+  } catch {
+    return null;
+  }
+}
+
+/** Returns the DER of each certificate in a PEM text, without those that are not Base64. */
+export function decodePem(text: string): Uint8Array[] {
+  const blocks = text.matchAll(/-----BEGIN (?:X509 |TRUSTED )?CERTIFICATE-----([^-]*)-----END/g);
+  return [...blocks].flatMap(([, base64]) => {
+    try {
+      return [Uint8Array.fromBase64(base64!)];
+    } catch {
+      return [];
+    }
+  });
+}
+
+/** Whether a certificate names itself as its issuer. */
+export function isSelfIssued({ subject, issuer }: Certificate): boolean {
+  return subject.id === issuer.id;
+}
+
+function readCertificate(der: Uint8Array): Certificate {
+  const outer = fieldsOf(der);
+  const signed = outer.next(TAG.sequence);
+  const algorithm = outer.next(TAG.sequence).encoded;
+  const signature = outer.wholeBytes();
+  outer.end();
+  const fields = new DerReader(signed.content);
+  const version = VERSIONS.indexOf(fields.optional(0xa0)?.toHex() ?? VERSIONS[0]!) + 1;
+  fields.next(TAG.integer);
+  requireForm(version > 0 && fields.next().encoded.toHex() === algorithm.toHex());
+  const issuer = parseName(fields.next().encoded);
+  const validity = fieldsOf(fields.next().encoded);
+  const [startsMs, expiresMs] = [timeOf(validity.next()), timeOf(validity.next())];
+  validity.end();
+  const subject = parseName(fields.next().encoded);
+  const publicKey = fields.next().encoded;
+  const keyFields = fieldsOf(publicKey);
+  keyFields.next(TAG.sequence);
+  keyFields.wholeBytes();
+  keyFields.end();
+  const hasUniqueIds = [fields.optional(0x81), fields.optional(0x82)].some((id) => id !== null);
+  const extensions = readExtensions(fields.optional(0xa3));
+  fields.end();
+  return {
+    ...{ id: der.toBase64(), version, subject, issuer, startsMs, expiresMs, publicKey },
+    ...{ hasUniqueIds, signed: signed.encoded, algorithm, signature, ...extensions },
+  };
+}
+
+function timeOf({ tag, content }: DerElement): number {
+  requireForm(tag === TAG.utcTime || tag === TAG.generalizedTime);
+  const text = latin1Of(content);
+  const full = tag === TAG.utcTime ? `${text < "50" ? 20 : 19}${text}` : text;
+  requireForm(/^\d{14}Z$/.test(full));
+  const iso = full.replace(/^(.{4})(..)(..)(..)(..)(..)Z/, "$1-$2-$3T$4:$5:$6.000Z");
+  requireForm(new Date(iso).toISOString() === iso);
+  return Date.parse(iso);
+}
+
+function readExtensions(list: Uint8Array | null): Extensions {
+  const values = new Map<string, Uint8Array>();
+  const unknownCritical = [];
+  for (const { content } of list === null ? [] : fieldsOf(list).rest(TAG.sequence)) {
+    const fields = new DerReader(content);
+    const id = fields.next(TAG.oid).content.toHex();
+    if (fields.flag() && !MAY_BE_CRITICAL.includes(id)) unknownCritical.push(id);
+    requireForm(!values.has(id));
+    values.set(id, fields.next(TAG.octets).content);
+    fields.end();
+  }
+  const read = <T>(id: string, parse: (value: Uint8Array) => T) =>
+    values.has(id) ? parse(values.get(id)!) : null;
+  read(DISTRIBUTION_POINTS, fieldsOf);
+  return {
+    ...read(BASIC_CONSTRAINTS, readBasicConstraints) ??
+      { isAuthority: null, pathLengthMax: Infinity },
+    ...read(NAME_CONSTRAINTS, readNameConstraints) ?? { permitted: [], excluded: [] },
+    keyUsage: read(KEY_USAGE, (value) => contentOf(value, TAG.bits)[1] ?? 0),
+    purposes: read(
+      EXTENDED_KEY_USAGE,
+      (value) => fieldsOf(value).rest(TAG.oid).map(({ content }) => content.toHex()),
+    ),
+    names: read(ALTERNATIVE_NAMES, (value) => fieldsOf(value).rest()) ?? [],
+    // These two only tell which issuer to try first.
+    keyId: read(SUBJECT_KEY_ID, (value) => value.subarray(2).toHex()),
+    issuerKeyId: read(AUTHORITY_KEY_ID, (value) => fieldsOf(value).optional(0x80)?.toHex() ?? null),
+    unknownCritical,
+  };
+}
+
+function readBasicConstraints(value: Uint8Array) {
+  const fields = fieldsOf(value);
+  const [isAuthority, length] = [fields.flag(), fields.optional(TAG.integer)];
+  fields.end();
+  return { isAuthority, pathLengthMax: length === null ? Infinity : Number(naturalOf(length)) };
+}
+
+function readNameConstraints(value: Uint8Array) {
+  const fields = fieldsOf(value);
+  const subtrees = (tag: number) =>
+    new DerReader(fields.optional(tag) ?? new Uint8Array()).rest().map(({ encoded }) => {
+      const subtree = fieldsOf(encoded);
+      const base = subtree.next();
+      // The profile allows neither a minimum nor a maximum.
+      subtree.end();
+      return base;
+    });
+  const constraints = { permitted: subtrees(0xa0), excluded: subtrees(0xa1) };
+  fields.end();
+  return constraints;
+}
+
+const VERSIONS = ["020100", "020101", "020102"];
+const SUBJECT_KEY_ID = "551d0e";
+const KEY_USAGE = "551d0f";
+const ALTERNATIVE_NAMES = "551d11";
+const BASIC_CONSTRAINTS = "551d13";
+const NAME_CONSTRAINTS = "551d1e";
+const DISTRIBUTION_POINTS = "551d1f";
+const AUTHORITY_KEY_ID = "551d23";
+const EXTENDED_KEY_USAGE = "551d25";
+
+/** The same as in the runtime's handshake, which cannot use a certificate with another one. */
+const MAY_BE_CRITICAL = [
+  ...[KEY_USAGE, ALTERNATIVE_NAMES, BASIC_CONSTRAINTS],
+  ...[NAME_CONSTRAINTS, DISTRIBUTION_POINTS, EXTENDED_KEY_USAGE],
+];

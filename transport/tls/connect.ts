@@ -1,0 +1,131 @@
+/**
+ * Opens a connection with TLS, and hands it out only after the server has passed the check. So no
+ * caller can send a credential to another server.
+ *
+ * @module
+ */
+
+import { once } from "node:events";
+import { isIP } from "node:net";
+import { Duplex } from "node:stream";
+import { connect } from "node:tls";
+import { hostOf } from "./names.ts";
+import { peerChainOf } from "./peer_chain.ts";
+import { loadSignatures } from "./signature.ts";
+import { type Shown, Trust } from "./trust.ts";
+
+/** The options of a connection. */
+export interface ConnectTlsOptions {
+  /** The CAs in PEM, in place of the runtime's. */
+  readonly ca?: string | undefined;
+  /** The certificate of this side, in PEM. */
+  readonly cert?: string | undefined;
+  /** Its private key. */
+  readonly key?: string | undefined;
+  /** The protocol to ask for by ALPN. */
+  readonly protocol: "h2" | "http/1.1";
+  /** Ends the attempt. It does nothing to a connection that was handed out. */
+  readonly signal: AbortSignal;
+  /** Receives what a server has shown that `ca` accepts, before the connection is handed out. */
+  readonly onServer?: ((shown: Shown) => void) | undefined;
+}
+
+/**
+ * Connects to the host and port of a URL.
+ *
+ * @throws {Error} if the connection fails, or the server's certificate is refused
+ */
+export async function connectTls(url: string, options: ConnectTlsOptions): Promise<Duplex> {
+  const { ca, cert, key, protocol, signal } = options;
+  const { hostname, port } = new URL(url);
+  const address = { host: hostname.replace(/^\[|\]$/g, ""), port: Number(port) || 443 };
+  if (ca === undefined) return await connectByRuntime(address, options);
+  await loadSignatures();
+  signal.throwIfAborted();
+  const host = hostOf(url);
+  const socket = connect({
+    ...{ ...address, ca, cert, key, ALPNProtocols: [protocol] },
+    ...isIP(host) === 0 ? { servername: host } : {},
+    // The check below says more than the runtime's alert, and compares the host.
+    rejectUnauthorized: false,
+    checkServerIdentity: () => undefined,
+  });
+  // The runtime calls this for `checkServerIdentity`, where its error would end the process.
+  Object.assign(socket, { getPeerCertificate: () => ({}) });
+  socket.on("error", () => {}).setNoDelay(true);
+  try {
+    await once(socket, "secureConnect", { signal });
+    Reflect.deleteProperty(socket, "getPeerCertificate");
+    const chain = peerChainOf(socket);
+    const shown: Shown = { chain: () => chain, role: { kind: "server", host } };
+    const verdict = new Trust(ca).judge(shown, Date.now());
+    if (verdict.kind === "refused" || !socket.authorized) {
+      const reason = verdict.kind === "refused" ? verdict.reason : socket.authorizationError;
+      throw new Error(`Refused the server's certificate: ${reason}`);
+    }
+    options.onServer?.(shown);
+    signal.throwIfAborted();
+    return socket;
+  } catch (error) {
+    socket.destroy();
+    throw error;
+  }
+}
+
+/**
+ * Connects with the strict verifier of `fetch`. Only the runtime knows its own CAs: `node:tls` lists them
+ * with a further permission, and without those of `DENO_CERT`.
+ */
+async function connectByRuntime(
+  { host: hostname, port }: { readonly host: string; readonly port: number },
+  { cert, key, protocol, signal }: ConnectTlsOptions,
+): Promise<Duplex> {
+  const options = { hostname, alpnProtocols: [protocol] };
+  let connection: Deno.TlsConn;
+  if (cert !== undefined && key !== undefined) {
+    connection = await Deno.connectTls({ ...options, port, cert, key });
+  } else {
+    // This way allows TCP_NODELAY, and only the other a certificate.
+    const plain = await Deno.connect({ hostname, port, signal });
+    plain.setNoDelay(true);
+    connection = await Deno.startTls(plain, options);
+  }
+  const stream = streamOf(connection).on("error", () => {});
+  const abort = () => void stream.destroy();
+  signal.addEventListener("abort", abort);
+  try {
+    signal.throwIfAborted();
+    await connection.handshake();
+    signal.throwIfAborted();
+    return stream;
+  } catch (error) {
+    abort();
+    throw error;
+  } finally {
+    signal.removeEventListener("abort", abort);
+  }
+}
+
+function streamOf(connection: Deno.TlsConn): Duplex {
+  const writer = connection.writable.getWriter();
+  const space = new Uint8Array(16_384);
+  return new Duplex({
+    allowHalfOpen: false,
+    read() {
+      connection.read(space).then(
+        (size) => this.push(size === null ? null : space.slice(0, size)),
+        (error) => this.destroy(error),
+      );
+    },
+    write: (bytes, _encoding, onDone) => void writer.write(bytes).then(() => onDone(), onDone),
+    final: (onDone) => void connection.closeWrite().then(() => onDone(), onDone),
+    destroy(error, onDone) {
+      try {
+        connection.close();
+      } catch {
+        // A failed write has closed it.
+      }
+      onDone(error);
+    },
+  });
+}

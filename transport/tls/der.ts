@@ -1,0 +1,109 @@
+/**
+ * Reads DER (X.690), and nothing that is only similar. When the runtime dials, it skips the proof of
+ * the key for a certificate that it cannot read. A lenient reader would find a sound signature in
+ * such a certificate, which anybody can make from a public one.
+ *
+ * @module
+ */
+
+/** The tags that certificates use. */
+export const TAG = {
+  boolean: 0x01,
+  integer: 0x02,
+  bits: 0x03,
+  octets: 0x04,
+  oid: 0x06,
+  utcTime: 0x17,
+  generalizedTime: 0x18,
+  sequence: 0x30,
+  set: 0x31,
+} as const;
+
+/** One value. */
+export interface DerElement {
+  readonly tag: number;
+  /** The bytes after tag and length. */
+  readonly content: Uint8Array;
+  /** All its bytes. */
+  readonly encoded: Uint8Array;
+}
+
+/** Reads values in their order. Every method throws a `RangeError` for bytes that do not fit. */
+export class DerReader {
+  readonly #bytes: Uint8Array;
+  #at = 0;
+
+  constructor(bytes: Uint8Array) {
+    this.#bytes = bytes;
+  }
+
+  /** Reads the next value, which must have the tag if one is given. */
+  next(tag?: number): DerElement {
+    const [bytes, start] = [this.#bytes, this.#at];
+    const [found = 0, first = 0, second = 0, third = 0] = bytes.subarray(start, start + 4);
+    requireForm(found === (tag ?? found) && (found & 0x1f) !== 0x1f);
+    const size = first === 0x82 ? 256 * second + third : first === 0x81 ? second : first;
+    // The shortest form only. No handshake carries a value of more than 64 KiB.
+    const headBytes = size < 0x80 ? 2 : size < 0x100 ? 3 : 4;
+    requireForm(first === (headBytes === 2 ? size : 0x7e + headBytes));
+    this.#at += headBytes + size;
+    requireForm(this.#at <= bytes.length);
+    const encoded = bytes.subarray(start, this.#at);
+    return { tag: found, content: encoded.subarray(headBytes), encoded };
+  }
+
+  /** Reads the content of the next value if that has the tag. */
+  optional(tag: number): Uint8Array | null {
+    return this.#bytes[this.#at] === tag ? this.next().content : null;
+  }
+
+  /** Reads a BOOLEAN that may be missing, and is false then. */
+  flag(): boolean {
+    const hex = this.optional(TAG.boolean)?.toHex() ?? "00";
+    requireForm(hex === "00" || hex === "ff");
+    return hex === "ff";
+  }
+
+  /** Reads a BIT STRING of whole bytes. */
+  wholeBytes(): Uint8Array {
+    const { content } = this.next(TAG.bits);
+    requireForm(content[0] === 0);
+    return content.subarray(1);
+  }
+
+  /** Reads all further values. */
+  rest(tag?: number): DerElement[] {
+    const elements = [];
+    while (this.#at < this.#bytes.length) elements.push(this.next(tag));
+    return elements;
+  }
+
+  /** Requires that nothing is left. */
+  end(): void {
+    requireForm(this.#at === this.#bytes.length);
+  }
+}
+
+/** Returns the content of bytes that are exactly one value with the tag. */
+export function contentOf(bytes: Uint8Array, tag: number): Uint8Array {
+  const reader = new DerReader(bytes);
+  const { content } = reader.next(tag);
+  reader.end();
+  return content;
+}
+
+/** Returns a reader of the values in bytes that are exactly one SEQUENCE. */
+export function fieldsOf(bytes: Uint8Array): DerReader {
+  return new DerReader(contentOf(bytes, TAG.sequence));
+}
+
+/** Returns the value of the content of an INTEGER that is not negative. */
+export function naturalOf(content: Uint8Array): bigint {
+  requireForm(content.length > 0 && content[0]! < 0x80);
+  return BigInt(`0x${content.toHex()}`);
+}
+
+/** @throws {RangeError} if the condition is false */
+export function requireForm(isRight: boolean): asserts isRight {
+  if (!isRight) throw new RangeError("Cannot read the certificate: It is not well-formed DER");
+}

@@ -1,0 +1,77 @@
+/**
+ * Reads the subject or issuer of a certificate. The runtime takes every kind of string for UTF-8.
+ *
+ * @module
+ */
+
+import { type DerElement, DerReader, fieldsOf, TAG } from "./der.ts";
+
+/** A subject or issuer (RFC 5280, section 4.1.2.4). */
+export interface DistinguishedName {
+  /** Its bytes in hex. Two names are the same if these are. */
+  readonly id: string;
+  /** Its usual attributes for a message, such as `O=Shop, CN=n1`. */
+  readonly text: string;
+  /** Its common name; null unless it has exactly one, in a known encoding. */
+  readonly commonName: string | null;
+}
+
+/** @throws {RangeError} if the bytes are no name */
+export function parseName(encoded: Uint8Array): DistinguishedName {
+  const attributes = fieldsOf(encoded).rest(TAG.set)
+    .flatMap(({ content }) => new DerReader(content).rest(TAG.sequence))
+    .map(({ content }) => {
+      const fields = new DerReader(content);
+      const label = LABELS.get(fields.next(TAG.oid).content.toHex());
+      return { label, value: stringOf(fields.next()) };
+    }).filter(({ label }) => label !== undefined);
+  const common = attributes.filter(({ label }) => label === "CN");
+  const text = attributes.map(({ label, value }) => `${label}=${value ?? "?"}`).join(", ");
+  return {
+    id: encoded.toHex(),
+    text: printable(text),
+    commonName: common.length === 1 ? common[0]!.value : null,
+  };
+}
+
+/** Makes the text of a stranger fit for one line of a log. */
+export function printable(text: string): string {
+  return text.slice(0, 200).toWellFormed().replace(/\p{C}/gu, "?");
+}
+
+/** Returns a character for each byte. */
+export function latin1Of(bytes: Uint8Array): string {
+  return Array.from(bytes, (byte) => String.fromCharCode(byte)).join("");
+}
+
+function stringOf({ tag, content }: DerElement): string | null {
+  if (tag === BMP_STRING) return decode(UTF_16, content);
+  // Some programs write UTF-8 into this type, and OpenSSL writes Latin-1.
+  if (tag === TELETEX_STRING) return decode(UTF_8, content) ?? latin1Of(content);
+  return ASCII_COMPATIBLE.includes(tag) ? decode(UTF_8, content) : null;
+}
+
+function decode(decoder: TextDecoder, bytes: Uint8Array): string | null {
+  try {
+    return decoder.decode(bytes);
+  } catch {
+    return null;
+  }
+}
+
+const UTF_8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+const UTF_16 = new TextDecoder("utf-16be", { fatal: true, ignoreBOM: true });
+const TELETEX_STRING = 0x14;
+const BMP_STRING = 0x1e;
+/** UTF8String, NumericString, PrintableString, IA5String and VisibleString. */
+const ASCII_COMPATIBLE = [0x0c, 0x12, 0x13, 0x16, 0x1a];
+
+/** By object identifier, as the hex digits of its content. */
+const LABELS: ReadonlyMap<string, string> = new Map([
+  ["550403", "CN"],
+  ["550406", "C"],
+  ["550407", "L"],
+  ["550408", "ST"],
+  ["55040a", "O"],
+  ["55040b", "OU"],
+]);

@@ -1,0 +1,140 @@
+/**
+ * The rules for a path of certificates whose signatures are verified (RFC 5280, section 6.1). They apply
+ * to the configured CA at its end, too.
+ *
+ * @module
+ */
+
+import { type Certificate, isSelfIssued } from "./certificate.ts";
+import { allowsNames, hostsOf, namesHost } from "./names.ts";
+
+/** A peer's certificate, then its issuers up to a configured one. It may be that one itself. */
+export type Path = readonly [Certificate, ...Certificate[]];
+
+/** What a certificate must identify. A `host` of null stands for any host. */
+export type Role =
+  | { readonly kind: "client" }
+  | { readonly kind: "server"; readonly host: string | null };
+
+/** Returns the reason why no issuer could make a peer's own certificate count, or null. */
+export function faultOfForm({ version, hasUniqueIds }: Certificate): string | null {
+  // The runtime does not ask for the proof of the key of a certificate that it cannot read.
+  if (version !== 3) return `It is of X.509 version ${version}; issue one of version 3`;
+  return hasUniqueIds ? "It has the unique identifiers of X.509 version 2" : null;
+}
+
+/** Returns the reason why a path does not identify the role at a time, or null. */
+export function faultOfPath(path: Path, role: Role, nowMs: number): string | null {
+  return faultOfDates(path, nowMs) ?? faultOfIssuers(path) ?? faultOfUsage(path, role) ??
+    faultOfHost(path[0], role) ?? faultOfConstraints(path) ?? faultOfExtensions(path);
+}
+
+/** Returns the reason why one of a certificate and its issuers is not valid at a time, or null. */
+export function faultOfDates(path: Path, nowMs: number): string | null {
+  const wrong = path.find((each) => !isCurrent(each, nowMs));
+  if (wrong === undefined) return null;
+  const which = wrong === path[0] ? "The certificate" : `Its CA "${wrong.subject.text}"`;
+  return nowMs > wrong.expiresMs
+    ? `${which} expired at ${timeOf(wrong.expiresMs)}`
+    : `${which} is not valid before ${timeOf(wrong.startsMs)}`;
+}
+
+/** Whether a certificate is valid at a time. */
+export function isCurrent({ startsMs, expiresMs }: Certificate, nowMs: number): boolean {
+  return startsMs <= nowMs && nowMs <= expiresMs;
+}
+
+/** The reason to refuse a CA's certificate as that of a peer. */
+export const IS_AUTHORITY = "It is that of a CA; issue one with basicConstraints=CA:FALSE";
+
+function faultOfIssuers([leaf, ...issuers]: Path): string | null {
+  for (const [at, issuer] of issuers.entries()) {
+    const name = `"${issuer.subject.text}"`;
+    if (!(issuer.isAuthority ?? (at === issuers.length - 1 && isOldAuthority(issuer)))) {
+      return `Its issuer ${name} is not a CA`;
+    }
+    if (!allowsKey(issuer, KEY_CERT_SIGN)) {
+      return `The key usage of its CA ${name} lacks keyCertSign`;
+    }
+    if (issuers.slice(0, at).filter((each) => !isSelfIssued(each)).length > issuer.pathLengthMax) {
+      return `Its CA ${name} allows fewer intermediate CAs (pathlen)`;
+    }
+  }
+  return leaf.isAuthority === true && issuers.length > 0 ? IS_AUTHORITY : null;
+}
+
+/** Whether a configured certificate without basic constraints may issue, as it may for OpenSSL. */
+function isOldAuthority(certificate: Certificate): boolean {
+  return certificate.version === 1 ? isSelfIssued(certificate) : certificate.keyUsage !== null;
+}
+
+function faultOfUsage(path: Path, { kind }: Role): string | null {
+  const { purpose, keyUsage, words } = USAGES[kind];
+  const lacking = path.find(({ purposes }) => purposes?.includes(purpose) === false);
+  if (lacking === path[0]) return `Its extended key usage lacks ${words}`;
+  if (lacking !== undefined) {
+    return `The extended key usage of its CA "${lacking.subject.text}" lacks ${words}`;
+  }
+  return allowsKey(path[0], keyUsage) ? null : "Its key usage lacks digitalSignature";
+}
+
+function allowsKey({ keyUsage }: Certificate, anyOf: number): boolean {
+  return keyUsage === null || (keyUsage & anyOf) !== 0;
+}
+
+function faultOfHost(leaf: Certificate, role: Role): string | null {
+  if (role.kind === "client") return null;
+  const hosts = hostsOf(leaf);
+  if (hosts.length === 0) return "It has no host among its subject alternative names";
+  if (role.host === null || namesHost(leaf, role.host)) return null;
+  return `It is for ${hosts.slice(0, 20).join(", ")}, but the URL has ${role.host}`;
+}
+
+function faultOfConstraints(path: Path): string | null {
+  const strict = path.find((authority, at) =>
+    path.slice(0, at).some((each) =>
+      (each === path[0] || !isSelfIssued(each)) && !allowsNames(authority, each)
+    )
+  );
+  return strict === undefined
+    ? null
+    : `The name constraints of its CA "${strict.subject.text}" do not allow its names`;
+}
+
+function faultOfExtensions(path: Path): string | null {
+  const wrong = path.find(({ unknownCritical }, at) =>
+    unknownCritical.some((id) => at === 0 || at < path.length - 1 || !POLICIES.includes(id))
+  );
+  if (wrong === undefined) return null;
+  return `${
+    wrong === path[0] ? "It" : `Its CA "${wrong.subject.text}"`
+  } has a critical extension ` +
+    "that nodes do not support; issue one where that is not critical";
+}
+
+function timeOf(atMs: number): string {
+  return new Date(atMs).toISOString().replace(".000", "");
+}
+
+/** The bits of a key usage. */
+const DIGITAL_SIGNATURE = 0x80;
+const KEY_ENCIPHERMENT = 0x20;
+const KEY_AGREEMENT = 0x08;
+const KEY_CERT_SIGN = 0x04;
+
+/** The extended key usage of each role, and the key usages of which OpenSSL demands one. */
+const USAGES = {
+  server: {
+    purpose: "2b06010505070301",
+    keyUsage: DIGITAL_SIGNATURE | KEY_ENCIPHERMENT | KEY_AGREEMENT,
+    words: "server authentication (serverAuth)",
+  },
+  client: {
+    purpose: "2b06010505070302",
+    keyUsage: DIGITAL_SIGNATURE | KEY_AGREEMENT,
+    words: "client authentication (clientAuth)",
+  },
+} as const;
+
+/** The extensions about policies. Those of a configured CA are no input of the validation. */
+const POLICIES = ["551d20", "551d21", "551d24", "551d36"];

@@ -1,0 +1,98 @@
+/**
+ * Finds the paths from a peer's certificate to a configured CA, with a bounded amount of work.
+ *
+ * @module
+ */
+
+import { type Certificate, isSelfIssued } from "./certificate.ts";
+import type { Path } from "./path_rules.ts";
+import { type SignatureResult, verifySignature } from "./signature.ts";
+
+/** The most certificates of a path, the most issuers to try, and the most signatures to verify. */
+export const SEARCH_LIMITS = { lengthMax: 8, stepsMax: 256, signaturesMax: 16 } as const;
+
+/** One search. It follows names upwards and signatures downwards, so that it uses no stranger's key. */
+export class PathSearch {
+  /** By id. */
+  readonly #configured: ReadonlyMap<string, Certificate>;
+  /** The configured certificates, then the others that the peer has sent. */
+  readonly #candidates: readonly Certificate[];
+  readonly #signatures = new Map<Certificate, Map<Certificate, SignatureResult>>();
+  #stepCount = 0;
+  #signatureCount = 0;
+  #isCut = false;
+  #isUnsupported = false;
+  /** The longest chain of names that has ended nowhere. */
+  #deadEnd: readonly Certificate[] = [];
+
+  constructor(configured: ReadonlyMap<string, Certificate>, sent: readonly Certificate[]) {
+    this.#configured = configured;
+    const others = new Map(sent.filter(({ id }) => !configured.has(id)).map((it) => [it.id, it]));
+    this.#candidates = [...configured.values(), ...others.values()];
+  }
+
+  /** The number of signatures that it has verified or rejected. */
+  get signatureCount(): number {
+    return this.#signatureCount;
+  }
+
+  /** Yields each path that begins with these certificates, and whose signatures are verified. */
+  *paths(start: Path): Generator<Path> {
+    const last = start.at(-1)!;
+    if (this.#configured.has(last.id)) {
+      if (start.findLastIndex((each, at) => !this.#isSigned(each, start[at + 1])) < 0) yield start;
+      return;
+    }
+    if (start.length > this.#deadEnd.length) this.#deadEnd = start;
+    for (const issuer of this.#issuersOf(last)) {
+      if (start.some(({ id }) => id === issuer.id)) continue;
+      const { lengthMax, stepsMax } = SEARCH_LIMITS;
+      if (start.length >= lengthMax || ++this.#stepCount > stepsMax) {
+        this.#isCut = true;
+        return;
+      }
+      yield* this.paths([...start, issuer]);
+    }
+  }
+
+  /** Returns the reason why there was no path. */
+  explain(): string {
+    if (this.#isCut) return "Its chain is too long, or has too many certificates of one name";
+    if (this.#isUnsupported) {
+      return "Its chain has a weak or unknown signature, such as SHA-1 or RSA below 2,048 bits";
+    }
+    const top = this.#deadEnd.at(-1)!;
+    if (this.#signatureCount > 0) {
+      return `Its CA "${top.issuer.text}" has the name of a trusted CA, but a signature does not match`;
+    }
+    if (this.#deadEnd.length === 1 && isSelfIssued(top)) {
+      return "It is self-signed, and not in the CA file";
+    }
+    return `Its CA "${top.issuer.text}" is neither in the CA file nor, as an intermediate one, after the ` +
+      "certificate";
+  }
+
+  /** Returns the certificates with the name of the issuer, first those with the id of its key. */
+  #issuersOf({ issuer, issuerKeyId }: Certificate): Certificate[] {
+    const fits = ({ keyId }: Certificate) => Number(keyId !== null && keyId === issuerKeyId);
+    return this.#candidates.filter(({ subject }) => subject.id === issuer.id)
+      .sort((a, b) => fits(b) - fits(a));
+  }
+
+  /** Whether an issuer has signed a certificate. The configured one has none, and needs none. */
+  #isSigned(subject: Certificate, issuer: Certificate | undefined): boolean {
+    if (issuer === undefined) return true;
+    const known = this.#signatures.get(subject) ?? new Map<Certificate, SignatureResult>();
+    this.#signatures.set(subject, known);
+    if (!known.has(issuer)) {
+      if (this.#signatureCount >= SEARCH_LIMITS.signaturesMax) {
+        this.#isCut = true;
+        return false;
+      }
+      this.#signatureCount++;
+      known.set(issuer, verifySignature(subject, issuer));
+    }
+    this.#isUnsupported ||= known.get(issuer) === "unsupported";
+    return known.get(issuer) === "verified";
+  }
+}

@@ -1,0 +1,122 @@
+/**
+ * The one check of the certificates that a peer shows over `node:tls`, in either direction. The verdict
+ * of the runtime admits nobody: it accepts any resumed session, checks no dates of a configured CA, and
+ * compares only names for version 1. This check needs no memory of earlier handshakes, since a resumed
+ * session keeps its whole chain.
+ *
+ * @module
+ */
+
+import { createHash } from "node:crypto";
+import { type Certificate, decodePem, parseCertificate } from "./certificate.ts";
+import { hostsOf } from "./names.ts";
+import { faultOfForm, faultOfPath, type Path, type Role } from "./path_rules.ts";
+import { PathSearch } from "./path_search.ts";
+
+/** The result of the check. */
+export type CertificateVerdict =
+  | {
+    readonly kind: "accepted";
+    /** The common name of the peer; null unless it has exactly one. */
+    readonly commonName: string | null;
+    /** Whether its certificate names a host or an address, as that of a node does. */
+    readonly hasHost: boolean;
+  }
+  | { readonly kind: "refused"; readonly reason: string };
+
+/** What a peer has shown, and what it must be. */
+export interface Shown {
+  /** Returns its own certificate and then any others, in DER. */
+  readonly chain: () => readonly Uint8Array[];
+  readonly role: Role;
+}
+
+/** The most verdicts that one list of CAs remembers. */
+export const VERDICTS_MAX = 4_096;
+
+/** A verdict, and the time for which it holds. */
+interface Remembered {
+  readonly verdict: CertificateVerdict;
+  readonly startsMs: number;
+  readonly expiresMs: number;
+}
+
+/** One list of CAs. Another list is another object, so that no verdict outlives its CA. */
+export class Trust {
+  readonly #configured: ReadonlyMap<string, Certificate>;
+  /** By the digest of role and chain, in the order of their last use. Strangers get no entry. */
+  readonly #accepted = new Map<string, Remembered>();
+  #signatureCount = 0;
+
+  /** @param authorities In PEM, or parsed. A malformed one is left out. */
+  constructor(authorities: string | readonly Certificate[]) {
+    const all = typeof authorities === "string" ? parseAll(decodePem(authorities)) : authorities;
+    this.#configured = new Map(all.map((each) => [each.id, each]));
+  }
+
+  /** The signatures that it has checked so far, and the verdicts that it remembers. */
+  get counts(): { readonly signatures: number; readonly verdicts: number } {
+    return { signatures: this.#signatureCount, verdicts: this.#accepted.size };
+  }
+
+  /** Judges a peer at a time since 1970. It never throws: an error refuses the peer. */
+  judge({ chain, role }: Shown, nowMs: number): CertificateVerdict {
+    try {
+      return this.#judge(chain(), role, nowMs);
+    } catch (error) {
+      return { kind: "refused", reason: `Its check has failed: ${error}` };
+    }
+  }
+
+  #judge(chain: readonly Uint8Array[], role: Role, nowMs: number): CertificateVerdict {
+    if (chain.length === 0) return { kind: "refused", reason: "None was sent" };
+    const key = digestOf(chain, role);
+    let known = this.#accepted.get(key);
+    this.#accepted.delete(key);
+    if (known === undefined || !(known.startsMs <= nowMs && nowMs <= known.expiresMs)) {
+      const path = this.#findPath(chain, role, nowMs);
+      if (typeof path === "string") return { kind: "refused", reason: path };
+      const [{ subject: { commonName } }] = path;
+      known = {
+        verdict: { kind: "accepted", commonName, hasHost: hostsOf(path[0]).length > 0 },
+        startsMs: Math.max(...path.map(({ startsMs }) => startsMs)),
+        expiresMs: Math.min(...path.map(({ expiresMs }) => expiresMs)),
+      };
+    }
+    this.#accepted.set(key, known);
+    if (this.#accepted.size > VERDICTS_MAX) {
+      this.#accepted.delete(this.#accepted.keys().next().value!);
+    }
+    return known.verdict;
+  }
+
+  /** Returns a path that keeps all rules, or the reason why there is none. */
+  #findPath([own, ...sent]: readonly Uint8Array[], role: Role, nowMs: number): Path | string {
+    const leaf = parseCertificate(own!);
+    if (leaf === null) return "It is not well-formed DER";
+    let fault = faultOfForm(leaf);
+    if (fault !== null) return fault;
+    const search = new PathSearch(this.#configured, parseAll(sent));
+    try {
+      for (const path of search.paths([leaf])) {
+        const next = faultOfPath(path, role, nowMs);
+        if (next === null) return path;
+        fault ??= next;
+      }
+      return fault ?? search.explain();
+    } finally {
+      this.#signatureCount += search.signatureCount;
+    }
+  }
+}
+
+/** Returns the certificates that are well-formed. */
+export function parseAll(all: readonly Uint8Array[]): Certificate[] {
+  return all.flatMap((der) => parseCertificate(der) ?? []);
+}
+
+function digestOf(chain: readonly Uint8Array[], role: Role): string {
+  const hash = createHash("sha256").update(JSON.stringify([role, chain.map((der) => der.length)]));
+  for (const der of chain) hash.update(der);
+  return hash.digest("base64");
+}
