@@ -1,0 +1,88 @@
+// What a node and the client of etcd send to a server that they dial.
+
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { EtcdClient } from "@raftkv/server/etcd-client";
+import { dialWs } from "@raftkv/transport";
+import { Program } from "../../../tools/harness/program.ts";
+import { Site } from "../../../tools/harness/site.ts";
+import { raftkv } from "../../cli/fake_surroundings.ts";
+import { needs } from "../../support/needs.ts";
+import { OpenSsl } from "./matrix/openssl.ts";
+import { MockServer } from "./mock_server.ts";
+
+function dial(url: string, ca: string): Promise<string> {
+  return new Promise((onClose) =>
+    dialWs(url.replace("http", "ws"), { ca }).listen({ onOpen() {}, onMessage() {}, onClose })
+  );
+}
+
+Deno.test("a malformed certificate after the server's own does not end the process", async () => {
+  await using site = new Site();
+  const { ca, cert, key } = site.certificates("n1");
+  const junk = "-----BEGIN CERTIFICATE-----\nMAMCAQE=\n-----END CERTIFICATE-----\n";
+  await using server = await MockServer.start({ cert: `${cert}\n${junk}`, key });
+  assert(await server.hears(() => dial(server.urlAt("localhost"), ca)));
+});
+
+Deno.test("an import sends nothing to an etcd of another CA, and names the flag", async () => {
+  await using site = new Site();
+  await using other = new Site();
+  const { url } = await site.start();
+  await using server = await MockServer.start(other.certificates("n1"));
+  const heard = await server.hears(async () => {
+    const flags = ["--etcd-cacert", site.path("ca.crt"), "--user", "root:word", "--node", url];
+    site.files.write(
+      "stderr",
+      (await raftkv(["import", server.urlAt("localhost"), ...flags])).stderr,
+    );
+  });
+  assertEquals(heard, false);
+  assertMatch(site.read("stderr"), /Refused the server's certificate: Its CA .* --etcd-cacert/);
+});
+
+Deno.test("the time limit of a call to etcd covers a handshake that stalls", async () => {
+  await using site = new Site();
+  using silent = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  for (const tls of [{ ca: site.read("ca.crt") }, {}]) {
+    const options = { tls, timeoutMs: 50, signal: new AbortController().signal };
+    using client = new EtcdClient(`https://127.0.0.1:${silent.addr.port}`, options);
+    await assertRejects(() => client.page({ limit: 1 }), Error, "No response within 50 ms");
+  }
+});
+
+/** Runs a link and a call of etcd without a CA file, in a process that trusts one more CA by default. */
+async function dialByDefault(site: Site, url: string, { ca = "", ...own }): Promise<string> {
+  const script = `
+    import { dialWs } from "${import.meta.resolve("@raftkv/transport")}";
+    import { EtcdClient } from "${import.meta.resolve("@raftkv/server/etcd-client")}";
+    const tls = ${JSON.stringify(own)};
+    const socket = dialWs("${url.replace("http", "ws")}/peer/v1", tls);
+    await new Promise((onClose) => socket.listen({ onClose, onOpen() {
+      console.log("link");
+      socket.close();
+    } }));
+    const signal = new AbortController().signal;
+    using client = new EtcdClient("${url}", { tls, timeoutMs: 60_000, signal });
+    console.log(await client.page({ limit: 1 }).then(({ count }) => count, (error) => error.message));`;
+  const flags = ["--cert", site.files.write("default.crt", ca)];
+  await using program = new Program(Deno.execPath(), ["eval", "--no-check", ...flags, script]);
+  await program.ended;
+  return program.stdout + program.stderr;
+}
+
+needs("openssl").test("without a CA file, the runtime's CAs decide, by signatures", async () => {
+  await using site = new Site();
+  const { url } = await site.start({ ...site.tls, "tls-mode": "optional" });
+  for (const own of [{ ca: site.read("ca.crt") }, site.certificates("n1")]) {
+    assertMatch(await dialByDefault(site, url, own), /^link\n.*0.*\n$/);
+  }
+  using openssl = new OpenSsl();
+  const old = { extensions: null, subject: "/CN=localhost" };
+  const forged = await openssl.make({ chain: [{}, old], isTwinTrusted: true });
+  await using server = await MockServer.start(forged);
+  let output = "";
+  const client = async () =>
+    output = await dialByDefault(site, server.urlAt("localhost"), { ca: forged.ca });
+  assertEquals(await server.hears(client), false);
+  assertMatch(output, /UnsupportedCertVersion/);
+});

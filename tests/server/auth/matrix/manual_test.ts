@@ -1,0 +1,44 @@
+// The manual's test of certificates, and a whole node with a rare signature.
+
+import { assertEquals, assertRejects } from "@std/assert";
+import { Site } from "../../../../tools/harness/site.ts";
+import { raftkv } from "../../../cli/fake_surroundings.ts";
+import { shell } from "../../../deploy/namespaces.ts";
+import { needs } from "../../../support/needs.ts";
+import { CASES } from "./cases.ts";
+import { OpenSsl } from "./openssl.ts";
+
+needs("openssl").test(
+  "the manual's commands pass sound certificates, and find refused ones",
+  async () => {
+    const manual = Deno.readTextFileSync(new URL("../../../../docs/tls.md", import.meta.url));
+    const script = manual.split("### Test a certificate beforehand")[1]!.split("```")[1]!.slice(4);
+    await using site = new Site();
+    await raftkv(["certs", site.path("pki"), "n1=10.0.0.1", "--client", "shop"]);
+    assertEquals((await shell(script, site.files.path)).match(/: OK$/gm)?.length, 3);
+    using openssl = new OpenSsl();
+    const firstCheck = script.slice(0, script.indexOf("verify pki/n1.crt"));
+    const run = async (name: string) => {
+      const { ca, cert } = await openssl.make(CASES[name]!);
+      site.files.write("pki/ca.crt", ca);
+      site.files.write("pki/shop.crt", cert);
+      await shell(firstCheck, site.files.path);
+    };
+    await run("two intermediate CAs");
+    for (const name of ["a peer of version 1", "an expired root", "issued by a peer in the file"]) {
+      await assertRejects(() => run(name), Error, "", name);
+    }
+  },
+);
+
+needs("openssl").test("a node starts with the libraries for rare signatures", async () => {
+  using openssl = new OpenSsl();
+  const { directory, ca, cert, key } = await openssl.make(CASES["P-521 with SHA-256"]!);
+  await using site = new Site();
+  const node = await site.start({
+    ...{ "tls-cert": `${directory}/peer.crt`, "tls-key": `${directory}/peer.key` },
+    ...{ "tls-ca": `${directory}/ca.crt`, "tls-mode": "mutual" },
+  });
+  await site.connect(node, { tls: { ca, cert, key } }).put("a", 1);
+  assertEquals(site.events.filter(({ kind }) => kind === "faulty_credentials"), []);
+});

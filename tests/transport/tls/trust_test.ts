@@ -1,0 +1,147 @@
+// The check of certificates on its own. tests/server/auth/matrix/ has those that OpenSSL makes.
+
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { sign } from "node:crypto";
+import { sequence, tagged, utf8 } from "../../../cli/commands/certs/der.ts";
+import { createAuthority, issue } from "../../../cli/commands/certs/x509.ts";
+import { decodePem, parseCertificate } from "../../../transport/tls/certificate.ts";
+import { fieldsOf } from "../../../transport/tls/der.ts";
+import { SEARCH_LIMITS } from "../../../transport/tls/path_search.ts";
+import { peerChainOf } from "../../../transport/tls/peer_chain.ts";
+import { Trust, VERDICTS_MAX } from "../../../transport/tls/trust.ts";
+
+const ca = createAuthority();
+const { cert } = issue(ca.key, { name: "n1", hosts: ["kv.test"], days: 4_000 });
+const [leaf, root] = decodePem(cert + ca.cert) as [Uint8Array, Uint8Array];
+
+function reasonOf(trust: Trust, chain: readonly Uint8Array[], nowMs = Date.now()): string {
+  const verdict = trust.judge({ chain: () => chain, role: { kind: "client" } }, nowMs);
+  return verdict.kind === "accepted" ? "accepted" : verdict.reason;
+}
+
+function partsOf(der: Uint8Array): Uint8Array[] {
+  return fieldsOf(der).rest().map(({ encoded }) => encoded);
+}
+
+/** Returns a certificate with other fields, signed with a key. */
+function edited(der: Uint8Array, edit: (fields: Uint8Array[]) => Uint8Array[], key = ca.key) {
+  const [signed, algorithm] = partsOf(der);
+  const content = sequence(...edit(partsOf(signed!)));
+  return sequence(content, algorithm!, tagged(0x03, [0], sign("sha256", content, key)));
+}
+
+const [SERIAL, ISSUER, SUBJECT, EXTENSIONS] = [1, 3, 5, 7];
+
+Deno.test("a remembered verdict costs no signature, and holds only within the dates of the path", () => {
+  const trust = new Trust(ca.cert);
+  const { startsMs } = parseCertificate(leaf)!;
+  const { expiresMs } = parseCertificate(root)!;
+  for (const nowMs of [startsMs, expiresMs]) {
+    assertEquals(reasonOf(trust, [leaf], nowMs), "accepted");
+  }
+  assertEquals(trust.counts.signatures, 1);
+  assertMatch(reasonOf(trust, [leaf], expiresMs + 1), /^Its CA ".*" expired at/);
+  assertEquals(reasonOf(trust, [leaf]), "accepted");
+  assertMatch(reasonOf(trust, [leaf], startsMs - 1), /not valid before/);
+});
+
+Deno.test("a verdict for one role or host does not count for another", () => {
+  const trust = new Trust(ca.cert);
+  const kindAt = (host: string) =>
+    trust.judge({ chain: () => [leaf], role: { kind: "server", host } }, Date.now()).kind;
+  assertEquals(reasonOf(trust, [leaf]), "accepted");
+  assertEquals(["kv.test", "other.test"].map(kindAt), ["accepted", "refused"]);
+});
+
+Deno.test("the remembered verdicts are bounded, and a stranger adds none", () => {
+  const trust = new Trust(cert);
+  reasonOf(trust, [root]);
+  assertEquals(trust.counts.verdicts, 0);
+  for (let at = 0; at <= VERDICTS_MAX; at++) reasonOf(trust, [leaf, utf8(`${at}`)]);
+  assertEquals(trust.counts.verdicts, VERDICTS_MAX);
+});
+
+Deno.test("a check that throws refuses", () => {
+  const chain = () => {
+    throw new Error("gone");
+  };
+  assertEquals(new Trust(ca.cert).judge({ chain, role: { kind: "client" } }, Date.now()), {
+    kind: "refused",
+    reason: "Its check has failed: Error: gone",
+  });
+});
+
+Deno.test("a certificate with any changed byte is refused", () => {
+  const trust = new Trust(ca.cert);
+  for (const [at, byte] of leaf.entries()) {
+    assert(reasonOf(trust, [leaf.with(at, byte ^ 0x81)]) !== "accepted", `byte ${at}`);
+  }
+});
+
+Deno.test("a sound signature does not save an encoding for which the runtime skips the proof of the key", () => {
+  const trust = new Trust(ca.cert);
+  const [signed, algorithm, signature] = partsOf(leaf) as [Uint8Array, Uint8Array, Uint8Array];
+  const variants = {
+    "a length with a leading zero": Uint8Array.of(0x30, 0x83, 0, ...leaf.subarray(2)),
+    "a short length in the long form": sequence(
+      ...[signed, algorithm, [0x03, 0x81], signature.subarray(1)],
+    ),
+    "an open length": Uint8Array.of(0x30, 0x80, ...leaf.subarray(4), 0, 0),
+    "a byte after the end": Uint8Array.of(...leaf, 0),
+    "a further field": sequence(signed, algorithm, signature, [5, 0]),
+    "unused bits": sequence(signed, algorithm, signature.with(2, 1)),
+    "another form of the algorithm": sequence(
+      ...[signed, sequence(algorithm.subarray(2), [5, 0]), signature],
+    ),
+    "a padded version": edited(leaf, (all) => all.with(0, tagged(0xa0, tagged(0x02, [0, 2])))),
+  };
+  assertEquals(reasonOf(trust, [edited(leaf, (all) => all)]), "accepted");
+  for (const [name, der] of Object.entries(variants)) {
+    assertEquals(reasonOf(trust, [der]), "It is not well-formed DER", name);
+  }
+  const withId = edited(leaf, (all) => all.toSpliced(EXTENSIONS, 0, tagged(0x82, [0, 1])));
+  assertMatch(reasonOf(trust, [withId]), /unique identifiers/);
+});
+
+Deno.test("a chain with countless paths costs a bounded number of signatures", () => {
+  const stranger = createAuthority().key;
+  const nameOf = (level: number) =>
+    level === 0
+      ? partsOf(partsOf(root)[0]!)[SUBJECT]!
+      : sequence(tagged(0x31, sequence([6, 3, 0x55, 4, 3], tagged(0x0c, utf8(`${level}`)))));
+  const forge = (serial: number, subject: number, issuer: number) =>
+    edited(root, (all) =>
+      all.with(SERIAL, tagged(0x02, [serial]))
+        .with(SUBJECT, nameOf(subject)).with(ISSUER, nameOf(issuer)), stranger);
+  const many = (make: (at: number) => Uint8Array) =>
+    Array.from({ length: 60 }, (_, at) => make(at));
+  const chains = [
+    [[forge(1, 9, 1), ...many((at) => forge(at, 1, 0))], SEARCH_LIMITS.signaturesMax],
+    // They all certify each other, and lead nowhere.
+    [[forge(1, 9, 1), ...many((at) => forge(at, 1, 1))], 0],
+  ] as const;
+  for (const [chain, signatures] of chains) {
+    const trust = new Trust(ca.cert);
+    assertMatch(reasonOf(trust, chain), /too many certificates/);
+    assertEquals(trust.counts.signatures, signatures);
+  }
+});
+
+Deno.test("of two certificates of one CA, the valid one counts, in either order", () => {
+  const past = sequence(...["200101000000Z", "210101000000Z"].map((it) => tagged(0x17, utf8(it))));
+  const both = [edited(root, (all) => all.with(4, past)), root].map((der) =>
+    parseCertificate(der)!
+  );
+  assertMatch(reasonOf(new Trust(both.slice(0, 1)), [leaf]), /expired at 2021/);
+  for (const list of [both, both.toReversed()]) {
+    assertEquals(reasonOf(new Trust(list), [leaf]), "accepted");
+  }
+});
+
+Deno.test("a runtime without the private handle gives the chain by its public method", () => {
+  const top: Record<string, unknown> = { raw: root };
+  top.issuerCertificate = top;
+  const chainOf = (first: object) => peerChainOf({ getPeerCertificate: () => first } as never);
+  assertEquals(chainOf({ raw: leaf, issuerCertificate: top }), [leaf, root]);
+  assertEquals(chainOf({}), []);
+});
