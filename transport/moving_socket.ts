@@ -18,7 +18,7 @@ const MOVED = 0x24;
 
 /** Bounds the frames that overtake the end of the old connection: twice a full send buffer. */
 export const HELD_BYTES_MAX = 16 * 1_048_576;
-/** What a held frame costs besides its bytes. */
+/** The memory of a held frame besides its bytes. */
 const FRAME_COST_BYTES = 128;
 
 /** The side of a link. */

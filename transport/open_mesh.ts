@@ -48,7 +48,7 @@ export function dialWs(url: string, tls: DialCertificates = {}): PeerSocket {
   return dialWsWith(url, tls, {});
 }
 
-/** What a node adds to a socket that it dials. */
+/** The additions of a node to a socket that it dials. */
 export interface DialExtras extends Pick<ConnectTlsOptions, "onServer"> {
   /** Further headers of the request. */
   readonly headers?: Readonly<Record<string, string>>;

@@ -40,7 +40,7 @@ export interface ChainExpiry {
 
 /** A node's certificate and its issuers. */
 export class CertificateChain {
-  /** What a handshake carries: the runtime appends the CAs. */
+  /** The certificates of a handshake: the runtime appends the CAs. */
   readonly #sent: readonly Uint8Array[];
   /** The certificate, then each issuer that the files have; empty if it is malformed. */
   readonly #path: readonly Certificate[];

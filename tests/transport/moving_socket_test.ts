@@ -70,7 +70,7 @@ class Link {
   /** Delivers one of the waiting events, and returns whether there was any. */
   deliver(choice = 0): boolean {
     const waiting = this.ends.filter(({ inbox }) => inbox.length > 0);
-    waiting[choice % waiting.length]?.inbox.shift()!();
+    waiting[choice % waiting.length]?.inbox.shift()?.();
     return waiting.length > 0;
   }
 

@@ -11,7 +11,7 @@ import { allowsNames, hostsOf, namesHost } from "./names.ts";
 /** A peer's certificate, then its issuers up to a configured one. It may be that one itself. */
 export type Path = readonly [Certificate, ...Certificate[]];
 
-/** What a certificate must identify. A `host` of null stands for any host. */
+/** The side that a certificate must identify. A `host` of null stands for any host. */
 export type Role =
   | { readonly kind: "client" }
   | { readonly kind: "server"; readonly host: string | null };
@@ -24,7 +24,10 @@ export function faultOfForm({ version, hasUniqueIds }: Certificate): string | nu
 }
 
 /** Returns the reason why a path does not identify the role at a time, or null. */
-export function faultOfPath(path: Path, role: Role, nowMs: number): string | null {
+export function faultOfPath(
+  path: Path,
+  { role, nowMs }: { readonly role: Role; readonly nowMs: number },
+): string | null {
   return faultOfDates(path, nowMs) ?? faultOfIssuers(path) ?? faultOfUsage(path, role) ??
     faultOfHost(path[0], role) ?? faultOfConstraints(path) ?? faultOfExtensions(path);
 }

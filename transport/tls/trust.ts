@@ -24,7 +24,7 @@ export type CertificateVerdict =
   }
   | { readonly kind: "refused"; readonly reason: string };
 
-/** What a peer has shown, and what it must be. */
+/** The certificates of a peer, and its role. */
 export interface Shown {
   /** Returns its own certificate and then any others, in DER. */
   readonly chain: () => readonly Uint8Array[];
@@ -99,7 +99,7 @@ export class Trust {
     const search = new PathSearch(this.#configured, parseAll(sent));
     try {
       for (const path of search.paths([leaf])) {
-        const next = faultOfPath(path, role, nowMs);
+        const next = faultOfPath(path, { role, nowMs });
         if (next === null) return path;
         fault ??= next;
       }
