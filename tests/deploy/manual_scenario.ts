@@ -135,7 +135,7 @@ async function changeCredentials(): Promise<void> {
   for (const host of HOSTS) assertNotMatch(logOf(host), /keeps the old/);
 }
 
-/** The restarts end the links that were made with the old certificates and secret. */
+/** The restarts end the links that were made with the old secret. */
 async function upgrade(): Promise<void> {
   const tls = { ca: fileOf("pki/ca.crt") };
   await using kv = connect({ endpoints, token: fileOf("shop.token"), tls });

@@ -69,7 +69,7 @@ export class Trust {
   }
 
   #judge(chain: readonly Uint8Array[], role: Role, nowMs: number): CertificateVerdict {
-    if (chain.length === 0) return { kind: "refused", reason: "None was sent" };
+    if (chain.length === 0) return { kind: "refused", reason: "Send one of X.509 version 3" };
     const key = digestOf(chain, role);
     let known = this.#accepted.get(key);
     this.#accepted.delete(key);
