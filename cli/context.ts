@@ -74,8 +74,12 @@ export interface CliContext {
     program: readonly string[],
     options: { readonly env: Readonly<Record<string, string>>; readonly signal: AbortSignal },
   ): Promise<number>;
-  /** Revokes permissions that a node never needs, if this process runs nothing else. */
-  giveUpPermissions?(): void;
+  /**
+   * Revokes permissions that a server never needs, if this process runs nothing else.
+   *
+   * @param needs `measuresDisk`: whether it asks for the free space of its disk.
+   */
+  giveUpPermissions?(needs?: { readonly measuresDisk?: boolean }): void;
   /** Starts this program in a new process, as a node. */
   readonly spawnNode: SpawnNode;
 }

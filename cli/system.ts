@@ -56,15 +56,15 @@ function isJournal(): boolean {
 }
 
 /**
- * Revokes permissions that a node does not need. It has them if it was started with `-A`, or as a
- * compiled binary. Access to files stays: Deno cannot revoke it except for one directory. So do
- * single facts about the system that the operator has allowed by name.
+ * Revokes permissions that a server does not need. It has them if it was started with `-A`, or as a
+ * compiled binary. Deno cannot revoke a part of a permission: access to files stays, and a server
+ * that measures its disk keeps all facts about the system. So do facts that are allowed by name.
  */
-function giveUpPermissions(): void {
+function giveUpPermissions({ measuresDisk = false } = {}): void {
   const { permissions } = Deno;
   for (const name of ["run", "ffi"] as const) permissions.revokeSync({ name });
   const sys = { name: "sys" } as const;
-  if (permissions.querySync(sys).state === "granted") permissions.revokeSync(sys);
+  if (!measuresDisk && permissions.querySync(sys).state === "granted") permissions.revokeSync(sys);
 }
 
 async function runProgram(

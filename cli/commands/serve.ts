@@ -111,7 +111,7 @@ async function serveFlags(): Promise<readonly Flag[]> {
 }
 
 async function serve(invocation: Invocation): Promise<ExitCode> {
-  invocation.context.giveUpPermissions?.();
+  invocation.context.giveUpPermissions?.({ measuresDisk: true });
   const isSupervised = invocation.flags.has("supervised");
   const log = new NodeLog(invocation);
   const stop = Promise.withResolvers<"stop">();

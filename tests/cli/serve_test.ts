@@ -76,14 +76,17 @@ Deno.test("a node gives up the right to run programs, whatever it was started wi
   const system = new URL("../../cli/system.ts", import.meta.url).href;
   const program = `
     import { systemContext } from "${system}";
-    systemContext("").giveUpPermissions();
     const names = ["run", "ffi", "sys", "net", "read", "write"];
-    console.log(names.filter((name) => Deno.permissions.querySync({ name }).state === "granted"));`;
+    const isGranted = (name) => Deno.permissions.querySync({ name }).state === "granted";
+    for (const measuresDisk of [true, false]) {
+      systemContext("").giveUpPermissions({ measuresDisk });
+      console.log(names.filter(isGranted).join());
+    }`;
   const { stdout } = await new Deno.Command(Deno.execPath(), {
     args: ["eval", program],
     env: { NO_COLOR: "1" },
   }).output();
-  assertEquals(new TextDecoder().decode(stdout), '[ "net", "read", "write" ]\n');
+  assertEquals(new TextDecoder().decode(stdout), "sys,net,read,write\nnet,read,write\n");
 });
 
 Deno.test("a supervised node leaves Ctrl-C alone and stops when its input ends", async () => {

@@ -14,6 +14,7 @@ export const PERMISSIONS: readonly string[] = [
   "--allow-read",
   "--allow-write",
   "--allow-run",
+  "--allow-sys=statfs",
   "--allow-env=RAFTKV_*,NO_*,WS_*,HTTP*,http*,no_proxy,JOURNAL_STREAM,DENO_KV_*,DENO_V8_FLAGS",
 ];
 
