@@ -28,7 +28,7 @@ import type { AuthChange } from "../auth/auth_change.ts";
 import { splitCaller } from "../auth/caller.ts";
 import type { EtcdOperation } from "../etcd/txn.ts";
 import { atomicWriteBytes } from "./atomic_write.ts";
-import { type AuthCommand, type Command, requestKeyOf } from "./command.ts";
+import { type AuthCommand, type Command, requestKeyOf, type SetQuotasCommand } from "./command.ts";
 import { COMMANDS } from "./command_table.ts";
 import { rowOf, rowWithTag } from "./command_traits.ts";
 import type { Operation } from "./operation.ts";
@@ -74,6 +74,13 @@ export function decodeCommand(bytes: Uint8Array): Command {
 export function authChangeIn(payload: Uint8Array): AuthChange | null {
   const { encoded } = splitCaller(payload);
   return encoded[1] === COMMANDS.auth.tag ? (decodeCommand(encoded) as AuthCommand).change : null;
+}
+
+/** Returns the quotas that a payload records; null for any other command, which it does not decode. */
+export function quotasIn(payload: Uint8Array): SetQuotasCommand["quotas"] | null {
+  // The leader's own commands have no caller.
+  const isQuotas = payload[0] === VERSION && payload[1] === COMMANDS.set_quotas.tag;
+  return isQuotas ? (decodeCommand(payload) as SetQuotasCommand).quotas : null;
 }
 
 function sizeBytesExpected(command: Command): number {
