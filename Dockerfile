@@ -27,6 +27,7 @@ HEALTHCHECK --interval=10s --timeout=5s --start-period=1m \
     CMD ["deno", "eval", "import { get } from 'node:http'; \
     get('http://' + Deno.env.get('RAFTKV_LISTEN') + '/livez', \
     ({ statusCode }) => Deno.exit(statusCode === 200 ? 0 : 1))"]
-ENTRYPOINT ["deno", "run", "--no-prompt", "--allow-net", "--allow-read", "--allow-write", \
-    "--allow-env=RAFTKV_*,NO_COLOR,WS_*,DENO_KV_*", "--allow-sys=statfs", "/raftkv.js"]
+# Deno shows the limits of cgroups only to a program with all permissions. A node reads them, and then
+# gives up running programs and loading libraries.
+ENTRYPOINT ["deno", "run", "--no-prompt", "--allow-all", "/raftkv.js"]
 CMD ["serve"]

@@ -9,3 +9,5 @@ export { areTwoStores } from "./raft/roster.ts";
 export { appliedVersionOf, LATEST_VERSION, peerVersionOf, VERSIONS } from "./versions.ts";
 export { writeCostOf } from "./kv/commands/command_traits.ts";
 export { lacksMemory } from "./replica/learner_quota.ts";
+export { quotasIn } from "./kv/commands/command_codec.ts";
+export { quotaKeeping } from "./kv/memory/quota.ts";

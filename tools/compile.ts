@@ -11,7 +11,7 @@ import { relative, resolve } from "node:path";
 import { V8_FLAGS } from "../cli/program.ts";
 import { ROOT } from "./build_step.ts";
 import { BUNDLE, writeBundle } from "./bundle.ts";
-import { describeMissingRuntime, PERMISSIONS } from "./compile/missing_runtime.ts";
+import { describeMissingRuntime, INSTALLED_PERMISSIONS } from "./compile/missing_runtime.ts";
 import { TARGETS } from "./compile/targets.ts";
 import { usageError } from "./usage_error.ts";
 
@@ -57,7 +57,7 @@ await deno([
   "--quiet",
   // The packages of deno.json are in the bundle, as far as they are needed.
   "--no-config",
-  ...PERMISSIONS,
+  ...INSTALLED_PERMISSIONS,
   ...PASSED.string.flatMap((name) => flags[name] === undefined ? [] : [`--${name}=${flags[name]}`]),
   ...PASSED.boolean.flatMap((name) => flags[name] ? [`--${name}`] : []),
   ...target === undefined ? [] : ["--target", target],

@@ -53,13 +53,12 @@ const LEADER_MS_MAX = 60_000;
 async function cluster(invocation: Invocation): Promise<ExitCode> {
   const { flags, output, context } = invocation;
   const { readMemoryLimits } = await import("@raftkv/server/memory");
-  const isMemorySet = context.env("RAFTKV_MEMORY_BYTES") !== undefined;
   const plan = planCluster({
     nodes: flags.get("nodes"),
     ports: flags.get("ports"),
     data: flags.get("data"),
     corsOrigins: flags.all("cors-origin"),
-  }, isMemorySet ? undefined : readMemoryLimits().memoryBytes);
+  }, readMemoryLimits().memoryBytes);
   if (nodesBelow(plan.dataDir).length > 0) {
     // Loaded when needed: other commands start faster without the storage.
     const { checkPlan } = await import("./cluster/existing_members.ts");

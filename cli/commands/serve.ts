@@ -11,6 +11,7 @@ import { readInput } from "../context.ts";
 import type { Command, Flag, Invocation } from "../command.ts";
 import { BEYOND_RESTART, EXIT, type ExitCode } from "../exit_code.ts";
 import { decodeText } from "../parse/text_encoding.ts";
+import { countIn } from "../parse/units.ts";
 
 /** Runs a node until it is stopped. */
 export const serveCommand: Command = {
@@ -103,6 +104,11 @@ async function serveFlags(): Promise<readonly Flag[]> {
       summary: "stop when standard input ends, and ignore Ctrl-C; for a supervisor",
     },
     {
+      name: "memory-share",
+      value: "BYTES",
+      summary: "memory that a supervisor has found for this node; --memory-bytes overrides it",
+    },
+    {
       name: "stay",
       summary:
         "after exit codes 2 and 5 to 8, wait to be stopped; for container engines that always restart",
@@ -111,7 +117,6 @@ async function serveFlags(): Promise<readonly Flag[]> {
 }
 
 async function serve(invocation: Invocation): Promise<ExitCode> {
-  invocation.context.giveUpPermissions?.({ measuresDisk: true });
   const isSupervised = invocation.flags.has("supervised");
   const log = new NodeLog(invocation);
   const stop = Promise.withResolvers<"stop">();
@@ -146,8 +151,13 @@ async function runNode(
     readonly log: NodeLog;
   },
 ): Promise<void> {
+  const { readMemoryLimits } = await import("@raftkv/server/memory");
+  // Only a process with all permissions may read the limits of its cgroup's parents.
+  const { memoryBytes } = readMemoryLimits();
+  invocation.context.giveUpPermissions?.({ measuresDisk: true });
   const { loadNodeConfig, startNode } = await loadServer();
-  const config = loadNodeConfig(await sourcesOf(invocation));
+  const foundMemoryBytes = countIn(invocation.flags, "memory-share") ?? memoryBytes;
+  const config = { ...loadNodeConfig(await sourcesOf(invocation)), foundMemoryBytes };
   log.node = config.id;
   log.level = config.logLevel ?? "info";
   const giveUp = new AbortController();

@@ -10,15 +10,15 @@ import { describeAge } from "./backups.ts";
 import type { Finding } from "./finding.ts";
 import { CLOCK_SKEW_MS_MAX, type ClusterStatusAnswer, type HostJson } from "./json.ts";
 import { describeMemory } from "./memory.ts";
+import { HIGH_PART } from "../kv/memory/quota.ts";
 
 export type { Finding };
 
 /** Returns the findings in the status of a cluster, critical ones first. */
 export function findingsOf(status: ClusterStatusAnswer): readonly Finding[] {
   const all = [
-    ...[silentMembers, waitingLearners, versions, clocks, quota, backupFindings].flatMap((check) =>
-      check(status)
-    ),
+    ...[silentMembers, waitingLearners, versions, clocks, smallHosts, quota, backupFindings]
+      .flatMap((check) => check(status)),
     ...[certificate, credentials, disk, syncs, openPort].flatMap((check) =>
       machinesOf(status).flatMap(check)
     ),
@@ -72,7 +72,7 @@ function silentMembers({ nodes, leaderId }: ClusterStatusAnswer): readonly Findi
 function waitingLearners({ nodes, leaderId }: ClusterStatusAnswer): readonly Finding[] {
   return nodes.flatMap(({ id, url, waitsFor, quotaBytes = 0 }): readonly Finding[] => {
     if (waitsFor === "quota") {
-      const mebibytes = Number((quotaBytes / 2 ** 20).toFixed(1));
+      const mebibytes = mebibytesOf(quotaBytes);
       return [{
         kind: "quota",
         level: "warning",
@@ -152,6 +152,34 @@ function credentials({ host, nodeId }: Machine): readonly Finding[] {
       remedy: "Correct its files; the node needs no restart.",
     })),
   ];
+}
+
+function smallHosts({ memory, nodes }: ClusterStatusAnswer): readonly Finding[] {
+  const liveBytes = memory === undefined ? Infinity : memory.usedBytes - memory.historyBytes;
+  return nodes.flatMap(({ id, host }): readonly Finding[] => {
+    if (host?.fittingQuotaBytes === undefined) return [];
+    const fitting = mebibytesOf(host.fittingQuotaBytes);
+    if (liveBytes < host.fittingQuotaBytes * HIGH_PART) {
+      return [{
+        kind: "quota",
+        level: "warning",
+        problem: `${id} keeps a larger quota than the ${fitting} MiB that fit its memory.`,
+        remedy: "Restart it: the store is small enough for that quota.",
+      }];
+    }
+    return [{
+      kind: "quota",
+      level: "critical",
+      problem: `The host of ${id} is too small for the store: its memory allows a quota of ` +
+        `${fitting} MiB. The node keeps a larger one, and may run out of memory.`,
+      remedy: "Restart it with more memory, or delete keys until the store takes less than " +
+        `${mebibytesOf(host.fittingQuotaBytes * HIGH_PART)} MiB.`,
+    }];
+  });
+}
+
+function mebibytesOf(bytes: number): number {
+  return Number((bytes / 2 ** 20).toFixed(1));
 }
 
 function quota({ memory, nodes }: ClusterStatusAnswer): readonly Finding[] {

@@ -6,12 +6,13 @@
 
 import { PendingMap } from "../pending_map.ts";
 import { INDEX_ZERO, type LogIndex, type Term } from "../raft/ids.ts";
+import type { Reporting } from "./options.ts";
 import type { Admission, StateMachine } from "./state_machine.ts";
 
 /** The quota of a replica, and the memory that its appended commands will take. */
 export class MemoryGate {
   readonly #machine: StateMachine<unknown>;
-  readonly #ownQuotaBytes: number;
+  readonly #own: Pick<Reporting, "quotaBytes">;
   #term: Term | null = null;
   #appliedIndex: LogIndex = INDEX_ZERO;
   /** The last entry that the log had when this node began to lead. */
@@ -20,15 +21,15 @@ export class MemoryGate {
   readonly #pending = new PendingMap<LogIndex, { readonly growthBytes: number }>();
   #pendingBytes = 0;
 
-  /** @param ownQuotaBytes The largest state that this node has memory for. */
-  constructor(machine: StateMachine<unknown>, ownQuotaBytes = Infinity) {
+  /** @param own The quota of this node, which may change. */
+  constructor(machine: StateMachine<unknown>, own: Pick<Reporting, "quotaBytes"> = {}) {
     this.#machine = machine;
-    this.#ownQuotaBytes = ownQuotaBytes;
+    this.#own = own;
   }
 
   /** The smallest quota of this node and of those in the state, or infinity. */
   get quotaBytes(): number {
-    return Math.min(this.#ownQuotaBytes, this.#machine.quotaBytes ?? Infinity);
+    return Math.min(this.#own.quotaBytes || Infinity, this.#machine.quotaBytes ?? Infinity);
   }
 
   /** Notes that this node leads. */

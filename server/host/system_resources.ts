@@ -7,6 +7,7 @@
 import process from "node:process";
 import { getHeapStatistics } from "node:v8";
 import { isOutOfFiles } from "@raftkv/storage";
+import { cgroupLimitBytes } from "./cgroup.ts";
 import type { MemoryLimits, Resources } from "./host.ts";
 
 /** The resources of this process. */
@@ -20,17 +21,42 @@ export const systemResources: Resources = {
   freeDescriptors,
 };
 
-/** V8 limits its heap to a little more than half of the memory that Deno finds in cgroup or machine. */
+/**
+ * V8 limits its heap to a little more than half of the machine's memory, or with DENO_USE_CGROUPS of the
+ * cgroup's.
+ */
 const MEMORY_PER_HEAP = 1.75;
 
-/** Returns the limits of this process. Without `--allow-sys` it infers the memory from the heap's limit. */
+/**
+ * Returns the limits of this process, as far as its permissions show them. With all it sees its cgroup
+ * and the parents, and with `--allow-sys=systemMemoryInfo` only its own cgroup. Without that it infers
+ * the memory from the heap's limit.
+ */
 export function readMemoryLimits(): MemoryLimits {
   const heapBytes = getHeapStatistics().heap_size_limit;
-  const { state } = Deno.permissions.querySync({ name: "sys", kind: "systemMemoryInfo" });
-  const memoryBytes = state === "granted"
-    ? Math.min(Deno.systemMemoryInfo().total, process.constrainedMemory() || Infinity)
-    : Math.floor(heapBytes * MEMORY_PER_HEAP);
+  if (!isGranted({ name: "sys", kind: "systemMemoryInfo" })) {
+    return { memoryBytes: Math.floor(heapBytes * MEMORY_PER_HEAP), heapBytes };
+  }
+  const memoryBytes = Math.min(
+    Deno.systemMemoryInfo().total,
+    process.constrainedMemory() || Infinity,
+    // Without the permission to read, Deno would ask on the terminal.
+    isGranted({ name: "read" }) ? cgroupLimitBytes(readKernelFile) : Infinity,
+  );
   return { memoryBytes, heapBytes };
+}
+
+function isGranted(permission: Deno.PermissionDescriptor): boolean {
+  return Deno.permissions.querySync(permission).state === "granted";
+}
+
+/** Deno opens /proc and /sys only for a program that has all permissions. */
+function readKernelFile(path: string): string {
+  try {
+    return Deno.readTextFileSync(path);
+  } catch {
+    return "";
+  }
 }
 
 /** Counts by opening files: the runtime tells the limit only to programs that have all permissions. */

@@ -41,6 +41,16 @@ export interface StoreGauges {
   readonly socketWatches: number;
 }
 
+/** The quota of a node. */
+export interface QuotaGauges {
+  /** The quota that it reports. */
+  readonly bytes: number;
+  /** The quota that fits its memory. */
+  readonly fittingBytes: number;
+  /** Whether it reports more than that, because of the store's size. */
+  readonly isRaised: boolean;
+}
+
 /** The counters of one node. */
 export class Monitor implements RequestLog {
   readonly fsync = new Histogram();
@@ -58,6 +68,7 @@ export class Monitor implements RequestLog {
   /** Returns the status of the node's machine as JSON, for its peers. */
   hostReport: (() => string) | null = null;
   store: (() => StoreGauges) | null = null;
+  quota: QuotaGauges | null = null;
   /** Null if the node writes no backups. */
   backups: (() => BackupState) | null = null;
   readonly #routes = new Map<string, Map<string, RouteMonitor>>();

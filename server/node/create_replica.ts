@@ -50,7 +50,9 @@ export function createReplica<Result>(parts: ReplicaSources<Result>): Replica<Re
     readsProposalIds: (peer) => versionOf(peer) >= VERSIONS.proposalIds.peer,
     reporting: {
       stateVersion: config.clusterVersionMax ?? STATE_VERSIONS.latest,
-      quotaBytes: config.quotaBytes ?? 0,
+      get quotaBytes() {
+        return monitor.quota?.bytes ?? config.quotaBytes ?? 0;
+      },
       isUnderstoodBy: (peer) => versionOf(peer) >= VERSIONS.deadlines.peer,
       backupsFor: (version) => version < STATE_VERSIONS.etcd ? null : monitor.backups?.() ?? null,
       hostFor: (version) => version < STATE_VERSIONS.etcd ? null : monitor.hostReport?.() ?? null,

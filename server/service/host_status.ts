@@ -31,6 +31,7 @@ export function hostStatusOf({ host, monitor, guard, isShortOfRoom }: KvService)
     ...certificate === null ? {} : { certificate },
     ...disk === null ? {} : { disk: { ...disk, boundBytes } },
     ...syncMs === null ? {} : { syncMs },
+    ...monitor.quota?.isRaised ? { fittingQuotaBytes: monitor.quota.fittingBytes } : {},
   };
 }
 

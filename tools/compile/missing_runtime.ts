@@ -7,14 +7,20 @@
 
 import { V8_FLAGS } from "../../cli/program.ts";
 
-/** Permissions of the command line, as `deno run` takes them. */
+/**
+ * Permissions of the binary and the npm package. Deno shows the limits of a cgroup's parents only to a
+ * program that has all. A node reads them, and then gives up what it does not need.
+ */
+export const INSTALLED_PERMISSIONS: readonly string[] = ["--no-prompt", "--allow-all"];
+
+/** The fewest permissions with which every command works, as `deno run` takes them. */
 export const PERMISSIONS: readonly string[] = [
   "--no-prompt",
   "--allow-net",
   "--allow-read",
   "--allow-write",
   "--allow-run",
-  "--allow-sys=statfs",
+  "--allow-sys=statfs,systemMemoryInfo",
   "--allow-env=RAFTKV_*,NO_*,WS_*,HTTP*,http*,no_proxy,JOURNAL_STREAM,DENO_KV_*,DENO_V8_FLAGS",
 ];
 

@@ -60,7 +60,7 @@ export class Cluster implements AsyncDisposable {
   }
 
   /** Starts a node that joins the others, as the replacement of `replaces` if given. */
-  join(replaces?: ServedNode): ServedNode {
+  join(replaces?: ServedNode, flags: readonly string[] = []): ServedNode {
     const taken = new Set(this.urls);
     const url = this.#ports.numbers.map((port) => `http://127.0.0.1:${port}`)
       .find((each) => !taken.has(each)) ?? "";
@@ -69,7 +69,7 @@ export class Cluster implements AsyncDisposable {
     const dataDir = Deno.makeTempDirSync({ dir: this.#directory });
     const node = new ServedNode({ id: `at ${url}`, url, dataDir, origin, flags: this.#flags });
     this.#nodes = [...this.#nodes, node];
-    node.start();
+    node.start(flags);
     return node;
   }
 

@@ -9,7 +9,7 @@ import { V8_FLAGS } from "../../cli/program.ts";
 import project from "../../package.json" with { type: "json" };
 import { step } from "../build_step.ts";
 import { writeBundle } from "../bundle.ts";
-import { PERMISSIONS } from "../compile/missing_runtime.ts";
+import { INSTALLED_PERMISSIONS } from "../compile/missing_runtime.ts";
 
 const SOURCES = {
   "launch.mjs": new URL("./launch.ts", import.meta.url),
@@ -18,7 +18,7 @@ const SOURCES = {
 
 const LAUNCHER = `#!/usr/bin/env node
 import { launch } from "./launch.mjs";
-launch(${JSON.stringify(PERMISSIONS)}, ${JSON.stringify(V8_FLAGS)});
+launch(${JSON.stringify(INSTALLED_PERMISSIONS)}, ${JSON.stringify(V8_FLAGS)});
 `;
 
 /** Writes the files of the package, and returns its own fields of `package.json`. */

@@ -40,7 +40,7 @@ const HOST = "127.0.0.1";
 /**
  * Plans the nodes `n1`, `n2`, … on this machine.
  *
- * @param memoryBytes The memory that they share. Without it, each follows its own settings.
+ * @param memoryBytes The memory that they share. Without it, each finds its own.
  * @throws {UsageError} if a flag is wrong, or two contradict each other
  */
 export function planCluster(flags: ClusterFlags, memoryBytes?: number): ClusterPlan {
@@ -54,7 +54,7 @@ export function planCluster(flags: ClusterFlags, memoryBytes?: number): ClusterP
   const cluster = members.map(({ id, url }) => `${id}=${url}`).join(",");
   const share = memoryBytes === undefined
     ? []
-    : ["--memory-bytes", `${Math.floor(memoryBytes / members.length)}`];
+    : ["--memory-share", `${Math.floor(memoryBytes / members.length)}`];
   const cors = flags.corsOrigins?.length ? ["--cors-origin", flags.corsOrigins.join(",")] : [];
   const nodes = members.map(({ id, listen, url }) => {
     const data = `${dataDir}/${id}`;

@@ -309,6 +309,8 @@ export const CLUSTER_SHAPES = {
     disk: "Disk?",
     /** The typical time of a sync in the last five minutes; left out after few syncs. */
     syncMs: "number?",
+    /** The quota that fits its memory; left out unless it keeps a larger one for the store. */
+    fittingQuotaBytes: "integer?",
   },
   CertificateExpiry: {
     /** The subject of the certificate. */

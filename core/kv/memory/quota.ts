@@ -13,7 +13,7 @@ const HISTORY_PART_MIN = 1 / 32;
 const HISTORY_PART_MAX = 1 / 4;
 
 /** The part of a quota from which live data cause warnings. */
-const HIGH_PART = 0.8;
+export const HIGH_PART = 0.8;
 
 /** The largest part of a quota that replies count for. */
 const REPLIES_PART_MAX = 1 / 4;
@@ -40,6 +40,17 @@ export function historyBytesMaxOf(usage: MemoryUsage, quotaBytes: number): numbe
   );
   return Math.max(bytes, quotaBytes * HISTORY_PART_MIN);
 }
+
+/**
+ * Returns a quota under which an existing store keeps working: the given one, unless the store would be
+ * nearly full. Otherwise the store takes two thirds of it, so that replies alone cannot fill it.
+ */
+export function quotaKeeping(usage: MemoryUsage, quotaBytes: number): number {
+  const liveBytes = liveBytesOf(usage, quotaBytes);
+  return liveBytes < quotaBytes * HIGH_PART ? quotaBytes : Math.ceil(1.5 * liveBytes / MIB) * MIB;
+}
+
+const MIB = 2 ** 20;
 
 /** Returns the memory of a store as operators see it. */
 export function memoryJsonOf(usage: MemoryUsage, quotaBytes: number): MemoryJson {

@@ -57,7 +57,7 @@ Deno.test("the default quota fits memory and heap, and a small one shortens the 
 });
 
 Deno.test("the nodes of a local cluster share the memory", () => {
-  assertEquals(planCluster({}, 3_000).nodes[0]!.args.slice(-2), ["--memory-bytes", "1000"]);
+  assertEquals(planCluster({}, 3_000).nodes[0]!.args.slice(-2), ["--memory-share", "1000"]);
 });
 
 Deno.test("concurrent writes stop at the quota, after a warning, and go on after a delete", async () => {

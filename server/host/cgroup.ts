@@ -1,0 +1,89 @@
+/**
+ * The memory limit of a process by Linux's control groups, version 1 or 2. The limit of a parent applies
+ * to all groups below it.
+ *
+ * @module
+ */
+
+/** Returns the text of a file; empty if it cannot be read. */
+export type ReadText = (path: string) => string;
+
+/** Returns the smallest limit of the process's cgroup and its visible parents, or infinity. */
+export function cgroupLimitBytes(read: ReadText): number {
+  const groups = read("/proc/self/cgroup").split("\n").map((line) => {
+    const [id, controllers = "", ...path] = line.split(":");
+    return { id, controllers: controllers.split(","), path: path.join(":") };
+  });
+  // A machine may use both versions. The memory controller then belongs to the first.
+  const v1 = groups.find(({ controllers }) => controllers.includes("memory"));
+  const own = v1 ?? groups.find(({ id }) => id === "0");
+  if (own === undefined) return Infinity;
+  const version = v1 === undefined ? V2 : V1;
+  const texts = mountsOf(version, read("/proc/self/mountinfo"))
+    .flatMap((mount) => directoriesOf(own.path, mount))
+    .flatMap((directory) => version.limitsIn((name) => read(`${directory}/${name}`)));
+  // "max" is no number, and a missing file is 0.
+  return Math.min(...texts.map(Number).filter((bytes) => bytes > 0));
+}
+
+/** The differences between the versions. */
+interface Version {
+  readonly usualPoint: string;
+  readonly isMount: (type: string, options: readonly string[]) => boolean;
+  /** Returns the limits in the files of one group. */
+  readonly limitsIn: (read: ReadText) => readonly string[];
+}
+
+const V1: Version = {
+  usualPoint: "/sys/fs/cgroup/memory",
+  isMount: (type, options) => type === "cgroup" && options.includes("memory"),
+  limitsIn: (read) => [
+    read("memory.limit_in_bytes"),
+    // This includes the parents that a container does not see.
+    /^hierarchical_memory_limit (\d+)$/m.exec(read("memory.stat"))?.[1] ?? "",
+  ],
+};
+
+const V2: Version = {
+  usualPoint: "/sys/fs/cgroup",
+  isMount: (type) => type === "cgroup2",
+  // Above memory.high the kernel all but stops a process whose memory it cannot reclaim.
+  limitsIn: (read) => [read("memory.max"), read("memory.high")],
+};
+
+/** A directory that shows a group and those below it. */
+interface Mount {
+  readonly group: string;
+  readonly point: string;
+}
+
+/** Reads the format of proc_pid_mountinfo(5). */
+function mountsOf({ isMount, usualPoint }: Version, mountinfo: string): readonly Mount[] {
+  const mounts = mountinfo.split("\n").flatMap((line) => {
+    const fields = line.split(" ").map(unescaped);
+    const [, , , group = "", point = ""] = fields;
+    const [type = "", , options = ""] = fields.slice(fields.indexOf("-") + 1);
+    return isMount(type, options.split(",")) ? [{ group, point }] : [];
+  });
+  return mounts.length > 0 ? mounts : [{ group: "/", point: usualPoint }];
+}
+
+function unescaped(field: string): string {
+  return field.replace(/\\([0-7]{3})/g, (_, octal) => String.fromCharCode(parseInt(octal, 8)));
+}
+
+/**
+ * Returns the directories of a group and of its parents. A container may see its group under the path
+ * that the host uses, and have only that group mounted: the mount point is always among them.
+ */
+function directoriesOf(path: string, { group, point }: Mount): readonly string[] {
+  const [names, above] = [namesOf(path), namesOf(group)];
+  const isBelow = above.every((name, at) => name === names[at]);
+  const below = names.slice(above.length);
+  if (!isBelow || below.includes("..")) return [point];
+  return [point, ...below.map((_, at) => [point, ...below.slice(0, at + 1)].join("/"))];
+}
+
+function namesOf(path: string): readonly string[] {
+  return path.split("/").filter((name) => name !== "");
+}

@@ -1,0 +1,93 @@
+/**
+ * The quota that a node reports. A default quota that has become too small for the existing store would
+ * stop the writes of the whole cluster, so the node then reports more than its memory allows.
+ *
+ * It never reports more than the cluster has recorded for it. So no restart raises the quota, and a store
+ * that has filled its default quota stays full.
+ *
+ * @module
+ */
+
+import { quotaKeeping, quotasIn } from "@raftkv/core/internal";
+import type { KvStateMachine } from "@raftkv/core/kv";
+import type { KvService } from "../service/kv_service.ts";
+import type { NodeServiceOptions } from "./node_service.ts";
+
+/** Dependencies of the quota. */
+interface OwnQuotaOptions extends Pick<NodeServiceOptions<unknown>, "config" | "recovered"> {
+  readonly machine: KvStateMachine;
+}
+
+/** The quota of one process. It changes at most once, when the node has caught up. */
+export class OwnQuota {
+  /** The quota that fits the node's memory, or that the operator has set. */
+  readonly fittingBytes: number;
+  readonly #service: KvService;
+  readonly #machine: KvStateMachine;
+  #bytes: number;
+  #phase: "behind" | "reading" | "settled";
+
+  constructor(service: KvService, options: OwnQuotaOptions) {
+    const { quotaBytes = 0, heapQuotaBytes } = options.config;
+    this.#service = service;
+    this.#machine = options.machine;
+    this.fittingBytes = quotaBytes;
+    // Until it has replayed its log or installed a snapshot, the node does not know the store's size.
+    this.#bytes = heapQuotaBytes === undefined ? quotaBytes : Math.max(
+      quotaBytes,
+      recordedBytes(service, options) ?? (hasVoted(service) ? heapQuotaBytes : 0),
+    );
+    this.#phase = this.#bytes > quotaBytes ? "behind" : "settled";
+  }
+
+  /** The quota to report; 0 for none. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** Whether the node has found the store too large for its memory. */
+  get isRaised(): boolean {
+    return this.#phase === "settled" && this.#bytes > this.fittingBytes;
+  }
+
+  /** Follows the replica. */
+  onTurn(): void {
+    if (this.#phase !== "behind") return;
+    const service = this.#service;
+    if (service.isStopping || service.status().leaderId === null) return;
+    this.#phase = "reading";
+    service.readThen({ consistency: "linearizable" }, LIMIT, {
+      resolve: () => {
+        this.#phase = "settled";
+        this.#bytes = Math.min(this.#bytes, quotaKeeping(this.#machine.memory, this.fittingBytes));
+      },
+      reject: () => void (this.#phase = "behind"),
+    });
+  }
+}
+
+const LIMIT = { timeoutMs: 5_000 };
+
+/** Returns the node's last quota in its log or snapshot. */
+function recordedBytes(
+  service: KvService,
+  { machine, recovered }: OwnQuotaOptions,
+): number | undefined {
+  const { appliedIndex } = service.status();
+  let { quotas } = machine;
+  for (const entry of recovered()) {
+    if (entry.index <= appliedIndex || !("payload" in entry) || entry.kind !== "command") continue;
+    quotas = quotasIn(entry.payload) ?? quotas;
+  }
+  return quotas.find(({ id }) => id === service.nodeId)?.bytes;
+}
+
+/**
+ * Whether the node was a voter before this start. Its quota may not be recorded: after an early release,
+ * a restore or the loss of its snapshot. A learner without a recorded quota is new, or waits for memory.
+ */
+function hasVoted(service: KvService): boolean {
+  const { learners, members } = service.membership().configuration;
+  const isVoter = members.some(({ id }) => id === service.nodeId && !learners.includes(id));
+  return isVoter && service.status().lastIndex > 0;
+}
