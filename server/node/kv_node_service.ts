@@ -40,6 +40,7 @@ import { WebSocketConnections } from "../websocket/websocket_connections.ts";
 import { ClusterVersion } from "./cluster_version.ts";
 import { AuditLog } from "../auth/audit_log.ts";
 import { AuthTasks } from "./auth_tasks.ts";
+import { OwnQuota } from "./own_quota.ts";
 import { Guard } from "../auth/guard.ts";
 import { majorityDateMs } from "../auth/majority_date.ts";
 import { callerOf } from "../http/middleware.ts";
@@ -73,6 +74,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
   readonly auditLog: AuditLog | null;
   readonly monitor: Monitor;
   readonly #authTasks: AuthTasks;
+  readonly #quota: OwnQuota;
   readonly #backups: ScheduledBackups | null;
   readonly #options: KvNodeServiceOptions;
   readonly #version: ClusterVersion;
@@ -122,6 +124,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     machine.onAudited = (applied) => this.auditLog?.addCommand(applied);
     this.#authTasks = new AuthTasks(this, options);
     this.monitor = options.monitor;
+    this.monitor.quota = this.#quota = new OwnQuota(this, options);
     this.#feedMonitor(machine);
     this.#backups = this.#startBackups();
     if (config.logLevel === "debug") logRequests(this, machine, options.onEvent);
@@ -354,6 +357,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     const memoryEvent = this.#memoryObserver.observe(this.memory, nowMs);
     if (memoryEvent !== null) this.#options.onEvent(memoryEvent);
     this.#authTasks.onTurn(this.#version.outdatedMembers);
+    this.#quota.onTurn();
     this.#version.onTurn();
     this.#kvConnect.watches.onTurn();
     this.#etcd.onTurn();
