@@ -11,3 +11,11 @@ export { writeCostOf } from "./kv/commands/command_traits.ts";
 export { lacksMemory } from "./replica/learner_quota.ts";
 export { quotasIn } from "./kv/commands/command_codec.ts";
 export { quotaKeeping } from "./kv/memory/quota.ts";
+export {
+  fateOf,
+  Footprint,
+  type HistoryFate,
+  isMuchShorter,
+  isOverLimit,
+  REVISIONS_SLACK,
+} from "./kv/memory/history_room.ts";

@@ -10,7 +10,7 @@ import { Histogram } from "./prometheus.ts";
 import { RecentEvents } from "./recent_events.ts";
 import { type RequestLog, RouteMonitor } from "./route_monitor.ts";
 import { Sampler } from "./sampler.ts";
-import type { MemoryUsage } from "@raftkv/core/kv";
+import type { MemoryUsage, RetentionPolicy } from "@raftkv/core/kv";
 import type { BackupState } from "@raftkv/core/raft";
 import type { Clock, Host } from "../host/host.ts";
 
@@ -21,6 +21,7 @@ export interface NodeGauges {
   readonly pendingRequests: number;
   readonly dataDirectory: string | null;
   readonly snapshotLogBytesMin: number;
+  readonly retention: RetentionPolicy;
   /** The certificate of the chain that expires first; null without TLS. */
   readonly certificate: ChainExpiry | null;
   /** The credentials whose new files the node cannot use. */

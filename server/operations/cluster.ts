@@ -12,7 +12,7 @@ import {
   type TakenSnapshotAnswer,
 } from "@raftkv/core/api";
 import type { MemberStatus } from "@raftkv/core/replica";
-import { hostStatusOf } from "../service/host_status.ts";
+import { hostStatusOfMember } from "../service/host_status.ts";
 import { clusterBackups } from "../service/cluster_backups.ts";
 import type { KvService } from "../service/kv_service.ts";
 import { waitOf } from "../service/learner_waits.ts";
@@ -105,7 +105,7 @@ function nodeStatus(
   const waiting = waitsFor === undefined ? {} : { waitsFor };
   if (status === null) return { id, url, reachable: false, ...waiting };
   const report = service.reports.get(id);
-  const host = id === service.nodeId ? hostStatusOf(service) : JSON.parse(report?.host ?? "null");
+  const host = hostStatusOfMember(service, id);
   return {
     id,
     url,

@@ -5,9 +5,12 @@
  */
 
 import { type NodeAnswer, RIGHTS, type SamplesAnswer } from "@raftkv/core/api";
+import { isOverLimit } from "@raftkv/core/internal";
 import type { Caller } from "@raftkv/core/kv";
 import type { Guard } from "../auth/guard.ts";
 import { roleJson } from "../json/auth_json.ts";
+import { hostStatusOfMember } from "../service/host_status.ts";
+import type { KvService } from "../service/kv_service.ts";
 import { operation } from "./operation.ts";
 
 /** Describes the node. */
@@ -16,7 +19,8 @@ export const node = operation("node", {
   call: () => ({
     kind: "node",
     needs: { kind: "token" },
-    respond: ({ host, events: { revision, compactRevision }, monitor, guard }, caller) => {
+    respond: (service, caller) => {
+      const { host, events: { revision, compactRevision }, monitor, guard } = service;
       const response: NodeAnswer = {
         revision,
         compactRevision,
@@ -24,11 +28,25 @@ export const node = operation("node", {
         idleMs: monitor.idleMs,
         permissions: permissionsOf(guard, caller),
         events: monitor.recentEvents.all,
+        ...historyOf(service),
       };
       return { json: JSON.stringify(response) };
     },
   }),
 });
+
+function historyOf(service: KvService): Pick<NodeAnswer, "history"> {
+  const { leaderId } = service.status();
+  const retention = leaderId === null
+    ? undefined
+    : hostStatusOfMember(service, leaderId)?.retention;
+  if (retention === undefined) return {};
+  const { memory, events: { revision, compactRevision } } = service;
+  const revisions = revision - compactRevision;
+  return {
+    history: { retention, memory, isOverLimit: isOverLimit({ retention, memory, revisions }) },
+  };
+}
 
 /** Returns rates and latencies. */
 export const samples = operation("samples", {

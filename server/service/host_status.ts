@@ -6,6 +6,7 @@
  */
 
 import type { HostJson } from "@raftkv/core/api";
+import type { NodeId } from "@raftkv/core/raft";
 import type { NodeGauges } from "../monitor/monitor.ts";
 import type { KvService } from "./kv_service.ts";
 
@@ -28,11 +29,18 @@ export function hostStatusOf({ host, monitor, guard, isShortOfRoom }: KvService)
     isReachable,
     shortOfRoom: isShortOfRoom,
     lacks: isReachable ? lacks : [],
+    retention: isShortOfRoom ? { ...node.retention, bytesMax: 0 } : node.retention,
     ...certificate === null ? {} : { certificate },
     ...disk === null ? {} : { disk: { ...disk, boundBytes } },
     ...syncMs === null ? {} : { syncMs },
     ...monitor.quota?.isRaised ? { fittingQuotaBytes: monitor.quota.fittingBytes } : {},
   };
+}
+
+/** Returns the last status of a member's machine; null if it has reported none. */
+export function hostStatusOfMember(service: KvService, id: NodeId): HostJson | null {
+  if (id === service.nodeId) return hostStatusOf(service);
+  return JSON.parse(service.reports.get(id)?.host ?? "null");
 }
 
 /** Returns the space that log and snapshots may need: the rule of docs/deployment.md, Sizing. */

@@ -24,6 +24,8 @@ export const CLUSTER_OPERATIONS = {
       permissions: "Permissions",
       /** The latest events since the node started, oldest first. */
       events: "Event[]",
+      /** The room of the history; left out while the node does not know the leader's limits. */
+      history: "HistoryRoom?",
     },
   },
   samples: {
@@ -290,6 +292,22 @@ export const CLUSTER_SHAPES = {
     /** `high` from 80% of the quota without the history; `full` while the store refuses to grow. */
     level: "'ok' | 'high' | 'full'",
   },
+  Retention: {
+    /** The age at which history is compacted. */
+    ageMsMax: "integer",
+    /** The most revisions. */
+    revisionsMax: "integer",
+    /** The most memory; the quota may allow less. It is 0 while the disk is full. */
+    bytesMax: "integer",
+  },
+  HistoryRoom: {
+    /** The limits of the leader. */
+    retention: "Retention",
+    /** The memory of the node's store. */
+    memory: "Memory",
+    /** Whether the history is too large or too long, so that the leader compacts it. */
+    isOverLimit: "boolean",
+  },
   Host: {
     /** Its wall clock, in milliseconds since 1970. */
     timeMs: "integer",
@@ -311,6 +329,8 @@ export const CLUSTER_SHAPES = {
     syncMs: "number?",
     /** The quota that fits its memory; left out unless it keeps a larger one for the store. */
     fittingQuotaBytes: "integer?",
+    /** The history that it keeps when it leads; left out by earlier releases. */
+    retention: "Retention?",
   },
   CertificateExpiry: {
     /** The subject of the certificate. */

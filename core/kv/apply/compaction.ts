@@ -15,6 +15,7 @@ import { RevisionTimes } from "../mvcc/revision_times.ts";
 import type { StoredRecord } from "../records/stored_record.ts";
 import type { KvState } from "../state.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
+import { REVISIONS_SLACK } from "../memory/history_room.ts";
 import { historyBytesMaxOf } from "../memory/quota.ts";
 import { memoryUsageOf } from "../memory/usage.ts";
 
@@ -124,8 +125,7 @@ export function compactionDue(
   const { policy, time } = now;
   const { revision, compactRevision, marks, clock } = state;
   const kept = revision - compactRevision;
-  // A tenth more than the limit, so that it is not one compaction for each write.
-  const byCount = kept > policy.revisionsMax * 1.1 ? revision - policy.revisionsMax : 0;
+  const byCount = kept > policy.revisionsMax * REVISIONS_SLACK ? revision - policy.revisionsMax : 0;
   const oldMs = clock.at(time) - policy.ageMsMax;
   // etcd's clients watch from the revision that they have read, also in an idle store.
   const idleMax = state.version < STATE_VERSIONS.etcd ? revision : revision - 1;

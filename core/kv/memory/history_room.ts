@@ -1,0 +1,79 @@
+/**
+ * Predicts what a leader's compaction leaves of the history after a change of many keys. It follows
+ * `compactionDue` and `memoryUsageOf`, and knows only what `/v1/node` says.
+ *
+ * @module
+ */
+
+import type { TypeOf } from "../../api/shape.ts";
+import { OVERHEAD_BYTES } from "./overhead.ts";
+import { historyBytesMaxOf } from "./quota.ts";
+
+/** The history of a node's store, with the leader's limits. */
+export interface HistoryState extends Pick<TypeOf<"HistoryRoom">, "retention" | "memory"> {
+  /** The number of revisions that it has. */
+  readonly revisions: number;
+}
+
+/** The effect of writes on the memory. */
+export class Footprint {
+  /** The revisions that they take. */
+  revisions = 0;
+  /** The growth of the history, without that for the revisions themselves. */
+  historyBytes = 0;
+  /** The growth of the present keys and values; negative if they shrink. */
+  liveBytes = 0;
+
+  /** Adds the write of a key. A value's size is null where the key does not exist. */
+  add(keyBytes: number, values: { readonly before: number | null; readonly after: number | null }) {
+    const { string, treeKey, versionList, version } = OVERHEAD_BYTES;
+    const sizeOf = (valueBytes: number | null) =>
+      valueBytes === null ? 0 : 2 * keyBytes + valueBytes + RECORD_HEADER_BYTES + treeKey;
+    this.liveBytes += sizeOf(values.after) - sizeOf(values.before);
+    this.historyBytes += keyBytes + string;
+    if (values.before !== null) this.historyBytes += sizeOf(values.before) + versionList + version;
+  }
+}
+
+/** The lengths, revisions and version of a typical record. */
+const RECORD_HEADER_BYTES = 14;
+/** A revision in the change log, and its date. */
+const REVISION_BYTES = OVERHEAD_BYTES.revision + Float64Array.BYTES_PER_ELEMENT;
+
+/** The leader compacts by number only a tenth above the limit, so that not each write causes that. */
+export const REVISIONS_SLACK = 1.1;
+
+/**
+ * The fate of a history. `shortened` loses many of its earlier revisions. A leader halves the revisions
+ * until they fit, so that it may lose a change of several revisions, too. `lost` loses the change.
+ */
+export type HistoryFate = "kept" | "shortened" | "lost";
+
+/** Returns the fate of a history after a change. */
+export function fateOf(state: HistoryState, change: Footprint): HistoryFate {
+  const { revisions, retention: { revisionsMax }, memory } = state;
+  const ownBytes = change.historyBytes + change.revisions * REVISION_BYTES;
+  const bytesMax = bytesMaxOf(state, change.liveBytes);
+  const isTooLong = revisions + change.revisions > revisionsMax * REVISIONS_SLACK;
+  if (ownBytes > bytesMax || (isTooLong && change.revisions > revisionsMax)) return "lost";
+  const isShortened = memory.historyBytes + ownBytes > bytesMax ||
+    (isTooLong && isMuchShorter(revisionsMax - change.revisions, revisions));
+  return isShortened && revisions > 0 ? "shortened" : "kept";
+}
+
+/** Whether the revisions that are left of a history are fewer than any write of a busy store may leave. */
+export function isMuchShorter(left: number, revisions: number): boolean {
+  return left < 0.75 * revisions;
+}
+
+/** Whether the leader compacts the history because of its size or length. */
+export function isOverLimit(state: HistoryState): boolean {
+  return state.revisions > 0 && (state.memory.historyBytes > bytesMaxOf(state, 0) ||
+    state.revisions > state.retention.revisionsMax * REVISIONS_SLACK);
+}
+
+function bytesMaxOf({ retention, memory }: HistoryState, growthBytes: number): number {
+  const records = memory.usedBytes - memory.historyBytes + growthBytes;
+  const usage = { records, history: 0, replies: 0, leases: 0, auth: 0 };
+  return Math.min(retention.bytesMax, historyBytesMaxOf(usage, memory.quotaBytes));
+}
