@@ -114,6 +114,18 @@ export const DATA_STEPS: Steps = {
     assertEquals((await node.client.get("many/100/0"))?.value, "newer");
   },
 
+  async "the undo of a deletion is offered only while the history has it"({ node, page, show }) {
+    await node.client.put("brief/a", 1);
+    await show("keys?prefix=brief/");
+    await page.click("Delete folder…");
+    await page.fill("Type delete to confirm", "delete");
+    await page.click("Delete");
+    await page.shows("dialog", /See or undo the deletion/);
+    await node.client.compact((await node.client.revisionAt({})).revision);
+    await page.shows("dialog", /The history has not kept this change/);
+    await page.click("Close");
+  },
+
   async "a rollback to a time before the history says so"({ page, show }) {
     await show("keys?prefix=flags/");
     await page.click("Roll back…");

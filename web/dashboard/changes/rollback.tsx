@@ -21,6 +21,7 @@ import { Dialog } from "../ui/dialog.tsx";
 import { Choice, DurationField, type FormFields, secondsIn } from "../ui/form.tsx";
 import { useBulk } from "../ui/use_bulk.tsx";
 import { ChangeTag } from "./change_row.tsx";
+import { UndoOffer } from "./undo_offer.tsx";
 
 const LISTED_KEYS = 20;
 const TARGETS = { ago: "A time", revision: "A revision" };
@@ -90,7 +91,11 @@ function Plan(
   if (result !== null) {
     return (
       <Dialog key="done" title={`Restored ${counted(result.restored, "key")}`} onClose={onClose}>
-        <p>To undo this, roll back to revision {grouped(revision)}.</p>
+        <p>
+          <UndoOffer to={revision} until={result.revision}>
+            To undo this, roll back to revision {grouped(revision)}.
+          </UndoOffer>
+        </p>
         <Skipped keys={result.skipped} />
       </Dialog>
     );

@@ -8,6 +8,7 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { deletePrefix, type PrefixDeleted } from "@raftkv/client/bulk";
 import { read, send } from "../api/store.ts";
+import { UndoOffer } from "../changes/undo_offer.tsx";
 import { counted, grouped } from "../format.ts";
 import { hrefOf } from "../route.ts";
 import { Dialog } from "../ui/dialog.tsx";
@@ -37,7 +38,11 @@ export function DeleteFolder(
       <Dialog key="done" title={`Deleted ${counted(deleted, "key")}`} onClose={onClose}>
         <p>
           {batches > 1 && `This took ${grouped(batches)} transactions, so it was not atomic. `}
-          {deleted > 0 && <a href={change}>See or undo the deletion</a>}
+          {deleted > 0 && (
+            <UndoOffer to={firstRevision - 1} until={revision}>
+              <a href={change}>See or undo the deletion</a>
+            </UndoOffer>
+          )}
         </p>
       </Dialog>
     );
@@ -56,7 +61,7 @@ export function DeleteFolder(
             This deletes{" "}
             <b>{counted(count, "key")}</b>, including those in its folders. Thousands of keys take
             several transactions, between which programs see a part of them. You can roll the folder
-            back while the store keeps its history.
+            back only if the history has room for these keys.
           </p>
         )}
       </Loaded>
