@@ -16,7 +16,7 @@ import { printableKey } from "../terminal/printable.ts";
 import { withProgress } from "../terminal/progress.ts";
 import { notFound } from "./get.ts";
 import { noteWildcard } from "./list.ts";
-import { rollbackLine } from "./rollback/command_line.ts";
+import { noteFragile, type RollbackLine, rollbackLine } from "./rollback/command_line.ts";
 
 /** Deletes keys; the exit code is 4 if none exists. */
 export const delCommand: Command = {
@@ -27,11 +27,14 @@ export const delCommand: Command = {
   flags: [
     { name: "prefix", summary: "delete all keys that start with KEY" },
     { name: "dry-run", summary: "count the keys, and delete nothing" },
+    { name: "yes", summary: "do not ask if the history cannot keep the keys of --prefix" },
   ],
   details: [
     "Deletes all keys in one transaction. Exits with code 4 if none of them exists.",
     "If --prefix matches more than a transaction takes (4,096 keys), they are deleted in " +
-    "batches, which is not atomic, and the command says so. raftkv rollback brings them back.",
+    "batches, which is not atomic, and the command says so.",
+    "With --prefix it prints the rollback that brings the keys back. If the history has no room " +
+    "for them, it says so first, and asks on a terminal.",
   ],
   examples: [
     { line: "raftkv del db.host", meaning: "Delete a key" },
@@ -58,9 +61,8 @@ async function del(invocation: Invocation): Promise<ExitCode> {
   const keys = [...new Set(given)].filter((key) => !isCovered(key));
   const [key = ""] = keys;
   if (flags.has("dry-run")) return await preview(invocation, client, keys);
-  const response = isPrefix
-    ? await deletePrefixes(invocation, client, keys)
-    : isOne
+  if (isPrefix) return await deletePrefixes(invocation, client, keys);
+  const response = isOne
     ? await client.delete(key)
     : await commit(client, keys.map((key) => remove(key)));
   if (response.deleted === 0) throw await nothingAt(invocation, key);
@@ -83,6 +85,11 @@ async function preview(
     ? await countBelow(client, keys)
     : (await Promise.all(keys.map((key) => client.get(key)))).filter(Boolean).length;
   if (count === 0) throw await nothingAt(invocation, keys[0]!);
+  if (invocation.flags.has("prefix") && !invocation.output.isJson) {
+    const { check, footprint } = await prepare(invocation, client, keys);
+    const warning = await check.forecast(footprint);
+    if (warning !== null) await invocation.output.note(warning);
+  }
   const text = `would delete ${counted(count, "key")}`;
   await invocation.output.result({ json: { deleted: 0, count }, text });
   return EXIT.ok;
@@ -98,16 +105,62 @@ async function commit(client: Client, operations: ReturnType<typeof remove>[]): 
   return { deleted: results.reduce((sum, { deleted }) => sum + deleted, 0), revision };
 }
 
+/** Reads the keys and the state of the history. The modules would slow down the start of every command. */
+async function prepare(invocation: Invocation, client: Client, prefixes: readonly string[]) {
+  const { measureDeletion } = await import("./undo/footprints.ts");
+  const { UndoCheck } = await import("./undo/undo_check.ts");
+  const measured = await measureDeletion(client, prefixes);
+  return { ...measured, check: await UndoCheck.begin(invocation, client) };
+}
+
+/** A deletion of prefixes, and the rollbacks that undo it. */
+interface PrefixesDeleted {
+  readonly response: Deleted & { readonly atomic?: false };
+  readonly rollbacks: readonly RollbackLine[];
+}
+
 async function deletePrefixes(
   invocation: Invocation,
   client: Client,
   prefixes: readonly string[],
-): Promise<Deleted> {
+): Promise<ExitCode> {
+  const { output } = invocation;
+  const { check, footprint, fragile } = await prepare(invocation, client, prefixes);
+  await check.agree(footprint);
+  const { response, rollbacks } = await deleteAtOnce(client, prefixes) ??
+    await deleteInBatches(invocation, { prefixes, mayUndo: !check.expectsLoss });
+  const { deleted, revision } = response;
+  if (deleted === 0) throw await nothingAt(invocation, prefixes[0]!);
+  const outcome = await check.conclude({ to: rollbacks[0]!.to, until: revision });
+  const lines = rollbacks.map(rollbackLine);
+  // A token that may not read the keys cannot roll them back.
+  const isOffered = outcome.undoable !== false && footprint !== null && fragile < deleted;
+  const undo = isOffered ? { undo: lines.join(" && ") } : { undoable: outcome.undoable && null };
+  await output.result({
+    json: { ...response, ...outcome, ...undo },
+    text: `deleted ${counted(deleted, "key")} at revision ${revision}`,
+  });
+  if (isOffered) { for (const line of lines) await check.offer(outcome, line); }
+  if (outcome.undoable !== false) await noteFragile(output, fragile);
+  return EXIT.ok;
+}
+
+/** Returns null if the keys are too many for one transaction. */
+async function deleteAtOnce(
+  client: Client,
+  prefixes: readonly string[],
+): Promise<PrefixesDeleted | null> {
   try {
-    return await commit(client, prefixes.map((prefix) => removeAll({ prefix })));
+    const operations = prefixes.map((prefix) => removeAll({ prefix }));
+    const { results, revision } = await client.txn().then(...operations).commit();
+    return {
+      response: { deleted: results.reduce((sum, { deleted }) => sum + deleted, 0), revision },
+      rollbacks: prefixes.filter((_, at) => results[at]!.deleted > 0)
+        .map((prefix) => ({ prefix, to: revision - 1, until: revision })),
+    };
   } catch (error) {
-    if (!isTooLarge(error)) throw error;
-    return await deleteInBatches(invocation, prefixes);
+    if (isTooLarge(error)) return null;
+    throw error;
   }
 }
 
@@ -121,8 +174,8 @@ const INSEPARABLE = "Too many of the rest are not UTF-8, or differ only after 2,
 
 async function deleteInBatches(
   invocation: Invocation,
-  prefixes: readonly string[],
-): Promise<Deleted & { readonly atomic: false }> {
+  { prefixes, mayUndo }: { readonly prefixes: readonly string[]; readonly mayUndo: boolean },
+): Promise<PrefixesDeleted> {
   const { context, output } = invocation;
   await using client = connectFor(invocation, { isLong: true, isBulk: true });
   const total = await countBelow(client, prefixes);
@@ -131,6 +184,8 @@ async function deleteInBatches(
   );
   using stop = stopSignal(context);
   let [deleted, revision] = [0, 0];
+  const rollbacks: RollbackLine[] = [];
+  const advice = `run it again${mayUndo ? ", or undo it with raftkv rollback" : ""}`;
   for (const prefix of prefixes) {
     const before = deleted;
     const done = await withProgress(context.stderr, { total }, (show) => {
@@ -139,13 +194,12 @@ async function deleteInBatches(
     }).catch((error) => {
       const reason = isTooLarge(error)
         ? INSEPARABLE
-        : `${reasonOf(error).replace(/\.$/, "")}; run it again, or undo it with raftkv rollback`;
+        : `${reasonOf(error).replace(/\.$/, "")}; ${advice}`;
       const message = `The deletion stopped after ${deleted} of ${total} keys: ${reason}`;
       throw new CommandFailure(message, { code: "incomplete", exitCode: EXIT.unknown });
     });
     revision = done.revision;
-    const undo = rollbackLine({ prefix, to: done.firstRevision - 1, until: revision });
-    if (done.deleted > 0) await output.note(`to undo this: ${undo}`);
+    if (done.deleted > 0) rollbacks.push({ prefix, to: done.firstRevision - 1, until: revision });
   }
-  return { deleted, revision, atomic: false };
+  return { response: { deleted, revision, atomic: false }, rollbacks };
 }

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { KvError } from "@raftkv/client";
+import { type Client, KvError } from "@raftkv/client";
 import { BadLine, CommandFailure, isInDoubt, reasonOf, UsageError } from "../failures.ts";
 import type { Command, Invocation } from "../command.ts";
 import { connectFor, timeoutMsOf } from "../connect/connection.ts";
@@ -14,7 +14,7 @@ import type { EtcdTarget } from "./etcd/target.ts";
 import { beyondLimits } from "./import/beyond_limits.ts";
 import { counted, countIn, describeSeconds } from "../parse/units.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { type Format, FORMATS } from "./import/pair.ts";
+import { type Format, FORMATS, type Pair } from "./import/pair.ts";
 import type { Input } from "./import/input.ts";
 import type { PairWriter } from "./import/batch.ts";
 import { type ImportFailure, importPairs, writerFor } from "./import/importer.ts";
@@ -34,6 +34,7 @@ export const importCommand: Command = {
     { name: "format", value: "NAME", summary: "format of the file (default: detected)" },
     { name: "dry-run", summary: "read the whole file and show its first keys, but store nothing" },
     { name: "skip", value: "N", summary: "skip the first N keys" },
+    { name: "yes", summary: "do not ask if the history cannot keep the replaced values" },
     DATABASE_FLAG,
     ...ETCD_FLAGS,
   ],
@@ -51,6 +52,8 @@ export const importCommand: Command = {
     "may be. Continue with --skip, or run the whole import again.",
     "Keys of a file that had a lease are not imported, because nothing would delete them. " +
     "The same is true of the holders of locks and elections.",
+    "If the history has no room for the import, so that no rollback could undo it, the command " +
+    "says so. On a terminal it measures a text file first, and asks.",
   ],
   examples: [
     { line: "raftkv import backup.ndjson", meaning: "Import a file" },
@@ -108,9 +111,10 @@ async function importFile(invocation: Invocation): Promise<ExitCode> {
     throw failureOf({ before: 0, pair: undefined, error }, { signal });
   }
   for (const note of input.notes ?? []) await invocation.output.note(note);
+  const reopen = async () => await openInput((await openFile(invocation, path)).stream, { format });
   return flags.has("dry-run")
     ? await show(invocation, { input, signal })
-    : await store(invocation, { input, skip, signal });
+    : await store(invocation, { input, skip, signal, reopen: sizeBytes ? reopen : null });
 }
 
 async function importDenoKv(invocation: Invocation, location: string): Promise<ExitCode> {
@@ -118,15 +122,44 @@ async function importDenoKv(invocation: Invocation, location: string): Promise<E
   return await importDatabase(invocation, location);
 }
 
-async function store(
-  invocation: Invocation,
-  { input: { format, notes, pairs, end }, skip, signal }: {
-    readonly input: Input;
-    readonly skip: number;
-    readonly signal: AbortSignal;
-  },
-): Promise<ExitCode> {
+/** An input to store. */
+interface Source {
+  readonly input: Input;
+  /** Reads it again from its start; null for a pipe. */
+  readonly reopen: (() => Promise<Input>) | null;
+  readonly skip: number;
+  readonly signal: AbortSignal;
+}
+
+/** Begins the check of the history. Only a person who can be asked waits for a second pass. */
+async function checkHistory(invocation: Invocation, client: Client, source: Source) {
+  const { mayAsk, UndoCheck } = await import("./undo/undo_check.ts");
+  const { measureImport } = await import("./undo/footprints.ts");
+  const { input, reopen, signal } = source;
+  const isKnown = mayAsk(invocation) && (Array.isArray(input.pairs) || reopen !== null);
+  const again = !isKnown ? null : Array.isArray(input.pairs) ? input : await reopen!();
+  const measured = again && await measureImport(client, pairsToStore({ ...source, input: again }));
+  const check = await UndoCheck.begin(invocation, client);
+  await check.agree(measured?.footprint ?? null, signal);
+  return check;
+}
+
+async function* pairsToStore({ input, skip, signal }: Source): AsyncGenerator<Pair> {
+  let read = 0;
+  try {
+    for await (const { pair } of input.pairs) {
+      if (signal.aborted) return;
+      if (read++ >= skip && pair.isLeased !== true) yield pair;
+    }
+  } catch {
+    // The import stops at the same line, and reports it.
+  }
+}
+
+async function store(invocation: Invocation, source: Source): Promise<ExitCode> {
+  const { input: { format, notes, pairs, end }, skip, signal } = source;
   await using client = connectFor(invocation, { isLong: true });
+  const check = await checkHistory(invocation, client, source);
   await using owned = new AsyncDisposableStack();
   let etcd: Promise<EtcdTarget> | undefined;
   const openEtcd = async () => {
@@ -155,14 +188,16 @@ async function store(
     onStored: (count, bytes) => {
       const elapsedMs = performance.now() - startedMs;
       painter.paint({ count, bytes, bytesTotal: end, elapsedMs });
+      check.onProgress();
     },
   });
   await painter.clear();
   if (failure !== null) throw failureOf(failure, { stored, signal });
   const elapsedMs = Math.round(performance.now() - startedMs);
+  const outcome = stored === 0 ? {} : await check.conclude();
   const text = `stored ${counted(stored, "pair")} in ${describeSeconds(elapsedMs)}`;
   await output.result({
-    json: { stored, leased, format, notes, elapsedMs },
+    json: { stored, leased, format, notes, elapsedMs, ...outcome },
     text: `${text}, read as ${format}${skipped(leased)}`,
   });
   return EXIT.ok;

@@ -41,6 +41,7 @@ export const rollbackCommand: Command = {
     "holds now, keys whose lease has ended, and keys or values that are too large for a " +
     "transaction. If it is interrupted, " +
     "resume it with the command that it has printed. --timeout is for each request, and 30s by default.",
+    "If the history has no room for the values that it replaces, it warns first and prints no undo.",
     MOMENT_HELP,
   ],
   examples: [

@@ -72,8 +72,10 @@ Deno.test("an import copies keys, leases and the order of locks, above the sourc
   );
   assertEquals(revisionOf(await target.call("range", { key: "any" })), 1);
 
-  for (const _attempt of [1, 2]) {
-    const { stdout, stderr } = await raftkv(args, { isTerminal: true });
+  for (const attempt of [1, 2]) {
+    const { stdout, stderr } = await raftkv(args, { isTerminal: true, stdin: "yes\n" });
+    // Only a store that has been written has a history to lose.
+    assertEquals(stderr.includes("the history cannot keep this change"), attempt === 2);
     assertMatch(stdout, /^stored 307 keys and 2 leases of etcd's revision \d+ in /, stderr);
     assertStringIncludes(stderr, "% ");
     assertEquals(await contentsOf(target), await contentsOf(source));

@@ -17,8 +17,11 @@ export interface TestNode {
 }
 
 /** Runs a test against a node of its own. */
-export async function withNode(work: (node: TestNode) => Promise<void>): Promise<void> {
-  const flags = { listen: "127.0.0.1:0", data: ":memory:" };
+export async function withNode(
+  work: (node: TestNode) => Promise<void>,
+  settings: Readonly<Record<string, string>> = {},
+): Promise<void> {
+  const flags = { listen: "127.0.0.1:0", data: ":memory:", ...settings };
   const node = await startNode(loadNodeConfig({ flags, env: {}, file: null }));
   const env = { RAFTKV_ENDPOINTS: node.url };
   try {

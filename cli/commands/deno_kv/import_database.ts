@@ -5,10 +5,12 @@
  */
 
 import type { Invocation } from "../../command.ts";
+import { connectFor } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { UsageError } from "../../failures.ts";
 import { stopSignal } from "../../stop_signal.ts";
 import { counted, countIn, describeSeconds } from "../../parse/units.ts";
+import { UndoCheck } from "../undo/undo_check.ts";
 import { clusterPaths, databaseOf, RemoteDatabase } from "./remote_database.ts";
 import { copy, moveFailure } from "./copy.ts";
 import { describeKey, type Entry, type Source, type Target } from "./entry.ts";
@@ -32,7 +34,11 @@ export async function importDatabase(invocation: Invocation, location: string): 
   using stop = stopSignal(context);
   const { signal } = stop;
   await using cluster = new RemoteDatabase(clusterPaths(invocation, database));
-  const target: Target = { store: (entries) => output.track(cluster.store(entries)) };
+  await using client = connectFor(invocation, { isLong: true });
+  const check = isDry ? null : await UndoCheck.begin(invocation, client);
+  const target: Target = {
+    store: (entries) => output.track(cluster.store(entries)).then(() => check?.onProgress()),
+  };
   const tally = new ImportTally(isDry ? null : target, countIn(flags, "skip") ?? 0);
   await using source: Source & (Disposable | AsyncDisposable) = isServerUrl(location)
     ? new RemoteDatabase(new ServerPaths(invocation, { url: location, signal }))
@@ -63,6 +69,7 @@ export async function importDatabase(invocation: Invocation, location: string): 
       database,
       format: "deno-kv",
       elapsedMs,
+      ...stored > 0 ? await check?.conclude() : {},
     },
     text: [...isDry ? firstKeys : [], summary].join("\n"),
   });

@@ -17,6 +17,7 @@ import { TIMEOUT_MS_DEFAULT } from "../deno_kv/remote_database.ts";
 import type { CallLimits } from "./calls.ts";
 import { EtcdCopy } from "./copy.ts";
 import { EtcdSource } from "./source.ts";
+import { UndoCheck } from "../undo/undo_check.ts";
 import { describeKey, EtcdTarget } from "./target.ts";
 
 const KEYS_SHOWN = 10;
@@ -60,6 +61,7 @@ async function store(
   });
   try {
     first = await source.head();
+    await (await UndoCheck.begin(invocation, client)).agree("compacts", limits.signal);
     await output.track(client.raiseRevision(first.revision + 1, limits)).catch(explainHistory);
     await copy.run(first.revision, skip);
     last = await source.head();

@@ -4,6 +4,9 @@
  * @module
  */
 
+import { counted } from "../../parse/units.ts";
+import type { Output } from "../../terminal/output.ts";
+
 /** The arguments of a rollback. */
 export interface RollbackLine {
   readonly prefix: string;
@@ -23,6 +26,15 @@ export function rollbackLine({ prefix, to, until, from, includeLeased }: Rollbac
   ].join(" ");
   if (prefix.startsWith("-")) return `raftkv rollback ${flags} -- ${quoted(prefix)}`;
   return `raftkv rollback ${prefix === "" ? "--all" : quoted(prefix)} ${flags}`;
+}
+
+/** Says how many of the replaced values an undo may not bring back. */
+export async function noteFragile(output: Output, count: number): Promise<void> {
+  if (count === 0) return;
+  await output.note(
+    `a rollback may skip ${counted(count, "key")} that had a TTL or a lease, or that only ` +
+      "etcd's API or Deno KV can write",
+  );
 }
 
 function quoted(word: string): string {

@@ -24,7 +24,9 @@ import { stopSignal } from "../../stop_signal.ts";
 import { confirm } from "../../terminal/confirm.ts";
 import { printableKey } from "../../terminal/printable.ts";
 import { withProgress } from "../../terminal/progress.ts";
-import { rollbackLine } from "./command_line.ts";
+import { measureRollback } from "../undo/footprints.ts";
+import { UndoCheck } from "../undo/undo_check.ts";
+import { noteFragile, rollbackLine } from "./command_line.ts";
 
 /** The state to go back to. */
 interface Target {
@@ -55,7 +57,11 @@ export async function rollback(invocation: Invocation, argument = ""): Promise<E
       `skipping ${counted(leased, "key")} with a lease; if none is a lock, add --include-leased`,
     );
   }
+  const { footprint, fragile } = await measureRollback(client, plan);
+  const check = await UndoCheck.begin(invocation, client);
+  const warning = plan.changes.length === 0 ? null : await check.forecast(footprint);
   if (flags.has("dry-run") || plan.changes.length === 0) {
+    if (warning !== null) await output.note(warning);
     const changes = plan.changes.map(({ key, kind }) => ({ key, kind }));
     await output.result({
       json: { to: target.revision, until: plan.until, restored: 0, changes, skipped: plan.skipped },
@@ -63,16 +69,24 @@ export async function rollback(invocation: Invocation, argument = ""): Promise<E
     });
     return EXIT.ok;
   }
-  const explanation = describePlan(planned, SHOWN_KEYS);
+  const explanation = describePlan(planned, SHOWN_KEYS) +
+    (warning === null ? "" : `\nwarning: ${warning}`);
   const isAsked = !flags.has("yes") && context.isInteractive;
   if (!isAsked && !output.isJson) await context.stderr.write(`${explanation}\n`);
   if (!flags.has("yes") && !await confirm(invocation, { explanation, word: "yes" })) {
     throw new CommandFailure("Nothing was changed", { code: "not_agreed" });
   }
-  const { restored, skipped, revision } = await apply(invocation, client, planned);
-  const undo = rollbackLine({ prefix, to: plan.revision, until: revision });
+  const oldest = target.from === undefined ? target.revision : plan.until;
+  const mayResume = check.expectsToKeep(oldest, footprint);
+  const { restored, skipped, revision } = await apply(invocation, client, {
+    ...planned,
+    mayResume,
+  });
+  const outcome = await check.conclude({ to: plan.revision, until: revision });
+  const line = rollbackLine({ prefix, to: plan.revision, until: revision });
+  const undo = { ...outcome, ...outcome.undoable === false ? {} : { undo: line } };
   await output.result({
-    json: { to: target.revision, until: plan.until, restored, skipped, revision, undo },
+    json: { to: target.revision, until: plan.until, restored, skipped, revision, ...undo },
     text: [
       ...skipped.map(describeSkipped),
       `rolled back ${
@@ -80,10 +94,12 @@ export async function rollback(invocation: Invocation, argument = ""): Promise<E
       } and skipped ${skipped.length}, at revision ${revision}`,
     ].join("\n"),
   });
-  if (restored > 0) await output.note(`to undo this: ${undo}`);
+  if (restored === 0 || outcome.undoable === false) return EXIT.ok;
+  await check.offer(outcome, line);
   const kept = restoredWithLease(plan, skipped);
   // With --include-leased the undo could free a lock that was taken during this rollback.
   if (kept > 0) await output.note(`that skips the ${counted(kept, "restored key")} with a lease`);
+  await noteFragile(output, fragile);
   return EXIT.ok;
 }
 
@@ -134,11 +150,18 @@ async function planOf(invocation: Invocation, client: Client, argument: string):
 async function apply(
   { context, flags, output }: Invocation,
   client: Client,
-  { prefix, target: { revision: to, from }, plan }: Planned,
+  { prefix, target: { revision: to, from }, plan, mayResume }: Planned & {
+    readonly mayResume: boolean;
+  },
 ): Promise<RollbackResult> {
   const includeLeased = flags.has("include-leased");
   const resume = rollbackLine({ prefix, to, until: plan.until, from, includeLeased });
-  await output.note(`to resume after an interruption: ${resume}`);
+  // The plan has the values, but a second run would read them from a history that this one compacts.
+  await output.note(
+    mayResume
+      ? `to resume after an interruption: ${resume}`
+      : "do not interrupt this: the history may lose the revisions that it needs to resume",
+  );
   using stop = stopSignal(context);
   const total = plan.changes.length;
   let done = 0;
@@ -149,7 +172,9 @@ async function apply(
     });
   } catch (error) {
     const message = `The rollback stopped after ${done} of ${counted(total, "key")}: ` +
-      `${reasonOf(error).replace(/\.$/, "")}; resume with ${resume}`;
+      `${reasonOf(error).replace(/\.$/, "")}; ${
+        mayResume ? "resume" : "try to resume"
+      } with ${resume}`;
     throw new CommandFailure(message, { code: "incomplete", exitCode: EXIT.unknown });
   }
 }

@@ -39,8 +39,31 @@ export async function deletedByMistake(cluster: ManualCluster): Promise<void> {
   });
   assertEquals([await digest(), load.failures], [before, []]);
   await cluster.assertKept(load);
+  await fromScheduledBackups(cluster);
   // Later drills need not carry them.
   await kv.compact((await kv.deletePrefix("shop/")).revision);
+}
+
+/** A key that the history has lost comes back from the backups of a host. */
+async function fromScheduledBackups(cluster: ManualCluster): Promise<void> {
+  await using kv = cluster.root();
+  await kv.compact((await kv.deletePrefix("shop/")).revision);
+  const { revision } = await kv.put("shop/open", true);
+  await backUpFirstHost(revision);
+  await kv.compact((await kv.delete("shop/open")).revision);
+  const edit = (lines: string) => lines.replace("5h", `${revision} --yes`);
+  await cluster.follow("docs/history.md", "--to 5h", edit);
+  assertEquals((await kv.get("shop/open"))?.value, true);
+}
+
+async function backUpFirstHost(revision: number): Promise<void> {
+  // Without a backup of this hour, the node writes one.
+  await operate("ssh root@10.0.0.1 'rm -f /var/lib/raftkv-backups/*.backup'");
+  // The status names only the cluster's newest backup, and other hosts write their own.
+  await until("a new backup on the first host", async () => {
+    const files = await operate("ssh root@10.0.0.1 'ls /var/lib/raftkv-backups'");
+    return Number(/-(\d+)-\w+\.backup$/m.exec(files)?.[1]) >= revision;
+  });
 }
 
 /** All hosts lose their data and start an empty store. A scheduled backup brings the old one back. */
@@ -50,13 +73,7 @@ export async function allVolumes(cluster: ManualCluster): Promise<void> {
     await using kv = cluster.root();
     await kv.auth.createToken("leaked", { roles: [] });
     const { revision } = await kv.revisionAt({});
-    // Without a backup of this hour, the node writes one.
-    await operate("ssh root@10.0.0.1 'rm -f /var/lib/raftkv-backups/*.backup'");
-    // The status names only the cluster's newest backup, and other hosts write their own.
-    await until("a new backup on the first host", async () => {
-      const files = await operate("ssh root@10.0.0.1 'ls /var/lib/raftkv-backups'");
-      return Number(/-(\d+)-\w+\.backup$/m.exec(files)?.[1]) >= revision;
-    });
+    await backUpFirstHost(revision);
     revokedAfter = (await kv.revisionAt({})).revision;
     await kv.auth.revokeToken("leaked");
     await Promise.all([1, 2, 3].map((host) => cluster.loseVolume(host)));
