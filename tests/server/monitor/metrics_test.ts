@@ -1,4 +1,5 @@
 import { assertNotMatch, assertStringIncludes } from "@std/assert";
+import { DEFAULT_RETENTION_POLICY } from "@raftkv/core/kv";
 import { ApiError } from "@raftkv/core/api";
 import { metricsText } from "../../../server/service/metrics.ts";
 import { FakeService } from "../fake_service.ts";
@@ -9,7 +10,13 @@ Deno.test("a node that can ask neither peers nor disk serves its other metrics",
   const service = new FakeService();
   service.clusterStatus = () => Promise.reject(new ApiError("overloaded"));
   service.monitor.node = () => ({
-    ...{ connections: 1, connectionsMax: 2, pendingRequests: 3, snapshotLogBytesMin: 4 },
+    ...{
+      connections: 1,
+      connectionsMax: 2,
+      pendingRequests: 3,
+      retention: DEFAULT_RETENTION_POLICY,
+      snapshotLogBytesMin: 4,
+    },
     dataDirectory: `${directory.path}/absent`,
     certificate: { subject: "CN=n1", expiresMs: 5_000 },
     ...{ unusable: [], faults: [], isReachable: false, requiresTls: true },

@@ -121,7 +121,7 @@ export const DATA_STEPS: Steps = {
     await page.fill("Type delete to confirm", "delete");
     await page.click("Delete");
     await page.shows("dialog", /See or undo the deletion/);
-    await node.client.compact((await node.client.revisionAt({})).revision);
+    await node.client.compact((await node.client.put("later", 1)).revision);
     await page.shows("dialog", /The history has not kept this change/);
     await page.click("Close");
   },
