@@ -11,7 +11,7 @@ import { RecentEvents } from "./recent_events.ts";
 import { type RequestLog, RouteMonitor } from "./route_monitor.ts";
 import { Sampler } from "./sampler.ts";
 import type { BackupDirectoryJson } from "@raftkv/core/api";
-import type { MemoryUsage } from "@raftkv/core/kv";
+import type { MemoryUsage, RetentionPolicy } from "@raftkv/core/kv";
 import type { BackupState } from "@raftkv/core/raft";
 import type { Clock, Host } from "../host/host.ts";
 
@@ -22,6 +22,7 @@ export interface NodeGauges {
   readonly pendingRequests: number;
   readonly dataDirectory: string | null;
   readonly snapshotLogBytesMin: number;
+  readonly retention: RetentionPolicy;
   /** The certificate of the chain that expires first; null without TLS. */
   readonly certificate: ChainExpiry | null;
   /** The credentials whose new files the node cannot use. */
@@ -42,6 +43,16 @@ export interface StoreGauges {
   readonly socketWatches: number;
 }
 
+/** The quota of a node. */
+export interface QuotaGauges {
+  /** The quota that it reports. */
+  readonly bytes: number;
+  /** The quota that fits its memory. */
+  readonly fittingBytes: number;
+  /** Whether it reports more than that, because of the store's size. */
+  readonly isRaised: boolean;
+}
+
 /** The counters of one node. */
 export class Monitor implements RequestLog {
   readonly fsync = new Histogram();
@@ -59,6 +70,7 @@ export class Monitor implements RequestLog {
   /** Returns the status of the node's machine as JSON, for its peers. */
   hostReport: (() => string) | null = null;
   store: (() => StoreGauges) | null = null;
+  quota: QuotaGauges | null = null;
   /** Null if the node writes no backups. */
   backups: (() => BackupState) | null = null;
   /** Null if the node writes no backups. */
