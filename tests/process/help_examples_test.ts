@@ -21,7 +21,7 @@ const OF_NODES =
 /** Lines that run until Ctrl-C. */
 const ENDLESS = /^raftkv (?:watch|proxy|lease keep-alive)\b/;
 /** Lines whose exit code says that nothing was found, which is true here. */
-const FINDS_NOTHING = /^raftkv (?:elect cron$|snapshot list )/;
+const FINDS_NOTHING = /^raftkv (?:elect cron$|snapshot (?:list|remove) )/;
 
 const BIN = `#!/bin/sh
 exec "${Deno.execPath()}" run --quiet --no-prompt --allow-all "${MAIN}" "$@"

@@ -62,7 +62,7 @@ async function backUpFirstHost(revision: number): Promise<void> {
   // The status names only the cluster's newest backup, and other hosts write their own.
   await until("a new backup on the first host", async () => {
     const files = await operate("ssh root@10.0.0.1 'ls /var/lib/raftkv-backups'");
-    return Number(/-(\d+)-\w+\.backup$/m.exec(files)?.[1]) >= revision;
+    return Number(/Z-(\d+)-[\w-]+\.backup$/m.exec(files)?.[1]) >= revision;
   });
 }
 
@@ -79,7 +79,9 @@ export async function allVolumes(cluster: ManualCluster): Promise<void> {
     await Promise.all([1, 2, 3].map((host) => cluster.loseVolume(host)));
   });
   await operate(`for n in 1 2 3; do ssh root@10.0.0.$n systemctl start raftkv; done
-    until raftkv status | grep 'last backup'; do sleep 1; done`);
+    until raftkv status | grep 'last backup'; do sleep 1; done
+    until raftkv health | grep 'began empty'; do sleep 1; done
+    if raftkv health --fail-on critical; then exit 1; fi`);
 
   await cluster.follow("docs/backup.md", "> latest.backup");
   const output = await cluster.follow("docs/backup.md", "< latest.backup");
@@ -92,4 +94,25 @@ export async function allVolumes(cluster: ManualCluster): Promise<void> {
   if (Number(last) <= revokedAfter) {
     assertStringIncludes(await operate("raftkv token list"), "leaked");
   }
+  await removeEarlierStores(cluster);
+}
+
+/** The backups of the lost store and of the empty one go, on each host, once the new store has its own. */
+async function removeEarlierStores(cluster: ManualCluster): Promise<void> {
+  await using kv = cluster.root();
+  const directories = async () => (await kv.status()).nodes.map(({ host }) => host?.backups);
+  const [first] = await until("a backup of the restored store on the first host", async () => {
+    const all = await directories();
+    return (all[0]?.count ?? 0) > 0 && all;
+  });
+  assertEquals(first!.others.map(({ kind }) => kind), ["other", "other"]);
+  for (const { store } of first!.others) {
+    // The other hosts write their first backup minutes later.
+    const edit = (lines: string) => `store=${store}\n${lines.replace("1 2 3", "1")}`;
+    await cluster.follow("docs/backup.md", "snapshot remove", edit);
+  }
+  await until(
+    "the first host to notice",
+    async () => (await directories())[0]?.others.length === 0,
+  );
 }

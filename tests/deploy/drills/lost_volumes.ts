@@ -4,7 +4,13 @@
  * @module
  */
 
-import { assert, assertEquals, assertMatch, assertNotEquals } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertMatch,
+  assertNotEquals,
+  assertStringIncludes,
+} from "@std/assert";
 import { until } from "../../../tools/harness/until.ts";
 import { ask } from "../ask.ts";
 import { HOSTS, logOf, operate } from "../hosts.ts";
@@ -37,6 +43,7 @@ export async function twoVolumes(cluster: ManualCluster): Promise<void> {
       assertEquals((await ask(`http://${host}:8001/readyz`)).status, 503);
     }
   });
+  assertStringIncludes(await cluster.follow("docs/backup.md", "--stale --node"), "possibly stale");
   const output = await cluster.follow(PAGE, "recover --force-new-cluster");
   const [, last] = /the last revision kept is (\d+); later writes may be gone/.exec(output) ?? [];
   assert(last !== undefined, output);

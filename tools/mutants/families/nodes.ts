@@ -139,4 +139,28 @@ export const NODES: readonly Mutant[] = [
     replacement: "{ before: before + 1, pair, error: signal.reason }",
     killer: seeds("I63"),
   },
+  {
+    row: "own 214",
+    bug: "an empty store prunes the backups of the lost store that had its cluster id",
+    file: "server/backups/directory.ts",
+    anchor: "storeId === this.#options.machine.storeId",
+    replacement: 'storeId !== ""',
+    killer: seeds("I64", "I59"),
+  },
+  {
+    row: "own 215",
+    bug: "a node that is short of space keeps its latest backup without reading it",
+    file: "server/backups/directory.ts",
+    anchor: "if (path === this.#verified) return true;",
+    replacement: 'if (path !== "") return true;',
+    killer: seeds("I64"),
+  },
+  {
+    row: "own 216",
+    bug: "a node acknowledges writes to a log that was deleted",
+    file: "server/node/replica_loop.ts",
+    anchor: "      if (instant.monotonicMs >= this.#checkDueMs) this.#checkStore();\n",
+    replacement: "",
+    killer: seeds("I65"),
+  },
 ];
