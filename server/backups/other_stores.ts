@@ -4,6 +4,7 @@
  * @module
  */
 
+import { resolve } from "node:path";
 import type { OtherBackupsJson } from "@raftkv/core/api";
 import type { ScheduledBackup } from "./files.ts";
 import { EMPTY_REVISION, type StoreBackups, storesOf } from "./stores.ts";
@@ -29,7 +30,7 @@ export function describeOthers(
   return storesOf(others).slice(-STORES_MAX).map((store) => ({
     store: store.name,
     count: store.backups.length,
-    file: store.latest.path,
+    file: resolve(store.latest.path),
     revision: store.latest.revision,
     ageMs: Math.max(0, dateMs - store.latest.takenAtMs),
     kind: kindOf(store, running),

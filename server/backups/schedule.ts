@@ -8,6 +8,7 @@
  * @module
  */
 
+import { resolve } from "node:path";
 import { ApiError, type BackupDirectoryJson } from "@raftkv/core/api";
 import type { KvStateMachine } from "@raftkv/core/kv";
 import { type BackupState, type NodeId, RESTORED_INDEX_MIN } from "@raftkv/core/raft";
@@ -85,7 +86,8 @@ export class ScheduledBackups {
       backup.takenAtMs >= this.#startedMs;
     const others = this.#directory.others.filter((backup) => !isOfPeer(backup));
     return {
-      path: directory,
+      // An operator's shell may be in another working directory.
+      path: resolve(directory),
       count: own.length,
       keep,
       shortOfRoom: this.#isCutShort,
