@@ -52,6 +52,7 @@ export const MARKS = [
   "a clone with data exits",
   "a small host stays a learner",
   "a full store takes writes again",
+  "a store outgrows the memory of its hosts, and takes writes",
   "a rollback ends",
   "a rollback meets a lock that was taken after its plan",
   "an import ends",

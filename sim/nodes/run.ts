@@ -11,11 +11,12 @@ import { checkMajority } from "./checks/majority.ts";
 import type { LedgerState } from "./clients/ledger.ts";
 import { Workload } from "./clients/workload.ts";
 import { causeFault, FAULTS } from "./faults.ts";
-import { DISASTERS } from "./operator/disasters.ts";
+import { type Disaster, DISASTERS } from "./operator/disasters.ts";
 import { BULK_PROCEDURES } from "./operator/bulk_changes.ts";
 import { MAINTENANCE_PROCEDURES } from "./operator/maintenance.ts";
 import { MEMBER_PROCEDURES } from "./operator/members.ts";
 import { type Job, Operator } from "./operator/operator.ts";
+import { SMALLER_HOSTS } from "./operator/smaller_hosts.ts";
 import { describePlan, drawPlan, type Happening, type Plan } from "./plan.ts";
 import { Site } from "./site/site.ts";
 import type { Dice } from "./world/dice.ts";
@@ -24,7 +25,12 @@ import { World } from "./world/world.ts";
 const PROCEDURES = [...MEMBER_PROCEDURES, ...MAINTENANCE_PROCEDURES, ...BULK_PROCEDURES];
 
 /** All that may happen in a run. */
-export const HAPPENINGS: readonly Happening[] = [...FAULTS, ...PROCEDURES, ...DISASTERS];
+export const HAPPENINGS: readonly Happening[] = [
+  ...FAULTS,
+  ...PROCEDURES,
+  ...DISASTERS,
+  SMALLER_HOSTS,
+];
 
 /** The mean time between two checks of progress in a storm. */
 const CHECK_MS = 8_000;
@@ -83,14 +89,19 @@ class Run {
     for (const machine of site.members) machine.start();
     const before = await this.#live("first", site.plan.stormMs);
     const disaster = this.#world.diceFor("disaster").pick(this.#planned(DISASTERS));
-    if (disaster === undefined) return;
+    if (disaster !== undefined) await this.#outlive(disaster, before);
+    for (const { name, run } of this.#planned([SMALLER_HOSTS])) await this.#finish(name, run);
+  }
+
+  /** Lets a disaster end the store with this ledger, and the next store live. */
+  async #outlive(disaster: Disaster, before: LedgerState): Promise<void> {
     await this.#finish(disaster.name, async (job) => {
       const revision = await disaster.run(job);
       const after = await readLedger(job, "first/ledger/");
       checkRestored(this.#world, { before, after, revision });
     });
     this.#operator.backups = [];
-    await this.#live("second", site.plan.stormMs / 2);
+    await this.#live("second", this.#site.plan.stormMs / 2);
   }
 
   /** Lets the present store go through a storm, judges it, and returns its ledger. */

@@ -44,6 +44,8 @@ export class Machine {
   address: string;
   /** Its own settings, which the next start reads. */
   flags: Flags = {};
+  /** The memory that the next start finds. */
+  memoryBytes: number = 2 ** 30;
   /** The running process, or null. */
   run: NodeRun | null = null;
   /** Whether the service manager starts the node again after a crash. */
@@ -104,7 +106,13 @@ export class Machine {
     const aheadMs = this.#dice.between(-CLOCK_ERROR_MS_MAX, CLOCK_ERROR_MS_MAX);
     const run: NodeRun = new NodeRun({
       process,
-      host: virtualHost(process, { network, drive: this.drive, dice: this.#dice, aheadMs }),
+      host: virtualHost(process, {
+        network,
+        drive: this.drive,
+        dice: this.#dice,
+        aheadMs,
+        memoryBytes: this.memoryBytes,
+      }),
       config: loadNodeConfig({ flags: { ...flags, data: DATA }, env: ENVIRONMENT, file: null }),
       onEvent: (event) => this.#onEvent(run, event),
       onExit: (exit) => this.#onExit(run, exit),

@@ -21,10 +21,15 @@ export interface Hardware {
   readonly dice: Dice;
   /** The error of its system clock. */
   readonly aheadMs: number;
+  /** The memory of the machine; 1 GiB if not given. */
+  readonly memoryBytes?: number;
 }
 
 /** Returns the host of a process. */
-export function virtualHost(process: Process, { network, drive, dice, aheadMs }: Hardware): Host {
+export function virtualHost(
+  process: Process,
+  { network, drive, dice, aheadMs, memoryBytes = GIB }: Hardware,
+): Host {
   const clock = clockOf(process, aheadMs);
   return {
     clock,
@@ -38,7 +43,7 @@ export function virtualHost(process: Process, { network, drive, dice, aheadMs }:
     disk: drive.mount(process),
     network: networkOf(process, network),
     resources: {
-      memoryLimits: () => ({ memoryBytes: GIB, heapBytes: GIB / 2 }),
+      memoryLimits: () => ({ memoryBytes, heapBytes: GIB / 2 }),
       usage: () => ({ residentBytes: 0, heapUsedBytes: 0, cpuMs: 0 }),
       freeDescriptors: (_path, countMax) => countMax,
     },

@@ -163,4 +163,12 @@ export const NODES: readonly Mutant[] = [
     replacement: "",
     killer: seeds("I65"),
   },
+  {
+    row: "own 217",
+    bug: "a default quota that has shrunk below the store stops the writes",
+    file: "server/node/own_quota.ts",
+    anchor: "quotaKeeping(this.#machine.memory, this.fittingBytes)",
+    replacement: "quotaKeeping(this.#machine.memory, this.fittingBytes) / 2",
+    killer: seeds("I54"),
+  },
 ];

@@ -1,0 +1,72 @@
+/**
+ * "A host that is too small" in docs/memory.md. It ends a run, since it leaves a store that is larger than
+ * the other procedures expect.
+ *
+ * @module
+ */
+
+import { findingsOf } from "@raftkv/core/api/findings";
+import { Failure, noResponse } from "../clients/store_client.ts";
+import type { Machine } from "../site/machine.ts";
+import { shutDown } from "./members.ts";
+import type { Job, Procedure } from "./operator.ts";
+
+/** A node with this memory has the smallest default quota, 8 MiB. */
+const SMALL_MEMORY_BYTES = 256 * 2 ** 20;
+/** Nine of these exceed that quota. */
+const VALUE = "x".repeat(1_000_000);
+
+/** The procedure. */
+export const SMALLER_HOSTS: Procedure = {
+  name: "smaller-hosts",
+  what: "at the end, all members restart with too little memory for their store",
+  share: 0.03,
+  async run(job) {
+    const { site, operator } = job;
+    const { "quota-bytes": _explicit, ...flags } = site.flags;
+    site.flags = flags;
+    for (const member of site.members) await restart(job, member);
+    for (let count = 0; count < 9; count++) {
+      // The larger quotas count once the leader has recorded them.
+      await job.retry(
+        "a large write",
+        () => operator.command((kv) => kv.put(`big/${count}`, VALUE)),
+      );
+    }
+    for (const member of job.dice.shuffled(site.members)) {
+      member.memoryBytes = SMALL_MEMORY_BYTES;
+      await restart(job, member);
+      await checkWrite(job, member);
+    }
+    await job.retry(
+      "the finding about the small hosts",
+      () =>
+        operator.command(async (kv) =>
+          findingsOf(await kv.status()).some(({ kind, level }) =>
+            kind === "quota" && level === "critical"
+          ) ||
+          noResponse("No finding names a host")
+        ),
+    );
+    await checkWrite(job, job.dice.pick([...site.members])!);
+    site.world.hit("a store outgrows the memory of its hosts, and takes writes");
+  },
+};
+
+async function restart(job: Job, member: Machine): Promise<void> {
+  if (job.dice.chance(0.5)) await shutDown(job, member);
+  else member.cutPower();
+  member.start();
+  await job.ready(member);
+}
+
+async function checkWrite(job: Job, member: Machine): Promise<void> {
+  await job.pause(10, 3_000);
+  await job.retry("a small write", async () => {
+    const result = await job.operator.command((kv) => kv.put(`small/${member.name}`, 1));
+    if (result instanceof Failure && result.code === "quota_exceeded") {
+      job.site.world.fail("quota", `The default quota of ${member.name} stops the writes`);
+    }
+    return result;
+  });
+}
