@@ -132,7 +132,7 @@ async function deletePrefixes(
   const { deleted, revision } = response;
   if (deleted === 0) throw await nothingAt(invocation, prefixes[0]!);
   const outcome = await check.conclude({ to: rollbacks[0]!.to, until: revision });
-  const lines = rollbacks.map(rollbackLine);
+  const lines = rollbacks.map((rollback) => rollbackLine(rollback, invocation.flags));
   // A token that may not read the keys cannot roll them back.
   const isOffered = outcome.undoable !== false && footprint !== null && fragile < deleted;
   const undo = isOffered ? { undo: lines.join(" && ") } : { undoable: outcome.undoable && null };

@@ -44,12 +44,26 @@ Deno.test("a moment is a revision, a time ago, or a time that exists", () => {
 });
 
 Deno.test("the line of a rollback is safe to paste", () => {
-  const line = (prefix: string) => rollbackLine({ prefix, to: 1, until: 2 }).slice(16);
+  const line = (prefix: string) =>
+    rollbackLine({ prefix, to: 1, until: 2 }, { all: () => [] }).slice(16);
   assertEquals(["a/", "", "it's $x", "-a"].map(line), [
     ...["a/ --to 1 --until 2", "--all --to 1 --until 2", "'it'\\''s $x' --to 1 --until 2"],
     "--to 1 --until 2 -- -a",
   ]);
 });
+
+Deno.test("a printed undo goes to the cluster that was changed, not to that of the shell", () =>
+  withNode((shell) =>
+    withNode(async ({ kv, env }) => {
+      await kv.put("app/a", 1);
+      const deleted = await shell.command(`del --prefix app/ --node ${env.RAFTKV_ENDPOINTS}`);
+      const undone = await shell.command(`${advised(deleted.stderr, "to undo")} --yes`);
+      assertEquals((await kv.get("app/a"))?.value, 1);
+      for (const words of ["to resume", "to undo"]) {
+        assertStringIncludes(advised(undone.stderr, words), `--node ${env.RAFTKV_ENDPOINTS} `);
+      }
+    })
+  ));
 
 Deno.test("every command that reads at a revision reads at a time", () =>
   withNode(async ({ kv, command }) => {

@@ -4,6 +4,7 @@
  * @module
  */
 
+import type { FlagValues } from "../../command.ts";
 import { counted } from "../../parse/units.ts";
 import type { Output } from "../../terminal/output.ts";
 
@@ -17,9 +18,22 @@ export interface RollbackLine {
   readonly includeLeased?: boolean;
 }
 
-/** Returns the command, quoted for a POSIX shell. */
-export function rollbackLine({ prefix, to, until, from, includeLeased }: RollbackLine): string {
+/** The flags that choose a cluster and open it. Without them, the line could change another cluster. */
+const CONNECTION_FLAGS = ["endpoints", "node", "token-file", "cacert", "client-cert", "client-key"];
+
+/**
+ * Returns the command, quoted for a POSIX shell.
+ *
+ * @param given The flags of the command that prints it.
+ */
+export function rollbackLine(
+  { prefix, to, until, from, includeLeased }: RollbackLine,
+  given: Pick<FlagValues, "all">,
+): string {
   const flags = [
+    ...CONNECTION_FLAGS.flatMap((name) =>
+      given.all(name).map((value) => `--${name} ${quoted(value)}`)
+    ),
     ...from === undefined ? [] : [`--from ${quoted(from)}`],
     `--to ${to} --until ${until}`,
     ...includeLeased === true ? ["--include-leased"] : [],

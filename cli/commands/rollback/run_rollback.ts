@@ -83,7 +83,7 @@ export async function rollback(invocation: Invocation, argument = ""): Promise<E
     mayResume,
   });
   const outcome = await check.conclude({ to: plan.revision, until: revision });
-  const line = rollbackLine({ prefix, to: plan.revision, until: revision });
+  const line = rollbackLine({ prefix, to: plan.revision, until: revision }, invocation.flags);
   const undo = { ...outcome, ...outcome.undoable === false ? {} : { undo: line } };
   await output.result({
     json: { to: target.revision, until: plan.until, restored, skipped, revision, ...undo },
@@ -155,7 +155,7 @@ async function apply(
   },
 ): Promise<RollbackResult> {
   const includeLeased = flags.has("include-leased");
-  const resume = rollbackLine({ prefix, to, until: plan.until, from, includeLeased });
+  const resume = rollbackLine({ prefix, to, until: plan.until, from, includeLeased }, flags);
   // The plan has the values, but a second run would read them from a history that this one compacts.
   await output.note(
     mayResume
