@@ -5,7 +5,6 @@
  * @module
  */
 
-import { isAbsolute, resolve } from "node:path";
 import { DirectoryUnusableError } from "../errors.ts";
 import { type Directory, type File, type Lock, NoSpaceError, type Vfs } from "./vfs.ts";
 
@@ -32,6 +31,9 @@ export function systemRandomBytes(count: number): Uint8Array {
   return crypto.getRandomValues(new Uint8Array(count));
 }
 
+/** A path from the root, or from a drive of Windows. Browsers load this file, so it has no `node:path`. */
+const ABSOLUTE = /^(?:[/\\]|[A-Za-z]:)/;
+
 const DIRECTORY_MODE = 0o700;
 const FILE_MODE = 0o600;
 
@@ -42,7 +44,7 @@ class DenoDirectory implements Directory {
 
   constructor(path: string) {
     this.path = path;
-    this.#location = isAbsolute(path) ? path : join(resolve(), path);
+    this.#location = ABSOLUTE.test(path) ? path : join(Deno.cwd(), path);
   }
 
   list(): Promise<readonly string[]> {

@@ -1,6 +1,7 @@
 // A node ends when its data directory is deleted or replaced under it.
 
 import { assertNotEquals, assertRejects } from "@std/assert";
+import { connect } from "@raftkv/client";
 import { LostLogError } from "@raftkv/server";
 import { outcomeOf, Site } from "../../../tools/harness/site.ts";
 import { until } from "../../../tools/harness/until.ts";
@@ -51,10 +52,25 @@ Deno.test("a node ends, and takes no more writes, if its data directory is taken
   );
 });
 
-Deno.test("a snapshot that fails for the missing directory ends the node for that cause", async () => {
+Deno.test("a node ends if an older copy is written over its log", async () => {
   await using site = new Site();
   const node = await site.start();
   const kv = site.connect(node);
+  // The node begins no further segment once the store has its id.
+  await until("the id", async () => (await kv.status()).storeId);
+  const name = namesIn(site.path("n1")).filter((name) => name.startsWith("wal-")).sort().at(-1);
+  const path = site.path(`n1/${name}`);
+  const copy = Deno.readFileSync(path);
+  await kv.put("lost", 1);
+  Deno.writeFileSync(path, copy);
+  await until("the end", () => site.events.some(({ kind }) => kind === "failed"));
+  await assertRejects(() => node.finished, LostLogError);
+});
+
+Deno.test("a snapshot that fails for the missing directory ends the node for that cause", async () => {
+  await using site = new Site();
+  const node = await site.start();
+  await using kv = connect({ endpoints: [node.url], discover: false });
   await kv.put("before", 1);
   Deno.removeSync(site.path("n1"), { recursive: true });
   const outcome = outcomeOf(kv.takeSnapshot({ timeoutMs: 1_000 }));
