@@ -15,21 +15,23 @@ export function backupFindings(status: ClusterStatusAnswer): readonly Finding[] 
 
 const WARNING = { kind: "backup", level: "warning" } as const;
 
-function schedule({ backups, nodes }: ClusterStatusAnswer): readonly Finding[] {
+function schedule({ backups, nodes, leaderId }: ClusterStatusAnswer): readonly Finding[] {
   if (backups === undefined) {
     // A cluster that only its own machine can reach is a trial.
     if (!nodes.some(({ host }) => host?.isReachable)) return [];
     const remedy = "Start the nodes with --backup-dir.";
     return [{ ...WARNING, problem: "No member writes scheduled backups.", remedy }];
   }
-  const failures = backups.failures.map(({ nodeId, reason }) => ({
-    ...WARNING,
+  const failures = backups.failures.map(({ nodeId, reason }): Finding => ({
+    kind: "backup",
+    level: backups.last === null ? "critical" : "warning",
     problem: `${nodeId} cannot save backups: ${reason}.`,
     remedy: "Check the volume, the space and the owner of its --backup-dir.",
   }));
   if (!isBackupOverdue(backups)) return failures;
   const problem = `The newest backup is ${describeAge(backups.last!.ageMs)} old.`;
-  const remedy = "Save one with raftkv snapshot save, and read the logs of the nodes.";
+  const save = `raftkv snapshot save FILE${leaderId === null ? " --stale" : ""}`;
+  const remedy = `Save one with ${save}, and read the logs of the nodes.`;
   return [{ ...WARNING, level: "critical", problem, remedy }, ...failures];
 }
 
@@ -51,16 +53,20 @@ interface Found extends OtherBackupsJson {
   readonly directory: string;
 }
 
-function otherStores({ nodes }: ClusterStatusAnswer): readonly Finding[] {
+function otherStores({ nodes, storeId }: ClusterStatusAnswer): readonly Finding[] {
   const all = nodes.flatMap(({ id: nodeId, host }): readonly Found[] => {
     if (host?.backups === undefined) return [];
     const { others, path: directory } = host.backups;
-    return others.map((other) => ({ ...other, nodeId, directory }));
+    // The store to restore comes first.
+    return others.toReversed().map((other) => ({ ...other, nodeId, directory }));
   });
-  return Array.from(Map.groupBy(all, ({ store }) => store).values(), otherStore);
+  return Array.from(
+    Map.groupBy(all, ({ store }) => store).values(),
+    (found) => otherStore(found, { hasId: storeId !== undefined }),
+  );
 }
 
-function otherStore(found: readonly Found[]): Finding {
+function otherStore(found: readonly Found[], { hasId }: { readonly hasId: boolean }): Finding {
   const { store, kind, nodeId, directory, file, revision, ageMs } = found
     .reduce((latest, each) => each.revision > latest.revision ? each : latest);
   const holders = found.map((each) => each.nodeId).join(", ");
@@ -71,14 +77,17 @@ function otherStore(found: readonly Found[]): Finding {
       kind: "backup",
       level: "critical",
       problem: `The store began empty, beside the backups of the store ${store} (${newest}).`,
-      remedy: `If the data was lost, restore it with raftkv snapshot restore ${file}, a file of ` +
-        `${nodeId}. If not, ${removal}`,
+      remedy:
+        `If the data was lost, stop all nodes and run raftkv snapshot restore ${file} for each, ` +
+        `with --data, --id and --cluster; the file is on ${nodeId}. If not, ${removal}`,
     };
   }
   const what = kind === "other" ? `of another store, ${store},` : "that name no store";
   return {
     ...WARNING,
     problem: `Backups ${what} stay on ${holders} (${newest}).`,
-    remedy: `No node deletes them. Once you do not need them, ${removal}`,
+    remedy: kind === "uncertain" && !hasId
+      ? "No node deletes them. Let the cluster reach version 6, and then remove them."
+      : `No node deletes them. Once you do not need them, ${removal}`,
   };
 }

@@ -22,6 +22,7 @@ import {
   scheduledPath,
   writeBackup,
 } from "./files.ts";
+import { provesLoss } from "./stores.ts";
 
 /** Dependencies of the directory. */
 export interface BackupDirectoryOptions {
@@ -33,6 +34,8 @@ export interface BackupDirectoryOptions {
   readonly signal: AbortSignal;
   /** Called whenever the disk has responded. */
   readonly onProgress: () => void;
+  /** Called once for a backup that was good when it was written, and does not load. */
+  readonly onDamaged: (error: Error) => void;
 }
 
 /** The scheduled backups in one directory. Its asynchronous methods are called one at a time. */
@@ -53,6 +56,17 @@ export class BackupDirectory {
   get own(): readonly ScheduledBackup[] {
     const { revision } = this.#options.machine;
     return this.#listed.filter((backup) => this.#isOfStore(backup) && backup.revision <= revision);
+  }
+
+  /**
+   * The own backups that later ones replace. The first one stays while it proves that backups without an id
+   * are of a lost store: nothing else does once this store has passed their revision.
+   */
+  get rotated(): readonly ScheduledBackup[] {
+    const { own, others } = this;
+    return own.length > 0 && others.some((other) => provesLoss(own[0]!, other))
+      ? own.slice(1)
+      : own;
   }
 
   /** The backups of other stores, and those whose store is uncertain. */
@@ -112,7 +126,7 @@ export class BackupDirectory {
    * but the latest that loads. It reads that one, since a file may have been damaged after it was written.
    */
   async expendable(): Promise<readonly ScheduledBackup[]> {
-    const { own } = this;
+    const own = this.rotated;
     if (own.length <= 1) return [];
     // A process that was killed may have left the latest with a name that a power cut takes away.
     await this.#options.host.disk.syncDirectory(this.#options.directory);
@@ -152,6 +166,7 @@ export class BackupDirectory {
     } catch (error) {
       if (!(error instanceof BackupDamagedError || error instanceof DecodeError)) throw error;
       this.#damaged.add(path);
+      this.#options.onDamaged(error);
       return false;
     }
     this.#verified = path;

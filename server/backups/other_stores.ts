@@ -7,7 +7,7 @@
 import { resolve } from "node:path";
 import type { OtherBackupsJson } from "@raftkv/core/api";
 import type { ScheduledBackup } from "./files.ts";
-import { EMPTY_REVISION, type StoreBackups, storesOf } from "./stores.ts";
+import { EMPTY_REVISION, provesLoss, type StoreBackups, storesOf } from "./stores.ts";
 
 /** The store of a node that has caught up with its cluster. */
 export interface RunningStore {
@@ -15,8 +15,8 @@ export interface RunningStore {
   readonly revision: number;
   /** Whether it was restored or recovered. Otherwise it began empty. */
   readonly isRestored: boolean;
-  /** The time of its oldest backup in the directory; infinity if it has none. */
-  readonly beginMs: number;
+  /** Its backups in the directory. */
+  readonly backups: readonly ScheduledBackup[];
 }
 
 /** The most stores in a report to the peers. */
@@ -33,15 +33,23 @@ export function describeOthers(
     file: resolve(store.latest.path),
     revision: store.latest.revision,
     ageMs: Math.max(0, dateMs - store.latest.takenAtMs),
-    kind: kindOf(store, running),
+    kind: kindOf(store, { running, others }),
   }));
 }
 
-function kindOf({ latest, endMs }: StoreBackups, running: RunningStore): OtherBackupsJson["kind"] {
+function kindOf(
+  { latest, endMs }: StoreBackups,
+  { running, others }: {
+    readonly running: RunningStore;
+    readonly others: readonly ScheduledBackup[];
+  },
+): OtherBackupsJson["kind"] {
   const isOfCluster = latest.clusterId === running.clusterId;
-  const mayBeOwn = isOfCluster && latest.storeId === null && latest.revision <= running.revision;
+  const mayBeOwn = isOfCluster && latest.storeId === null && latest.revision <= running.revision &&
+    ![...running.backups, ...others].some((backup) => provesLoss(backup, latest));
   if (mayBeOwn) return "uncertain";
   if (running.isRestored || latest.revision === EMPTY_REVISION) return "other";
   // Another cluster that still writes to the directory has lost nothing.
-  return isOfCluster || endMs <= running.beginMs ? "lost" : "other";
+  const hasEnded = running.backups.every(({ takenAtMs }) => endMs <= takenAtMs);
+  return isOfCluster || hasEnded ? "lost" : "other";
 }

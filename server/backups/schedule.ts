@@ -60,6 +60,7 @@ export class ScheduledBackups {
       ...options,
       signal: this.#stopped.signal,
       onProgress: () => this.#progressMs = clock.nowMs(),
+      onDamaged: ({ message: reason }) => options.onEvent({ kind: "backup_failed", reason }),
     });
   }
 
@@ -78,8 +79,7 @@ export class ScheduledBackups {
     if (this.#origin === null) return null;
     const { service: { clusterId }, machine, directory, keep, host: { clock } } = this.#options;
     const { own } = this.#directory;
-    const beginMs = own.reduce((least, { takenAtMs }) => Math.min(least, takenAtMs), Infinity);
-    const running = { ...this.#origin, clusterId, revision: machine.revision, beginMs };
+    const running = { ...this.#origin, clusterId, revision: machine.revision, backups: own };
     // Without an id, those are the backups of the members that share the directory.
     const isOfPeer = (backup: ScheduledBackup) =>
       machine.storeId === null && backup.storeId === null && backup.clusterId === clusterId &&
@@ -229,7 +229,7 @@ export class ScheduledBackups {
   }
 
   async #prune(): Promise<void> {
-    const excess = this.#directory.own.length - this.#options.keep;
+    const excess = this.#directory.rotated.length - this.#options.keep;
     if (excess >= 0) this.#isCutShort = false;
     if (excess <= 0) return;
     const expendable = await this.#directory.expendable();

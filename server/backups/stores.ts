@@ -7,9 +7,12 @@
 
 import type { ScheduledBackup } from "./files.ts";
 
-/** The backups of one store. Those without the id of a store count as one store for each cluster. */
+/**
+ * The backups of one store. Those of a cluster that lack the id of a store count as one store, for as long
+ * as their revisions do not fall.
+ */
 export interface StoreBackups {
-  /** The id of the store; without one, `unknown-` and the start of the cluster's id. */
+  /** The id of the store; without one, `unknown-` and the start of the cluster's id, then `.2` after a fall. */
   readonly name: string;
   /** Its backups, the one with the latest data last. */
   readonly backups: readonly ScheduledBackup[];
@@ -24,9 +27,28 @@ export interface StoreBackups {
 /** The revision of a store to which nothing was written. */
 export const EMPTY_REVISION = 1;
 
-/** Returns the name under which people see and choose the store of a backup. */
-function storeNameOf({ storeId, clusterId }: ScheduledBackup): string {
-  return storeId ?? `unknown-${clusterId.slice(0, 8)}`;
+/** Whether a backup proves that the store of one without an id was lost: revisions never fall. */
+export function provesLoss(later: ScheduledBackup, earlier: ScheduledBackup): boolean {
+  return earlier.storeId === null && later.clusterId === earlier.clusterId &&
+    later.takenAtMs >= earlier.takenAtMs && later.revision < earlier.revision;
+}
+
+/** Returns the names under which people see and choose the stores of backups. */
+function storeNamesOf(backups: readonly ScheduledBackup[]): Map<ScheduledBackup, string> {
+  const names = new Map<ScheduledBackup, string>();
+  const lasts = new Map<string, { readonly backup: ScheduledBackup; readonly count: number }>();
+  for (const backup of backups.toSorted((a, b) => a.takenAtMs - b.takenAtMs)) {
+    const { storeId, clusterId } = backup;
+    if (storeId !== null) {
+      names.set(backup, storeId);
+      continue;
+    }
+    const last = lasts.get(clusterId);
+    const count = last === undefined ? 1 : last.count + Number(provesLoss(backup, last.backup));
+    lasts.set(clusterId, { backup, count });
+    names.set(backup, `unknown-${clusterId.slice(0, 8)}${count === 1 ? "" : `.${count}`}`);
+  }
+  return names;
 }
 
 /**
@@ -36,13 +58,17 @@ function storeNameOf({ storeId, clusterId }: ScheduledBackup): string {
  * @param backups Those of each store in the order of their revisions.
  */
 export function storesOf(backups: readonly ScheduledBackup[]): StoreBackups[] {
-  const stores = Array.from(Map.groupBy(backups, storeNameOf), ([name, backups]) => ({
-    name,
-    backups,
-    latest: backups.at(-1)!,
-    beginMs: backups.reduce((least, { takenAtMs }) => Math.min(least, takenAtMs), Infinity),
-    endMs: backups.reduce((most, { takenAtMs }) => Math.max(most, takenAtMs), -Infinity),
-  })).sort((a, b) => a.latest.revision - b.latest.revision || a.endMs - b.endMs);
+  const names = storeNamesOf(backups);
+  const stores = Array.from(
+    Map.groupBy(backups, (backup) => names.get(backup)!),
+    ([name, backups]) => ({
+      name,
+      backups,
+      latest: backups.at(-1)!,
+      beginMs: backups.reduce((least, { takenAtMs }) => Math.min(least, takenAtMs), Infinity),
+      endMs: backups.reduce((most, { takenAtMs }) => Math.max(most, takenAtMs), -Infinity),
+    }),
+  ).sort((a, b) => a.latest.revision - b.latest.revision || a.endMs - b.endMs);
   const beganAnew = stores.filter((store) => stores.some((other) => beganAnewAfter(store, other)));
   return [...beganAnew, ...stores.filter((store) => !beganAnew.includes(store))];
 }

@@ -67,12 +67,6 @@ Deno.test("remove deletes one store's backups, if the user agrees and a later on
   assertEquals(await remove("--store", B, "--yes", "--force"), [0, []]);
 });
 
-Deno.test("remove leaves the last backup of a running store that has no id", async () => {
-  using folder = folderWith("7-c1", "8-c1", "9-c1");
-  await raftkv(["snapshot", "remove", folder.path, "--store", "unknown-c1", "--yes"]);
-  assertEquals((await listScheduled(folder.path)).map(({ revision }) => revision), [9]);
-});
-
 Deno.test("a rollback takes the backups of its own store, then those of the one before", () =>
   withNode(async ({ kv, command }) => {
     using folder = new TemporaryDirectory();
@@ -124,7 +118,7 @@ Deno.test("the remedies of an empty store beside backups restore the data and en
   const [finding] = await empty.findings();
   assertEquals(finding?.level, "critical");
   await empty.node.close();
-  const restore = /raftkv (snapshot restore \S+),/.exec(finding!.remedy)![1]!.split(" ");
+  const restore = /raftkv (snapshot restore \S+) /.exec(finding!.remedy)![1]!.split(" ");
   const member = ["--id", "n1", "--cluster", `n1=${empty.node.url}`];
   assertEquals((await raftkv([...restore, "--data", site.path("restored"), ...member])).code, 0);
 

@@ -66,10 +66,15 @@ const TROUBLES: readonly (readonly [Partial<ClusterStatusAnswer>, RegExp])[] = [
   [withDirectory({ shortOfRoom: true }), /^backup warning n2 has deleted .* 2 of 24/],
   [
     withOther("lost"),
-    /^backup critical The store began empty.* snapshot restore \/b\/f, a file of n2/,
+    /^backup critical The store began empty.* snapshot restore \/b\/f .* is on n2/,
   ],
   [withOther("other"), /^backup warning .* another store, ab,.* remove \/b --store ab on n2/],
-  [withOther("uncertain"), /^backup warning Backups that name no store .* --store ab on n2/],
+  [withOther("uncertain"), /^backup warning Backups that name no store .* reach version 6/],
+  [{ ...withOther("uncertain"), storeId: "cd" }, /^backup warning .* --store ab on n2/],
+  [
+    { backups: { intervalMs: 1, last: null, failures: [{ nodeId: "n2", reason: "Full" }] } },
+    /^backup critical n2 cannot/,
+  ],
   [withHost({ lacks: ["tokens"] }), /^open_port warning .* raftkv auth enable/],
   [withHost({ lacks: ["tls"] }), /^open_port warning .* without TLS/],
 ];

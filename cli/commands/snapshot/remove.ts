@@ -4,7 +4,7 @@
  * @module
  */
 
-import { removeBackup, type ScheduledBackup, type StoreBackups } from "@raftkv/server/backup-files";
+import { removeBackup, type StoreBackups } from "@raftkv/server/backup-files";
 import type { Invocation } from "../../command.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { CommandFailure, UsageError } from "../../failures.ts";
@@ -23,7 +23,8 @@ export async function remove(invocation: Invocation, given?: string): Promise<Ex
   }
   const stores = await storesIn(directory);
   const store = storeAmong(stores, name);
-  const backups = flags.has("force") ? store.backups : removable(store, stores);
+  if (!flags.has("force")) checkHasEnded(store, stores);
+  const { backups } = store;
   const what = `${counted(backups.length, "backup")} of the store ${name}`;
   const explanation = `This deletes ${what} from ${directory}, up to revision ` +
     `${backups.at(-1)!.revision}. It cannot be undone.`;
@@ -41,17 +42,12 @@ export async function remove(invocation: Invocation, given?: string): Promise<Ex
 }
 
 /**
- * Returns the backups of a store that a later backup in the directory follows.
+ * Checks that another store has a later backup.
  *
- * @throws {CommandFailure} if there are none
+ * @throws {CommandFailure} if none has
  */
-function removable(
-  store: StoreBackups,
-  stores: readonly StoreBackups[],
-): readonly ScheduledBackup[] {
-  if (stores.some((other) => other !== store && other.endMs >= store.endMs)) return store.backups;
-  // A running store without an id cannot prune the backups of its earlier processes.
-  if (store.latest.storeId === null && store.backups.length > 1) return store.backups.slice(0, -1);
+function checkHasEnded(store: StoreBackups, stores: readonly StoreBackups[]): void {
+  if (stores.some((other) => other !== store && other.endMs >= store.endMs)) return;
   const message = `Cannot delete the backups of ${store.name}: No other store has a later backup ` +
     "here, so this one may still run or be the one to restore; add --force if you are sure";
   throw new CommandFailure(message, { code: "latest_store" });

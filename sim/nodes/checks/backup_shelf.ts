@@ -61,6 +61,11 @@ export class BackupShelf {
     return true;
   }
 
+  /** Whether a message names a backup that was damaged on purpose. */
+  isDamageIn(message: string): boolean {
+    return this.#damaged.values().some((name) => message.includes(name));
+  }
+
   /** Checks that each store that had a backup still has a good one. */
   check(): void {
     const [lost] = this.#saved.difference(new Set(this.good.map((name) => this.#stores.get(name))));

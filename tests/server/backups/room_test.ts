@@ -69,6 +69,7 @@ Deno.test("the backup that stays is the latest that loads", async () => {
   site.units = 0;
   await backups.maybeSave();
   assertEquals([await site.revisions(), backups.state.last?.revision], [[3], 3]);
+  assertMatch(JSON.stringify(site.events.at(-2)), /"backup_failed".*Z-4-.* It ends early/);
 });
 
 Deno.test("backups leave room only on the volume of the log, or in its pool", async () => {

@@ -3,6 +3,7 @@
 import { assertEquals } from "@std/assert";
 import { ApiError } from "@raftkv/core/api";
 import { RESTORED_INDEX_MIN } from "@raftkv/core/raft";
+import { listScheduled } from "@raftkv/server/backup-files";
 import type { ScheduledBackups } from "../../../server/backups/schedule.ts";
 import { BackupSite, FIRST, MINUTE_MS, SECOND, Store } from "./backup_site.ts";
 
@@ -94,6 +95,21 @@ Deno.test("of backups without an id, a node deletes only those that its process 
   await anew.maybeSave();
   assertEquals(othersOf(anew), ["lost unknown-c0ffee 3", `lost ${FIRST} 3`]);
 });
+
+for (const id of [SECOND, null]) {
+  Deno.test(`a loss without an id stays known after the store ${id ?? "without one"} has passed it`, async () => {
+    using site = new BackupSite();
+    site.store = new Store(null);
+    await site.runHours(startWithoutId(site), 3);
+    site.store = new Store(id);
+    await site.runHours(startWithoutId(site), 8);
+    const restarted = startWithoutId(site);
+    await site.runHours(restarted, 1);
+    assertEquals(othersOf(restarted)?.at(-1), "lost unknown-c0ffee 3");
+    const last = (await listScheduled(site.directory)).at(-1);
+    assertEquals([last?.storeId, last?.revision], [null, 4]);
+  });
+}
 
 Deno.test("a store that was set back keeps the backups that are ahead of it", async () => {
   using site = new BackupSite();

@@ -18,7 +18,8 @@ Deno.test("tasks, image and manual give nodes the same flags of V8", () => {
     assertEquals(new Set(text.match(/--max-semi-space[\w=,-]+/g)), new Set([V8_FLAGS]));
   }
   // A cluster gives them to its nodes only if it may see that this variable has no others.
-  for (const { command } of [raftkv, cluster]) assertStringIncludes(command, ",DENO_V8_FLAGS");
+  for (const { command } of [raftkv, cluster]) assertStringIncludes(command, " --allow-all ");
+  assertStringIncludes(read("docs/install.md"), ",DENO_V8_FLAGS");
 });
 
 Deno.test("npm builds the command with the version of Deno that runs it", () => {
