@@ -87,7 +87,6 @@ export const snapshot = requestSchema("snapshot", {
         "With `stale`, the node needs no majority, and marks the backup as possibly stale.",
     }),
   },
-  failures: ["no_leader"],
 });
 
 /** Writes a snapshot to the node's disk. */
