@@ -66,6 +66,7 @@ export async function attempt<T>(
   send: () => Promise<T>,
 ): Promise<T | Failure> {
   const { world } = site;
+  const startMs = world.nowMs;
   try {
     const result = await send();
     world.note(`${user.name} ${what}: ${JSON.stringify(result)}`);
@@ -74,7 +75,9 @@ export async function attempt<T>(
     if (!(error instanceof Failure || error instanceof KvError)) throw error;
     const { code, outcome, message } = error;
     world.note(`${user.name} ${what}: ${code}, ${outcome}`);
+    // After a restore, an empty node with the same list has another cluster id than the members.
     const isExpected = EXPECTED.has(code) ||
+      (code === "different_clusters" && site.strayMs >= startMs) ||
       (code === "quota_exceeded" && site.plan.faults.includes("quota"));
     if (!isExpected) world.fail("exception", `${user.name} ${what}: ${code}: ${message}`);
     return new Failure(error);

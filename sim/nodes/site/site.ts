@@ -29,6 +29,8 @@ export class Site {
   flags: Flags;
   /** The present store. */
   store: Store;
+  /** The last time at which a node ran with a member's id and without its data. */
+  strayMs = -Infinity;
   #addresses = 0;
   #isHeld = false;
   #observedMs = 0;
@@ -173,7 +175,8 @@ export class Site {
       machine.nodeId = status.id;
       machine.configuration = membership.configuration;
       machine.past.observe(run);
-      if (!machine.isStray) this.store.observe(status, membership);
+      if (machine.isStray) this.strayMs = this.world.nowMs;
+      else this.store.observe(status, membership);
     }
   }
 }
