@@ -79,9 +79,13 @@ export class Discovery {
     );
   }
 
-  /** Asks all endpoints again, because a wrong one may have been corrected. */
-  recheck(): void {
-    for (const endpoint of this.#context.endpoints.urls) void this.check(endpoint);
+  /** Asks all endpoints again and waits a short time, because a wrong one may have been corrected. */
+  async recheck(scope: RequestScope): Promise<void> {
+    const asked = Promise.all(this.#context.endpoints.urls.map((endpoint) => this.check(endpoint)));
+    await scope.limit(
+      Math.min(INTRODUCTION_MS_MAX, scope.remainingMs / 3),
+      (signal) => Promise.race([asked, aborted(signal)]),
+    );
   }
 
   /** Asks an endpoint for its cluster and its leader. Resolves when it has responded or failed. */

@@ -270,6 +270,7 @@ export class Requester {
 
   async #attempt<T>(scope: RequestScope, call: Call<T>, history: History): Promise<Attempted<T>> {
     const { endpoints, discovery, send, attemptStepMs = Infinity } = this.#context;
+    if (endpoints.split !== null) await discovery.recheck(scope);
     this.#demandOneCluster(history.mayBeApplied ? "unknown" : "not_applied");
     const endpoint = endpoints.choose({ preference: call.prefer, avoid: history.endpoint });
     history.endpoint = endpoint;
@@ -300,9 +301,8 @@ export class Requester {
    * one.
    */
   #demandOneCluster(outcome: Outcome): void {
-    const { endpoints, endpoints: { split }, discovery } = this.#context;
+    const { endpoints, endpoints: { split } } = this.#context;
     if (split === null) return;
-    discovery.recheck();
     // The members of a restored cluster return one by one.
     const retryable = endpoints.isSplitInDoubt;
     const detail = { code: "different_clusters", retryable, outcome } as const;

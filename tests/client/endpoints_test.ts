@@ -88,8 +88,6 @@ Deno.test("endpoints of two clusters are refused before anything is written", as
     assertEquals([one.applied, other.applied], [[], []]);
     // The same client works again once the endpoint is corrected.
     other.clusterId = "one";
-    await assertRejects(() => time.run(kv.get("x")), KvError);
-    await time.settle();
     await time.run(kv.put("x", 1));
     await kv.close();
   }
@@ -110,8 +108,6 @@ Deno.test("a node of another cluster that comes late, in place of one that died,
   // The same happens while a restored cluster starts, so a queue's listener tries again.
   assertEquals(error.retryable, true);
   [one.clusterId, one.fault] = ["other", () => null];
-  await time.settle();
-  await assertRejects(() => time.run(kv.get("x")), KvError);
   await time.settle();
   await time.run(kv.put("x", 3));
   await kv.close();
