@@ -75,9 +75,11 @@ export async function attempt<T>(
     if (!(error instanceof Failure || error instanceof KvError)) throw error;
     const { code, outcome, message } = error;
     world.note(`${user.name} ${what}: ${code}, ${outcome}`);
-    // After a restore, an empty node with the same list has another cluster id than the members.
+    // After a restore, an empty node with the same list has another cluster id than the members. A client
+    // that has met it refuses, and says to retry, until its address responds again.
+    const strayFromMs = error instanceof KvError && error.retryable ? 0 : startMs;
     const isExpected = EXPECTED.has(code) ||
-      (code === "different_clusters" && site.strayMs >= startMs) ||
+      (code === "different_clusters" && site.strayMs >= strayFromMs) ||
       (code === "quota_exceeded" && site.plan.faults.includes("quota"));
     if (!isExpected) world.fail("exception", `${user.name} ${what}: ${code}: ${message}`);
     return new Failure(error);

@@ -321,7 +321,8 @@ async function runCloneWithData(
     original.drive.copyTo(clone.drive, DATA);
     clone.expectedErrors = ["RunsTwiceError"];
     // A clone that cannot ask its original exits too, or at least gets no link.
-    const isHidden = job.dice.chance(0.6);
+    // A member that is being removed hears neither, and would make a majority with a hidden clone.
+    const isHidden = job.dice.chance(0.6) && !isRemoving(job);
     const firewall: Cut = (from, to) => from === clone.address && to === original.address;
     if (isHidden) site.network.cuts.add(firewall);
     clone.start();
@@ -333,6 +334,10 @@ async function runCloneWithData(
     site.network.cuts.delete(firewall);
     site.retire(clone);
   });
+}
+
+function isRemoving({ operator }: Job): boolean {
+  return [...operator.jobs].some(({ machines }) => [...machines.values()].includes("remove"));
 }
 
 const CLONE_MS_MAX = 5_000;
