@@ -66,7 +66,6 @@ export async function attempt<T>(
   send: () => Promise<T>,
 ): Promise<T | Failure> {
   const { world } = site;
-  const startMs = world.nowMs;
   try {
     const result = await send();
     world.note(`${user.name} ${what}: ${JSON.stringify(result)}`);
@@ -76,10 +75,9 @@ export async function attempt<T>(
     const { code, outcome, message } = error;
     world.note(`${user.name} ${what}: ${code}, ${outcome}`);
     // After a restore, an empty node with the same list has another cluster id than the members. A client
-    // that has met it refuses, and says to retry, until its address responds again.
-    const strayFromMs = error instanceof KvError && error.retryable ? 0 : startMs;
+    // that has met it refuses until a node at its address names the right one.
     const isExpected = EXPECTED.has(code) ||
-      (code === "different_clusters" && site.strayMs >= strayFromMs) ||
+      (code === "different_clusters" && site.hasHadStray) ||
       (code === "quota_exceeded" && site.plan.faults.includes("quota"));
     if (!isExpected) world.fail("exception", `${user.name} ${what}: ${code}: ${message}`);
     return new Failure(error);

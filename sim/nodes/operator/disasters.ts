@@ -40,7 +40,7 @@ export const DISASTERS: readonly Disaster[] = [
   {
     name: "recover",
     what: "a majority loses its data, and one member recovers",
-    share: 0.12,
+    share: 0.25,
     run: recover,
   },
   {

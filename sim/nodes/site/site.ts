@@ -29,8 +29,8 @@ export class Site {
   flags: Flags;
   /** The present store. */
   store: Store;
-  /** The last time at which a node ran with a member's id and without its data. */
-  strayMs = -Infinity;
+  /** Whether a node has run with a member's id and without its data. */
+  hasHadStray = false;
   #addresses = 0;
   #isHeld = false;
   #observedMs = 0;
@@ -175,7 +175,7 @@ export class Site {
       machine.nodeId = status.id;
       machine.configuration = membership.configuration;
       machine.past.observe(run);
-      if (machine.isStray) this.strayMs = this.world.nowMs;
+      if (machine.isStray) this.hasHadStray = true;
       else this.store.observe(status, membership);
     }
   }
