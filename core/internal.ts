@@ -19,3 +19,4 @@ export {
   isOverLimit,
   REVISIONS_SLACK,
 } from "./kv/memory/history_room.ts";
+export { usedBytesOf } from "./kv/memory/usage.ts";

@@ -97,10 +97,7 @@ export function scheduledPath(
   return join(directory, `raftkv-${time}-${revision}-${ids}.backup`);
 }
 
-/**
- * Returns the scheduled backups among the names in a directory, by revision and then by time: a clock may
- * be wrong.
- */
+/** Returns the scheduled backups among the names in a directory, in the order of their revisions. */
 export function scheduledAmong(names: readonly string[], directory: string): ScheduledBackup[] {
   const backups: ScheduledBackup[] = [];
   for (const name of names) {
@@ -115,7 +112,12 @@ export function scheduledAmong(names: readonly string[], directory: string): Sch
       revision: Number(revision),
     });
   }
-  return backups.sort((a, b) => a.revision - b.revision || a.takenAtMs - b.takenAtMs);
+  return backups.sort(byRevision);
+}
+
+/** Orders backups by revision and then by time: a clock may be wrong. */
+export function byRevision(a: ScheduledBackup, b: ScheduledBackup): number {
+  return a.revision - b.revision || a.takenAtMs - b.takenAtMs;
 }
 
 const SCHEDULED_NAME =

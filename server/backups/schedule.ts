@@ -10,6 +10,7 @@
 
 import { resolve } from "node:path";
 import { ApiError, type BackupDirectoryJson } from "@raftkv/core/api";
+import { usedBytesOf } from "@raftkv/core/internal";
 import type { KvStateMachine } from "@raftkv/core/kv";
 import { type BackupState, type NodeId, RESTORED_INDEX_MIN } from "@raftkv/core/raft";
 import { NoSpaceError } from "@raftkv/storage";
@@ -19,7 +20,7 @@ import type { Host, Timer } from "../host/host.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import type { KvService, StoreView } from "../service/kv_service.ts";
 import { BackupDirectory } from "./directory.ts";
-import type { ScheduledBackup } from "./files.ts";
+import { byRevision, type ScheduledBackup } from "./files.ts";
 import { describeOthers } from "./other_stores.ts";
 import { type DataNeeds, spareBytesIn } from "./room.ts";
 
@@ -150,7 +151,7 @@ export class ScheduledBackups {
         clusterId === service.clusterId && revision <= machine.revision
       );
     return [...trusted, ...own].filter((backup) => !this.#directory.isDamaged(backup))
-      .sort((a, b) => a.revision - b.revision || a.takenAtMs - b.takenAtMs);
+      .sort(byRevision);
   }
 
   /** Whether the directory has a backup of the current interval. */
@@ -184,8 +185,7 @@ export class ScheduledBackups {
     const identity = { clusterId: service.clusterId, nodeId: service.nodeId as NodeId };
     const header = { identity, takenAtMs: host.clock.dateMs(), revision, point };
     // A backup is no larger than the store is in memory.
-    const { records, history, replies, leases, auth } = machine.memory;
-    const sizeBytes = records + history + replies + leases + auth;
+    const sizeBytes = usedBytesOf(machine.memory);
     const draft = await this.#directory.newDraft();
     if (!await this.#makeRoom(sizeBytes)) throw new Error(NO_ROOM);
     try {

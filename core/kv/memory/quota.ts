@@ -6,7 +6,7 @@
  */
 
 import type { MemoryJson } from "../../api/memory.ts";
-import type { MemoryUsage } from "./usage.ts";
+import { type MemoryUsage, usedBytesOf } from "./usage.ts";
 
 /** The least and the largest part of a quota that history may take. */
 const HISTORY_PART_MIN = 1 / 32;
@@ -57,7 +57,5 @@ export function memoryJsonOf(usage: MemoryUsage, quotaBytes: number): MemoryJson
   const liveBytes = liveBytesOf(usage, quotaBytes);
   const isHigh = liveBytes >= quotaBytes * HIGH_PART;
   const level = freeBytesOf(usage, quotaBytes) <= 0 ? "full" : isHigh ? "high" : "ok";
-  const { records, history, replies, leases, auth } = usage;
-  const usedBytes = records + history + replies + leases + auth;
-  return { usedBytes, historyBytes: history, quotaBytes, level };
+  return { usedBytes: usedBytesOf(usage), historyBytes: usage.history, quotaBytes, level };
 }

@@ -35,3 +35,8 @@ export function memoryUsageOf(state: KvState): MemoryUsage {
     auth: auth.memoryBytes,
   };
 }
+
+/** Returns the sum of the parts. */
+export function usedBytesOf({ records, history, replies, leases, auth }: MemoryUsage): number {
+  return records + history + replies + leases + auth;
+}
