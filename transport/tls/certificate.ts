@@ -111,8 +111,18 @@ function readCertificate(der: Uint8Array): Certificate {
   const extensions = readExtensions(fields.optional(0xa3));
   fields.end();
   return {
-    ...{ id: der.toBase64(), version, subject, issuer, startsMs, expiresMs, publicKey },
-    ...{ hasUniqueIds, signed: signed.encoded, algorithm, signature, ...extensions },
+    id: der.toBase64(),
+    version,
+    subject,
+    issuer,
+    startsMs,
+    expiresMs,
+    publicKey,
+    hasUniqueIds,
+    signed: signed.encoded,
+    algorithm,
+    signature,
+    ...extensions,
   };
 }
 

@@ -44,7 +44,11 @@ export async function connectTls(url: string, options: ConnectTlsOptions): Promi
   signal.throwIfAborted();
   const host = hostOf(url);
   const socket = connect({
-    ...{ ...address, ca, cert, key, ALPNProtocols: [protocol] },
+    ...address,
+    ca,
+    cert,
+    key,
+    ALPNProtocols: [protocol],
     ...isIP(host) === 0 ? { servername: host } : {},
     // The check below says more than the runtime's alert, and compares the host.
     rejectUnauthorized: false,

@@ -30,7 +30,9 @@ function portOf(sites: readonly [Site, ...Site[]]) {
   const sockets = new PeerSockets(credentials, systemHost);
   const events = { onOpen() {}, onClose() {} };
   const listener = listen({
-    ...{ host: systemHost, address: { host: "127.0.0.1", port: 0 }, credentials },
+    host: systemHost,
+    address: { host: "127.0.0.1", port: 0 },
+    credentials,
     limits: { ...LISTENER_LIMITS, idleMsMax: 3_600_000, closeMsMax: 1 },
     handle: () => ok("pong"),
     onPeerSocket(socket, request) {

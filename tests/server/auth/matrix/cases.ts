@@ -25,7 +25,9 @@ type Rest = Omit<Case, "chain" | "accepted">;
 
 const ok = (chain: Spec[], rest: Rest = {}): Case => ({ chain, accepted: "both", ...rest });
 const no = (chain: Spec[], reason: RegExp, rest: Partial<Case> = {}): Case => ({
-  ...{ chain, accepted: "neither", reason },
+  chain,
+  accepted: "neither",
+  reason,
   ...rest,
 });
 const ca = (...lines: string[]): Spec => ({ extensions: [AUTHORITY, ...lines].join("\n") });

@@ -36,8 +36,10 @@ needs("openssl").test("a node starts with the libraries for rare signatures", as
   const { directory, ca, cert, key } = await openssl.make(CASES["P-521 with SHA-256"]!);
   await using site = new Site();
   const node = await site.start({
-    ...{ "tls-cert": `${directory}/peer.crt`, "tls-key": `${directory}/peer.key` },
-    ...{ "tls-ca": `${directory}/ca.crt`, "tls-mode": "mutual" },
+    "tls-cert": `${directory}/peer.crt`,
+    "tls-key": `${directory}/peer.key`,
+    "tls-ca": `${directory}/ca.crt`,
+    "tls-mode": "mutual",
   });
   await site.connect(node, { tls: { ca, cert, key } }).put("a", 1);
   assertEquals(site.events.filter(({ kind }) => kind === "faulty_credentials"), []);

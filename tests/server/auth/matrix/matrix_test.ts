@@ -55,8 +55,12 @@ async function namesAtNode(site: Site, { directory }: Made, { reason }: Case): P
   }, { clock: systemHost.clock });
   await using owned = new AsyncDisposableStack();
   const listener = listen({
-    ...{ host: systemHost, address: { host: "127.0.0.1", port: 0 }, credentials },
-    ...{ limits: LISTENER_LIMITS, onPeerSocket() {}, onClientSocket() {} },
+    host: systemHost,
+    address: { host: "127.0.0.1", port: 0 },
+    credentials,
+    limits: LISTENER_LIMITS,
+    onPeerSocket() {},
+    onClientSocket() {},
     handle: ({ commonName }) => ok(`<${commonName}>`),
   });
   owned.defer(() => listener.close());
