@@ -6,4 +6,4 @@
 export {
   /** @deprecated Renamed to {@linkcode ReplicatedStateMachine}. */
   type ReplicatedStateMachine as MachineGroup,
-} from "./raftkv.ts";
+} from "./open_machine.ts";

@@ -13,5 +13,11 @@
  */
 
 export * from "./define_state_machine.ts";
+export {
+  CommandRefused,
+  type MachineCallOptions,
+  type MachineQueryOptions,
+  type ReplicatedStateMachine,
+} from "./open_machine.ts";
 export * from "./raftkv.ts";
 export * from "./deprecated.ts";

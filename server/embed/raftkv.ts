@@ -9,7 +9,6 @@ import {
   MEMORY,
   type NodeEvent,
   type RunningNode,
-  startMachine,
   startNode,
   type StartOptions,
 } from "@raftkv/server";
@@ -17,6 +16,7 @@ import { type Client, connect, type ConnectOptions, type Kv } from "@raftkv/clie
 import { checkDatabaseName } from "@raftkv/client/kv-connect";
 import { type DenoKv, openKv } from "@raftkv/denokv";
 import type { DefinedStateMachine } from "./define_state_machine.ts";
+import { openMachine, type ReplicatedStateMachine } from "./open_machine.ts";
 import { useNode } from "./shared_nodes.ts";
 
 /** Options of {@linkcode Opener.open} and {@linkcode Opener.openMachine}. */
@@ -130,30 +130,13 @@ export const RaftKV: Opener<EmbeddedKv & Client> = {
     defined: DefinedStateMachine<State, Command, Result, Query, Answer>,
     options: OpenOptions = {},
   ): Promise<ReplicatedStateMachine<Command, Result, Query, Answer>> {
-    const machine = defined.create();
-    const limitOf = ({ timeoutMs = options.timeoutMs ?? TIMEOUT_MS_DEFAULT }) => ({ timeoutMs });
-    const running = await startMachine(machine, configOf(options), startOptionsOf(options));
-    const { node } = running;
-    return {
-      node,
-      propose: async (command, call = {}) => {
-        const proposed = () => running.propose(defined.encode(command), limitOf(call));
-        const outcome = await within(call.signal, proposed);
-        if (outcome.kind === "applied") return outcome.result;
-        throw new CommandRefused(outcome.message);
-      },
-      query: async (query, call = {}) => {
-        const readable = call.consistency === "stale" ? running.awaitState : running.readable;
-        await within(call.signal, () => readable(limitOf(call)));
-        return machine.query(query);
-      },
-      close: () => node.close(),
-      [Symbol.asyncDispose]: () => node.close(),
-    };
+    const start = startOptionsOf(options);
+    return await openMachine(defined, configOf(options), {
+      ...start,
+      timeoutMs: options.timeoutMs,
+    });
   },
 };
-
-const TIMEOUT_MS_DEFAULT = 5_000;
 
 /** Opens a client that uses a node until it is closed. */
 async function withNode<Store extends object>(
@@ -185,20 +168,6 @@ async function withNode<Store extends object>(
   }
 }
 
-/** Waits for work, or until the signal is aborted. */
-async function within<T>(signal: AbortSignal | undefined, work: () => Promise<T>): Promise<T> {
-  if (signal === undefined) return await work();
-  signal.throwIfAborted();
-  const { promise: aborted, reject } = Promise.withResolvers<never>();
-  const end = () => reject(signal.reason);
-  signal.addEventListener("abort", end, { once: true });
-  try {
-    return await Promise.race([work(), aborted]);
-  } finally {
-    signal.removeEventListener("abort", end);
-  }
-}
-
 function startOptionsOf({ listen, members, onEvent }: OpenOptions): StartOptions {
   const isAlone = listen === undefined && members === undefined;
   return { opensPort: !isAlone, ...onEvent === undefined ? {} : { onEvent } };
@@ -216,57 +185,4 @@ function configOf({ directory = MEMORY, listen, advertise, id, members, ...rest 
     env: { RAFTKV_SECRET: secret },
     file: null,
   });
-}
-
-/** The time limit of a call, and a signal that aborts it. */
-export interface MachineCallOptions {
-  /** The time limit in milliseconds; 5,000 if not given. */
-  readonly timeoutMs?: number;
-  /** Aborts the wait; the command may still be applied. */
-  readonly signal?: AbortSignal;
-}
-
-/** Options of {@linkcode ReplicatedStateMachine.query}. */
-export interface MachineQueryOptions extends MachineCallOptions {
-  /**
-   * `linearizable` (if not given) sees every command that has returned before. `stale` reads the
-   * state of this node, which may be old.
-   */
-  readonly consistency?: "linearizable" | "stale";
-}
-
-/** A command whose `apply` threw, on every node alike; it had no effect. */
-export class CommandRefused extends Error {
-  /** Always `CommandRefused`. */
-  override readonly name = "CommandRefused";
-}
-
-/**
- * A replicated state machine, opened by {@linkcode Opener.openMachine}. Closing it closes its node.
- */
-export interface ReplicatedStateMachine<Command, Result, Query, Answer> extends AsyncDisposable {
-  /** The node itself. */
-  readonly node: RunningNode;
-
-  /**
-   * Replicates a command, applies it on all nodes, and resolves to its result.
-   *
-   * @throws {CommandRefused} if `apply` threw; the state has not changed
-   * @throws {ApiError} if there is no result in time; `outcome` says whether it may have been
-   *   applied
-   */
-  propose(command: Command, options?: MachineCallOptions): Promise<Result>;
-
-  /**
-   * Reads from the state.
-   *
-   * @throws {ApiError} if there is no leader to confirm that the state is current; for a stale
-   *   query, if the node has not caught up since its start, or its own state is damaged
-   */
-  query(query: Query, options?: MachineQueryOptions): Promise<Answer>;
-
-  /**
-   * Transfers the leadership if it has it, finishes current requests, and closes the node's files.
-   */
-  close(): Promise<void>;
 }

@@ -1,0 +1,105 @@
+/**
+ * Opens a node of a custom state machine in this process.
+ *
+ * @module
+ */
+
+import { type NodeConfig, type RunningNode, startMachine, type StartOptions } from "@raftkv/server";
+import type { DefinedStateMachine } from "./define_state_machine.ts";
+
+/** The time limit of a call, and a signal that aborts it. */
+export interface MachineCallOptions {
+  /** The time limit in milliseconds; 5,000 if not given. */
+  readonly timeoutMs?: number;
+  /** Aborts the wait; the command may still be applied. */
+  readonly signal?: AbortSignal;
+}
+
+/** Options of {@linkcode ReplicatedStateMachine.query}. */
+export interface MachineQueryOptions extends MachineCallOptions {
+  /**
+   * `linearizable` (if not given) sees every command that has returned before. `stale` reads the
+   * state of this node, which may be old.
+   */
+  readonly consistency?: "linearizable" | "stale";
+}
+
+/** A command whose `apply` threw, on every node alike; it had no effect. */
+export class CommandRefused extends Error {
+  /** Always `CommandRefused`. */
+  override readonly name = "CommandRefused";
+}
+
+/**
+ * A replicated state machine, opened by {@linkcode Opener.openMachine}. Closing it closes its node.
+ */
+export interface ReplicatedStateMachine<Command, Result, Query, Answer> extends AsyncDisposable {
+  /** The node itself. */
+  readonly node: RunningNode;
+
+  /**
+   * Replicates a command, applies it on all nodes, and resolves to its result.
+   *
+   * @throws {CommandRefused} if `apply` threw; the state has not changed
+   * @throws {ApiError} if there is no result in time; `outcome` says whether it may have been
+   *   applied
+   */
+  propose(command: Command, options?: MachineCallOptions): Promise<Result>;
+
+  /**
+   * Reads from the state.
+   *
+   * @throws {ApiError} if there is no leader to confirm that the state is current; for a stale
+   *   query, if the node has not caught up since its start, or its own state is damaged
+   */
+  query(query: Query, options?: MachineQueryOptions): Promise<Answer>;
+
+  /**
+   * Transfers the leadership if it has it, finishes current requests, and closes the node's files.
+   */
+  close(): Promise<void>;
+}
+
+const TIMEOUT_MS_DEFAULT = 5_000;
+
+/** Starts a node of a state machine. `timeoutMs` limits each call that has no limit of its own. */
+export async function openMachine<State, Command, Result, Query, Answer>(
+  defined: DefinedStateMachine<State, Command, Result, Query, Answer>,
+  config: NodeConfig,
+  options: StartOptions & { readonly timeoutMs: number | undefined },
+): Promise<ReplicatedStateMachine<Command, Result, Query, Answer>> {
+  const machine = defined.create();
+  const limitOf = ({ timeoutMs = options.timeoutMs ?? TIMEOUT_MS_DEFAULT }) => ({ timeoutMs });
+  const running = await startMachine(machine, config, options);
+  const { node } = running;
+  return {
+    node,
+    propose: async (command, call = {}) => {
+      const proposed = () => running.propose(defined.encode(command), limitOf(call));
+      const outcome = await within(call.signal, proposed);
+      if (outcome.kind === "applied") return outcome.result;
+      throw new CommandRefused(outcome.message);
+    },
+    query: async (query, call = {}) => {
+      const readable = call.consistency === "stale" ? running.awaitState : running.readable;
+      await within(call.signal, () => readable(limitOf(call)));
+      return machine.query(query);
+    },
+    close: () => node.close(),
+    [Symbol.asyncDispose]: () => node.close(),
+  };
+}
+
+/** Waits for work, or until the signal is aborted. */
+async function within<T>(signal: AbortSignal | undefined, work: () => Promise<T>): Promise<T> {
+  if (signal === undefined) return await work();
+  signal.throwIfAborted();
+  const { promise: aborted, reject } = Promise.withResolvers<never>();
+  const end = () => reject(signal.reason);
+  signal.addEventListener("abort", end, { once: true });
+  try {
+    return await Promise.race([work(), aborted]);
+  } finally {
+    signal.removeEventListener("abort", end);
+  }
+}
