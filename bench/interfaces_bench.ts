@@ -10,6 +10,7 @@
 import { type CommandResult, type KvReader, KvStateMachine } from "@raftkv/core/kv";
 import { listenerHandler } from "../server/http/adapter.ts";
 import { createApp } from "../server/http/app.ts";
+import { AT_ROOT } from "../server/http/context.ts";
 import type { KvService } from "../server/service/kv_service.ts";
 import type { ClientSocket, ClientSocketHandlers } from "../server/listener/client_socket.ts";
 import { WebSocketConnections } from "../server/websocket/websocket_connections.ts";
@@ -49,7 +50,8 @@ const port = {
   members: () => [],
 } as unknown as KvService;
 
-const app = listenerHandler(createApp(port, { onInternalError: reportError }));
+const hono = createApp(port, { onInternalError: reportError });
+const app = listenerHandler({ fetch: (request) => hono.fetch(request, AT_ROOT) });
 const PUT = {
   ...{ method: "PUT", path: "/v1/kv/key-00001234", query: "", headers: new Map(), failure: null },
 };
