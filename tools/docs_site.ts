@@ -9,13 +9,12 @@
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "@std/cli/parse-args";
 import { copy } from "@std/fs/copy";
-import { Hono } from "hono";
-import { serveStatic } from "hono/deno";
 import { HOME } from "./docs_site/home.ts";
 import { fitIn } from "./docs_site/type_reference.ts";
 import { openApiDocument } from "../server/openapi/document.ts";
 import { referencePage } from "../server/openapi/reference_page.ts";
 import { GROUPS, pageOf, titleOf } from "./docs_site/pages.ts";
+import { serveFolder } from "./page/static_folder.ts";
 import { systemHost } from "../server/host/system_host.ts";
 
 const ROOT = fileURLToPath(new URL("../", import.meta.url));
@@ -118,9 +117,7 @@ async function run(args: readonly string[], cwd: string): Promise<void> {
 }
 
 async function serve(port: number): Promise<void> {
-  const app = new Hono();
-  app.use("*", serveStatic({ root: "dist/docs" }));
-  app.use("*", serveStatic({ root: "dist/docs", rewriteRequestPath: (path) => `${path}.html` }));
-  const onListen = ({ port }: { readonly port: number }) => console.log(`http://localhost:${port}`);
-  await Deno.serve({ port, hostname: "127.0.0.1", onListen }, app.fetch).finished;
+  const server = serveFolder("dist/docs", port);
+  console.log(`http://localhost:${server.addr.port}`);
+  await server.finished;
 }

@@ -13,12 +13,13 @@ import { failureOf } from "../operations/error_response.ts";
 import { ROUTES } from "../operations/routes.ts";
 import type { KvService } from "../service/kv_service.ts";
 import type { WebSocketConnections } from "../websocket/websocket_connections.ts";
-import { messageOf, newResponse, rawTargetOf } from "./adapter.ts";
+import { messageOf, newResponse } from "./adapter.ts";
 import { replyProbe } from "./cluster_handlers.ts";
 import { cors } from "./cors.ts";
 import { type DenoKvOptions, denoKvRoutes } from "./deno_kv_routes.ts";
 import { etcdRoutes } from "./etcd_routes.ts";
 import { authenticate, both } from "./middleware.ts";
+import { getPath } from "./mounting.ts";
 import { operationRoutes } from "./operation_routes.ts";
 import { pageRoutes } from "./page_routes.ts";
 import { replyEmpty, replyFailure } from "./response.ts";
@@ -43,11 +44,16 @@ export function createApp(
   service: KvService,
   { onInternalError, origins = new Origins(), denoKv, etcd, sockets }: AppOptions,
 ): Hono {
+  const onError = (thrown: unknown, c: Context) => {
+    const failure = failureOf(thrown);
+    if (failure.code === "internal") onInternalError(thrown);
+    return replyFailure(c, failure);
+  };
   const app = new Hono({ getPath });
   app.use(both(cors(origins), authenticate(service)));
 
   for (const routes of Map.groupBy(ROUTES, ({ subject }) => subject).values()) {
-    app.route("/", operationRoutes(routes, service.monitor));
+    app.route("/", operationRoutes(routes, { monitor: service.monitor, onError }));
   }
   if (denoKv !== undefined) app.route("/", denoKvRoutes(denoKv));
   if (etcd !== undefined) app.route("/", etcdRoutes(etcd));
@@ -60,11 +66,7 @@ export function createApp(
       ? replyEmpty(c)
       : replyFailure(c, new ApiError("route_not_found"))
   );
-  app.onError((error, c: Context) => {
-    const failure = failureOf(error);
-    if (failure.code === "internal") onInternalError(error);
-    return replyFailure(c, failure);
-  });
+  app.onError(onError);
   return app;
 }
 
@@ -82,9 +84,11 @@ export function createProbeApp(
   },
 ): Hono {
   const app = new Hono({ getPath });
-  app.use(cors(origins), (c, next) => {
+  app.use(cors(origins));
+  app.use((c, next) => {
     const failure = messageOf(c.req.raw)?.failure;
-    return failure ? Promise.reject(failure) : next();
+    if (failure) throw failure;
+    return next();
   });
   app.all("/livez", (c) => replyProbe(c));
   app.notFound((c) => {
@@ -93,9 +97,4 @@ export function createProbeApp(
   });
   app.onError((error, c) => newResponse(c, failureResponse(failureOf(error))));
   return app;
-}
-
-/** Replaces Hono's function, which would build the URL of a lazy request and decode it. */
-function getPath(request: Request): string {
-  return rawTargetOf(request).path;
 }

@@ -12,7 +12,7 @@ import type { KvService } from "../service/kv_service.ts";
 
 /** A request to the API. Its path begins where the app is mounted. */
 export interface ApiRequest extends RequestTarget {
-  /** The path under which `app.route` has mounted the app, percent-encoded; else empty. */
+  /** The path under which the app is mounted, percent-encoded; else empty. */
   readonly base: string;
   readonly service: KvService;
   readonly caller: Caller;
@@ -25,8 +25,8 @@ export interface ApiEnv {
   readonly Bindings: {
     /** The address of the client, from `Deno.serve`. */
     readonly remoteAddr?: { readonly hostname?: string };
-    /** Whether the node itself serves the app, so that it is mounted nowhere. */
-    readonly isAtRoot?: boolean;
+    /** The path under which the node itself serves the app; undefined if a Hono app has mounted it. */
+    readonly raftkvBase?: string;
     /** Whether the program that passes the request on decides which web pages may send it. */
     readonly isOriginChecked?: true;
   };
@@ -34,13 +34,16 @@ export interface ApiEnv {
 }
 
 /** The environment in which the node itself serves the app. */
-export const AT_ROOT: ApiEnv["Bindings"] = { isAtRoot: true };
+export const AT_ROOT: ApiEnv["Bindings"] = { raftkvBase: "" };
 
 /** The context of a handler. */
 export type ApiContext = Context<ApiEnv>;
 
 /** Handles a request. */
 export type ApiHandler = (c: ApiContext) => Promise<Response>;
+
+/** Responds to what a handler has thrown. */
+export type ApiErrorHandler = (thrown: unknown, c: ApiContext) => Response;
 
 /** Handles a route from the table of operations. */
 export type RouteHandler = (c: ApiContext, route: Route) => Promise<Response>;

@@ -33,9 +33,9 @@ import { commandOf } from "../kv_connect/write_command.ts";
 import { Pace, type Steps } from "../kv_connect/pace.ts";
 import { bearerIn } from "../auth/tokens.ts";
 import { messageOf } from "./adapter.ts";
-import type { ApiContext, ApiEnv, ApiHandler } from "./context.ts";
+import type { ApiContext, ApiEnv, ApiErrorHandler, ApiHandler } from "./context.ts";
 import { hostOf } from "./cors.ts";
-import { allow, metrics, withBody } from "./middleware.ts";
+import { allow, measured, withBody } from "./middleware.ts";
 import { patternOf } from "./operation_routes.ts";
 import { parseQuery } from "./query.ts";
 import { acceptsType, replyBytes, replyFailure } from "./response.ts";
@@ -51,9 +51,11 @@ export interface DenoKvOptions {
 export function denoKvRoutes({ node, writes, watches }: DenoKvOptions): Hono<ApiEnv> {
   const app = new Hono<ApiEnv>();
   const callOf = callReader(node);
-  const measure = (path: string) => metrics(node.service.monitor.route("POST", path));
+  const onError: ApiErrorHandler = (thrown, c) => replyError(c, thrown, node);
+  const measure = (path: string, handler: ApiHandler) =>
+    measured(node.service.monitor.route("POST", path), { handle: withBody(handler), onError });
   const post = (path: string, handler: ApiHandler) =>
-    app.post(patternOf(path), measure(path), withBody(handler)).all(allow("POST"));
+    app.post(patternOf(path), measure(path, handler)).all(allow("POST"));
 
   const open: ApiHandler = async (c) => await exchangeMetadata(c, callOf(c));
   post(OPERATIONS.kvConnect.path, open);
@@ -82,12 +84,10 @@ export function denoKvRoutes({ node, writes, watches }: DenoKvOptions): Hono<Api
     if (c.get("raftkv").path.length > 1 || c.req.header("authorization") === undefined) {
       return next();
     }
-    return measure(OPERATIONS.kvConnect.path)(c, async () => {
-      c.res = await withBody(open)(c).catch((thrown) => replyError(c, thrown, node));
-    });
+    return measure(OPERATIONS.kvConnect.path, open)(c);
   });
 
-  return app.onError((error, c) => replyError(c, error, node));
+  return app;
 }
 
 /** Returns the function that reads database and time limit of a request. It keeps recent databases. */

@@ -19,8 +19,8 @@ import { ETCD_VERSION, type Method, type MethodName, METHODS } from "../etcd/pro
 import { ETCD_ERRORS, type GrpcError, grpcErrorOf, httpStatusOf } from "../etcd/protocol/status.ts";
 import { textOfBody } from "../json/request_body.ts";
 import { messageOf } from "./adapter.ts";
-import type { ApiContext, ApiEnv } from "./context.ts";
-import { allow, metrics, withBody } from "./middleware.ts";
+import type { ApiContext, ApiEnv, ApiErrorHandler, ApiHandler } from "./context.ts";
+import { allow, measured, withBody } from "./middleware.ts";
 import { pacedStream } from "./paced_stream.ts";
 import { reply, replyBytes } from "./response.ts";
 import type { Scheduler } from "../scheduler.ts";
@@ -29,13 +29,13 @@ import type { Scheduler } from "../scheduler.ts";
 export function etcdRoutes(dispatcher: Dispatcher): Hono<ApiEnv> {
   const app = new Hono<ApiEnv>();
   const { monitor } = dispatcher.service;
-  const routes = new Map<string, (c: ApiContext) => Promise<unknown>>();
+  const routes = new Map<string, ApiHandler>();
+  const onError: ApiErrorHandler = (thrown, c) => fail(c, dispatcher, thrown);
   for (const [name, { gatewayPaths }] of Object.entries(METHODS)) {
     for (const path of gatewayPaths) {
-      const measure = metrics(monitor.route("POST", `/v3${gatewayPaths[0]}`));
+      const route = monitor.route("POST", `/v3${gatewayPaths[0]}`);
       const handle = withBody((c) => serve(c, dispatcher, name as MethodName));
-      const respond = (c: ApiContext) => handle(c).catch((thrown) => fail(c, dispatcher, thrown));
-      routes.set(path, (c) => measure(c, async () => void (c.res = await respond(c))));
+      routes.set(path, measured(route, { handle, onError }));
     }
   }
   // Three routes in place of eighty, which the router would compile at every start and try for every path.
@@ -47,8 +47,7 @@ export function etcdRoutes(dispatcher: Dispatcher): Hono<ApiEnv> {
       c.set("raftkv", { ...request, caller });
       const route = routes.get(request.path.slice(version.length));
       if (route === undefined) return fail(c, dispatcher, unimplemented(request.path));
-      await route(c);
-      return c.res;
+      return await route(c);
     }).all(allow("POST"));
   }
   app.get("/version", (c) => reply(c, VERSIONS)).all(allow("GET"));

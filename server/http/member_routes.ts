@@ -47,7 +47,9 @@ export function memberRoutes(node: MemberRoutesNode, credentials: Credentials): 
     return reply(c, JSON.stringify(membersResponse(node, node.membership())));
   });
   app.post(path, async (c) => {
-    const body = await c.req.json().catch(() => Promise.reject(new ApiError("invalid_json")));
+    const body = await c.req.json<object>().catch(() =>
+      Promise.reject(new ApiError("invalid_json"))
+    );
     const request = changeMembers.parse({ ...body, ...c.req.query() });
     return reply(c, (await changeCall(request, node.host).respond(node)).json);
   });

@@ -6,7 +6,6 @@
  */
 
 import type { Handler, MiddlewareHandler, Next } from "hono";
-import { splitRoutingPath } from "hono/utils/url";
 import { ApiError } from "@raftkv/core/api";
 import { ByteWriter } from "@raftkv/core/codec";
 import type { Caller } from "@raftkv/core/kv";
@@ -18,7 +17,8 @@ import { authenticationOf, execute } from "../operations/service_call.ts";
 import { SMALL_REQUEST_BYTES } from "../service/byte_budget.ts";
 import type { KvService } from "../service/kv_service.ts";
 import { messageOf, rawTargetOf } from "./adapter.ts";
-import type { ApiContext, ApiEnv, ApiHandler, ApiRequest } from "./context.ts";
+import type { ApiContext, ApiEnv, ApiErrorHandler, ApiHandler, ApiRequest } from "./context.ts";
+import { baseOf } from "./mounting.ts";
 import { replyEmpty, replyFailure } from "./response.ts";
 
 /** Middleware that responds by setting `c.res`. */
@@ -68,28 +68,28 @@ export function callerOf(
   };
 }
 
-/** Returns the part of a path that leads to the app. The route of this middleware is that and `/*`. */
-function baseOf(c: ApiContext, path: string): string {
-  if (c.env?.isAtRoot) return "";
-  // The helpers of `hono/route` fail if the outer app is made by another copy of Hono.
-  return path.split("/", splitRoutingPath(c.req.routePath).length).join("/");
-}
-
-/** Counts, times, logs and traces the requests of a route. */
-export function metrics(route: RouteMonitor): MiddlewareHandler<ApiEnv> {
-  return async (c, next) => {
+/**
+ * Counts, times, logs and traces the requests of a route. It wraps the handler, which costs less than a
+ * further middleware.
+ */
+export function measured(
+  route: RouteMonitor,
+  { handle, onError }: { readonly handle: ApiHandler; readonly onError: ApiErrorHandler },
+): ApiHandler {
+  return async (c) => {
     const { caller } = c.get("raftkv");
     const observation = route.begin(caller, c.req.raw);
+    let response: Response;
     try {
-      await next();
-    } catch (cause) {
-      // Hono passes only an `Error` to the error handler.
-      route.end(observation, 500);
-      throw new Error("Cannot handle a request: Its handler threw no Error", { cause });
+      response = await handle(c);
+    } catch (thrown) {
+      if (thrown instanceof Error) c.error = thrown;
+      response = onError(thrown, c);
     }
-    const { status, headers } = c.res;
+    const { status, headers } = response;
     if (caller.requestId !== "") headers.set("x-request-id", caller.requestId);
     route.end(observation, status, headers.get("raftkv-revision") ?? 0);
+    return response;
   };
 }
 

@@ -9,9 +9,9 @@ import type { OperationName } from "@raftkv/core/api";
 import type { Monitor } from "../monitor/monitor.ts";
 import type { Route } from "../operations/routes.ts";
 import * as cluster from "./cluster_handlers.ts";
-import type { ApiEnv, RouteHandler } from "./context.ts";
+import type { ApiEnv, ApiErrorHandler, RouteHandler } from "./context.ts";
 import { keyHandler, operationHandler, rangeHandler } from "./store_handlers.ts";
-import { allow, metrics, withBody } from "./middleware.ts";
+import { allow, measured, withBody } from "./middleware.ts";
 import { watchHandler } from "./watch_stream.ts";
 
 /** The operations whose responses are more than JSON. */
@@ -28,7 +28,10 @@ const HANDLERS: Partial<Record<OperationName, RouteHandler>> = {
 };
 
 /** Creates the sub-app of one subject. All methods of a path belong to the same subject. */
-export function operationRoutes(routes: readonly Route[], monitor: Monitor): Hono<ApiEnv> {
+export function operationRoutes(
+  routes: readonly Route[],
+  { monitor, onError }: { readonly monitor: Monitor; readonly onError: ApiErrorHandler },
+): Hono<ApiEnv> {
   const app = new Hono<ApiEnv>();
   // `/v1/kv/*` also matches `/v1/kv`, and the first match responds.
   const sorted = routes.toSorted((a, b) => a.path.length - b.path.length);
@@ -36,9 +39,9 @@ export function operationRoutes(routes: readonly Route[], monitor: Monitor): Hon
     const pattern = patternOf(path);
     for (const route of ofPath) {
       const method = route.method.toUpperCase();
-      const handle = HANDLERS[route.name] ?? operationHandler;
-      const measure = metrics(monitor.route(method, path));
-      app.on(method, pattern, measure, withBody((c) => handle(c, route)));
+      const handler = HANDLERS[route.name] ?? operationHandler;
+      const handle = withBody((c) => handler(c, route));
+      app.on(method, pattern, measured(monitor.route(method, path), { handle, onError }));
     }
     app.all(pattern, allow(...ofPath.map(({ method }) => method.toUpperCase())));
   }

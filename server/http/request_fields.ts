@@ -50,8 +50,9 @@ export function requestFields(
  */
 export function refuseCondition(c: ApiContext, { groups, condition }: RequestSchema): void {
   if (groups.header.ifMatch !== undefined) return;
-  const name = ["If-Match", "If-None-Match"].find((each) => c.req.header(each) !== undefined);
-  if (name === undefined) return;
+  const hasIfMatch = c.req.header("if-match") !== undefined;
+  if (!hasIfMatch && c.req.header("if-none-match") === undefined) return;
+  const name = hasIfMatch ? "If-Match" : "If-None-Match";
   throw new ApiError("invalid_argument", `${name} has no effect here. ${condition}`);
 }
 

@@ -17,17 +17,17 @@ import type { ApiEnv } from "./context.ts";
 export function webSocketRoutes(sockets: WebSocketConnections, origins: Origins): Hono<ApiEnv> {
   return new Hono<ApiEnv>().get(WEBSOCKET_PATH, (c) => {
     const { raw } = c.req;
-    const { service, caller, base } = c.get("raftkv");
+    const { service, caller } = c.get("raftkv");
     const isUpgrade = c.req.header("upgrade")?.toLowerCase() === "websocket";
     if (!isUpgrade || messageOf(raw) !== undefined) throw new ApiError("route_not_found");
     if (service.isStopping) throw new ApiError("stopping");
     const headers = new Map(raw.headers);
     const failure = upgradeFailure({ path: WEBSOCKET_PATH, headers, failure: null }, origins);
     if (failure !== null) throw failure;
-    if (base === "" && isCopy(raw)) {
+    if (isCopy(raw)) {
       throw new ApiError(
         "route_not_found",
-        "WebSockets need Deno.serve and app.route, not app.mount.",
+        "WebSockets need the request of Deno.serve, not a copy: Use app.route or node.handler.",
       );
     }
     const { socket, response } = upgrade(raw);

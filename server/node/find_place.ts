@@ -93,8 +93,9 @@ export async function findPlace(options: PlaceOptions, openPort: OpenPort | null
     throw new DirectoryUnusableError(directory, reason);
   }
   const run = host.randomBytes(RUN_BYTES).toHex();
-  const empty = isHealing ? { [STARTING_HEADERS.empty]: "true" } : {};
-  const state: StartingState = { headers: { ...empty, [STARTING_HEADERS.run]: run } };
+  const headers: Record<string, string> = { [STARTING_HEADERS.run]: run };
+  if (isHealing) headers[STARTING_HEADERS.empty] = "true";
+  const state: StartingState = { headers };
   const onEvent = (event: NodeEvent) => {
     if (event.kind === "joining") state.problem = `${event.url}: ${event.problem}`;
     options.onEvent(event);

@@ -4,8 +4,9 @@
  * @module
  */
 
+import { join } from "node:path";
 import { Hono } from "hono";
-import { serveStatic } from "hono/deno";
+import { serveStatic, type ServeStaticOptions } from "hono/serve-static";
 import type { PageFiles } from "./page_module.ts";
 
 /** Writes `index.html` into a folder, and the other files into its subfolder `playground`. */
@@ -19,8 +20,17 @@ export async function writeFolder(folder: string, files: PageFiles): Promise<voi
   }
 }
 
-/** Serves a folder on the loopback address. */
+/** Serves a folder on the loopback address. A path may leave out `.html`. */
 export function serveFolder(root: string, port: number): Deno.HttpServer<Deno.NetAddr> {
-  const app = new Hono().use(serveStatic({ root }));
+  const files = (options: ServeStaticOptions) =>
+    serveStatic({
+      ...options,
+      join,
+      isDir: (path) => Deno.stat(path).then(({ isDirectory }) => isDirectory, () => false),
+      getContent: (path) => Deno.readFile(path).catch(() => null),
+    });
+  const app = new Hono();
+  app.use(files({ root }));
+  app.use(files({ root, rewriteRequestPath: (path) => `${path}.html` }));
   return Deno.serve({ port, hostname: "127.0.0.1", onListen: () => {} }, app.fetch);
 }

@@ -6,26 +6,49 @@ import { basicAuth } from "hono/basic-auth";
 import { bodyLimit } from "hono/body-limit";
 import { compress } from "hono/compress";
 import { logger } from "hono/logger";
+import { mount } from "hono/mount";
 import { requestId } from "hono/request-id";
 import { secureHeaders } from "hono/secure-headers";
-import { connect, openKv, RaftKV } from "@raftkv/raftkv";
+import { Hono as Hono4 } from "hono-4";
+import { Hono as OtherHono5 } from "hono-5.0.0";
+import { connect, type EmbeddedKv, openKv, RaftKV } from "@raftkv/raftkv";
 import { listenPlain } from "@raftkv/server/listener";
 import { listenerHandler } from "../../../server/http/adapter.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
 import { needs } from "../../support/needs.ts";
 import { appUnderTest, assertFailure } from "../app_under_test.ts";
 
+/** The apps whose `route` mounts the app. */
+const ROUTED = ["Hono 5", "another copy of Hono 5", "Hono 4"] as const;
+/** The ways in which the app gets the request itself. */
+const DIRECT = [...ROUTED, "node.handler"] as const;
+/** The ways under `Deno.serve`. `app.mount` of Hono 4 and `mount` of Hono 5 pass on a copy. */
+const SERVED = [...DIRECT, "app.mount", "mount"] as const;
 /** The last one serves the outer app with the node's lazy requests and responses. */
-const WAYS = ["app.route", "app.mount", "the listener"] as const;
+const WAYS = [...SERVED, "the listener"] as const;
+type Way = typeof WAYS[number];
 
-async function mounted(way: typeof WAYS[number], ...middleware: MiddlewareHandler[]) {
+function outerAppOf(way: Way): Hono {
+  if (way === "Hono 4" || way === "app.mount") return new Hono4() as unknown as Hono;
+  return way === "another copy of Hono 5" ? new OtherHono5() as unknown as Hono : new Hono();
+}
+
+function mountIn(app: Hono, way: Way, { node }: EmbeddedKv): void {
+  if (way === "app.mount") (app as unknown as Hono4).mount("/:team/kv", node.app.fetch);
+  else if (way === "mount") app.all("/:team/kv/*", mount(node.app.fetch));
+  else if (way === "node.handler") {
+    const handler = node.handler({ basePath: "/café/kv/" });
+    app.all("*", (c) => handler(c.req.raw));
+  } else app.route("/:team/kv", node.app);
+}
+
+async function mounted(way: Way, ...middleware: MiddlewareHandler[]) {
   const kv = await RaftKV.open();
   const log: string[] = [];
-  const app = new Hono();
+  const app = outerAppOf(way);
   app.use(logger((line) => log.push(line)), secureHeaders(), ...middleware);
   app.use(compress({ contentTypeFilter: () => true }));
-  if (way === "app.mount") app.mount("/:team/kv", kv.node.app.fetch);
-  else app.route("/:team/kv", kv.node.app);
+  mountIn(app, way, kv);
   const server = way === "the listener"
     ? listenPlain({ host: "127.0.0.1", port: 0 }, listenerHandler(app))
     : Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, app.fetch);
@@ -81,7 +104,7 @@ for (const way of WAYS) {
   });
 }
 
-for (const way of ["app.route", "app.mount"] as const) {
+for (const way of SERVED) {
   Deno.test(`under ${way}, compression spares watches and entity tags`, async () => {
     await using site = await mounted(way);
     const { body } = await fetch(`${site.url}/v1/watch?key=a`);
@@ -134,15 +157,17 @@ async function enableAuth(url: string): Promise<HeadersInit> {
   return headers;
 }
 
-Deno.test("a WebSocket under Deno.serve watches keys until the node stops", async () => {
-  await using site = await mounted("app.route");
-  const { revision } = await site.kv.put("a", "watched");
-  const socket = new WebSocket(`${site.url}/v1/ws`, "raftkv.v1");
-  const closed = new Promise<CloseEvent>((resolve) => socket.onclose = resolve);
-  socket.onopen = () => socket.send(JSON.stringify({ id: 1, op: "watch", key: "a", revision }));
-  socket.onmessage = ({ data }) => data.includes('"watched"') && site.kv.close();
-  assertEquals((await closed).code, 1012);
-});
+for (const way of DIRECT) {
+  Deno.test(`under ${way}, a WebSocket watches keys until the node stops`, async () => {
+    await using site = await mounted(way);
+    const { revision } = await site.kv.put("a", "watched");
+    const socket = new WebSocket(`${site.url}/v1/ws`, "raftkv.v1");
+    const closed = new Promise<CloseEvent>((resolve) => socket.onclose = resolve);
+    socket.onopen = () => socket.send(JSON.stringify({ id: 1, op: "watch", key: "a", revision }));
+    socket.onmessage = ({ data }) => data.includes('"watched"') && site.kv.close();
+    assertEquals((await closed).code, 1012);
+  });
+}
 
 Deno.test("a WebSocket opens at the root, and is refused at once under app.mount", async () => {
   await using site = await mounted("app.mount");
@@ -170,7 +195,7 @@ Deno.test("the app refuses the WebSocket of a foreign page", async () => {
 });
 
 Deno.test("a large body without a token is refused before it has arrived", async () => {
-  await using site = await mounted("app.route");
+  await using site = await mounted("Hono 5");
   await enableAuth(site.url);
   const body = new ReadableStream({ start: (stream) => stream.enqueue(new Uint8Array(20_000)) });
   const response = await site.kv.node.app.request("/kv/a", { method: "PUT", body });
@@ -186,14 +211,16 @@ Deno.test("an arriving body counts against the budget until its response", async
   assert(budget.maybeTake(30_000) && !budget.maybeTake(1));
 });
 
-Deno.test("middleware may read the body and set headers before the app", async () => {
-  await using site = await mounted("app.route", requestId(), async (c, next) => {
-    assertEquals(await c.req.json(), { value: 1 });
-    await next();
+for (const way of ROUTED) {
+  Deno.test(`under ${way}, middleware may read the body and set headers before the app`, async () => {
+    await using site = await mounted(way, requestId(), async (c, next) => {
+      assertEquals(await c.req.json(), { value: 1 });
+      await next();
+    });
+    const response = await site.put("/kv/a");
+    assertEquals([await statusOf(response), response.headers.has("x-request-id")], [200, true]);
   });
-  const response = await site.put("/kv/a");
-  assertEquals([await statusOf(response), response.headers.has("x-request-id")], [200, true]);
-});
+}
 
 Deno.test("mounted at the root, the app leaves other paths to the program", async () => {
   await using kv = await RaftKV.open();
@@ -216,19 +243,23 @@ Deno.test("on the listener, a put and a get take the fastest router and no stand
   assertStringIncludes(kv.node.app.router.name, "RegExpRouter");
 });
 
-Deno.test("a browser is sent to the dashboard's URL with a slash", async () => {
-  await using site = await mounted("app.route");
-  const response = await fetch(site.url, { headers: { accept: "text/html" } });
-  assertEquals([await statusOf(response), response.url], [200, `${site.url}/`]);
-});
+for (const way of DIRECT) {
+  Deno.test(`under ${way}, a browser is sent to the dashboard's URL with a slash`, async () => {
+    await using site = await mounted(way);
+    const response = await fetch(site.url, { headers: { accept: "text/html" } });
+    assertEquals([await statusOf(response), response.url], [200, `${site.url}/`]);
+  });
+}
 
-Deno.test("the bare URL of a mounted app opens the default database", async () => {
-  await using site = await mounted("app.route");
-  for (const url of [site.url, `${site.url}/`]) {
-    const response = await fetch(url, { method: "POST", headers: { authorization: "Bearer a" } });
-    assertEquals((await response.json()).endpoints[0].url, `${site.url}/deno/default`);
-  }
-});
+for (const way of DIRECT) {
+  Deno.test(`under ${way}, the bare URL opens the default database`, async () => {
+    await using site = await mounted(way);
+    for (const url of [site.url, `${site.url}/`]) {
+      const response = await fetch(url, { method: "POST", headers: { authorization: "Bearer a" } });
+      assertEquals((await response.json()).endpoints[0].url, `${site.url}/deno/default`);
+    }
+  });
+}
 
 Deno.test("a HEAD request leaves no watch behind", async () => {
   const { service, request } = appUnderTest();
@@ -237,7 +268,7 @@ Deno.test("a HEAD request leaves no watch behind", async () => {
 });
 
 needs("chromium").test("the pages of a mounted app ask for nothing outside of it", async () => {
-  await using site = await mounted("app.route");
+  await using site = await mounted("Hono 5");
   await using page = await BrowserPage.open(`${site.url}/`);
   await page.shows("main", /^Healthy/);
   await page.click("Keys");

@@ -1,0 +1,75 @@
+/**
+ * Serves the app of a node under a path of another server: in a Hono app, or as a plain handler.
+ *
+ * @module
+ */
+
+import type { Context, Hono, HonoRequest } from "hono";
+import type { RouterRoute } from "hono/types";
+import { splitRoutingPath } from "hono/utils/url";
+import { ApiError } from "@raftkv/core/api";
+import { failureResponse } from "../listener/message.ts";
+import { rawTargetOf } from "./adapter.ts";
+import type { ApiEnv } from "./context.ts";
+
+/**
+ * Returns a handler that serves an app under a path, and responds with a 404 outside of it. The app
+ * must route by {@linkcode getPath}.
+ *
+ * @throws {TypeError} if `basePath` is no absolute path
+ */
+export function fetchHandler(
+  app: Hono,
+  basePath: string,
+): (request: Request, info?: { readonly remoteAddr?: object }) => Promise<Response> {
+  const raftkvBase = parseBasePath(basePath);
+  return async (request, info) => {
+    if (`${rawTargetOf(request).path}/`.startsWith(`${raftkvBase}/`)) {
+      // The app gets the request itself: Deno cannot upgrade a copy to a WebSocket.
+      return await app.fetch(request, { raftkvBase, remoteAddr: info?.remoteAddr });
+    }
+    const { body, status, headers } = failureResponse(new ApiError("route_not_found"));
+    return new Response(body as string, { status, headers });
+  };
+}
+
+/** Returns the path as a client sends it: percent-encoded, and without a final slash. */
+function parseBasePath(path: string): string {
+  if (!/^$|^\/[^?#]*$/.test(path)) {
+    throw new TypeError(
+      `Cannot create a handler: basePath must begin with "/" and have no "?" or "#": "${path}"`,
+    );
+  }
+  return new URL(`http://localhost${path}`).pathname.replace(/\/$/, "");
+}
+
+/**
+ * Returns the path by which an app routes a request. It replaces Hono's function, which would build the
+ * URL of a lazy request and decode it.
+ */
+export function getPath(request: Request, options?: { readonly env?: unknown }): string {
+  const env = options?.env as ApiEnv["Bindings"] | undefined;
+  return rawTargetOf(request).path.slice(env?.raftkvBase?.length) || "/";
+}
+
+/** Returns the part of a path that leads to the app. Only middleware with the route `/*` may call it. */
+export function baseOf(c: Context<ApiEnv>, path: string): string {
+  return c.env?.raftkvBase ?? path.split("/", splitRoutingPath(routeOf(c.req)).length).join("/");
+}
+
+/** The handlers that match a request, each with its route. */
+type MatchResult = readonly [readonly (readonly [readonly [unknown, RouterRoute]])[]];
+
+/**
+ * Returns the route of the running handler in the outermost app. That app may come from any copy of Hono 4
+ * or 5, and `routePath` of `hono/route` reads a symbol that differs from copy to copy.
+ */
+function routeOf(request: HonoRequest): string {
+  if ("routePath" in request) return String(request.routePath);
+  for (const symbol of Object.getOwnPropertySymbols(Object.getPrototypeOf(request))) {
+    const matched: MatchResult | undefined = Reflect.get(request, symbol);
+    const path = matched?.[0]?.[request.routeIndex]?.[0]?.[1]?.path;
+    if (path !== undefined) return path;
+  }
+  throw new Error("Cannot find the app's path in this version of Hono: Use node.handler()");
+}

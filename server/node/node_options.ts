@@ -1,0 +1,51 @@
+/**
+ * The parts from which a node is built.
+ *
+ * @module
+ */
+
+import type { Storage } from "@raftkv/core";
+import type { Configuration, Member, NodeId } from "@raftkv/core/raft";
+import type { StateMachine } from "@raftkv/core/replica";
+import type { Credentials } from "../auth/credentials.ts";
+import type { NodeConfig } from "../config/config.ts";
+import type { Origins } from "../config/origins.ts";
+import type { Host } from "../host/host.ts";
+import type { Listener } from "../listener/options.ts";
+import type { NodeEvent } from "../monitor/node_events.ts";
+import type { ByteBudget } from "../service/byte_budget.ts";
+import type { NodeService, NodeServiceOptions } from "./node_service.ts";
+
+/** The state machine that a node replicates, and its API. */
+export interface Replicated<Result, Service extends NodeService<Result>> {
+  /** The machine without any state; the node restores its snapshot. */
+  readonly machine: StateMachine<Result>;
+  /** Creates the API in front of the replica. */
+  readonly createService: (options: NodeServiceOptions<Result>) => Service;
+}
+
+/** Everything that a node consists of. */
+export interface NodeOptions<Result, Service extends NodeService<Result>>
+  extends Replicated<Result, Service> {
+  readonly host: Host;
+  readonly config: NodeConfig;
+  readonly budget: ByteBudget;
+  readonly credentials: Credentials;
+  readonly origins: Origins;
+  readonly nodeId: NodeId;
+  readonly clusterId: string;
+  /** Identifies the data directory; undefined without one. */
+  readonly incarnation: string | undefined;
+  /** The URL under which others reach the node. */
+  readonly url: string;
+  /** The members before the first entry of the log. */
+  readonly initialConfiguration: Configuration;
+  /** Members that another node named while the log names none. */
+  readonly knownMembers: readonly Member[];
+  /** URLs of nodes that may know the members. */
+  readonly urls: readonly string[];
+  /** The node's port; null if only its own program can reach it. */
+  readonly listener: Listener | null;
+  readonly store: Storage;
+  readonly onEvent: (event: NodeEvent) => void;
+}
