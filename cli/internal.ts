@@ -7,4 +7,5 @@
 
 export { importPairs, writerFor } from "./commands/import/importer.ts";
 export { rebuildFrom } from "./commands/recover/rebuild.ts";
+export { loadBackupFrom } from "./commands/snapshot/backup_file.ts";
 export { restoreBackup } from "./commands/snapshot/new_cluster.ts";

@@ -6,7 +6,13 @@
 
 export { isIncomingVoter } from "./raft/configuration.ts";
 export { areTwoStores } from "./raft/roster.ts";
-export { appliedVersionOf, LATEST_VERSION, peerVersionOf, VERSIONS } from "./versions.ts";
+export {
+  APPLIED_VERSION,
+  appliedVersionOf,
+  LATEST_VERSION,
+  peerVersionOf,
+  VERSIONS,
+} from "./versions.ts";
 export { writeCostOf } from "./kv/commands/command_traits.ts";
 export { lacksMemory } from "./replica/learner_quota.ts";
 export { quotasIn } from "./kv/commands/command_codec.ts";
@@ -20,3 +26,24 @@ export {
   REVISIONS_SLACK,
 } from "./kv/memory/history_room.ts";
 export { usedBytesOf } from "./kv/memory/usage.ts";
+export { drawStoreId } from "./kv/store_id.ts";
+export {
+  clusterVersionSetBy,
+  decodeMachineEntry,
+  encodeMachineEntry,
+  isOfProgram,
+  type SetVersion,
+} from "./machine/entry.ts";
+export { declaredVersionsOf, MachineVersionError } from "./machine/machine_versions.ts";
+export {
+  encodeMachineSnapshot,
+  FIRST_HEAD,
+  isMachineSnapshot,
+  MACHINE_MAGIC_BYTES,
+  type MachineHead,
+  type MachineSnapshot,
+  machineSnapshotReader,
+  stateHashOf,
+} from "./machine/snapshot.ts";
+export { readState, UnsavableValueError, writeState } from "./machine/tagged_json.ts";
+export { AuthTable } from "./kv/auth/auth_table.ts";

@@ -19,7 +19,14 @@ export interface Version {
 }
 
 /** The names of the versions: what each adds. */
-export type VersionName = "first" | "extended" | "deadlines" | "etcd" | "proposalIds" | "storeId";
+export type VersionName =
+  | "first"
+  | "extended"
+  | "deadlines"
+  | "etcd"
+  | "proposalIds"
+  | "storeId"
+  | "machineVersions";
 
 /** All versions, oldest first. From `deadlines` on, the command `set_version` begins each. */
 export const VERSIONS: Readonly<Record<VersionName, Version>> = {
@@ -35,6 +42,8 @@ export const VERSIONS: Readonly<Record<VersionName, Version>> = {
   proposalIds: { state: 5, peer: 6 },
   /** The id of the store. */
   storeId: { state: 6, peer: 7 },
+  /** The versions and the second snapshot format of a program's state machine. The store has no change. */
+  machineVersions: { state: 7, peer: 8 },
 };
 
 /** The newest version that this release reads. */
@@ -51,12 +60,12 @@ export function peerVersionOf(stateVersion: number): number {
   return version.peer;
 }
 
-/** The key of a machine's applied version. It is a symbol, so that no machine of a program has it. */
+/** The key of a machine's applied version. It is a symbol, so that no other machine has it by chance. */
 export const APPLIED_VERSION: unique symbol = Symbol("applied version");
 
 /**
  * Returns the version of the state that a machine has applied. A node may write the formats of that
- * version. The machine of a program has no `set_version`, so it stays at the first.
+ * version. A machine without `set_version` stays at the first.
  */
 export function appliedVersionOf(machine: object): number {
   return APPLIED_VERSION in machine ? machine[APPLIED_VERSION] as number : VERSIONS.first.state;

@@ -15,6 +15,7 @@ export { decode as decodeProtobuf, encode as encodeProtobuf } from "./etcd/proto
 export { typeOf as protobufTypeOf } from "./etcd/protocol/message_type.ts";
 export { METHODS as ETCD_METHODS } from "./etcd/protocol/methods.ts";
 export { HpackDecoder } from "./listener/http2/hpack.ts";
+export { startMachineOn } from "./node/start_machine.ts";
 export {
   type HostedStartOptions,
   startNodeOn,

@@ -70,6 +70,7 @@ export function describeStatus(response: ClusterStatusAnswer, style: Style): str
     ...skewLines(response).map(style.red),
     ...backupLines(response, style),
     ...versionLines(response),
+    ...machineLines(response),
     ...wayBackLines(response),
   ].join("\n");
 }
@@ -110,6 +111,17 @@ function versionLines({ clusterVersion, leaderId, nodes }: ClusterStatusAnswer):
   const awaited = nodes.filter((node) => node.clusterVersionMax !== newest).map(({ id }) => id);
   if (newest <= clusterVersion || awaited.length === 0) return [];
   return [`cluster version ${clusterVersion}; version ${newest} waits for ${awaited.join(", ")}`];
+}
+
+/** Gives the version of a program's state machine, and names the members that a later one waits for. */
+function machineLines({ machineVersion, leaderId, nodes }: ClusterStatusAnswer): readonly string[] {
+  if (machineVersion === undefined || leaderId === null) return [];
+  const line = `version ${machineVersion} of the state machine`;
+  const newest = Math.max(...nodes.map((node) => node.machineVersionMax ?? 0));
+  const awaited = nodes.filter((node) => node.machineVersionMax !== newest).map(({ id }) => id);
+  return newest <= machineVersion || awaited.length === 0
+    ? [line]
+    : [`${line}; version ${newest} waits for ${awaited.join(", ")}`];
 }
 
 /** Names the healed members while a release without healing, which knows no id by its name, can return. */

@@ -141,4 +141,5 @@ const REPLICA_TYPES = new EnumCodec<ReplicaMessage["type"]>({
   report_response: 45,
   backup_report: 48,
   host_report: 49,
+  machine_report: 50,
 });

@@ -22,7 +22,7 @@ import type {
   RepairSnapshotChunk,
   SnapshotOffset,
 } from "../raft/repair_message.ts";
-import type { BackupReport, HostReport } from "../raft/report_message.ts";
+import type { BackupReport, HostReport, MachineReport } from "../raft/report_message.ts";
 import type { ByteReader } from "./byte_reader.ts";
 import type { ByteWriter } from "./byte_writer.ts";
 import { ENTRY_BYTES_MIN, readEntry, writeEntry } from "./entry_codec.ts";
@@ -52,7 +52,8 @@ type MessageWithoutId =
   | EntriesResponse
   | RepairSnapshotChunk
   | BackupReport
-  | HostReport;
+  | HostReport
+  | MachineReport;
 
 /** Writes the fields of a message, without its type. */
 export function writeReplicaMessage(writer: ByteWriter, message: ReplicaMessage): void {
@@ -72,6 +73,8 @@ export function writeReplicaMessage(writer: ByteWriter, message: ReplicaMessage)
       return writeBackupReport(writer, message);
     case "host_report":
       return writer.text(message.host);
+    case "machine_report":
+      return writer.varint(message.versionMax);
     default:
       return writeServiceMessage(writer, message);
   }
@@ -167,6 +170,8 @@ export function readReplicaMessage(
       };
     case "host_report":
       return { type, host: reader.text() };
+    case "machine_report":
+      return { type, versionMax: reader.varint() };
     case "snapshot_supply":
       return { type, chunk: readSnapshotChunk(reader) };
     default:

@@ -53,3 +53,11 @@ export interface HostReport {
   /** A description for operators, on which no replica acts. */
   readonly host: string;
 }
+
+/** Follows the {@linkcode ReportResponse} of a member that runs the state machine of a program. */
+export interface MachineReport {
+  /** The type of the message. */
+  readonly type: "machine_report";
+  /** The newest version of the machine that the program declares. */
+  readonly versionMax: number;
+}

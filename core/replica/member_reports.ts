@@ -12,6 +12,7 @@ import { quorumValue } from "../raft/quorum.ts";
 import type {
   BackupReport,
   HostReport,
+  MachineReport,
   MemberReport,
   ReportRequest,
   ReportResponse,
@@ -39,6 +40,9 @@ interface Applied {
   /** Whether it has all entries of earlier terms. Until then the leader does not know its size. */
   readonly isCurrent: boolean;
 }
+
+/** A message that follows the response of a member. */
+type FurtherReport = BackupReport | HostReport | MachineReport;
 
 interface SentRequest {
   readonly requestId: number;
@@ -99,18 +103,21 @@ export class MemberReports {
   /** Answers a request, or keeps the report of a response. */
   onMessage(
     from: NodeId,
-    message: ReportRequest | ReportResponse | BackupReport | HostReport,
+    message: ReportRequest | ReportResponse | FurtherReport,
     now: Instant,
   ): void {
     const known = this.#latest.get(from);
-    if (message.type === "backup_report" || message.type === "host_report") {
-      const part = message.type === "host_report" ? { host: message.host } : { backups: message };
-      if (known !== undefined) this.#latest.set(from, { ...known, ...part });
+    if (message.type !== "report_request" && message.type !== "report_response") {
+      if (known !== undefined) this.#latest.set(from, { ...known, ...fieldOf(message) });
       return;
     }
     const { requestId } = message;
     if (message.type === "report_request") {
       this.#output.send(from, { type: "report_response", requestId, ...this.#own(now) });
+      const { machine } = this.#reporting;
+      if (machine?.isUnderstoodBy(from)) {
+        this.#output.send(from, { type: "machine_report", versionMax: machine.versionMax });
+      }
       const backups = known && this.#reporting.backupsFor?.(known.stateVersion);
       if (backups) this.#output.send(from, { type: "backup_report", ...backups });
       const host = known && this.#reporting.hostFor?.(known.stateVersion);
@@ -136,7 +143,9 @@ export class MemberReports {
     this.#askedMs = monotonicMs;
     const { revision } = this.#machine;
     const next = { requestId: ++this.#lastRequestId, sentMs: monotonicMs, revision };
-    this.#latest.set(this.#id, received(this.#own(now), next, now));
+    const own = received(this.#own(now), next, now);
+    const { machine } = this.#reporting;
+    this.#latest.set(this.#id, machine ? { ...own, machineVersionMax: machine.versionMax } : own);
     for (const [peer, unanswered] of this.#peers) {
       // A repeated request keeps its id, so that a slow response to the first one counts.
       const sent = unanswered ?? next;
@@ -149,6 +158,12 @@ export class MemberReports {
   stateVersion({ members }: Configuration): number {
     const versions = members.map(({ id }) => this.#latest.get(id)?.stateVersion ?? 0);
     return Math.min(this.#reporting.stateVersion, ...versions);
+  }
+
+  /** Returns the newest version of a program's machine that all members declare; 0 while one is silent. */
+  machineVersion({ members }: Configuration): number {
+    const versions = members.map(({ id }) => this.#latest.get(id)?.machineVersionMax ?? 0);
+    return Math.min(this.#reporting.machine?.versionMax ?? 0, ...versions);
   }
 
   /**
@@ -202,6 +217,17 @@ export class MemberReports {
   #own(now: Instant): MemberReport {
     const { stateVersion, quotaBytes = 0 } = this.#reporting;
     return { stateVersion, quotaBytes, timeMs: Math.max(0, Math.floor(systemMsOf(now))) };
+  }
+}
+
+function fieldOf(report: FurtherReport): Partial<ReceivedReport> {
+  switch (report.type) {
+    case "backup_report":
+      return { backups: report };
+    case "host_report":
+      return { host: report.host };
+    case "machine_report":
+      return { machineVersionMax: report.versionMax };
   }
 }
 

@@ -254,6 +254,8 @@ export interface ReceivedReport extends MemberReport {
   readonly backups?: BackupState;
   /** The description of a peer's machine, if it sends one. */
   readonly host?: string;
+  /** The newest version of a program's state machine that the member declares. */
+  readonly machineVersionMax?: number;
 }
 
 /** The output of a replica, for the host to carry out. */

@@ -48,7 +48,7 @@ export class PeriodicCommands {
       readonly isShortOfRoom?: boolean;
       readonly members?: () => Pick<
         LeaderTime,
-        "stateVersion" | "quorumTime" | "quotaBytes" | "quotas"
+        "stateVersion" | "machineVersion" | "quorumTime" | "quotaBytes" | "quotas"
       >;
     },
   ): void {

@@ -1,9 +1,9 @@
 /**
  * Gives entries the ids of their proposals, and keeps those from older releases, which cannot read them.
  *
- * A link carries ids if its peer reads them. The disk gets them from cluster version 5 on, and so never
- * with the state machine of a program. Leaving an id out is always safe: a node that applies an entry
- * without one draws no conclusion about what it forwarded in that term.
+ * A link carries ids if its peer reads them. The disk gets them from cluster version 5 on.
+ * Leaving an id out is always safe: a node that applies an entry without one draws no conclusion about
+ * what it forwarded in that term.
  *
  * @module
  */

@@ -65,6 +65,11 @@ export class RaftView {
     return this.#node.peers;
   }
 
+  /** The last entry that is on this node's disk. */
+  get durableIndex(): LogIndex {
+    return this.#node.durableIndex;
+  }
+
   /** The corrupt entries and missing state that this node still has to repair. */
   get damage(): Corruption {
     return this.#node.repair;

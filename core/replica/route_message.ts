@@ -48,6 +48,7 @@ export function routeMessage<Result>(
     case "report_response":
     case "backup_report":
     case "host_report":
+    case "machine_report":
       parts.maintenance.wake();
       return parts.reports?.onMessage(from, message, now);
     case "state_hash":

@@ -60,7 +60,7 @@ export interface StateMachine<Result> {
 
   /**
    * Applies an entry of kind `command`. The replica passes each committed one once, in the order of the
-   * log. It must not throw.
+   * log. If it throws, the node ends.
    */
   apply(entry: Entry): Result;
 
@@ -97,6 +97,8 @@ export interface LeaderTime {
   readonly isShortOfRoom?: boolean;
   /** The newest version of the state that all members agree to; 0 if one has not said so. */
   readonly stateVersion?: number;
+  /** The newest version of a program's machine that all members declare; 0 if one has not said so. */
+  readonly machineVersion?: number;
   /** The time of a quorum's clocks; null if too few members have reported theirs. */
   readonly quorumTime?: QuorumTime | null;
   /** The quota that the leader enforces. */

@@ -22,10 +22,13 @@ import { keyJson } from "../json/kv_json.ts";
 import type { Credentials } from "./credentials.ts";
 import { hashOf, TOKEN_PREFIX } from "./tokens.ts";
 
+/** The tokens that a node knows from its own settings. */
+export type GuardCredentials = Pick<Credentials, "vouched" | "hasRootToken">;
+
 /** The checks of one node. */
 export class Guard {
   readonly #source: AuthSource;
-  readonly #credentials: Credentials;
+  readonly #credentials: GuardCredentials;
   /** The hashes of recent tokens. */
   readonly #hashes = new Map<string, string>();
   /** The tokens by the node's log, while that has changes of them from before a restart to apply. */
@@ -33,7 +36,11 @@ export class Guard {
   /** Returns the date by which tokens expire. */
   readonly dateMs: () => number;
 
-  constructor(source: AuthSource, credentials: Credentials, { dateMs }: Pick<Guard, "dateMs">) {
+  constructor(
+    source: AuthSource,
+    credentials: GuardCredentials,
+    { dateMs }: Pick<Guard, "dateMs">,
+  ) {
     this.dateMs = dateMs;
     this.#source = source;
     this.#credentials = credentials;

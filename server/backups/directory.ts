@@ -6,7 +6,7 @@
  */
 
 import { DecodeError } from "@raftkv/core/codec";
-import type { KvStateMachine } from "@raftkv/core/kv";
+import type { StateRestorer } from "@raftkv/core/replica";
 import {
   BackupDamagedError,
   type BackupHeader,
@@ -24,12 +24,19 @@ import {
 } from "./files.ts";
 import { provesLoss } from "./stores.ts";
 
+/** The state machine whose backups the directory holds. */
+export interface BackedUpMachine {
+  readonly revision: number;
+  readonly storeId: string | null;
+  verifier(): StateRestorer;
+}
+
 /** Dependencies of the directory. */
 export interface BackupDirectoryOptions {
   /** Its path. */
   readonly directory: string;
   readonly host: Host;
-  readonly machine: Pick<KvStateMachine, "revision" | "storeId" | "verifier">;
+  readonly machine: BackedUpMachine;
   /** Abandons the file that is being written or read. */
   readonly signal: AbortSignal;
   /** Called whenever the disk has responded. */

@@ -10,24 +10,24 @@
 
 import { resolve } from "node:path";
 import { ApiError, type BackupDirectoryJson } from "@raftkv/core/api";
-import { usedBytesOf } from "@raftkv/core/internal";
-import type { KvStateMachine } from "@raftkv/core/kv";
 import { type BackupState, type NodeId, RESTORED_INDEX_MIN } from "@raftkv/core/raft";
 import { NoSpaceError } from "@raftkv/storage";
 import { isOutOfSpace } from "@raftkv/storage/internal";
 import type { BackupConfig } from "../config/backup_settings.ts";
 import type { Host, Timer } from "../host/host.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
-import type { KvService, StoreView } from "../service/kv_service.ts";
-import { BackupDirectory } from "./directory.ts";
+import type { ClusterService, StoreView } from "../service/kv_service.ts";
+import { type BackedUpMachine, BackupDirectory } from "./directory.ts";
 import { byRevision, type ScheduledBackup } from "./files.ts";
 import { describeOthers } from "./other_stores.ts";
 import { type DataNeeds, spareBytesIn } from "./room.ts";
 
 /** Dependencies of the schedule. */
 export interface ScheduledBackupsOptions extends BackupConfig {
-  readonly service: Pick<KvService, "nodeId" | "clusterId" | "members" | "capture">;
-  readonly machine: Pick<KvStateMachine, "revision" | "storeId" | "memory" | "verifier">;
+  readonly service: Pick<ClusterService, "nodeId" | "clusterId" | "members" | "capture">;
+  readonly machine: BackedUpMachine;
+  /** Returns the most bytes that a backup of the state takes, once the service has captured that. */
+  readonly sizeBytesMax: () => number;
   /** Returns the needs of the data directory; null if the node has none. */
   readonly dataNeeds: () => DataNeeds | null;
   readonly host: Host;
@@ -133,7 +133,8 @@ export class ScheduledBackups {
       return isSaved;
     } catch (error) {
       // Without a quorum there is nothing to back up. Other alarms say so, and the last backup ages.
-      if (this.#stopped.signal.aborted || error instanceof ApiError) return false;
+      const lacksQuorum = error instanceof ApiError && error.code !== "internal";
+      if (this.#stopped.signal.aborted || lacksQuorum) return false;
       const message = error instanceof Error ? error.message : String(error);
       // Deno appends the call and its path, which differs for each draft.
       this.#fail(message.split(/: \w+ '/)[0]!);
@@ -178,14 +179,13 @@ export class ScheduledBackups {
   }
 
   async #save(): Promise<boolean> {
-    const { service, machine, host, onEvent } = this.#options;
+    const { service, sizeBytesMax, host, onEvent } = this.#options;
     const { point, revision, storeId, slices } = await this.#capture();
     // The node has caught up now, so further files may count.
     if (this.#hasCurrent) return false;
     const identity = { clusterId: service.clusterId, nodeId: service.nodeId as NodeId };
     const header = { identity, takenAtMs: host.clock.dateMs(), revision, point };
-    // A backup is no larger than the store is in memory.
-    const sizeBytes = usedBytesOf(machine.memory);
+    const sizeBytes = sizeBytesMax();
     const draft = await this.#directory.newDraft();
     if (!await this.#makeRoom(sizeBytes)) throw new Error(NO_ROOM);
     try {

@@ -4,7 +4,13 @@
  * @module
  */
 
-import { type NodeConfig, type RunningNode, startMachine, type StartOptions } from "@raftkv/server";
+import {
+  type NodeConfig,
+  type NodeEvent,
+  type RunningNode,
+  startMachine,
+  type StartOptions,
+} from "@raftkv/server";
 import type { DefinedStateMachine } from "./define_state_machine.ts";
 
 /** The time limit of a call, and a signal that aborts it. */
@@ -36,6 +42,9 @@ export class CommandRefused extends Error {
 export interface ReplicatedStateMachine<Command, Result, Query, Answer> extends AsyncDisposable {
   /** The node itself. */
   readonly node: RunningNode;
+
+  /** The version of the machine that this node has applied. Later commands get it, or a later one. */
+  readonly version: number;
 
   /**
    * Replicates a command, applies it on all nodes, and resolves to its result.
@@ -69,11 +78,15 @@ export async function openMachine<State, Command, Result, Query, Answer>(
   options: StartOptions & { readonly timeoutMs: number | undefined },
 ): Promise<ReplicatedStateMachine<Command, Result, Query, Answer>> {
   const machine = defined.create();
+  const { onEvent = warnOfErrors } = options;
   const limitOf = ({ timeoutMs = options.timeoutMs ?? TIMEOUT_MS_DEFAULT }) => ({ timeoutMs });
-  const running = await startMachine(machine, config, options);
+  const running = await startMachine(machine, config, { ...options, onEvent });
   const { node } = running;
   return {
     node,
+    get version() {
+      return machine.version;
+    },
     propose: async (command, call = {}) => {
       const proposed = () => running.propose(defined.encode(command), limitOf(call));
       const outcome = await within(call.signal, proposed);
@@ -88,6 +101,12 @@ export async function openMachine<State, Command, Result, Query, Answer>(
     close: () => node.close(),
     [Symbol.asyncDispose]: () => node.close(),
   };
+}
+
+/** A program that follows no events must still learn that its state cannot be saved. */
+function warnOfErrors(event: NodeEvent): void {
+  // deno-lint-ignore no-console
+  if (event.kind === "internal_error") console.warn(`RaftKV: ${event.error}`);
 }
 
 /** Waits for work, or until the signal is aborted. */

@@ -32,7 +32,10 @@ export function rawTargetOf(request: Request): RequestTarget {
 }
 
 /** Creates a response: a lazy one for the listener, and a standard one for any other server. */
-export function newResponse(c: Context, parts: HttpResponse): Response {
+export function newResponse(
+  c: Pick<Context, "req" | "newResponse">,
+  parts: HttpResponse,
+): Response {
   if (c.req.raw instanceof LazyRequest) return new LazyResponse(parts) as unknown as Response;
   return c.newResponse(parts.body as StandardBody, parts.status as StatusCode, parts.headers);
 }

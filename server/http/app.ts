@@ -5,16 +5,17 @@
  */
 
 import { type Context, Hono } from "hono";
-import { ApiError } from "@raftkv/core/api";
+import { ApiError, type OperationName } from "@raftkv/core/api";
 import { Origins } from "../config/origins.ts";
 import type { Dispatcher } from "../etcd/protocol/dispatcher.ts";
 import { failureResponse } from "../listener/message.ts";
 import { failureOf } from "../operations/error_response.ts";
-import { ROUTES } from "../operations/routes.ts";
-import type { KvService } from "../service/kv_service.ts";
+import { type Route, ROUTES } from "../operations/routes.ts";
+import type { ClusterService, KvService } from "../service/kv_service.ts";
 import type { WebSocketConnections } from "../websocket/websocket_connections.ts";
 import { messageOf, newResponse } from "./adapter.ts";
-import { replyProbe } from "./cluster_handlers.ts";
+import { auditHandler, CLUSTER_HANDLERS, replyProbe } from "./cluster_handlers.ts";
+import type { ApiErrorHandler, RouteHandler } from "./context.ts";
 import { cors } from "./cors.ts";
 import { type DenoKvOptions, denoKvRoutes } from "./deno_kv_routes.ts";
 import { etcdRoutes } from "./etcd_routes.ts";
@@ -23,6 +24,8 @@ import { getPath } from "./mounting.ts";
 import { operationRoutes } from "./operation_routes.ts";
 import { pageRoutes } from "./page_routes.ts";
 import { replyEmpty, replyFailure } from "./response.ts";
+import { keyHandler, operationHandler, rangeHandler } from "./store_handlers.ts";
+import { watchHandler } from "./watch_stream.ts";
 import { webSocketRoutes } from "./websocket_routes.ts";
 
 /** The parts of the app besides the node. */
@@ -39,21 +42,27 @@ export interface AppOptions {
   readonly sockets?: WebSocketConnections;
 }
 
+/** The operations whose responses are more than JSON. */
+const HANDLERS: Partial<Record<OperationName, RouteHandler>> = {
+  ...CLUSTER_HANDLERS,
+  get: keyHandler,
+  range: rangeHandler,
+  watch: watchHandler,
+  auditLog: auditHandler,
+};
+
 /** Creates the app of a key-value store. */
 export function createApp(
   service: KvService,
   { onInternalError, origins = new Origins(), denoKv, etcd, sockets }: AppOptions,
 ): Hono {
-  const onError = (thrown: unknown, c: Context) => {
-    const failure = failureOf(thrown);
-    if (failure.code === "internal") onInternalError(thrown);
-    return replyFailure(c, failure);
-  };
+  const onError = errorHandler(onInternalError);
+  const handlerOf = ({ name }: Route) => HANDLERS[name] ?? operationHandler;
   const app = new Hono({ getPath });
   app.use(both(cors(origins), authenticate(service)));
 
   for (const routes of Map.groupBy(ROUTES, ({ subject }) => subject).values()) {
-    app.route("/", operationRoutes(routes, { monitor: service.monitor, onError }));
+    app.route("/", operationRoutes(routes, { handlerOf, monitor: service.monitor, onError }));
   }
   if (denoKv !== undefined) app.route("/", denoKvRoutes(denoKv));
   if (etcd !== undefined) app.route("/", etcdRoutes(etcd));
@@ -66,18 +75,27 @@ export function createApp(
       ? replyEmpty(c)
       : replyFailure(c, new ApiError("route_not_found"))
   );
-  app.onError(onError);
+  app.onError((error, c: Context) => onError(error, c));
   return app;
 }
 
+/** Returns a handler that turns an error into its response, and reports an unexpected one. */
+export function errorHandler(
+  onInternalError: AppOptions["onInternalError"],
+): ApiErrorHandler<ClusterService> {
+  return (thrown, c) => {
+    const failure = failureOf(thrown);
+    if (failure.code === "internal") onInternalError(thrown);
+    return replyFailure(c, failure);
+  };
+}
+
 /**
- * Creates the app of a node that is still starting, or replicates another state machine. It has `/livez`.
+ * Creates the app of a node that is still starting. It has `/livez`, and no leader for any other path.
  *
- * @param otherwise The failure for a path without a route.
  * @param options `headers` are added to that failure.
  */
 export function createProbeApp(
-  otherwise: "no_leader" | "route_not_found",
   { origins, headers = {} }: {
     readonly origins: Origins;
     readonly headers?: Readonly<Record<string, string>>;
@@ -92,7 +110,7 @@ export function createProbeApp(
   });
   app.all("/livez", (c) => replyProbe(c));
   app.notFound((c) => {
-    const response = failureResponse(new ApiError(otherwise));
+    const response = failureResponse(new ApiError("no_leader"));
     return newResponse(c, { ...response, headers: { ...response.headers, ...headers } });
   });
   app.onError((error, c) => newResponse(c, failureResponse(failureOf(error))));

@@ -5,26 +5,45 @@
  */
 
 import type { Context } from "hono";
+import { invariant } from "@raftkv/core";
+import type { OperationName } from "@raftkv/core/api";
 import { isIncomingVoter } from "@raftkv/core/internal";
 import type { Configuration, NodeId } from "@raftkv/core/raft";
 import { encodeBackup } from "@raftkv/storage/backup";
-import { healthOf, type HealthSource } from "../service/health.ts";
+import { healthOf } from "../service/health.ts";
 import type { RouteHandler } from "./context.ts";
-import { requestFields } from "./request_fields.ts";
+import { refuseCondition, requestFields } from "./request_fields.ts";
 import { snapshot } from "../operations/cluster.ts";
 import { TIMEOUT_MS_DEFAULT } from "../operations/fields.ts";
 import { reply, replyBytes } from "./response.ts";
 import { metricsText } from "../service/metrics.ts";
 import { auditLog, TO_AUDIT } from "../operations/auth.ts";
 import { readCall } from "../operations/read.ts";
-import { execute } from "../operations/service_call.ts";
-import type { KvService, TimeLimit } from "../service/kv_service.ts";
+import { type ClusterCall, execute } from "../operations/service_call.ts";
+import type { ClusterService } from "../service/kv_service.ts";
 import { failureOf } from "../operations/error_response.ts";
 import { newResponse } from "./adapter.ts";
 import { pacedStream } from "./paced_stream.ts";
 
+type ClusterHandler = RouteHandler<ClusterService, unknown>;
+
+/** Executes an operation that needs no store, and responds with its JSON. */
+export const clusterOperationHandler: RouteHandler<ClusterService, ClusterCall> = async (
+  c,
+  route,
+) => {
+  const { service, caller } = c.get("raftkv");
+  const { schema } = route;
+  invariant("parseCall" in schema, "a route without a call has a handler of its own");
+  if (route.method !== "get") refuseCondition(c, schema);
+  const call = schema.parseCall(await requestFields(c, route), service.host);
+  const { result, served } = await execute(service, call, caller);
+  invariant(typeof result.json === "string", "a response about the cluster is small");
+  return reply(c, result.json, { served });
+};
+
 /** Says whether this node can serve, also by the status code, which load balancers look at. */
-export const healthHandler: RouteHandler = async (c, route) => {
+const healthHandler: ClusterHandler = async (c, route) => {
   const { service } = c.get("raftkv");
   await requestFields(c, route);
   const health = healthOf(service);
@@ -34,33 +53,28 @@ export const healthHandler: RouteHandler = async (c, route) => {
 const UNAVAILABLE = { status: 503, headers: { "retry-after": "1" } } as const;
 
 /** Says that the process responds. Like `/readyz` it says nothing else, since anybody may ask. */
-export const livezHandler: RouteHandler = async (c, route) => {
+const livezHandler: ClusterHandler = async (c, route) => {
   await requestFields(c, route);
   return replyProbe(c);
 };
 
 /** Says whether the node has a quorum and has caught up with it. */
-export const readyzHandler: RouteHandler = async (c, route) => {
+const readyzHandler: ClusterHandler = async (c, route) => {
   const { service } = c.get("raftkv");
   await requestFields(c, route);
-  const reason = await whyNotReady(
-    service,
-    (limit) =>
-      new Promise((resolve, reject) =>
-        service.readThen({ consistency: "linearizable" }, limit, { resolve, reject })
-      ),
-  );
-  return replyProbe(c, reason);
+  return replyProbe(c, await whyNotReady(service));
 };
 
-/** Returns the reason for which a node with any state machine should get no requests, if it has one. */
-export async function whyNotReady(
-  node: HealthSource & Pick<KvService, "membership">,
-  read: (limit: TimeLimit) => Promise<unknown>,
-): Promise<string | undefined> {
-  // Kubernetes waits for a second.
+/** Returns the reason for which a node should get no requests, if it has one. */
+async function whyNotReady(node: ClusterService): Promise<string | undefined> {
   const readFailure = () =>
-    read({ timeoutMs: 800 }).then(() => undefined, (thrown) => failureOf(thrown).code);
+    new Promise<string | undefined>((resolve) =>
+      // Kubernetes waits for a second.
+      node.readThen({ consistency: "linearizable" }, { timeoutMs: 800 }, {
+        resolve: () => resolve(undefined),
+        reject: (thrown) => resolve(failureOf(thrown).code),
+      })
+    );
   const reason = healthOf(node).reason ?? await readFailure();
   // The cluster lacks a voter until then, so a rolling restart must not go on.
   const isWaiting = isReplacing(node.membership().configuration, node.nodeId);
@@ -76,7 +90,7 @@ function isReplacing(configuration: Configuration, member: string): boolean {
 }
 
 /** Responds to `/livez` or `/readyz`; with a 503 if there is a reason. */
-export function replyProbe(c: Context, reason?: string): Response {
+export function replyProbe(c: Pick<Context, "req" | "newResponse">, reason?: string): Response {
   return newResponse(c, {
     status: reason === undefined ? 200 : 503,
     headers: { "content-type": "application/json", "cache-control": "no-store" },
@@ -85,7 +99,7 @@ export function replyProbe(c: Context, reason?: string): Response {
 }
 
 /** Sends the metrics. */
-export const metricsHandler: RouteHandler = async (c, route) => {
+const metricsHandler: ClusterHandler = async (c, route) => {
   const { service, caller } = c.get("raftkv");
   await requestFields(c, route);
   const needs = { kind: "right", right: "metrics" } as const;
@@ -106,7 +120,7 @@ export const auditHandler: RouteHandler = async (c, route) => {
 };
 
 /** Sends the whole state as a backup file. */
-export const backupHandler: RouteHandler = async (c, route) => {
+const backupHandler: ClusterHandler = async (c, route) => {
   const { service, caller } = c.get("raftkv");
   const { timeout: timeoutMs = TIMEOUT_MS_DEFAULT, consistency = "linearizable" } = snapshot.parse(
     await requestFields(c, route),
@@ -130,4 +144,13 @@ export const backupHandler: RouteHandler = async (c, route) => {
     revision,
     headers: { "content-disposition": `attachment; filename="${name}"` },
   });
+};
+
+/** The handlers of a node with any state machine, for the operations whose responses are more than JSON. */
+export const CLUSTER_HANDLERS: Partial<Record<OperationName, ClusterHandler>> = {
+  snapshot: backupHandler,
+  health: healthHandler,
+  livez: livezHandler,
+  readyz: readyzHandler,
+  metrics: metricsHandler,
 };

@@ -8,20 +8,21 @@ import type { Context } from "hono";
 import type { Caller } from "@raftkv/core/kv";
 import type { RequestTarget } from "../listener/request_target.ts";
 import type { Route } from "../operations/routes.ts";
-import type { KvService } from "../service/kv_service.ts";
+import type { ServiceCall } from "../operations/service_call.ts";
+import type { ClusterService, KvService } from "../service/kv_service.ts";
 
 /** A request to the API. Its path begins where the app is mounted. */
-export interface ApiRequest extends RequestTarget {
+export interface ApiRequest<Service = KvService> extends RequestTarget {
   /** The path under which the app is mounted, percent-encoded; else empty. */
   readonly base: string;
-  readonly service: KvService;
+  readonly service: Service;
   readonly caller: Caller;
   /** Empty until `withBody` has run, and valid until the response: a handler copies what it keeps. */
   body: Uint8Array;
 }
 
 /** The variables of the API. It shares their names with the app that mounts it, so it takes only one. */
-export interface ApiEnv {
+export interface ApiEnv<Service = KvService> {
   readonly Bindings: {
     /** The address of the client, from `Deno.serve`. */
     readonly remoteAddr?: { readonly hostname?: string };
@@ -30,20 +31,32 @@ export interface ApiEnv {
     /** Whether the program that passes the request on decides which web pages may send it. */
     readonly isOriginChecked?: true;
   };
-  readonly Variables: { readonly raftkv: ApiRequest };
+  readonly Variables: { readonly raftkv: ApiRequest<Service> };
 }
 
 /** The environment in which the node itself serves the app. */
 export const AT_ROOT: ApiEnv["Bindings"] = { raftkvBase: "" };
 
-/** The context of a handler. */
-export type ApiContext = Context<ApiEnv>;
+/** The part of Hono's context that handlers use. Without `set`, a store's will do where less is needed. */
+export interface ApiContext<Service = KvService>
+  extends Pick<Context<ApiEnv>, "req" | "res" | "env" | "error" | "newResponse"> {
+  get(key: "raftkv"): ApiRequest<Service>;
+}
+
+/** The context of a handler that needs no store. */
+export type ClusterContext = ApiContext<ClusterService>;
 
 /** Handles a request. */
-export type ApiHandler = (c: ApiContext) => Promise<Response>;
+export type ApiHandler<Service = KvService> = (c: ApiContext<Service>) => Promise<Response>;
 
 /** Responds to what a handler has thrown. */
-export type ApiErrorHandler = (thrown: unknown, c: ApiContext) => Response;
+export type ApiErrorHandler<Service = KvService> = (
+  thrown: unknown,
+  c: ApiContext<Service>,
+) => Response;
 
 /** Handles a route from the table of operations. */
-export type RouteHandler = (c: ApiContext, route: Route) => Promise<Response>;
+export type RouteHandler<Service = KvService, Call = ServiceCall> = (
+  c: ApiContext<Service>,
+  route: Route<Call>,
+) => Promise<Response>;

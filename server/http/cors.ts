@@ -40,7 +40,7 @@ export function cors(origins: Origins): MiddlewareHandler {
 }
 
 /** Returns the host that the client has asked for. HTTP/2 and `fetch` name it in the URL alone. */
-export function hostOf({ req }: Context): string {
+export function hostOf({ req }: Pick<Context, "req">): string {
   return req.header("host") ?? URL.parse(req.url)?.host ?? "";
 }
 

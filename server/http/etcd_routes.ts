@@ -34,7 +34,7 @@ export function etcdRoutes(dispatcher: Dispatcher): Hono<ApiEnv> {
   for (const [name, { gatewayPaths }] of Object.entries(METHODS)) {
     for (const path of gatewayPaths) {
       const route = monitor.route("POST", `/v3${gatewayPaths[0]}`);
-      const handle = withBody((c) => serve(c, dispatcher, name as MethodName));
+      const handle = withBody((c: ApiContext) => serve(c, dispatcher, name as MethodName));
       routes.set(path, measured(route, { handle, onError }));
     }
   }

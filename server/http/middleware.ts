@@ -5,7 +5,7 @@
  * @module
  */
 
-import type { Handler, MiddlewareHandler, Next } from "hono";
+import type { Context, Handler, MiddlewareHandler, Next } from "hono";
 import { ApiError } from "@raftkv/core/api";
 import { ByteWriter } from "@raftkv/core/codec";
 import type { Caller } from "@raftkv/core/kv";
@@ -15,17 +15,20 @@ import { targetFailure } from "../listener/request_target.ts";
 import type { RouteMonitor } from "../monitor/route_monitor.ts";
 import { authenticationOf, execute } from "../operations/service_call.ts";
 import { SMALL_REQUEST_BYTES } from "../service/byte_budget.ts";
-import type { KvService } from "../service/kv_service.ts";
+import type { ClusterService } from "../service/kv_service.ts";
 import { messageOf, rawTargetOf } from "./adapter.ts";
-import type { ApiContext, ApiEnv, ApiErrorHandler, ApiHandler, ApiRequest } from "./context.ts";
+import type { ApiEnv, ApiErrorHandler, ApiHandler, ApiRequest, ClusterContext } from "./context.ts";
 import { baseOf } from "./mounting.ts";
 import { replyEmpty, replyFailure } from "./response.ts";
 
 /** Middleware that responds by setting `c.res`. */
-type InnerMiddleware = (c: ApiContext, next: Next) => Promise<void>;
+type InnerMiddleware = (c: Context<ApiEnv<ClusterService>>, next: Next) => Promise<void>;
 
 /** Joins two middleware as Hono's `every` does, but without a promise for each. */
-export function both(outer: MiddlewareHandler, inner: InnerMiddleware): MiddlewareHandler<ApiEnv> {
+export function both(
+  outer: MiddlewareHandler,
+  inner: InnerMiddleware,
+): MiddlewareHandler<ApiEnv<ClusterService>> {
   return (c, next) => outer(c, () => inner(c, next));
 }
 
@@ -33,7 +36,7 @@ export function both(outer: MiddlewareHandler, inner: InnerMiddleware): Middlewa
  * Identifies the caller by its bearer token or its certificate, and refuses a malformed request. Permissions depend on the
  * keys in a request, so `execute` checks them, for WebSockets too.
  */
-export function authenticate(service: KvService): InnerMiddleware {
+export function authenticate(service: ClusterService): InnerMiddleware {
   return (c, next) => {
     const { raw } = c.req;
     const message = messageOf(raw);
@@ -54,7 +57,7 @@ export function authenticate(service: KvService): InnerMiddleware {
 
 /** Returns the caller of a request. */
 export function callerOf(
-  { guard }: KvService,
+  { guard }: ClusterService,
   { headers, address = "", commonName }: {
     readonly headers: Headers | ReadonlyMap<string, string>;
     readonly address?: string | undefined;
@@ -72,10 +75,13 @@ export function callerOf(
  * Counts, times, logs and traces the requests of a route. It wraps the handler, which costs less than a
  * further middleware.
  */
-export function measured(
+export function measured<Service extends ClusterService>(
   route: RouteMonitor,
-  { handle, onError }: { readonly handle: ApiHandler; readonly onError: ApiErrorHandler },
-): ApiHandler {
+  { handle, onError }: {
+    readonly handle: ApiHandler<Service>;
+    readonly onError: ApiErrorHandler<Service>;
+  },
+): ApiHandler<Service> {
   return async (c) => {
     const { caller } = c.get("raftkv");
     const observation = route.begin(caller, c.req.raw);
@@ -97,11 +103,13 @@ export function measured(
  * Gives a handler the body. It gets a large one only from a caller with a valid token, within the node's
  * budget of bytes, and in a slice of the scheduler.
  */
-export function withBody(handler: ApiHandler): ApiHandler {
+export function withBody<Service extends ClusterService>(
+  handler: ApiHandler<Service>,
+): ApiHandler<Service> {
   return (c) => {
     const request = c.get("raftkv");
     const body = messageOf(c.req.raw)?.body;
-    if (body === undefined) return receiveStream(c, handler);
+    if (body === undefined) return receiveStream(c, () => handler(c));
     request.body = body;
     if (body.length <= SMALL_REQUEST_BYTES) return handler(c);
     return request.service.budget.hold(body.length, async () => {
@@ -113,7 +121,10 @@ export function withBody(handler: ApiHandler): ApiHandler {
 }
 
 /** Reads the body from another server. Token and budget are checked as soon as it proves large. */
-async function receiveStream(c: ApiContext, handler: ApiHandler): Promise<Response> {
+async function receiveStream(
+  c: ClusterContext,
+  handle: () => Promise<Response>,
+): Promise<Response> {
   const request = c.get("raftkv");
   const { budget } = request.service;
   const body = new ByteWriter();
@@ -133,13 +144,13 @@ async function receiveStream(c: ApiContext, handler: ApiHandler): Promise<Respon
     }
     request.body = body.finish();
     if (heldBytes > 0) await request.service.host.scheduler.pause();
-    return await handler(c);
+    return await handle();
   } finally {
     budget.release(heldBytes);
   }
 }
 
-async function* chunksOf(c: ApiContext): AsyncGenerator<Uint8Array> {
+async function* chunksOf(c: ClusterContext): AsyncGenerator<Uint8Array> {
   const { req } = c;
   if (Number(req.header("content-length")) > bodyBytesMaxOf(c.get("raftkv").path)) {
     req.raw.body?.cancel().catch(() => {});
@@ -153,13 +164,13 @@ async function* chunksOf(c: ApiContext): AsyncGenerator<Uint8Array> {
   }
 }
 
-async function requireToken({ service, caller }: ApiRequest): Promise<void> {
+async function requireToken({ service, caller }: ApiRequest<ClusterService>): Promise<void> {
   const authentication = authenticationOf(service, caller);
   if (authentication !== null) await execute(service, authentication, caller);
 }
 
 /** Ends the routes of a path: it lists their methods in response to OPTIONS, and with a 405 to others. */
-export function allow(...methods: readonly string[]): Handler<ApiEnv> {
+export function allow(...methods: readonly string[]): Handler<ApiEnv<ClusterService>> {
   const all = [...methods, "OPTIONS", ...(methods.includes("GET") ? ["HEAD"] : [])];
   const headers = { allow: all.sort().join(", ") };
   return (c) =>

@@ -4,13 +4,13 @@
  * @module
  */
 
-import type { Context, Hono, HonoRequest } from "hono";
+import type { Hono, HonoRequest } from "hono";
 import type { RouterRoute } from "hono/types";
 import { splitRoutingPath } from "hono/utils/url";
 import { ApiError } from "@raftkv/core/api";
 import { failureResponse } from "../listener/message.ts";
 import { rawTargetOf } from "./adapter.ts";
-import type { ApiEnv } from "./context.ts";
+import type { ApiEnv, ClusterContext } from "./context.ts";
 
 /**
  * Returns a handler that serves an app under a path, and responds with a 404 outside of it. The app
@@ -53,7 +53,7 @@ export function getPath(request: Request, options?: { readonly env?: unknown }):
 }
 
 /** Returns the part of a path that leads to the app. Only middleware with the route `/*` may call it. */
-export function baseOf(c: Context<ApiEnv>, path: string): string {
+export function baseOf(c: ClusterContext, path: string): string {
   return c.env?.raftkvBase ?? path.split("/", splitRoutingPath(routeOf(c.req)).length).join("/");
 }
 

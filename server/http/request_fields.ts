@@ -10,7 +10,7 @@ import { fieldsOf, type JsonFields, JsonInput } from "../json/json_input.ts";
 import { textOfBody } from "../json/request_body.ts";
 import type { RequestSchema } from "../operations/operation.ts";
 import type { Route } from "../operations/routes.ts";
-import type { ApiContext } from "./context.ts";
+import type { ClusterContext } from "./context.ts";
 import { parseQuery } from "./query.ts";
 import type { Scheduler } from "../scheduler.ts";
 
@@ -20,7 +20,7 @@ import type { Scheduler } from "../scheduler.ts";
  * @throws {ApiError} if one is unknown or there twice, or the whole cannot be read
  */
 export function requestFields(
-  c: ApiContext,
+  c: ClusterContext,
   { schema, path: template }: Pick<Route, "schema" | "path">,
 ): JsonFields | Promise<JsonFields> {
   const { service, path, query, body } = c.get("raftkv");
@@ -48,7 +48,7 @@ export function requestFields(
  *
  * @throws {ApiError} `invalid_argument`
  */
-export function refuseCondition(c: ApiContext, { groups, condition }: RequestSchema): void {
+export function refuseCondition(c: ClusterContext, { groups, condition }: RequestSchema): void {
   if (groups.header.ifMatch !== undefined) return;
   const hasIfMatch = c.req.header("if-match") !== undefined;
   if (!hasIfMatch && c.req.header("if-none-match") === undefined) return;
@@ -61,7 +61,7 @@ export function refuseCondition(c: ApiContext, { groups, condition }: RequestSch
  *
  * @throws {ApiError} `unsupported_encoding`, or `invalid_argument`
  */
-function refusePartialBody(c: ApiContext): void {
+function refusePartialBody(c: ClusterContext): void {
   const coding = c.req.header("content-encoding");
   if (coding !== undefined && coding.toLowerCase() !== "identity") {
     throw new ApiError("unsupported_encoding");

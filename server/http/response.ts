@@ -8,9 +8,9 @@
 import { accepts } from "@std/http/negotiation";
 import type { ApiError } from "@raftkv/core/api";
 import { cancelBody, failureResponse, type HttpResponse } from "../listener/message.ts";
-import type { KvService } from "../service/kv_service.ts";
+import type { ClusterService } from "../service/kv_service.ts";
 import { messageOf, newResponse } from "./adapter.ts";
-import type { ApiContext } from "./context.ts";
+import type { ClusterContext } from "./context.ts";
 import { type ResponseInfo, serverTiming } from "../service/response_info.ts";
 
 /** Options of a response. */
@@ -32,13 +32,13 @@ export interface ReplyOptions {
 }
 
 /** Creates a response of JSON. The line feed at the end is for terminals. */
-export function reply(c: ApiContext, json: string, options: ReplyOptions = {}): Response {
+export function reply(c: ClusterContext, json: string, options: ReplyOptions = {}): Response {
   return respond(c, { body: `${json}\n`, headers: contentHeaders("application/json") }, options);
 }
 
 /** Creates the response of a failure. */
 export function replyFailure(
-  c: ApiContext,
+  c: ClusterContext,
   failure: ApiError,
   headers: Readonly<Record<string, string>> = {},
 ): Response {
@@ -48,7 +48,7 @@ export function replyFailure(
 
 /** Creates a response of bytes, text or a stream. */
 export function replyBytes(
-  c: ApiContext,
+  c: ClusterContext,
   body: HttpResponse["body"],
   options: ReplyOptions,
 ): Response {
@@ -59,12 +59,12 @@ export function replyBytes(
 }
 
 /** Creates a response without a body; a 204 if no status is given. */
-export function replyEmpty(c: ApiContext, options: ReplyOptions = {}): Response {
+export function replyEmpty(c: ClusterContext, options: ReplyOptions = {}): Response {
   return respond(c, { body: null, headers: {} }, { status: 204, ...options });
 }
 
 function respond(
-  c: ApiContext,
+  c: ClusterContext,
   { body, headers }: Pick<HttpResponse, "body" | "headers">,
   options: ReplyOptions,
 ): Response {
@@ -96,7 +96,7 @@ function contentHeaders(type: string): Record<string, string> {
 /** Adds the headers that say who responds and how, and then those of the options. */
 function addNodeHeaders(
   headers: Record<string, string>,
-  service: KvService,
+  service: ClusterService,
   { revision, served, etag, headers: others }: ReplyOptions,
 ): void {
   const status = service.status();
@@ -118,7 +118,7 @@ function addNodeHeaders(
  * enough, so that programs that accept anything get the usual type.
  */
 export function acceptsType(
-  c: ApiContext,
+  c: ClusterContext,
   type: string,
   { usual = "application/json" }: { readonly usual?: string } = {},
 ): boolean {

@@ -10,7 +10,7 @@ import { Histogram } from "./prometheus.ts";
 import { RecentEvents } from "./recent_events.ts";
 import { type RequestLog, RouteMonitor } from "./route_monitor.ts";
 import { Sampler } from "./sampler.ts";
-import type { BackupDirectoryJson } from "@raftkv/core/api";
+import type { BackupDirectoryJson, MemoryJson } from "@raftkv/core/api";
 import type { MemoryUsage, RetentionPolicy } from "@raftkv/core/kv";
 import type { BackupState } from "@raftkv/core/raft";
 import type { Clock, Host } from "../host/host.ts";
@@ -37,9 +37,10 @@ export interface NodeGauges {
 /** The state of a store. */
 export interface StoreGauges {
   readonly keys: number;
-  /** The size of keys, values and history. */
-  readonly sizeBytes: number;
+  readonly revision: number;
+  readonly compactRevision: number;
   readonly memory: MemoryUsage;
+  readonly quota: Pick<MemoryJson, "quotaBytes" | "level">;
   readonly socketWatches: number;
 }
 

@@ -13,6 +13,7 @@ import type { NodeConfig } from "../config/config.ts";
 import { timingOf } from "../config/timing.ts";
 import { instantOf } from "../host/clock.ts";
 import type { Host } from "../host/host.ts";
+import { ProgramMachine } from "../machine/program_machine.ts";
 import type { Monitor } from "../monitor/monitor.ts";
 
 /** The parts of a node that its replica needs. */
@@ -34,11 +35,14 @@ export interface ReplicaSources<Result> {
 
 /** Creates a replica that continues from the store. */
 export function createReplica<Result>(parts: ReplicaSources<Result>): Replica<Result> {
-  const { config, incarnation, store, monitor, versionOf } = parts;
+  const { config, incarnation, machine, store, monitor, versionOf } = parts;
+  const isOfProgram = machine instanceof ProgramMachine;
+  const isUnderstoodBy = (peer: NodeId) => versionOf(peer) >= VERSIONS.machineVersions.peer;
   return new Replica({
     id: parts.nodeId,
     ...incarnation === undefined ? {} : { incarnation },
-    machine: parts.machine,
+    machine,
+    mayHaveChanged: isOfProgram,
     random: parts.random,
     now: instantOf(parts.host.clock),
     timing: timingOf(config),
@@ -56,6 +60,7 @@ export function createReplica<Result>(parts: ReplicaSources<Result>): Replica<Re
       isUnderstoodBy: (peer) => versionOf(peer) >= VERSIONS.deadlines.peer,
       backupsFor: (version) => version < STATE_VERSIONS.etcd ? null : monitor.backups?.() ?? null,
       hostFor: (version) => version < STATE_VERSIONS.etcd ? null : monitor.hostReport?.() ?? null,
+      ...isOfProgram ? { machine: { versionMax: machine.versionMax, isUnderstoodBy } } : {},
     },
   });
 }

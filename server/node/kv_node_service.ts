@@ -6,7 +6,7 @@
 
 import type { Hono } from "hono";
 import { ApiError, invariant } from "@raftkv/core";
-import { lacksMemory, peerVersionOf, writeCostOf } from "@raftkv/core/internal";
+import { lacksMemory, writeCostOf } from "@raftkv/core/internal";
 import {
   ANONYMOUS,
   type Command,
@@ -15,11 +15,9 @@ import {
   type KvReader,
   type KvStateMachine,
   memoryJsonOf,
-  STATE_VERSIONS,
   versionOf,
   withCaller,
 } from "@raftkv/core/kv";
-import { hostStatusOf } from "../service/host_status.ts";
 import type { NodeId, SnapshotMeta } from "@raftkv/core/raft";
 import { createApp } from "../http/app.ts";
 import type { HttpRequest } from "../listener/message.ts";
@@ -28,10 +26,8 @@ import { ConsistentReads } from "../service/consistent_reads.ts";
 import type {
   Callbacks,
   CallOptions,
-  CaptureOptions,
   KvService,
   ReadConsistency,
-  StoreView,
   TimeLimit,
 } from "../service/kv_service.ts";
 import { NodeService, type NodeServiceOptions, type ReplicaRequest } from "./node_service.ts";
@@ -45,7 +41,6 @@ import { OwnQuota } from "./own_quota.ts";
 import { Guard } from "../auth/guard.ts";
 import { majorityDateMs } from "../auth/majority_date.ts";
 import { callerOf } from "../http/middleware.ts";
-import type { Monitor } from "../monitor/monitor.ts";
 import { logRequests } from "./request_log.ts";
 import type { DenoKvOptions } from "../http/deno_kv_routes.ts";
 import { AtomicWrites } from "../kv_connect/atomic_writes.ts";
@@ -57,8 +52,6 @@ import type { GrpcHandler, GrpcStream } from "../listener/grpc.ts";
 import { MemoryObserver } from "../monitor/memory_level.ts";
 import type { MemoryJson } from "@raftkv/core/api";
 import { type QueuedWrite, WINDOW_COST, WriteQueue } from "../service/write_queue.ts";
-import type { ScheduledBackups } from "../backups/schedule.ts";
-import { startBackups } from "./start_backups.ts";
 import { LARGE_READS_MAX } from "../kv_connect/snapshot_read.ts";
 import { Semaphore } from "../listener/semaphore.ts";
 
@@ -74,10 +67,8 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
   readonly app: Hono;
   readonly guard: Guard;
   readonly auditLog: AuditLog | null;
-  readonly monitor: Monitor;
   readonly #authTasks: AuthTasks;
   readonly #quota: OwnQuota;
-  readonly #backups: ScheduledBackups | null;
   readonly #options: KvNodeServiceOptions;
   readonly #version: ClusterVersion;
   readonly #reads: ConsistentReads;
@@ -87,7 +78,6 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
   readonly #sockets: WebSocketConnections;
   readonly #memoryObserver = new MemoryObserver();
   #grpc: GrpcHandler | null = null;
-  #reportedVersion = STATE_VERSIONS.first;
 
   constructor(options: KvNodeServiceOptions) {
     super(options);
@@ -125,10 +115,8 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     this.auditLog = directory === null ? null : new AuditLog({ host, directory, onError });
     machine.onAudited = (applied) => this.auditLog?.addCommand(applied);
     this.#authTasks = new AuthTasks(this, options);
-    this.monitor = options.monitor;
     this.monitor.quota = this.#quota = new OwnQuota(this, options);
     this.#feedMonitor(machine);
-    this.#backups = startBackups(this, options);
     if (config.logLevel === "debug") logRequests(this, machine, options.onEvent);
     const databases = {
       service: this,
@@ -162,11 +150,12 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
   #feedMonitor(machine: KvStateMachine): void {
     this.monitor.store = () => ({
       keys: machine.size,
-      sizeBytes: machine.sizeBytes,
+      revision: this.events.revision,
+      compactRevision: this.events.compactRevision,
       memory: machine.memory,
+      quota: this.memory,
       socketWatches: this.#sockets.watchCount,
     });
-    this.monitor.hostReport = () => JSON.stringify(hostStatusOf(this));
   }
 
   acceptClient(socket: ClientSocket, request: HttpRequest): void {
@@ -182,10 +171,6 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     await (this.#grpc ??= grpcHandler(this.#etcd))(stream);
   }
 
-  override get peerVersionMin(): number {
-    return peerVersionOf(this.clusterVersion);
-  }
-
   get memory(): MemoryJson {
     const { machine, replica } = this.#options;
     const { quotaBytes } = this.lacksMemory(replica.id) ? machine : replica;
@@ -197,17 +182,12 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     return lacksMemory(member, { machine, configuration, reports });
   }
 
-  get clusterVersion(): number {
-    return this.#options.machine.version;
+  get stateBytes(): number {
+    return this.#options.machine.sizeBytes;
   }
 
   get storeId(): string | null {
     return this.#options.machine.storeId;
-  }
-
-  override async flush(): Promise<void> {
-    await this.#backups?.stop();
-    await this.auditLog?.flush();
   }
 
   proposeThen(command: Command, options: CallOptions, callbacks: Callbacks<CommandResult>): void {
@@ -307,13 +287,6 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     this.#reads.readThen(consistency, options, callbacks);
   }
 
-  async capture(options: CaptureOptions): Promise<StoreView> {
-    const { revision } = await this.#read(options);
-    const captured = this.#options.replica.capture();
-    if (captured !== null) return { ...captured, revision, storeId: this.storeId };
-    throw new ApiError("no_leader", "The node is installing a snapshot: try another node.");
-  }
-
   /**
    * Writes a snapshot of the present state. If the newest one holds that already, the leader first
    * appends a command without effect: the node keeps two snapshots and the log after the older one, so
@@ -328,22 +301,13 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
         this.proposeThen(NO_EFFECT, { timeoutMs }, { resolve, reject })
       );
       // The leader answers for a follower, which may not have applied the command yet.
-      await this.#read({ timeoutMs: endMs - clock.nowMs() });
+      await this.readable({ timeoutMs: endMs - clock.nowMs() });
     }
     return await super.takeSnapshot({ timeoutMs: endMs - clock.nowMs() });
   }
 
-  #read({ consistency = "linearizable", timeoutMs }: CaptureOptions): Promise<KvReader> {
-    return new Promise((resolve, reject) =>
-      this.readThen({ consistency }, { timeoutMs }, { resolve, reject })
-    );
-  }
-
   override onTurn(): void {
-    if (this.clusterVersion > this.#reportedVersion) {
-      const version = this.#reportedVersion = this.clusterVersion;
-      this.#options.onEvent({ kind: "cluster_version", version });
-    }
+    super.onTurn();
     const nowMs = this.host.clock.nowMs();
     const memoryEvent = this.#memoryObserver.observe(this.memory, nowMs);
     if (memoryEvent !== null) this.#options.onEvent(memoryEvent);

@@ -5,7 +5,7 @@
  */
 
 import type { Storage } from "@raftkv/core";
-import type { Configuration, Member, NodeId } from "@raftkv/core/raft";
+import type { Configuration, Member, NodeId, StoredEntry } from "@raftkv/core/raft";
 import type { StateMachine } from "@raftkv/core/replica";
 import type { Credentials } from "../auth/credentials.ts";
 import type { NodeConfig } from "../config/config.ts";
@@ -20,6 +20,8 @@ import type { NodeService, NodeServiceOptions } from "./node_service.ts";
 export interface Replicated<Result, Service extends NodeService<Result>> {
   /** The machine without any state; the node restores its snapshot. */
   readonly machine: StateMachine<Result>;
+  /** Throws to refuse the entries after the restored snapshot, before the node serves. */
+  readonly checkLog?: (entries: readonly StoredEntry[]) => void;
   /** Creates the API in front of the replica. */
   readonly createService: (options: NodeServiceOptions<Result>) => Service;
 }

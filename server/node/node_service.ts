@@ -6,7 +6,8 @@
  */
 
 import type { Hono } from "hono";
-import { ApiError, FAILURES, invariant, PendingMap, unreachable } from "@raftkv/core";
+import { ApiError, FAILURES, invariant, PendingMap, type Storage, unreachable } from "@raftkv/core";
+import { appliedVersionOf, peerVersionOf, VERSIONS } from "@raftkv/core/internal";
 import type { Member, NodeId, NodeStatus, SnapshotMeta, StoredEntry } from "@raftkv/core/raft";
 import type {
   Input,
@@ -16,17 +17,22 @@ import type {
   Reply,
   RequestFailure,
   RequestId,
+  StateMachine,
 } from "@raftkv/core/replica";
 import { GrpcError, type GrpcStream, refuseCall, STATUS } from "../listener/grpc.ts";
 import type { HttpRequest } from "../listener/message.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
 import type {
   Callbacks,
+  CallOptions,
+  CaptureOptions,
   ChangeRequest,
-  KvService,
+  ClusterService,
   Membership,
   NewLeader,
+  ReadConsistency,
   RunAtUrl,
+  StoreView,
   TimeLimit,
 } from "../service/kv_service.ts";
 import {
@@ -36,6 +42,11 @@ import {
   stateLostFailure,
   transferFailureOf,
 } from "../service/refusals.ts";
+import type { AuditLog } from "../auth/audit_log.ts";
+import type { Guard } from "../auth/guard.ts";
+import type { ScheduledBackups } from "../backups/schedule.ts";
+import { hostStatusOf } from "../service/host_status.ts";
+import { startBackups } from "./start_backups.ts";
 import type { Credentials } from "../auth/credentials.ts";
 import type { NodeConfig } from "../config/config.ts";
 import type { Origins } from "../config/origins.ts";
@@ -50,8 +61,11 @@ export interface NodeServiceOptions<Result> {
   readonly host: Host;
   /** The id of the cluster. */
   readonly clusterId: string;
+  /** The state machine that the replica applies entries to. */
+  readonly machine: StateMachine<Result>;
   /** The replica of the node. */
   readonly replica: Replica<Result>;
+  readonly store: Storage;
   /** Hands an input to the replica. */
   readonly push: (input: Input) => void;
   /** Reports an exception that no code expected. */
@@ -78,26 +92,16 @@ export interface ReplicaRequest<Result> extends Callbacks<Success<Result>> {
 }
 
 /** The calls that every node answers. What it replicates decides what it serves over the network. */
-export abstract class NodeService<Result> implements
-  Omit<
-    KvService,
-    | "proposeThen"
-    | "readThen"
-    | "events"
-    | "capture"
-    | "guard"
-    | "auditLog"
-    | "clusterVersion"
-    | "storeId"
-    | "memory"
-    | "monitor"
-  > {
+export abstract class NodeService<Result> implements ClusterService {
   readonly host: Host;
   readonly budget: ByteBudget;
+  readonly monitor: Monitor;
   readonly #options: NodeServiceOptions<Result>;
+  readonly #backups: ScheduledBackups | null;
   readonly #pending = new PendingMap<RequestId, Callbacks<Success<Result>>>();
   readonly #closed = new AbortController();
   #requests = 0;
+  #reportedVersion = VERSIONS.first.state;
   #isStopping = false;
   #isRemoved = false;
 
@@ -105,10 +109,23 @@ export abstract class NodeService<Result> implements
     this.#options = options;
     this.host = options.host;
     this.budget = options.budget;
+    this.monitor = options.monitor;
+    this.monitor.hostReport = () => JSON.stringify(hostStatusOf(this));
+    this.#backups = startBackups(this, options);
   }
 
   /** The HTTP API. */
   abstract readonly app: Hono;
+  abstract readonly guard: Guard;
+  abstract readonly auditLog: AuditLog | null;
+  abstract readonly storeId: string | null;
+  abstract readonly stateBytes: number;
+
+  abstract readThen(
+    consistency: ReadConsistency,
+    options: CallOptions,
+    callbacks: Callbacks<unknown>,
+  ): void;
 
   /** Serves a client's WebSocket. */
   abstract acceptClient(socket: ClientSocket, request: HttpRequest): void;
@@ -120,14 +137,28 @@ export abstract class NodeService<Result> implements
 
   /** The oldest version of the peer protocol whose nodes can read the state. */
   get peerVersionMin(): number {
-    return 0;
+    return peerVersionOf(this.clusterVersion);
+  }
+
+  get clusterVersion(): number {
+    return appliedVersionOf(this.#options.machine);
   }
 
   /** Waits for the files that the service writes itself. */
-  async flush(): Promise<void> {}
+  async flush(): Promise<void> {
+    await this.#backups?.stop();
+    await this.auditLog?.flush();
+  }
+
+  /** Saves what the next start needs beside the log. The replica has stopped cleanly. */
+  async saveAtStop(): Promise<void> {}
 
   /** Follows the state machine: the replica has taken its inputs and may have applied entries. */
-  onTurn(): void {}
+  onTurn(): void {
+    if (this.clusterVersion <= this.#reportedVersion) return;
+    this.#reportedVersion = this.clusterVersion;
+    this.#options.onEvent({ kind: "cluster_version", version: this.clusterVersion });
+  }
 
   get nodeId(): string {
     return this.#options.replica.id;
@@ -235,6 +266,28 @@ export abstract class NodeService<Result> implements
     if (reply.kind === "transfer_refused") throw transferFailureOf(reply.reason);
     invariant(reply.kind === "leadership_transferred", "a transfer ends in a leader");
     return reply;
+  }
+
+  /** Resolves when a read may see the node's state; a linearizable one if no other is given. */
+  readable({ consistency = "linearizable", timeoutMs }: CaptureOptions): Promise<unknown> {
+    return new Promise((resolve, reject) =>
+      this.readThen({ consistency }, { timeoutMs }, { resolve, reject })
+    );
+  }
+
+  async capture(options: CaptureOptions): Promise<StoreView> {
+    await this.readable(options);
+    const { replica, machine } = this.#options;
+    const captured = replica.capture(() => this.backupSlices());
+    if (captured !== null) {
+      return { ...captured, revision: machine.revision, storeId: this.storeId };
+    }
+    throw new ApiError("no_leader", "The node is installing a snapshot: try another node.");
+  }
+
+  /** Returns the present state as a backup holds it. */
+  protected backupSlices(): Iterable<Uint8Array> {
+    return this.#options.machine.snapshot();
   }
 
   async takeSnapshot(limit: TimeLimit): Promise<SnapshotMeta> {

@@ -1,39 +1,48 @@
 /**
- * Connects the schedule of backups to the store, the data directory and the monitor of a node.
+ * Connects the schedule of backups to the state, the data directory and the monitor of a node.
  *
  * @module
  */
 
-import type { KvStateMachine } from "@raftkv/core/kv";
+import type { StateRestorer } from "@raftkv/core/replica";
+import type { BackedUpMachine } from "../backups/directory.ts";
 import type { DataNeeds } from "../backups/room.ts";
 import { ScheduledBackups } from "../backups/schedule.ts";
 import { diskBoundBytesOf } from "../service/host_status.ts";
-import type { KvService } from "../service/kv_service.ts";
+import type { ClusterService } from "../service/kv_service.ts";
 import type { NodeServiceOptions } from "./node_service.ts";
 
-/** The parts of a node that its backups need. */
-export interface BackupSources
-  extends Pick<NodeServiceOptions<unknown>, "host" | "config" | "monitor" | "onEvent"> {
-  readonly machine: KvStateMachine;
-}
+/** The verifier of a machine that has none: the digest of a backup decides. */
+const TRUSTING: StateRestorer = { push() {}, finish() {} };
 
 /** Starts the schedule; null if the node writes no backups. */
 export function startBackups(
-  service: KvService,
-  { host, config, machine, monitor, onEvent }: BackupSources,
+  service: ClusterService,
+  { host, config, machine, monitor, onEvent }: NodeServiceOptions<unknown>,
 ): ScheduledBackups | null {
   if (config.backups === undefined) return null;
   const dataNeeds = (): DataNeeds | null =>
     config.dataDirectory === null ? null : {
       directory: config.dataDirectory,
-      boundBytes: diskBoundBytesOf(config, machine.sizeBytes),
+      boundBytes: diskBoundBytesOf(config, service.stateBytes),
       isFull: service.isShortOfRoom,
     };
+  const backedUp: BackedUpMachine = {
+    get revision() {
+      return machine.revision;
+    },
+    get storeId() {
+      return service.storeId;
+    },
+    verifier: () => machine.verifier?.() ?? TRUSTING,
+  };
   const backups = new ScheduledBackups({
     ...config.backups,
     host,
     service,
-    machine,
+    machine: backedUp,
+    // A backup is no larger than the store is in memory.
+    sizeBytesMax: () => service.memory?.usedBytes ?? service.stateBytes,
     dataNeeds,
     onEvent,
   });

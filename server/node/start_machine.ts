@@ -4,21 +4,22 @@
  * @module
  */
 
-import type { Hono } from "hono";
-import { ApiError, invariant, LIMITS } from "@raftkv/core";
 import type { StateMachine } from "@raftkv/core/replica";
 import type { NodeConfig } from "../config/config.ts";
-import { newResponse } from "../http/adapter.ts";
-import { createProbeApp } from "../http/app.ts";
-import { memberRoutes } from "../http/member_routes.ts";
-import type { ClientSocket } from "../listener/client_socket.ts";
-import { healthOf } from "../service/health.ts";
-import { NodeService, type NodeServiceOptions } from "./node_service.ts";
-import { catchingUpFailure, stateLostFailure } from "../service/refusals.ts";
-import type { RunningNode } from "./running_node.ts";
-import { type StartOptions, startReplicated } from "./start_node.ts";
-import { replyProbe, whyNotReady } from "../http/cluster_handlers.ts";
+import type { Host } from "../host/host.ts";
 import { systemHost } from "../host/system_host.ts";
+import type { MachineResult } from "../machine/definition.ts";
+import { type AnyProgramMachine, ProgramMachine } from "../machine/program_machine.ts";
+import { MachineService } from "./machine_service.ts";
+import type { Replicated } from "./node_options.ts";
+import { ProgramService } from "./program_service.ts";
+import type { RunningNode } from "./running_node.ts";
+import {
+  type HostedStartOptions,
+  type StartOptions,
+  startReplicated,
+  type StoreNode,
+} from "./start_node.ts";
 
 /** The longest time that a call may take. */
 export interface MachineLimit {
@@ -72,73 +73,44 @@ export async function startMachine<Result>(
   config: NodeConfig,
   options: StartOptions = {},
 ): Promise<MachineNode<Result>> {
-  const createService = (given: NodeServiceOptions<Result>) => new MachineService(given);
-  const node = await startReplicated({ machine, createService }, config, {
-    ...options,
-    host: systemHost,
-  });
+  return await startMachineOn(machine, config, { ...options, host: systemHost });
+}
+
+/**
+ * Starts such a node on any host.
+ *
+ * @throws as {@linkcode startNode}
+ * @throws {MachineVersionError} if the data has a version of the machine that the program does not declare
+ */
+export async function startMachineOn<Result>(
+  machine: StateMachine<Result>,
+  config: NodeConfig,
+  options: HostedStartOptions & { readonly host: Host },
+): Promise<MachineNode<Result> & { readonly node: StoreNode }> {
+  const replicated: Replicated<Result, MachineService<Result>> = machine instanceof ProgramMachine
+    ? replicatedProgram(machine) as Replicated<
+      unknown,
+      MachineService<unknown>
+    > as typeof replicated
+    : { machine, createService: (given) => new MachineService(given) };
+  const node = await startReplicated(replicated, config, options);
   const { service } = node;
   return {
     node,
     propose: (payload, limit) => service.propose(payload, limit),
-    readable: (limit) => service.readable(limit),
+    readable: async ({ timeoutMs }) => void await service.readable({ timeoutMs }),
     requireState: () => service.requireState(),
     awaitState: (limit) => service.awaitState(limit),
   };
 }
 
-/** A node without peers sends no message, so its commands need only fit in a record of the log. */
-const LONE_PAYLOAD_BYTES_MAX = LIMITS.segmentBytesMax - 1_024;
-
-/** Takes commands and queries from the program alone. Over HTTP the node serves only health and members. */
-class MachineService<Result> extends NodeService<Result>
-  implements Omit<MachineNode<Result>, "node"> {
-  readonly app: Hono;
-
-  constructor(options: NodeServiceOptions<Result>) {
-    super(options);
-    this.app = createProbeApp("route_not_found", options);
-    this.app.route("/", memberRoutes(this, options.credentials));
-    this.app.all("/readyz", async (c) => {
-      return replyProbe(c, await whyNotReady(this, (limit) => this.readable(limit)));
-    });
-    this.app.all("/health", (c) => {
-      const health = healthOf(this);
-      return newResponse(c, {
-        status: health.status === "ok" ? 200 : 503,
-        headers: { "content-type": "application/json" },
-        body: JSON.stringify(health),
-      });
-    });
-  }
-
-  async propose(payload: Uint8Array, limit: MachineLimit): Promise<Result> {
-    const bytesMax = this.members().length === 1 ? LONE_PAYLOAD_BYTES_MAX : LIMITS.payloadBytesMax;
-    if (payload.length > bytesMax) {
-      throw new ApiError("body_too_large", `The command is larger than ${bytesMax} bytes.`);
-    }
-    const reply = await this.replyTo(limit, (requestId, deadlineMs) => ({
-      kind: "propose",
-      ...{ requestId, payload, deadlineMs },
-    }));
-    invariant(reply.kind === "applied", "a proposal ends in a result");
-    return reply.result;
-  }
-
-  async readable(limit: MachineLimit): Promise<void> {
-    await this.replyTo(limit, (requestId, deadlineMs) => ({
-      kind: "read",
-      mode: "linearizable",
-      ...{ requestId, deadlineMs },
-    }));
-  }
-
-  requireState(): void {
-    if (this.isStateLost) throw stateLostFailure();
-    if (!this.hasState) throw catchingUpFailure();
-  }
-
-  acceptClient(socket: ClientSocket): void {
-    socket.close(1008, "This node has no WebSocket interface");
-  }
+function replicatedProgram(
+  machine: AnyProgramMachine,
+): Replicated<MachineResult<unknown>, ProgramService> {
+  machine.isReadByOlderReleases = true;
+  return {
+    machine,
+    checkLog: (entries) => machine.checkVersionsOf(entries),
+    createService: (given) => new ProgramService({ ...given, machine }),
+  };
 }

@@ -5,10 +5,11 @@
  */
 
 import type { Storage } from "@raftkv/core";
-import { peerVersionOf } from "@raftkv/core/internal";
+import { appliedVersionOf, clusterVersionSetBy, peerVersionOf } from "@raftkv/core/internal";
 import { KvStateMachine, STATE_VERSIONS, versionSetBy } from "@raftkv/core/kv";
 import type { Entry } from "@raftkv/core/raft";
 import type { ReplicaReady, StateMachine } from "@raftkv/core/replica";
+import { ProgramMachine } from "../machine/program_machine.ts";
 
 /** The parts of a node that have a version. */
 export interface VersionGateOptions {
@@ -22,15 +23,21 @@ export interface VersionGateOptions {
  */
 export class VersionGate {
   readonly #store: VersionGateOptions["store"];
-  /** Null for the machine of a program, whose commands have no versions. */
-  readonly #machine: KvStateMachine | null;
+  readonly #machine: StateMachine<unknown>;
+  /** Returns the version that an entry sets; null for a machine without versions. */
+  readonly #versionSetBy: ((entry: Entry) => number) | null;
   readonly #onRaised: () => void;
   #version: number;
 
   /** @param onRaised Must close the links below {@linkcode VersionGate.peerVersionMin}. */
   constructor({ store, machine }: VersionGateOptions, onRaised: () => void) {
     this.#store = store;
-    this.#machine = machine instanceof KvStateMachine ? machine : null;
+    this.#machine = machine;
+    this.#versionSetBy = machine instanceof KvStateMachine
+      ? versionSetBy
+      : machine instanceof ProgramMachine
+      ? clusterVersionSetBy
+      : null;
     this.#onRaised = onRaised;
     this.#version = store.stateVersion ?? STATE_VERSIONS.first;
   }
@@ -42,9 +49,9 @@ export class VersionGate {
 
   /** Reads the output of a turn before any of it is sent or written. */
   onReady({ persist, sendNow }: Pick<ReplicaReady<unknown>, "persist" | "sendNow">): void {
-    if (this.#machine === null || this.#version >= STATE_VERSIONS.latest) return;
+    if (this.#versionSetBy === null || this.#version >= STATE_VERSIONS.latest) return;
     // A snapshot brings its version without an entry.
-    this.#raise(this.#machine.version);
+    this.#raise(appliedVersionOf(this.#machine));
     if (persist !== null) this.#read(persist.entries);
     // A leader sends entries before they are in a batch.
     for (const { message } of sendNow) {
@@ -53,7 +60,7 @@ export class VersionGate {
   }
 
   #read(entries: readonly Entry[]): void {
-    for (const entry of entries) this.#raise(versionSetBy(entry));
+    for (const entry of entries) this.#raise(this.#versionSetBy?.(entry) ?? 0);
   }
 
   #raise(version: number): void {

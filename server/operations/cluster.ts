@@ -14,16 +14,16 @@ import {
 import type { MemberStatus } from "@raftkv/core/replica";
 import { hostStatusOfMember } from "../service/host_status.ts";
 import { clusterBackups } from "../service/cluster_backups.ts";
-import type { KvService } from "../service/kv_service.ts";
+import type { ClusterService } from "../service/kv_service.ts";
 import { waitOf } from "../service/learner_waits.ts";
 import { choice, timeout, TIMEOUT_MS_DEFAULT } from "./fields.ts";
-import { operation, requestSchema } from "./operation.ts";
+import { clusterOperation, requestSchema } from "./operation.ts";
 
 /** Shorter than for a write: a person waits for the response, also if a member is down. */
 const STATUS_TIMEOUT_MS_DEFAULT = 1_000;
 
 /** Returns the status of every member. */
-export const status = operation("status", {
+export const status = clusterOperation("status", {
   fields: { timeout },
   call: ({ timeout: timeoutMs = STATUS_TIMEOUT_MS_DEFAULT }) => ({
     kind: "node",
@@ -31,6 +31,7 @@ export const status = operation("status", {
     respond: async (service) => {
       const members = await service.clusterStatus({ timeoutMs });
       const { leaderId, term } = service.status();
+      const { machineVersion, memory } = service;
       const backups = clusterBackups(service);
       const response: ClusterStatusAnswer = {
         clusterId: service.clusterId,
@@ -40,7 +41,8 @@ export const status = operation("status", {
         term,
         nodes: members.map((each) => nodeStatus(each, service)),
         clusterVersion: service.clusterVersion,
-        memory: service.memory,
+        ...(machineVersion === undefined ? {} : { machineVersion }),
+        ...(memory === undefined ? {} : { memory }),
         ...(service.isShortOfRoom ? { shortOfRoom: true } : {}),
         ...(backups === null ? {} : { backups }),
       };
@@ -50,7 +52,7 @@ export const status = operation("status", {
 });
 
 /** Returns the leader. */
-export const leader = operation("leader", {
+export const leader = clusterOperation("leader", {
   fields: {},
   failures: ["no_leader"],
   call: () => ({
@@ -90,7 +92,7 @@ export const snapshot = requestSchema("snapshot", {
 });
 
 /** Writes a snapshot to the node's disk. */
-export const takeSnapshot = operation("takeSnapshot", {
+export const takeSnapshot = clusterOperation("takeSnapshot", {
   fields: { timeout },
   call: ({ timeout: timeoutMs = TIMEOUT_MS_DEFAULT }) => ({
     kind: "node",
@@ -106,7 +108,7 @@ export const takeSnapshot = operation("takeSnapshot", {
 
 function nodeStatus(
   { member: { id, url }, status }: MemberStatus,
-  service: KvService,
+  service: ClusterService,
 ): NodeStatusJson {
   const wait = waitOf(service, { id, configuration: service.membership().configuration });
   // A learner may be connected to this node, and not to the leader.
@@ -130,7 +132,8 @@ function nodeStatus(
     ...(report === undefined
       ? {}
       : { clusterVersionMax: report.stateVersion, clockSkewMs: report.skewMs }),
-    ...(report?.quotaBytes ? { quotaBytes: report.quotaBytes } : {}),
+    ...(report?.machineVersionMax ? { machineVersionMax: report.machineVersionMax } : {}),
+    ...(report?.quotaBytes && service.memory ? { quotaBytes: report.quotaBytes } : {}),
     ...waiting,
     ...(host === null ? {} : { host }),
   };

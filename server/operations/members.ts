@@ -19,7 +19,7 @@ import {
 import { healingChange } from "@raftkv/core/replica";
 import * as z from "zod";
 import { parseNodeId, parseNodeUrl } from "../config/cluster_list.ts";
-import type { KvService, Membership } from "../service/kv_service.ts";
+import type { ClusterService, Membership } from "../service/kv_service.ts";
 import {
   consistency,
   flag,
@@ -30,26 +30,11 @@ import {
   timeout,
   TIMEOUT_MS_DEFAULT,
 } from "./fields.ts";
-import { operation, type Parsed } from "./operation.ts";
-import type { NodeCall } from "./service_call.ts";
+import { clusterOperation, type Parsed } from "./operation.ts";
+import type { ClusterCall } from "./service_call.ts";
 import { waitOf } from "../service/learner_waits.ts";
 import type { Host } from "../host/host.ts";
 import { seededRandom } from "../host/random.ts";
-
-/** The calls of a node that concern its members. */
-export type MemberService = Pick<
-  KvService,
-  | "host"
-  | "nodeId"
-  | "clusterId"
-  | "reports"
-  | "status"
-  | "members"
-  | "membership"
-  | "changeMembership"
-  | "lacksMemory"
-  | "runAt"
->;
 
 /** Most elements of each list of a change: a change is one log entry. */
 const LIST_MAX = 64;
@@ -90,7 +75,7 @@ function listOf<T extends z.ZodType>(item: T, description: string) {
 const memberUrl = z.strictObject({ id: member, url }, rule("must be an object"));
 
 /** Lists the members. */
-export const members = operation("members", {
+export const members = clusterOperation("members", {
   fields: { consistency, timeout },
   call: ({ consistency = "linearizable", timeout: timeoutMs = TIMEOUT_MS_DEFAULT }) => ({
     kind: "read",
@@ -127,7 +112,7 @@ const CHANGE_FIELDS = {
 };
 
 /** Changes the membership. */
-export const changeMembers = operation("changeMembers", {
+export const changeMembers = clusterOperation("changeMembers", {
   fields: CHANGE_FIELDS,
   condition: "Put the index of the members into the field expectedIndex.",
   failures: [
@@ -144,17 +129,12 @@ export const changeMembers = operation("changeMembers", {
   call: changeCall,
 });
 
-/** A change of the members, which a node with any state machine can make. */
-type ChangeCall = Omit<NodeCall, "respond"> & {
-  readonly respond: (service: MemberService) => Promise<{ readonly json: string }>;
-};
-
 /**
  * Returns the call for a change of the members.
  *
  * @throws {ApiError} if the fields contradict each other
  */
-export function changeCall(request: Parsed<typeof CHANGE_FIELDS>, host: Host): ChangeCall {
+function changeCall(request: Parsed<typeof CHANGE_FIELDS>, host: Host): ClusterCall {
   const { add = [], replace = [], remove = [], promote = [], move = [] } = request;
   const { expectedIndex = null, timeout: timeoutMs = TIMEOUT_MS_DEFAULT } = request;
   const joining = [
@@ -194,7 +174,7 @@ export function changeCall(request: Parsed<typeof CHANGE_FIELDS>, host: Host): C
 }
 
 /** Transfers the leadership. */
-export const moveLeader = operation("moveLeader", {
+export const moveLeader = clusterOperation("moveLeader", {
   fields: {
     timeout,
     member: member.optional().meta({
@@ -223,7 +203,7 @@ export const moveLeader = operation("moveLeader", {
 
 /** Adds the successor of a member that lost its directory, unless the members change meanwhile. */
 async function healMember(
-  service: MemberService,
+  service: ClusterService,
   { url, name: given, run, timeoutMs }: {
     readonly url: string;
     readonly name?: string | undefined;
@@ -253,7 +233,7 @@ async function healMember(
  * them a node that really heals.
  */
 async function checkReached(
-  service: MemberService,
+  service: ClusterService,
   { url, run, timeoutMs }: {
     readonly url: string;
     readonly run: string;
@@ -276,7 +256,7 @@ const REACH_MS_MAX = 1_000;
 /** Returns a change with ids in place of names. */
 function withIds(
   { add, remove, promote, move }: MembershipChange,
-  service: MemberService,
+  service: ClusterService,
 ): MembershipChange {
   const id = (name: NodeId) => idOf(name, service);
   return {
@@ -288,7 +268,7 @@ function withIds(
 }
 
 /** Returns the id of the only member with a name, or else the name itself. */
-function idOf(name: NodeId, service: MemberService): NodeId {
+function idOf(name: NodeId, service: ClusterService): NodeId {
   const [only, other] = service.members().filter(({ id }) => hasName(id, name));
   return only === undefined || other !== undefined ? name : only.id;
 }
@@ -308,8 +288,8 @@ function checkOnce(named: readonly NodeId[]): void {
 }
 
 /** Returns a membership as the API shows it. */
-export function membersResponse(
-  service: MemberService,
+function membersResponse(
+  service: ClusterService,
   { index, isCommitted, configuration }: Membership,
 ): MembersAnswer {
   return {

@@ -15,7 +15,7 @@ import {
   type RequestOf,
 } from "@raftkv/core/api";
 import * as z from "zod";
-import type { ServiceCall } from "./service_call.ts";
+import type { ClusterCall, ServiceCall } from "./service_call.ts";
 import type { Host } from "../host/host.ts";
 
 /** Fields by name. */
@@ -54,20 +54,21 @@ export interface RequestSchema<Request = unknown> {
 }
 
 /** A request that has a single response. */
-export interface Implementation<Request = unknown> extends RequestSchema<Request> {
+export interface Implementation<Request = unknown, Call = ServiceCall>
+  extends RequestSchema<Request> {
   /**
    * Returns the call for a valid request.
    *
    * @throws {ApiError} if the fields contradict each other
    */
-  call(request: Request, host: Host): ServiceCall;
+  call(request: Request, host: Host): Call;
 
   /**
    * Validates the fields and returns the call.
    *
    * @throws {ApiError} as `parse` and `call`
    */
-  parseCall(fields: unknown, host: Host): ServiceCall;
+  parseCall(fields: unknown, host: Host): Call;
 }
 
 /** The values of fields after validation. */
@@ -119,13 +120,31 @@ const FIELD_FAILURES: Readonly<Record<string, readonly FailureCode[]>> = {
 
 const BODY_FAILURES: readonly FailureCode[] = ["invalid_json", "invalid_body", "body_too_large"];
 
-/** Implements an operation of the table. */
+/** The rules of an operation, and the call that its request becomes. */
+interface OperationRules<Own extends Fields, Call> extends RequestRules<Own> {
+  readonly call: (request: Parsed<Own>, host: Host) => Call;
+}
+
+/** Implements an operation of the table for the key-value store. */
 export function operation<Name extends OperationName, Own extends FieldsFor<Name>>(
   name: Name,
-  rules: RequestRules<Own> & { readonly call: (request: Parsed<Own>, host: Host) => ServiceCall },
+  rules: OperationRules<Own, ServiceCall>,
 ): Implementation<Parsed<Own>> {
-  const { call } = rules;
-  const schema = requestSchema(name, rules);
+  return withCall(requestSchema(name, rules), rules.call);
+}
+
+/** Implements an operation of the table for a node with any state machine. */
+export function clusterOperation<Name extends OperationName, Own extends FieldsFor<Name>>(
+  name: Name,
+  rules: OperationRules<Own, ClusterCall>,
+): Implementation<Parsed<Own>, ClusterCall> {
+  return withCall(requestSchema(name, rules), rules.call);
+}
+
+function withCall<Request, Call>(
+  schema: RequestSchema<Request>,
+  call: (request: Request, host: Host) => Call,
+): Implementation<Request, Call> {
   return { ...schema, call, parseCall: (fields, host) => call(schema.parse(fields), host) };
 }
 

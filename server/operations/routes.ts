@@ -22,18 +22,20 @@ import * as members from "./members.ts";
 import * as node from "./node.ts";
 import { byQuery, type Implementation, type RequestSchema } from "./operation.ts";
 import * as read from "./read.ts";
+import type { ClusterCall, ServiceCall } from "./service_call.ts";
 import * as store from "./store.ts";
 import * as watch from "./watch.ts";
 import * as write from "./write.ts";
 
 /** One method of one path. */
-export interface Route extends Pick<OperationSpec, "path" | "subject" | "permission"> {
+export interface Route<Call = ServiceCall>
+  extends Pick<OperationSpec, "path" | "subject" | "permission"> {
   readonly name: OperationName;
   readonly method: Lowercase<OperationSpec["method"]>;
   /** Whether it is a route of keys without `/v1`. */
   readonly isShort: boolean;
   /** The operation, or only its request if the response needs a handler of its own. */
-  readonly schema: RequestSchema | Implementation;
+  readonly schema: RequestSchema | Implementation<unknown, Call>;
 }
 
 type OwnName = Exclude<OperationName, keyof typeof PROTOCOL_OPERATIONS>;
@@ -67,6 +69,18 @@ export const ROUTES: readonly Route[] = [
     schema: { ...route.schema, takesBytes: false },
   })),
 ];
+
+/** The operations that a node with any state machine has. */
+const OF_CLUSTER: Partial<Record<OperationName, Route<ClusterCall>["schema"]>> = {
+  ...cluster,
+  ...members,
+};
+
+/** Their routes. */
+export const CLUSTER_ROUTES: readonly Route<ClusterCall>[] = OF_TABLE.flatMap((route) => {
+  const schema = OF_CLUSTER[route.name];
+  return schema === undefined ? [] : [{ ...route, schema }];
+});
 
 /** The operations of a WebSocket by the `op` of a message. */
 export const SOCKET_OPERATIONS: ReadonlyMap<string, Implementation> = new Map(

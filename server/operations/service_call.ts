@@ -20,6 +20,7 @@ import { ReplayedFailure } from "./error_response.ts";
 import type {
   Callbacks,
   CallOptions,
+  ClusterService,
   KvService,
   Pipeline,
   ReadConsistency,
@@ -50,6 +51,11 @@ export type ServiceCall<Result = ServiceResponse> =
   | ReadCall<Result>
   | NodeCall<Result>;
 
+/** A call that a node with any state machine serves. */
+export type ClusterCall<Result = ServiceResponse> =
+  | ReadCall<Result, ClusterService, unknown>
+  | NodeCall<Result, ClusterService>;
+
 /** Appends a command to the log. */
 export interface ProposeCall<Result = ServiceResponse> extends CallOptions {
   /** Distinguishes it from other calls. */
@@ -63,7 +69,8 @@ export interface ProposeCall<Result = ServiceResponse> extends CallOptions {
 }
 
 /** Reads the store. */
-export interface ReadCall<Result = ServiceResponse> extends CallOptions {
+export interface ReadCall<Result = ServiceResponse, Service = KvService, Reader = KvReader>
+  extends CallOptions {
   /** Distinguishes it from other calls. */
   readonly kind: "read";
   /** The permissions that the caller needs. */
@@ -71,11 +78,11 @@ export interface ReadCall<Result = ServiceResponse> extends CallOptions {
   /** The consistency of the read. */
   readonly freshness: ReadConsistency;
   /** Creates the response. It must read the store before it returns, not later. */
-  readonly respond: (reader: KvReader, context: CallContext) => Result | Promise<Result>;
+  readonly respond: (reader: Reader, context: CallContext<Service>) => Result | Promise<Result>;
 }
 
 /** Asks the node about itself or its cluster. */
-export interface NodeCall<Result = ServiceResponse> {
+export interface NodeCall<Result = ServiceResponse, Service = KvService> {
   /** Distinguishes it from other calls. */
   readonly kind: "node";
   /** The permission that the caller needs. */
@@ -85,12 +92,12 @@ export interface NodeCall<Result = ServiceResponse> {
   /** The line that the audit log of this node gets when the call begins. */
   readonly audited?: Action;
   /** Creates the response. */
-  readonly respond: (service: KvService, caller: Caller) => Result | Promise<Result>;
+  readonly respond: (service: Service, caller: Caller) => Result | Promise<Result>;
 }
 
 /** The node of a call, and its caller. */
-export interface CallContext {
-  readonly service: KvService;
+export interface CallContext<Service = KvService> {
+  readonly service: Service;
   readonly caller: Caller;
 }
 
@@ -143,7 +150,10 @@ export function start<Result>(
  * Returns the call that must succeed before the node works on a large request; null if the caller has a
  * valid token or needs none.
  */
-export function authenticationOf({ guard }: KvService, caller: Caller): NodeCall<void> | null {
+export function authenticationOf(
+  { guard }: ClusterService,
+  caller: Caller,
+): NodeCall<void, ClusterService> | null {
   const needs = { kind: "token" } as const;
   if (guard.check(caller, [needs]) === null) return null;
   return { kind: "node", needs, confirmMs: TIMEOUT_MS_DEFAULT, respond: () => {} };
@@ -210,9 +220,21 @@ export function execute<Result>(
   service: KvService,
   call: ServiceCall<Result>,
   caller: Caller,
+): Promise<Executed<Result>>;
+/** Executes a call that needs no store. */
+export function execute<Result>(
+  service: ClusterService,
+  call: ClusterCall<Result>,
+  caller: Caller,
+): Promise<Executed<Result>>;
+export function execute<Result>(
+  service: ClusterService,
+  call: ServiceCall<Result>,
+  caller: Caller,
 ): Promise<Executed<Result>> {
   return new Promise((resolve, reject) =>
-    start(service, call, {
+    // The overloads give a call that uses the store only to a service that has one.
+    start(service as KvService, call, {
       caller,
       resolve: (result, served = {}) => resolve({ result, served }),
       reject,

@@ -8,15 +8,17 @@
 import type { HostJson } from "@raftkv/core/api";
 import type { NodeId } from "@raftkv/core/raft";
 import type { NodeGauges } from "../monitor/monitor.ts";
-import type { KvService } from "./kv_service.ts";
+import type { ClusterService } from "./kv_service.ts";
 
 /** Returns the status of the node's machine, without waiting for its disk; null without gauges. */
-export function hostStatusOf({ host, monitor, guard, isShortOfRoom }: KvService): HostJson | null {
+export function hostStatusOf(
+  { host, monitor, guard, isShortOfRoom, stateBytes }: ClusterService,
+): HostJson | null {
   const node = monitor.node?.();
   if (node === undefined) return null;
   const { certificate, unusable, faults, isReachable, requiresTls } = node;
   const disk = monitor.disk.read(node.dataDirectory);
-  const boundBytes = diskBoundBytesOf(node, monitor.store?.().sizeBytes ?? 0);
+  const boundBytes = diskBoundBytesOf(node, stateBytes);
   const backups = monitor.backupDirectory?.() ?? null;
   const syncMs = monitor.sampler.medianSyncMs;
   const lacks = [
@@ -40,7 +42,7 @@ export function hostStatusOf({ host, monitor, guard, isShortOfRoom }: KvService)
 }
 
 /** Returns the last status of a member's machine; null if it has reported none. */
-export function hostStatusOfMember(service: KvService, id: NodeId): HostJson | null {
+export function hostStatusOfMember(service: ClusterService, id: NodeId): HostJson | null {
   if (id === service.nodeId) return hostStatusOf(service);
   return JSON.parse(service.reports.get(id)?.host ?? "null");
 }

@@ -132,8 +132,8 @@ export interface Membership {
 /** The process that asks to heal at a URL, null if another answers there, or the reason why none does. */
 export type RunAtUrl = { readonly run: string | null } | { readonly reason: string };
 
-/** The calls that a node answers. */
-export interface KvService {
+/** The calls that a node answers, whatever state machine it replicates. */
+export interface ClusterService {
   /** The source of its time, randomness and files. */
   readonly host: Host;
   /** The id of the node. */
@@ -148,11 +148,14 @@ export interface KvService {
   readonly isStateLost: boolean;
   /** Whether its disk is nearly full. */
   readonly isShortOfRoom: boolean;
-  /** The memory of its store. */
-  readonly memory: MemoryJson;
+  /** The memory of its store; absent for a state machine without a quota. */
+  readonly memory?: MemoryJson;
+  /** The approximate size of a snapshot of its state. */
+  readonly stateBytes: number;
   /** The version of its state. */
   readonly clusterVersion: number;
-
+  /** The version of a program's state machine; absent for any other. */
+  readonly machineVersion?: number | undefined;
   /** The id of the store; null until a leader has committed one. */
   readonly storeId: string | null;
   /** The latest reports of this node and its connected peers. */
@@ -166,24 +169,8 @@ export interface KvService {
   /** Measures the node and its requests. */
   readonly monitor: Monitor;
 
-  /**
-   * Proposes a command to the leader and calls back when this node has applied it, or when the time limit
-   * is over. The `outcome` of the error says whether the command may have been applied.
-   */
-  proposeThen(command: Command, options: CallOptions, callbacks: Callbacks<CommandResult>): void;
-
-  /**
-   * Calls back when a read with this consistency may see the node's state. The callback must read at once,
-   * since the reader always shows the latest state.
-   */
-  readThen(
-    consistency: ReadConsistency,
-    options: CallOptions,
-    callbacks: Callbacks<KvReader>,
-  ): void;
-
-  /** The revisions that the node applies, for watches. */
-  readonly events: RevisionFeed;
+  /** Calls back when a read with this consistency may see the node's state. */
+  readThen(consistency: ReadConsistency, options: CallOptions, callbacks: Callbacks<unknown>): void;
 
   /**
    * Returns the state that a read sees. It does not change while it is read.
@@ -236,4 +223,29 @@ export interface KvService {
    * @throws {ApiError} if the node stops, or too many of these calls are pending
    */
   clusterStatus(limit: TimeLimit): Promise<readonly MemberStatus[]>;
+}
+
+/** The calls that a node of the key-value store answers. */
+export interface KvService extends ClusterService {
+  /** The memory of its store. */
+  readonly memory: MemoryJson;
+
+  /**
+   * Proposes a command to the leader and calls back when this node has applied it, or when the time limit
+   * is over. The `outcome` of the error says whether the command may have been applied.
+   */
+  proposeThen(command: Command, options: CallOptions, callbacks: Callbacks<CommandResult>): void;
+
+  /**
+   * Calls back when a read with this consistency may see the node's state. The callback must read at once,
+   * since the reader always shows the latest state.
+   */
+  readThen(
+    consistency: ReadConsistency,
+    options: CallOptions,
+    callbacks: Callbacks<KvReader>,
+  ): void;
+
+  /** The revisions that the node applies, for watches. */
+  readonly events: RevisionFeed;
 }

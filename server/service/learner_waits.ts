@@ -6,11 +6,11 @@
 
 import type { MemberJson } from "@raftkv/core/api";
 import type { Configuration, NodeId } from "@raftkv/core/raft";
-import type { KvService } from "./kv_service.ts";
+import type { ClusterService } from "./kv_service.ts";
 
 /** Returns what a learner lacks; undefined for a voter, and for a learner that is meant to stay one. */
 export function waitOf(
-  node: Pick<KvService, "lacksMemory" | "reports">,
+  node: Pick<ClusterService, "lacksMemory" | "reports">,
   { id, configuration }: { readonly id: NodeId; readonly configuration: Configuration },
 ): MemberJson["waitsFor"] {
   if (node.lacksMemory(id)) return "quota";

@@ -7,13 +7,13 @@
 import { sizeBytesOf } from "../monitor/disk_gauge.ts";
 import { diskBoundBytesOf } from "./host_status.ts";
 import { clusterBackups } from "./cluster_backups.ts";
-import type { KvService } from "./kv_service.ts";
+import type { ClusterService } from "./kv_service.ts";
 import type { Monitor, NodeGauges, StoreGauges } from "../monitor/monitor.ts";
 import { metric, type Series } from "../monitor/prometheus.ts";
 import type { Host } from "../host/host.ts";
 
 /** Returns all metrics. */
-export async function metricsText(service: KvService): Promise<string> {
+export async function metricsText(service: ClusterService): Promise<string> {
   const { host, monitor } = service;
   const [node, store] = [monitor.node?.(), monitor.store?.()];
   const peers = await peerMetrics(service);
@@ -24,13 +24,13 @@ export async function metricsText(service: KvService): Promise<string> {
     ...peers,
     ...requestMetrics(monitor),
     ...backupMetrics(service),
-    ...store === undefined ? [] : storeMetrics(service, store),
-    ...node === undefined ? [] : await nodeMetrics(host, node, store?.sizeBytes ?? 0),
+    ...store === undefined ? machineMetrics(service) : storeMetrics(service, store),
+    ...node === undefined ? [] : await nodeMetrics(host, node, service.stateBytes),
     ...processMetrics(host),
   ].join("");
 }
 
-function consensusMetrics(service: KvService): readonly string[] {
+function consensusMetrics(service: ClusterService): readonly string[] {
   const { monitor, nodeId: node, clusterId: cluster } = service;
   const { role, leaderId, term, commitIndex, appliedIndex } = service.status();
   return [
@@ -59,7 +59,7 @@ function consensusMetrics(service: KvService): readonly string[] {
   ];
 }
 
-async function peerMetrics(service: KvService): Promise<readonly string[]> {
+async function peerMetrics(service: ClusterService): Promise<readonly string[]> {
   const { commitIndex } = service.status();
   // A node that is overloaded or stopping cannot ask, and its other metrics matter most then.
   const members = await service.clusterStatus({ timeoutMs: 500 }).catch(() => []);
@@ -94,7 +94,7 @@ function requestMetrics({ routes }: Monitor): readonly string[] {
   ];
 }
 
-function backupMetrics(service: KvService): readonly string[] {
+function backupMetrics(service: ClusterService): readonly string[] {
   const { intervalMs = 0, last = null, failures = [] } = clusterBackups(service) ?? {};
   const age: readonly Series[] = last === null ? [] : [[{}, last.ageMs / 1_000]];
   const isFailing = failures.some(({ nodeId }) => nodeId === service.nodeId);
@@ -105,23 +105,31 @@ function backupMetrics(service: KvService): readonly string[] {
   ];
 }
 
+function machineMetrics({ machineVersion, stateBytes }: ClusterService): readonly string[] {
+  return machineVersion === undefined ? [] : [
+    metric("raftkv_machine_version", "The version of the state machine.", machineVersion),
+    metric("raftkv_machine_state_bytes", "The size of the state when last encoded.", stateBytes),
+  ];
+}
+
 function storeMetrics(
-  { events, monitor, memory }: KvService,
+  { monitor, stateBytes }: ClusterService,
   store: StoreGauges,
 ): readonly string[] {
+  const { quota } = store;
   const parts = Object.entries(store.memory).map(([part, bytes]): Series => [{ part }, bytes]);
   return [
     metric("raftkv_memory_used_bytes", "The memory of the store, by part.", parts),
-    metric("raftkv_memory_quota_bytes", "The smallest quota of a member.", memory.quotaBytes),
-    metric("raftkv_memory_full", "Whether the store refuses to grow.", memory.level === "full"),
+    metric("raftkv_memory_quota_bytes", "The smallest quota of a member.", quota.quotaBytes),
+    metric("raftkv_memory_full", "Whether the store refuses to grow.", quota.level === "full"),
     metric("raftkv_mvcc_keys", "Present keys.", store.keys),
     metric(
       "raftkv_mvcc_db_total_size_in_use_in_bytes",
       "Keys, values and history.",
-      store.sizeBytes,
+      stateBytes,
     ),
-    metric("raftkv_mvcc_current_revision", "The current revision.", events.revision),
-    metric("raftkv_mvcc_compact_revision", "The first readable revision.", events.compactRevision),
+    metric("raftkv_mvcc_current_revision", "The current revision.", store.revision),
+    metric("raftkv_mvcc_compact_revision", "The first readable revision.", store.compactRevision),
     metric("raftkv_mvcc_watchers", "Open watches.", store.socketWatches + monitor.streamedWatches),
   ];
 }

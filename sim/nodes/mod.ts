@@ -5,6 +5,12 @@
  * @module
  */
 
-export { MARKS } from "./rules.ts";
-export { HAPPENINGS, planOf, type RunOptions, runSeed } from "./run.ts";
+export { MACHINE_MARKS, MARKS } from "./rules.ts";
+export { HAPPENINGS, planOf, runSeed } from "./run.ts";
+export type { RunOptions } from "./storm.ts";
+export {
+  HAPPENINGS as MACHINE_HAPPENINGS,
+  planOf as machinePlanOf,
+  runSeed as runMachineSeed,
+} from "./program/run.ts";
 export type { Happening, Plan } from "./plan.ts";

@@ -31,6 +31,8 @@ export const RULES = {
   imported: "I63 an import leaves out no key",
   lastBackup: "I64 the last good backup of every store survives",
   deletedData: "I65 a node without its data directory exits",
+  machineVersion: "I66 a version of a machine begins only once all members have it",
+  noReplay: "I67 a machine applies no command again after a clean stop",
 } as const;
 
 /** One of {@linkcode RULES}. */
@@ -76,5 +78,21 @@ export const MARKS = [
   "a lock changes hands",
 ] as const;
 
-/** One of {@linkcode MARKS}. */
-export type Mark = typeof MARKS[number];
+/** The situations that a large batch of a program's own machine must reach. */
+export const MACHINE_MARKS = [
+  "a bare majority serves",
+  "a rolling restart ends",
+  "the cluster version is raised",
+  "a member heals",
+  "a member is replaced",
+  "a member is added",
+  "a member is removed",
+  "a node installs a snapshot",
+  "a saved backup is restored",
+  "the version of the machine is raised",
+  "a command outlives the version of its node",
+  "a release without the cluster's version stops",
+] as const;
+
+/** One of {@linkcode MARKS} and {@linkcode MACHINE_MARKS}. */
+export type Mark = typeof MARKS[number] | typeof MACHINE_MARKS[number];

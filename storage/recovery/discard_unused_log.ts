@@ -7,6 +7,7 @@
 
 import type { Storage } from "@raftkv/core";
 import { decodeConfiguration, DecodeError } from "@raftkv/core/codec";
+import { clusterVersionSetBy } from "@raftkv/core/internal";
 import { decodeCommand, isLeaderCommand } from "@raftkv/core/kv";
 import { type Entry, isCorrupt, type StoredEntry } from "@raftkv/core/raft";
 import { denoVfs } from "../vfs/deno_vfs.ts";
@@ -56,7 +57,8 @@ function holdsOwnEntriesOnly(
 ): boolean {
   const { votedFor } = hardState;
   // The same bytes may be a command of another state machine, whose log has no version.
-  const isUpkeep = (entry: Entry) => stateVersion > 1 && hasLeaderCommand(entry);
+  const isUpkeep = (entry: Entry) =>
+    stateVersion > 1 && (hasLeaderCommand(entry) || clusterVersionSetBy(entry) > 0);
   const isOwn = (entry: StoredEntry) =>
     !isCorrupt(entry) && (entry.kind === "noop" || isUpkeep(entry) ||
       (entry.kind === "configuration" &&

@@ -22,6 +22,7 @@ const MAY_IMPORT: Readonly<Record<Member, readonly string[]>> = {
     "server",
     "client",
     "denokv",
+    "embed",
     "cli/internal",
     "sim",
   ],
@@ -33,7 +34,17 @@ const MAY_IMPORT: Readonly<Record<Member, readonly string[]>> = {
 
 /** The parts of `server/`. Each imports only those before it. */
 const SERVER_ORDER: readonly string[] = [
-  ...["scheduler.ts", "host", "config", "proxy_bypass.ts", "json", "monitor", "auth", "service"],
+  ...[
+    "scheduler.ts",
+    "host",
+    "config",
+    "proxy_bypass.ts",
+    "json",
+    "machine",
+    "monitor",
+    "auth",
+    "service",
+  ],
   ...["operations", "openapi", "membership", "listener", "websocket", "kv_connect"],
   ...["etcd", "page", "http", "backups", "node", "backup_files.ts", "mod.ts", "internal.ts"],
 ];

@@ -1,5 +1,5 @@
 /**
- * The two simulators that `deno task sim` runs.
+ * The simulators that `deno task sim` runs.
  *
  * @module
  */
@@ -32,7 +32,7 @@ export interface Simulator extends Shrinkable {
 }
 
 /** The name of a simulator. */
-export type SimulatorName = "replicas" | "nodes";
+export type SimulatorName = "replicas" | "nodes" | "machine";
 
 /** The simulators. */
 export const SIMULATORS: Readonly<Record<SimulatorName, Simulator>> = {
@@ -49,5 +49,12 @@ export const SIMULATORS: Readonly<Record<SimulatorName, Simulator>> = {
     answeredMeanMin: 50,
     planOf: nodes.planOf,
     runSeed: nodes.runSeed,
+  },
+  machine: {
+    faults: nodes.MACHINE_HAPPENINGS,
+    marks: nodes.MACHINE_MARKS,
+    answeredMeanMin: 30,
+    planOf: nodes.machinePlanOf,
+    runSeed: nodes.runMachineSeed,
   },
 };

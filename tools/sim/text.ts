@@ -48,7 +48,7 @@ export function playgroundLink({ seed, digest }: SeedReport, limits: PlanLimits)
 /** The flags that run a seed again within these limits. */
 export function planFlags(simulator: SimulatorName, { report, limits }: Shrunk): string {
   const { without = [], stormMsMax } = limits;
-  const flags = [...simulator === "nodes" ? ["--nodes"] : [], `--seed ${report.seed}`];
+  const flags = [...simulator === "replicas" ? [] : [`--${simulator}`], `--seed ${report.seed}`];
   if (without.length > 0) flags.push(`--without ${without.join(",")}`);
   if (stormMsMax !== undefined) flags.push(`--storm-ms ${stormMsMax}`);
   return flags.join(" ");

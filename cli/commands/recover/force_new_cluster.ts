@@ -14,7 +14,7 @@ import { recoverAsNewCluster } from "@raftkv/storage/recover";
 import { confirm } from "../../terminal/confirm.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { describeOutlook, describeOwner } from "../wal/dump_lines.ts";
-import { rebuildFrom, type Rebuilt } from "./rebuild.ts";
+import { programFailure, rebuildFrom, type Rebuilt } from "./rebuild.ts";
 import { counted } from "../../parse/units.ts";
 
 /** Explains the consequences, asks for confirmation, and recovers. */
@@ -25,6 +25,8 @@ export async function forceNewCluster(invocation: Invocation): Promise<ExitCode>
   const verifier = () => new KvStateMachine().verifier();
   const found = await inspectDirectory(directory, { verifier });
   if (found.outlook.kind === "refused") throw found.outlook.error;
+  const isOfProgram = found.snapshots.some((each) => each.condition === "sound" && !each.isDecoded);
+  if (isOfProgram) throw programFailure();
   const id = idIn(found, settings.id);
   const explanation = explain(found);
   if (!flags.has("yes") && !await confirm(invocation, { explanation, word: id })) {

@@ -6,6 +6,7 @@
 
 import { LIMITS, type Storage } from "@raftkv/core";
 import { encodeConfiguration } from "@raftkv/core/codec";
+import { isOfProgram } from "@raftkv/core/internal";
 import { KvStateMachine } from "@raftkv/core/kv";
 import { verifiedSlices } from "@raftkv/core/replica";
 import {
@@ -48,6 +49,7 @@ export async function rebuildFrom(
 ): Promise<Rebuilt> {
   const { snapshot, base, entries, hardState } = store.recovered;
   checkWhole(store.recovered);
+  if (store.recovered.entries.some(isOfProgram)) throw programFailure();
   const machine = new KvStateMachine();
   if (snapshot !== null) await restore(machine, { store, snapshot });
   const from = snapshot?.last ?? base;
@@ -80,6 +82,15 @@ export async function rebuildFrom(
       slices: verifiedSlices(machine.snapshot(), machine),
     },
   };
+}
+
+/** Returns the refusal of a directory whose log only a program can apply. */
+export function programFailure(): CommandFailure {
+  return new CommandFailure(
+    "Cannot recover the state machine of a program: Start the program on this directory, save a " +
+      "backup with raftkv snapshot save --stale, and restore that",
+    { code: "not_a_store" },
+  );
 }
 
 /** Refuses a log with damaged entries: no other member can send them any more. */

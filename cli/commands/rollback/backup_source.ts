@@ -13,7 +13,7 @@ import type { ScheduledBackup, StoreBackups } from "@raftkv/server/backup-files"
 import type { CliContext } from "../../context.ts";
 import { CommandFailure } from "../../failures.ts";
 import { describeTime, type Moment } from "../../parse/moment.ts";
-import { loadBackup } from "../snapshot/backup_file.ts";
+import { loadStoreBackup } from "../snapshot/backup_file.ts";
 import { storesIn } from "../snapshot/list.ts";
 
 /** The keys of a prefix at one revision of a backup. */
@@ -46,7 +46,7 @@ export async function backupSource(
     : moment;
   const { clusterId, storeId = null } = await client.status();
   for await (const from of candidatesFor(path, { point, running: { clusterId, storeId } })) {
-    const { summary: { header }, machine } = await loadBackup(context, from);
+    const { summary: { header }, machine } = await loadStoreBackup(context, from);
     const view = machine.view();
     const isAfterEnd = "revision" in point
       ? point.revision >= header.revision

@@ -7,12 +7,13 @@
 import { KvStateMachine } from "@raftkv/core/kv";
 import { type BackupSummary, readBackup } from "@raftkv/storage/backup";
 import type { CliContext } from "../../context.ts";
-import { CommandFailure, reasonOf } from "../../failures.ts";
+import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
+import { type SavedMachine, storeOrMachine } from "./saved_machine.ts";
 
 /** A backup in memory. */
-export interface LoadedBackup {
+export interface LoadedBackup<Machine = KvStateMachine | SavedMachine> {
   readonly summary: BackupSummary;
-  readonly machine: KvStateMachine;
+  readonly machine: Machine;
 }
 
 /**
@@ -21,10 +22,35 @@ export interface LoadedBackup {
  * @throws {BackupDamagedError} if it is incomplete, changed, or not a backup
  */
 export async function loadBackup(context: CliContext, path: string): Promise<LoadedBackup> {
-  const machine = new KvStateMachine();
   const pieces = path === "-" ? context.stdin : await openStream(path);
-  const summary = await readBackup(pieces, { name: nameOf(path), sink: machine.restorer() });
+  return await loadBackupFrom(pieces, nameOf(path));
+}
+
+/** Loads a backup from its bytes. `name` is that of the backup in errors. */
+export async function loadBackupFrom(
+  pieces: AsyncIterable<Uint8Array>,
+  name: string,
+): Promise<LoadedBackup> {
+  const store = new KvStateMachine();
+  let machine: LoadedBackup["machine"] = store;
+  const sink = storeOrMachine(store.restorer(), (saved) => machine = saved);
+  const summary = await readBackup(pieces, { name, sink });
   return { summary, machine };
+}
+
+/**
+ * Loads a backup of the key-value store.
+ *
+ * @throws as {@linkcode loadBackup}
+ * @throws {UsageError} if it holds a program's own state machine
+ */
+export async function loadStoreBackup(
+  context: CliContext,
+  path: string,
+): Promise<LoadedBackup<KvStateMachine>> {
+  const { summary, machine } = await loadBackup(context, path);
+  if (machine instanceof KvStateMachine) return { summary, machine };
+  throw new UsageError(`Cannot read keys from "${path}": It holds the state machine of a program`);
 }
 
 function nameOf(path: string): string {

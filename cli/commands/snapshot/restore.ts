@@ -17,6 +17,7 @@ import {
   STALE_MARK,
 } from "./backup_file.ts";
 import { restoreBackup, REVISION_LEAP } from "./new_cluster.ts";
+import { SavedMachine } from "./saved_machine.ts";
 import { counted, countIn } from "../../parse/units.ts";
 
 /** Leaves most of the safe integers for writes and later restores. */
@@ -25,12 +26,13 @@ const LEAP_MAX = 1e14;
 /** Reads a backup as a node would, and says what is in it. */
 export async function inspect({ output, context }: Invocation, path: string): Promise<ExitCode> {
   const { summary, machine } = await loadBackup(context, path);
-  const { size: keys, stateHash, version: clusterVersion, storeId } = machine;
+  const content = contentOf(machine);
+  const { stateHash, version: clusterVersion, storeId } = machine;
   await output.result({
-    json: { ...jsonOfBackup(summary), keys, stateHash, clusterVersion, storeId },
+    json: { ...jsonOfBackup(summary), ...content.json, stateHash, clusterVersion, storeId },
     text: [
       ...describeBackup(path, summary),
-      `${counted(keys, "key")}, state hash ${stateHash}`,
+      `${content.text}, state hash ${stateHash}`,
       `cluster version ${clusterVersion}`,
       ...storeId === null ? [] : [`store ${storeId}`],
     ].join("\n"),
@@ -49,6 +51,7 @@ export async function restore(invocation: Invocation, path: string): Promise<Exi
   const { header } = summary;
   const { clusterId, meta } = await restoreBackup(backup, settings);
   const { index } = meta.last;
+  const content = contentOf(machine);
   const ids = members.map((member) => member.id).join(", ");
   await output.result({
     json: {
@@ -58,20 +61,31 @@ export async function restore(invocation: Invocation, path: string): Promise<Exi
       members,
       firstIndex: index + 1,
       revision: machine.revision,
-      keys: machine.size,
+      ...content.json,
       stateDigest: meta.digest,
       backupRevision: header.revision,
       takenAtMs: header.takenAtMs,
       warnings,
     },
-    text:
-      `restored ${
-        counted(machine.size, "key")
-      } at revision ${machine.revision} into ${directory}\n` +
+    text: `restored ${content.text} at revision ${machine.revision} into ${directory}\n` +
       `as node ${id} of the new cluster ${clusterId} (${ids}); its log continues at ${index + 1}`,
   });
   for (const warning of warnings) await output.note(warning);
   return EXIT.ok;
+}
+
+/** Says what a backup holds. */
+function contentOf(
+  machine: LoadedBackup["machine"],
+): { readonly json: object; readonly text: string } {
+  if (!(machine instanceof SavedMachine)) {
+    return { json: { keys: machine.size }, text: counted(machine.size, "key") };
+  }
+  const { machineVersion } = machine;
+  return {
+    json: { machineVersion },
+    text: `version ${machineVersion} of a program's state machine`,
+  };
 }
 
 /** Returns what a cluster loses by going back to a backup. */
@@ -80,7 +94,7 @@ function warningsOf({ summary: { header }, machine }: LoadedBackup): readonly st
   return [
     `the last revision kept is ${header.revision}, as of ${takenAt}; later writes may be gone`,
     ...header.isStale ? [`the backup is ${STALE_MARK}`] : [],
-    ...machine.auth.isUsed
+    ...!(machine instanceof SavedMachine) && machine.auth.isUsed
       ? [
         "tokens and roles are those of that time: tokens revoked since are valid again, and " +
         "newer ones are gone; check raftkv token list",

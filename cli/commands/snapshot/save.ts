@@ -16,6 +16,7 @@ import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
 import { ProgressBar } from "../../terminal/progress.ts";
 import { fileFailure, jsonOfBackup, STALE_MARK } from "./backup_file.ts";
+import { storeOrMachine } from "./saved_machine.ts";
 import { stopSignal } from "../../stop_signal.ts";
 
 /** Saves a backup from the first node that sends one. */
@@ -109,7 +110,7 @@ async function* copied(pieces: Pieces, write: (bytes: Uint8Array) => Promise<voi
 }
 
 function verify(pieces: Pieces, name: string): Promise<BackupSummary> {
-  return readBackup(pieces, { name, sink: new KvStateMachine().verifier() });
+  return readBackup(pieces, { name, sink: storeOrMachine(new KvStateMachine().verifier()) });
 }
 
 /** Writes the body to the target, with progress, until it ends or the program is asked to stop. */

@@ -61,6 +61,8 @@ export const CLUSTER_OPERATIONS = {
       nodes: "NodeStatus[]",
       /** The version of the data, which decides the releases that can be members. */
       clusterVersion: "integer?",
+      /** The version of a program's own state machine, if the cluster replicates one. */
+      machineVersion: "integer?",
       /** The memory of the responding node's store; nodes of earlier releases leave it out. */
       memory: "Memory?",
       /** Whether the responding node's disk is full; left out if it is not. */
@@ -275,6 +277,8 @@ export const CLUSTER_SHAPES = {
     revision: "integer?",
     /** The newest cluster version that it agrees to; left out if its release does not say. */
     clusterVersionMax: "integer?",
+    /** The newest version of a program's own state machine that it declares. */
+    machineVersionMax: "integer?",
     /** The least by which its clock is ahead of the responding node's; negative if it is behind. */
     clockSkewMs: "integer?",
     /** Its memory quota; left out if it has none, or its release does not say. */

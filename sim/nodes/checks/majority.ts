@@ -104,12 +104,10 @@ async function demandService(operator: Operator, majority: readonly Machine[]): 
   }
 }
 
-/** Writes and reads at one node. A deletion is a write that a full store takes, too. */
+/** Writes and reads at one node. */
 async function probe(operator: Operator, machine: Machine): Promise<Failure | null> {
   const client = operator.curl(machine, PROBE_MS);
-  const result = await orFailure(
-    client.request("DELETE", "/v1/kv/probe").then(() => client.get("probe")),
-  );
+  const result = await orFailure(operator.site.application.probe(client, machine));
   return result instanceof Failure ? result : null;
 }
 

@@ -15,6 +15,7 @@ export function connectOptionsOf(program: Program): ConnectOptions {
   return {
     endpoints,
     timeoutMs,
+    token: program.token,
     discover: endpoints.length > 1,
     fetch: new HttpClient(network, process, "resending").fetch,
     // The client has a `fetch` that sends once in Deno and Node, and none in browsers.

@@ -43,7 +43,9 @@ export class PlainClient implements StoreClient {
   request<T>(method: string, target: string, body?: unknown): Promise<T> {
     const timeout = `${target.includes("?") ? "&" : "?"}timeout=${this.#program.timeoutMs}ms`;
     return withDeadline(this.#program, async (signal) => {
-      const init = { method, signal, body: JSON.stringify(body) ?? null };
+      const { token } = this.#program;
+      const headers: HeadersInit = token === undefined ? {} : { authorization: `Bearer ${token}` };
+      const init = { method, headers, signal, body: JSON.stringify(body) ?? null };
       return await (await this.#send(target + timeout, init)).json() as T;
     });
   }

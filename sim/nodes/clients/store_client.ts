@@ -80,6 +80,8 @@ export interface Program {
   readonly dice: Dice;
   /** The URLs of the nodes that it knows. A plain client uses the first. */
   readonly endpoints: readonly string[];
+  /** Its bearer token, if it needs one. */
+  readonly token?: string | undefined;
   /** The time of a request. */
   readonly timeoutMs: number;
 }

@@ -5,12 +5,11 @@
  * @module
  */
 
-import { rebuildFrom, restoreBackup } from "@raftkv/cli/internal";
+import { loadBackupFrom, rebuildFrom, restoreBackup } from "@raftkv/cli/internal";
 import { findingsOf } from "@raftkv/core/api/findings";
 import { KvStateMachine } from "@raftkv/core/kv";
 import { configurationOf } from "@raftkv/core/raft";
 import { WALL_AT_START_MS } from "@raftkv/sim/internal";
-import { readBackup } from "@raftkv/storage/backup";
 import { recoverAsNewCluster } from "@raftkv/storage/recover";
 import { BACKUPS } from "../checks/backup_shelf.ts";
 import { SERVING_MS_MAX } from "../checks/majority.ts";
@@ -85,16 +84,9 @@ async function restore(job: Job): Promise<number> {
   const members = site.list;
   for (const [at, machine] of [...site.members].entries()) {
     machine.wipe(revision);
-    const state = new KvStateMachine();
-    const pieces = ReadableStream.from([bytes]);
-    const summary = await readBackup(pieces, { name: "backup", sink: state.restorer() });
+    const backup = await loadBackupFrom(ReadableStream.from([bytes]), "backup");
     const vfs = machine.drive.files;
-    await restoreBackup({ summary, machine: state }, {
-      directory: DATA,
-      id: members[at]!.id,
-      members,
-      vfs,
-    });
+    await restoreBackup(backup, { directory: DATA, id: members[at]!.id, members, vfs });
   }
   site.store = site.found();
   for (const machine of job.dice.shuffled(site.members)) {

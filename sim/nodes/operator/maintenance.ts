@@ -4,8 +4,7 @@
  * @module
  */
 
-import { KvStateMachine } from "@raftkv/core/kv";
-import { readBackup } from "@raftkv/storage/backup";
+import { loadBackupFrom } from "@raftkv/cli/internal";
 import { Failure, noResponse } from "../clients/store_client.ts";
 import { shutDown, startEmpty, untilVoter } from "./members.ts";
 import { type Backup, type Job, orFailure, type Procedure } from "./operator.ts";
@@ -101,8 +100,7 @@ export async function saveBackup(job: Job): Promise<Backup> {
 
 /** Reads a backup with every check of a restore. */
 export async function inspectBackup(bytes: Uint8Array): Promise<Backup> {
-  const sink = new KvStateMachine().verifier();
-  const { header } = await readBackup(ReadableStream.from([bytes]), { name: "backup", sink });
+  const { summary: { header } } = await loadBackupFrom(ReadableStream.from([bytes]), "backup");
   return { bytes, revision: header.revision, isStale: header.isStale === true };
 }
 

@@ -62,8 +62,8 @@ export class Operator {
 
   /** Returns the operator's shell, with these endpoints. */
   programFor(endpoints: readonly string[], timeoutMs = COMMAND_MS): Program {
-    const { network } = this.site;
-    return { network, process: this.#process, dice: this.#dice, endpoints, timeoutMs };
+    const { network, application: { token } } = this.site;
+    return { network, token, process: this.#process, dice: this.#dice, endpoints, timeoutMs };
   }
 
   /** Returns a client that talks to one machine. */
@@ -157,7 +157,10 @@ export class Job {
 
   /** Waits until a node serves linearizable reads, as `ready` of the manual does. */
   async ready(machine: Machine): Promise<void> {
-    await this.retry(`a read at ${machine.name}`, () => this.operator.curl(machine).get("ready"));
+    await this.retry(
+      `a read at ${machine.name}`,
+      () => this.site.application.read(this.operator.curl(machine)),
+    );
   }
 }
 

@@ -14,6 +14,7 @@ import type { Network } from "../world/network.ts";
 import { Process } from "../world/process.ts";
 import { virtualHost } from "../world/virtual_host.ts";
 import { stackOf, type World } from "../world/world.ts";
+import type { Application } from "./application.ts";
 import { type Exit, NodeRun } from "./node_run.ts";
 import { PastState } from "./past_state.ts";
 
@@ -23,11 +24,15 @@ export type Flags = Readonly<Record<string, string>>;
 /** The data directory of every machine. */
 export const DATA = "/var/lib/raftkv";
 
+/** The secret of every cluster. */
+export const SECRET = "the-secret-of-a-simulated-cluster";
+
 /** The surroundings of a machine. */
 export interface Surroundings {
   readonly world: World;
   readonly network: Network;
   readonly plan: Plan;
+  readonly application: Application;
   /** The settings that all machines share. */
   readonly flags: Flags;
   /** The name of the present store. */
@@ -114,6 +119,7 @@ export class Machine {
         memoryBytes: this.memoryBytes,
       }),
       config: loadNodeConfig({ flags: { ...flags, data: DATA }, env: ENVIRONMENT, file: null }),
+      start: (options) => this.#site.application.start(this, options),
       onEvent: (event) => this.#onEvent(run, event),
       onExit: (exit) => this.#onExit(run, exit),
     });
@@ -203,4 +209,4 @@ export class Machine {
 
 const PORT = 8_001;
 const CLOCK_ERROR_MS_MAX = 200;
-const ENVIRONMENT = { RAFTKV_SECRET: "the secret of a simulated cluster" };
+const ENVIRONMENT = { RAFTKV_SECRET: SECRET };

@@ -6,8 +6,9 @@
 
 import type { NodeStatus } from "@raftkv/core/raft";
 import type { NodeConfig, NodeEvent } from "@raftkv/server";
-import { type Host, startNodeOn, type StoreNode } from "@raftkv/server/internal";
+import type { Host, StoreNode } from "@raftkv/server/internal";
 import type { Process } from "../world/process.ts";
+import type { Application } from "./application.ts";
 
 /** The way in which a process has ended. */
 export type Exit =
@@ -19,6 +20,7 @@ export interface NodeRunOptions {
   readonly process: Process;
   readonly host: Host;
   readonly config: NodeConfig;
+  readonly start: (options: Parameters<Application["start"]>[1]) => Promise<StoreNode>;
   readonly onEvent: (event: NodeEvent) => void;
   /** Called once, after the process has gone. */
   readonly onExit: (exit: Exit) => void;
@@ -63,6 +65,16 @@ export class NodeRun {
     });
   }
 
+  /** The settings with which it has started. */
+  get config(): NodeConfig {
+    return this.#options.config;
+  }
+
+  /** Resolves once the process has gone. */
+  get ended(): Promise<void> {
+    return this.#ended.promise;
+  }
+
   /** Sends SIGTERM, and resolves once the process has gone. */
   stop(): Promise<void> {
     this.isStopping = true;
@@ -79,9 +91,9 @@ export class NodeRun {
   }
 
   async #serve(): Promise<void> {
-    const { host, config, onEvent } = this.#options;
+    const { host, config, start, onEvent } = this.#options;
     const { signal } = this.#start;
-    this.node = await startNodeOn(host, config, { onEvent, signal, storeSizes: STORE_SIZES });
+    this.node = await start({ host, config, onEvent, signal, storeSizes: STORE_SIZES });
     if (signal.aborted) void this.node.close();
     await this.node.finished;
   }

@@ -10,6 +10,7 @@ import type { Plan } from "../plan.ts";
 import { CAPACITY_BYTES } from "../world/drive.ts";
 import { Network } from "../world/network.ts";
 import type { World } from "../world/world.ts";
+import { type Application, STORE } from "./application.ts";
 import { type Flags, Machine } from "./machine.ts";
 import { Store } from "./store.ts";
 
@@ -21,6 +22,7 @@ export class Site {
   readonly world: World;
   readonly plan: Plan;
   readonly network: Network;
+  readonly application: Application;
   /** All machines that exist. */
   readonly machines = new Set<Machine>();
   /** The machines that are voters, or are on their way back to that after the loss of a disk. */
@@ -36,7 +38,8 @@ export class Site {
   #observedMs = 0;
 
   /** Sets up the founders, and starts none. */
-  constructor(world: World, plan: Plan) {
+  constructor(world: World, plan: Plan, application: Application = STORE) {
+    this.application = application;
     this.world = world;
     this.plan = plan;
     this.network = new Network(world, plan.latencyMs);

@@ -306,6 +306,7 @@ export const MAKERS: {
     timeMs: draw.integer(),
     quotaBytes: draw.integer(),
   }),
+  machine_report: () => ({ type: "machine_report", versionMax: 300 }),
   host_report: () => ({ type: "host_report", host: '{"subject":"CN=Zoë"}' }),
   backup_report: (draw) => ({
     type: "backup_report",

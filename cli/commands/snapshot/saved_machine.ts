@@ -1,0 +1,91 @@
+/**
+ * The state of a program's own machine in a backup. Only the program can decode it, so the command line
+ * reads its head and passes the rest on.
+ *
+ * @module
+ */
+
+import { concatBytes } from "@raftkv/core/bytes";
+import {
+  encodeMachineSnapshot,
+  isMachineSnapshot,
+  MACHINE_MAGIC_BYTES,
+  type MachineSnapshot,
+  machineSnapshotReader,
+  stateHashOf,
+  VERSIONS,
+} from "@raftkv/core/internal";
+import type { StateRestorer } from "@raftkv/core/replica";
+
+/** The state of a program's machine, with the methods of the store's that a restore needs. */
+export class SavedMachine {
+  #snapshot: MachineSnapshot;
+
+  constructor(snapshot: MachineSnapshot) {
+    this.#snapshot = snapshot;
+  }
+
+  get revision(): number {
+    return this.#snapshot.head.revision;
+  }
+
+  /** The cluster version. */
+  get version(): number {
+    return this.#snapshot.head.clusterVersion;
+  }
+
+  get machineVersion(): number {
+    return this.#snapshot.head.version;
+  }
+
+  get stateHash(): string {
+    return stateHashOf(this.#snapshot.head);
+  }
+
+  get storeId(): string | null {
+    return this.#snapshot.head.storeId;
+  }
+
+  /** Begins another store with this state. No release that lacks the format of the backup can join it. */
+  bumpRevision(by: number): void {
+    const clusterVersion = Math.max(this.version, VERSIONS.machineVersions.state);
+    const { head } = this.#snapshot;
+    const revision = head.revision + by;
+    this.#snapshot = {
+      ...this.#snapshot,
+      head: { ...head, clusterVersion, revision, storeId: null },
+    };
+  }
+
+  snapshot(): Iterable<Uint8Array> {
+    return encodeMachineSnapshot(this.#snapshot, 2);
+  }
+
+  verifier(): StateRestorer {
+    return machineSnapshotReader(() => {});
+  }
+}
+
+/** Returns a sink that passes a state to `store`, unless its first bytes say that it is of a program. */
+export function storeOrMachine(
+  store: StateRestorer,
+  onMachine: (machine: SavedMachine) => void = () => {},
+): StateRestorer {
+  let start: Uint8Array = new Uint8Array();
+  let chosen: StateRestorer | null = null;
+  const choose = () => {
+    chosen = isMachineSnapshot(start)
+      ? machineSnapshotReader((snapshot) => onMachine(new SavedMachine(snapshot)))
+      : store;
+    chosen.push(start);
+    return chosen;
+  };
+  return {
+    push(slice) {
+      if (chosen !== null) return chosen.push(slice);
+      start = concatBytes([start, slice]);
+      if (start.length >= MACHINE_MAGIC_BYTES) choose();
+    },
+    finish: () => (chosen ?? choose()).finish(),
+  };
+}

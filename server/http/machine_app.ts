@@ -1,0 +1,51 @@
+/**
+ * The HTTP API of a node that replicates another state machine than the store: the store's routes for
+ * members, status, health, metrics and backups.
+ *
+ * @module
+ */
+
+import { type Context, Hono } from "hono";
+import { ApiError, OPERATIONS } from "@raftkv/core/api";
+import type { MachineGuard } from "../auth/machine_guard.ts";
+import { CLUSTER_ROUTES } from "../operations/routes.ts";
+import type { ClusterService } from "../service/kv_service.ts";
+import { messageOf } from "./adapter.ts";
+import { type AppOptions, errorHandler } from "./app.ts";
+import { CLUSTER_HANDLERS, clusterOperationHandler } from "./cluster_handlers.ts";
+import type { ApiEnv } from "./context.ts";
+import { cors } from "./cors.ts";
+import { authenticate, both } from "./middleware.ts";
+import { getPath } from "./mounting.ts";
+import { operationRoutes } from "./operation_routes.ts";
+import { replyFailure } from "./response.ts";
+import type { Origins } from "../config/origins.ts";
+
+/** Creates the app of a node without a store. */
+export function createMachineApp(
+  service: ClusterService & { readonly guard: MachineGuard },
+  { onInternalError, origins }: Pick<AppOptions, "onInternalError"> & { readonly origins: Origins },
+): Hono {
+  const { guard, monitor } = service;
+  const onError = errorHandler(onInternalError);
+  const app = new Hono({ getPath });
+  app.use(both(cors(origins), authenticate(service)));
+  app.use(async (c: Context<ApiEnv<ClusterService>>, next) => {
+    const { caller, path } = c.get("raftkv");
+    // Another server that mounts the app may be reachable from anywhere.
+    const isAsPeer = path === OPERATIONS.members.path && messageOf(c.req.raw) !== undefined;
+    if (guard.isVisitor(caller) && !isAsPeer) return replyFailure(c, guard.refusal);
+    await next();
+  });
+  const routes: Hono<ApiEnv<ClusterService>> = operationRoutes(CLUSTER_ROUTES, {
+    handlerOf: ({ name }) => CLUSTER_HANDLERS[name] ?? clusterOperationHandler,
+    monitor,
+    onError,
+  });
+  app.route("/", routes);
+  app.notFound((c: Context) => replyFailure(c, new ApiError("route_not_found", NO_STORE)));
+  app.onError((error, c: Context) => onError(error, c));
+  return app;
+}
+
+const NO_STORE = "The node replicates the state machine of a program, and has no such route.";

@@ -1,0 +1,65 @@
+/**
+ * The functions with which a program defines a state machine of its own.
+ *
+ * @module
+ */
+
+/** The position, time and version of a command. They are the same on every node. */
+export interface ApplyContext {
+  /** The log index of the command, which is greater for each later one. */
+  readonly index: number;
+  /** The wall-clock time at which the leader received the command, in milliseconds since 1970. */
+  readonly timeMs: number;
+  /** The version under which the command was proposed. No later command has a lower one. */
+  readonly version: number;
+}
+
+/** The effect of a command. */
+export interface Applied<State, Result> {
+  /** The new state. */
+  readonly state: State;
+  /** The result for the caller of `propose`. */
+  readonly result: Result;
+}
+
+/**
+ * The functions of a state machine. Commands and results are JSON. All functions must be pure:
+ * without clock, random numbers or I/O, because every node must compute the same state.
+ */
+export interface StateMachineDefinition<State, Command, Result, Query, Answer> {
+  /**
+   * The versions that `apply` implements, in order and without a gap; `[1]` if not given. A cluster
+   * uses the newest one that all its members declare.
+   */
+  readonly versions?: readonly number[];
+  /** Returns the state before the first command. */
+  readonly initial: () => State;
+  /**
+   * Applies a command, and returns the new state. If it throws, the state stays, and the caller gets
+   * the message.
+   */
+  readonly apply: (
+    state: State,
+    command: Command,
+    context: ApplyContext,
+  ) => Applied<State, Result>;
+  /**
+   * Converts the state into bytes. Without it and `restore`, the state may hold the values of JSON,
+   * `undefined`, `bigint`, `Map`, `Set`, `Date` and `Uint8Array`.
+   */
+  readonly snapshot?: (state: State) => Uint8Array;
+  /** Converts the bytes of `snapshot` back into the state. */
+  readonly restore?: (bytes: Uint8Array) => State;
+  /** Reads from a state. */
+  readonly query: (state: State, query: Query) => Answer;
+}
+
+/** The result of a command, or the reason why it had no effect. */
+export type MachineResult<Result> =
+  | { readonly kind: "applied"; readonly result: Result }
+  | {
+    readonly kind: "refused";
+    readonly message: string;
+    /** Whether a later version began before the command was committed, so that `apply` never got it. */
+    readonly isSuperseded?: true;
+  };

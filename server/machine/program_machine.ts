@@ -1,0 +1,305 @@
+/**
+ * Runs the functions of a program as a replicated state machine.
+ *
+ * It has two versions. The cluster version says which formats of RaftKV all members read, as in the store.
+ * The version of the machine says which behaviour of `apply` they all have. A leader raises both with one
+ * command, once every member has reported them.
+ *
+ * @module
+ */
+
+import { invariant } from "@raftkv/core";
+import { DecodeError, UnknownFormatError } from "@raftkv/core/codec";
+import {
+  APPLIED_VERSION,
+  declaredVersionsOf,
+  decodeMachineEntry,
+  drawStoreId,
+  encodeMachineEntry,
+  encodeMachineSnapshot,
+  FIRST_HEAD,
+  type MachineHead,
+  type MachineSnapshot,
+  machineSnapshotReader,
+  MachineVersionError,
+  readState,
+  type SetVersion,
+  stateHashOf,
+  UnsavableValueError,
+  VERSIONS,
+  writeState,
+} from "@raftkv/core/internal";
+import type { Entry, StoredEntry } from "@raftkv/core/raft";
+import type { LeaderTime, StateMachine, StateRestorer } from "@raftkv/core/replica";
+import type { ApplyContext, MachineResult, StateMachineDefinition } from "./definition.ts";
+
+/** A machine with any types. */
+export type AnyProgramMachine = ProgramMachine<unknown, unknown, unknown, unknown, unknown>;
+
+/** The cluster version with which the entries and snapshots of this machine begin. */
+const VERSIONED = VERSIONS.machineVersions.state;
+
+/** The instance of a program's state machine on one node. */
+export class ProgramMachine<State, Command, Result, Query, Answer>
+  implements StateMachine<MachineResult<Result>> {
+  /** The versions that the program declares. */
+  readonly versions: readonly number[];
+  /** Whether older releases of RaftKV must read its snapshots until the cluster version excludes them. */
+  isReadByOlderReleases = false;
+  readonly #definition: StateMachineDefinition<State, Command, Result, Query, Answer>;
+  #head: MachineHead = FIRST_HEAD;
+  #state: State;
+  #savedBytes = 0;
+
+  /** @throws {RangeError} if the versions are not valid */
+  constructor(definition: StateMachineDefinition<State, Command, Result, Query, Answer>) {
+    this.versions = declaredVersionsOf(definition);
+    this.#definition = definition;
+    this.#state = definition.initial();
+  }
+
+  get state(): State {
+    return this.#state;
+  }
+
+  get revision(): number {
+    return this.#head.revision;
+  }
+
+  get stateHash(): string {
+    return stateHashOf(this.#head);
+  }
+
+  /** The version of the machine under which commands are applied. */
+  get version(): number {
+    return this.#head.version;
+  }
+
+  /** The newest version that the program declares. */
+  get versionMax(): number {
+    return this.versions.at(-1)!;
+  }
+
+  get [APPLIED_VERSION](): number {
+    return this.#head.clusterVersion;
+  }
+
+  /** The id that tells its backups from those of a lost predecessor; null until a leader has drawn one. */
+  get storeId(): string | null {
+    return this.#head.storeId;
+  }
+
+  /** The size of the state when it was last saved or restored. */
+  get savedBytes(): number {
+    return this.#savedBytes;
+  }
+
+  maintenance({ stateVersion = 0, machineVersion = 0, random }: LeaderTime): Uint8Array | null {
+    if (stateVersion < VERSIONED || machineVersion === 0 || random === undefined) return null;
+    const { clusterVersion, version, storeId } = this.#head;
+    if (stateVersion <= clusterVersion && machineVersion <= version && storeId !== null) {
+      return null;
+    }
+    return encodeMachineEntry({
+      kind: "set_version",
+      clusterVersion: stateVersion,
+      version: machineVersion,
+      storeId: drawStoreId(random),
+    });
+  }
+
+  /**
+   * Checks the entries that follow the present state, before the node applies any.
+   *
+   * @throws {MachineVersionError} if one has a version that the program does not declare
+   */
+  checkVersionsOf(entries: readonly StoredEntry[]): void {
+    let { version } = this.#head;
+    for (const entry of entries) {
+      if (entry.kind !== "command") continue;
+      version = Math.max(version, decodeMachineEntry(entry.payload).version);
+      this.#requireDeclared(version);
+    }
+  }
+
+  /** @throws {MachineVersionError} if the program does not declare the version: the node must stop */
+  apply({ kind, index, timeMs, payload }: Entry): MachineResult<Result> {
+    invariant(kind === "command", "only commands are applied");
+    const entry = decodeMachineEntry(payload);
+    const version = Math.max(this.version, entry.version);
+    this.#requireDeclared(version);
+    const result = entry.kind === "set_version"
+      ? this.#setVersion(entry)
+      : entry.version < version
+      ? SUPERSEDED
+      : this.#execute(entry.json, { index, timeMs, version });
+    const hash = mixed(mixed(this.#head.hash, payload), this.encodeResult(result));
+    this.#head = { ...this.#head, version, revision: this.revision + 1, hash };
+    return result;
+  }
+
+  query(query: Query): Answer {
+    return this.#definition.query(this.#state, query);
+  }
+
+  encodeResult(result: MachineResult<Result>): Uint8Array {
+    return encoder.encode(JSON.stringify(result));
+  }
+
+  decodeResult(bytes: Uint8Array): MachineResult<Result> {
+    return parseJson(bytes) as MachineResult<Result>;
+  }
+
+  /**
+   * Returns the present state in slices. It is encoded at once, in case `apply` changes it in place. The
+   * iteration throws a `DecodeError` if the state would not come back equal.
+   */
+  snapshot(): Iterable<Uint8Array> {
+    const isOld = this.isReadByOlderReleases && this.#head.clusterVersion < VERSIONED;
+    try {
+      return encodeMachineSnapshot(this.#save({ isJsonOnly: isOld }), isOld ? 1 : 2);
+    } catch (error) {
+      const reason = (isOld ? this.whyUnsavable() : null) ?? explain(error, { isJsonOnly: isOld });
+      return {
+        [Symbol.iterator]: () => {
+          throw new DecodeError(reason, 0);
+        },
+      };
+    }
+  }
+
+  /**
+   * Returns the present state for a backup, which no member has to read.
+   *
+   * @throws {DecodeError} if it would not come back
+   */
+  backup(): readonly Uint8Array[] {
+    try {
+      const snapshot = this.#save({ isJsonOnly: false });
+      this.#restore(snapshot);
+      return encodeMachineSnapshot(snapshot, 2);
+    } catch (error) {
+      throw new DecodeError(explain(error, { isJsonOnly: false }), 0);
+    }
+  }
+
+  /** Returns the reason why the default snapshot cannot keep the state; null if it can, or is not used. */
+  whyUnsavable(): string | null {
+    try {
+      if (this.#hasDefaultSnapshot) this.#save({ isJsonOnly: false });
+      return null;
+    } catch (error) {
+      return explain(error, { isJsonOnly: false });
+    }
+  }
+
+  restorer(): StateRestorer {
+    const reader = machineSnapshotReader((snapshot) => {
+      this.#requireDeclared(snapshot.head.version);
+      this.#state = this.#restore(snapshot);
+      this.#head = snapshot.head;
+      this.#savedBytes = snapshot.state.length;
+    });
+    const finish = () => {
+      try {
+        reader.finish();
+      } catch (error) {
+        // Each snapshot of this machine has passed its verifier.
+        const isForeign = error instanceof DecodeError && !(error instanceof UnknownFormatError);
+        throw isForeign ? new UnknownFormatError(null) : error;
+      }
+    };
+    return { push: reader.push, finish };
+  }
+
+  verifier(): StateRestorer {
+    return machineSnapshotReader((snapshot) => {
+      this.#requireDeclared(snapshot.head.version);
+      try {
+        this.#restore(snapshot);
+      } catch (error) {
+        throw new DecodeError(`The state machine cannot restore it: ${error}`, 0);
+      }
+    });
+  }
+
+  get #hasDefaultSnapshot(): boolean {
+    return this.#definition.snapshot === undefined && this.#definition.restore === undefined;
+  }
+
+  #requireDeclared(version: number): void {
+    if (!this.versions.includes(version)) throw new MachineVersionError(version, this.versions);
+  }
+
+  #setVersion({ clusterVersion, storeId }: SetVersion): MachineResult<Result> {
+    const head = this.#head;
+    this.#head = {
+      ...head,
+      clusterVersion: Math.max(head.clusterVersion, clusterVersion),
+      storeId: head.storeId ?? storeId,
+    };
+    return { kind: "refused", message: "The entry is no command of the program" };
+  }
+
+  #execute(json: Uint8Array, context: ApplyContext): MachineResult<Result> {
+    try {
+      const command = parseJson(json) as Command;
+      const { state, result } = this.#definition.apply(this.#state, command, context);
+      const applied = { kind: "applied", result } as const;
+      // Throws for a result that JSON cannot express, before it could stop every node.
+      this.encodeResult(applied);
+      this.#state = state;
+      return applied;
+    } catch (error) {
+      // Every node gets the same error from the same command, and must continue.
+      return { kind: "refused", message: error instanceof Error ? error.message : String(error) };
+    }
+  }
+
+  #save(options: { readonly isJsonOnly: boolean }): MachineSnapshot {
+    const { snapshot = (state: State) => encoder.encode(JSON.stringify(state)) } = this.#definition;
+    const written = this.#hasDefaultSnapshot ? writeState(this.#state, options) : null;
+    const state = written === null ? snapshot(this.#state) : encoder.encode(written.text);
+    this.#savedBytes = state.length;
+    return { head: this.#head, state, isTagged: written?.isTagged ?? false };
+  }
+
+  #restore({ state, isTagged }: MachineSnapshot): State {
+    const { restore = (bytes: Uint8Array) => parseJson(bytes) as State } = this.#definition;
+    return isTagged ? readState(decoder.decode(state)) as State : restore(state);
+  }
+}
+
+const encoder = new TextEncoder();
+const decoder = new TextDecoder();
+
+const SUPERSEDED: MachineResult<never> = {
+  kind: "refused",
+  message: "A later version of the state machine has begun",
+  isSuperseded: true,
+};
+
+/** Says why a state cannot be saved, and what helps. */
+function explain(error: unknown, { isJsonOnly }: { readonly isJsonOnly: boolean }): string {
+  if (!(error instanceof UnsavableValueError)) return `The state does not convert: ${error}`;
+  return isJsonOnly
+    ? `${error.message}, and snapshots are JSON until every member has connected with a release ` +
+      `of RaftKV that agrees to cluster version ${VERSIONED}`
+    : `${error.message}, which would not come back equal: Keep plain data in the state, or ` +
+      "define snapshot and restore";
+}
+
+function parseJson(bytes: Uint8Array): unknown {
+  try {
+    return JSON.parse(decoder.decode(bytes));
+  } catch {
+    throw new DecodeError("Bytes are not JSON", 0);
+  }
+}
+
+/** FNV-1a with 32 bits: detects accidental differences, not forgeries. */
+function mixed(hash: number, bytes: Uint8Array): number {
+  let mix = hash;
+  for (const byte of bytes) mix = Math.imul(mix ^ byte, 0x0100_0193);
+  return mix >>> 0;
+}

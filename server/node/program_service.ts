@@ -1,0 +1,190 @@
+/**
+ * The service of a node that replicates the functions of a program. It proposes each command under the
+ * cluster's version, reports a state that snapshots cannot keep, and saves a snapshot when the node stops.
+ *
+ * @module
+ */
+
+import { ApiError } from "@raftkv/core";
+import { DecodeError } from "@raftkv/core/codec";
+import { encodeMachineEntry, VERSIONS } from "@raftkv/core/internal";
+import { verifiedSlices } from "@raftkv/core/replica";
+import { sleep } from "../host/clock.ts";
+import type { MachineResult } from "../machine/definition.ts";
+import type { AnyProgramMachine } from "../machine/program_machine.ts";
+import type { TimeLimit } from "../service/kv_service.ts";
+import { MachineService } from "./machine_service.ts";
+import type { NodeServiceOptions } from "./node_service.ts";
+
+type Result = MachineResult<unknown>;
+
+/** Dependencies of the service of a program's machine. */
+export interface ProgramServiceOptions extends NodeServiceOptions<Result> {
+  readonly machine: AnyProgramMachine;
+}
+
+/** The pause between two looks of a command that waits for a version. */
+const VERSION_POLL_MS = 10;
+
+/** After a trial of the default snapshot, the node waits this many times as long for the next. */
+const TRIAL_REST_TIMES = 100;
+
+/** A larger state is checked by its snapshots alone, since a trial holds up the node. */
+const TRIAL_BYTES_MAX = 1_048_576;
+
+/** Serves a {@linkcode ProgramMachine} through one replica. */
+export class ProgramService extends MachineService<Result> {
+  readonly #options: ProgramServiceOptions;
+  readonly #machine: AnyProgramMachine;
+  /** The revision of the snapshot from which the node has started. */
+  readonly #firstRevision: number;
+  #trial = { revision: -1, nextMs: -Infinity, hasFailed: false };
+  /** Whether the node has applied all that was committed before its start. */
+  #hasCaughtUp = false;
+
+  constructor(options: ProgramServiceOptions) {
+    super(options);
+    this.#options = options;
+    this.#machine = options.machine;
+    this.#firstRevision = options.machine.revision;
+  }
+
+  get machineVersion(): number {
+    return this.#machine.version;
+  }
+
+  override get storeId(): string | null {
+    return this.#machine.storeId;
+  }
+
+  override get stateBytes(): number {
+    return this.#machine.savedBytes;
+  }
+
+  /** Proposes the JSON of a command. If a later version begins first, it proposes it again under that. */
+  override async propose(json: Uint8Array, { timeoutMs }: TimeLimit): Promise<Result> {
+    const { clock } = this.host;
+    const endMs = clock.nowMs() + timeoutMs;
+    for (;;) {
+      if (this.#isVersionInDoubt) await this.#awaitVersion(endMs);
+      const payload = encodeMachineEntry({ kind: "command", version: this.machineVersion, json });
+      const result = await super.propose(payload, { timeoutMs: endMs - clock.nowMs() });
+      if (result.kind === "applied" || result.isSuperseded !== true) return result;
+      this.#hasCaughtUp = false;
+    }
+  }
+
+  /** Whether the cluster may have a later version than this node knows, or is about to begin one. */
+  get #isVersionInDoubt(): boolean {
+    const { version, versionMax, versions } = this.#machine;
+    if (version === versionMax) return false;
+    return !this.#hasCaughtUp || !versions.includes(version) ||
+      this.#outdatedMembers().length === 0;
+  }
+
+  /** Returns the members that are away, or have not reported that they agree to a later version. */
+  #outdatedMembers(): readonly string[] {
+    const { version } = this.#machine;
+    return this.members().map(({ id }) => id).filter((id) => {
+      const { machineVersionMax = 0, stateVersion = 0 } = this.reports.get(id) ?? {};
+      return machineVersionMax <= version || stateVersion < VERSIONS.machineVersions.state;
+    });
+  }
+
+  /** @throws {ApiError} if the node has no version to propose under by `endMs` */
+  async #awaitVersion(endMs: number): Promise<void> {
+    const { clock } = this.host;
+    const { electionTimeoutMsMin } = this.#options.config.timing;
+    // The leader may be cut off from a member that this node hears. The present version serves meanwhile.
+    const patienceEndMs = clock.nowMs() +
+      Math.min(electionTimeoutMsMin, (endMs - clock.nowMs()) / 2);
+    while (this.#isVersionInDoubt) {
+      const isUsable = this.#hasCaughtUp && this.#machine.versions.includes(this.machineVersion);
+      if (isUsable && clock.nowMs() >= patienceEndMs) return;
+      if (clock.nowMs() >= endMs) throw this.#versionFailure();
+      if (this.isStopping) throw new ApiError("stopping");
+      if (this.#hasCaughtUp) await sleep(clock, VERSION_POLL_MS);
+      else await this.#catchUp({ timeoutMs: endMs - clock.nowMs() });
+    }
+  }
+
+  async #catchUp(limit: TimeLimit): Promise<void> {
+    try {
+      await this.readable(limit);
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      throw new ApiError(error.code, error.message, "not_applied");
+    }
+    this.#hasCaughtUp = true;
+  }
+
+  #versionFailure(): ApiError {
+    const outdated = this.#outdatedMembers();
+    if (outdated.length === 0) return new ApiError("timeout", undefined, "not_applied");
+    return new ApiError(
+      "members_outdated",
+      `The program does not declare version ${this.machineVersion} of its state machine, and a later ` +
+        `one begins once all members have connected with it. Not so: ${outdated.join(", ")}.`,
+    );
+  }
+
+  protected override backupSlices(): Iterable<Uint8Array> {
+    try {
+      return this.#machine.backup();
+    } catch (error) {
+      throw new ApiError("internal", `Cannot save a backup: ${reasonOf(error)}.`, "not_applied");
+    }
+  }
+
+  override onTurn(): void {
+    super.onTurn();
+    if (this.#machine.revision !== this.#trial.revision) this.#maybeTrySnapshot();
+  }
+
+  /** Reports a state that the default snapshot cannot keep, long before a snapshot is due. */
+  #maybeTrySnapshot(): void {
+    const { clock } = this.host;
+    const startMs = clock.nowMs();
+    if (startMs < this.#trial.nextMs || this.stateBytes > TRIAL_BYTES_MAX) return;
+    const reason = this.#machine.whyUnsavable();
+    const tookMs = clock.nowMs() - startMs;
+    if (reason !== null && !this.#trial.hasFailed) this.#reportUnsaved(reason);
+    this.#trial = {
+      revision: this.#machine.revision,
+      nextMs: startMs + TRIAL_REST_TIMES * tookMs,
+      hasFailed: reason !== null,
+    };
+  }
+
+  /** Saves a snapshot, so that the next release of the program does not apply these commands again. */
+  override async saveAtStop(): Promise<void> {
+    const { config, replica, store } = this.#options;
+    const isChanged = this.#machine.revision > this.#firstRevision;
+    if (config.dataDirectory === null || !isChanged || this.isStateLost) return;
+    const { appliedIndex, snapshotIndex } = replica.status();
+    // After a crash, a snapshot of entries that are not on this disk would be ahead of the log.
+    if (appliedIndex <= snapshotIndex || appliedIndex > replica.durableIndex) return;
+    const state = replica.capture();
+    if (state === null) return;
+    try {
+      await store.saveSnapshot(
+        state.point,
+        verifiedSlices(state.slices, this.#machine),
+        () => true,
+      );
+      // The store keeps the log after its older snapshot.
+      await store.compact(appliedIndex);
+    } catch (error) {
+      this.#reportUnsaved(reasonOf(error));
+    }
+  }
+
+  #reportUnsaved(reason: string): void {
+    this.#options.onInternalError(new Error(`Cannot save a snapshot: ${reason}`));
+  }
+}
+
+function reasonOf(error: unknown): string {
+  if (error instanceof DecodeError) return error.reason;
+  return error instanceof Error ? error.message : String(error);
+}

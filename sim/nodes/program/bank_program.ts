@@ -1,0 +1,142 @@
+/**
+ * The program that embeds a node of the bank on every machine, and the checks of its versions.
+ *
+ * @module
+ */
+
+import { ApiError } from "@raftkv/core/api";
+import type { MachineResult, RunningMachine } from "@raftkv/embed";
+import type { MachineNode } from "@raftkv/server";
+import { startMachineOn, type StoreNode } from "@raftkv/server/internal";
+import type { PlainClient } from "../clients/plain_client.ts";
+import { Failure, noResponse } from "../clients/store_client.ts";
+import type { Application } from "../site/application.ts";
+import { type Machine, SECRET } from "../site/machine.ts";
+import type { NodeRun } from "../site/node_run.ts";
+import type { PastState } from "../site/past_state.ts";
+import type { World } from "../world/world.ts";
+import { type Bank, bankOf, type Books, type Payment, type Receipt } from "./bank.ts";
+
+/** One process of the program. */
+export interface BankProcess {
+  readonly run: NodeRun;
+  readonly release: number;
+  readonly bank: Bank;
+  readonly machine: RunningMachine<Books, Receipt, void, Books>;
+  readonly node: MachineNode<MachineResult<Receipt>>;
+}
+
+/** The program on all machines of a site. */
+export class BankProgram implements Application {
+  readonly token = SECRET;
+  /** The release that a new machine gets. */
+  release: number;
+  /** The releases that are installed on the machines. The next start runs that. */
+  readonly installed = new Map<Machine, number>();
+  /** The highest version under which any node has applied a command. */
+  version = 1;
+  /** Returns the members whose release a new version needs. */
+  members: () => Iterable<Machine> = () => [];
+  readonly #world: World;
+  readonly #processes = new WeakMap<NodeRun, BankProcess>();
+  /** The newest release that has run on each machine. */
+  readonly #newest = new Map<Machine, number>();
+  /** The revision at the last clean stop on each data directory. */
+  readonly #stoppedAt = new WeakMap<PastState, number>();
+  #probes = 0;
+
+  constructor(world: World, release: number) {
+    this.#world = world;
+    this.release = release;
+  }
+
+  async start(host: Machine, options: Parameters<Application["start"]>[1]): Promise<StoreNode> {
+    const { past } = host;
+    const run = host.run!;
+    const release = this.installed.get(host) ?? this.release;
+    this.installed.set(host, release);
+    this.#newest.set(host, Math.max(release, this.#newest.get(host) ?? 0));
+    let lastVersion = 1;
+    const bank = bankOf(release, ({ version }) => {
+      if (version < lastVersion || version > release) {
+        const what = `version ${version} after ${lastVersion}, with release ${release}`;
+        this.#world.fail("machineVersion", `${host.name} applies ${what}`);
+      }
+      lastVersion = version;
+      if (version > this.version && !host.isStray) this.#onNewVersion(version);
+    });
+    const machine = bank.create();
+    const node = await startMachineOn(machine, options.config, options);
+    this.#checkNoReplay(host, machine.revision);
+    this.#processes.set(run, { run, release, bank, machine, node });
+    const onStopped = () => void this.#stoppedAt.set(past, machine.revision);
+    node.node.finished.then(onStopped, () => {});
+    return node.node;
+  }
+
+  read(client: PlainClient): Promise<unknown> {
+    return client.request("GET", "/cluster/members");
+  }
+
+  async probe(client: PlainClient, machine: Machine): Promise<unknown> {
+    await this.pay(machine, { id: `probe ${++this.#probes}`, amount: 0 }, PROBE_MS);
+    return await this.read(client);
+  }
+
+  /** Returns the process that serves on a machine, if one does. */
+  processOf({ run }: Machine): BankProcess | undefined {
+    return run === null ? undefined : this.#processes.get(run);
+  }
+
+  /** Has the program on a machine propose a payment. */
+  pay(machine: Machine, payment: Payment, timeoutMs: number): Promise<Receipt> {
+    return this.#call(machine, async ({ bank, node }) => {
+      const outcome = await node.propose(bank.encode(payment), { timeoutMs });
+      if (outcome.kind === "applied") return outcome.result;
+      throw new Error(`The payment ${payment.id} is refused: ${outcome.message}`);
+    });
+  }
+
+  /** Has the program on a machine read linearizably. `look` must copy what it keeps. */
+  query<T>(machine: Machine, look: (books: Books) => T, timeoutMs: number): Promise<T> {
+    return this.#call(machine, async ({ machine, node }) => {
+      await node.readable({ timeoutMs });
+      return look(machine.query());
+    });
+  }
+
+  /** Runs a call in the process of a machine. It rejects with a `Failure`, also if the process ends. */
+  async #call<T>(machine: Machine, call: (process: BankProcess) => Promise<T>): Promise<T> {
+    const process = this.processOf(machine);
+    if (process === undefined) {
+      throw new Failure({ code: "no_response", outcome: "not_applied", message: "It is down" });
+    }
+    const { run } = process;
+    const ended = run.ended.then(() => Promise.reject(noResponse("The process has ended")));
+    const called = new Promise<T>((resolve, reject) =>
+      run.process.after(0, () => void call(process).then(resolve, reject))
+    );
+    try {
+      return await Promise.race([called, ended]);
+    } catch (error) {
+      throw error instanceof ApiError ? new Failure(error) : error;
+    }
+  }
+
+  #onNewVersion(version: number): void {
+    this.version = version;
+    for (const member of this.members()) {
+      if ((this.#newest.get(member) ?? 0) >= version) continue;
+      this.#world.fail("machineVersion", `Version ${version} begins before ${member.name} has it`);
+    }
+  }
+
+  #checkNoReplay({ name, past }: Machine, revision: number): void {
+    const stoppedAt = this.#stoppedAt.get(past) ?? 0;
+    if (revision >= stoppedAt) return;
+    const what = `starts from revision ${revision}, after a clean stop at ${stoppedAt}`;
+    this.#world.fail("noReplay", `${name} ${what}`);
+  }
+}
+
+const PROBE_MS = 1_000;

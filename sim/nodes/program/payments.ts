@@ -1,0 +1,123 @@
+/**
+ * The payments and queries of the program, and the judgement of their results.
+ *
+ * @module
+ */
+
+import { isDeepStrictEqual } from "node:util";
+import type { Outcome } from "@raftkv/client";
+import { Failure } from "../clients/store_client.ts";
+import { orFailure } from "../operator/operator.ts";
+import type { Machine } from "../site/machine.ts";
+import type { Site } from "../site/site.ts";
+import type { Load } from "../storm.ts";
+import type { Dice } from "../world/dice.ts";
+import { type Books, feeOf, type Receipt, receiptsOf } from "./bank.ts";
+import type { BankProgram } from "./bank_program.ts";
+
+/** The failures that faults and procedures explain. */
+const EXPECTED: ReadonlySet<string> = new Set([
+  "no_response",
+  "no_leader",
+  "timeout",
+  "leadership_lost",
+  "stopping",
+  "overloaded",
+]);
+
+const CALL_MS = 3_000;
+
+/** A payment, and what its program has learnt of it. */
+interface Attempt {
+  readonly amount: number;
+  end: Receipt | Outcome;
+}
+
+/** The calls of the programs on all members. */
+export class Payments implements Load {
+  readonly open = new Set<{ readonly what: string }>();
+  /** The number of calls that have succeeded. */
+  answered = 0;
+  readonly #site: Site;
+  readonly #program: BankProgram;
+  readonly #name: string;
+  readonly #dice: Dice;
+  readonly #attempts = new Map<string, Attempt>();
+  #lastAcknowledged: string | null = null;
+
+  constructor(site: Site, program: BankProgram, name: string) {
+    this.#site = site;
+    this.#program = program;
+    this.#name = name;
+    this.#dice = site.world.diceFor(`${name} payments`);
+  }
+
+  async act(): Promise<void> {
+    const machine = this.#dice.pick([...this.#site.members].filter(({ isStray }) => !isStray));
+    if (machine === undefined) return;
+    await (this.#dice.chance(0.75) ? this.#pay(machine) : this.#query(machine));
+  }
+
+  endWatches(): void {}
+
+  /** Checks the final state against all results. */
+  judge(books: Books): void {
+    const { world } = this.#site;
+    const receipts = receiptsOf(books);
+    for (const [id, { amount, end }] of this.#attempts) {
+      const found = receipts.get(id);
+      const evidence = `${id} of ${amount} ended with ${JSON.stringify(end)}, and the state has ` +
+        JSON.stringify(found);
+      if (typeof end === "object" && !isDeepStrictEqual(found, end)) {
+        world.fail("acknowledged", evidence);
+      }
+      if (found === undefined) continue;
+      if (end === "not_applied") world.fail("phantom", evidence);
+      if (found.times !== 1) world.fail("exactlyOnce", evidence);
+      if (found.charged !== amount + feeOf(found.version)) world.fail("machineVersion", evidence);
+    }
+    const sum = receipts.values().reduce((sum, { charged }) => sum + charged, 0);
+    if (sum !== Number(books.total)) {
+      world.fail("exactlyOnce", `The receipts add up to ${sum}, and the total is ${books.total}`);
+    }
+  }
+
+  async #pay(machine: Machine): Promise<void> {
+    const id = `${this.#name} ${this.#attempts.size + 1}`;
+    const attempt: Attempt = { amount: Math.ceil(this.#dice.between(0, 100)), end: "unknown" };
+    this.#attempts.set(id, attempt);
+    const before = this.#program.processOf(machine)?.machine.version ?? 0;
+    const result = await this.#call(
+      `${machine.name} pays ${id}`,
+      this.#program.pay(machine, { id, amount: attempt.amount }, CALL_MS),
+    );
+    attempt.end = result instanceof Failure ? result.outcome : result;
+    if (result instanceof Failure) return;
+    this.#lastAcknowledged = id;
+    const { world } = this.#site;
+    if (result.version > before) world.hit("a command outlives the version of its node");
+    if (result.version >= before) return;
+    world.fail("machineVersion", `${id} has version ${result.version}, after ${before} had begun`);
+  }
+
+  async #query(machine: Machine): Promise<void> {
+    const id = this.#lastAcknowledged;
+    if (id === null) return;
+    const what = `${machine.name} looks for ${id}`;
+    const look = (books: Books) => receiptsOf(books).has(id);
+    const isFound = await this.#call(what, this.#program.query(machine, look, CALL_MS));
+    if (isFound === false) this.#site.world.fail("fresh", `${what}, which was acknowledged`);
+  }
+
+  async #call<T>(what: string, call: Promise<T>): Promise<T | Failure> {
+    const { world } = this.#site;
+    const request = { what };
+    this.open.add(request);
+    const result = await orFailure(call);
+    this.open.delete(request);
+    world.note(`${what}: ${result instanceof Failure ? result.code : JSON.stringify(result)}`);
+    if (!(result instanceof Failure)) this.answered++;
+    else if (!EXPECTED.has(result.code)) world.fail("exception", `${what}: ${result.message}`);
+    return result;
+  }
+}

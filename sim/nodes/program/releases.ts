@@ -1,0 +1,93 @@
+/**
+ * The procedures that change the release of the program: "Upgrades" in docs/guides/state-machine.md.
+ *
+ * @module
+ */
+
+import { shutDown } from "../operator/members.ts";
+import type { Job, Procedure } from "../operator/operator.ts";
+import type { Machine } from "../site/machine.ts";
+import { RELEASE_MAX } from "./bank.ts";
+import type { BankProgram } from "./bank_program.ts";
+
+/** A procedure that needs the program. */
+export interface ReleaseProcedure extends Omit<Procedure, "run"> {
+  run(job: Job, program: BankProgram): Promise<void>;
+}
+
+/** The procedures. */
+export const RELEASE_PROCEDURES: readonly ReleaseProcedure[] = [
+  {
+    name: "upgrade",
+    what: "the program gets its next release, node by node",
+    share: 0.9,
+    async run(job, program) {
+      if (program.release === RELEASE_MAX || !isAlone(job)) return;
+      await upgrade(job, program);
+    },
+  },
+  {
+    name: "old-release",
+    what: "a member starts with a release that lacks the cluster's version",
+    share: 0.5,
+    async run(job, program) {
+      if (program.version === 1 || !isAlone(job)) return;
+      const machine = job.take("restart");
+      if (machine === undefined) return;
+      const release = program.installed.get(machine)!;
+      await startOldRelease(job, { machine, program });
+      program.installed.set(machine, release);
+      machine.expectedErrors = [];
+      machine.start();
+      await job.ready(machine);
+    },
+  },
+];
+
+/** Installs the next release on every machine, and restarts each. */
+export async function upgrade(job: Job, program: BankProgram): Promise<void> {
+  const { site, dice } = job;
+  const release = ++program.release;
+  for (;;) {
+    const outdated = [...site.members].filter((each) =>
+      (program.processOf(each)?.release ?? program.installed.get(each) ?? release) < release
+    );
+    const isJoining = [...site.machines].some((each) =>
+      !site.members.has(each) && (program.installed.get(each) ?? release) < release
+    );
+    if (outdated.length === 0 && !isJoining) return;
+    const machine = job.take("restart", outdated);
+    if (machine === undefined) {
+      job.waitsFor = "a member that no other procedure has";
+      await job.pause(100, 500);
+      continue;
+    }
+    if (dice.chance(0.8)) await shutDown(job, machine);
+    else machine.kill();
+    program.installed.set(machine, release);
+    await job.pause(10, 1_500);
+    machine.start();
+    await job.ready(machine);
+    job.machines.delete(machine);
+  }
+}
+
+/** The node must stop: at its start if its disk has the version, else when the leader sends that. */
+async function startOldRelease(
+  job: Job,
+  { machine, program }: { readonly machine: Machine; readonly program: BankProgram },
+): Promise<void> {
+  const { site } = job;
+  await shutDown(job, machine);
+  program.installed.set(machine, program.version - 1);
+  machine.expectedErrors = ["MachineVersionError"];
+  machine.start();
+  await job.until(`the exit of ${machine.name}`, () => machine.hasFailed);
+  site.world.hit("a release without the cluster's version stops");
+}
+
+function isAlone(job: Job): boolean {
+  return [...job.operator.jobs].every((other) =>
+    other === job || !RELEASE_PROCEDURES.some(({ name }) => other.name.startsWith(`${name} `))
+  );
+}

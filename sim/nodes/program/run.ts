@@ -1,0 +1,146 @@
+/**
+ * One run of a program with its own state machine: its nodes live through the faults and procedures of the
+ * store's, and through upgrades. A second cluster may continue from a backup.
+ *
+ * @module
+ */
+
+import { isDeepStrictEqual } from "node:util";
+import { loadBackupFrom, restoreBackup } from "@raftkv/cli/internal";
+import type { PlanLimits, SeedReport } from "@raftkv/sim";
+import { checkAgreement } from "../checks/agreement.ts";
+import { FAULTS } from "../faults.ts";
+import { MAINTENANCE_PROCEDURES, saveBackup } from "../operator/maintenance.ts";
+import { MEMBER_PROCEDURES, shutDown } from "../operator/members.ts";
+import type { Job } from "../operator/operator.ts";
+import { drawPlan, type Happening, type Plan } from "../plan.ts";
+import { DATA } from "../site/machine.ts";
+import { Site } from "../site/site.ts";
+import { reportOf, type RunOptions, Storm } from "../storm.ts";
+import { World } from "../world/world.ts";
+import type { Books } from "./bank.ts";
+import { BankProgram } from "./bank_program.ts";
+import { Payments } from "./payments.ts";
+import { RELEASE_PROCEDURES } from "./releases.ts";
+
+/** A program's state has no quota. */
+const SHARED_PROCEDURES = [...MEMBER_PROCEDURES, ...MAINTENANCE_PROCEDURES]
+  .filter(({ name }) => name !== "quota");
+
+const RESTORE: Happening = {
+  name: "restore",
+  what: "all members lose their data, and restore a backup",
+  share: 0.25,
+};
+
+/** All that may happen in a run. */
+export const HAPPENINGS: readonly Happening[] = [
+  ...FAULTS,
+  ...SHARED_PROCEDURES,
+  ...RELEASE_PROCEDURES,
+  RESTORE,
+];
+
+/** Returns the plan of a seed. */
+export function planOf(seed: number, limits: PlanLimits = {}): Plan {
+  return drawPlan(seed, HAPPENINGS, limits);
+}
+
+/** Runs one seed. It does not throw for a broken promise, but reports it. */
+export async function runSeed(seed: number, options: RunOptions = {}): Promise<SeedReport> {
+  const plan = planOf(seed, options);
+  const world = new World(seed);
+  world.trace.onLine = options.onLine ?? null;
+  const program = new BankProgram(world, world.diceFor("release").pick([1, 1, 1, 2])!);
+  const run = new Run(new Site(world, plan, program), program);
+  await world.run(() => run.carryOut());
+  return reportOf(world, { seed, plan, answered: run.answered });
+}
+
+class Run {
+  /** The number of calls that have succeeded. */
+  answered = 0;
+  readonly #site: Site;
+  readonly #program: BankProgram;
+  readonly #storm: Storm;
+
+  constructor(site: Site, program: BankProgram) {
+    this.#site = site;
+    this.#program = program;
+    program.members = () => site.members;
+    this.#storm = new Storm(site, [
+      ...SHARED_PROCEDURES,
+      ...RELEASE_PROCEDURES.map((each) => ({ ...each, run: (job: Job) => each.run(job, program) })),
+    ]);
+  }
+
+  async carryOut(): Promise<void> {
+    const site = this.#site;
+    for (const machine of site.members) machine.start();
+    const before = await this.#live("first", site.plan.stormMs);
+    if (!site.plan.faults.includes(RESTORE.name)) return;
+    await this.#storm.finish(RESTORE.name, async (job) => {
+      await restore(job);
+      if (isDeepStrictEqual(await this.#read(job), before)) return;
+      site.world.fail("backup", "The restored state differs from that of the backup");
+    });
+    await this.#live("second", site.plan.stormMs / 2);
+  }
+
+  /** Lets the present cluster go through a storm, judges it, and returns its state. */
+  async #live(name: string, stormMs: number): Promise<Books> {
+    const payments = new Payments(this.#site, this.#program, name);
+    await this.#storm.run(payments, { name, stormMs });
+    await checkAgreement(this.#site);
+    const books = await this.#storm.finish("inspection", async (job) => {
+      await this.#awaitVersion(job);
+      return await this.#read(job);
+    });
+    payments.judge(books);
+    this.answered += payments.answered;
+    return books;
+  }
+
+  /** Waits until the members use the newest version that all of them have. */
+  async #awaitVersion(job: Job): Promise<void> {
+    const { members, world } = this.#site;
+    const processes = [...members].map((member) => this.#program.processOf(member)!);
+    if (processes.some(({ run }) => run.config.clusterVersionMax !== undefined)) return;
+    const version = Math.min(...processes.map(({ release }) => release));
+    await job.until(`version ${version}`, () => {
+      return processes.every(({ machine }) => machine.version === version);
+    });
+    if (this.#program.version > 1) world.hit("the version of the machine is raised");
+  }
+
+  /** Returns the state, which must be equal on all members. */
+  async #read(job: Job): Promise<Books> {
+    const states: Books[] = [];
+    for (const member of this.#site.members) {
+      const query = () => this.#program.query(member, (books) => structuredClone(books), READ_MS);
+      states.push(await job.retry(`the state of ${member.name}`, query));
+    }
+    if (!states.every((state) => isDeepStrictEqual(state, states[0]))) {
+      this.#site.world.fail("equalStates", `The states differ:\n${this.#site.describe()}`);
+    }
+    return states[0]!;
+  }
+}
+
+const READ_MS = 3_000;
+
+async function restore(job: Job): Promise<void> {
+  const { site } = job;
+  const { bytes, revision } = await saveBackup(job);
+  for (const machine of site.members) await shutDown(job, machine);
+  const members = site.list;
+  for (const [at, machine] of [...site.members].entries()) {
+    machine.wipe(revision);
+    const backup = await loadBackupFrom(ReadableStream.from([bytes]), "backup");
+    const vfs = machine.drive.files;
+    await restoreBackup(backup, { directory: DATA, id: members[at]!.id, members, vfs });
+  }
+  site.store = site.found();
+  for (const machine of site.members) machine.start();
+  site.world.hit("a saved backup is restored");
+}

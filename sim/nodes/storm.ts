@@ -1,0 +1,167 @@
+/**
+ * The storm of a run: requests, faults, procedures and checks of progress at random times, and the calm
+ * after them in which everything must end.
+ *
+ * @module
+ */
+
+import type { PlanLimits, SeedReport } from "@raftkv/sim";
+import { checkMajority } from "./checks/majority.ts";
+import { causeFault, FAULTS } from "./faults.ts";
+import { type Job, Operator, type Procedure } from "./operator/operator.ts";
+import { describePlan, type Happening, type Plan } from "./plan.ts";
+import type { Site } from "./site/site.ts";
+import type { Dice } from "./world/dice.ts";
+import type { World } from "./world/world.ts";
+
+/** The mean time between two checks of progress in a storm. */
+const CHECK_MS = 8_000;
+
+/** The time after the last fault in which all procedures and requests must end. */
+const CALM_MS_MAX = 60_000;
+
+const JOBS_MAX = 4;
+
+/** Options of a run. */
+export interface RunOptions extends PlanLimits {
+  /** Takes every event as a line. */
+  readonly onLine?: (line: string) => void;
+}
+
+/** The clients of a storm. */
+export interface Load {
+  /** The requests that have not ended. */
+  readonly open: ReadonlySet<{ readonly what: string }>;
+  /** Sends one request. */
+  act(): Promise<void>;
+  /** Ends the requests that would go on for ever. */
+  endWatches(): void;
+}
+
+/** Returns the report of a run that has ended. */
+export function reportOf(
+  world: World,
+  { seed, plan, answered }: {
+    readonly seed: number;
+    readonly plan: Plan;
+    readonly answered: number;
+  },
+): SeedReport {
+  const { violation } = world;
+  return {
+    seed,
+    plan: describePlan(plan),
+    virtualMs: world.nowMs,
+    digest: world.digest,
+    marks: world.marks.counts,
+    answered,
+    violation,
+    lastEvents: violation === null ? [] : world.trace.lastLines,
+  };
+}
+
+/** The storms of one site, and their operator. */
+export class Storm {
+  readonly operator: Operator;
+  readonly #site: Site;
+  readonly #world: World;
+  readonly #procedures: readonly Procedure[];
+
+  constructor(site: Site, procedures: readonly Procedure[]) {
+    this.operator = new Operator(site);
+    this.#site = site;
+    this.#world = site.world;
+    this.#procedures = procedures;
+  }
+
+  /** Runs one storm, and resolves when all its requests and procedures have ended. */
+  async run(load: Load, storm: { name: string; stormMs: number }): Promise<void> {
+    await this.#rage(load, storm);
+    await this.#calmDown(load);
+  }
+
+  async #rage(
+    load: Load,
+    { name, stormMs }: { name: string; stormMs: number },
+  ): Promise<void> {
+    const operator = this.operator;
+    const { site } = operator;
+    const { world, plan } = site;
+    const endMs = world.nowMs + stormMs;
+    let isOver = false;
+    const repeat = (part: string, meanMs: number, task: (dice: Dice) => Promise<void>) => {
+      const dice = world.diceFor(`${name} ${part}`);
+      world.spawn(async () => {
+        for (;;) {
+          await world.sleep(dice.waitMs(meanMs));
+          if (isOver) return;
+          world.spawn(() => task(dice));
+        }
+      });
+    };
+    const isStormy = () => !site.isHeld && world.nowMs < endMs;
+    const faults = this.planned(FAULTS);
+    const procedures = this.planned(this.#procedures);
+    repeat("requests", plan.requestMs, () => load.act());
+    repeat("faults", plan.faultMs, async (dice) => {
+      if (isStormy()) await causeFault(site, { faults, dice });
+    });
+    repeat("checks", CHECK_MS, async (dice) => {
+      if (isStormy() && site.isSetUp) await checkMajority(operator, dice);
+    });
+    repeat("procedures", plan.procedureMs, async (dice) => {
+      const procedure = dice.pick(procedures);
+      if (procedure === undefined || !isStormy() || !site.isSetUp) return;
+      if (operator.jobs.size >= JOBS_MAX) return;
+      const before = site.store.configurations.committed;
+      await operator.carryOut(procedure.name, procedure.run);
+      const hasChanged = site.store.configurations.committed !== before;
+      if (hasChanged && isStormy()) await checkMajority(operator, dice);
+    });
+    await world.sleep(stormMs);
+    if (site.isSetUp) await checkMajority(operator, world.diceFor(`${name} last check`));
+    isOver = true;
+  }
+
+  /** Ends the faults, and waits for the procedures and the requests. */
+  async #calmDown(load: Load): Promise<void> {
+    const { site, jobs } = this.operator;
+    const { world } = site;
+    world.note("the storm is over");
+    load.endWatches();
+    const isCalm = () => {
+      // A fault that was drawn in the storm may strike a little later.
+      if (!site.isHeld) {
+        site.endFaults();
+        site.startEnabled();
+      }
+      return jobs.size === 0 && load.open.size === 0 && site.isSetUp;
+    };
+    if (await world.until(isCalm, CALM_MS_MAX)) return;
+    const [request] = load.open;
+    if (request === undefined || jobs.size > 0) this.#failForJobs();
+    else world.fail("deadline", `Without an end: ${request.what}`);
+  }
+
+  /** Carries out steps that must end in time, since no fault is left. */
+  async finish<T>(name: string, steps: (job: Job) => Promise<T>): Promise<T> {
+    let hasEnded = false;
+    this.#world.queue.after(CALM_MS_MAX, () => hasEnded || this.#failForJobs());
+    const result = await this.operator.carryOut(name, steps);
+    hasEnded = true;
+    return result;
+  }
+
+  #failForJobs(): void {
+    const waits = [...this.operator.jobs].map(({ name, waitsFor }) =>
+      `${name} waits for ${waitsFor}`
+    );
+    const lines = [`${CALM_MS_MAX} ms after the last fault:`, ...waits, this.#site.describe()];
+    this.#world.fail("procedure", lines.join("\n"));
+  }
+
+  /** Returns those of the happenings that the plan allows. */
+  planned<T extends Happening>(happenings: readonly T[]): readonly T[] {
+    return happenings.filter(({ name }) => this.#site.plan.faults.includes(name));
+  }
+}
