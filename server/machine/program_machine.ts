@@ -214,7 +214,8 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
 
   verifier(): StateRestorer {
     return machineSnapshotReader((snapshot) => {
-      this.#requireDeclared(snapshot.head.version);
+      // Its writer has checked it. The restorer refuses it for its version, which says what to do.
+      if (!this.versions.includes(snapshot.head.version)) return;
       try {
         this.#restore(snapshot);
       } catch (error) {

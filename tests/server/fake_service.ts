@@ -48,6 +48,7 @@ export class FakeService implements KvService {
   isStateLost = false;
   isShortOfRoom = false;
   readonly clusterVersion = 1;
+  readonly stateBytes = 0;
   readonly memory = { usedBytes: 0, historyBytes: 0, quotaBytes: 2 ** 30, level: "ok" } as const;
   readonly reports = new Map();
   /** The members in force. */

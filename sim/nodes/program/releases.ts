@@ -22,7 +22,9 @@ export const RELEASE_PROCEDURES: readonly ReleaseProcedure[] = [
     what: "the program gets its next release, node by node",
     share: 0.9,
     async run(job, program) {
-      if (program.release === RELEASE_MAX || !isAlone(job)) return;
+      const { machines, members } = job.site;
+      // A machine that joins with the old release would stop once the others have the new one.
+      if (program.release === RELEASE_MAX || !isAlone(job) || machines.size > members.size) return;
       await upgrade(job, program);
     },
   },
@@ -45,17 +47,15 @@ export const RELEASE_PROCEDURES: readonly ReleaseProcedure[] = [
 ];
 
 /** Installs the next release on every machine, and restarts each. */
-export async function upgrade(job: Job, program: BankProgram): Promise<void> {
+async function upgrade(job: Job, program: BankProgram): Promise<void> {
   const { site, dice } = job;
   const release = ++program.release;
   for (;;) {
+    await site.turn();
     const outdated = [...site.members].filter((each) =>
       (program.processOf(each)?.release ?? program.installed.get(each) ?? release) < release
     );
-    const isJoining = [...site.machines].some((each) =>
-      !site.members.has(each) && (program.installed.get(each) ?? release) < release
-    );
-    if (outdated.length === 0 && !isJoining) return;
+    if (outdated.length === 0) return;
     const machine = job.take("restart", outdated);
     if (machine === undefined) {
       job.waitsFor = "a member that no other procedure has";

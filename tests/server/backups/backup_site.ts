@@ -6,6 +6,7 @@ import { configurationOf, type LogIndex, type NodeId, type Term } from "@raftkv/
 import type { NodeEvent } from "@raftkv/server";
 import { listScheduled } from "@raftkv/server/backup-files";
 import type { DataNeeds } from "../../../server/backups/room.ts";
+import { usedBytesOf } from "@raftkv/core/internal";
 import { ScheduledBackups } from "../../../server/backups/schedule.ts";
 import type { Disk } from "../../../server/host/host.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
@@ -81,6 +82,7 @@ export class BackupSite extends TemporaryDirectory {
       keep: 3,
       service: { nodeId, clusterId, members: () => MEMBERS, capture: () => store.capture() },
       machine: store.machine,
+      sizeBytesMax: () => usedBytesOf(store.machine.memory),
       dataNeeds: () => this.dataNeeds,
       onEvent: (event) => this.events.push(event),
     });

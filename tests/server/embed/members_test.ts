@@ -72,7 +72,7 @@ slow.test("a member of a program's own machine heals after the others have resta
   await until("a majority with the healed member", async () => await third!.query(null) === 3);
   const stranger = await third!.node.fetch(new Request("http://node.test/cluster/members"));
   assertEquals(stranger.status, 401);
-  assertStringIncludes(await stranger.text(), "root token file");
+  assertStringIncludes(await stranger.text(), "neither a root token nor a secret");
 });
 
 Deno.test("empty nodes found no store beside a program that ran alone, which serves on", async () => {

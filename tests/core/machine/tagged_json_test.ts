@@ -1,0 +1,82 @@
+// The default snapshot of a program's state: what comes back equal, and what is refused.
+
+import { isDeepStrictEqual } from "node:util";
+import { assert, assertEquals, assertStrictEquals, assertThrows } from "@std/assert";
+import fc from "fast-check";
+import { readState, UnsavableValueError, writeState } from "@raftkv/core/internal";
+
+function copyOf<State>(state: State): State {
+  return readState(writeState(state, { isJsonOnly: false }).text) as State;
+}
+
+Deno.test("any state of the supported types comes back equal", () => {
+  const state = fc.anything({
+    key: fc.oneof(fc.constantFrom("$", "v", "__proto__", "1"), fc.string({ unit: "binary" })),
+    withBigInt: true,
+    withDate: true,
+    withMap: true,
+    withSet: true,
+    withNullPrototype: true,
+    withSparseArray: true,
+  });
+  const isKept = (value: unknown) => isDeepStrictEqual(copyOf(value), value);
+  fc.assert(fc.property(state, isKept), { seed: 1, numRuns: 500 });
+});
+
+Deno.test("values that JSON changes come back, and those that look like tags", () => {
+  const values = [
+    [-0, NaN, -Infinity, undefined, "\ud800", 2n ** 80n, Uint8Array.of(0, 255)],
+    [{ $: "hole" }, { $: "Map", v: [] }, JSON.parse('{"__proto__":{"a":1}}')],
+  ];
+  assert(isDeepStrictEqual(copyOf(values), values));
+  assertEquals(copyOf(new Date(NaN)).getTime(), NaN);
+});
+
+Deno.test("an object stays one object, also in a cycle, and collections keep their order", () => {
+  const job = { 2: new Date(0), id: "a", all: new Set<object>() };
+  const copy = copyOf({ queue: [job], owners: new Map([[job, job.all.add(job)], [{}, null]]) });
+  const [same] = copy.queue;
+  assertStrictEquals([...copy.owners.keys()][0], same);
+  assertStrictEquals(copy.owners.get(same!), same!.all);
+  assert(same!.all.has(same!));
+});
+
+Deno.test("the text of a state is fixed, and is plain JSON where that keeps it", () => {
+  const plain = { a: [1, "two", null, true], b: {} };
+  const text = JSON.stringify(plain);
+  assertEquals(writeState(plain, { isJsonOnly: false }), { text, isTagged: false });
+  const set = new Set([1n]);
+  assertEquals(
+    writeState([new Map([[new Date(5), set]]), set], { isJsonOnly: false }).text,
+    '[{"$":"Map","v":[[{"$":"Date","v":5},{"$":"Set","v":[{"$":"bigint","v":"1"}]}]]},' +
+      '{"$":"same","v":3}]',
+  );
+});
+
+class User {}
+class Index extends Map {}
+
+const UNSAVABLE: readonly (readonly [unknown, string])[] = [
+  [{ users: [1, new User()] }, "state.users[1] is an instance of User"],
+  [new Map([["a b", { "c d": () => 1 }]]), 'state.get("a b")["c d"] is a function'],
+  [new Map([[Symbol(), 1]]), "state.keys() is a symbol"],
+  [new Set([/a/]), "state[0] is an instance of RegExp"],
+  [new Index(), "state is an instance of Index"],
+  [{ [Symbol()]: 1 }, "state is an object with a symbol as a key"],
+  [Object.assign([1], { total: 1 }), "state is an array with properties"],
+  [Object.assign(new Map(), { total: 1 }), "state is a Map with properties"],
+];
+
+Deno.test("a value that would not come back equal is refused with its place", () => {
+  for (const [state, message] of UNSAVABLE) {
+    assertThrows(() => writeState(state, { isJsonOnly: false }), UnsavableValueError, message);
+  }
+});
+
+Deno.test("for an older release, only what JSON keeps is written", () => {
+  const shared = { $: 1 };
+  assertEquals(writeState([shared, shared], { isJsonOnly: true }).text, '[{"$":1},{"$":1}]');
+  for (const value of [new Map(), new Set(), new Date(), 1n, undefined, NaN]) {
+    assertThrows(() => writeState({ value }, { isJsonOnly: true }), UnsavableValueError, ".value");
+  }
+});

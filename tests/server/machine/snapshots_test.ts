@@ -1,0 +1,147 @@
+// The snapshots of a program's own machine: the default one, that of a clean stop, and their formats.
+
+import { assert, assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
+import { concatBytes } from "@raftkv/core/bytes";
+import { DecodeError } from "@raftkv/core/codec";
+import { encodeMachineEntry } from "@raftkv/core/internal";
+import type { Entry, LogIndex, Term } from "@raftkv/core/raft";
+import { defineStateMachine, RaftKV } from "@raftkv/embed";
+import { ProgramMachine } from "@raftkv/server/machine/internal";
+import { until } from "../../../tools/harness/until.ts";
+import { Places } from "./releases.ts";
+
+function entryOf(payload: Uint8Array): Entry {
+  return { index: 1 as LogIndex, term: 1 as Term, kind: "command", timeMs: 1, payload };
+}
+
+/** Returns a machine that keeps a value for each command, in place, and counts its calls of `apply`. */
+function collectorOf(valueOf: (command: number) => unknown, calls: number[] = []) {
+  return defineStateMachine({
+    initial: () => new Map<number, unknown>(),
+    apply(values, command: number) {
+      calls.push(command);
+      return { state: values.set(command, valueOf(command)), result: null };
+    },
+    query: (values) => values,
+  });
+}
+
+Deno.test("a clean stop keeps Map, Set, Date and bigint, and no command is applied again", async () => {
+  await using places = new Places();
+  const calls: number[] = [];
+  const valueOf = (command: number) => new Set([BigInt(command), new Date(command)]);
+  for (const command of [1, 2, 3]) {
+    await using group = await RaftKV.openMachine(collectorOf(valueOf, calls), places.alone());
+    await group.propose(command);
+    assertEquals(await group.query(), new Map(calls.map((each) => [each, valueOf(each)])));
+  }
+  assertEquals([calls, places.errors], [[1, 2, 3], []]);
+});
+
+Deno.test("a program that often stops keeps two snapshots and a short log", async () => {
+  await using places = new Places();
+  const machine = defineStateMachine({
+    initial: () => 0,
+    apply: (count, _: string) => ({ state: count + 1, result: count + 1 }),
+    query: (count) => count,
+  });
+  for (let count = 1; count <= 4; count++) {
+    await using group = await RaftKV.openMachine(machine, places.alone());
+    assertEquals(await group.propose("x".repeat(9_000_000)), count);
+  }
+  const snapshots = places.filesOf("snapshot");
+  await (await RaftKV.openMachine(machine, places.alone())).close();
+  assertEquals([snapshots.length, places.filesOf("snapshot")], [2, snapshots]);
+  assert(!places.filesOf("wal").some((name) => name.endsWith("-0000000000000001.log")));
+});
+
+class Seat {}
+
+Deno.test("a state that would not come back is reported at once, and keeps its log", async () => {
+  await using places = new Places();
+  const machine = collectorOf((command) => command === 2 ? new Seat() : command);
+  {
+    await using group = await RaftKV.openMachine(machine, places.alone());
+    await group.propose(1);
+    assertEquals(places.errors, []);
+    await group.propose(2);
+    await until("the report", () => places.errors.length > 0);
+    assertMatch(places.errors.join(), /state\.get\(2\) is an instance of Seat.* define snapshot/);
+  }
+  assertEquals(places.filesOf("snapshot"), []);
+  await using group = await RaftKV.openMachine(machine, places.alone());
+  assert((await group.query()).get(2) instanceof Seat);
+});
+
+Deno.test("a program without onEvent gets that report on the console", async () => {
+  const program = `
+    import { defineStateMachine, RaftKV } from "@raftkv/embed";
+    const apply = () => ({ state: { pattern: /a/ }, result: null });
+    await using group = await RaftKV.openMachine(
+      defineStateMachine({ initial: () => ({}), apply, query: () => null }),
+      { directory: Deno.args[0] },
+    );
+    await group.propose(1);
+  `;
+  await using places = new Places();
+  const config = new URL("../../../deno.json", import.meta.url).pathname;
+  const args = ["eval", "--quiet", "--config", config, program, places.root];
+  const { stderr } = await new Deno.Command(Deno.execPath(), { args }).output();
+  assertStringIncludes(new TextDecoder().decode(stderr), "state.pattern is an instance of RegExp");
+});
+
+Deno.test("a snapshot is of its moment, although apply changes the state in place", () => {
+  const defined = collectorOf(String);
+  const machine = defined.create();
+  machine.apply(entryOf(defined.encode(1)));
+  const slices = machine.snapshot();
+  machine.apply(entryOf(defined.encode(2)));
+  const restored = defined.create();
+  const restorer = restored.restorer();
+  for (const slice of slices) restorer.push(slice);
+  restorer.finish();
+  assertEquals([restored.revision, restored.state], [1, new Map([[1, "1"]])]);
+});
+
+/** Returns a machine on a node, whose state follows from the last command. */
+function machineOnNode(stateOf: (command: number) => unknown) {
+  const machine = new ProgramMachine({
+    versions: [1, 2],
+    initial: (): unknown => null,
+    apply: (_, command: number) => ({ state: stateOf(command), result: null }),
+    query: () => null,
+  });
+  machine.isReadByOlderReleases = true;
+  machine.apply(entryOf(new TextEncoder().encode("5")));
+  return machine;
+}
+
+const SET_VERSION = encodeMachineEntry({
+  kind: "set_version",
+  clusterVersion: 7,
+  version: 2,
+  storeId: "0123456789abcdef",
+});
+
+Deno.test("entries and snapshots have fixed bytes, those of older releases until all read more", () => {
+  const machine = machineOnNode((command) => [command]);
+  const hexOf = () => concatBytes([...machine.snapshot()]).toHex();
+  assertEquals(hexOf(), "0100000000000000" + "3b9584c3" + "5b355d");
+  machine.apply(entryOf(SET_VERSION));
+  assertEquals(SET_VERSION.toHex(), "f907020123456789abcdef");
+  assertEquals(hexOf(), "HEX2");
+  assertEquals(collectorOf(String).encode(5, { version: 2 }).toHex(), "f80235");
+});
+
+Deno.test("older members get no snapshot that they would misread, and a backup needs none of them", () => {
+  const machine = machineOnNode((command) => new Set([command]));
+  assertThrows(
+    () => [...machine.snapshot()],
+    DecodeError,
+    "state is a Set, and snapshots are JSON",
+  );
+  assertEquals(machine.whyUnsavable(), null);
+  assert(machine.backup().length > 0);
+  machine.apply(entryOf(SET_VERSION));
+  assertEquals([...machine.snapshot()], machine.backup());
+});

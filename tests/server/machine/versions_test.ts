@@ -1,0 +1,107 @@
+// The versions of a program's own machine, alone and in a cluster that is upgraded node by node.
+
+import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { ApiError } from "@raftkv/core/api";
+import type { LogIndex, Term } from "@raftkv/core/raft";
+import { MachineVersionError, RaftKV } from "@raftkv/embed";
+import { until } from "../../../tools/harness/until.ts";
+import { raftkv } from "../../cli/fake_surroundings.ts";
+import { slow } from "../../support/needs.ts";
+import { accountOf, Places, SECRET } from "./releases.ts";
+
+Deno.test("versions are positive integers without a gap", () => {
+  for (const versions of [[], [0, 1], [2, 1], [1, 3], [1.5], 2]) {
+    assertThrows(() => accountOf(versions as number[]), RangeError, "such as [1, 2]");
+  }
+});
+
+Deno.test("a command of an earlier version has no effect once a later one has begun", () => {
+  const defined = accountOf([1, 2]);
+  const machine = defined.create();
+  const at = { index: 1 as LogIndex, term: 1 as Term, timeMs: 1 };
+  const kinds = [1, 2, 1].map((version) =>
+    machine.apply({ ...at, kind: "command", payload: defined.encode(10, { version }) }).kind
+  );
+  assertEquals([kinds, machine.state], [["applied", "applied", "refused"], 79]);
+});
+
+Deno.test("old commands keep their version after a crash, and the first new one has the next", async () => {
+  await using places = new Places();
+  {
+    await using group = await RaftKV.openMachine(accountOf([1]), places.alone());
+    assertEquals(await group.propose(10), 1);
+  }
+  removeSnapshots(places);
+  await assertRejects(
+    () => RaftKV.openMachine(accountOf([2]), places.alone()),
+    MachineVersionError,
+    "Declare version 1 too",
+  );
+  {
+    await using group = await RaftKV.openMachine(accountOf([1, 2]), places.alone());
+    assertEquals([await group.propose(10), group.version, await group.query()], [2, 2, 79]);
+  }
+  await using group = await RaftKV.openMachine(accountOf([2]), places.alone());
+  assertEquals([await group.propose(10), await group.query()], [2, 68]);
+});
+
+Deno.test("a release without the version of the snapshot or the log does not start", async () => {
+  await using places = new Places();
+  {
+    await using group = await RaftKV.openMachine(accountOf([2]), places.alone());
+    assertEquals(await group.propose(10), 2);
+  }
+  const openOld = () => RaftKV.openMachine(accountOf([1]), places.alone());
+  const remedy = "Start a release that declares version 2";
+  await assertRejects(openOld, MachineVersionError, remedy);
+  removeSnapshots(places);
+  await assertRejects(openOld, MachineVersionError, remedy);
+  await using group = await RaftKV.openMachine(accountOf([2]), places.alone());
+  assertEquals(await group.query(), 89);
+});
+
+/** Leaves the directory as a crash would have. */
+function removeSnapshots(places: Places): void {
+  for (const name of places.filesOf("snapshot")) Deno.removeSync(`${places.root}/0/${name}`);
+}
+
+slow.test("a version begins with the last member, and a newcomer needs no dropped one", async () => {
+  await using places = new Places();
+  const open = async (at: number, versions: readonly number[]) =>
+    places.use(await RaftKV.openMachine(accountOf(versions), places.member(at)));
+  const groups = await Promise.all([0, 1, 2].map((at) => open(at, [1])));
+  const restart = async (at: number, versions: readonly number[]) => {
+    await groups[at]!.close();
+    return groups[at] = await open(at, versions);
+  };
+  for (const at of [0, 1]) assertEquals(await (await restart(at, [1, 2])).propose(1), 1);
+  const env = { RAFTKV_ENDPOINTS: places.urlOf(0), RAFTKV_TOKEN: SECRET };
+  const line = "version 1 of the state machine; version 2 waits for n3\n";
+  await until(line, async () => (await raftkv(["status"], { env })).stdout.includes(line));
+  await restart(2, [1, 2]);
+  await until("version 2", () => groups.every(({ version }) => version === 2));
+  assertEquals([await groups[0]!.propose(1), await groups[2]!.query()], [2, 96]);
+
+  for (const at of [0, 1, 2]) await (await restart(at, [2])).query();
+  const join = (at: number, versions: readonly number[]) =>
+    RaftKV.openMachine(accountOf(versions), {
+      ...places.listening(at),
+      settings: { join: places.urlOf(0) },
+    });
+  const outdated = places.use(await join(3, [1]));
+  await assertRejects(() => outdated.node.finished, MachineVersionError);
+  assertEquals(await places.use(await join(3, [2])).query(), 96);
+});
+
+slow.test("a new cluster without version 1 takes no command until all members have connected", async () => {
+  await using places = new Places();
+  const open = async (at: number) =>
+    places.use(await RaftKV.openMachine(accountOf([2]), places.member(at)));
+  const [first] = await Promise.all([0, 1].map(open));
+  await first!.query();
+  const propose = () => first!.propose(1, { timeoutMs: 500 });
+  const { code, outcome } = await assertRejects(propose, ApiError, "Not so: n3.");
+  assertEquals([code, outcome], ["members_outdated", "not_applied"]);
+  await open(2);
+  assertEquals(await first!.propose(1), 2);
+});
