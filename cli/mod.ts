@@ -18,4 +18,13 @@ export {
 
 // Only if it is the main module: importing it has no effect.
 if (import.meta.main) await import("./main.ts");
-export * from "./deprecated.ts";
+
+// Earlier names. Programs that use them keep working.
+export {
+  /** @deprecated Renamed to {@linkcode ExitStatus}. */
+  type ExitStatus as ChildEnd,
+} from "./commands/cluster/child.ts";
+export {
+  /** @deprecated Renamed to {@linkcode CliContext}. */
+  type CliContext as Surroundings,
+} from "./context.ts";

@@ -29,8 +29,18 @@ export {
 } from "./bulk/mod.ts";
 export type { ClusterMethods } from "./cluster.ts";
 export type { Collection, EntryStore } from "./collection/collection.ts";
-export * from "./txn/compare.ts";
-export * from "./kv.ts";
+export {
+  type Comparable,
+  type Compare,
+  type Countable,
+  type Relation,
+  revisionOf,
+  type Seen,
+  when,
+  whenCount,
+  whenEvery,
+} from "./txn/compare.ts";
+export type { Compacted, Deleted, Elected, Found, Kv, LeaseTime, ListPage } from "./kv.ts";
 export { type Kept, parseRaw, rawJson, RawValue } from "./http/raw_json.ts";
 export { connect } from "./kv_client.ts";
 export { KvError, type KvErrorCode, type KvErrorDetail } from "./kv_error.ts";
@@ -47,8 +57,14 @@ export type {
   TlsOptions,
   WriteCondition,
 } from "./options.ts";
-export * from "./txn/selection.ts";
-export * from "./collection/standard_schema.ts";
+export { type Selection, selectionFields, under } from "./txn/selection.ts";
+export {
+  SchemaError,
+  type StandardIssue,
+  type StandardResult,
+  type StandardSchema,
+  validated,
+} from "./collection/standard_schema.ts";
 export type {
   Operations,
   ResultsOf,
@@ -58,8 +74,35 @@ export type {
   TxnFields,
   TxnResult,
 } from "./txn/txn.ts";
-export * from "./txn/txn_operation.ts";
-export * from "./txn/value.ts";
+export {
+  type DeleteResult,
+  type Entry,
+  get,
+  increment,
+  type IncrementBounds,
+  incrementFields,
+  type IncrementResult,
+  incrementResultOf,
+  type Lifetime,
+  lifetimeFields,
+  put,
+  type PutResult,
+  range,
+  type RangeResult,
+  remove,
+  removeAll,
+  type StoredEntry,
+  type TxnOperation,
+  type Written,
+} from "./txn/txn_operation.ts";
+export {
+  bytesOf,
+  type JsonShape,
+  type Storable,
+  type Value,
+  type ValueFields,
+  valueFields,
+} from "./txn/value.ts";
 export type {
   BookmarkEvent,
   DeleteEvent,

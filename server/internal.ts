@@ -8,7 +8,24 @@
 import { loadGrpc } from "./etcd/protocol/load_grpc.ts";
 
 export { repeat, sleep } from "./host/clock.ts";
-export * from "./host/host.ts";
+export {
+  type ByteStream,
+  type Clock,
+  type Disk,
+  type FileReader,
+  type FileStatus,
+  type FileWriter,
+  type Host,
+  type IncomingConnection,
+  type MemoryLimits,
+  type Network,
+  type Port,
+  type PortAddress,
+  PortTakenError,
+  type ProcessUsage,
+  type Resources,
+  type Timer,
+} from "./host/host.ts";
 export { seededRandom } from "./host/random.ts";
 export { systemHost } from "./host/system_host.ts";
 export { decode as decodeProtobuf, encode as encodeProtobuf } from "./etcd/protocol/protobuf.ts";

@@ -5,7 +5,16 @@
  * @module
  */
 
-export * from "./errors.ts";
+export {
+  type CorruptLocation,
+  CorruptLogError,
+  DirectoryInUseError,
+  DirectoryUnusableError,
+  IdentityMismatchError,
+  LostLogError,
+  StoreFailedError,
+  UnsupportedFormatError,
+} from "./errors.ts";
 export { readFence, writeFence } from "./directory/fence_marker.ts";
 export { openIncarnation } from "./directory/incarnation.ts";
 export { readJoining, writeJoining } from "./directory/join_marker.ts";
@@ -15,5 +24,10 @@ export type { ReadProgress } from "./read_progress.ts";
 export { type Pause, pauseFor } from "./snapshot/snapshot_throttle.ts";
 export { clearUnusedLog } from "./recovery/discard_unused_log.ts";
 export { type Directory, type File, type Lock, NoSpaceError, type Vfs } from "./vfs/vfs.ts";
-export * from "./deprecated.ts";
 export { isOutOfFiles, makeDurably, syncDirectory } from "./vfs/deno_vfs.ts";
+
+// Earlier names. Programs that use them keep working.
+export {
+  /** @deprecated Renamed to {@linkcode CorruptLocation}. */
+  type CorruptLocation as DamagedPlace,
+} from "./errors.ts";

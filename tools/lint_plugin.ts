@@ -8,6 +8,7 @@ import { errorMessage } from "./lint/error_message.ts";
 import { filePath } from "./lint/file_path.ts";
 import { functionLength } from "./lint/function_length.ts";
 import { layering } from "./lint/layering.ts";
+import { listedExports } from "./lint/listed_exports.ts";
 import { noAmbient } from "./lint/no_ambient.ts";
 import { moduleComment } from "./lint/module_comment.ts";
 import { oneScheduler } from "./lint/one_scheduler.ts";
@@ -20,6 +21,7 @@ const plugin: Deno.lint.Plugin = {
     "file-path": filePath,
     "function-length": functionLength,
     layering,
+    "listed-exports": listedExports,
     "no-ambient": noAmbient,
     "module-comment": moduleComment,
     "one-scheduler": oneScheduler,

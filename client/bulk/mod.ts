@@ -7,5 +7,14 @@
 
 export { applyRollback, type RollbackResult } from "./apply_rollback.ts";
 export { deletePrefix, type PrefixDeleted } from "./delete_prefix.ts";
-export * from "./plan_rollback.ts";
+export {
+  type PastEntry,
+  planRollback,
+  type RollbackChange,
+  type RollbackOptions,
+  type RollbackPlan,
+  SKIP_REASONS,
+  type SkippedKey,
+  type SkipReason,
+} from "./plan_rollback.ts";
 export type { BulkOperation, BulkOptions, Send } from "./send.ts";

@@ -13,6 +13,27 @@
  */
 
 export { KvError } from "@raftkv/client";
-export type * from "./deno_kv.ts";
+export type {
+  AtomicCheck,
+  AtomicOperation,
+  DenoKv,
+  KvCommitError,
+  KvCommitResult,
+  KvCursorIterator,
+  KvEnqueueOptions,
+  KvEntry,
+  KvEntryMaybe,
+  KvFailedMessage,
+  KvKey,
+  KvKeyEntry,
+  KvKeyPart,
+  KvListenOptions,
+  KvListOptions,
+  KvListSelector,
+  KvMutation,
+  KvQueueStats,
+  KvReadOptions,
+  KvSetOptions,
+} from "./deno_kv.ts";
 export { KvU64 } from "./kv_u64.ts";
 export { openKv, type OpenKvOptions } from "./open_kv.ts";

@@ -4,16 +4,105 @@
  * @module
  */
 
-export * from "./failures.ts";
-export * from "./json.ts";
-export * from "./deprecated.ts";
-export * from "./operations.ts";
-export * from "./shape.ts";
-export * from "./operations/access.ts";
-export * from "./operations/cluster.ts";
-export * from "./operations/keys.ts";
-export * from "./operations/protocols.ts";
-export * from "./operations/store.ts";
-export * from "./database_name.ts";
-export * from "./memory.ts";
-export * from "./backups.ts";
+export {
+  ApiError,
+  CompactedFailure,
+  type FailureBody,
+  type FailureCode,
+  type FailureRow,
+  FAILURES,
+  type Outcome,
+} from "./failures.ts";
+export {
+  type AnswerHeader,
+  type AuthAnswer,
+  type AuthorJson,
+  type AuthSettings,
+  type ChangeJson,
+  type ChangesAnswer,
+  CLOCK_SKEW_MS_MAX,
+  type ClusterStatusAnswer,
+  type DeleteAnswer,
+  type DiffAnswer,
+  type EventJson,
+  type FolderAnswer,
+  type FolderJson,
+  type GetAnswer,
+  type HealthAnswer,
+  type HostJson,
+  type KeyJson,
+  type KeyValueJson,
+  type LastChangeAnswer,
+  type LeaderAnswer,
+  type ListAnswer,
+  type MemberJson,
+  type MembersAnswer,
+  type MembersBody,
+  type MemberUrlJson,
+  type MoveLeaderBody,
+  type NewMemberJson,
+  type NewTokenAnswer,
+  type NodeAnswer,
+  type NodeStatusJson,
+  type PutAnswer,
+  type PutBody,
+  type Role,
+  type RoleBody,
+  type RoleJson,
+  type SampleJson,
+  type SamplesAnswer,
+  type SearchAnswer,
+  type SessionAnswer,
+  type TakenSnapshotAnswer,
+  type TokenJson,
+} from "./json.ts";
+export {
+  headerName,
+  isSocketOperation,
+  KEY_IN_QUERY_PATH,
+  OPERATION_NAMES,
+  type OperationName,
+  OPERATIONS,
+  type OperationSpec,
+  type Shape,
+  SHAPES,
+  specOf,
+  type Subject,
+} from "./operations.ts";
+export {
+  type CellOf,
+  type FieldLocation,
+  type FieldsOf,
+  type Json,
+  type ObjectOf,
+  type ParsedShape,
+  parseShape,
+  type PathFieldsOf,
+  type PrimitiveTypes,
+  type RequestField,
+  requestFieldsOf,
+  type RequestOf,
+  type ResponseOf,
+  type ShapeField,
+  type TypeOf,
+} from "./shape.ts";
+export { ACCESS_OPERATIONS, ACCESS_SHAPES, type Right, RIGHTS } from "./operations/access.ts";
+export { CLUSTER_OPERATIONS, CLUSTER_SHAPES } from "./operations/cluster.ts";
+export { KEY_OPERATIONS, KEY_SHAPES } from "./operations/keys.ts";
+export { PROTOCOL_OPERATIONS, PROTOCOL_SHAPES } from "./operations/protocols.ts";
+export { STORE_OPERATIONS, STORE_SHAPES } from "./operations/store.ts";
+export { isDatabaseName } from "./database_name.ts";
+export { describeMemory, type MemoryJson } from "./memory.ts";
+export {
+  type BackupDirectoryJson,
+  type BackupsJson,
+  describeAge,
+  isBackupOverdue,
+  type OtherBackupsJson,
+} from "./backups.ts";
+
+// Earlier names. Programs that use them keep working.
+export {
+  /** @deprecated Renamed to {@linkcode ApiError}. */
+  ApiError as KvFailure,
+} from "./failures.ts";

@@ -5,12 +5,40 @@
  * @module
  */
 
-export * from "./key_path.ts";
-export * from "./keys.ts";
-export * from "./portable.ts";
-export type * from "./token.ts";
+export { databaseOf, endOfFolder, folderOfDatabase, pathOfTuple, tupleOfPath } from "./key_path.ts";
+export {
+  DEFAULT_DATABASE,
+  type DenoKey,
+  denoKeyOf,
+  HIDDEN_KEY_WARNING,
+  isHiddenFromPrograms,
+  parseKey,
+  printKey,
+  printParts,
+  storedKeyOf,
+} from "./keys.ts";
+export { asFormat15, withoutNodeForms } from "./portable.ts";
+export type {
+  ArrayStart,
+  BinaryType,
+  DEPTH_MAX,
+  ELEMENTS,
+  ERROR_NAMES,
+  ErrorName,
+  ErrorStart,
+  Leaf,
+  Primitive,
+  Start,
+  Token,
+} from "./token.ts";
 export { END, isPrimitive } from "./token.ts";
 export { type Readable, readableOfV8, STEP_BYTES, type Steps, writeJsonValue } from "./v8_json.ts";
-export * from "./v8_reader.ts";
-export * from "./v8_writer.ts";
-export * from "./values.ts";
+export { V8Reader } from "./v8_reader.ts";
+export { v8OfTokens, V8Writer } from "./v8_writer.ts";
+export {
+  isSerialized,
+  parseValue,
+  piecesOfValue,
+  type PrintOptions,
+  printValue,
+} from "./values.ts";

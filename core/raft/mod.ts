@@ -13,14 +13,79 @@ export {
   type Member,
   type PendingVoter,
 } from "./configuration.ts";
-export * from "./entry.ts";
-export * from "./ids.ts";
+export {
+  type CorruptEntry,
+  type Entry,
+  type EntryKind,
+  entrySizeBytes,
+  isCorrupt,
+  type ProposalId,
+  type StoredEntry,
+} from "./entry.ts";
+export {
+  type BatchId,
+  type brand,
+  type Branded,
+  INDEX_ZERO,
+  indexAfter,
+  indexBefore,
+  indexMax,
+  indexMin,
+  isUpToDate,
+  type LogIndex,
+  type LogPosition,
+  type NodeId,
+  POSITION_ZERO,
+  type ReadRound,
+  type Term,
+  TERM_ZERO,
+  termAfter,
+} from "./ids.ts";
 export type { Inspection } from "./inspection.ts";
-export * from "./instant.ts";
+export { type Instant, systemMsOf } from "./instant.ts";
 export type { ProposeResult, ReadOptions } from "./leader.ts";
-export * from "./member_name.ts";
+export { hasName, isSuccessorId, NAME_LENGTH_MAX, nameOf, successorId } from "./member_name.ts";
 export type { MembershipChange, MembershipRefusal, NewMember } from "./membership.ts";
-export * from "./message.ts";
+export {
+  type AdminRequest,
+  type AdminResult,
+  type AppendAccepted,
+  type AppendRejected,
+  type AppendRequest,
+  type Envelope,
+  type ForwardRequest,
+  type ForwardResponse,
+  type ForwardResult,
+  type HeartbeatRequest,
+  type HeartbeatResponse,
+  isReplicaMessage,
+  type Message,
+  type NodeStatus,
+  type OrderRequest,
+  type OrderResponse,
+  type PreVoteRequest,
+  type PreVoteResponse,
+  type ProposalFailure,
+  type ProtocolMessage,
+  type RaftMessage,
+  type ReadIndex,
+  type ReadIndexRequest,
+  type ReadIndexResponse,
+  type ReadProof,
+  type ReplicaMessage,
+  type Role,
+  type ServiceMessage,
+  type SnapshotRequest,
+  type SnapshotResponse,
+  type StateHash,
+  type StatusRequest,
+  type StatusResponse,
+  type TimeoutNow,
+  type TransferRefusal,
+  type VoteRequest,
+  type VoteResponse,
+  type WriteTimes,
+} from "./message.ts";
 export { RaftNode } from "./node.ts";
 export {
   ADAPTIVE_TIMING,
@@ -33,13 +98,68 @@ export {
 } from "./options.ts";
 export type { Ready, SnapshotTask } from "./outbox.ts";
 export type { SnapshotDemand } from "./snapshot_demand.ts";
-export * from "./persist.ts";
+export { type DurableState, type HardState, isStateLost, type PersistBatch } from "./persist.ts";
 export type { LogRepair } from "./repair.ts";
-export * from "./repair_message.ts";
+export type {
+  EntriesRequest,
+  EntriesResponse,
+  RepairSnapshotChunk,
+  SnapshotOffset,
+} from "./repair_message.ts";
 export type { ChangeResult } from "./membership_change.ts";
 export type { ReadState } from "./pending_reads.ts";
 export { namesOtherDirectories, provesLoss, RESTORED_INDEX_MIN, type Roster } from "./roster.ts";
-export * from "./snapshot.ts";
-export * from "./deprecated.ts";
-export type * from "./report_message.ts";
+export type { SnapshotChunk, SnapshotMeta, SnapshotPoint } from "./snapshot.ts";
+export type {
+  BackupReport,
+  BackupState,
+  HostReport,
+  MemberReport,
+  ReportRequest,
+  ReportResponse,
+} from "./report_message.ts";
 export { quorumValue } from "./quorum.ts";
+
+// Earlier names. Programs that use them keep working.
+export {
+  /** @deprecated Renamed to {@linkcode PendingVoter}. */
+  type PendingVoter as VoterCandidate,
+} from "./configuration.ts";
+export {
+  /** @deprecated Renamed to {@linkcode CorruptEntry}. */
+  type CorruptEntry as LostEntry,
+  /** @deprecated Renamed to {@linkcode isCorrupt}. */
+  isCorrupt as isLost,
+} from "./entry.ts";
+export {
+  /** @deprecated Renamed to {@linkcode BatchId}. */
+  type BatchId as Ticket,
+} from "./ids.ts";
+export {
+  /** @deprecated Renamed to {@linkcode AdminRequest}. */
+  type AdminRequest as Order,
+  /** @deprecated Renamed to {@linkcode AdminResult}. */
+  type AdminResult as OrderEnd,
+  /** @deprecated Renamed to {@linkcode ForwardResult}. */
+  type ForwardResult as ForwardEnd,
+} from "./message.ts";
+export {
+  /** @deprecated Renamed to {@linkcode DEFAULT_FLOW_CONTROL}. */
+  DEFAULT_FLOW_CONTROL as DEFAULT_WINDOWS,
+  /** @deprecated Renamed to {@linkcode FlowControlOptions}. */
+  type FlowControlOptions as RaftWindows,
+} from "./options.ts";
+export {
+  /** @deprecated Renamed to {@linkcode Ready}. */
+  type Ready as RaftOutbox,
+} from "./outbox.ts";
+export {
+  /** @deprecated Renamed to {@linkcode ReadState}. */
+  type ReadState as ReadGrant,
+} from "./pending_reads.ts";
+export {
+  /** @deprecated Renamed to {@linkcode RepairSnapshotChunk}. */
+  type RepairSnapshotChunk as SnapshotSupply,
+  /** @deprecated Renamed to {@linkcode SnapshotOffset}. */
+  type SnapshotOffset as SnapshotPart,
+} from "./repair_message.ts";

@@ -12,12 +12,32 @@
  * @module
  */
 
-export * from "./define_state_machine.ts";
+export {
+  type Applied,
+  type ApplyContext,
+  type DefinedStateMachine,
+  defineStateMachine,
+  type MachineResult,
+  type RunningMachine,
+  type StateMachineDefinition,
+} from "./define_state_machine.ts";
 export {
   CommandRefused,
   type MachineCallOptions,
   type MachineQueryOptions,
   type ReplicatedStateMachine,
 } from "./open_machine.ts";
-export * from "./raftkv.ts";
-export * from "./deprecated.ts";
+export {
+  type EmbeddedDenoKv,
+  type EmbeddedDenoKvOptions,
+  type EmbeddedKv,
+  type Opener,
+  type OpenOptions,
+  RaftKV,
+} from "./raftkv.ts";
+
+// Earlier names. Programs that use them keep working.
+export {
+  /** @deprecated Renamed to {@linkcode ReplicatedStateMachine}. */
+  type ReplicatedStateMachine as MachineGroup,
+} from "./open_machine.ts";

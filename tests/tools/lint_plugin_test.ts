@@ -263,3 +263,12 @@ Deno.test("the server yields only through its scheduler", () => {
   }
   assertEquals(count("server/a.ts", "clock.setTimer(waitMs, f); await sleep(clock, 100);"), 0);
 });
+
+Deno.test("listed-exports forbids `export *` in the packages", () => {
+  const count = (path: string, code: string) => complaints("listed-exports", { path, code }).length;
+  for (const code of ['export * from "./a.ts";', 'export type * from "./a.ts";']) {
+    const paths = ["mod.ts", "core/kv/mod.ts", "storage/testing.ts", "tests/a.ts"];
+    assertEquals(paths.map((path) => count(path, code)), [1, 1, 1, 0], code);
+  }
+  assertEquals(count("mod.ts", 'export { a } from "./a.ts";'), 0);
+});

@@ -17,4 +17,14 @@ export { etcdLeaseIdOf, type Int64, leaseAliasOf, leaseIdOf } from "./lease_id.t
 export { ETCD_LIMITS } from "./limits.ts";
 export type { EtcdReader, Steps } from "./pages.ts";
 export { readEtcdRange, unreadableReason } from "./range.ts";
-export * from "./txn.ts";
+export {
+  type EtcdCompare,
+  type EtcdOperation,
+  type EtcdPut,
+  type EtcdRange,
+  type EtcdTxn,
+  hasRange,
+  isReadOnly,
+  type NestedEtcdTxn,
+  type RevisionFilter,
+} from "./txn.ts";
