@@ -2,6 +2,18 @@
  * RaftKV: a strongly consistent, replicated key-value store. Open a node inside your program, or
  * talk to a cluster that runs elsewhere: the store has one interface.
  *
+ * | Name | Purpose |
+ * | --- | --- |
+ * | {@linkcode RaftKV} | opens a node in this process, with {@linkcode OpenOptions} |
+ * | {@linkcode connect} | connects to a cluster |
+ * | {@linkcode Kv} | the store that both return: keys, transactions, watches, leases and locks |
+ * | {@linkcode KvError} | a request that failed, with its `code` and `outcome` |
+ * | {@linkcode openKv} | connects to a cluster, with the interface of `Deno.Kv` |
+ * | {@linkcode defineStateMachine} | defines a state of your own for nodes to replicate |
+ *
+ * {@linkcode when}, {@linkcode put} and their like build transactions. The other names are mostly
+ * the types of arguments and results, and the classes of errors.
+ *
  * @example A store of its own, in memory
  * ```ts no-assert
  * import { RaftKV } from "@raftkv/raftkv";
@@ -34,6 +46,29 @@
  * @module
  */
 
+// Nodes inside your program.
+export {
+  ApiError,
+  type Applied,
+  type ApplyContext,
+  CommandRefused,
+  type DefinedStateMachine,
+  defineStateMachine,
+  type EmbeddedDenoKv,
+  type EmbeddedDenoKvOptions,
+  type EmbeddedKv,
+  type MachineCallOptions,
+  type MachineQueryOptions,
+  type MachineResult,
+  type Opener,
+  type OpenOptions,
+  RaftKV,
+  type ReplicatedStateMachine,
+  type RunningMachine,
+  type StateMachineDefinition,
+} from "@raftkv/embed";
+
+// The client, and the interface of the store.
 export {
   type AnswerHeader,
   type Auth,
@@ -77,9 +112,7 @@ export {
   type HealthAnswer,
   increment,
   type IncrementBounds,
-  incrementFields,
   type IncrementResult,
-  incrementResultOf,
   type Json,
   type JsonShape,
   type Kept,
@@ -94,7 +127,6 @@ export {
   type LeaseOptions,
   type LeaseTime,
   type Lifetime,
-  lifetimeFields,
   type ListAnswer,
   type ListOptions,
   type ListPage,
@@ -133,7 +165,6 @@ export {
   type ResetEvent,
   type ResponseOf,
   type ResultsOf,
-  revisionOf,
   type Right,
   type Role,
   type RoleBody,
@@ -147,9 +178,6 @@ export {
   type SearchAnswer,
   type Seen,
   type Selection,
-  selectionFields,
-  type SendTxn,
-  SKIP_REASONS,
   type SkippedKey,
   type SkipReason,
   type SocketLike,
@@ -165,14 +193,10 @@ export {
   type TokenOptions,
   type Txn,
   type TxnAnswer,
-  type TxnFields,
   type TxnOperation,
   type TxnResult,
   under,
-  validated,
   type Value,
-  type ValueFields,
-  valueFields,
   type WatchEvent,
   type WatchOptions,
   when,
@@ -181,6 +205,8 @@ export {
   type WriteCondition,
   type Written,
 } from "@raftkv/client";
+
+// The interface of Deno KV.
 export {
   type AtomicCheck,
   type AtomicOperation,
@@ -206,47 +232,65 @@ export {
   openKv,
   type OpenKvOptions,
 } from "@raftkv/denokv";
+
+// A running node, its events, and the errors that end it or prevent its start.
 export {
-  type Applied,
-  type ApplyContext,
-  CommandRefused,
-  type DefinedStateMachine,
-  defineStateMachine,
-  type EmbeddedDenoKv,
-  type EmbeddedDenoKvOptions,
-  type EmbeddedKv,
-  type MachineCallOptions,
-  type MachineGroup,
-  type MachineQueryOptions,
-  type MachineResult,
-  type Opener,
-  type OpenOptions,
-  RaftKV,
-  type ReplicatedStateMachine,
-  type RunningMachine,
-  type StateMachineDefinition,
-} from "@raftkv/embed";
-export {
-  type BackupConfig,
-  type brand,
-  type Branded,
-  type CertificateUse,
   ConfigError,
-  type ConfigFile,
-  type ConfigSources,
   CorruptLogError,
   DirectoryInUseError,
   DirectoryUnusableError,
   IdentityMismatchError,
+  InvariantViolation,
   JoinRefusedError,
-  type LeaderTime,
-  LISTENER_LIMITS,
-  type ListenerLimits,
-  loadNodeConfig,
   type LogIndex,
   type LogLevel,
   LogSetBackError,
   LostLogError,
+  type NodeEvent,
+  type NodeId,
+  type NodeIdentity,
+  NoSpaceError,
+  NotAMemberError,
+  PortTakenError,
+  type RunningNode,
+  RunsTwiceError,
+  StateDivergedError,
+  StorageFullError,
+  StoreFailedError,
+  type Term,
+  type TlsMode,
+  UnknownFormatError,
+  UnsupportedFormatError,
+} from "@raftkv/server";
+
+// Deprecated. Programs that use these names keep working.
+export {
+  incrementFields,
+  incrementResultOf,
+  lifetimeFields,
+  revisionOf,
+  selectionFields,
+  type SendTxn,
+  type TxnFields,
+  validated,
+  type ValueFields,
+  valueFields,
+} from "@raftkv/client";
+export type { brand } from "@raftkv/server";
+export {
+  /** @deprecated Renamed to {@linkcode ReplicatedStateMachine}. */
+  type MachineGroup,
+} from "@raftkv/embed";
+export {
+  type BackupConfig,
+  type Branded,
+  type CertificateUse,
+  type ConfigFile,
+  type ConfigSources,
+  type LeaderTime,
+  LISTENER_LIMITS,
+  type ListenerLimits,
+  loadNodeConfig,
   type MachineLimit,
   type MachineNode,
   type Member,
@@ -255,32 +299,21 @@ export {
   type NamedFile,
   NODE_SETTINGS,
   type NodeConfig,
-  type NodeEvent,
-  type NodeId,
-  type NodeIdentity,
-  NotAMemberError,
   parseClusterList,
   parseNodeId,
   parseNodeUrl,
-  PortTakenError,
   type RaftTiming,
   recoveredMembers,
-  type RunningNode,
-  RunsTwiceError,
   type SecurityConfig,
   type Setting,
+  SKIP_REASONS,
   startMachine,
   startNode,
   type StartOptions,
-  StateDivergedError,
   type StateMachine,
   type StateRestorer,
-  StoreFailedError,
-  type Term,
   type TimingConfig,
   type TlsConfig,
   type TlsFiles,
-  type TlsMode,
-  UnsupportedFormatError,
   variableOf,
-} from "@raftkv/server";
+} from "./deprecated.ts";

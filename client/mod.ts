@@ -34,7 +34,6 @@ export {
   type Compare,
   type Countable,
   type Relation,
-  revisionOf,
   type Seen,
   when,
   whenCount,
@@ -57,34 +56,22 @@ export type {
   TlsOptions,
   WriteCondition,
 } from "./options.ts";
-export { type Selection, selectionFields, under } from "./txn/selection.ts";
+export { type Selection, under } from "./txn/selection.ts";
 export {
   SchemaError,
   type StandardIssue,
   type StandardResult,
   type StandardSchema,
-  validated,
 } from "./collection/standard_schema.ts";
-export type {
-  Operations,
-  ResultsOf,
-  SendTxn,
-  Txn,
-  TxnAnswer,
-  TxnFields,
-  TxnResult,
-} from "./txn/txn.ts";
+export type { Operations, ResultsOf, Txn, TxnAnswer, TxnResult } from "./txn/txn.ts";
 export {
   type DeleteResult,
   type Entry,
   get,
   increment,
   type IncrementBounds,
-  incrementFields,
   type IncrementResult,
-  incrementResultOf,
   type Lifetime,
-  lifetimeFields,
   put,
   type PutResult,
   range,
@@ -95,14 +82,7 @@ export {
   type TxnOperation,
   type Written,
 } from "./txn/txn_operation.ts";
-export {
-  bytesOf,
-  type JsonShape,
-  type Storable,
-  type Value,
-  type ValueFields,
-  valueFields,
-} from "./txn/value.ts";
+export { bytesOf, type JsonShape, type Storable, type Value } from "./txn/value.ts";
 export type {
   BookmarkEvent,
   DeleteEvent,
@@ -157,3 +137,17 @@ export type {
   TakenSnapshotAnswer,
   TokenJson,
 } from "@raftkv/core/api";
+
+// Deprecated. Programs that use these names keep working.
+export {
+  incrementFields,
+  incrementResultOf,
+  lifetimeFields,
+  revisionOf,
+  selectionFields,
+  type SendTxn,
+  type TxnFields,
+  validated,
+  type ValueFields,
+  valueFields,
+} from "./deprecated.ts";

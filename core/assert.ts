@@ -8,7 +8,7 @@
 /** A violated invariant: an error in this code. A caller must not catch it to continue. */
 export class InvariantViolation extends Error {
   /** The name of the class. */
-  override readonly name = "InvariantViolation";
+  override readonly name: string = "InvariantViolation";
   /** The values that violate the rule, for a bug report. */
   readonly detail: unknown;
 

@@ -40,6 +40,8 @@ export { StateDivergedError } from "@raftkv/core/replica";
 export type { LeaderTime, StateMachine, StateRestorer } from "@raftkv/core/replica";
 export { type MachineLimit, type MachineNode, startMachine } from "./node/start_machine.ts";
 export { startNode, type StartOptions } from "./node/start_node.ts";
+export { InvariantViolation, StorageFullError } from "@raftkv/core";
+export { UnknownFormatError } from "@raftkv/core/codec";
 export { LogSetBackError } from "@raftkv/core/raft";
 export type { brand, Branded, LogIndex, Member, NodeId, RaftTiming, Term } from "@raftkv/core/raft";
 export {
@@ -49,6 +51,7 @@ export {
   IdentityMismatchError,
   LostLogError,
   type NodeIdentity,
+  NoSpaceError,
   StoreFailedError,
   UnsupportedFormatError,
 } from "@raftkv/storage";

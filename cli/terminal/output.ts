@@ -130,6 +130,7 @@ const DAMAGE: ReadonlySet<string> = new Set([
   "BackupDamagedError",
   "CorruptLogError",
   "DecodeError",
+  "UnknownFormatError",
   "UnsupportedFormatError",
 ]);
 

@@ -7,7 +7,7 @@
 /** The bytes do not match their format. */
 export class DecodeError extends Error {
   /** The class, for messages. */
-  override readonly name = "DecodeError";
+  override readonly name: string = "DecodeError";
   /** The fault, without its offset. */
   readonly reason: string;
   /** The offset of the fault in the decoded bytes. */
@@ -31,6 +31,8 @@ export interface NewerVersion {
 
 /** A snapshot is not damaged, but a later release or another state machine wrote it. */
 export class UnknownFormatError extends DecodeError {
+  /** Always `UnknownFormatError`. */
+  override readonly name = "UnknownFormatError";
   /** The version of a later release; null for another state machine. */
   readonly newer: NewerVersion | null;
 

@@ -64,6 +64,9 @@ export class CommitForgottenError extends StateDivergedError {
  * machine or the directory was replaced by an older copy, and the node may have lost its vote, too.
  */
 export class LogSetBackError extends InvariantViolation {
+  /** Always `LogSetBackError`. */
+  override readonly name = "LogSetBackError";
+
   /** Takes the last entry that this node has acknowledged, and the last one in its log. */
   constructor(detail: { readonly to: LogIndex; readonly last: LogIndex }) {
     super("the commit index stays inside the log", detail);

@@ -4,7 +4,11 @@
  * @module
  */
 
-/** Distinguishes {@linkcode Branded} types; it has no value. */
+/**
+ * Distinguishes {@linkcode Branded} types; it has no value.
+ *
+ * @deprecated Only {@linkcode Branded} needs it.
+ */
 export declare const brand: unique symbol;
 
 /** A `T` that is used only as a `Name`. */

@@ -1,6 +1,7 @@
 // Every name that a package of an earlier release exports is still exported, and a value is still one.
 // The names.txt of a release has the names that it added; none ever leaves it. A new name is a promise
-// too, so it must be listed in promised/unreleased/names.txt. Entry points named `./internal` promise nothing.
+// too, so it must be listed in promised/unreleased/names.txt. Entry points whose names end in
+// `/internal` promise nothing.
 
 import { assert, assertEquals, assertGreater } from "@std/assert";
 import { promisedBy, RELEASES } from "./release.ts";
@@ -49,11 +50,41 @@ Deno.test("no name is exported unless it is listed", async () => {
   );
 });
 
-let exportedOnce: ReturnType<typeof documentedNames> | undefined;
+Deno.test("deno doc shows the root's low-level names as deprecated, and only there", async () => {
+  const root = (await documentedSymbols(["@raftkv/raftkv"])).get("@raftkv/raftkv") ?? [];
+  const server = (await publicSymbols()).get("@raftkv/server") ?? [];
+  const deprecated = new Set(root.filter(isDeprecated).map(({ name }) => name));
+  const accidental = ["incrementFields", "variableOf", "recoveredMembers", "brand", "NodeConfig"];
+  assertEquals(accidental.filter((name) => !deprecated.has(name)), []);
+  assertEquals(["RaftKV", "connect", "ConfigError"].filter((name) => deprecated.has(name)), []);
+  assertEquals(server.filter(isDeprecated).filter(({ name }) => name !== "brand"), []);
+});
+
+/** An exported name, as `deno doc` describes it. */
+interface DocumentedSymbol {
+  readonly name: string;
+  readonly declarations: readonly {
+    readonly jsDoc?: { readonly tags?: readonly { readonly kind: string }[] };
+  }[];
+}
+
+function isDeprecated({ declarations }: DocumentedSymbol): boolean {
+  return declarations.some(({ jsDoc }) => jsDoc?.tags?.some(({ kind }) => kind === "deprecated"));
+}
+
+let publicOnce: ReturnType<typeof documentedSymbols> | undefined;
+
+/** Returns the symbols of each public entry point. */
+function publicSymbols(): ReturnType<typeof documentedSymbols> {
+  return publicOnce ??= documentedSymbols(publicEntryPoints());
+}
 
 /** Returns the names of each public entry point. */
-function exportedNames(): ReturnType<typeof documentedNames> {
-  return exportedOnce ??= documentedNames(publicEntryPoints());
+async function exportedNames(): Promise<ReadonlyMap<string, Set<string>>> {
+  const entries = [...await publicSymbols()];
+  return new Map(
+    entries.map(([specifier, symbols]) => [specifier, new Set(symbols.map(({ name }) => name))]),
+  );
 }
 
 /** The fields of a `deno.json` that say what it publishes. */
@@ -71,24 +102,22 @@ function publicEntryPoints(): readonly string[] {
     .filter(({ publish }) => publish !== false);
   return published.flatMap(({ name, exports }) =>
     (typeof exports === "string" ? ["."] : Object.keys(exports))
-      .filter((path) => path !== "./internal").map((path) => name + path.slice(1))
+      .filter((path) => !path.endsWith("/internal")).map((path) => name + path.slice(1))
   );
 }
 
-/** Returns the exported names that `deno doc` lists, types included. */
-async function documentedNames(
+/** Returns the exported symbols that `deno doc` lists, types included. */
+async function documentedSymbols(
   specifiers: readonly string[],
-): Promise<ReadonlyMap<string, Set<string>>> {
+): Promise<ReadonlyMap<string, readonly DocumentedSymbol[]>> {
   const urls = specifiers.map((specifier) => import.meta.resolve(specifier));
   const command = new Deno.Command(Deno.execPath(), { args: ["doc", "--json", ...new Set(urls)] });
   const { success, stdout, stderr } = await command.output();
   assert(success, new TextDecoder().decode(stderr));
-  const { nodes }: { nodes: Record<string, { symbols: readonly { readonly name: string }[] }> } =
-    JSON.parse(new TextDecoder().decode(stdout));
-  return new Map(urls.map((url, at) => [
-    specifiers[at] ?? "",
-    new Set(nodes[url]?.symbols.map(({ name }) => name)),
-  ]));
+  const { nodes }: { nodes: Record<string, { symbols: readonly DocumentedSymbol[] }> } = JSON.parse(
+    new TextDecoder().decode(stdout),
+  );
+  return new Map(urls.map((url, at) => [specifiers[at] ?? "", nodes[url]?.symbols ?? []]));
 }
 
 /**

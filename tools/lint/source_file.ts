@@ -48,7 +48,7 @@ export function sourceFileOf(filename: string): SourceFile {
 /** Whether the file is code that others read and run, not a test, a harness or a linked package. */
 export function isProduction(place: SourceFile): boolean {
   if (/^tools\/(?:harness|links)\//.test(place.path)) return false;
-  return place.member !== null || place.path === "mod.ts" || place.path.startsWith("tools/");
+  return place.member !== null || /^(?:mod\.ts$|deprecated\.ts$|tools\/)/.test(place.path);
 }
 
 function slashes(path: string): string {

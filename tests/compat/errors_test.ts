@@ -1,0 +1,48 @@
+// A program can catch each error by a class of the root, and finds that class by the error's name.
+
+import { assertEquals, assertInstanceOf, assertRejects } from "@std/assert";
+import * as root from "@raftkv/raftkv";
+
+/** The files that document the errors of opening, running and using a node. */
+const DOCUMENTING = [
+  "client/kv.ts",
+  "client/collection/collection.ts",
+  "client/denokv/deno_kv.ts",
+  "server/embed/open_machine.ts",
+  "server/embed/raftkv.ts",
+  "server/node/start_node.ts",
+  "storage/open_store.ts",
+];
+
+const EXPORTED: Readonly<Record<string, unknown>> = root;
+
+Deno.test("the root exports each error that a documented call throws", () => {
+  const thrown = DOCUMENTING.flatMap((path) => {
+    const text = Deno.readTextFileSync(new URL(`../../${path}`, import.meta.url));
+    return Array.from(text.matchAll(/@throws \{(\w+)\}/g), ([, name = ""]) => name);
+  });
+  assertEquals(thrown.filter((name) => !(name in EXPORTED || name in globalThis)), []);
+});
+
+Deno.test("each error of the root has the name of its class", () => {
+  const argumentsOf: Readonly<Record<string, readonly unknown[]>> = {
+    ApiError: ["timeout"],
+    IdentityMismatchError: [{ expected: {}, found: {} }],
+    SchemaError: ["key", []],
+    StateDivergedError: [{ heard: new Map() }],
+  };
+  for (const [name, value] of Object.entries(EXPORTED)) {
+    if (typeof value !== "function" || !(value.prototype instanceof Error)) continue;
+    assertEquals(Reflect.construct(value, argumentsOf[name] ?? [{}, {}]).name, name);
+  }
+});
+
+Deno.test("a command of a closed state machine fails with the root's ApiError", async () => {
+  const machine = await root.RaftKV.openMachine(root.defineStateMachine({
+    initial: () => 0,
+    apply: (sum, amount: number) => ({ state: sum + amount, result: null }),
+    query: (sum) => sum,
+  }));
+  await machine.close();
+  assertInstanceOf(await assertRejects(() => machine.propose(1)), root.ApiError);
+});
