@@ -15,7 +15,8 @@ import {
   usageOf,
 } from "../command.ts";
 import { UsageError } from "../failures.ts";
-import { closestCommand, closestString } from "./closest_string.ts";
+import { closestString } from "@raftkv/core/closest-string/internal";
+import { closestCommand } from "./closest_command.ts";
 
 /** Flags that every command understands. */
 export const COMMON_FLAGS: readonly Flag[] = [

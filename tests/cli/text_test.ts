@@ -11,7 +11,7 @@ import { parseDurationMs } from "../../cli/parse/units.ts";
 import { printable, printablePair, printableValue } from "../../cli/terminal/printable.ts";
 import { progressLine } from "../../cli/terminal/progress.ts";
 import { styleOf } from "../../cli/terminal/style.ts";
-import { closestString, levenshteinDistance } from "../../cli/parse/closest_string.ts";
+import { closestString, levenshteinDistance } from "../../core/closest_string.ts";
 import { tableLines, textTable } from "../../cli/terminal/table.ts";
 import { FakeSink } from "./fake_surroundings.ts";
 

@@ -1,32 +1,9 @@
 /**
- * Suggests a known word for a mistyped one.
+ * Suggests a known word for a mistyped one. It is an internal entry point of its own, since
+ * `internal.ts` would delay the start of every command.
  *
  * @module
  */
-
-/** Words that different tools use for the same command. */
-const SYNONYMS: readonly (readonly string[])[] = [
-  ["list", "ls", "keys", "scan"],
-  ["del", "delete", "remove", "rm", "revoke"],
-  ["snapshot", "save", "backup", "restore"],
-  ["put", "set", "add", "create", "new", "grant", "save"],
-  ["status", "endpoint", "info"],
-  ["show", "get", "info", "status", "inspect", "verify", "check", "timetolive"],
-  ["increment", "incr"],
-  ["rollback", "undo", "revert"],
-  ["token", "user"],
-  ["health", "ping"],
-  ["cluster", "start"],
-  ["keep-alive", "renew"],
-  ["enable", "on"],
-  ["disable", "off"],
-];
-
-/** Returns the known command that `word` is a synonym or a misspelling of. */
-export function closestCommand(word: string, known: readonly string[]): string | undefined {
-  const synonyms = SYNONYMS.filter((words) => words.includes(word)).flat();
-  return synonyms.find((each) => known.includes(each)) ?? closestString(word, known);
-}
 
 /** Returns the known word that is most similar to `word`, if any is similar enough. */
 export function closestString(word: string, known: readonly string[]): string | undefined {
