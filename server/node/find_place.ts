@@ -87,7 +87,7 @@ export async function findPlace(options: PlaceOptions, openPort: OpenPort | null
     if (openPort !== null && config.port !== 0) host.network.listen(config).close();
     return place;
   }
-  if (openPort === null) throw new TypeError("Cannot join a cluster without a port");
+  if (openPort === null) throw new TypeError("Cannot join a cluster without a port: Give --listen");
   if (!isHealing && members.length > 0) {
     const reason = "Its node joins a cluster, but --cluster begins a new one";
     throw new DirectoryUnusableError(directory, reason);
