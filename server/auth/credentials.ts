@@ -52,12 +52,12 @@ export class Credentials implements Disposable {
 
   /** @throws {ConfigError} if a file cannot be used */
   constructor(config: SecurityConfig, { clock, onEvent = () => {} }: CredentialsOptions) {
-    const { secret, secretFile, rootTokenFile, tls } = config;
+    const { secret, secretFile, rootToken = null, rootTokenFile, tls } = config;
     const read = this.#readers = {
       certificates: () => tls === undefined ? null : readServerCertificates(tls),
       secret: () =>
         secretFile !== undefined ? readSecrets(secretFile) : secret === null ? [] : [secret],
-      "root token": () => rootTokenFile === undefined ? null : readToken(rootTokenFile),
+      "root token": () => rootTokenFile === undefined ? rootToken : readToken(rootTokenFile),
     };
     this.tlsMode = tls?.mode ?? null;
     this.#content = {

@@ -34,6 +34,8 @@ export interface Setting<T> {
   readonly isSecret?: true;
   /** Whether the value is a list with commas, which may be an array of strings in the file. */
   readonly isList?: true;
+  /** Whether the value is `on` or `off`, which a program gives as a boolean. */
+  readonly isSwitch?: true;
   /** Parses the value. Returns null if it is invalid. */
   parse(text: string): T | null;
 }
@@ -83,6 +85,11 @@ export function oneOf<Name extends string>(
 ): Setting<Name> {
   const parse = (text: string) => names.find((each) => each === text) ?? null;
   return { name, meaning, expected: `one of ${names.join(", ")}`, parse };
+}
+
+/** Creates a setting that is `on` or `off`. */
+export function onOrOff(name: string, meaning: string): Setting<"on" | "off"> {
+  return { ...oneOf(name, { meaning, names: ["on", "off"] }), isSwitch: true };
 }
 
 /** Creates a setting for a whole number from `min` to `max`. */

@@ -5,6 +5,7 @@
  */
 
 import { ConfigError } from "./config_sources.ts";
+import { ROOT_TOKEN } from "./root_token.ts";
 
 export { explainTlsFailure } from "./tls_failure.ts";
 
@@ -62,9 +63,9 @@ export function readSecrets(file: NamedFile): readonly string[] {
  * @throws {ConfigError} if it is short, or no header could carry it
  */
 export function readToken(file: NamedFile): string {
-  const token = readText(file, "token").trim();
-  if (/^[!-~]{16,255}$/.test(token)) return token;
-  throw unexpected(file, "16 to 255 ASCII characters without spaces");
+  const token = ROOT_TOKEN.parse(readText(file, "token").trim());
+  if (token !== null) return token;
+  throw unexpected(file, ROOT_TOKEN.expected);
 }
 
 /**

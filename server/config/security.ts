@@ -41,6 +41,8 @@ export interface SecurityConfig {
   readonly secretFile?: NamedFile;
   /** The file of a token with all rights. A node that has one serves no request without a token. */
   readonly rootTokenFile?: NamedFile;
+  /** The root token itself, which an embedding program may give in place of the file. */
+  readonly rootToken?: string;
   /** The settings of TLS, if the node has a certificate. */
   readonly tls?: TlsConfig;
 }

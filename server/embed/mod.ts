@@ -12,6 +12,7 @@
  * @module
  */
 
+export { ApiError } from "@raftkv/core/api";
 export {
   type Applied,
   type ApplyContext,
@@ -27,12 +28,12 @@ export {
   type MachineQueryOptions,
   type ReplicatedStateMachine,
 } from "./open_machine.ts";
+export type { OpenOptions } from "./options.ts";
 export {
   type EmbeddedDenoKv,
   type EmbeddedDenoKvOptions,
   type EmbeddedKv,
   type Opener,
-  type OpenOptions,
   RaftKV,
 } from "./raftkv.ts";
 

@@ -4,52 +4,21 @@
  * @module
  */
 
-import {
-  loadNodeConfig,
-  MEMORY,
-  type NodeEvent,
-  type RunningNode,
-  startNode,
-  type StartOptions,
-} from "@raftkv/server";
+import { type NodeEvent, type RunningNode, startNode, type StartOptions } from "@raftkv/server";
 import { type Client, connect, type ConnectOptions, type Kv } from "@raftkv/client";
 import { checkDatabaseName } from "@raftkv/client/kv-connect";
 import { type DenoKv, openKv } from "@raftkv/denokv";
 import type { DefinedStateMachine } from "./define_state_machine.ts";
 import { openMachine, type ReplicatedStateMachine } from "./open_machine.ts";
+import type { OpenOptions } from "./options.ts";
+import { ownFetch } from "./own_fetch.ts";
+import { type NodeSetup, readOptions } from "./read_options.ts";
 import { useNode } from "./shared_nodes.ts";
 
-/** Options of {@linkcode Opener.open} and {@linkcode Opener.openMachine}. */
-export interface OpenOptions {
-  /** The data directory. If not given, the data is in memory and lost when the node is closed. */
-  readonly directory?: string;
-  /**
-   * The address to listen on, such as `127.0.0.1:8001`. If not given, a node without other members
-   * opens no port.
-   */
-  readonly listen?: string;
-  /** The URL of the node for others, if it differs from `listen`. */
-  readonly advertise?: string;
-  /** Its id; `n1` if not given. */
-  readonly id?: string;
-  /** The URLs of all members of a new cluster, by their ids, including this node. */
-  readonly members?: Readonly<Record<string, string>>;
-  /** The secret that all members share, of at least 16 characters. */
-  readonly secret?: string;
-  /** The token of this program's own requests, if the cluster requires one. */
-  readonly token?: string;
-  /** Further settings, by the flags of `raftkv serve`: `{ "heartbeat-ms": 50 }`. */
-  readonly settings?: Readonly<Record<string, string | number>>;
-  /**
-   * The time limit of a request in milliseconds; if not given, 10,000, or 5,000 for a state
-   * machine.
-   */
-  readonly timeoutMs?: number;
-  /** Called with the events of the node, such as elections and lost connections. */
-  readonly onEvent?: (event: NodeEvent) => void;
-}
-
-/** The key-value store of a node in this process. Closing it closes the node. */
+/**
+ * The key-value store of a node in this process. Closing it closes the node. If the node ends by
+ * itself, each request fails with the code `stopping` and the cause.
+ */
 export interface EmbeddedKv extends Kv {
   /** The node itself. */
   readonly node: RunningNode;
@@ -73,11 +42,19 @@ export interface Opener<Store = EmbeddedKv> {
    * Starts a node of the key-value store and resolves when it accepts requests. These wait if an
    * election is still in progress.
    *
+   * @throws {TypeError} if the options are not an object
    * @throws {ConfigError} if an option is wrong, or two contradict each other
    * @throws {PortTakenError} if another program uses the port
    * @throws {DirectoryInUseError} if another process or store uses the directory
    * @throws {IdentityMismatchError} if the directory belongs to another node
    * @throws {CorruptLogError} if the directory is damaged
+   * @throws {DirectoryUnusableError} if the directory cannot be made, read or written
+   * @throws {UnsupportedFormatError} if a later release wrote the directory
+   * @throws {StorageFullError} if the disk is too full to open the log
+   * @throws {NoSpaceError} if the disk is too full for another file of the directory
+   * @throws {JoinRefusedError} if the cluster refuses to add the node
+   * @throws {NotAMemberError} if the node no longer belongs to its cluster
+   * @throws {RunsTwiceError} if another process runs on a copy of the directory
    */
   open(options?: OpenOptions): Promise<Store>;
 
@@ -109,53 +86,55 @@ export interface Opener<Store = EmbeddedKv> {
  * ```ts
  * import { RaftKV } from "@raftkv/embed";
  *
- * await using kv = await RaftKV.open({ settings: { "heartbeat-ms": 50 } });
+ * await using kv = await RaftKV.open({ quotaBytes: "64MiB" });
  * await kv.put("name", "RaftKV");
  * ```
  */
 export const RaftKV: Opener<EmbeddedKv & Client> = {
   async open(options: OpenOptions = {}): Promise<EmbeddedKv & Client> {
-    return await withNode({ ...options, isShared: false }, connect);
+    return await withNode(readOptions(options), connect, { ...options, isShared: false });
   },
 
-  async openKv({ database = "default", ...options } = {}): Promise<EmbeddedDenoKv> {
+  async openKv(options: EmbeddedDenoKvOptions = {}): Promise<EmbeddedDenoKv> {
+    const setup = readOptions(options, ["database"]);
+    const { database = "default" } = options;
     checkDatabaseName(database);
-    return await withNode(
-      { ...options, isShared: true },
-      (connection) => openKv({ ...connection, database }),
-    );
+    const open = (connection: ConnectOptions) => openKv({ ...connection, database });
+    return await withNode(setup, open, { ...options, isShared: true });
   },
 
   async openMachine<State, Command, Result, Query, Answer>(
     defined: DefinedStateMachine<State, Command, Result, Query, Answer>,
     options: OpenOptions = {},
   ): Promise<ReplicatedStateMachine<Command, Result, Query, Answer>> {
-    const start = startOptionsOf(options);
-    return await openMachine(defined, configOf(options), {
-      ...start,
-      timeoutMs: options.timeoutMs,
-    });
+    const setup = readOptions(options);
+    const { timeoutMs, onEvent } = options;
+    return await startWith(
+      (start) => openMachine(defined, setup.config, { ...start, timeoutMs }),
+      { ...setup, onEvent },
+    );
   },
 };
 
 /** Opens a client that uses a node until it is closed. */
 async function withNode<Store extends object>(
-  options: OpenOptions & { readonly isShared: boolean },
+  setup: NodeSetup,
   open: (connection: ConnectOptions) => Store | Promise<Store>,
+  options: OpenOptions & { readonly isShared: boolean },
 ): Promise<Store & { readonly node: RunningNode }> {
-  const { timeoutMs } = options;
-  const config = configOf(options);
+  const { config, wording } = setup;
+  const { token = config.rootToken, timeoutMs } = options;
   const { node, release } = await useNode(config, {
-    start: (onEvent) => startNode(config, startOptionsOf({ ...options, onEvent })),
+    start: (onEvent) => startWith((start) => startNode(config, start), { ...setup, onEvent }),
     onEvent: options.onEvent,
     isShared: options.isShared,
   });
-  const fetch = (url: string, init: RequestInit) => node.fetch(new Request(url, init));
+  const fetch = ownFetch(node, wording);
   try {
     const client = await open({
       endpoints: [node.url],
       discover: false,
-      token: options.token,
+      token,
       fetch,
       fetchOnce: fetch,
       onClose: release,
@@ -168,21 +147,21 @@ async function withNode<Store extends object>(
   }
 }
 
-function startOptionsOf({ listen, members, onEvent }: OpenOptions): StartOptions {
-  const isAlone = listen === undefined && members === undefined;
-  return { opensPort: !isAlone, ...onEvent === undefined ? {} : { onEvent } };
-}
-
-function configOf({ directory = MEMORY, listen, advertise, id, members, ...rest }: OpenOptions) {
-  const { secret, settings = {} } = rest;
-  const cluster = members === undefined
-    ? undefined
-    : Object.entries(members).map(([member, url]) => `${member}=${url}`).join(",");
-  const others = Object.entries(settings).map(([name, value]) => [name, `${value}`]);
-  return loadNodeConfig({
-    flags: { ...Object.fromEntries(others), data: directory, listen, advertise, id, cluster },
-    // There is no flag for the secret.
-    env: { RAFTKV_SECRET: secret },
-    file: null,
-  });
+/** Starts a node whose errors and events name the options of the program. */
+async function startWith<Started>(
+  start: (options: StartOptions) => Promise<Started>,
+  { opensPort, wording, onEvent }: NodeSetup & {
+    readonly onEvent: ((event: NodeEvent) => void) | undefined;
+  },
+): Promise<Started> {
+  const report = (event: NodeEvent) => {
+    // Even without a listener: this also rewords the error with which `finished` rejects.
+    const reworded = wording.ofEvent(event);
+    onEvent?.(reworded);
+  };
+  try {
+    return await start({ opensPort, onEvent: report });
+  } catch (error) {
+    throw wording.ofError(error);
+  }
 }

@@ -1,6 +1,7 @@
 /**
  * Programs that were written for an earlier release: with the packages of today, and with their own
- * client at a node of today. All of them are that release's examples and tests, as they were.
+ * client at a node of today. All of them are that release's examples and tests, as they were,
+ * but for the words of one message.
  *
  * @module
  */
@@ -47,6 +48,7 @@ export function testProgramsOf(release: string): void {
         const tests = release === THIRD_RELEASE
           ? ["tests/client/contract/transports_test.ts", "tests/server/embed"]
           : ["tests/client/contract/doors_test.ts", "tests/embed"];
+        await expectOptionNames(`${directory}/${tests[1]}/raftkv_test.ts`);
         const output = await deno(directory, ["test", ...flags, "--no-check", "-A", ...tests]);
         assertMatch(output, /\| \d{2,} passed/);
       }),
@@ -62,6 +64,12 @@ export function testProgramsOf(release: string): void {
         assert(Number(await deno(directory, args)) > 10);
       }),
   );
+}
+
+/** The text of a message is no promise: an error of `RaftKV.open` names the option, not its flag. */
+async function expectOptionNames(path: string): Promise<void> {
+  const text = await Deno.readTextFile(path);
+  await Deno.writeTextFile(path, text.replace('ConfigError, "--id"', 'ConfigError, "id: "'));
 }
 
 async function deno(cwd: string, args: readonly string[]): Promise<string> {

@@ -47,7 +47,7 @@ class Places extends AsyncDisposableStack {
     for (const event of events()) {
       assertStringIncludes(
         "error" in event ? String(event.error) : JSON.stringify(event),
-        "--join",
+        "`join`",
       );
     }
   }
@@ -87,13 +87,22 @@ Deno.test("empty nodes found no store beside a program that ran alone, which ser
   assertEquals((await first.get("name"))?.value, "kept");
 });
 
+Deno.test("the error of a node that ends names options, also without a listener", async () => {
+  await using places = new Places();
+  await places.runAlone();
+  places.use(await RaftKV.open(places.optionsOf(0)));
+  const { onEvent: _, ...options } = places.optionsOf(1);
+  const empty = places.use(await RaftKV.open({ ...options, settings: PATIENT }));
+  await assertRejects(() => empty.node.finished, Error, "`join` in place of `id` and `members`");
+});
+
 Deno.test("empty nodes that heal are refused beside a program that ran alone", async () => {
   await using places = new Places();
   await places.runAlone();
   const first = places.use(await RaftKV.open(places.optionsOf(0)));
   for (const at of [1, 2]) {
     const options = { ...places.optionsOf(at), settings: { heal: "on" } };
-    await assertRejects(() => RaftKV.open(options), JoinRefusedError, "--join");
+    await assertRejects(() => RaftKV.open(options), JoinRefusedError, "`join`");
   }
   assertEquals((await first.get("name"))?.value, "kept");
 });

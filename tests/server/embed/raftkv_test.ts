@@ -53,7 +53,7 @@ Deno.test("three nodes in one process are a cluster, which outlives the one that
 });
 
 Deno.test("options that make no sense are refused by their names", async () => {
-  await assertRejects(() => RaftKV.open({ id: "not an id" }), ConfigError, "--id");
+  await assertRejects(() => RaftKV.open({ id: "not an id" }), ConfigError, "id: Expected");
   await assertRejects(() => RaftKV.open({ listen: "0.0.0.0:0" }), ConfigError, "secret");
 });
 

@@ -1,0 +1,136 @@
+/**
+ * The options of an embedded node. Each setting of `NODE_SETTINGS` has one; a test compares the two.
+ *
+ * @module
+ */
+
+import type { LogLevel, NodeEvent, TlsMode } from "@raftkv/server";
+
+/**
+ * Options of {@linkcode Opener.open}, {@linkcode Opener.openKv} and {@linkcode Opener.openMachine}.
+ * The node reads no environment variable. It ignores an unknown option, with a warning on the console.
+ */
+export interface OpenOptions {
+  /** The data directory. If not given, the data is in memory and lost when the node is closed. */
+  readonly directory?: string;
+  /**
+   * The address to listen on, such as `127.0.0.1:8001`. If not given, a node without `members` opens
+   * no port.
+   */
+  readonly listen?: string;
+  /** The URL of the node for others, if it differs from `listen`. */
+  readonly advertise?: string;
+  /** The id of the node; `n1` if not given. A node that joins gets its id from the cluster. */
+  readonly id?: string;
+
+  /**
+   * The URLs of all members of a new cluster, by their ids, including this node. To add a node to a
+   * store that has data, use `join`.
+   */
+  readonly members?: Readonly<Record<string, string>>;
+  /** URLs of members of a running cluster. A node with an empty directory asks them to add it. */
+  readonly join?: readonly string[];
+  /** With `join`: the id of the member whose place the node takes. */
+  readonly replaces?: string;
+  /** Whether a member that has lost its directory rejoins its cluster; false if not given. */
+  readonly heal?: boolean;
+
+  /**
+   * The secret that all members share, of at least 16 characters. A node that other machines can
+   * reach needs it.
+   */
+  readonly secret?: string;
+  /** The path of a file with the secret, in place of `secret`. The node follows its changes. */
+  readonly secretFile?: string;
+  /**
+   * A token with all rights, of 16 to 255 ASCII characters. A node that has one serves no request
+   * without a token. The node refuses `undefined`, which an unset variable would give.
+   */
+  readonly rootToken?: string;
+  /**
+   * The path of a file with the root token, in place of `rootToken`. The node follows its changes.
+   * The program then needs a `token` of its own.
+   */
+  readonly rootTokenFile?: string;
+  /** The token of this program's own requests; `rootToken` if not given. */
+  readonly token?: string;
+
+  /** The path of the node's certificate, in PEM. It turns TLS on. The node follows its changes. */
+  readonly tlsCert?: string;
+  /** The path of the certificate's private key, in PEM. */
+  readonly tlsKey?: string;
+  /** The path of the CA certificates with which the node verifies peers and clients. */
+  readonly tlsCa?: string;
+  /**
+   * The connections that a node with a certificate serves. `required` (if not given): those with
+   * TLS. `mutual`: those with a client certificate. `optional`: also those without TLS.
+   */
+  readonly tlsMode?: TlsMode;
+  /** Origins of web pages that may use the node, such as `https://app.example.com`; `*` for all. */
+  readonly corsOrigin?: readonly string[];
+
+  /** The interval of the leader's heartbeats in milliseconds; 100 if not given. */
+  readonly heartbeatMs?: number;
+  /**
+   * The shortest time without a leader before an election, in milliseconds; 1,000 if not given. It
+   * must be at least three heartbeats. If either timeout is given, a follower always waits for it.
+   */
+  readonly electionTimeoutMsMin?: number;
+  /** The longest time without a leader before an election, in milliseconds; 2,000 if not given. */
+  readonly electionTimeoutMsMax?: number;
+  /** The largest drift of clocks within an election timeout, in milliseconds. It turns lease reads on. */
+  readonly leaseDriftMs?: number;
+
+  /** The directory of scheduled backups, outside `directory`. If not given, the node writes none. */
+  readonly backupDir?: string;
+  /** The time between two backups in milliseconds, from a second to 30 days; an hour if not given. */
+  readonly backupIntervalMs?: number;
+  /** The number of backups to keep; 24 if not given. */
+  readonly backupKeep?: number;
+
+  /** The memory that the node may use, in bytes or as `"2GiB"`; that of its cgroup or machine if not given. */
+  readonly memoryBytes?: number | `${number}${"KiB" | "MiB" | "GiB" | "TiB"}`;
+  /** The size at which the store refuses to grow, in bytes or as `"64MiB"`; derived from memory if not given. */
+  readonly quotaBytes?: number | `${number}${"KiB" | "MiB" | "GiB" | "TiB"}`;
+  /** The age at which the leader compacts history, in milliseconds; an hour if not given. */
+  readonly historyMsMax?: number;
+  /** The number of revisions that the history keeps; 100,000 if not given. */
+  readonly historyRevisionsMax?: number;
+  /** The memory that the history may take, in bytes or as `"64MiB"`; 256 MiB if not given. */
+  readonly historyBytesMax?: number | `${number}${"KiB" | "MiB" | "GiB" | "TiB"}`;
+  /** The bytes of log after which the node writes a snapshot; 64 MiB if not given. */
+  readonly snapshotLogBytesMin?: number;
+  /** The newest cluster version that the node agrees to; that of its release if not given. */
+  readonly clusterVersionMax?: number;
+
+  /** The most connections at a time; 10,000 if not given. */
+  readonly connectionsMax?: number;
+  /** The most bytes of request line and headers; 65,536 if not given. */
+  readonly headerBytesMax?: number;
+  /** The time limit for a TLS handshake, and for a request's headers, in milliseconds; 10,000 if not given. */
+  readonly headersMsMax?: number;
+  /** The time limit for receiving a request, in milliseconds; 60,000 if not given. */
+  readonly requestMsMax?: number;
+  /** The time limit for sending a response or a part of a stream, in milliseconds; 60,000 if not given. */
+  readonly answerMsMax?: number;
+  /** The time until the node closes an idle connection, in milliseconds; 60,000 if not given. */
+  readonly idleMsMax?: number;
+  /** The time that a stopping node waits for requests, in milliseconds; 5,000 if not given. */
+  readonly closeMsMax?: number;
+
+  /**
+   * The time limit of this program's own requests in milliseconds; if not given, 10,000, or 5,000 for
+   * a state machine.
+   */
+  readonly timeoutMs?: number;
+  /** Called with the events of the node, such as elections and lost connections. */
+  readonly onEvent?: (event: NodeEvent) => void;
+  /** With `debug`, `onEvent` also receives an event for each request; `info` if not given. */
+  readonly logLevel?: LogLevel;
+  /**
+   * Settings as a configuration file has them, `{ heartbeatMs: 50 }`, or by their flags,
+   * `{ "heartbeat-ms": 50 }`. The compiler does not check their names. A setting that is also given
+   * as an option must have the same value.
+   */
+  readonly settings?: Readonly<Record<string, string | number | boolean | readonly string[]>>;
+}

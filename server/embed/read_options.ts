@@ -1,0 +1,161 @@
+/**
+ * Turns the options of a program into the configuration of a node, by the table of settings.
+ *
+ * @module
+ */
+
+import { isDeepStrictEqual } from "node:util";
+import {
+  ConfigError,
+  loadNodeConfig,
+  MEMORY,
+  type NodeConfig,
+  type Setting,
+  variableOf,
+} from "@raftkv/server";
+import { ROOT_TOKEN } from "@raftkv/server/config/internal";
+import { inSettings, optionOf, SETTINGS, spellingsOf, warnOfUnknownNames } from "./option_names.ts";
+import type { OpenOptions } from "./options.ts";
+import { Wording } from "./wording.ts";
+
+/** The node that a program asks for. */
+export interface NodeSetup {
+  readonly config: NodeConfig;
+  readonly opensPort: boolean;
+  /** Puts the node's messages into the words of the program. */
+  readonly wording: Wording;
+}
+
+/** The value of a setting. */
+interface Given {
+  /** Its name in the program: `heal` or `settings.heal`. */
+  readonly source: string;
+  /** Its text, as a flag would have it. */
+  readonly text: string;
+}
+
+/** The given settings, by the names of their flags. */
+type GivenSettings = ReadonlyMap<string, Given>;
+
+/**
+ * Checks the options, and warns of those that it does not know.
+ *
+ * @param further The options that only this call has.
+ * @throws {TypeError} if the options are not an object
+ * @throws {ConfigError} if a value is invalid, or two contradict each other
+ */
+export function readOptions(options: OpenOptions, further: readonly string[] = []): NodeSetup {
+  if (!isRecord(options)) {
+    throw new TypeError(`Expected options, such as { directory: "./data" }: ${shown(options)}`);
+  }
+  if (options.settings !== undefined && !isRecord(options.settings)) {
+    throw new ConfigError("settings", "Expected an object with settings by their names");
+  }
+  warnOfUnknownNames(options, further);
+  const given = new Map<string, Given>();
+  for (const setting of SETTINGS) {
+    const found = readSetting(options, setting);
+    if (found !== null) given.set(setting.name, found);
+  }
+  checkProtections(options, given);
+  const wording = new Wording(new Map(given.entries().map(([name, { source }]) => [name, source])));
+  try {
+    const opensPort = given.has("listen") || given.has("cluster");
+    return { config: configOf(given), opensPort, wording };
+  } catch (error) {
+    throw wording.ofError(error);
+  }
+}
+
+function configOf(given: GivenSettings): NodeConfig {
+  const flags: Record<string, string> = { data: MEMORY };
+  for (const [name, { text }] of given) flags[name] = text;
+  // There is no flag for the secret.
+  const env = { [variableOf("secret")]: flags.secret };
+  const config = loadNodeConfig({ flags, env, file: null });
+  const rootToken = given.get(ROOT_TOKEN.name);
+  if (rootToken === undefined) return config;
+  if (config.rootTokenFile !== undefined) {
+    throw new ConfigError(config.rootTokenFile.source, "--root-token also sets a root token");
+  }
+  return { ...config, rootToken: rootToken.text };
+}
+
+/** Returns each place at which the program names a setting, and the value there. */
+function placesOf(options: OpenOptions, setting: Setting<unknown>): [string, unknown][] {
+  const { settings = {} } = options;
+  const option = optionOf(setting);
+  const places = spellingsOf(setting).filter((name) => Object.hasOwn(settings, name))
+    .map((name): [string, unknown] => [inSettings(name), settings[name]]);
+  return option in options ? [[option, Reflect.get(options, option)], ...places] : places;
+}
+
+/** Returns the value of a setting; null if it is not given. */
+function readSetting(options: OpenOptions, setting: Setting<unknown>): Given | null {
+  let first: Given | null = null;
+  for (const [source, value] of placesOf(options, setting)) {
+    if (value === undefined || isNoOrigin(value, setting)) continue;
+    const text = textOf(value, setting);
+    if (text === null || setting.parse(text) === null) {
+      const found = setting.isSecret === true ? "" : `: ${shown(value)}`;
+      throw new ConfigError(source, `Expected ${expectedOf(setting)}${found}`);
+    }
+    first ??= { source, text };
+    if (!isDeepStrictEqual(setting.parse(text), setting.parse(first.text))) {
+      throw new ConfigError(source, `\`${first.source}\` sets another value: Give only one`);
+    }
+  }
+  return first;
+}
+
+/** Whether a list allows no origin. An empty `join` is an error: the node would found a store of its own. */
+function isNoOrigin(value: unknown, { name }: Setting<unknown>): boolean {
+  return name === "cors-origin" && Array.isArray(value) && value.length === 0;
+}
+
+/** Returns a value as a flag would have it; null if the setting takes no value of its type. */
+function textOf(value: unknown, { name, isList, isSwitch }: Setting<unknown>): string | null {
+  if (typeof value === "string" || typeof value === "number") return `${value}`;
+  if (isSwitch === true && typeof value === "boolean") return value ? "on" : "off";
+  if (isList === true && Array.isArray(value)) return value.join(",");
+  if (name !== "cluster" || !isRecord(value)) return null;
+  return Object.entries(value).map(([id, url]) => `${id}=${url}`).join(",");
+}
+
+function expectedOf({ name, expected, isSwitch }: Setting<unknown>): string {
+  return isSwitch === true ? "true or false" : EXPECTED_LISTS[name] ?? expected;
+}
+
+/** The formats of the settings that are lists with commas on the command line. */
+const EXPECTED_LISTS: Readonly<Record<string, string>> = {
+  cluster: 'distinct reachable URLs by valid ids, as in { n1: "http://10.0.0.1:8001" }',
+  join: 'one or more reachable URLs, as in ["http://10.0.0.1:8001"]',
+  "cors-origin": 'origins, as in ["https://app.example.com"]',
+};
+
+/** The settings that turn a protection on. Those of one group can stand in for each other. */
+const PROTECTIONS: readonly (readonly string[])[] = [
+  ["root-token", "root-token-file"],
+  ["tls-cert"],
+];
+
+/** Refuses a protection that is named but undefined: an unset variable would leave the store open. */
+function checkProtections(options: OpenOptions, given: GivenSettings): void {
+  for (const names of PROTECTIONS) {
+    if (names.some((name) => given.has(name))) continue;
+    const settings = SETTINGS.filter(({ name }) => names.includes(name));
+    const [place] = settings.flatMap((setting) => placesOf(options, setting));
+    if (place === undefined) continue;
+    const reason = "It is undefined: Give a value, or leave the option out to run without it";
+    throw new ConfigError(place[0], reason);
+  }
+}
+
+function isRecord(value: unknown): value is object {
+  return typeof value === "object" && value !== null && !(Symbol.iterator in value) &&
+    !(value instanceof URL);
+}
+
+function shown(value: unknown): string {
+  return Deno.inspect(value, { breakLength: Infinity });
+}

@@ -1,0 +1,70 @@
+/**
+ * A node words its messages for `raftkv serve`, and names settings by their flags. Every message that
+ * reaches an embedding program passes through here, and then names the program's options.
+ *
+ * @module
+ */
+
+import type { NodeEvent } from "@raftkv/server";
+import { optionOf, SETTINGS } from "./option_names.ts";
+
+/** The fields of errors and events that hold a message, or the source of a setting. */
+const TEXT_FIELDS = ["message", "source", "reason", "problem"];
+
+/** Replaces the flags in messages by the names of options. */
+export class Wording {
+  /** The name of each setting in the program, by its flag. */
+  readonly #names: ReadonlyMap<string, string>;
+
+  /** @param written The names under which the program has given settings, by their flags. */
+  constructor(written: ReadonlyMap<string, string>) {
+    const options = SETTINGS.map((setting) => [setting.name, optionOf(setting)] as const);
+    this.#names = new Map([...options, ...written]);
+  }
+
+  /** Rewords a message. It keeps quoted values, and the flags of other commands than `serve`. */
+  ofText(text: string): string {
+    return text
+      .replace(/\bRAFTKV_SECRET\b(?!")/, "--secret")
+      .replace("--heal on", "`heal: true`")
+      .replace(REPLACE_COMMAND, '`{ join: [URL], replaces: "$1", advertise: "$2" }`')
+      .replace(SOURCE, (found, lead = "", flag) => {
+        const name = this.#names.get(flag);
+        return name === undefined ? found : lead + name;
+      })
+      .replace(QUOTED_OR_FLAG, (found, flag) => {
+        const name = this.#names.get(flag);
+        return name === undefined ? found : `\`${name}\``;
+      });
+  }
+
+  /** Rewords an error in place, so that it keeps its class and its identity. Returns it. */
+  ofError(error: unknown): unknown {
+    if (!(error instanceof Error)) return error;
+    const { message, stack } = error;
+    for (const [field, text] of this.#changesOf(error)) Reflect.set(error, field, text);
+    if (error.message !== message) error.stack = stack?.replace(message, () => error.message) ?? "";
+    return error;
+  }
+
+  /** Rewords an event. The error of `failed` is also the one with which `finished` rejects. */
+  ofEvent(event: NodeEvent): NodeEvent {
+    if ("error" in event) this.ofError(event.error);
+    return { ...event, ...Object.fromEntries(this.#changesOf(event)) };
+  }
+
+  *#changesOf(subject: object): Generator<[field: string, text: string]> {
+    for (const field of TEXT_FIELDS) {
+      const text: unknown = Reflect.get(subject, field);
+      if (typeof text !== "string") continue;
+      const reworded = this.ofText(text);
+      if (reworded !== text) yield [field, reworded];
+    }
+  }
+}
+
+/** The source of a `ConfigError`, with which its message begins. */
+const SOURCE = /^(default of )?--([a-z-]+)(?=:|$)/;
+const QUOTED_OR_FLAG = /"[^"]*"|(?<![\w/.-])`?--([a-z-]+)`?/g;
+const REPLACE_COMMAND =
+  /raftkv serve --join URL --replaces (\S{1,99}) --advertise (\S{0,299}[^\s.])/;

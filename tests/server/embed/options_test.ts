@@ -1,0 +1,241 @@
+// The options of an embedded node: their values, their spellings and their mistakes.
+
+import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { connect, KvError } from "@raftkv/client";
+import { defineStateMachine, type OpenOptions, RaftKV } from "@raftkv/embed";
+import { ConfigError, loadNodeConfig } from "@raftkv/server";
+import { optionOf, SETTINGS } from "../../../server/embed/option_names.ts";
+import { readOptions } from "../../../server/embed/read_options.ts";
+import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+
+const TOKEN = "a-token-with-all-rights";
+const SECRET = "a secret of the members";
+
+type SettingOption = Exclude<keyof OpenOptions, "token" | "timeoutMs" | "onEvent" | "settings">;
+
+/** A value of each option, and the text of its flag. The compiler asks for a row for a new option. */
+const SAMPLES: { readonly [Name in SettingOption]: readonly [OpenOptions[Name], string] } = {
+  directory: ["/srv/data", "/srv/data"],
+  listen: ["127.0.0.1:9", "127.0.0.1:9"],
+  advertise: ["https://a.test", "https://a.test"],
+  id: ["a", "a"],
+  members: [{ n1: "https://a.test", n2: "https://b.test" }, "n1=https://a.test,n2=https://b.test"],
+  join: [["https://a.test", "https://b.test"], "https://a.test,https://b.test"],
+  replaces: ["n2", "n2"],
+  heal: [true, "on"],
+  secret: [SECRET, SECRET],
+  secretFile: ["secret", "secret"],
+  rootToken: [TOKEN, TOKEN],
+  rootTokenFile: ["token", "token"],
+  tlsCert: ["other.crt", "other.crt"],
+  tlsKey: ["other.key", "other.key"],
+  tlsCa: ["other-ca.crt", "other-ca.crt"],
+  tlsMode: ["mutual", "mutual"],
+  corsOrigin: [["https://a.test", "*"], "https://a.test,*"],
+  heartbeatMs: [50, "50"],
+  electionTimeoutMsMin: [500, "500"],
+  electionTimeoutMsMax: [5_000, "5000"],
+  leaseDriftMs: [10, "10"],
+  backupDir: ["/srv/other", "/srv/other"],
+  backupIntervalMs: [2_000, "2000"],
+  backupKeep: [2, "2"],
+  memoryBytes: ["2GiB", "2147483648"],
+  quotaBytes: [2 ** 26, "64MiB"],
+  historyMsMax: [60_000, "60000"],
+  historyRevisionsMax: [5, "5"],
+  historyBytesMax: ["1KiB", "1024"],
+  snapshotLogBytesMin: [5, "5"],
+  clusterVersionMax: [5, "5"],
+  connectionsMax: [5, "5"],
+  headerBytesMax: [20_000, "20000"],
+  headersMsMax: [5, "5"],
+  requestMsMax: [5, "5"],
+  answerMsMax: [5, "5"],
+  idleMsMax: [5, "5"],
+  closeMsMax: [5, "5"],
+  logLevel: ["debug", "debug"],
+};
+
+/** Returns the warnings of reading options. */
+function warningsOf(options: object): string[] {
+  const { warn } = console;
+  const warnings: string[] = [];
+  console.warn = (text) => warnings.push(text);
+  try {
+    readOptions(options);
+    return warnings;
+  } finally {
+    console.warn = warn;
+  }
+}
+
+function refusalOf(options: object): string {
+  const { message, source } = assertThrows(() => readOptions(options), ConfigError);
+  assert(message.startsWith(`${source}: `), message);
+  return message;
+}
+
+Deno.test("each setting has a typed option, and each such option a setting", () => {
+  assertEquals(Object.keys(SAMPLES).toSorted(), SETTINGS.map(optionOf).toSorted());
+});
+
+Deno.test("an option means what its flag means, also in settings and in either spelling", () => {
+  const base = {
+    data: "/srv/base",
+    "backup-dir": "/srv/backups",
+    "tls-cert": "n1.crt",
+    "tls-key": "n1.key",
+    "tls-ca": "ca.crt",
+  };
+  // The next tests give these three, which are no flags or read a file.
+  const flagged = SETTINGS.filter(({ name, isSecret }) => !isSecret && name !== "secret-file");
+  for (const setting of flagged) {
+    const { name } = setting;
+    const option = optionOf(setting) as SettingOption;
+    const [value, text] = SAMPLES[option];
+    const needed = name === "replaces" ? { ...base, join: "https://a.test" } : base;
+    const expected = loadNodeConfig({ flags: { ...needed, [name]: text }, env: {}, file: null });
+    const others = Object.fromEntries(Object.entries(needed).filter(([each]) => each !== name));
+    const field = name.replace(/-([a-z])/g, (_, letter) => letter.toUpperCase());
+    for (
+      const options of [
+        { [option]: value, settings: others },
+        { settings: { ...others, [name]: text } },
+        { settings: { ...others, [field]: text } },
+        { [option]: value, settings: { ...others, [name]: text } },
+      ]
+    ) {
+      assertEquals(readOptions(options).config, expected, name);
+      assertEquals(warningsOf(options), [], name);
+    }
+  }
+});
+
+Deno.test("the secret is an option, a setting or a file", () => {
+  using directory = new TemporaryDirectory();
+  const secretFile = `${directory.path}/secret`;
+  Deno.writeTextFileSync(secretFile, SECRET);
+  for (const options of [{ secret: SECRET }, { settings: { secret: SECRET } }, { secretFile }]) {
+    assertEquals(readOptions(options).config.secret, SECRET);
+  }
+});
+
+Deno.test("a root token closes the store to others, as a value or in a file", async () => {
+  using directory = new TemporaryDirectory();
+  const rootTokenFile = `${directory.path}/token`;
+  Deno.writeTextFileSync(rootTokenFile, TOKEN);
+  for (const options of [{ rootToken: TOKEN }, { settings: { rootTokenFile }, token: TOKEN }]) {
+    await using kv = await RaftKV.open({ ...options, listen: "127.0.0.1:0", timeoutMs: 60_000 });
+    await kv.put("name", "own");
+    await using stranger = connect({ endpoints: [kv.node.url], timeoutMs: 60_000 });
+    assertEquals(
+      (await assertRejects(() => stranger.get("name"), KvError)).code,
+      "unauthenticated",
+    );
+    await using root = connect({ endpoints: [kv.node.url], token: TOKEN, timeoutMs: 60_000 });
+    assertEquals((await root.get("name"))?.value, "own");
+  }
+});
+
+Deno.test("false and an empty list of origins are the defaults", () => {
+  assertEquals(readOptions({ heal: false, corsOrigin: [] }).config, readOptions({}).config);
+});
+
+Deno.test("settings.data is the directory, and settings.listen opens a port", () => {
+  const { config, opensPort } = readOptions({ settings: { data: "kept", listen: "127.0.0.1:0" } });
+  assertEquals([config.dataDirectory, opensPort], ["kept", true]);
+});
+
+Deno.test("a path in place of the options is refused", async () => {
+  const machine = defineStateMachine({
+    initial: () => 0,
+    apply: (state) => ({ state, result: null }),
+    query: (state) => state,
+  });
+  for (const path of ["./data", new URL("file:///data"), ["./data"], null]) {
+    const options = path as OpenOptions;
+    await assertRejects(() => RaftKV.open(options), TypeError, "{ directory: ");
+    await assertRejects(() => RaftKV.openKv(options), TypeError, "{ directory: ");
+    await assertRejects(() => RaftKV.openMachine(machine, options), TypeError, "{ directory: ");
+  }
+});
+
+Deno.test("a refusal names what the program wrote, and shows no secret", () => {
+  const members = { n1: "http://a.test", n2: "http://b.test" };
+  const undefinedReason =
+    "It is undefined: Give a value, or leave the option out to run without it";
+  const refusals: readonly (readonly [object, string])[] = [
+    [{ members }, 'directory: A member of a cluster needs a directory, not ":memory:"'],
+    [{ members, id: "n3" }, 'members: The list does not include this node: "n3"'],
+    [
+      { members: { n1: "a.test" } },
+      'members: Expected distinct reachable URLs by valid ids, as in { n1: "http://10.0.0.1:8001" }: { n1: "a.test" }',
+    ],
+    [
+      { join: [] },
+      'join: Expected one or more reachable URLs, as in ["http://10.0.0.1:8001"]: []',
+    ],
+    [
+      { directory: "d", members, settings: { join: "http://a.test" } },
+      "members: Use either `members` to create a cluster or `settings.join` to join one",
+    ],
+    [{ secret: "short" }, "secret: Expected at least 16 characters"],
+    [{ secret: SECRET, secretFile: "f" }, "secretFile: `secret` also sets a secret"],
+    [
+      { listen: "0.0.0.0:0" },
+      "listen: Other machines can reach 0.0.0.0, which needs a cluster secret (`secret` or `secretFile`)",
+    ],
+    [{ rootToken: "short" }, "rootToken: Expected 16 to 255 ASCII characters without spaces"],
+    [{ rootToken: TOKEN, rootTokenFile: "f" }, "rootTokenFile: `rootToken` also sets a root token"],
+    [{ rootToken: undefined }, `rootToken: ${undefinedReason}`],
+    [{ tlsCert: undefined, tlsKey: undefined }, `tlsCert: ${undefinedReason}`],
+    [{ tlsCert: "n1.crt" }, "tlsCert: TLS needs both `tlsCert` and `tlsKey`"],
+    [{ tlsCert: true }, "tlsCert: Expected a path: true"],
+    [{ settings: { heal: "yes" } }, 'settings.heal: Expected true or false: "yes"'],
+    [
+      { settings: { "backup-keep": 1.5 } },
+      'settings["backup-keep"]: Expected a whole number from 1 to 10000: 1.5',
+    ],
+    [
+      { heartbeatMs: 500 },
+      "default of electionTimeoutMsMin: The timeout must be at least three heartbeats of 500 ms: 1000",
+    ],
+    [
+      { directory: "--id", backupDir: "--id/b" },
+      'backupDir: Backups would be lost with the data: Choose a directory outside "--id"',
+    ],
+    [
+      { directory: "a", settings: { data: "b" } },
+      "settings.data: `directory` sets another value: Give only one",
+    ],
+    [
+      { settings: { "heartbeat-ms": 50, heartbeatMs: 60 } },
+      'settings.heartbeatMs: `settings["heartbeat-ms"]` sets another value: Give only one',
+    ],
+    [{ settings: "heal=on" }, "settings: Expected an object with settings by their names"],
+  ];
+  for (const [options, message] of refusals) assertEquals(refusalOf(options), message);
+});
+
+Deno.test("an unknown name gets a warning with the nearest option", () => {
+  const ignored = "RaftKV ignores the unknown option";
+  assertEquals(warningsOf({ colour: 1, settings: { "root-token-flie": "f" } }), [
+    `${ignored} \`colour\``,
+    `${ignored} \`settings["root-token-flie"]\`: Did you mean the option \`rootTokenFile\`?`,
+  ]);
+  const nearest = {
+    data: "directory",
+    dataDir: "directory",
+    dir: "directory",
+    cluster: "members",
+    "heartbeat-ms": "heartbeatMs",
+    RAFTKV_SECRET: "secret",
+    quota: "quotaBytes",
+    onevent: "onEvent",
+  };
+  for (const [name, option] of Object.entries(nearest)) {
+    const warning = `${ignored} \`${name}\`: Did you mean the option \`${option}\`?`;
+    assertEquals(warningsOf({ [name]: "x" }), [warning]);
+  }
+  assertEquals(warningsOf({ token: TOKEN, timeoutMs: 1, onEvent: () => {} }), []);
+});

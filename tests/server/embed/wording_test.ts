@@ -1,0 +1,40 @@
+// The errors and events of an embedded node name options, at its start and later.
+
+import { assertEquals, assertNotMatch, assertRejects, assertStringIncludes } from "@std/assert";
+import { KvError } from "@raftkv/client";
+import type { NodeId } from "@raftkv/core/raft";
+import { RaftKV } from "@raftkv/embed";
+import { ConfigError } from "@raftkv/server";
+import { Wording } from "../../../server/embed/wording.ts";
+import { explainFence } from "../../../server/membership/not_a_member_error.ts";
+import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+
+Deno.test("advice to a node without a place names options, and keeps the command that recovers", () => {
+  const self = { id: "n1" as NodeId, url: "http://a.test:1" };
+  const [lost = "", ...others] =
+    (["other_directory", "restored", "other_cluster", "removed"] as const)
+      .map((kind) => explainFence({ kind, witness: "n2" as NodeId }, self))
+      .map((advice) => new Wording(new Map()).ofText(advice));
+  assertStringIncludes(lost, '`{ join: [URL], replaces: "n1", advertise: "http://a.test:1" }`. If');
+  assertStringIncludes(lost, "raftkv recover --force-new-cluster");
+  for (const advice of others) assertNotMatch(advice, /--/);
+  assertStringIncludes(others.join(), "with `heal: true`, an empty directory");
+});
+
+Deno.test("an error of the start names the option in its message, source and stack", async () => {
+  using directory = new TemporaryDirectory();
+  const open = () => RaftKV.open({ settings: { rootTokenFile: `${directory.path}/missing` } });
+  const error = await assertRejects(open, ConfigError, "settings.rootTokenFile: Cannot read");
+  assertEquals(error.source, "settings.rootTokenFile");
+  assertStringIncludes(error.stack ?? "", error.message);
+  const portless = { directory: directory.path, join: ["http://127.0.0.1:1"] };
+  await assertRejects(() => RaftKV.open(portless), TypeError, "Give `listen`");
+});
+
+Deno.test("a failed request of the program names the option", async () => {
+  await using kv = await RaftKV.open({ quotaBytes: "1MiB", timeoutMs: 60_000 });
+  const fill = async () => {
+    for (let at = 0; at < 10; at++) await kv.put(`${at}`, "x".repeat(500_000));
+  };
+  assertEquals((await assertRejects(fill, KvError, "raise `quotaBytes`")).code, "quota_exceeded");
+});
