@@ -41,7 +41,7 @@ type GivenSettings = ReadonlyMap<string, Given>;
  * Checks the options, and warns of those that it does not know.
  *
  * @param further The options that only this call has.
- * @throws {TypeError} if the options are not an object
+ * @throws {TypeError} if the options or `settings` are not an object
  * @throws {ConfigError} if a value is invalid, or two contradict each other
  */
 export function readOptions(options: OpenOptions, further: readonly string[] = []): NodeSetup {
@@ -49,7 +49,7 @@ export function readOptions(options: OpenOptions, further: readonly string[] = [
     throw new TypeError(`Expected options, such as { directory: "./data" }: ${shown(options)}`);
   }
   if (options.settings !== undefined && !isRecord(options.settings)) {
-    throw new ConfigError("settings", "Expected an object with settings by their names");
+    throw new TypeError("Expected `settings` to be an object, such as { heartbeatMs: 50 }");
   }
   warnOfUnknownNames(options, further);
   const given = new Map<string, Given>();

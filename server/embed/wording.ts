@@ -28,7 +28,7 @@ export class Wording {
       .replace(/\bRAFTKV_SECRET\b(?!")/, "--secret")
       .replace("--heal on", "`heal: true`")
       .replace(REPLACE_COMMAND, '`{ join: [URL], replaces: "$1", advertise: "$2" }`')
-      .replace(SOURCE, (found, lead = "", flag) => {
+      .replace(SOURCE, (found, lead, flag) => {
         const name = this.#names.get(flag);
         return name === undefined ? found : lead + name;
       })
@@ -64,7 +64,7 @@ export class Wording {
 }
 
 /** The source of a `ConfigError`, with which its message begins. */
-const SOURCE = /^(default of )?--([a-z-]+)(?=:|$)/;
+const SOURCE = /^(default of |)--([a-z-]+)(?=:|$)/;
 const QUOTED_OR_FLAG = /"[^"]*"|(?<![\w/.-])`?--([a-z-]+)`?/g;
 const REPLACE_COMMAND =
   /raftkv serve --join URL --replaces (\S{1,99}) --advertise (\S{0,299}[^\s.])/;

@@ -146,7 +146,7 @@ Deno.test("settings.data is the directory, and settings.listen opens a port", ()
   assertEquals([config.dataDirectory, opensPort], ["kept", true]);
 });
 
-Deno.test("a path in place of the options is refused", async () => {
+Deno.test("a path in place of the options or the settings is refused", async () => {
   const machine = defineStateMachine({
     initial: () => 0,
     apply: (state) => ({ state, result: null }),
@@ -157,6 +157,7 @@ Deno.test("a path in place of the options is refused", async () => {
     await assertRejects(() => RaftKV.open(options), TypeError, "{ directory: ");
     await assertRejects(() => RaftKV.openKv(options), TypeError, "{ directory: ");
     await assertRejects(() => RaftKV.openMachine(machine, options), TypeError, "{ directory: ");
+    assertThrows(() => readOptions({ settings: path } as object), TypeError, "`settings`");
   }
 });
 
@@ -212,7 +213,6 @@ Deno.test("a refusal names what the program wrote, and shows no secret", () => {
       { settings: { "heartbeat-ms": 50, heartbeatMs: 60 } },
       'settings.heartbeatMs: `settings["heartbeat-ms"]` sets another value: Give only one',
     ],
-    [{ settings: "heal=on" }, "settings: Expected an object with settings by their names"],
   ];
   for (const [options, message] of refusals) assertEquals(refusalOf(options), message);
 });
