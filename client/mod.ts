@@ -29,8 +29,17 @@ export {
 } from "./bulk/mod.ts";
 export type { ClusterMethods } from "./cluster.ts";
 export type { Collection, EntryStore } from "./collection/collection.ts";
-export * from "./txn/compare.ts";
-export * from "./kv.ts";
+export {
+  type Comparable,
+  type Compare,
+  type Countable,
+  type Relation,
+  type Seen,
+  when,
+  whenCount,
+  whenEvery,
+} from "./txn/compare.ts";
+export type { Compacted, Deleted, Elected, Found, Kv, LeaseTime, ListPage } from "./kv.ts";
 export { type Kept, parseRaw, rawJson, RawValue } from "./http/raw_json.ts";
 export { connect } from "./kv_client.ts";
 export { KvError, type KvErrorCode, type KvErrorDetail } from "./kv_error.ts";
@@ -47,19 +56,33 @@ export type {
   TlsOptions,
   WriteCondition,
 } from "./options.ts";
-export * from "./txn/selection.ts";
-export * from "./collection/standard_schema.ts";
-export type {
-  Operations,
-  ResultsOf,
-  SendTxn,
-  Txn,
-  TxnAnswer,
-  TxnFields,
-  TxnResult,
-} from "./txn/txn.ts";
-export * from "./txn/txn_operation.ts";
-export * from "./txn/value.ts";
+export { type Selection, under } from "./txn/selection.ts";
+export {
+  SchemaError,
+  type StandardIssue,
+  type StandardResult,
+  type StandardSchema,
+} from "./collection/standard_schema.ts";
+export type { Operations, ResultsOf, Txn, TxnAnswer, TxnResult } from "./txn/txn.ts";
+export {
+  type DeleteResult,
+  type Entry,
+  get,
+  increment,
+  type IncrementBounds,
+  type IncrementResult,
+  type Lifetime,
+  put,
+  type PutResult,
+  range,
+  type RangeResult,
+  remove,
+  removeAll,
+  type StoredEntry,
+  type TxnOperation,
+  type Written,
+} from "./txn/txn_operation.ts";
+export { bytesOf, type JsonShape, type Storable, type Value } from "./txn/value.ts";
 export type {
   BookmarkEvent,
   DeleteEvent,
@@ -114,3 +137,17 @@ export type {
   TakenSnapshotAnswer,
   TokenJson,
 } from "@raftkv/core/api";
+
+// Deprecated. Programs that use these names keep working.
+export {
+  incrementFields,
+  incrementResultOf,
+  lifetimeFields,
+  revisionOf,
+  selectionFields,
+  type SendTxn,
+  type TxnFields,
+  validated,
+  type ValueFields,
+  valueFields,
+} from "./deprecated.ts";
