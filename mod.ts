@@ -60,6 +60,7 @@ export {
   type MachineCallOptions,
   type MachineQueryOptions,
   type MachineResult,
+  MachineVersionError,
   type Opener,
   type OpenOptions,
   RaftKV,

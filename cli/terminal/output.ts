@@ -5,6 +5,7 @@
  */
 
 import { KvError, RawValue } from "@raftkv/client";
+import { FAILURES } from "@raftkv/core/api";
 import { CommandFailure, isInDoubt, reasonOf, saysRefused, UsageError } from "../failures.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { REMEDIES } from "./remedies.ts";
@@ -156,6 +157,10 @@ function reportOfRequest({ code, message, retryable, outcome }: KvError): Report
   }
   if (code === "tls_required") {
     return { ...report, exitCode: EXIT.failed, hint: "specify the CA certificate with --cacert" };
+  }
+  // A node that says more than that the route is missing has not just an earlier release.
+  if (code === "route_not_found" && !message.includes(FAILURES.route_not_found.meaning)) {
+    return { ...report, exitCode: EXIT.failed, hint: "" };
   }
   const isRefused = code === "timeout" && saysRefused(message);
   return {

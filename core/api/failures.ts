@@ -229,8 +229,8 @@ export interface FailureBody {
 
 /** A request that failed for a reason of {@linkcode FAILURES}. */
 export class ApiError extends Error {
-  /** Always `ApiError`. */
-  override readonly name = "ApiError";
+  /** Always `KvFailure`, the name by which earlier releases knew this class. */
+  override readonly name = "KvFailure";
   /** The stable name of the failure. */
   readonly code: FailureCode;
   /** Whether the same request, sent again later, may succeed. */

@@ -19,6 +19,7 @@ export {
   type DefinedStateMachine,
   defineStateMachine,
   type MachineResult,
+  MachineVersionError,
   type RunningMachine,
   type StateMachineDefinition,
 } from "./define_state_machine.ts";

@@ -4,13 +4,8 @@
  * @module
  */
 
-import {
-  type NodeConfig,
-  type NodeEvent,
-  type RunningNode,
-  startMachine,
-  type StartOptions,
-} from "@raftkv/server";
+import { type NodeConfig, type RunningNode, startMachine, type StartOptions } from "@raftkv/server";
+import { ApiError } from "@raftkv/core/api";
 import type { DefinedStateMachine } from "./define_state_machine.ts";
 
 /** The time limit of a call, and a signal that aborts it. */
@@ -37,7 +32,8 @@ export class CommandRefused extends Error {
 }
 
 /**
- * A replicated state machine, opened by {@linkcode Opener.openMachine}. Closing it closes its node.
+ * A replicated state machine, opened by {@linkcode Opener.openMachine}. Closing it closes its node. If
+ * the node ends by itself, each call fails with the code `stopping` and the cause.
  */
 export interface ReplicatedStateMachine<Command, Result, Query, Answer> extends AsyncDisposable {
   /** The node itself. */
@@ -78,10 +74,15 @@ export async function openMachine<State, Command, Result, Query, Answer>(
   options: StartOptions & { readonly timeoutMs: number | undefined },
 ): Promise<ReplicatedStateMachine<Command, Result, Query, Answer>> {
   const machine = defined.create();
-  const { onEvent = warnOfErrors } = options;
   const limitOf = ({ timeoutMs = options.timeoutMs ?? TIMEOUT_MS_DEFAULT }) => ({ timeoutMs });
-  const running = await startMachine(machine, config, { ...options, onEvent });
+  const running = await startMachine(machine, config, options);
   const { node } = running;
+  let end: string | null = null;
+  node.finished.catch((error) => end = error instanceof Error ? error.message : String(error));
+  const run = <T>({ signal }: MachineCallOptions, work: () => Promise<T>) =>
+    end === null
+      ? within(signal, work)
+      : Promise.reject(new ApiError("stopping", `The node has ended: ${end}`, "not_applied"));
   return {
     node,
     get version() {
@@ -89,24 +90,18 @@ export async function openMachine<State, Command, Result, Query, Answer>(
     },
     propose: async (command, call = {}) => {
       const proposed = () => running.propose(defined.encode(command), limitOf(call));
-      const outcome = await within(call.signal, proposed);
+      const outcome = await run(call, proposed);
       if (outcome.kind === "applied") return outcome.result;
       throw new CommandRefused(outcome.message);
     },
     query: async (query, call = {}) => {
       const readable = call.consistency === "stale" ? running.awaitState : running.readable;
-      await within(call.signal, () => readable(limitOf(call)));
+      await run(call, () => readable(limitOf(call)));
       return machine.query(query);
     },
     close: () => node.close(),
     [Symbol.asyncDispose]: () => node.close(),
   };
-}
-
-/** A program that follows no events must still learn that its state cannot be saved. */
-function warnOfErrors(event: NodeEvent): void {
-  // deno-lint-ignore no-console
-  if (event.kind === "internal_error") console.warn(`RaftKV: ${event.error}`);
 }
 
 /** Waits for work, or until the signal is aborted. */

@@ -72,6 +72,7 @@ export interface Opener<Store = EmbeddedKv> {
    * Starts a node of a custom state machine. All members of a cluster must run the same one.
    * {@linkcode defineStateMachine} has an example.
    *
+   * @throws {MachineVersionError} if the directory has a version that the machine does not declare
    * @throws the same errors as {@linkcode Opener.open}
    */
   openMachine<State, Command, Result, Query, Answer>(
@@ -108,13 +109,18 @@ export const RaftKV: Opener<EmbeddedKv & Client> = {
     options: OpenOptions = {},
   ): Promise<ReplicatedStateMachine<Command, Result, Query, Answer>> {
     const setup = readOptions(options);
-    const { timeoutMs, onEvent } = options;
+    const { timeoutMs, onEvent = warnOfErrors } = options;
     return await startWith(
       (start) => openMachine(defined, setup.config, { ...start, timeoutMs }),
       { ...setup, onEvent },
     );
   },
 };
+
+/** A program that follows no events must still learn that its state cannot be saved. */
+function warnOfErrors(event: NodeEvent): void {
+  if (event.kind === "internal_error") console.warn(`RaftKV: ${event.error}`);
+}
 
 /** Opens a client that uses a node until it is closed. */
 async function withNode<Store extends object>(

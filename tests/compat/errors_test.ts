@@ -14,6 +14,9 @@ const DOCUMENTING = [
   "storage/open_store.ts",
 ];
 
+/** Programs could tell this error only by its name. */
+const PROMISED_NAMES: Readonly<Record<string, string>> = { ApiError: "KvFailure" };
+
 const EXPORTED: Readonly<Record<string, unknown>> = root;
 
 Deno.test("the root exports each error that a documented call throws", () => {
@@ -28,12 +31,16 @@ Deno.test("each error of the root has the name of its class", () => {
   const argumentsOf: Readonly<Record<string, readonly unknown[]>> = {
     ApiError: ["timeout"],
     IdentityMismatchError: [{ expected: {}, found: {} }],
+    MachineVersionError: [2, [1]],
     SchemaError: ["key", []],
     StateDivergedError: [{ heard: new Map() }],
   };
   for (const [name, value] of Object.entries(EXPORTED)) {
     if (typeof value !== "function" || !(value.prototype instanceof Error)) continue;
-    assertEquals(Reflect.construct(value, argumentsOf[name] ?? [{}, {}]).name, name);
+    assertEquals(
+      Reflect.construct(value, argumentsOf[name] ?? [{}, {}]).name,
+      PROMISED_NAMES[name] ?? name,
+    );
   }
 });
 

@@ -92,7 +92,10 @@ Deno.test("status, health, members and metrics describe the node", async () => {
   const headers = { authorization: `Bearer ${SECRET}` };
   const metrics = await (await fetch(`${group.node.url}/metrics`, { headers })).text();
   assertMatch(metrics, /^raftkv_server_is_leader 1$[^]*^raftkv_machine_version 2$/m);
-  assertMatch((await shell("get a")).stderr, /replicates the state machine of a program[^\n]*\n$/);
+  assertMatch(
+    (await shell("get a")).stderr,
+    /replicates the state machine of a program, and has no such route\W*$/,
+  );
 });
 
 Deno.test("a saved and a scheduled backup restore the state and its version", async () => {

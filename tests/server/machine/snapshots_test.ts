@@ -129,7 +129,10 @@ Deno.test("entries and snapshots have fixed bytes, those of older releases until
   assertEquals(hexOf(), "0100000000000000" + "3b9584c3" + "5b355d");
   machine.apply(entryOf(SET_VERSION));
   assertEquals(SET_VERSION.toHex(), "f907020123456789abcdef");
-  assertEquals(hexOf(), "HEX2");
+  assertEquals(
+    hexOf(),
+    "526166744b56736d" + "070202" + "0524a126" + "010123456789abcdef" + "00" + "5b355d",
+  );
   assertEquals(collectorOf(String).encode(5, { version: 2 }).toHex(), "f80235");
 });
 

@@ -86,10 +86,12 @@ slow.test("a version begins with the last member, and a newcomer needs no droppe
   const join = (at: number, versions: readonly number[]) =>
     RaftKV.openMachine(accountOf(versions), {
       ...places.listening(at),
-      settings: { join: places.urlOf(0) },
+      join: [places.urlOf(0)],
     });
   const outdated = places.use(await join(3, [1]));
   await assertRejects(() => outdated.node.finished, MachineVersionError);
+  const query = () => outdated.query(undefined, { consistency: "stale" });
+  await assertRejects(query, ApiError, "The node has ended: The data has version 2");
   assertEquals(await places.use(await join(3, [2])).query(), 96);
 });
 
