@@ -91,7 +91,7 @@ class StateWriter {
       case "object":
         return value === null ? "null" : this.#objectOrReference(value);
       default:
-        throw new UnsavableValueError(`a ${typeof value}`);
+        return refuse(`a ${typeof value}`);
     }
   }
 
@@ -102,7 +102,7 @@ class StateWriter {
       this.#numbers.set(value, this.#numbers.size);
     }
     if (Object.getOwnPropertySymbols(value).some((key) => isEnumerable(value, key))) {
-      throw new UnsavableValueError("an object with a symbol as a key");
+      refuse("an object with a symbol as a key");
     }
     const prototype = Object.getPrototypeOf(value);
     if (prototype === Array.prototype) return this.#array(value as unknown[]);
@@ -118,8 +118,8 @@ class StateWriter {
     }
     const name = prototype.constructor?.name || "a class without a name";
     const isKnown = [Map, Set, Date].some((known) => prototype === known.prototype);
-    if (!isKnown) throw new UnsavableValueError(`an instance of ${name}`);
-    if (Object.keys(value).length > 0) throw new UnsavableValueError(`a ${name} with properties`);
+    if (!isKnown) refuse(`an instance of ${name}`);
+    if (Object.keys(value).length > 0) refuse(`a ${name} with properties`);
     if (value instanceof Date) return this.#tag("Date", this.textOf(value.getTime()));
     const items = value instanceof Map
       ? Array.from(value, ([key, item]) => this.#pair(key, item))
@@ -140,7 +140,7 @@ class StateWriter {
       if (isPresent) count++;
     }
     if (Object.keys(array).length > count) {
-      throw new UnsavableValueError("an array with properties");
+      refuse("an array with properties");
     }
     return `[${items.join()}]`;
   }
@@ -162,7 +162,7 @@ class StateWriter {
   }
 
   #tag(tag: string, content: string | null, what = `a ${tag}`): string {
-    if (this.#isJsonOnly) throw new UnsavableValueError(what);
+    if (this.#isJsonOnly) refuse(what);
     this.isTagged = true;
     return content === null ? `{"$":"${tag}"}` : `{"$":"${tag}","v":${content}}`;
   }
@@ -181,6 +181,10 @@ function describeStep(step: Step): string {
   }
   const isShown = typeof step.key === "string" || typeof step.key === "number";
   return `.get(${isShown ? JSON.stringify(step.key) : "…"})`;
+}
+
+function refuse(what: string): never {
+  throw new UnsavableValueError(what);
 }
 
 function isEnumerable(value: object, key: symbol): boolean {

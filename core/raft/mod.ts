@@ -114,7 +114,9 @@ export type {
   BackupReport,
   BackupState,
   HostReport,
+  MachineReport,
   MemberReport,
+  ReportMessage,
   ReportRequest,
   ReportResponse,
 } from "./report_message.ts";

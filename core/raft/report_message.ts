@@ -4,6 +4,14 @@
  * @module
  */
 
+/** A request for a report, or a part of the response. */
+export type ReportMessage =
+  | ReportRequest
+  | ReportResponse
+  | BackupReport
+  | HostReport
+  | MachineReport;
+
 /** The properties of a member that the log cannot know. */
 export interface MemberReport {
   /** The newest version of the state that the member agrees to. */

@@ -14,8 +14,7 @@ import type {
   HostReport,
   MachineReport,
   MemberReport,
-  ReportRequest,
-  ReportResponse,
+  ReportMessage,
 } from "../raft/report_message.ts";
 import { drawId } from "../random.ts";
 import { lacksMemory } from "./learner_quota.ts";
@@ -40,9 +39,6 @@ interface Applied {
   /** Whether it has all entries of earlier terms. Until then the leader does not know its size. */
   readonly isCurrent: boolean;
 }
-
-/** A message that follows the response of a member. */
-type FurtherReport = BackupReport | HostReport | MachineReport;
 
 interface SentRequest {
   readonly requestId: number;
@@ -103,7 +99,7 @@ export class MemberReports {
   /** Answers a request, or keeps the report of a response. */
   onMessage(
     from: NodeId,
-    message: ReportRequest | ReportResponse | FurtherReport,
+    message: ReportMessage,
     now: Instant,
   ): void {
     const known = this.#latest.get(from);
@@ -220,7 +216,7 @@ export class MemberReports {
   }
 }
 
-function fieldOf(report: FurtherReport): Partial<ReceivedReport> {
+function fieldOf(report: BackupReport | HostReport | MachineReport): Partial<ReceivedReport> {
   switch (report.type) {
     case "backup_report":
       return { backups: report };

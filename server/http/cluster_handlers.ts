@@ -10,7 +10,7 @@ import type { OperationName } from "@raftkv/core/api";
 import { isIncomingVoter } from "@raftkv/core/internal";
 import type { Configuration, NodeId } from "@raftkv/core/raft";
 import { encodeBackup } from "@raftkv/storage/backup";
-import { healthOf } from "../service/health.ts";
+import { healthOf, type HealthSource } from "../service/health.ts";
 import type { RouteHandler } from "./context.ts";
 import { refuseCondition, requestFields } from "./request_fields.ts";
 import { snapshot } from "../operations/cluster.ts";
@@ -66,7 +66,9 @@ const readyzHandler: ClusterHandler = async (c, route) => {
 };
 
 /** Returns the reason for which a node should get no requests, if it has one. */
-async function whyNotReady(node: ClusterService): Promise<string | undefined> {
+export async function whyNotReady(
+  node: HealthSource & Pick<ClusterService, "membership" | "readThen">,
+): Promise<string | undefined> {
   const readFailure = () =>
     new Promise<string | undefined>((resolve) =>
       // Kubernetes waits for a second.

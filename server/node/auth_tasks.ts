@@ -10,7 +10,7 @@ import type { KvService } from "../service/kv_service.ts";
 import type { NodeServiceOptions } from "./node_service.ts";
 
 /** Dependencies of the tasks. */
-type AuthTaskOptions = Pick<NodeServiceOptions<unknown>, "config" | "recovered" | "onEvent">;
+type AuthTaskOptions = Pick<NodeServiceOptions<unknown>, "config" | "store" | "onEvent">;
 
 /** Holds the guard back after a restart, warns of an open node, and closes the cluster of a root token. */
 export class AuthTasks {
@@ -27,7 +27,7 @@ export class AuthTasks {
     const { guard } = service;
     const { appliedIndex } = service.status();
     const changes: AuthChange[] = [];
-    for (const entry of options.recovered()) {
+    for (const entry of options.store.recovered.entries) {
       if (entry.index <= appliedIndex) continue;
       const isWhole = "payload" in entry;
       const change = isWhole && entry.kind === "command" ? authChangeIn(entry.payload) : null;

@@ -5,7 +5,7 @@
  */
 
 import type { Hono } from "hono";
-import { ApiError, invariant } from "@raftkv/core";
+import { invariant } from "@raftkv/core";
 import { lacksMemory, writeCostOf } from "@raftkv/core/internal";
 import {
   ANONYMOUS,

@@ -8,7 +8,7 @@
 import type { Hono } from "hono";
 import { ApiError, FAILURES, invariant, PendingMap, type Storage, unreachable } from "@raftkv/core";
 import { appliedVersionOf, peerVersionOf, VERSIONS } from "@raftkv/core/internal";
-import type { Member, NodeId, NodeStatus, SnapshotMeta, StoredEntry } from "@raftkv/core/raft";
+import type { Member, NodeId, NodeStatus, SnapshotMeta } from "@raftkv/core/raft";
 import type {
   Input,
   MemberStatus,
@@ -65,6 +65,7 @@ export interface NodeServiceOptions<Result> {
   readonly machine: StateMachine<Result>;
   /** The replica of the node. */
   readonly replica: Replica<Result>;
+  /** Its log and snapshots. What it has recovered is valid only until the node runs. */
   readonly store: Storage;
   /** Hands an input to the replica. */
   readonly push: (input: Input) => void;
@@ -76,8 +77,6 @@ export interface NodeServiceOptions<Result> {
   /** The budget that the service shares with the listener. */
   readonly budget: ByteBudget;
   readonly monitor: Monitor;
-  /** The entries that were in the log at the start. To be called before the node runs. */
-  readonly recovered: () => readonly StoredEntry[];
   /** Returns the protocol version of the link to a peer; 0 if it is not open. */
   readonly versionOf: (peer: NodeId) => number;
   readonly onEvent: (event: NodeEvent) => void;

@@ -14,7 +14,7 @@ import type { KvService } from "../service/kv_service.ts";
 import type { NodeServiceOptions } from "./node_service.ts";
 
 /** Dependencies of the quota. */
-interface OwnQuotaOptions extends Pick<NodeServiceOptions<unknown>, "config" | "recovered"> {
+interface OwnQuotaOptions extends Pick<NodeServiceOptions<unknown>, "config" | "store"> {
   readonly machine: KvStateMachine;
 }
 
@@ -71,11 +71,11 @@ const LIMIT = { timeoutMs: 5_000 };
 /** Returns the node's last quota in its log or snapshot. */
 function recordedBytes(
   service: KvService,
-  { machine, recovered }: OwnQuotaOptions,
+  { machine, store }: OwnQuotaOptions,
 ): number | undefined {
   const { appliedIndex } = service.status();
   let { quotas } = machine;
-  for (const entry of recovered()) {
+  for (const entry of store.recovered.entries) {
     if (entry.index <= appliedIndex || !("payload" in entry) || entry.kind !== "command") continue;
     quotas = quotasIn(entry.payload) ?? quotas;
   }

@@ -4,13 +4,21 @@
  * @module
  */
 
-import type { StateRestorer } from "@raftkv/core/replica";
+import type { StateMachine, StateRestorer } from "@raftkv/core/replica";
 import type { BackedUpMachine } from "../backups/directory.ts";
 import type { DataNeeds } from "../backups/room.ts";
 import { ScheduledBackups } from "../backups/schedule.ts";
 import { diskBoundBytesOf } from "../service/host_status.ts";
 import type { ClusterService } from "../service/kv_service.ts";
-import type { NodeServiceOptions } from "./node_service.ts";
+import type { NodeConfig } from "../config/config.ts";
+import type { NodeEvent } from "../monitor/node_events.ts";
+
+/** The parts of a node that its backups need, besides its service. */
+export interface BackupSources {
+  readonly config: NodeConfig;
+  readonly machine: Pick<StateMachine<unknown>, "revision" | "verifier">;
+  readonly onEvent: (event: NodeEvent) => void;
+}
 
 /** The verifier of a machine that has none: the digest of a backup decides. */
 const TRUSTING: StateRestorer = { push() {}, finish() {} };
@@ -18,9 +26,10 @@ const TRUSTING: StateRestorer = { push() {}, finish() {} };
 /** Starts the schedule; null if the node writes no backups. */
 export function startBackups(
   service: ClusterService,
-  { host, config, machine, monitor, onEvent }: NodeServiceOptions<unknown>,
+  { config, machine, onEvent }: BackupSources,
 ): ScheduledBackups | null {
   if (config.backups === undefined) return null;
+  const { host, monitor } = service;
   const dataNeeds = (): DataNeeds | null =>
     config.dataDirectory === null ? null : {
       directory: config.dataDirectory,

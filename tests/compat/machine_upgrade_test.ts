@@ -99,7 +99,7 @@ async function upgradeFrom(release: string): Promise<void> {
     "old snapshots",
     () => [0, 1].every((at) => places.filesOf("snapshot", at).length > 0),
   );
-  const upgraded = [];
+  const upgraded: Awaited<ReturnType<typeof startNew>>[] = [];
   for (const at of [0, 1]) {
     assertEquals(await old[at]!.close(), "");
     upgraded.push(await startNew(at));

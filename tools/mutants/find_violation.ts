@@ -29,7 +29,7 @@ if (import.meta.main) {
 async function search(options: SearchOptions): Promise<Find | null> {
   if (options.harness === "explore") return explore(options);
   const { from = 1, plan = [] } = options;
-  const simulator = SIMULATORS[options.harness === "nodes" ? "nodes" : "replicas"];
+  const simulator = SIMULATORS[options.harness === "sim" ? "replicas" : options.harness];
   for (let seed = from; seed < from + options.seeds; seed++) {
     if (!plan.every((words) => describePlan(planOf(seed)).includes(words))) continue;
     const { violation } = await simulator.runSeed(seed, {});

@@ -18,8 +18,8 @@ export interface Edit {
 /** Test that finds a mutant. */
 export type Killer =
   | {
-    /** Simulated clusters with faults: of replicas, or of whole nodes. */
-    readonly harness: "sim" | "nodes";
+    /** Simulated clusters with faults: of replicas, of whole nodes, or of those of a program's machine. */
+    readonly harness: "sim" | "nodes" | "machine";
     /** Most seeds that it may take, from 1 on. */
     readonly seeds: number;
     /** Words of a plan of replicas, as "heavy": seeds whose plan lacks one are passed over. */

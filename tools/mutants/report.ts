@@ -54,6 +54,7 @@ function cellsOf({ after, by, kind, mutant }: Verdict): [found: string, took: st
 
 const HARNESSES = {
   nodes: "simulator of nodes",
+  machine: "simulator of a machine",
   sim: "simulator",
   explore: "explorer",
   test: "test",

@@ -12,7 +12,7 @@ import type { PlainClient } from "../clients/plain_client.ts";
 import { Failure, noResponse } from "../clients/store_client.ts";
 import type { Application } from "../site/application.ts";
 import { type Machine, SECRET } from "../site/machine.ts";
-import type { NodeRun } from "../site/node_run.ts";
+import type { NodeRun, NodeStart } from "../site/node_run.ts";
 import type { PastState } from "../site/past_state.ts";
 import type { World } from "../world/world.ts";
 import { type Bank, bankOf, type Books, type Payment, type Receipt } from "./bank.ts";
@@ -50,7 +50,7 @@ export class BankProgram implements Application {
     this.release = release;
   }
 
-  async start(host: Machine, options: Parameters<Application["start"]>[1]): Promise<StoreNode> {
+  async start(host: Machine, options: NodeStart): Promise<StoreNode> {
     const { past } = host;
     const run = host.run!;
     const release = this.installed.get(host) ?? this.release;

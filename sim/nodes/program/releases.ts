@@ -81,8 +81,13 @@ async function startOldRelease(
   await shutDown(job, machine);
   program.installed.set(machine, program.version - 1);
   machine.expectedErrors = ["MachineVersionError"];
-  machine.start();
-  await job.until(`the exit of ${machine.name}`, () => machine.hasFailed);
+  await job.until(`the exit of ${machine.name}`, () => {
+    if (machine.hasFailed) return true;
+    if (!site.isHeld) machine.start();
+    // No check of progress may count on it.
+    machine.isEnabled = false;
+    return false;
+  });
   site.world.hit("a release without the cluster's version stops");
 }
 

@@ -67,7 +67,11 @@ class Run {
   constructor(site: Site, program: BankProgram) {
     this.#site = site;
     this.#program = program;
-    program.members = () => site.members;
+    // The operator may not have heard yet that a removal has taken effect.
+    program.members = () =>
+      [...site.members].filter(({ nodeId }) =>
+        site.store.configurations.committed.members.some(({ id }) => id === nodeId)
+      );
     this.#storm = new Storm(site, [
       ...SHARED_PROCEDURES,
       ...RELEASE_PROCEDURES.map((each) => ({ ...each, run: (job: Job) => each.run(job, program) })),

@@ -4,25 +4,17 @@
  * @module
  */
 
-import type { NodeConfig } from "@raftkv/server";
-import {
-  type Host,
-  type HostedStartOptions,
-  startNodeOn,
-  type StoreNode,
-} from "@raftkv/server/internal";
+import { startNodeOn, type StoreNode } from "@raftkv/server/internal";
 import type { PlainClient } from "../clients/plain_client.ts";
 import type { Machine } from "./machine.ts";
+import type { NodeStart } from "./node_run.ts";
 
 /** Starts nodes, and asks them whether they serve. Its requests reject with a `Failure`. */
 export interface Application {
   /** The token that the operator needs, if any. */
   readonly token?: string;
   /** Starts the node of a machine. */
-  start(
-    machine: Machine,
-    options: HostedStartOptions & { readonly host: Host; readonly config: NodeConfig },
-  ): Promise<StoreNode>;
+  start(machine: Machine, options: NodeStart): Promise<StoreNode>;
   /** Reads linearizably at the machine of the client. */
   read(client: PlainClient): Promise<unknown>;
   /** Writes and reads at a machine, in the time of its client. */

@@ -6,6 +6,7 @@
 
 import type { Configuration, NodeId } from "@raftkv/core/raft";
 import { loadNodeConfig, type NodeEvent } from "@raftkv/server";
+import type { StoreNode } from "@raftkv/server/internal";
 import { BackupShelf } from "../checks/backup_shelf.ts";
 import type { Plan } from "../plan.ts";
 import type { Dice } from "../world/dice.ts";
@@ -14,8 +15,7 @@ import type { Network } from "../world/network.ts";
 import { Process } from "../world/process.ts";
 import { virtualHost } from "../world/virtual_host.ts";
 import { stackOf, type World } from "../world/world.ts";
-import type { Application } from "./application.ts";
-import { type Exit, NodeRun } from "./node_run.ts";
+import { type Exit, NodeRun, type NodeStart } from "./node_run.ts";
 import { PastState } from "./past_state.ts";
 
 /** Settings by the names of their flags. */
@@ -32,7 +32,7 @@ export interface Surroundings {
   readonly world: World;
   readonly network: Network;
   readonly plan: Plan;
-  readonly application: Application;
+  readonly application: { start(machine: Machine, options: NodeStart): Promise<StoreNode> };
   /** The settings that all machines share. */
   readonly flags: Flags;
   /** The name of the present store. */

@@ -6,21 +6,26 @@
 
 import type { NodeStatus } from "@raftkv/core/raft";
 import type { NodeConfig, NodeEvent } from "@raftkv/server";
-import type { Host, StoreNode } from "@raftkv/server/internal";
+import type { Host, HostedStartOptions, StoreNode } from "@raftkv/server/internal";
 import type { Process } from "../world/process.ts";
-import type { Application } from "./application.ts";
 
 /** The way in which a process has ended. */
 export type Exit =
   | { readonly kind: "stopped" | "crashed" }
   | { readonly kind: "failed"; readonly error: unknown };
 
+/** All that the start of a node takes. */
+export interface NodeStart extends HostedStartOptions {
+  readonly host: Host;
+  readonly config: NodeConfig;
+}
+
 /** Dependencies of a process. */
 export interface NodeRunOptions {
   readonly process: Process;
   readonly host: Host;
   readonly config: NodeConfig;
-  readonly start: (options: Parameters<Application["start"]>[1]) => Promise<StoreNode>;
+  readonly start: (options: NodeStart) => Promise<StoreNode>;
   readonly onEvent: (event: NodeEvent) => void;
   /** Called once, after the process has gone. */
   readonly onExit: (exit: Exit) => void;

@@ -34,7 +34,10 @@ Deno.test("values that JSON changes come back, and those that look like tags", (
 
 Deno.test("an object stays one object, also in a cycle, and collections keep their order", () => {
   const job = { 2: new Date(0), id: "a", all: new Set<object>() };
-  const copy = copyOf({ queue: [job], owners: new Map([[job, job.all.add(job)], [{}, null]]) });
+  const copy = copyOf({
+    queue: [job],
+    owners: new Map<object, unknown>([[job, job.all.add(job)], [{}, null]]),
+  });
   const [same] = copy.queue;
   assertStrictEquals([...copy.owners.keys()][0], same);
   assertStrictEquals(copy.owners.get(same!), same!.all);

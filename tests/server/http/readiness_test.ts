@@ -21,7 +21,7 @@ function reasonOf(nodeId: NodeId, roles: Partial<Configuration>): Promise<string
     status: () => ({ role: "follower", leaderId: N1 } as const),
     membership: () => ({ index: 1 as LogIndex, isCommitted: true, configuration }),
   };
-  return whyNotReady(node, () => Promise.resolve());
+  return whyNotReady({ ...node, readThen: (_, __, { resolve }) => resolve(null) });
 }
 
 Deno.test("a member that replaces a voter is ready only once that voter no longer counts", async () => {

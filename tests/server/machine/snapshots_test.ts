@@ -1,5 +1,6 @@
 // The snapshots of a program's own machine: the default one, that of a clean stop, and their formats.
 
+import { fileURLToPath } from "node:url";
 import { assert, assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
 import { concatBytes } from "@raftkv/core/bytes";
 import { DecodeError } from "@raftkv/core/codec";
@@ -84,7 +85,7 @@ Deno.test("a program without onEvent gets that report on the console", async () 
     await group.propose(1);
   `;
   await using places = new Places();
-  const config = new URL("../../../deno.json", import.meta.url).pathname;
+  const config = fileURLToPath(new URL("../../../deno.json", import.meta.url));
   const args = ["eval", "--quiet", "--config", config, program, places.root];
   const { stderr } = await new Deno.Command(Deno.execPath(), { args }).output();
   assertStringIncludes(new TextDecoder().decode(stderr), "state.pattern is an instance of RegExp");

@@ -9,6 +9,7 @@ import type { Input } from "@raftkv/core/replica";
 import type { Cluster, RequestEnd, SimulatedNode } from "@raftkv/sim";
 import { KvNodeService } from "../../../server/node/kv_node_service.ts";
 import { hostWithClock } from "../host.ts";
+import { MemoryStore } from "@raftkv/storage/memory";
 import { Credentials } from "../../../server/auth/credentials.ts";
 import { loadNodeConfig } from "../../../server/config/config.ts";
 import { BUDGET_BYTES_MAX } from "../../../server/config/memory_limits.ts";
@@ -42,7 +43,7 @@ export class HttpAdapter {
       origins: new Origins(),
       budget: new ByteBudget(BUDGET_BYTES_MAX, host.clock),
       monitor: new Monitor(host),
-      recovered: () => [],
+      store: new MemoryStore(),
       versionOf: () => Infinity,
       onEvent: () => {},
       push: (input) =>

@@ -8,6 +8,8 @@ import type { Killer, Mutant } from "../mutant.ts";
 
 const seeds = (...rules: string[]): Killer => ({ harness: "nodes", seeds: 200, rules });
 
+const machineSeeds = (...rules: string[]): Killer => ({ harness: "machine", seeds: 200, rules });
+
 /** All of them. */
 export const NODES: readonly Mutant[] = [
   {
@@ -170,5 +172,44 @@ export const NODES: readonly Mutant[] = [
     anchor: "quotaKeeping(this.#machine.memory, this.fittingBytes)",
     replacement: "quotaKeeping(this.#machine.memory, this.fittingBytes) / 2",
     killer: seeds("I54"),
+  },
+  {
+    row: "own 218",
+    bug: "a version of a machine begins once the leader has it",
+    file: "core/replica/member_reports.ts",
+    anchor: "Math.min(this.#reporting.machine?.versionMax ?? 0, ...versions)",
+    replacement: "Math.max(...versions)",
+    killer: machineSeeds("I61", "I66"),
+  },
+  {
+    row: "own 219",
+    bug: "a machine saves no snapshot when it stops",
+    file: "server/node/running_node.ts",
+    anchor: "await this.service.saveAtStop();",
+    replacement: "await Promise.resolve();",
+    killer: machineSeeds("I67"),
+  },
+  {
+    row: "own 220",
+    bug: "the default snapshot of a machine is plain JSON",
+    file: "core/machine/tagged_json.ts",
+    anchor: "return this.#tag(name, `[${items.join()}]`);",
+    replacement: 'return "{}";',
+    killer: machineSeeds("I20", "I22", "I24", "I45", "I61"),
+  },
+  {
+    row: "own 221",
+    bug: "a machine applies a command whose version a later one has superseded",
+    file: "server/machine/program_machine.ts",
+    anchor: "      : entry.version < version\n",
+    replacement: "      : entry.version < 0\n",
+    also: [
+      {
+        file: "server/machine/program_machine.ts",
+        anchor: "{ index, timeMs, version });",
+        replacement: "{ index, timeMs, version: entry.version });",
+      },
+    ],
+    killer: machineSeeds("I61", "I66"),
   },
 ];
