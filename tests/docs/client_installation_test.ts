@@ -23,6 +23,10 @@ Deno.test("a program elsewhere uses the client of the repository, with its types
     assertEquals(code, 1, said);
     assert(said.includes("Type 'Client' is not assignable to type 'number'"), said);
     assertEquals(said.match(/TS\d+/g)?.length, 1, said);
+    const caching = { args: ["cache", "main.ts"], cwd: directory };
+    assert((await new Deno.Command(Deno.execPath(), caching).output()).success);
+    const lock = await Deno.readTextFile(`${directory}/deno.lock`).catch(() => "{}");
+    assertEquals(JSON.parse(lock).npm, undefined, "The client needs no package");
   } finally {
     await Deno.remove(directory, { recursive: true });
   }

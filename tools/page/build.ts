@@ -63,8 +63,10 @@ export async function bundleWithBugs(entry: string): Promise<PageFiles> {
 }
 
 function configOfCopy(): object {
-  const { imports } = JSON.parse(read("deno.json"));
-  const packages = Object.entries<string>(imports).filter(([, to]) => to.startsWith("npm:"));
+  const { imports, scopes } = JSON.parse(read("deno.json"));
+  const packages = Object.entries<string>({ ...imports, ...scopes["./"] }).filter(([, to]) =>
+    to.startsWith("npm:")
+  );
   const replaced = Object.entries(BROWSER_MODULES).map((
     [name, { href }],
   ) => [name, href.replace(pathToFileURL(ROOT).href, "./")]);

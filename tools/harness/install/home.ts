@@ -25,11 +25,12 @@ export interface Started extends AsyncDisposable {
 export class Home implements Disposable {
   readonly #directory = new TemporaryDirectory();
   readonly path: string = `${this.#directory.path}/my home`;
-  readonly #env: Readonly<Record<string, string>>;
+  /** The environment of its programs. */
+  readonly env: Readonly<Record<string, string>>;
 
   constructor(env: Readonly<Record<string, string>>) {
     Deno.mkdirSync(`${this.path}/lib`, { recursive: true });
-    this.#env = {
+    this.env = {
       HOME: this.path,
       TMPDIR: this.#directory.path,
       PATH: `${this.path}/bin:${this.path}/hidden:${dirname(Deno.execPath())}:${
@@ -92,7 +93,7 @@ export class Home implements Disposable {
   }
 
   #start(lines: readonly string[]): Program {
-    const options = { cwd: this.path, env: this.#env, isGroupLeader: true };
+    const options = { cwd: this.path, env: this.env, isGroupLeader: true };
     return new Program("sh", ["-c", lines.join(" && ")], options);
   }
 }
