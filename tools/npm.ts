@@ -32,8 +32,12 @@ if (flags.help) {
   Deno.exit(0);
 }
 
-const chosen = Object.entries({ cli: buildCli, client: buildClient, denokv: buildDenoKv })
-  .filter(([name]) => name === (flags.only ?? name));
+const PACKAGES = {
+  cli: { member: "cli", build: buildCli },
+  client: { member: "client", build: buildClient },
+  denokv: { member: "client/denokv", build: buildDenoKv },
+};
+const chosen = Object.entries(PACKAGES).filter(([name]) => name === (flags.only ?? name));
 if (chosen.length === 0) {
   usageError("build npm", `Cannot build "${flags.only}": Expected cli, client or denokv`);
 }
@@ -43,14 +47,15 @@ if (flags.output === "") {
 const output = fromCaller(flags.output);
 Deno.mkdirSync(output, { recursive: true });
 
-for (const [name, build] of chosen) {
+for (const [name, { member, build }] of chosen) {
   const scratch = scratchDirectory();
   const folder = join(scratch, "package");
   Deno.mkdirSync(folder);
   const { version, license, engines } = project;
   const manifest = { name: `@raftkv/${name}`, version, license, engines, ...await build(folder) };
   Deno.writeTextFileSync(join(folder, "package.json"), JSON.stringify(manifest, null, 2));
-  for (const file of ["LICENSE", "README.md"]) cpSync(join(ROOT, file), join(folder, file));
+  cpSync(join(ROOT, "LICENSE"), join(folder, "LICENSE"));
+  cpSync(join(ROOT, member, "README.md"), join(folder, "README.md"));
   const path = join(output, flags.unpacked ? name : `raftkv-${name}-${version}.tgz`);
   if (flags.unpacked) cpSync(folder, path, { recursive: true });
   else await step(["tar", "-czf", path, "package"], scratch);

@@ -83,12 +83,7 @@ async function checkPages(): Promise<void> {
 
 /** Runs the tests with what users of JSR get: the real `@std`, and no lock file. */
 async function testWithoutStandIns(): Promise<void> {
-  const copy = scratchDirectory();
-  for (const { name } of Deno.readDirSync(ROOT)) {
-    if (!UNTRACKED.includes(name)) {
-      cpSync(new URL(name, ROOT), join(copy, name), { recursive: true });
-    }
-  }
+  const copy = copyCheckout(UNTRACKED);
   const config = { ...project, links: undefined, lock: false };
   Deno.writeTextFileSync(join(copy, "deno.json"), JSON.stringify(config));
   await deno(["fmt", "--quiet", "deno.json"], copy);
@@ -96,6 +91,14 @@ async function testWithoutStandIns(): Promise<void> {
     if (await deno(["task", task], copy)) continue;
     fail(`Cannot release: deno task ${task} fails with the standard library from JSR`);
   }
+}
+
+function copyCheckout(skipped: readonly string[]): string {
+  const copy = scratchDirectory();
+  for (const { name } of Deno.readDirSync(ROOT)) {
+    if (!skipped.includes(name)) cpSync(new URL(name, ROOT), join(copy, name), { recursive: true });
+  }
+  return copy;
 }
 
 async function isPublished({ name, version }: Package): Promise<boolean> {
@@ -113,7 +116,16 @@ async function isPublished({ name, version }: Package): Promise<boolean> {
 
 function publish({ folder }: Package, more: readonly string[]): Promise<boolean> {
   const args = ["publish", ...PASSED.flatMap((name) => flags[name] ? [`--${name}`] : []), ...more];
-  return deno(args, new URL(folder, ROOT));
+  // A dry run in place also refuses changes that are not committed, which a copy cannot tell.
+  const isInPlace = folder !== "" || more.includes("--dry-run");
+  return deno(args, isInPlace ? new URL(folder, ROOT) : copyRootPackage());
+}
+
+/** Gives the root package a README of its own: the links of the repository's break in a registry. */
+function copyRootPackage(): string {
+  const copy = copyCheckout([...UNTRACKED, ".git"]);
+  cpSync(new URL("release/README.md", import.meta.url), join(copy, "README.md"));
+  return copy;
 }
 
 async function deno(args: string[], cwd: string | URL): Promise<boolean> {

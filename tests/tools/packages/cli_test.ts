@@ -35,6 +35,8 @@ needs("sh", "tar").test(
           .json();
         const packages = Object.keys(manifest).filter((path) => path.endsWith("/deno.json"));
         assertEquals(packages, ["/deno.json"], `${name} contains another package`);
+        const readme = await (await fetch(`${jsr.url}@raftkv/${name}/${version}/README.md`)).text();
+        assert(readme.startsWith(`# @raftkv/${name}\n`), `${name} has no README of its own`);
       }
 
       for (const name of ["jsr:@raftkv/cli", "jsr:@raftkv/cli/main"]) {

@@ -1,12 +1,23 @@
-import { assertEquals, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { V8_FLAGS } from "../../../cli/program.ts";
 import project from "../../../deno.json" with { type: "json" };
 import { read } from "../../../tools/harness/checkout.ts";
 import { WAYS } from "../../../tools/harness/install/ways.ts";
+import { planRelease } from "../../../tools/release/plan.ts";
+import { readTree } from "../../../tools/tidy/tree.ts";
 
 Deno.test("the manual shows the lines that the long tests run", () => {
   for (const line of WAYS.flatMap(({ lines }) => lines)) {
     assertStringIncludes(read("docs/install.md"), line);
+  }
+});
+
+Deno.test("each package has a README with a snippet, and without relative links", () => {
+  for (const { name, folder } of planRelease(readTree(new URL("../../../", import.meta.url)))) {
+    const readme = read(`${folder || "tools/release/"}README.md`);
+    assertStringIncludes(readme, `# ${name}\n`);
+    assertMatch(readme, /^```(?:ts|sh)/m);
+    assertEquals(readme.match(/\]\((?!https:)/g), null, name);
   }
 });
 
