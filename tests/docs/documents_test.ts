@@ -4,11 +4,12 @@
  * @module
  */
 
-import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { readTree } from "../../tools/tidy/tree.ts";
 import { parseCommandLine } from "../cli/parse.ts";
 import { type Block, blocksOf, commandsOf, isFragment } from "../../tools/harness/code_blocks.ts";
 import { COMMANDS, PROGRAMS } from "./expected.ts";
+import { checkProgram } from "./run_program.ts";
 import { RUNNERS } from "./runners.ts";
 import { DocumentsStage } from "./stage.ts";
 import { needs } from "../support/needs.ts";
@@ -71,21 +72,15 @@ needs("bash", "curl").test("every block of the documents does what is said of it
   for (const block of of("sh")) await t.step(block.place, () => runCommands(stage, block));
 });
 
-async function runProgram(
-  stage: DocumentsStage,
-  { document, language, text }: Block,
-): Promise<void> {
-  const known = PROGRAMS.find((each) => each.document === document && text.includes(each.has));
-  const { prints = /^$/, leaves, isEndless } = known ?? {};
-  if (leaves !== undefined) await stage.kv.delete(leaves);
-  const hasLeft = async () => leaves === undefined || await stage.kv.get(leaves) !== null;
-  const enough = async (stdout: string) => prints.test(stdout) && await hasLeft();
-  const { code, stdout, stderr } = language === "python" || language === "go"
-    ? await stage.script(text, RUNNERS[language])
-    : await stage.program(text, document, isEndless === true ? enough : undefined);
-  assertEquals([code, stderr], [0, ""]);
-  assertMatch(stdout, prints);
-  assert(await hasLeft(), `${leaves} is not there`);
+function runProgram(stage: DocumentsStage, block: Block): Promise<void> {
+  const { document, language, text } = block;
+  return checkProgram(block, {
+    stage,
+    run: (enough) =>
+      language === "python" || language === "go"
+        ? stage.script(text, RUNNERS[language])
+        : stage.program(text, document, enough),
+  });
 }
 
 /** Runs a shell block. A text block right after it shows its output, with any numbers and ids. */

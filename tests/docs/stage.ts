@@ -4,6 +4,7 @@
  * @module
  */
 
+import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { connect, type Kv } from "@raftkv/client";
 import { Cluster } from "../../tools/harness/cluster.ts";
@@ -36,6 +37,15 @@ export interface Ran {
 /** Decides by its output whether a program that runs forever has done enough. */
 export type Enough = (stdout: string) => boolean | Promise<boolean>;
 
+/** The way to run a program in a user's project. */
+export interface Launcher {
+  /** The command, without the file. */
+  readonly command: readonly string[];
+  /** The program's path, in the project's root. */
+  readonly file: string;
+  readonly env: Readonly<Record<string, string>>;
+}
+
 /** The environment shared by all blocks, which run in sequence. */
 export class DocumentsStage implements AsyncDisposable {
   readonly kv: Kv;
@@ -58,12 +68,20 @@ export class DocumentsStage implements AsyncDisposable {
     return new DocumentsStage(await Cluster.start(), directory);
   }
 
+  /** The variables that a reader has set. */
+  get env(): { readonly RAFTKV_ENDPOINTS: string; readonly RAFTKV_SECRET: string } {
+    return {
+      RAFTKV_ENDPOINTS: this.#cluster.urls.join(","),
+      RAFTKV_SECRET: "a secret that is long enough to be one",
+    };
+  }
+
   /** Runs a TypeScript program of a document to its end, or until it has done enough. */
   async program(text: string, document: string, enough?: Enough): Promise<Ran> {
     this.#programs += 1;
     const file = `${this.directory}/program_${this.#programs}.ts`;
     const base = new URL(document, ROOT);
-    const placed = (await this.#placed(text)).replaceAll(
+    const placed = (await this.placed(text)).replaceAll(
       /from "(\.[^"]+)"/g,
       (_, path: string) => `from "${new URL(path, base)}"`,
     );
@@ -79,15 +97,21 @@ export class DocumentsStage implements AsyncDisposable {
     return await this.#run(["deno", "run", ...flags, file], { cwd: this.directory }, enough);
   }
 
+  /** Runs a program in a user's project to its end, or until it has done enough. */
+  async launch(text: string, { command, file, env }: Launcher, enough?: Enough): Promise<Ran> {
+    await Deno.writeTextFile(file, await this.placed(text));
+    return await this.#run([...command, file], { cwd: dirname(file), env }, enough);
+  }
+
   /** Runs a program in another language to its end. */
   async script(text: string, { file, line }: Runner): Promise<Ran> {
-    await Deno.writeTextFile(`${this.directory}/${file}`, await this.#placed(text));
+    await Deno.writeTextFile(`${this.directory}/${file}`, await this.placed(text));
     return await this.#run(["sh", "-c", line], { cwd: this.directory }, undefined);
   }
 
   /** Runs a command, in the checkout if it needs it, else in the directory. */
   async command(line: string, enough?: Enough): Promise<Ran> {
-    const pasted = await this.#placed(line);
+    const pasted = await this.placed(line);
     const cwd = /\bdeno (?:task|bundle)\b/.test(line) ? fileURLToPath(ROOT) : this.directory;
     const script = enough === undefined ? pasted : `exec ${pasted}`;
     return await this.#run(["bash", "-o", "pipefail", "-c", script], { cwd }, enough);
@@ -101,7 +125,7 @@ export class DocumentsStage implements AsyncDisposable {
   }
 
   /** Replaces addresses, directories and other values of a reader by those of this environment. */
-  async #placed(text: string): Promise<string> {
+  async placed(text: string): Promise<string> {
     const hosts = this.#cluster.urls.map((url) => new URL(url).host);
     const own = this.#ports.numbers.map((port) => `127.0.0.1:${port}`);
     const placed = Object.entries(await prepare(this, text)).reduce(
@@ -127,8 +151,8 @@ export class DocumentsStage implements AsyncDisposable {
     const env = {
       PATH: `${this.directory}/bin:${path}`,
       READERS_PATH: path,
-      RAFTKV_ENDPOINTS: this.#cluster.urls.join(","),
-      RAFTKV_SECRET: "a secret that is long enough to be one",
+      ...this.env,
+      ...options.env,
     };
     const deno = executable === "deno" ? Deno.execPath() : executable;
     await using program = new Program(deno, args, { ...options, env });

@@ -4,16 +4,18 @@
  * @module
  */
 
-import { fileURLToPath } from "node:url";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { type EmbeddedKv, RaftKV } from "@raftkv/embed";
+import { CHECKOUT } from "../../tools/harness/checkout.ts";
 import { Ports } from "../../tools/harness/ports.ts";
 import { Program } from "../../tools/harness/program.ts";
 import { until } from "../../tools/harness/until.ts";
 import { BrowserPage } from "../process/browser_page.ts";
 import { needs } from "../support/needs.ts";
 
-const ROOT = new URL("../../", import.meta.url);
+/** The project that has the examples: the repository, unless `tests/long/outside_test.ts` names one. */
+const PROJECT: { readonly path: string; readonly env?: Readonly<Record<string, string>> } =
+  JSON.parse(Deno.env.get("EXAMPLES_PROJECT") ?? "null") ?? { path: CHECKOUT };
 
 interface StartOptions {
   readonly args?: readonly string[];
@@ -23,8 +25,8 @@ interface StartOptions {
 function startAt(url: string, name: string, { args = [], env = {} }: StartOptions): Program {
   const flags = ["run", "--no-prompt", "--quiet", "--allow-net", "--allow-env"];
   return new Program(Deno.execPath(), [...flags, `examples/${name}.ts`, ...args], {
-    cwd: fileURLToPath(ROOT),
-    env: { RAFTKV_ENDPOINTS: url, ...env },
+    cwd: PROJECT.path,
+    env: { ...PROJECT.env, RAFTKV_ENDPOINTS: url, ...env },
   });
 }
 

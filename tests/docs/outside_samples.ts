@@ -1,0 +1,79 @@
+/**
+ * The programs that a user copies: those of the guides and READMEs, and the examples. They are found by
+ * their paths, so a new one needs no entry.
+ *
+ * @module
+ */
+
+import { assert, assertEquals } from "@std/assert";
+import { type Block, blocksOf } from "../../tools/harness/code_blocks.ts";
+import type { Project } from "../../tools/harness/install/project.ts";
+import { Program } from "../../tools/harness/program.ts";
+import { until } from "../../tools/harness/until.ts";
+import { readTree } from "../../tools/tidy/tree.ts";
+import type { DocumentsStage } from "./stage.ts";
+
+const TREE = readTree(new URL("../../", import.meta.url));
+
+/** A project, and the cluster that its programs use. */
+export interface Site {
+  readonly project: Project;
+  readonly stage: DocumentsStage;
+}
+
+/** A TypeScript block of a document. */
+export interface Snippet extends Block {
+  /** Its name in a project, without an extension. */
+  readonly file: string;
+}
+
+/** A file or folder of `examples/`. */
+export interface Example {
+  readonly path: string;
+  /** The texts of its files. */
+  readonly texts: readonly string[];
+}
+
+/** The blocks of the guides, the first steps and the READMEs. */
+export const SNIPPETS: readonly Snippet[] = blocksOf(TREE)
+  .filter(({ language }) => language === "ts")
+  .filter(({ document }) => /^docs\/(?:guides\/|index|install)|README\.md$/.test(document))
+  .map((block) => ({ ...block, file: block.place.replaceAll(/\W/g, "_") }));
+
+/** All examples. */
+export const EXAMPLES: readonly Example[] = Array.from(
+  Map.groupBy(
+    [...TREE].filter(([path]) => path.startsWith("examples/") && path.endsWith(".ts")).sort(),
+    ([path]) => path.split("/", 2).join("/"),
+  ),
+  ([path, files]) => ({ path, texts: files.map(([, text]) => text) }),
+);
+
+/**
+ * Starts all `deno run` commands of an example's comments at once, with the permissions that they name.
+ * Each must end with success or print a line, and none may report an error.
+ */
+export async function runExample(
+  { path, texts }: Example,
+  { project, stage }: Site,
+): Promise<void> {
+  const lines = texts.flatMap((text) => text.split("\n"))
+    .filter((line) => line.startsWith(" *     ") && line.includes("deno run "));
+  assert(lines.length > 0, `The module comment of ${path} shows no "deno run"`);
+  await using stack = new AsyncDisposableStack();
+  const env = { ...project.env, ...stage.env, PORT: "0" };
+  const programs: Program[] = [];
+  for (const line of lines) {
+    const command = await stage.placed(line.slice(" *".length).replace(/&$/, ""));
+    const script = `exec env ${command.replace("deno run", "deno run --quiet --no-prompt")}`;
+    programs.push(stack.use(new Program("sh", ["-c", script], { cwd: project.path, env })));
+  }
+  await until(
+    `each command of ${path} to end or print a line`,
+    () => programs.every(({ hasEnded, stdout }) => hasEnded || stdout.includes("\n")),
+  );
+  for (const program of programs) {
+    const code = program.hasEnded ? (await program.ended).code : 0;
+    assertEquals([code, program.stderr], [0, ""]);
+  }
+}

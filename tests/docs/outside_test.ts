@@ -1,0 +1,13 @@
+// The guides and examples in a project that links the clone. tests/long has the other ways to install.
+
+import { Project } from "../../tools/harness/install/project.ts";
+import { needs } from "../support/needs.ts";
+import { EXAMPLES, SNIPPETS } from "./outside_samples.ts";
+import { packagesOf, useWithDeno } from "./outside_steps.ts";
+
+needs("npm").test("the guides and examples work in a project that links the clone", async (t) => {
+  await using project = new Project();
+  await project.link(packagesOf(SNIPPETS, EXAMPLES));
+  // Each command would check the types of all linked sources again.
+  await useWithDeno(t, { project, flags: "--no-check" });
+});
