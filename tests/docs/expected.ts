@@ -95,7 +95,7 @@ export const PROGRAMS: readonly ExpectedProgram[] = [
   { document: "docs/guides/state-machine.md", has: "openMachine", prints: /^70\n130\n$/ },
   { document: "client/README.md", has: "connect(", prints: /^postgres\.internal\n$/ },
   { document: "client/denokv/README.md", has: "openKv(", prints: /^Alice\n$/ },
-  { document: "sim/README.md", has: "runSeed(", prints: /^null\n$/ },
+  { document: "sim/README.md", has: "new Cluster(", prints: /^true\n$/ },
   { document: "storage/README.md", has: "openStore(", prints: /^0\n$/ },
   { document: "transport/README.md", has: "parseFrame(", prints: /^message\n$/ },
   { document: "server/README.md", has: "startNode", prints: /^http:\/\/127\.0\.0\.1:\d+\n$/ },
