@@ -12,8 +12,10 @@ const HEAL = { heal: "on" };
 async function settled(hosts: Hosts, at: string): Promise<string[]> {
   const client = hosts.client(at);
   return await until("three voters", async () => {
-    const { members } = await client.members();
-    const isSettled = members.every(({ role, incarnation }) => role === "voter" && incarnation);
+    const { members, joint, committed } = await client.members();
+    // A joint configuration also needs a majority of the voters before it, which may be both of two.
+    const isSettled = committed && !joint &&
+      members.every(({ role, incarnation }) => role === "voter" && incarnation);
     return isSettled && members.length === 3 && members.map(({ id }) => id);
   });
 }

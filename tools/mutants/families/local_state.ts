@@ -113,8 +113,8 @@ export const LOCAL_STATE: readonly Mutant[] = [
     row: "own 182",
     bug: "a clean stop leaves the record of up to a second before",
     file: "server/node/running_node.ts",
-    anchor: "    await this.#loop.finish();\n",
-    replacement: "",
+    anchor: "await this.#loop.finish();",
+    replacement: "true;",
     killer: test("server/node/restart_test.ts", "after a clean stop a node serves all"),
   },
 ];
