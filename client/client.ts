@@ -5,6 +5,7 @@
  */
 
 import {
+  type Json,
   type OperationName,
   type RequestOf,
   type ResponseOf,
@@ -25,7 +26,7 @@ import {
 import type { ClusterMethods } from "./cluster.ts";
 import { callOf, fieldsIn } from "./http/operation.ts";
 import type { Requester } from "./http/requester.ts";
-import type { Kv } from "./kv.ts";
+import type { Elected, Kv } from "./kv.ts";
 import type { Claim, ClaimOptions } from "./lease/mutex.ts";
 import type { RequestOptions } from "./request_options.ts";
 
@@ -56,7 +57,10 @@ export interface Client extends Kv {
 
   /**
    * Waits for a lock like {@linkcode Kv.lock}, runs `work`, and releases the lock. If the client
-   * is closed while `work` runs, the lock is left to expire.
+   * is closed while `work` runs, the lock is left to expire, and the call rejects.
+   *
+   * @throws {ClaimLostError} after `work` has returned, unless the store confirms that the lock was
+   *   held until then
    *
    * @example
    * ```ts
@@ -69,6 +73,22 @@ export interface Client extends Kv {
     work: (lock: Claim) => T | Promise<T>,
     options?: ClaimOptions,
   ): Promise<T>;
+
+  /**
+   * Yields the leader of an election, or null if there is none: first the current one, then each
+   * change of the leader or its value. It continues through outages, like {@linkcode Kv.watch}.
+   * After a compaction it skips the leaders that came and went meanwhile.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Client;
+   * for await (const leader of kv.observe("scheduler")) console.log(leader?.value);
+   * ```
+   */
+  observe<T = Json>(
+    name: string,
+    options?: { readonly signal?: AbortSignal },
+  ): AsyncGenerator<Elected<T> | null, void, undefined>;
 
   /**
    * Lists the keys and folders directly below a prefix, without values.
@@ -267,7 +287,9 @@ export interface Client extends Kv {
 }
 
 /** The methods that {@linkcode plainMethods} creates. */
-export type PlainMethods = Omit<Client, keyof Kv | "tryLock" | "withLock"> & ClusterMethods;
+export type PlainMethods =
+  & Omit<Client, keyof Kv | "tryLock" | "withLock" | "observe">
+  & ClusterMethods;
 
 /** Creates the methods that need nothing but requests. */
 export function plainMethods(requester: Requester): PlainMethods {

@@ -13,7 +13,7 @@ import type {
   ResponseOf,
 } from "@raftkv/core/api";
 import type { Claim, ClaimOptions } from "./lease/mutex.ts";
-import type { Collection } from "./collection/collection.ts";
+import type { Collection, CollectionOptions } from "./collection/collection.ts";
 import type { Lease } from "./lease/lease.ts";
 import type {
   ElectOptions,
@@ -317,6 +317,7 @@ export interface Kv extends ClusterMethods, AsyncDisposable {
   collection<Input, Output>(
     prefix: string,
     schema: StandardSchema<Input, Output>,
+    options?: CollectionOptions,
   ): Collection<Input, Output>;
 
   /**

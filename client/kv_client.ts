@@ -14,20 +14,20 @@ import type {
 } from "@raftkv/core/api";
 import { hasShape } from "./http/response_checks.ts";
 import { httpSender } from "./http/attempt.ts";
+import { ClaimStore } from "./lease/claim_store.ts";
 import {
-  type Claim,
+  Claim,
   claim,
   type ClaimOptions,
-  type ClaimStore,
   firstOf,
   tryClaim,
   WITHDRAW_MS_MAX,
 } from "./lease/mutex.ts";
+import { electedOf, leadersOf } from "./lease/observe.ts";
 import { Places } from "./lease/places.ts";
-import { whenCount } from "./txn/compare.ts";
 import { Updater } from "./updater.ts";
 import { type Client, type PlainMethods, plainMethods } from "./client.ts";
-import { Collection } from "./collection/collection.ts";
+import { Collection, type CollectionOptions } from "./collection/collection.ts";
 import { Discovery } from "./http/discovery.ts";
 import { checkKey, orNull } from "./kv_error.ts";
 import type { Compacted, Deleted, Elected, Found, LeaseTime, ListPage } from "./kv.ts";
@@ -57,7 +57,7 @@ import { type Selection, selectionFields } from "./txn/selection.ts";
 import type { StandardSchema } from "./collection/standard_schema.ts";
 import { SocketPool } from "./socket/socket_pool.ts";
 import { socketWatch } from "./socket/socket_watch.ts";
-import { systemTimers, type Timers } from "./http/timers.ts";
+import { systemTimers } from "./http/timers.ts";
 import { Txn } from "./txn/txn.ts";
 import {
   type Entry,
@@ -66,14 +66,18 @@ import {
   type IncrementResult,
   incrementResultOf,
   lifetimeFields,
-  put,
-  type PutResult,
   type StoredEntry,
 } from "./txn/txn_operation.ts";
 import { type Storable, type Value, valueFields } from "./txn/value.ts";
-import { type ListedState, watch, watchedRange } from "./watch/watcher.ts";
+import {
+  follow,
+  type ListedState,
+  watch,
+  watchedRange,
+  type WatcherContext,
+} from "./watch/watcher.ts";
 import type { WatchEvent, WatchOptions } from "./watch/watch_event.ts";
-import { httpWatch, type OpenWatch } from "./watch/watch_stream.ts";
+import { httpWatch } from "./watch/watch_stream.ts";
 import { type Auth, authCalls } from "./auth.ts";
 import { transportOf } from "./http/transport.ts";
 
@@ -85,14 +89,12 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
   readonly #discovery: Discovery;
   readonly #requester: Requester;
   readonly #leases: Leases;
-  readonly #places: Places;
+  readonly #claims: ClaimStore;
   readonly #updater: Updater;
-  readonly #openWatch: OpenWatch;
+  readonly #watching: WatcherContext;
   readonly #pool: SocketPool | null;
   readonly #onClose: () => Promise<void>;
   #ended: Promise<void> | undefined;
-  readonly #timers: Timers;
-  readonly #random: () => number;
 
   /** Creates a client with all its methods. */
   static create(options: ConnectOptions): Client {
@@ -116,15 +118,20 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
     const send = pool?.send ?? http;
     const closed = this.#closing.signal;
     const endpoints = new EndpointPicker(options.endpoints, random());
-    this.#timers = timers;
     const timeoutMs = timeoutMsOf(options, TIMEOUT_MS_DEFAULT);
-    this.#random = random;
     this.#pool = pool;
     this.#onClose = async () => {
       close();
       await options.onClose?.();
     };
-    this.#openWatch = pool === null ? httpWatch(fetch) : socketWatch(pool, httpWatch(fetch));
+    this.#watching = {
+      open: pool === null ? httpWatch(fetch) : socketWatch(pool, httpWatch(fetch)),
+      endpoints,
+      timers,
+      random,
+      closed,
+      list: (watched) => this.#stateOf(watchedRange(watched), requestOf(watched)),
+    };
     this.#endpoints = endpoints;
     const isLearning = options.discover !== false;
     this.#discovery = new Discovery({ send, timers, endpoints, closed, isLearning });
@@ -135,7 +142,7 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
       mayResend,
       closed: new AbortController().signal,
     });
-    this.#places = new Places({
+    const places = new Places({
       timers,
       doubtMs: () => this.#requester.doubtMs,
       revoke: (lease) =>
@@ -146,6 +153,8 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
     this.#updater = new Updater({ store: this, timers, random, timeoutMs, closed });
     this.auth = authCalls(this.#requester);
     this.#leases = new Leases({ requester: this.#requester, timers, closed });
+    const [leases, hasSockets] = [this.#leases, pool !== null];
+    this.#claims = new ClaimStore({ kv: this, leases, places, timers, random, hasSockets });
   }
 
   get endpoints(): readonly string[] {
@@ -235,18 +244,8 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
   }
 
   watch<T = Json>(options: WatchOptions = {}): AsyncGenerator<WatchEvent<T>, void, undefined> {
-    return watch(
-      {
-        open: this.#openWatch,
-        endpoints: this.#endpoints,
-        timers: this.#timers,
-        random: this.#random,
-        closed: this.#closing.signal,
-        list: (watched) => this.#stateOf(watchedRange(watched), requestOf(watched)),
-      },
-      options,
-      (asked) => this.#requester.holdWrites(asked),
-    ) as AsyncGenerator<WatchEvent<T>, void, undefined>;
+    const events = watch(this.#watching, options, (asked) => this.#requester.holdWrites(asked));
+    return events as AsyncGenerator<WatchEvent<T>, void, undefined>;
   }
 
   lease(options: LeaseOptions): Promise<Lease> {
@@ -265,12 +264,15 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
     return this.#leases.ids(options);
   }
 
-  lock(name: string, options: ClaimOptions = {}): Promise<Claim> {
-    return claim(this.#queue(), queueOf(LOCKS, name), { value: null, options });
+  async lock(name: string, options: ClaimOptions = {}): Promise<Claim> {
+    const request = { what: `lock ${name}`, value: null, options };
+    return new Claim(await claim(this.#claims, queueOf(LOCKS, name), request));
   }
 
-  tryLock(name: string, options: ClaimOptions = {}): Promise<Claim | null> {
-    return tryClaim(this.#queue(), queueOf(LOCKS, name), { value: null, options });
+  async tryLock(name: string, options: ClaimOptions = {}): Promise<Claim | null> {
+    const request = { what: `lock ${name}`, value: null, options };
+    const hold = await tryClaim(this.#claims, queueOf(LOCKS, name), request);
+    return hold === null ? null : new Claim(hold);
   }
 
   async withLock<T>(
@@ -278,17 +280,14 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
     work: (lock: Claim) => T | Promise<T>,
     options: ClaimOptions = {},
   ): Promise<T> {
-    const request = { value: null, options, isBusy: true };
-    const lock = await claim(this.#queue(), queueOf(LOCKS, name), request);
-    try {
-      return await work(lock);
-    } finally {
-      await lock[Symbol.asyncDispose]();
-    }
+    const request = { what: `lock ${name}`, value: null, options, isBusy: true };
+    const hold = await claim(this.#claims, queueOf(LOCKS, name), request);
+    return await hold.releaseAfter(() => work(new Claim(hold)));
   }
 
-  elect<T>(name: string, { value = null, ...options }: ElectOptions<T> = {}): Promise<Claim> {
-    return claim(this.#queue(), queueOf(ELECTIONS, name), { value: value as Value, options });
+  async elect<T>(name: string, { value = null, ...options }: ElectOptions<T> = {}): Promise<Claim> {
+    const request = { what: `leadership of ${name}`, value: value as Value, options };
+    return new Claim(await claim(this.#claims, queueOf(ELECTIONS, name), request));
   }
 
   async elected<T = Json>(
@@ -296,15 +295,24 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
     options: ReadOptions = {},
   ): Promise<Elected<T> | null> {
     const { entries } = await this.#stateOf({ prefix: queueOf(ELECTIONS, name) }, options);
-    const first = firstOf(entries);
-    return first === null ? null : { value: first.value as T, token: first.createRevision };
+    return electedOf(firstOf(entries));
+  }
+
+  observe<T = Json>(
+    name: string,
+    options: Pick<WatchOptions, "signal"> = {},
+  ): AsyncGenerator<Elected<T> | null, void, undefined> {
+    const prefix = queueOf(ELECTIONS, name);
+    const queue = { ...requestOf(options), prefix, initial: true, bookmarks: true };
+    return leadersOf(follow({ ...this.#watching, marksRevisions: true }, queue));
   }
 
   collection<Input, Output>(
     prefix: string,
     schema: StandardSchema<Input, Output>,
+    options: CollectionOptions = {},
   ): Collection<Input, Output> {
-    return new Collection(this, prefix, schema);
+    return new Collection(this, prefix, { schema, onInvalid: options.onInvalid });
   }
 
   async compact(
@@ -326,7 +334,7 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
 
   async #close(): Promise<void> {
     const reason = new DOMException("The client is closed", "AbortError");
-    await this.#places.releaseAfter(() => this.#closing.abort(reason));
+    await this.#claims.places.releaseAfter(() => this.#closing.abort(reason));
     await Promise.all([this.#discovery.settled(), this.#pool?.close()]);
     await this.#onClose();
   }
@@ -341,24 +349,6 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
 
   #stateOf(selection: Selection, options: ReadOptions): Promise<ListedState> {
     return stateOf((page) => this.listPage(page), selection, options);
-  }
-
-  #queue(): ClaimStore {
-    return {
-      timers: this.#timers,
-      random: this.#random,
-      places: this.#places,
-      grant: (ttl, options) => this.#leases.grantWithoutKeepAlive({ ttl, ...options }),
-      leaseContext: (id) => this.#leases.contextOf(id),
-      put: (key, value, options) => this.put(key, value, options) as Promise<PutResult>,
-      putFirst: async (prefix, { key, value, lease }, options) => {
-        const isEmpty = whenCount({ prefix }).is("=", 0);
-        const txn = await this.txn().if(isEmpty).then(put(key, value, { lease })).commit(options);
-        return txn.succeeded ? txn.revision : null;
-      },
-      entries: (prefix, options) => this.#stateOf({ prefix }, options),
-      watch: (options) => this.watch(options),
-    };
   }
 }
 

@@ -14,6 +14,7 @@
  */
 
 export type { Claim, ClaimOptions } from "./lease/mutex.ts";
+export { ClaimLostError } from "./lease/claim_lost_error.ts";
 export type { Client, OptionsOf } from "./client.ts";
 export {
   type BulkOptions,
@@ -29,6 +30,7 @@ export {
 } from "./bulk/mod.ts";
 export type { ClusterMethods } from "./cluster.ts";
 export type { Collection, EntryStore } from "./collection/collection.ts";
+export type { CollectionOptions } from "./collection/collection.ts";
 export * from "./txn/compare.ts";
 export * from "./kv.ts";
 export { type Kept, parseRaw, rawJson, RawValue } from "./http/raw_json.ts";

@@ -7,9 +7,9 @@
 import type { DeleteAnswer, Json, PutAnswer } from "@raftkv/core/api";
 import { keepRaw, rawOf } from "../http/raw_json.ts";
 import type { ListOptions, PutOptions, ReadOptions, RemoveOptions } from "../options.ts";
-import { type StandardSchema, validated } from "./standard_schema.ts";
+import { SchemaError, type StandardSchema, validated } from "./standard_schema.ts";
 import type { Entry, StoredEntry } from "../txn/txn_operation.ts";
-import { withValues } from "../watch/watcher.ts";
+import { PAGE_SIZE_MAX } from "../watch/listing.ts";
 import type { WatchEvent, WatchOptions } from "../watch/watch_event.ts";
 
 /** The part of {@linkcode Kv} that a collection uses. */
@@ -32,6 +32,16 @@ export interface EntryStore {
   watch(options: WatchOptions): AsyncIterable<WatchEvent>;
 }
 
+/** Options of {@linkcode Kv.collection}. */
+export interface CollectionOptions {
+  /**
+   * Called with each stored value that does not match the schema. `get`, `list` and `watch` then
+   * treat its key as missing: a watch yields a `delete` event for a write of such a value. If it is
+   * not given, they throw the error. Writes and `update` always throw it.
+   */
+  readonly onInvalid?: ((error: SchemaError) => unknown) | undefined;
+}
+
 /**
  * The keys under a prefix, with typed values. The schema checks each value before it is written,
  * and again after it is read, because an earlier version of the program may have written it.
@@ -46,19 +56,26 @@ export interface EntryStore {
  * const user = await users.get("7"); // user?.value.name is "Ada"
  * ```
  *
- * Its methods throw {@linkcode SchemaError} for a value that does not match the schema, and
- * otherwise the same errors as {@linkcode Kv}.
+ * Its methods throw {@linkcode SchemaError} for a value that does not match the schema, unless
+ * {@linkcode CollectionOptions.onInvalid} takes it. Otherwise they throw the same errors as
+ * {@linkcode Kv}.
  */
 export class Collection<Input, Output> {
   readonly #kv: EntryStore;
   readonly #prefix: string;
   readonly #schema: StandardSchema<Input, Output>;
+  readonly #onInvalid: CollectionOptions["onInvalid"];
 
   /** Creates the collection. Its methods take and return keys without the prefix. */
-  constructor(kv: EntryStore, prefix: string, schema: StandardSchema<Input, Output>) {
+  constructor(
+    kv: EntryStore,
+    prefix: string,
+    { schema, onInvalid }: CollectionOptions & { readonly schema: StandardSchema<Input, Output> },
+  ) {
     this.#kv = kv;
     this.#prefix = prefix;
     this.#schema = schema;
+    this.#onInvalid = onInvalid;
   }
 
   /**
@@ -72,7 +89,7 @@ export class Collection<Input, Output> {
    */
   async get(name: string, options: ReadOptions = {}): Promise<StoredEntry<Output> | null> {
     const found = await this.#kv.get(this.#prefix + name, options);
-    return found === null ? null : await this.#typed(found);
+    return found === null ? null : await this.#valid(found);
   }
 
   /**
@@ -136,8 +153,17 @@ export class Collection<Input, Output> {
   async *list(
     options: Omit<ListOptions, "prefix" | "start" | "end" | "keysOnly"> = {},
   ): AsyncGenerator<StoredEntry<Output>, void, undefined> {
-    for await (const entry of this.#kv.list({ ...options, prefix: this.#prefix })) {
-      yield await this.#typed(entry);
+    let left = options.maxItems ?? Infinity;
+    // Skipped entries do not count, so the list may have to read more than `maxItems`.
+    const mayReadMore = this.#onInvalid !== undefined && left > 0 && left < Infinity;
+    const pages = mayReadMore
+      ? { pageSize: Math.min(left, PAGE_SIZE_MAX), ...options, maxItems: Infinity }
+      : options;
+    for await (const entry of this.#kv.list({ ...pages, prefix: this.#prefix })) {
+      const valid = await this.#valid(entry);
+      if (valid === null) continue;
+      yield valid;
+      if (--left <= 0) return;
     }
   }
 
@@ -153,20 +179,54 @@ export class Collection<Input, Output> {
   watch(
     options: Omit<WatchOptions, "prefix" | "start" | "end" | "key"> = {},
   ): AsyncGenerator<WatchEvent<Output>, void, undefined> {
+    const { only, ...unfiltered } = options;
     const { after } = options;
     const name = after?.entry?.key ?? after?.key;
     const position = name === undefined
       ? {}
       : { after: { revision: after?.revision ?? 0, key: this.#prefix + name } };
-    return this.#typedEvents(this.#kv.watch({ ...options, ...position, prefix: this.#prefix }));
+    // The node cannot tell which puts become deletions here.
+    const asked = only === "delete" && this.#onInvalid !== undefined ? unfiltered : options;
+    return this.#typedEvents(this.#kv.watch({ ...asked, ...position, prefix: this.#prefix }), only);
   }
 
   async *#typedEvents(
     events: AsyncIterable<WatchEvent>,
+    only: WatchOptions["only"],
   ): AsyncGenerator<WatchEvent<Output>, void, undefined> {
     for await (const event of events) {
-      const typed = await withValues(event, (entry) => this.#typed(entry));
-      yield typed.type === "delete" ? { ...typed, key: this.#nameOf(typed.key) } : typed;
+      const typed = await this.#typedEvent(event);
+      const isChange = typed.type === "put" || typed.type === "delete";
+      if (!isChange || typed.type === (only ?? typed.type)) yield typed;
+    }
+  }
+
+  async #typedEvent(event: WatchEvent): Promise<WatchEvent<Output>> {
+    if (event.type === "bookmark") return event;
+    const { revision } = event;
+    if (event.type === "reset") {
+      const entries = await Promise.all(event.entries.map((entry) => this.#valid(entry)));
+      return { type: "reset", revision, entries: entries.filter((entry) => entry !== null) };
+    }
+    const { prevKv } = event;
+    const before = prevKv === undefined
+      ? {}
+      : { prevKv: prevKv && await this.#valid(prevKv, { isReported: false }) };
+    const entry = event.type === "put" ? await this.#valid(event.entry) : null;
+    if (entry !== null) return { type: "put", revision, entry, ...before };
+    const key = this.#nameOf(event.type === "put" ? event.entry.key : event.key);
+    return { type: "delete", revision, key, ...before };
+  }
+
+  /** Returns an entry with its type; null if it is invalid and the collection skips such entries. */
+  async #valid(entry: Entry, { isReported = true } = {}): Promise<StoredEntry<Output> | null> {
+    const onInvalid = this.#onInvalid;
+    try {
+      return await this.#typed(entry);
+    } catch (error) {
+      if (onInvalid === undefined || !(error instanceof SchemaError)) throw error;
+      if (isReported) await onInvalid(error);
+      return null;
     }
   }
 

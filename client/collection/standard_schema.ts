@@ -41,6 +41,8 @@ export interface StandardIssue {
 export class SchemaError extends Error {
   /** Always `SchemaError`. */
   override readonly name = "SchemaError";
+  /** The key of the value. A collection names it without its prefix. */
+  readonly key: string;
   /** All problems of the value. */
   readonly issues: readonly StandardIssue[];
 
@@ -48,6 +50,7 @@ export class SchemaError extends Error {
   constructor(key: string, issues: readonly StandardIssue[]) {
     const [first] = issues;
     super(`Cannot use the value of "${key}": ${first?.message ?? "It does not match its schema"}`);
+    this.key = key;
     this.issues = issues;
   }
 }

@@ -31,6 +31,20 @@ export interface KeepAliveContext {
   readonly closed: AbortSignal;
 }
 
+/** The cause for which a lease counts as lost. */
+export type LeaseLoss = "lease_ended" | "unreachable" | "paused";
+
+/** Options of a {@linkcode KeepAlive}. */
+export interface KeepAliveOptions {
+  /**
+   * Whether the lease counts as lost when its time may be over. If not, it is renewed until the
+   * store says that it has ended, because its time does not pass during an outage.
+   */
+  readonly expiresLocally: boolean;
+  /** Returns the reason of the signal; a `KvError` that names the lease if not given. */
+  readonly errorOf?: (loss: LeaseLoss) => Error;
+}
+
 /** The share of its time after which it is renewed: two renewals may fail before it is lost. */
 const RENEW_SHARE = 1 / 3;
 /** The delay after a failed renewal, in milliseconds. */
@@ -41,26 +55,20 @@ export class KeepAlive {
   readonly #context: KeepAliveContext;
   readonly #ended = new AbortController();
   readonly #expiresLocally: boolean;
+  readonly #errorOf: (loss: LeaseLoss) => Error;
   readonly #unlisten: () => void;
   #term: LeaseTerm;
+  /** Whether a renewal was sent after the last successful one. */
+  #hasAsked = false;
   #cancel: () => void = () => {};
   #underWay: AbortController | null = null;
 
-  /**
-   * Starts the renewal.
-   *
-   * @param options `expiresLocally`: whether the lease counts as lost when its time may be over. If
-   *   not, it is renewed until the store says that it has ended, because its time does not pass
-   *   during an outage.
-   */
-  constructor(
-    term: LeaseTerm,
-    context: KeepAliveContext,
-    { expiresLocally }: { readonly expiresLocally: boolean },
-  ) {
+  /** Starts the renewal. */
+  constructor(term: LeaseTerm, context: KeepAliveContext, options: KeepAliveOptions) {
     this.#term = term;
     this.#context = context;
-    this.#expiresLocally = expiresLocally;
+    this.#expiresLocally = options.expiresLocally;
+    this.#errorOf = options.errorOf ?? ((loss) => lostLease(term.id, loss));
     const { closed } = context;
     this.#unlisten = onAbort(closed, () => this.end(closed.reason));
     if (closed.aborted) this.end(closed.reason);
@@ -86,6 +94,15 @@ export class KeepAlive {
     this.#underWay?.abort(reason);
   }
 
+  /** Ends the renewal if the time of the lease may be over. */
+  endIfOverdue(): void {
+    const overdueMs = -this.#leftMs;
+    if (overdueMs < 0 || this.signal.aborted) return;
+    // A process that runs has asked for a renewal, and notices the end on time.
+    const hasRun = this.#hasAsked && overdueMs < this.#term.ttl * 1_000 * RENEW_SHARE;
+    this.end(this.#errorOf(hasRun ? "unreachable" : "paused"));
+  }
+
   get #renewalMs(): number {
     return this.#term.sentMs + this.#term.ttl * 1_000 * RENEW_SHARE;
   }
@@ -105,31 +122,34 @@ export class KeepAlive {
     const { id, ttl } = this.#term;
     const sentMs = timers.nowMs();
     const leftMs = this.#leftMs;
-    if (leftMs <= 0) return this.#lose("It could not be renewed in time");
+    if (leftMs <= 0) return this.endIfOverdue();
+    this.#hasAsked = true;
     const underWay = new AbortController();
     this.#underWay = underWay;
     try {
       await renew({ timeoutMs: leftMs, signal: underWay.signal });
       this.#term = { id, ttl, sentMs };
+      this.#hasAsked = false;
       this.#schedule(this.#renewalMs - timers.nowMs());
     } catch (error) {
       if (this.signal.aborted) return;
       if (error instanceof KvError && error.code === "lease_not_found") {
-        return this.#lose("It has expired or was revoked");
+        return this.end(this.#errorOf("lease_ended"));
       }
       this.#schedule(RETRY_MS);
     }
   }
+}
 
-  #lose(why: string): void {
-    this.end(
-      new KvError(`Cannot keep lease ${this.#term.id}: ${why}`, {
-        code: "lease_not_found",
-        retryable: false,
-        outcome: "not_applied",
-      }),
-    );
-  }
+function lostLease(id: string, loss: LeaseLoss): KvError {
+  const why = loss === "lease_ended"
+    ? "It has expired or was revoked"
+    : "It could not be renewed in time";
+  return new KvError(`Cannot keep lease ${id}: ${why}`, {
+    code: "lease_not_found",
+    retryable: false,
+    outcome: "not_applied",
+  });
 }
 
 /**

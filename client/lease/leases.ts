@@ -60,6 +60,15 @@ export class Leases {
     };
   }
 
+  /**
+   * Revokes a lease, and returns the number of its keys; null if it had ended. It uses the session,
+   * so that a retry gets the response of the attempt that was applied.
+   */
+  async revokeOnce(id: string, options: RequestOptions): Promise<number | null> {
+    const revoked = this.#context.requester.write(callOf("leaseRevoke", { lease: id }), options);
+    return (await orNull("lease_not_found", revoked))?.deleted ?? null;
+  }
+
   time(id: string, options: ReadOptions): Promise<LeaseTime | null> {
     return orNull("lease_not_found", this.#time(id, options));
   }

@@ -10,43 +10,17 @@
  */
 
 import { type Compare, when } from "../txn/compare.ts";
+import type { ClaimStore } from "./claim_store.ts";
+import { Hold, isOverwritten } from "./hold.ts";
 import { KeepAlive, type LeaseTerm, withTimeLeft } from "./keep_alive.ts";
 import { KvError } from "../kv_error.ts";
-import { Lease, type LeaseContext } from "./lease.ts";
+import type { LeaseContext } from "./lease.ts";
 import { type RequestOptions, timeoutMsOf } from "../request_options.ts";
 import { RequestScope } from "../http/request_scope.ts";
 import { backoffMs } from "../http/retry.ts";
 import type { Timers } from "../http/timers.ts";
-import type { Places } from "./places.ts";
-import type { Entry, PutResult } from "../txn/txn_operation.ts";
+import type { Entry } from "../txn/txn_operation.ts";
 import type { Value } from "../txn/value.ts";
-import type { WatchEvent, WatchOptions } from "../watch/watch_event.ts";
-
-/** The functions of the client that a lock needs. */
-export interface ClaimStore {
-  readonly timers: Timers;
-  /** Returns random numbers in [0, 1). */
-  readonly random: () => number;
-  readonly places: Places;
-  grant(ttl: number, options: RequestOptions): Promise<LeaseTerm>;
-  leaseContext(id: string): LeaseContext;
-  put(
-    key: string,
-    value: Value,
-    options: RequestOptions & { readonly lease: string },
-  ): Promise<PutResult>;
-  /** Puts a key if no key has the prefix, and returns its create revision; otherwise null. */
-  putFirst(
-    prefix: string,
-    entry: { readonly key: string; readonly value: Value; readonly lease: string },
-    options: RequestOptions,
-  ): Promise<number | null>;
-  entries(prefix: string, options: RequestOptions): Promise<{
-    readonly revision: number;
-    readonly entries: readonly Entry[];
-  }>;
-  watch(options: WatchOptions): AsyncIterable<WatchEvent>;
-}
 
 /** Options of {@linkcode Kv.lock}. */
 export interface ClaimOptions {
@@ -83,18 +57,27 @@ export class Claim implements AsyncDisposable {
    * reject a smaller token than it has seen; {@linkcode Claim.held} does so for the store.
    */
   readonly token: number;
-  readonly #lease: Lease;
+  readonly #hold: Pick<Hold, "signal" | "release" | "abandon">;
 
   /** Creates it from a key that is the first in its queue. */
-  constructor(of: { readonly key: string; readonly token: number; readonly lease: Lease }) {
-    this.key = of.key;
-    this.token = of.token;
-    this.#lease = of.lease;
+  constructor(hold: {
+    readonly key: string;
+    readonly token: number;
+    readonly signal: AbortSignal;
+    release(options: RequestOptions): Promise<void>;
+    abandon(): Promise<void>;
+  }) {
+    this.key = hold.key;
+    this.token = hold.token;
+    this.#hold = hold;
   }
 
-  /** Aborted when it is released or lost, or may be lost because the store cannot be reached. */
+  /**
+   * Aborted when it is lost or may be lost, with a {@linkcode ClaimLostError} as the reason. The
+   * reason is an `AbortError` if the program has released it or closed the client.
+   */
   get signal(): AbortSignal {
-    return this.#lease.signal;
+    return this.#hold.signal;
   }
 
   /**
@@ -112,7 +95,10 @@ export class Claim implements AsyncDisposable {
   }
 
   /**
-   * Releases it to the next client in the queue. Does nothing if it is lost.
+   * Releases it to the next client in the queue. Resolves only if it was held until then. A second
+   * call has the result of the first.
+   *
+   * @throws {ClaimLostError} if it was lost
    *
    * @example
    * ```ts
@@ -120,18 +106,20 @@ export class Claim implements AsyncDisposable {
    * await lock.release();
    * ```
    */
-  async release(options: RequestOptions = {}): Promise<void> {
-    await this.#lease.revoke(options);
+  release(options: RequestOptions = {}): Promise<void> {
+    return this.#hold.release(options);
   }
 
-  /** Releases it, for `await using`. */
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.#lease[Symbol.asyncDispose]();
+  /** Releases it, for `await using`. Ignores a loss and an unreachable store. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#hold.abandon();
   }
 }
 
 /** The request of a lock or a leadership. */
 export interface ClaimRequest {
+  /** The name of what is requested, such as `lock nightly`. */
+  readonly what: string;
   readonly value: Value;
   readonly options: ClaimOptions;
   /** Whether a callback runs for as long as it is held. */
@@ -142,15 +130,16 @@ export interface ClaimRequest {
 export async function tryClaim(
   store: ClaimStore,
   prefix: string,
-  { value, options: { ttl = TTL_SECONDS_DEFAULT, ...request }, isBusy = false }: ClaimRequest,
-): Promise<Claim | null> {
+  { what, value, options, isBusy = false }: ClaimRequest,
+): Promise<Hold | null> {
+  const { ttl = TTL_SECONDS_DEFAULT, ...request } = options;
   const term = await store.grant(ttl, request);
   return await inPlace(store, { lease: term.id, isBusy }, async (context) => {
     const key = keyOf(prefix, term);
     const token = await store.putFirst(prefix, { key, value, lease: term.id }, request);
     if (token === null) return null;
-    const lease = new Lease(await withTimeLeft(term, context, request), context);
-    return new Claim({ key, token, lease });
+    const inTime = await withTimeLeft(term, context, request);
+    return new Hold(store, { what, key, token, revision: token, term: inTime });
   });
 }
 
@@ -165,7 +154,7 @@ export async function claim(
   store: ClaimStore,
   prefix: string,
   request: ClaimRequest,
-): Promise<Claim> {
+): Promise<Hold> {
   const { timeoutMs, ...options } = request.options;
   if (timeoutMs === 0) {
     const taken = await tryClaim(store, prefix, { ...request, options });
@@ -192,8 +181,9 @@ export async function claim(
 async function joinQueue(
   store: ClaimStore,
   prefix: string,
-  { value, options, isBusy = false, waitLimit }: ClaimRequest & { readonly waitLimit: WaitLimit },
-): Promise<Claim> {
+  { waitLimit, ...asked }: ClaimRequest & { readonly waitLimit: WaitLimit },
+): Promise<Hold> {
+  const { what, value, options, isBusy = false } = asked;
   const { ttl = TTL_SECONDS_DEFAULT } = options;
   const term = await store.grant(ttl, { signal: waitLimit.signal, timeoutMs: Infinity });
   return await inPlace(store, { lease: term.id, isBusy }, async (context) => {
@@ -204,9 +194,9 @@ async function joinQueue(
     try {
       const key = keyOf(prefix, term);
       const { createRevision: token } = await store.put(key, value, { ...request, lease: term.id });
-      await untilFirst(store, { prefix, key, request, waitLimit });
-      const lease = new Lease(await withTimeLeft(waiting.term, context, request), context);
-      return new Claim({ key, token, lease });
+      const revision = await untilFirst(store, { prefix, term, request, waitLimit });
+      const inTime = await withTimeLeft(waiting.term, context, request);
+      return new Hold(store, { what, key, token, revision, term: inTime });
     } finally {
       scope.dispose();
       waiting.end(new DOMException("The wait is over", "AbortError"));
@@ -214,8 +204,8 @@ async function joinQueue(
   });
 }
 
-/** Keeps a place in a queue while `take` runs, and gives it up unless that returns a claim. */
-async function inPlace<Taken extends Claim | null>(
+/** Keeps a place in a queue while `take` runs, and gives it up unless that returns a hold. */
+async function inPlace<Taken extends Hold | null>(
   store: ClaimStore,
   { lease, isBusy }: { readonly lease: string; readonly isBusy: boolean },
   take: (context: LeaseContext) => Promise<Taken>,
@@ -259,23 +249,29 @@ export function firstOf(entries: readonly Entry[]): Entry | null {
   );
 }
 
+/** Returns a revision at which the key of a lease is the first. */
 async function untilFirst(
   store: ClaimStore,
-  { prefix, key, request, waitLimit }: {
+  { prefix, term, request, waitLimit }: {
     readonly prefix: string;
-    readonly key: string;
+    readonly term: LeaseTerm;
     readonly request: RequestOptions & { readonly signal: AbortSignal };
     readonly waitLimit: WaitLimit;
   },
-): Promise<void> {
+): Promise<number> {
+  const key = keyOf(prefix, term);
   for (;;) {
     // A linearizable read. If the own key is missing, an empty queue before it means nothing.
     const { revision, entries } = await store.entries(prefix, request);
     const own = entries.find((each) => each.key === key);
     if (own === undefined) throw lostInQueue(key);
+    if (isOverwritten(own, term)) {
+      await store.removePlace({ key, token: own.createRevision }, request);
+      throw lostInQueue(key);
+    }
     const ahead = entries.filter((each) => each.createRevision < own.createRevision);
     const [first, ...others] = ahead;
-    if (first === undefined) return;
+    if (first === undefined) return revision;
     waitLimit.isBehind = true;
     const before = others.reduce(
       (latest, each) => each.createRevision > latest.createRevision ? each : latest,

@@ -10,7 +10,8 @@ import { type Selection, selectionFields } from "../txn/selection.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
 import type { ListedState } from "./watcher.ts";
 
-const PAGE_SIZE_MAX = 1_000;
+/** The greatest number of entries in a page. */
+export const PAGE_SIZE_MAX = 1_000;
 
 /** Iterates over entries up to the wanted number. */
 export async function* entriesOf(

@@ -31,6 +31,8 @@ export interface WatcherContext {
   readonly onBegin?: () => void;
   /** The latest revision at which to start, if the options name none. */
   readonly latest?: { revision: number | undefined };
+  /** Whether a bookmark follows the events of each revision. */
+  readonly marksRevisions?: boolean;
 }
 
 /** A watch that may not have started yet. */
@@ -180,7 +182,7 @@ function positionOf({ initial = false, revision, after }: WatchOptions): WatchPo
 
 /** Yields the events of one connection until it ends, or the next revision was compacted. */
 async function* connect(
-  { endpoints, open, onBegin, latest }: WatcherContext,
+  { endpoints, open, onBegin, latest, marksRevisions }: WatcherContext,
   { scope, endpoint, position, options }: {
     readonly scope: RequestScope;
     readonly endpoint: string;
@@ -218,6 +220,7 @@ async function* connect(
           quietBookmarks = 0;
           position.next = message.revision + 1;
           yield* eventsOf(message, position);
+          if (marksRevisions) yield { type: "bookmark", revision: message.revision };
           break;
         case "bookmark": {
           const { type, revision, leaderId } = message;
@@ -309,22 +312,4 @@ export function watchedRange(
   const { key } = options;
   // No other key is between a key and the same key with a zero byte.
   return key === undefined ? options : { start: key, end: `${key}\0` };
-}
-
-/** Returns an event whose entries `change` has converted. */
-export async function withValues<T>(
-  event: WatchEvent,
-  change: (entry: StoredEntry) => Promise<StoredEntry<T>>,
-): Promise<WatchEvent<T>> {
-  if (event.type === "bookmark") return event;
-  if (event.type === "reset") {
-    return { ...event, entries: await Promise.all(event.entries.map(change)) };
-  }
-  const { prevKv, ...rest } = event;
-  const before = prevKv === undefined
-    ? {}
-    : { prevKv: prevKv === null ? null : await change(prevKv) };
-  return rest.type === "put"
-    ? { ...rest, entry: await change(rest.entry), ...before }
-    : { ...rest, ...before };
 }

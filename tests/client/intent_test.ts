@@ -94,10 +94,11 @@ Deno.test("close signals the holder of a lock, then releases it and leaves the q
 Deno.test("close leaves a lock to expire while its callback runs", async () => {
   await using store = await RaftKV.open(PATIENT);
   const kv = clientOf(store);
-  await kv.withLock("a", async ({ signal }) => {
+  const closing = kv.withLock("a", async ({ signal }) => {
     await kv.close();
     assert(signal.aborted);
   }, LONG);
+  await assertRejects(() => closing, DOMException, "closed");
   assertEquals(await store.count(LOCKS), 1);
 });
 

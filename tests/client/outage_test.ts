@@ -5,7 +5,7 @@
  */
 
 import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/assert";
-import { connect, type Kv, KvError } from "@raftkv/client";
+import { ClaimLostError, connect, type Kv, KvError } from "@raftkv/client";
 import { FakeQueue } from "./fake_queue.ts";
 import { VirtualTime } from "./virtual_time.ts";
 
@@ -85,7 +85,8 @@ Deno.test("what is held in an outage is lost within its time, and can be had aga
   store.fail();
   await time.run(lost);
   assert(time.nowMs() <= TTL * 1_000, `${time.nowMs()} ms`);
-  assertInstanceOf(first.signal.reason, KvError);
+  assertInstanceOf(first.signal.reason, ClaimLostError);
+  assertEquals(first.signal.reason.kind, "unreachable");
   time.after(60_000, () => {
     store.recover();
     store.expire();

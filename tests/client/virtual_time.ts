@@ -49,6 +49,11 @@ export class VirtualTime implements Timers {
     }
   }
 
+  /** Lets so much time pass. */
+  pass(durationMs: number): Promise<void> {
+    return this.run(new Promise((resolve) => void this.after(durationMs, resolve)));
+  }
+
   /** Completes all work that needs no time. */
   async settle(): Promise<void> {
     await quiet();

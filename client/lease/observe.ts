@@ -1,0 +1,40 @@
+/**
+ * Follows who leads an election.
+ *
+ * @module
+ */
+
+import type { Elected } from "../kv.ts";
+import type { Entry } from "../txn/txn_operation.ts";
+import type { WatchEvent } from "../watch/watch_event.ts";
+import { firstOf } from "./mutex.ts";
+
+/** Returns the leader that the first entry of a queue stands for. */
+export function electedOf<T>(first: Entry | null): Elected<T> | null {
+  return first === null ? null : { value: first.value as T, token: first.createRevision };
+}
+
+/**
+ * Yields the leader of a queue whenever it or its value changes.
+ *
+ * @param events A watch of the queue that begins with a reset, and has a bookmark after each
+ *   revision. Between two deletions of one revision, the first candidate is one that never led.
+ */
+export async function* leadersOf<T>(
+  events: AsyncIterable<WatchEvent>,
+): AsyncGenerator<Elected<T> | null, void, undefined> {
+  let queue = new Map<string, Entry>();
+  let last: Entry | null | undefined;
+  for await (const event of events) {
+    if (event.type === "put") queue.set(event.entry.key, event.entry);
+    else if (event.type === "delete") queue.delete(event.key);
+    else {
+      if (event.type === "reset") queue = new Map(event.entries.map((each) => [each.key, each]));
+      const first = firstOf([...queue.values()]);
+      const isSame = first?.key === last?.key && first?.modRevision === last?.modRevision;
+      if (last !== undefined && isSame) continue;
+      last = first;
+      yield electedOf(first);
+    }
+  }
+}
