@@ -18,8 +18,9 @@ export const lockCommand: Command = {
   details: [
     "Waits for the lock, runs PROGRAM and releases the lock. The exit code is that of PROGRAM. " +
     "Without PROGRAM, the lock is held until Ctrl-C.",
-    "The lock is lost if the cluster cannot be reached for longer than --ttl. PROGRAM then " +
-    "gets SIGTERM.",
+    "The lock is lost if its key is deleted or overwritten, or if the cluster cannot be " +
+    "reached for longer than --ttl. PROGRAM then gets SIGTERM, and the exit code is 1. It is 3 " +
+    "if PROGRAM succeeds and the cluster does not confirm the release.",
     "If no node responds within --timeout at the start, the command fails. After that it waits " +
     "through outages of the cluster, for as long as --wait allows.",
     "PROGRAM finds the fencing token in RAFTKV_FENCING_TOKEN: a number that is greater for " +

@@ -4,18 +4,25 @@
  * @module
  */
 
-import type { Claim, ClaimOptions, Kv } from "@raftkv/client";
+import { type Claim, ClaimLostError, type ClaimOptions, type Kv, KvError } from "@raftkv/client";
 import type { Flag, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { durationMsIn, secondsIn } from "../parse/units.ts";
 import { EXIT } from "../exit_code.ts";
 import { CommandFailure } from "../failures.ts";
 import { anyAborted, stopSignal } from "../stop_signal.ts";
+import { printable } from "../terminal/printable.ts";
 import { variableToken } from "../connect/credentials.ts";
+
+const TTL_SECONDS_DEFAULT = 15;
 
 /** The flags of `lock` and `elect`. */
 export const HOLDING_FLAGS: readonly Flag[] = [
-  { name: "ttl", value: "TIME", summary: "time until release after a crash (default 15s)" },
+  {
+    name: "ttl",
+    value: "TIME",
+    summary: `time until release after a crash (default ${TTL_SECONDS_DEFAULT}s)`,
+  },
   {
     name: "wait",
     value: "TIME",
@@ -37,6 +44,7 @@ export interface Holding {
 
 /**
  * Waits for the lock or election, runs the program, releases it; returns the program's exit code.
+ * Fails instead if the claim was lost meanwhile.
  */
 export async function runWhileHolding(invocation: Invocation, holding: Holding): Promise<number> {
   const { output, context } = invocation;
@@ -46,31 +54,48 @@ export async function runWhileHolding(invocation: Invocation, holding: Holding):
   await client.health({ signal: stop.signal });
   const options = { ...claimOptions(invocation), signal: stop.signal };
   const claim = await output.track(holding.claim(client, options));
+  let code: number;
   try {
-    const { key, token } = claim;
-    if (holding.program.length === 0) {
-      await output.result({ json: { key, token }, text: `${holding.held}, token ${token}` });
-      await anyAborted(stop.signal, claim.signal);
-      if (claim.signal.aborted) throw lost(holding.what);
-      return EXIT.ok;
-    }
-    return await runHeld(invocation, { claim, stop: stop.signal, holding });
-  } finally {
+    const hold = holding.program.length === 0 ? holdUntilStopped : runHeld;
+    code = await hold(invocation, { claim, stop: stop.signal, holding });
+  } catch (error) {
     await claim[Symbol.asyncDispose]();
+    throw error;
   }
+  try {
+    await claim.release({ timeoutMs: (options.ttl ?? TTL_SECONDS_DEFAULT) * 1_000 });
+  } catch (error) {
+    if (error instanceof ClaimLostError) {
+      throw new CommandFailure(printable(error.message), { code: "lost" });
+    }
+    if (!(error instanceof KvError)) throw error;
+    if (code === EXIT.ok) throw unconfirmed(holding.what, error);
+  }
+  return code;
 }
 
-async function runHeld(
-  invocation: Invocation,
-  { claim, stop, holding }: {
-    readonly claim: Claim;
-    readonly stop: AbortSignal;
-    readonly holding: Holding;
-  },
+/** A claim that the command holds. */
+interface Held {
+  readonly claim: Claim;
+  /** Aborted by Ctrl-C. */
+  readonly stop: AbortSignal;
+  readonly holding: Holding;
+}
+
+async function holdUntilStopped(
+  { output }: Invocation,
+  { claim, stop, holding }: Held,
 ): Promise<number> {
+  const { key, token } = claim;
+  await output.result({ json: { key, token }, text: `${holding.held}, token ${token}` });
+  await anyAborted(stop, claim.signal);
+  return EXIT.ok;
+}
+
+function runHeld(invocation: Invocation, { claim, stop, holding }: Held): Promise<number> {
   const token = variableToken(invocation);
   const access = token === "" ? {} : { RAFTKV_ACCESS_TOKEN: token };
-  const code = await invocation.context.runProgram(holding.program, {
+  return invocation.context.runProgram(holding.program, {
     env: {
       RAFTKV_KEY: claim.key,
       RAFTKV_FENCING_TOKEN: `${claim.token}`,
@@ -79,8 +104,6 @@ async function runHeld(
     },
     signal: AbortSignal.any([claim.signal, stop]),
   });
-  if (claim.signal.aborted) throw lost(holding.what);
-  return code;
 }
 
 function claimOptions({ flags }: Invocation): ClaimOptions {
@@ -91,6 +114,7 @@ function claimOptions({ flags }: Invocation): ClaimOptions {
   };
 }
 
-function lost(what: string): CommandFailure {
-  return new CommandFailure(`Lost the ${what}`, { code: "lost" });
+function unconfirmed(what: string, { code, message }: KvError): CommandFailure {
+  const text = `Cannot confirm that the ${what} was held to the end: ${message}`;
+  return new CommandFailure(text, { code, exitCode: EXIT.unknown });
 }

@@ -120,6 +120,25 @@ Deno.test("lock runs a program while the lock is held, and hands on its exit cod
     assertEquals(await kv.count({ prefix: "raftkv/locks/" }), 0, "it was let go");
   }));
 
+Deno.test("lock and elect fail if their key is deleted, whether the program is stopped or ends", () =>
+  withNode(async ({ env, kv }) => {
+    for (
+      const [words, isStopped] of [[["lock", "a"], false], [["elect", "a", "me"], true]] as const
+    ) {
+      const { code, stderr } = await raftkv([...words, "--ttl", "1h", "--", "work"], {
+        env,
+        runProgram: async (_, { env: variables, signal }) => {
+          const stopped = new Promise((resolve) => signal.addEventListener("abort", resolve));
+          await kv.delete(variables["RAFTKV_KEY"]!);
+          if (isStopped) await stopped;
+          return 0;
+        },
+      });
+      assertEquals(code, 1);
+      assertMatch(stderr, /Lost the (?:lock|leadership of) a: Its key was deleted/);
+    }
+  }));
+
 Deno.test("a lock whose program cannot start does not report not_applied", () =>
   withNode(async ({ env }) => {
     const { stderr } = await raftkv(["lock", "nightly", "--json", "--", "backup"], {
