@@ -13,6 +13,7 @@ import type {
   DenoKv,
   KvCommitResult,
   KvCursorIterator,
+  KvDelivery,
   KvEnqueueOptions,
   KvEntry,
   KvEntryMaybe,
@@ -130,7 +131,7 @@ export class ClusterKv implements DenoKv {
   }
 
   async listenQueue(
-    handler: (value: never) => unknown,
+    handler: (value: never, delivery: KvDelivery) => unknown,
     options: KvListenOptions = {},
   ): Promise<void> {
     const { closing, queueWriter: writer } = this.#database;

@@ -117,8 +117,20 @@ export interface KvListenOptions {
   leaseMs?: number;
   /** Stops it from taking more messages. */
   signal?: AbortSignal;
-  /** Called with what a handler throws, or with the failure to write its result; logs if not given. */
+  /** Called with what a handler throws, or with why its result does not count; logs if not given. */
   onError?: (error: unknown) => void;
+}
+
+/** Extension: the second argument of a handler. */
+export interface KvDelivery {
+  /** The number of this attempt, from 1. */
+  readonly attempt: number;
+  /**
+   * Aborted with a `ClaimLostError` when another listener may get the message, and with an
+   * `AbortError` when the database is closed. If the handler has read it, its success counts only
+   * until then.
+   */
+  readonly signal: AbortSignal;
 }
 
 /** The numbers of messages in a queue, at one revision. */
@@ -286,7 +298,8 @@ export interface DenoKv extends Disposable, AsyncDisposable {
 
   /**
    * Calls `handler` with messages of the queue. Each message goes to one listener, and comes again
-   * if the handler throws or its process dies. Once it has begun, it continues through outages.
+   * if the handler throws or its process dies, while it has attempts left. Once it has begun, it
+   * continues through outages.
    *
    * Resolves when the database is closed, or after `signal` when the running handlers have ended.
    *
@@ -297,8 +310,11 @@ export interface DenoKv extends Disposable, AsyncDisposable {
    * await db.listenQueue((message) => console.info(message), { concurrency: 4, signal });
    * ```
    */
-  // deno-lint-ignore no-explicit-any -- the type of `Deno.Kv`, which handlers rely on
-  listenQueue(handler: (value: any) => unknown, options?: KvListenOptions): Promise<void>;
+  listenQueue(
+    // deno-lint-ignore no-explicit-any -- the type of `Deno.Kv`, which handlers rely on
+    handler: (value: any, delivery: KvDelivery) => unknown,
+    options?: KvListenOptions,
+  ): Promise<void>;
 
   /**
    * Extension: counts the messages of the queue.

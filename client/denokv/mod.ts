@@ -12,6 +12,7 @@
  * @module
  */
 
+export { ClaimLostError } from "@raftkv/client";
 export { KvError } from "@raftkv/client";
 export type * from "./deno_kv.ts";
 export { KvU64 } from "./kv_u64.ts";

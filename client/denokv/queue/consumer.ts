@@ -5,21 +5,26 @@
  * @module
  */
 
+import { KvError } from "@raftkv/client";
 import { backoffMs, onAbort } from "@raftkv/client/kv-connect";
 import { toHex } from "@raftkv/core/bytes";
 import { STATUS } from "@raftkv/core/kv-connect";
 import type { Connection } from "../connection.ts";
-import type { KvListenOptions } from "../deno_kv.ts";
+import type { KvDelivery, KvListenOptions } from "../deno_kv.ts";
 import { decodeKey } from "../key_codec.ts";
 import { MAX, refusal } from "../refusal.ts";
-import { encodeValue } from "../value_codec.ts";
 import { Alarm, isFull, isPassing, RETRY_MS } from "./alarm.ts";
-import { type Claim, Deliveries } from "./deliveries.ts";
+import { needsOwnClaim } from "./attempts.ts";
+import { Deliveries } from "./deliveries.ts";
+import type { Waiting } from "./delivery.ts";
+import type { Claim } from "./held_claim.ts";
 import {
   copy,
   delayedAt,
   exists,
   keyIn,
+  leaseValue,
+  messageOf,
   rangeIn,
   remove,
   set,
@@ -36,7 +41,7 @@ import { Reaper } from "./reaper.ts";
 export interface ConsumerContext {
   readonly connection: Connection;
   readonly writer: QueueWriter;
-  readonly handler: (value: never) => unknown;
+  readonly handler: (value: never, delivery: KvDelivery) => unknown;
   readonly options: KvListenOptions;
   /** Aborted when the database is closed. */
   readonly closing: AbortSignal;
@@ -92,7 +97,7 @@ export class Consumer {
     const onProgress = () => this.#progressed.ring();
     this.#deliveries = new Deliveries({ ...context, leaseMs, closing, onError, onProgress });
     const isOwn = (key: string) => this.#deliveries.holds(key);
-    this.#reaper = new Reaper({ ...context, leaseMs, stopped, isOwn });
+    this.#reaper = new Reaper({ ...context, leaseMs, stopped, isOwn, onError });
   }
 
   /** Runs until it is stopped or closed, or until a failure that no retry mends. */
@@ -103,7 +108,6 @@ export class Consumer {
       whenAborted(signal, () => this.#stop()),
       whenAborted(closing, () => this.#close()),
     ];
-    const renewals = deliveries.renew();
     const ends = await Promise.allSettled(
       [this.#watch(), this.#claimAll(), this.#reaper.run()].map((loop) =>
         loop.catch((error) => {
@@ -119,7 +123,6 @@ export class Consumer {
     }
     deliveries.end();
     this.#close();
-    await renewals;
     for (const each of unlisten) each();
     for (const end of ends) if (end.status === "rejected") throw end.reason;
   }
@@ -155,7 +158,6 @@ export class Consumer {
       try {
         idleMs = await this.#claimNext();
       } catch (error) {
-        // If the claim was written after all, nobody renews its lease, and a reaper ends it.
         if (!isPassing(error) && !isFull(error)) throw error;
         await this.#pause.wait(RETRY_MS);
         idleMs = 0;
@@ -185,7 +187,7 @@ export class Consumer {
     const size = Math.min(this.#room, CLAIM_MESSAGES_MAX);
     const part = this.#conflicts === 0 ? 0 : connection.random() * Math.ceil(head.length / size);
     const first = Math.floor(part) * size;
-    await this.#claim(this.#fitting(head.slice(first, first + size)));
+    await this.#claim(sharingClaim(this.#fitting(head.slice(first, first + size))));
     return 0;
   }
 
@@ -200,51 +202,66 @@ export class Consumer {
     return fitting;
   }
 
-  async #claim(entries: readonly Stored[]): Promise<void> {
+  async #claim(waiting: readonly Waiting[]): Promise<void> {
     const { connection } = this.#context;
+    const first = waiting[0]!.entry;
     // Only one claim takes this version of the first message, so no other has this name.
-    const name = [...decodeKey(entries[0]!.key).slice(3), toHex(entries[0]!.versionstamp)].join(
-      "-",
-    );
-    const lease = { key: keyIn("leases", name), value: await encodeValue(this.#leaseMs) };
-    const messages = entries.map((entry, at) => ({
+    const name = [...decodeKey(first.key).slice(3), toHex(first.versionstamp)].join("-");
+    const value = await leaseValue({ leaseMs: this.#leaseMs, usesAttempt: true });
+    const lease = { name, key: keyIn("leases", name), value };
+    const messages = waiting.map(({ entry, message }, at) => ({
       entry,
+      message,
       key: keyIn("running", name, `${at}`.padStart(2, "0")),
     }));
     const sentMs = connection.timers.nowMs();
-    const output = await connection.write({
-      checks: entries.map(({ key, versionstamp }) => ({ key, versionstamp })),
-      mutations: [
-        ...messages.flatMap(({ entry, key }) => [remove(entry.key), copy(entry, key)]),
-        set(lease.key, lease.value),
-      ],
-    }).catch((error) => isFull(error) ? null : Promise.reject(error));
-    if (output === null) return await this.#deliverUnclaimed(entries);
-    if (output.status === STATUS.success) {
-      this.#conflicts = 0;
-      const isLate = connection.timers.nowMs() - sentMs > this.#leaseMs / 2;
-      if (!isLate || await this.#confirm(lease)) this.#deliveries.begin({ lease, messages });
-      return;
+    let isClaimed = false;
+    try {
+      const { status, versionstamp = "" } = await connection.write({
+        checks: waiting.map(({ entry: { key, versionstamp } }) => ({ key, versionstamp })),
+        mutations: [
+          ...messages.flatMap(({ entry, key }) => [remove(entry.key), copy(entry, key)]),
+          set(lease.key, lease.value),
+        ],
+      });
+      isClaimed = status === STATUS.success;
+      if (isClaimed) {
+        this.#conflicts = 0;
+        return await this.#begin({ lease, versionstamp, sentMs, messages });
+      }
+    } catch (error) {
+      // If the claim was written after all, nobody renews its lease, and a reaper ends it.
+      const isInDoubt = error instanceof KvError && error.outcome === "unknown";
+      if (isClaimed || isInDoubt) this.#deliveries.disown(lease);
+      if (!isFull(error) || isClaimed) throw error;
+      return await this.#deliverUnclaimed(waiting);
     }
     this.#conflicts = Math.min(this.#conflicts + 1, CONFLICTS_COUNTED_MAX);
     await this.#pause.wait(backoffMs(this.#conflicts, connection.random()));
   }
 
-  /** Renews a lease that may have ended while its claim was under way. Returns whether it exists. */
-  async #confirm({ key, value }: Claim["lease"]): Promise<boolean> {
-    const write = { checks: [exists(key)], mutations: [set(key, value)] };
-    return (await this.#context.connection.write(write)).status === STATUS.success;
+  /** Hands out a claim. If its lease may have ended while it was under way, renews that first. */
+  async #begin(claim: Claim): Promise<void> {
+    const { connection } = this.#context;
+    const sentMs = connection.timers.nowMs();
+    if (sentMs - claim.sentMs <= this.#leaseMs / 2) return this.#deliveries.begin(claim);
+    const { key, value } = claim.lease;
+    const { status } = await connection.write({
+      checks: [exists(key)],
+      mutations: [set(key, value)],
+    });
+    if (status === STATUS.success) this.#deliveries.begin({ ...claim, sentMs });
   }
 
   /**
    * A full store takes only deletions, and the backlog may be what fills it. So the consumer works
    * without a claim, at the price that other consumers may get the same messages.
    */
-  async #deliverUnclaimed(entries: readonly Stored[]): Promise<void> {
+  async #deliverUnclaimed(waiting: readonly Waiting[]): Promise<void> {
     const deliveries = this.#deliveries;
     if (this.#stopped.signal.aborted) return;
-    let left = entries.length;
-    for (const entry of entries) deliveries.beginUnclaimed(entry, () => left--);
+    let left = waiting.length;
+    for (const each of waiting) deliveries.beginUnclaimed(each, () => left--);
     await this.#until(() => deliveries.running + deliveries.unwritten === 0);
     if (left > 0) await this.#pause.wait(RETRY_MS);
   }
@@ -252,6 +269,17 @@ export class Consumer {
   async #until(holds: () => boolean): Promise<void> {
     while (!holds() && !this.#stopped.signal.aborted) await this.#progressed.wait();
   }
+}
+
+/** Decodes entries, and returns the first ones that may share a claim. */
+function sharingClaim(entries: readonly Stored[]): readonly Waiting[] {
+  const waiting: Waiting[] = [];
+  for (const entry of entries) {
+    const message = messageOf(entry);
+    if (needsOwnClaim(message)) return waiting.length > 0 ? waiting : [{ entry, message }];
+    waiting.push({ entry, message });
+  }
+  return waiting;
 }
 
 function byTime(one: Stored, other: Stored): number {

@@ -28,7 +28,7 @@ import {
 import type { KvKey } from "../deno_kv.ts";
 import { decodeKey, encodeKey } from "../key_codec.ts";
 import type { Bounds } from "../key_range.ts";
-import { decodeValue } from "../value_codec.ts";
+import { decodeValue, encodeValue } from "../value_codec.ts";
 
 /** The first part of all keys of the queue. */
 export const QUEUE = "raftkv:queue";
@@ -113,6 +113,28 @@ export function messageOf({ value, encoding }: Stored): Message {
       error: `Cannot read the message: ${error}`,
     };
   }
+}
+
+/** The value of a lease key. */
+export interface LeaseTerms {
+  /** The silence after which a reaper ends the lease. */
+  readonly leaseMs: number;
+  /** Whether its end uses an attempt of its messages. It does not after a clean close. */
+  readonly usesAttempt: boolean;
+}
+
+/**
+ * Encodes the value of a lease key: its length, as a string if its end uses an attempt. Earlier
+ * releases read both forms. They write a number, and leave it as it is when they close.
+ */
+export async function leaseValue({ leaseMs, usesAttempt }: LeaseTerms): Promise<KvValue> {
+  return await encodeValue(usesAttempt ? `${leaseMs}` : leaseMs);
+}
+
+/** Decodes the value of a lease key. */
+export function leaseTermsOf({ value, encoding }: Stored): LeaseTerms {
+  const length = decodeValue(value, encoding);
+  return { leaseMs: Number(length), usesAttempt: typeof length === "string" };
 }
 
 /** Returns the condition that a key exists: no reaper has deleted it. */

@@ -4,6 +4,7 @@
  * @module
  */
 
+import { KvError } from "@raftkv/client";
 import { type Check, type Mutation, STATUS } from "@raftkv/core/kv-connect";
 import type { Connection } from "../connection.ts";
 import { MAX } from "../refusal.ts";
@@ -16,8 +17,11 @@ export interface Change {
   readonly mutations: readonly Mutation[];
 }
 
+/** The fate of a change. It is `unknown` if the check failed after a write that may have applied it. */
+export type ChangeOutcome = "applied" | "dropped" | "unknown";
+
 interface Pending extends Change {
-  readonly resolve: () => void;
+  readonly resolve: (outcome: ChangeOutcome) => void;
   readonly reject: (error: unknown) => void;
 }
 
@@ -40,7 +44,7 @@ export class Outbox {
   }
 
   /** Writes a change, also through an outage. Rejects if the store refuses it. */
-  send(change: Change): Promise<void> {
+  send(change: Change): Promise<ChangeOutcome> {
     return new Promise((resolve, reject) => {
       this.#waiting.push({ ...change, resolve, reject });
       if (this.#isSending) return;
@@ -57,6 +61,7 @@ export class Outbox {
   }
 
   async #write(batch: readonly Pending[]): Promise<void> {
+    let ifCheckFails: ChangeOutcome = "dropped";
     while (batch.length > 0) {
       try {
         const checked = batch.filter(({ check }) => check !== undefined);
@@ -65,10 +70,13 @@ export class Outbox {
           mutations: batch.flatMap(({ mutations }) => mutations),
         });
         const ended = status === STATUS.success ? batch : failedChecks.map((at) => checked[at]);
-        for (const change of ended) change?.resolve();
+        for (const change of ended) {
+          change?.resolve(status === STATUS.success ? "applied" : ifCheckFails);
+        }
         batch = batch.filter((change) => !ended.includes(change));
       } catch (error) {
         if (!isPassing(error)) return await this.#isolate(batch, error);
+        if (error instanceof KvError && error.outcome === "unknown") ifCheckFails = "unknown";
         if (this.#closing.aborted) {
           return [...batch, ...this.#waiting.splice(0)].forEach(({ reject }) => reject(error));
         }

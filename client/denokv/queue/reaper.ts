@@ -1,5 +1,5 @@
 /**
- * Returns the messages of dead consumers to the queue.
+ * Returns the messages of dead consumers to the queue, or gives up those without attempts left.
  *
  * A consumer is dead if its lease key has kept its versionstamp for the length of the lease. Each
  * reaper measures that by its own monotonic clock, and only while the cluster responds. Neither
@@ -8,13 +8,23 @@
  * @module
  */
 
-import type { Mutation } from "@raftkv/core/kv-connect";
+import { KvError } from "@raftkv/client";
+import { type Mutation, STATUS } from "@raftkv/core/kv-connect";
 import type { Connection } from "../connection.ts";
 import { decodeKey } from "../key_codec.ts";
 import { MAX } from "../refusal.ts";
-import { decodeValue, encodeValue } from "../value_codec.ts";
+import { encodeValue } from "../value_codec.ts";
 import { Alarm, isFull, isPassing } from "./alarm.ts";
-import { messageOf, rangeIn, remove, type Stored, storedIn } from "./layout.ts";
+import { backoffMsOf, givenUp, withFailure } from "./attempts.ts";
+import {
+  leaseTermsOf,
+  type Message,
+  messageOf,
+  rangeIn,
+  remove,
+  type Stored,
+  storedIn,
+} from "./layout.ts";
 import { type QueueWriter, SIGNAL } from "./queue_writer.ts";
 
 /** The options of a {@linkcode Reaper}. */
@@ -25,12 +35,14 @@ export interface ReaperContext {
   readonly leaseMs: number;
   /** Whether this consumer renews a lease key. */
   readonly isOwn: (key: string) => boolean;
+  readonly onError: (error: unknown) => void;
   readonly stopped: AbortSignal;
 }
 
 /** A lease is renewed, and looked at, this often within its length. */
 export const BEATS_PER_LEASE = 4;
 const LOSS_DELAY_MS_MAX = 3_600_000;
+const LOSS_ERROR = "Lost the claim of a message: Its listener has died, hangs or is cut off";
 
 /** Looks at the leases of a queue for as long as there are any. */
 export class Reaper {
@@ -84,7 +96,7 @@ export class Reaper {
         const version = lease.key + lease.versionstamp;
         const silentMs = (this.#silences.get(version) ?? -pauseMs) + pauseMs;
         silences.set(version, silentMs);
-        if (silentMs >= Number(decodeValue(lease.value, lease.encoding))) await this.#reap(lease);
+        if (silentMs >= leaseTermsOf(lease).leaseMs) await this.#reap(lease);
       }
       isLast = leases.length < MAX.entries;
     }
@@ -97,21 +109,55 @@ export class Reaper {
     const range = rangeIn("running", String(decodeKey(lease.key)[2]));
     const running = storedIn((await connection.read([{ ...range, limit: MAX.checks - 1 }]))[0]);
     const ended = [lease, ...running];
-    const returned = await Promise.all(running.map((entry) => this.#returned(entry)));
-    await connection.write({
-      checks: ended.map(({ key, versionstamp }) => ({ key, versionstamp })),
-      mutations: [...ended.map(({ key }) => remove(key)), ...returned, SIGNAL],
+    const messages = running.map(messageOf);
+    const { usesAttempt } = leaseTermsOf(lease);
+    const [first] = messages;
+    const isShared = messages.length > 1;
+    if (usesAttempt && first !== undefined && !isShared && backoffMsOf(first) === undefined) {
+      return await this.#giveUp(ended, first);
+    }
+    const returned = messages.map((message) => this.#returned(message, { usesAttempt, isShared }));
+    await this.#replace(ended, [...await Promise.all(returned), SIGNAL]);
+  }
+
+  /** Deletes entries and applies mutations, if no entry has changed. Returns whether it did. */
+  async #replace(entries: readonly Stored[], mutations: readonly Mutation[]): Promise<boolean> {
+    const { status } = await this.#context.connection.write({
+      checks: entries.map(({ key, versionstamp }) => ({ key, versionstamp })),
+      mutations: [...entries.map(({ key }) => remove(key)), ...mutations],
     });
+    return status === STATUS.success;
+  }
+
+  async #giveUp(ended: readonly Stored[], message: Message): Promise<void> {
+    const { writer, onError } = this.#context;
+    const failed = { error: LOSS_ERROR, ...withFailure(message) };
+    try {
+      await this.#replace(ended, await givenUp(writer, failed));
+    } catch (error) {
+      if (!(error instanceof KvError && error.code === "permission_denied")) throw error;
+      // A key that the listeners may not write must not end them one after another.
+      const withoutKeys = await givenUp(writer, { ...failed, keysIfUndelivered: [] });
+      if (await this.#replace(ended, withoutKeys)) onError(error);
+    }
   }
 
   /**
-   * A lost claim uses up no attempt, since the handler may never have run. A message that is lost
-   * again may be what kills its consumers: growing random delays part it from the others.
+   * Any message of a shared claim may be what has killed the consumer, and the handlers of the
+   * others may never have run. So none uses its last attempt, and growing random delays part them.
    */
-  async #returned(entry: Stored): Promise<Mutation> {
+  async #returned(
+    message: Message,
+    { usesAttempt, isShared }: { readonly usesAttempt: boolean; readonly isShared: boolean },
+  ): Promise<Mutation> {
     const { connection, writer } = this.#context;
-    const { losses = 0, ...message } = messageOf(entry);
-    const delayMs = connection.random() * Math.min(1_000 * (4 ** losses - 1), LOSS_DELAY_MS_MAX);
-    return writer.waiting(await encodeValue({ ...message, losses: losses + 1 }), delayMs);
+    if (!usesAttempt) return writer.waiting(await encodeValue(message), 0);
+    const backoffMs = backoffMsOf(message);
+    const { losses = 0 } = message;
+    const growth = backoffMs === undefined ? losses + 1 : losses;
+    const spreadMs = isShared ? Math.min(1_000 * (4 ** growth - 1), LOSS_DELAY_MS_MAX) : 0;
+    const counted = backoffMs === undefined ? message : withFailure(message);
+    const value = await encodeValue({ ...counted, losses: losses + 1 });
+    return writer.waiting(value, (backoffMs ?? 0) + connection.random() * spreadMs);
   }
 }

@@ -120,7 +120,7 @@ Deno.test("a message that keeps failing ends at its keys and among the failed on
   assertEquals(await kv.queueStats(), EMPTY);
 });
 
-Deno.test("the messages of a dead consumer return, also after a restart, without using an attempt", async () => {
+Deno.test("the messages of a closed consumer return, also after a restart, without using an attempt", async () => {
   using directory = new TemporaryDirectory();
   const options = { ...PATIENT, directory: directory.path };
   const first = await RaftKV.openKv(options);
@@ -178,9 +178,9 @@ Deno.test("a slow handler keeps its message, and an idle consumer sends nothing"
   assert(requests.sent - sent <= requests.watches - 2, JSON.stringify(requests));
 });
 
-Deno.test("a claim whose outcome is unknown returns its messages", async () => {
+Deno.test("a claim whose outcome is unknown returns its messages, without using an attempt", async () => {
   await using kv = await RaftKV.openKv(PATIENT);
-  await kv.enqueue("a");
+  await kv.enqueue("a", { backoffSchedule: [] });
   let isFirst = true;
   await using consumer = await clientOf(kv, {
     intercept: async (url, send) => {

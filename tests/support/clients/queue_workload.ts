@@ -31,6 +31,8 @@ export const QUEUES: WorkloadKind<CommandResult> = {
 const LEASE_MS = 4_000;
 /** The handler always throws for every so many messages. */
 const POISON_EVERY = 7;
+/** The attempts of each message: one more than the pauses of its schedule. */
+const ATTEMPTS = 2;
 
 /** A process of a consumer. */
 interface Life {
@@ -53,6 +55,8 @@ class QueueWorkload implements Workload {
   /** The outcome of each `enqueue`, by the number of its message. */
   readonly #sent: ("applied" | "not_applied" | "unknown")[] = [];
   readonly #deliveries = new Map<number, Delivery[]>();
+  /** The number of lost claims of each failed message. Each has used an attempt. */
+  readonly #losses = new Map<number, number>();
   readonly #drained = new AbortController();
   #isOver = false;
 
@@ -79,7 +83,8 @@ class QueueWorkload implements Workload {
   judge(): readonly Violation[] {
     this.#sent.forEach((outcome, id) => {
       const deliveries = this.#deliveries.get(id) ?? [];
-      const least = outcome !== "applied" ? 0 : isPoison(id) ? 2 : 1;
+      const attempts = isPoison(id) || this.#losses.has(id) ? ATTEMPTS : 1;
+      const least = outcome !== "applied" ? 0 : attempts - (this.#losses.get(id) ?? 0);
       if (deliveries.length < least) this.#violate("no message is lost", id);
       if (outcome === "not_applied" && deliveries.length > 0) this.#violate("none is invented", id);
       const repeated = deliveries.slice(1).filter((each, at) => !hasLapsed(deliveries[at]!, each));
@@ -120,7 +125,7 @@ class QueueWorkload implements Workload {
     }
   }
 
-  /** Waits until the queue is empty, and checks that exactly the poisoned messages have failed. */
+  /** Waits until the queue is empty, and checks that exactly the messages without attempts have failed. */
   async #drain(): Promise<void> {
     await using kv = await this.#open({ timeoutMs: Infinity });
     for (let left = 1; left > 0; await this.#sleep(500)) {
@@ -129,8 +134,13 @@ class QueueWorkload implements Workload {
     }
     const dead = await Array.fromAsync(kv.list({ prefix: ["dead"] }), ({ value }) => value);
     if (dead.length > 0) this.#options.marks.hit(FAILED);
+    const failed = { prefix: ["raftkv:queue", "failed"] };
+    for await (const { value } of kv.list<{ value: number; losses?: number }>(failed)) {
+      this.#losses.set(value.value, value.losses ?? 0);
+    }
     this.#sent.forEach((outcome, id) => {
-      if (outcome !== "applied" || dead.includes(id) === isPoison(id)) return;
+      const isUsedUp = isPoison(id) || (this.#losses.get(id) ?? 0) >= ATTEMPTS;
+      if (outcome !== "applied" || dead.includes(id) === isUsedUp) return;
       this.#violate("a message fails if and only if its attempts do", id);
     });
     this.#drained.abort();

@@ -1,0 +1,103 @@
+/**
+ * The claims that a consumer holds: renews them, and checks that the store still has their messages.
+ *
+ * @module
+ */
+
+import type { Connection } from "../connection.ts";
+import { MAX } from "../refusal.ts";
+import { Alarm } from "./alarm.ts";
+import { type Claim, HeldClaim } from "./held_claim.ts";
+import { rangeIn, storedIn } from "./layout.ts";
+import type { Outbox } from "./outbox.ts";
+import { BEATS_PER_LEASE } from "./reaper.ts";
+
+/** The options of {@linkcode HeldClaims}. */
+export interface HeldClaimsContext {
+  readonly connection: Connection;
+  readonly outbox: Outbox;
+  readonly leaseMs: number;
+  /** Aborted when nothing waits for handlers any more. */
+  readonly closing: AbortSignal;
+}
+
+/** The longest pause between two checks. A watch would take a connection for every ten messages. */
+const CHECK_MS_MAX = 500;
+
+/** The claims of one consumer. */
+export class HeldClaims {
+  readonly #context: HeldClaimsContext;
+  /** The claims by the keys of their leases. */
+  readonly #claims = new Map<string, HeldClaim>();
+  readonly #wakeups = new Set<Alarm>();
+
+  constructor(context: HeldClaimsContext) {
+    this.#context = context;
+  }
+
+  /** Whether it renews a lease key. */
+  has(key: string): boolean {
+    return this.#claims.has(key);
+  }
+
+  /** Returns the claims. */
+  all(): readonly HeldClaim[] {
+    return [...this.#claims.values()];
+  }
+
+  /** Starts to hold a claim. */
+  add(claim: Claim): HeldClaim {
+    const { connection: { timers }, outbox, leaseMs } = this.#context;
+    const held = new HeldClaim(claim, { timers, outbox, leaseMs });
+    this.#claims.set(claim.lease.key, held);
+    for (const wakeup of this.#wakeups) wakeup.ring();
+    return held;
+  }
+
+  /** Stops renewing a claim. */
+  delete(held: HeldClaim): void {
+    held.end();
+    this.#claims.delete(held.lease.key);
+  }
+
+  /** Renews and checks the claims until the close. */
+  keep(): void {
+    const beatMs = this.#context.leaseMs / BEATS_PER_LEASE;
+    void this.#repeat(beatMs, () => this.#claims.forEach((held) => void held.beat()));
+    let earlier = new Set<HeldClaim>();
+    void this.#repeat(Math.min(beatMs, CHECK_MS_MAX), () => {
+      // A claim that lasts less than one pause costs no read.
+      const lasting = this.all().filter((held) => earlier.has(held) && held.deliveries.size > 0);
+      earlier = new Set(this.all());
+      return this.#check(lasting);
+    });
+  }
+
+  /** Runs work after each pause, while there are claims. */
+  async #repeat(pauseMs: number, work: () => void | Promise<void>): Promise<void> {
+    const { connection: { timers }, closing } = this.#context;
+    const [wakeup, pause] = [new Alarm(timers, closing), new Alarm(timers, closing)];
+    this.#wakeups.add(wakeup);
+    for (;;) {
+      if (this.#claims.size === 0) await wakeup.wait();
+      await pause.wait(pauseMs);
+      if (closing.aborted) return;
+      await work();
+    }
+  }
+
+  async #check(claims: readonly HeldClaim[]): Promise<void> {
+    for (let at = 0; at < claims.length; at += MAX.ranges) {
+      const some = claims.slice(at, at + MAX.ranges);
+      const ranges = some.map(({ lease }) => ({
+        ...rangeIn("running", lease.name),
+        limit: MAX.checks,
+        keysOnly: true,
+      }));
+      // If the read fails, the lease tells of an outage, and the write of each result is checked.
+      const found = await this.#context.connection.read(ranges).catch(() => null);
+      if (found === null) return;
+      some.forEach((held, index) => held.compare(storedIn(found[index])));
+    }
+  }
+}

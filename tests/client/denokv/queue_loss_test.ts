@@ -1,0 +1,206 @@
+// Listeners that lose their messages, at a real node. Each listener has a clock that the test moves.
+
+import { assert, assertEquals, assertInstanceOf } from "@std/assert";
+import {
+  ClaimLostError,
+  type DenoKv,
+  type KvDelivery,
+  type KvListenOptions,
+  openKv,
+} from "@raftkv/denokv";
+import { RaftKV } from "@raftkv/embed";
+import { until } from "../../../tools/harness/until.ts";
+import { optionsOf, refusal } from "../intercepted_client.ts";
+import { VirtualTime } from "../virtual_time.ts";
+
+const PATIENT = { timeoutMs: 60_000 };
+const LEASE_MS = 4_000;
+const LAST_ATTEMPT = { backoffSchedule: [], keysIfUndelivered: [["dead"]] };
+const RUNNING = { prefix: ["raftkv:queue", "running"] };
+
+type Store = Awaited<ReturnType<typeof RaftKV.openKv>>;
+type Handler = (value: unknown, delivery: KvDelivery) => unknown;
+
+const NEVER: Handler = () => new Promise(() => {});
+/** Stops its work when it loses its message, and returns as if it had finished. */
+const UNTIL_LOST: Handler = (_, { signal }) =>
+  new Promise((resolve) => signal.addEventListener("abort", resolve));
+
+/** Starts a listener. One whose time does not pass is as good as dead. */
+async function listener(store: Store, handler: Handler, options: KvListenOptions = {}) {
+  const time = Object.assign(new VirtualTime(), { dateMs: () => Date.now() + time.nowMs() });
+  const network = { isDown: false, pending: 0 };
+  const kv = await openKv(optionsOf(store, {
+    timers: time,
+    random: () => 0.5,
+    intercept: (_, send) => {
+      if (network.isDown) return refusal("no_leader");
+      network.pending++;
+      return send().finally(() => network.pending--);
+    },
+  }));
+  const [deliveries, errors]: [KvDelivery[], unknown[]] = [[], []];
+  const listening = kv.listenQueue((value, delivery) => {
+    deliveries.push(delivery);
+    return handler(value, delivery);
+  }, { leaseMs: LEASE_MS, onError: (error) => errors.push(error), ...options });
+  const answered = async () => {
+    do await time.settle(); while (network.pending > 0);
+  };
+  return {
+    kv,
+    network,
+    deliveries,
+    errors,
+    got: (count: number) => until("the deliveries", () => deliveries.length >= count),
+    /** Lets time pass in small steps, and waits for the node after each. */
+    async passUntil(holds: () => boolean | Promise<boolean>) {
+      while (await answered(), !await holds()) {
+        assert(time.nowMs() < 60_000, "It has not happened");
+        await time.pass(250);
+      }
+    },
+    nowMs: () => time.nowMs(),
+    async [Symbol.asyncDispose]() {
+      await kv.close();
+      await listening;
+    },
+  };
+}
+
+const hasFailed = (kv: DenoKv) => async () => (await kv.queueStats()).failed > 0;
+
+function kindOf(error: unknown): string {
+  assertInstanceOf(error, ClaimLostError);
+  return error.kind;
+}
+
+Deno.test("each death of a listener uses an attempt, and the last gives the message up", async () => {
+  await using store = await RaftKV.openKv(PATIENT);
+  await store.enqueue("poison", { backoffSchedule: [1_000], keysIfUndelivered: [["dead"]] });
+  await using first = await listener(store, NEVER, { concurrency: 1 });
+  await first.got(1);
+  await using second = await listener(store, NEVER, { concurrency: 1 });
+  await second.passUntil(() => second.deliveries.length > 0);
+  assert(second.nowMs() >= LEASE_MS + 1_000, "it waits for its backoff");
+  await using third = await listener(store, NEVER);
+  await third.passUntil(hasFailed(store));
+  const [failed] = await Array.fromAsync(store.failedMessages());
+  assertEquals([failed?.attempts, (await store.get(["dead"])).value], [2, "poison"]);
+  assertEquals([first, second, third].map((each) => each.deliveries[0]?.attempt), [
+    1,
+    2,
+    undefined,
+  ]);
+});
+
+Deno.test("messages that die together get a claim each for their last attempt", async () => {
+  await using store = await RaftKV.openKv(PATIENT);
+  await store.atomic().enqueue("poison", LAST_ATTEMPT).enqueue("good", LAST_ATTEMPT).commit();
+  await using first = await listener(store, NEVER, { concurrency: 2 });
+  await first.got(2);
+  await using second = await listener(store, NEVER, { concurrency: 2 });
+  await second.passUntil(() => second.deliveries.length === 2);
+  const leases = await store.count({ prefix: ["raftkv:queue", "leases"] });
+  assertEquals([leases, (await store.queueStats()).failed], [2, 0]);
+});
+
+Deno.test("a close aborts the signal, and uses no attempt whether the handler ends or not", async () => {
+  for (const handler of [NEVER, UNTIL_LOST]) {
+    await using store = await RaftKV.openKv(PATIENT);
+    await store.enqueue("a", LAST_ATTEMPT);
+    await using first = await listener(store, handler);
+    await first.got(1);
+    await first.kv.close();
+    assertEquals([first.deliveries[0]?.signal.reason.name, first.errors], ["AbortError", []]);
+    await using second = await listener(store, () => {});
+    await second.passUntil(() => second.deliveries.length > 0);
+    assertEquals(second.deliveries[0]?.attempt, 1);
+  }
+});
+
+Deno.test("a claim of an earlier release returns its message without using an attempt", async () => {
+  await using store = await RaftKV.openKv(PATIENT);
+  await store.atomic()
+    .set(["raftkv:queue", "leases", "old"], LEASE_MS)
+    .set([...RUNNING.prefix, "old", "00"], { value: "a", backoffSchedule: [], losses: 3 })
+    .commit();
+  await using worker = await listener(store, NEVER);
+  await worker.passUntil(() => worker.deliveries.length > 0);
+  const [lease] = await Array.fromAsync(store.list({ prefix: ["raftkv:queue", "leases"] }));
+  assertEquals(Number(lease?.value), LEASE_MS, "as an earlier release reads the new lease");
+});
+
+Deno.test("a handler learns that its message was deleted or overwritten, and so does onError", async () => {
+  for (const kind of ["deleted", "overwritten"]) {
+    await using store = await RaftKV.openKv(PATIENT);
+    await store.enqueue("a");
+    await using worker = await listener(store, UNTIL_LOST, { leaseMs: 3_600_000 });
+    await worker.got(1);
+    const [{ key } = { key: [] }] = await Array.fromAsync(store.keys(RUNNING));
+    await (kind === "deleted" ? store.deletePrefix([]) : store.set(key, { value: "b" }));
+    await worker.passUntil(() => worker.errors.length > 0);
+    assertEquals([worker.deliveries[0]?.signal.reason, ...worker.errors].map(kindOf), [kind, kind]);
+    assertEquals(await store.count(RUNNING), kind === "deleted" ? 0 : 1);
+  }
+});
+
+Deno.test("the late result of a listener does not touch the message that another has taken", async () => {
+  await using store = await RaftKV.openKv(PATIENT);
+  await store.enqueue("a");
+  const finish = Promise.withResolvers<void>();
+  await using paused = await listener(store, () => finish.promise, { concurrency: 1 });
+  await paused.got(1);
+  await using other = await listener(store, NEVER);
+  await other.passUntil(() => other.deliveries.length > 0);
+  finish.resolve();
+  await until("the report", () => paused.errors.length > 0);
+  assertEquals([paused.errors.map(kindOf), await store.count(RUNNING)], [["deleted"], 1]);
+});
+
+Deno.test("an outage aborts the signal within the lease, and uses no attempt", async () => {
+  await using store = await RaftKV.openKv(PATIENT);
+  await store.enqueue("a", LAST_ATTEMPT);
+  await using worker = await listener(store, UNTIL_LOST);
+  await worker.got(1);
+  const { signal } = worker.deliveries[0]!;
+  worker.network.isDown = true;
+  await worker.passUntil(() => signal.aborted);
+  assertEquals([kindOf(signal.reason), worker.nowMs()], ["unreachable", LEASE_MS]);
+  worker.network.isDown = false;
+  await worker.passUntil(() => worker.deliveries.length === 2);
+  assertEquals([worker.deliveries[1]?.attempt, worker.errors], [1, [signal.reason]]);
+});
+
+Deno.test("a handler that does not read its signal finishes its message through an outage", async () => {
+  await using store = await RaftKV.openKv(PATIENT);
+  await store.enqueue("a");
+  const finish = Promise.withResolvers<void>();
+  await using worker = await listener(store, () => finish.promise);
+  await worker.got(1);
+  worker.network.isDown = true;
+  await worker.passUntil(() => worker.nowMs() > 2 * LEASE_MS);
+  finish.resolve();
+  worker.network.isDown = false;
+  await worker.passUntil(async () => await store.count(RUNNING) === 0);
+  const { ready, delayed } = await store.queueStats();
+  assertEquals([ready + delayed, worker.deliveries.length, worker.errors], [0, 1, []]);
+});
+
+Deno.test("a handler that blocks its process past the lease and then stops has failed", async () => {
+  await using store = await RaftKV.openKv(PATIENT);
+  await store.enqueue("a", LAST_ATTEMPT);
+  const time = new VirtualTime();
+  let blockedMs = 0;
+  const timers = { nowMs: () => time.nowMs() + blockedMs, after: time.after.bind(time) };
+  await using kv = await openKv(optionsOf(store, { timers }));
+  const errors: unknown[] = [];
+  void kv.listenQueue((value, delivery) => {
+    blockedMs += LEASE_MS;
+    return UNTIL_LOST(value, delivery);
+  }, { leaseMs: LEASE_MS, onError: (error) => errors.push(error) });
+  await until("the delivery", () => blockedMs > 0);
+  await time.pass(LEASE_MS / 4);
+  await until("the report", () => errors.length > 0);
+  assertEquals([errors.map(kindOf), await hasFailed(store)()], [["paused"], true]);
+});
