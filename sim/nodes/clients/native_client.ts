@@ -59,12 +59,16 @@ export function nativeClient(program: Program, transport: "HTTP" | "WebSocket"):
     },
     async withLock(work) {
       await using lock = await kv.lock("lock", { ttl: 2, timeoutMs });
+      let isLost = false;
       await work(async () => {
         const { token } = lock;
         const { succeeded, revision } = await kv.txn().if(lock.held()).then(put("owner", token))
           .commit();
+        isLost ||= !succeeded;
         return succeeded ? { token, revision } : null;
       });
+      await lock.release();
+      if (isLost) throw new Error(`The release of ${lock.key} has succeeded after its loss`);
     },
   };
 }
