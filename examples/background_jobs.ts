@@ -8,7 +8,7 @@
  * @module
  */
 
-import { openKv } from "@raftkv/denokv";
+import { type KvDelivery, openKv } from "@raftkv/denokv";
 
 interface Job {
   readonly address: string;
@@ -44,9 +44,11 @@ async function work(): Promise<void> {
 }
 
 /** A job may come twice, so it leaves a mark. Only a crash between mail and mark repeats a mail. */
-async function welcome({ address }: Job): Promise<void> {
+async function welcome({ address }: Job, { signal }: KvDelivery): Promise<void> {
   if ((await kv.get(["welcomed", address])).value !== null) return;
   if (!address.includes("@")) throw new Error(`Cannot send to ${address}`);
+  // Another worker may have the job by now.
+  signal.throwIfAborted();
   console.log(`sent to ${address}`);
   await kv.set(["welcomed", address], new Date());
 }

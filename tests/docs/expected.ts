@@ -51,7 +51,12 @@ export const PROGRAMS: readonly ExpectedProgram[] = [
     prints: /^\d+ Map\(1\) \{ "config\/version" => 4 \}\n$/,
     isEndless: true,
   },
-  { document: "docs/guides/live-configuration.md", has: "kv.collection(", leaves: "tenants/acme" },
+  { document: "docs/guides/live-configuration.md", has: "tenants.put(", leaves: "tenants/acme" },
+  {
+    document: "docs/guides/live-configuration.md",
+    has: "onInvalid",
+    prints: /^search true\nSkipped typo\n$/,
+  },
   {
     document: "docs/guides/live-configuration.md",
     has: "another client was faster",
@@ -63,6 +68,12 @@ export const PROGRAMS: readonly ExpectedProgram[] = [
     document: "docs/guides/election.md",
     has: "kv.elect(",
     leaves: "cron/last-run",
+    isEndless: true,
+  },
+  {
+    document: "docs/guides/election.md",
+    has: "kv.observe(",
+    prints: /^(?:(?:Nobody|host-1) leads\n)+$/,
     isEndless: true,
   },
   {
