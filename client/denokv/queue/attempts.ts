@@ -1,5 +1,5 @@
 /**
- * What becomes of a message after a failed attempt. As in Deno KV, a handler that throws and a
+ * The fate of a message after a failed attempt. As in Deno KV, a handler that throws and a
  * listener that dies both use up one pause of its backoff schedule.
  *
  * @module

@@ -37,9 +37,11 @@ export interface HeldClaimContext {
   readonly leaseMs: number;
 }
 
+const WHAT = "claim of a message";
+
 /** Returns the error for a lost message. */
 export function lostMessage(kind: ClaimLostError["kind"]): ClaimLostError {
-  return new ClaimLostError("claim of a message", kind);
+  return new ClaimLostError(WHAT, kind);
 }
 
 /** One claim, from its write until its last result. */

@@ -131,7 +131,11 @@ export class Reaper {
 
   async #giveUp(ended: readonly Stored[], message: Message): Promise<void> {
     const { writer, onError } = this.#context;
-    const failed = { error: LOSS_ERROR, ...withFailure(message) };
+    const failed = {
+      error: LOSS_ERROR,
+      ...withFailure(message),
+      losses: (message.losses ?? 0) + 1,
+    };
     try {
       await this.#replace(ended, await givenUp(writer, failed));
     } catch (error) {

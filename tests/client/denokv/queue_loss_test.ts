@@ -29,12 +29,15 @@ const UNTIL_LOST: Handler = (_, { signal }) =>
 /** Starts a listener. One whose time does not pass is as good as dead. */
 async function listener(store: Store, handler: Handler, options: KvListenOptions = {}) {
   const time = Object.assign(new VirtualTime(), { dateMs: () => Date.now() + time.nowMs() });
-  const network = { isDown: false, pending: 0 };
+  const network = { isDown: false, deniedWrites: 0, pending: 0 };
   const kv = await openKv(optionsOf(store, {
     timers: time,
     random: () => 0.5,
-    intercept: (_, send) => {
+    intercept: (url, send) => {
       if (network.isDown) return refusal("no_leader");
+      if (url.includes("atomic_write") && network.deniedWrites-- > 0) {
+        return refusal("permission_denied");
+      }
       network.pending++;
       return send().finally(() => network.pending--);
     },
@@ -203,4 +206,15 @@ Deno.test("a handler that blocks its process past the lease and then stops has f
   await time.pass(LEASE_MS / 4);
   await until("the report", () => errors.length > 0);
   assertEquals([errors.map(kindOf), await hasFailed(store)()], [["paused"], true]);
+});
+
+Deno.test("a listener that may not write a message's keys gives it up without them", async () => {
+  await using store = await RaftKV.openKv(PATIENT);
+  await store.enqueue("a", LAST_ATTEMPT);
+  await using dead = await listener(store, NEVER, { concurrency: 1 });
+  await dead.got(1);
+  await using worker = await listener(store, NEVER);
+  worker.network.deniedWrites = 1;
+  await worker.passUntil(() => worker.errors.length > 0);
+  assertEquals([await hasFailed(store)(), (await store.get(["dead"])).value], [true, null]);
 });

@@ -33,6 +33,8 @@ const LEASE_MS = 4_000;
 const POISON_EVERY = 7;
 /** The attempts of each message: one more than the pauses of its schedule. */
 const ATTEMPTS = 2;
+/** Later than the clock of any node, so that no failed message expires. */
+const START_DATE_MS = Date.UTC(2200, 0);
 
 /** A process of a consumer. */
 interface Life {
@@ -180,7 +182,7 @@ class QueueWorkload implements Workload {
       discover: false,
       timeoutMs,
       random: this.#fork(),
-      timers: { ...timers, dateMs: timers.nowMs },
+      timers: { ...timers, dateMs: () => START_DATE_MS + timers.nowMs() },
       fetch: async (url, init) => {
         // A refusal that is not retried.
         if (life !== undefined && life.diedMs < Infinity) return new Response("", { status: 400 });
