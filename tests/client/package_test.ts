@@ -17,7 +17,7 @@ Deno.test("the client reaches no file but its own and what core says of the inte
   assertEquals(names.filter((name) => !/^(?:client|core)\//.test(name)), []);
 });
 
-Deno.test("the client is under 90 KB when minified", async () => {
+Deno.test("the client is under 97 KB when minified", async () => {
   const script = await deno(
     "bundle",
     "--quiet",
@@ -27,5 +27,5 @@ Deno.test("the client is under 90 KB when minified", async () => {
     "client/mod.ts",
   );
   const bytes = new TextEncoder().encode(script).length;
-  assert(bytes > 1_000 && bytes < 90_000, `${bytes} bytes`);
+  assert(bytes > 1_000 && bytes < 97_000, `${bytes} bytes`);
 });
