@@ -27,7 +27,7 @@ import type { ClusterMethods } from "./cluster.ts";
 import { callOf, fieldsIn } from "./http/operation.ts";
 import type { Requester } from "./http/requester.ts";
 import type { Elected, Kv } from "./kv.ts";
-import type { Claim, ClaimOptions } from "./lease/mutex.ts";
+import type { Claim, ClaimOptions } from "./lease/claim.ts";
 import type { RequestOptions } from "./request_options.ts";
 
 /** The fields of an operation, with the options of every request. */

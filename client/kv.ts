@@ -12,7 +12,7 @@ import type {
   PutAnswer,
   ResponseOf,
 } from "@raftkv/core/api";
-import type { Claim, ClaimOptions } from "./lease/mutex.ts";
+import type { Claim, ClaimOptions } from "./lease/claim.ts";
 import type { Collection, CollectionOptions } from "./collection/collection.ts";
 import type { Lease } from "./lease/lease.ts";
 import type {

@@ -14,15 +14,9 @@ import type {
 } from "@raftkv/core/api";
 import { hasShape } from "./http/response_checks.ts";
 import { httpSender } from "./http/attempt.ts";
+import { Claim, type ClaimOptions } from "./lease/claim.ts";
 import { ClaimStore } from "./lease/claim_store.ts";
-import {
-  Claim,
-  claim,
-  type ClaimOptions,
-  firstOf,
-  tryClaim,
-  WITHDRAW_MS_MAX,
-} from "./lease/mutex.ts";
+import { claim, firstOf, tryClaim, WITHDRAW_MS_MAX } from "./lease/mutex.ts";
 import { electedOf, leadersOf } from "./lease/observe.ts";
 import { Places } from "./lease/places.ts";
 import { Updater } from "./updater.ts";

@@ -6,7 +6,7 @@
 
 import type { Json } from "@raftkv/core/api";
 import type { Fetch } from "./http/attempt.ts";
-import type { ClaimOptions } from "./lease/mutex.ts";
+import type { ClaimOptions } from "./lease/claim.ts";
 import type { OperationFields } from "./http/operation.ts";
 import type { RequestOptions } from "./request_options.ts";
 import { revisionOf, type Seen } from "./txn/compare.ts";
@@ -112,6 +112,9 @@ export interface PutOptions extends RequestOptions, Lifetime, WriteCondition {}
 
 /** Options of {@linkcode Kv.delete}. */
 export interface RemoveOptions extends RequestOptions, WriteCondition {}
+
+/** The greatest number of entries in a page. */
+export const PAGE_SIZE_MAX = 1_000;
 
 /** Options of {@linkcode Kv.list}. */
 export interface ListOptions extends ReadOptions, Selection {

@@ -6,10 +6,15 @@
 
 import type { DeleteAnswer, Json, PutAnswer } from "@raftkv/core/api";
 import { keepRaw, rawOf } from "../http/raw_json.ts";
-import type { ListOptions, PutOptions, ReadOptions, RemoveOptions } from "../options.ts";
+import {
+  type ListOptions,
+  PAGE_SIZE_MAX,
+  type PutOptions,
+  type ReadOptions,
+  type RemoveOptions,
+} from "../options.ts";
 import { SchemaError, type StandardSchema, validated } from "./standard_schema.ts";
 import type { Entry, StoredEntry } from "../txn/txn_operation.ts";
-import { PAGE_SIZE_MAX } from "../watch/listing.ts";
 import type { WatchEvent, WatchOptions } from "../watch/watch_event.ts";
 
 /** The part of {@linkcode Kv} that a collection uses. */

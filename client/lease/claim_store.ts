@@ -8,11 +8,10 @@ import type { Timers } from "../http/timers.ts";
 import type { Kv } from "../kv.ts";
 import type { RequestOptions } from "../request_options.ts";
 import { when, whenCount } from "../txn/compare.ts";
-import { put, type PutResult, remove } from "../txn/txn_operation.ts";
+import { type Entry, put, type PutResult, remove } from "../txn/txn_operation.ts";
 import type { Value } from "../txn/value.ts";
 import { stateOf } from "../watch/listing.ts";
 import type { WatchEvent, WatchOptions } from "../watch/watch_event.ts";
-import type { ListedState } from "../watch/watcher.ts";
 import { ClaimWatches } from "./claim_watches.ts";
 import type { LeaseTerm } from "./keep_alive.ts";
 import type { LeaseContext } from "./lease.ts";
@@ -95,7 +94,10 @@ export class ClaimStore {
     return (await this.#kv.txn().if(isSame).then(remove(key)).commit(options)).succeeded;
   }
 
-  entries(prefix: string, options: RequestOptions): Promise<ListedState> {
+  entries(prefix: string, options: RequestOptions): Promise<{
+    readonly revision: number;
+    readonly entries: readonly Entry[];
+  }> {
     return stateOf((page) => this.#kv.listPage(page), { prefix }, options);
   }
 

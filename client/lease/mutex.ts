@@ -9,7 +9,7 @@
  * @module
  */
 
-import { type Compare, when } from "../txn/compare.ts";
+import type { Claim, ClaimOptions } from "./claim.ts";
 import type { ClaimStore } from "./claim_store.ts";
 import { Hold, isOverwritten } from "./hold.ts";
 import { KeepAlive, type LeaseTerm, withTimeLeft } from "./keep_alive.ts";
@@ -22,99 +22,13 @@ import type { Timers } from "../http/timers.ts";
 import type { Entry } from "../txn/txn_operation.ts";
 import type { Value } from "../txn/value.ts";
 
-/** Options of {@linkcode Kv.lock}. */
-export interface ClaimOptions {
-  /** Seconds until the lock is released after the process crashed; 15 if not given. */
-  readonly ttl?: number;
-  /** Aborts the wait, and leaves the queue. */
-  readonly signal?: AbortSignal;
-  /** The longest wait in milliseconds; no limit if not given. With 0, only a free lock is taken. */
-  readonly timeoutMs?: number;
-}
+export type { Claim, ClaimOptions };
 
 const TTL_SECONDS_DEFAULT = 15;
 /**
  * The time limit for leaving the queue, in milliseconds; after that the lease expires by itself.
  */
 export const WITHDRAW_MS_MAX = 2_000;
-
-/**
- * A held lock or leadership.
- *
- * ```ts
- * import { connect, put } from "@raftkv/client";
- *
- * await using kv = connect({ endpoints: ["http://localhost:8001"] });
- * await using lock = await kv.lock("nightly");
- * await kv.txn().if(lock.held()).then(put("report", "done")).commit();
- * ```
- */
-export class Claim implements AsyncDisposable {
-  /** Its key in the store. */
-  readonly key: string;
-  /**
-   * The fencing token: greater than that of every earlier holder. A protected resource should
-   * reject a smaller token than it has seen; {@linkcode Claim.held} does so for the store.
-   */
-  readonly token: number;
-  readonly #hold: Pick<Hold, "signal" | "release" | "abandon">;
-
-  /** Creates it from a key that is the first in its queue. */
-  constructor(hold: {
-    readonly key: string;
-    readonly token: number;
-    readonly signal: AbortSignal;
-    release(options: RequestOptions): Promise<void>;
-    abandon(): Promise<void>;
-  }) {
-    this.key = hold.key;
-    this.token = hold.token;
-    this.#hold = hold;
-  }
-
-  /**
-   * Aborted when it is lost or may be lost, with a {@linkcode ClaimLostError} as the reason. The
-   * reason is an `AbortError` if the program has released it or closed the client.
-   */
-  get signal(): AbortSignal {
-    return this.#hold.signal;
-  }
-
-  /**
-   * Returns the condition that it is still held, for transactions that depend on it.
-   *
-   * @example
-   * ```ts
-   * import { type Kv, put } from "@raftkv/client";
-   * declare const kv: Kv, lock: Claim;
-   * await kv.txn().if(lock.held()).then(put("report", "done")).commit();
-   * ```
-   */
-  held(): Compare {
-    return when(this.key).createRevision("=", this.token);
-  }
-
-  /**
-   * Releases it to the next client in the queue. Resolves only if it was held until then. A second
-   * call has the result of the first.
-   *
-   * @throws {ClaimLostError} if it was lost
-   *
-   * @example
-   * ```ts
-   * declare const lock: Claim;
-   * await lock.release();
-   * ```
-   */
-  release(options: RequestOptions = {}): Promise<void> {
-    return this.#hold.release(options);
-  }
-
-  /** Releases it, for `await using`. Ignores a loss and an unreachable store. */
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.#hold.abandon();
-  }
-}
 
 /** The request of a lock or a leadership. */
 export interface ClaimRequest {

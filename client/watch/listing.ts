@@ -5,13 +5,10 @@
  */
 
 import type { Kv } from "../kv.ts";
-import type { ListOptions, ReadOptions } from "../options.ts";
+import { type ListOptions, PAGE_SIZE_MAX, type ReadOptions } from "../options.ts";
 import { type Selection, selectionFields } from "../txn/selection.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
 import type { ListedState } from "./watcher.ts";
-
-/** The greatest number of entries in a page. */
-export const PAGE_SIZE_MAX = 1_000;
 
 /** Iterates over entries up to the wanted number. */
 export async function* entriesOf(

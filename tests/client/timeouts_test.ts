@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { connect, KvError } from "@raftkv/client";
-import { claim, type ClaimStore } from "../../client/lease/mutex.ts";
+import type { ClaimStore } from "../../client/lease/claim_store.ts";
+import { claim } from "../../client/lease/mutex.ts";
 import { EndpointPicker } from "../../client/http/endpoint_picker.ts";
 import { systemTimers } from "../../client/http/timers.ts";
 import { follow } from "../../client/watch/watcher.ts";
@@ -108,7 +109,7 @@ Deno.test("whoever gives up a lock is told soon, even if the claim cannot be wit
   const time = new VirtualTime();
   const closed = new AbortController().signal;
   const written = { modRevision: 2, version: 1 };
-  const store: ClaimStore = {
+  const store: Partial<ClaimStore> = {
     timers: time,
     random: () => 0,
     places: new Places({ timers: time, doubtMs: () => -Infinity, revoke: () => Promise.resolve() }),
@@ -137,7 +138,8 @@ Deno.test("whoever gives up a lock is told soon, even if the claim cannot be wit
       );
     },
   };
-  const waiting = claim(store, "q/", { value: null, options: { timeoutMs: 100 } });
+  const request = { what: "lock q", value: null, options: { timeoutMs: 100 } };
+  const waiting = claim(store as ClaimStore, "q/", request);
   await time.run(assertRejects(() => waiting, KvError, "Another client holds it"));
   assert(time.nowMs() <= 5_000, `${time.nowMs()} ms`);
 });
