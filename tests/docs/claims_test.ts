@@ -78,6 +78,8 @@ const GUARANTEES: Readonly<Record<string, string>> = {
     "a watch tells every revision that changed its keys, once, in order and whole",
   "Leases never end early":
     "no leader's clock ends a lease early or keeps it alive; only time within a term counts",
+  "A holder learns of a loss.":
+    "a holder learns how it has lost, embedded, over HTTP and over a WebSocket",
   "Known outcomes.": "in any weather, callers are told the truth about their writes",
   "Checksums":
     "a byte flipped on one node while it is down costs the cluster nothing, and the node is whole again",

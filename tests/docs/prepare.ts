@@ -52,6 +52,7 @@ const PREPARATIONS: readonly (readonly [RegExp, (ground: Ground) => Promise<Plac
     const learner = members.find(({ url }) => url.endsWith(":8004"))?.id;
     return { '"n2"': `"${learner}"`, '"expectedIndex": 12': `"expectedIndex": ${index}` };
   }],
+  [/del --prefix raftkv\/locks/, async ({ kv }) => void await kv.lock("invoices")],
   [/config\/version/, async ({ kv }) => void await kv.put("config/version", 4)],
   [/config\.clear/, async ({ kv }) => {
     await kv.deleteRange({ prefix: "config/" });

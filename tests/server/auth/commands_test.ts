@@ -75,6 +75,17 @@ Deno.test("the program of a lock has the fencing token, and raftkv in it the acc
   assertEquals(code, 0);
 });
 
+Deno.test("lock does not report success if the cluster does not confirm the release", async () => {
+  await using site = new Site();
+  const { node, root, token } = await site.withTenant();
+  await root.auth.putRole("own", { read: ["raftkv/locks/"], write: ["raftkv/locks/"] });
+  const { code, stderr } = await raftkv(["lock", "l", "--ttl", "1h", "--", "program"], {
+    env: { RAFTKV_ENDPOINTS: node.url, RAFTKV_TOKEN: token },
+    runProgram: () => root.auth.putRole("own", { read: ["raftkv/locks/"] }).then(() => 0),
+  });
+  assertMatch(`${code} ${stderr}`, /^3 .*Cannot confirm that the lock l was held/);
+});
+
 Deno.test("the audit has each change once, also after a restart, and no value or secret", async () => {
   await using site = new Site();
   const { node, token } = await site.withTenant();
