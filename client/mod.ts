@@ -13,7 +13,8 @@
  * @module
  */
 
-export type { Claim, ClaimOptions } from "./lease/mutex.ts";
+export type { Claim, ClaimOptions } from "./lease/claim.ts";
+export { ClaimLostError } from "./lease/claim_lost_error.ts";
 export type { Client, OptionsOf } from "./client.ts";
 export {
   type BulkOptions,
@@ -28,7 +29,7 @@ export {
   type SkipReason,
 } from "./bulk/mod.ts";
 export type { ClusterMethods } from "./cluster.ts";
-export type { Collection, EntryStore } from "./collection/collection.ts";
+export type { Collection, CollectionOptions, EntryStore } from "./collection/collection.ts";
 export {
   type Comparable,
   type Compare,

@@ -12,7 +12,7 @@
  * @module
  */
 
-export { KvError } from "@raftkv/client";
+export { ClaimLostError, KvError } from "@raftkv/client";
 export type {
   AtomicCheck,
   AtomicOperation,
@@ -20,6 +20,7 @@ export type {
   KvCommitError,
   KvCommitResult,
   KvCursorIterator,
+  KvDelivery,
   KvEnqueueOptions,
   KvEntry,
   KvEntryMaybe,
