@@ -14,8 +14,11 @@ const DOCUMENTING = [
   "storage/open_store.ts",
 ];
 
-/** Programs could tell this error only by its name. */
-const PROMISED_NAMES: Readonly<Record<string, string>> = { ApiError: "KvFailure" };
+/** The names that earlier releases gave these errors. */
+const PROMISED_NAMES: Readonly<Record<string, string>> = {
+  ApiError: "KvFailure",
+  ClaimLostError: "KvError",
+};
 
 const EXPORTED: Readonly<Record<string, unknown>> = root;
 

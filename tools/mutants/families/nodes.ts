@@ -8,7 +8,7 @@ import type { Killer, Mutant } from "../mutant.ts";
 
 const seeds = (...rules: string[]): Killer => ({ harness: "nodes", seeds: 200, rules });
 
-const machineSeeds = (...rules: string[]): Killer => ({ harness: "machine", seeds: 200, rules });
+const machineSeeds = (...rules: string[]): Killer => ({ harness: "machine", seeds: 400, rules });
 
 /** All of them. */
 export const NODES: readonly Mutant[] = [
