@@ -152,6 +152,8 @@ function reportOfRequest({ code, message, retryable, outcome }: KvError): Report
   if (code === "unauthenticated") {
     const hint = /certificate/.test(message)
       ? "use --client-cert and --client-key"
+      : /route is off/.test(message)
+      ? "give the program's node a rootToken"
       : "set RAFTKV_TOKEN, or use --token-file";
     return { ...report, exitCode: EXIT.failed, hint };
   }

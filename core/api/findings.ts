@@ -48,7 +48,9 @@ const EXPIRY_CRITICAL_MS = 7 * DAY_MS;
 /** A leader whose syncs take longer than a heartbeat begins to lose elections. */
 const SYNC_MS_MAX = 100;
 
-function silentMembers({ nodes, leaderId }: ClusterStatusAnswer): readonly Finding[] {
+function silentMembers(
+  { nodes, leaderId, machineVersion }: ClusterStatusAnswer,
+): readonly Finding[] {
   const members = nodes.filter(({ waitsFor }) => waitsFor === undefined);
   const silent = members.filter(({ reachable }) => !reachable).map(({ id }) => id);
   // A new node that has received no entry yet knows no members.
@@ -57,7 +59,10 @@ function silentMembers({ nodes, leaderId }: ClusterStatusAnswer): readonly Findi
       kind: "member",
       level: "critical",
       problem: `There is no majority without ${silent.join(", ")}.`,
-      remedy: "Start the members, or if their data is lost, run raftkv recover on one that has it.",
+      remedy: "Start the members, or if their data is lost, " +
+        (machineVersion === undefined
+          ? "run raftkv recover on one that has it."
+          : "run raftkv snapshot save --stale at one that has it, and restore that."),
     }];
   }
   return silent.map((id) => ({

@@ -3,7 +3,7 @@
  *
  * ```text
  * format 2   "RaftKVsm", cluster version u8, version varint, revision varint, hash u32,
- *            flag and id of the store, flag for tagged JSON, state
+ *            flag and id of the store, flag for the default snapshot, state
  * format 1   revision u64, hash u32, state
  * ```
  *
@@ -37,8 +37,8 @@ export interface MachineHead {
 export interface MachineSnapshot {
   readonly head: MachineHead;
   readonly state: Uint8Array;
-  /** Whether the state is tagged JSON. Otherwise it is JSON, or what the program has written. */
-  readonly isTagged: boolean;
+  /** Whether the state is tagged JSON, or written by the program. Null in format 1, which does not say. */
+  readonly isDefault: boolean | null;
 }
 
 /** The head of a machine without entries. */
@@ -63,9 +63,9 @@ export function isMachineSnapshot(bytes: Uint8Array): boolean {
   return MAGIC.every((byte, at) => bytes[at] === byte);
 }
 
-/** Returns a snapshot in slices. Format 1 keeps only revision, hash and a state without tags. */
+/** Returns a snapshot in slices. Format 1 keeps only revision, hash and state. */
 export function encodeMachineSnapshot(
-  { head, state, isTagged }: MachineSnapshot,
+  { head, state, isDefault }: MachineSnapshot,
   format: 1 | 2,
 ): Uint8Array[] {
   const writer = new ByteWriter();
@@ -75,7 +75,7 @@ export function encodeMachineSnapshot(
   } else {
     writer.raw(MAGIC);
     writeHead(writer, head);
-    writer.flag(isTagged);
+    writer.flag(isDefault === true);
   }
   const slices = [writer.finish()];
   for (let at = 0; at < state.length; at += SLICE_BYTES) {
@@ -105,11 +105,11 @@ function decode(bytes: Uint8Array): MachineSnapshot {
   const reader = new ByteReader(bytes);
   if (!isMachineSnapshot(bytes)) {
     const head = { ...FIRST_HEAD, revision: reader.u64(), hash: reader.u32() };
-    return { head, isTagged: false, state: reader.raw(reader.remainingBytes) };
+    return { head, isDefault: null, state: reader.raw(reader.remainingBytes) };
   }
   reader.raw(MAGIC.length);
   const head = readHead(reader);
-  return { head, isTagged: reader.flag(), state: reader.raw(reader.remainingBytes) };
+  return { head, isDefault: reader.flag(), state: reader.raw(reader.remainingBytes) };
 }
 
 function writeHead(writer: ByteWriter, head: MachineHead): void {

@@ -19,6 +19,8 @@
  * @module
  */
 
+import { DecodeError } from "../codec/decode_error.ts";
+
 /** A state holds a value that would not come back equal. */
 export class UnsavableValueError extends Error {
   /** The steps from the state to the value, such as `.users` and `[3]`. */
@@ -36,38 +38,33 @@ export class UnsavableValueError extends Error {
   }
 }
 
-/** The text of a state. */
-export interface StateText {
-  readonly text: string;
-  /** Whether it has a tag, so that `JSON.parse` alone does not read it. */
-  readonly isTagged: boolean;
-}
-
 /**
  * Returns the text of a state.
  *
- * @param options With `isJsonOnly` it writes no tag, and an object as often as the state refers to it.
+ * @param options With `isJsonOnly` it refuses a state that needs a tag, and `JSON.parse` reads the text.
  * @throws {UnsavableValueError} if the state would not come back equal
  * @throws {RangeError} if the state is nested too deeply, or too large for one string
  */
-export function writeState(state: unknown, options: { readonly isJsonOnly: boolean }): StateText {
-  const writer = new StateWriter(options.isJsonOnly);
-  return { text: writer.textOf(state), isTagged: writer.isTagged };
+export function writeState(state: unknown, options: { readonly isJsonOnly: boolean }): string {
+  return new StateWriter(options.isJsonOnly).textOf(state);
 }
 
 /**
- * Returns the state of a text with tags.
+ * Returns the state of a text.
  *
- * @throws {SyntaxError} if {@linkcode writeState} has not written the text
+ * @throws {DecodeError} if {@linkcode writeState} has not written the text
  */
 export function readState(text: string): unknown {
-  return new StateReader().valueOf(JSON.parse(text));
+  try {
+    return new StateReader().valueOf(JSON.parse(text));
+  } catch (error) {
+    throw error instanceof SyntaxError ? new DecodeError(error.message, 0) : error;
+  }
 }
 
 type Fields = Record<string, unknown>;
 
 class StateWriter {
-  isTagged = false;
   readonly #isJsonOnly: boolean;
   readonly #numbers = new Map<object, number>();
 
@@ -96,11 +93,11 @@ class StateWriter {
   }
 
   #objectOrReference(value: object): string {
-    if (!this.#isJsonOnly) {
-      const number = this.#numbers.get(value);
-      if (number !== undefined) return this.#tag("same", `${number}`);
-      this.#numbers.set(value, this.#numbers.size);
+    const number = this.#numbers.get(value);
+    if (number !== undefined) {
+      return this.#tag("same", `${number}`, "an object that it holds twice");
     }
+    this.#numbers.set(value, this.#numbers.size);
     if (Object.getOwnPropertySymbols(value).some((key) => isEnumerable(value, key))) {
       refuse("an object with a symbol as a key");
     }
@@ -146,9 +143,11 @@ class StateWriter {
   }
 
   #fields(fields: Fields): string {
-    const texts = Object.keys(fields).map((name) =>
-      `${JSON.stringify(name)}:${this.#within(name, fields[name])}`
-    );
+    const texts = Object.keys(fields).map((name) => {
+      const { value, get, set } = Object.getOwnPropertyDescriptor(fields, name)!;
+      if (get ?? set) refuse(`an object with the accessor ${name}`);
+      return `${JSON.stringify(name)}:${this.#within(name, value)}`;
+    });
     return `{${texts.join()}}`;
   }
 
@@ -163,7 +162,6 @@ class StateWriter {
 
   #tag(tag: string, content: string | null, what = `a ${tag}`): string {
     if (this.#isJsonOnly) refuse(what);
-    this.isTagged = true;
     return content === null ? `{"$":"${tag}"}` : `{"$":"${tag}","v":${content}}`;
   }
 }

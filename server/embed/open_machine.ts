@@ -46,6 +46,7 @@ export interface ReplicatedStateMachine<Command, Result, Query, Answer> extends 
    * Replicates a command, applies it on all nodes, and resolves to its result.
    *
    * @throws {CommandRefused} if `apply` threw; the state has not changed
+   * @throws {TypeError} if `apply` returned the same state, and a result that is not JSON
    * @throws {ApiError} if there is no result in time; `outcome` says whether it may have been
    *   applied
    */
@@ -92,7 +93,11 @@ export async function openMachine<State, Command, Result, Query, Answer>(
       const proposed = () => running.propose(defined.encode(command), limitOf(call));
       const outcome = await run(call, proposed);
       if (outcome.kind === "applied") return outcome.result;
-      throw new CommandRefused(outcome.message);
+      if (outcome.mayHaveChanged !== true) throw new CommandRefused(outcome.message);
+      throw new TypeError(
+        "The result of apply is not JSON, and its changes to the state in place have taken effect: " +
+          outcome.message,
+      );
     },
     query: async (query, call = {}) => {
       const readable = call.consistency === "stale" ? running.awaitState : running.readable;

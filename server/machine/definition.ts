@@ -62,4 +62,6 @@ export type MachineResult<Result> =
     readonly message: string;
     /** Whether a later version began before the command was committed, so that `apply` never got it. */
     readonly isSuperseded?: true;
+    /** Whether `apply` returned the old state, which it may have changed, and a result that is not JSON. */
+    readonly mayHaveChanged?: true;
   };

@@ -8,6 +8,7 @@
  * @module
  */
 
+import { isDeepStrictEqual } from "node:util";
 import { invariant } from "@raftkv/core";
 import { DecodeError, UnknownFormatError } from "@raftkv/core/codec";
 import {
@@ -32,6 +33,14 @@ import {
 import type { Entry, StoredEntry } from "@raftkv/core/raft";
 import type { LeaderTime, StateMachine, StateRestorer } from "@raftkv/core/replica";
 import type { ApplyContext, MachineResult, StateMachineDefinition } from "./definition.ts";
+import {
+  copyOf,
+  decodeResult,
+  encodeResult,
+  hashedBytesOf,
+  messageOf,
+  parseJson,
+} from "./results.ts";
 
 /** A machine with any types. */
 export type AnyProgramMachine = ProgramMachine<unknown, unknown, unknown, unknown, unknown>;
@@ -133,9 +142,10 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
       : entry.version < version
       ? SUPERSEDED
       : this.#execute(entry.json, { index, timeMs, version });
-    const hash = mixed(mixed(this.#head.hash, payload), this.encodeResult(result));
+    const hashed = hashedBytesOf(result, { isForOlderReleases: this.#isUnversioned });
+    const hash = mixed(mixed(this.#head.hash, payload), hashed);
     this.#head = { ...this.#head, version, revision: this.revision + 1, hash };
-    return result;
+    return copyOf(result);
   }
 
   query(query: Query): Answer {
@@ -143,11 +153,11 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
   }
 
   encodeResult(result: MachineResult<Result>): Uint8Array {
-    return encoder.encode(JSON.stringify(result));
+    return encodeResult(result, { isForOlderReleases: this.#isUnversioned });
   }
 
   decodeResult(bytes: Uint8Array): MachineResult<Result> {
-    return parseJson(bytes) as MachineResult<Result>;
+    return decodeResult(bytes) as MachineResult<Result>;
   }
 
   /**
@@ -155,7 +165,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
    * iteration throws a `DecodeError` if the state would not come back equal.
    */
   snapshot(): Iterable<Uint8Array> {
-    const isOld = this.isReadByOlderReleases && this.#head.clusterVersion < VERSIONED;
+    const isOld = this.isReadByOlderReleases && this.#isUnversioned;
     try {
       return encodeMachineSnapshot(this.#save({ isJsonOnly: isOld }), isOld ? 1 : 2);
     } catch (error) {
@@ -224,6 +234,11 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
     });
   }
 
+  /** Whether the cluster version still admits releases without versions of machines. */
+  get #isUnversioned(): boolean {
+    return this.#head.clusterVersion < VERSIONED;
+  }
+
   get #hasDefaultSnapshot(): boolean {
     return this.#definition.snapshot === undefined && this.#definition.restore === undefined;
   }
@@ -243,31 +258,48 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
   }
 
   #execute(json: Uint8Array, context: ApplyContext): MachineResult<Result> {
+    let isInPlace = false;
     try {
       const command = parseJson(json) as Command;
       const { state, result } = this.#definition.apply(this.#state, command, context);
-      const applied = { kind: "applied", result } as const;
+      isInPlace = typeof state === "object" && state === this.#state;
       // Throws for a result that JSON cannot express, before it could stop every node.
-      this.encodeResult(applied);
+      JSON.stringify({ kind: "applied", result });
       this.#state = state;
-      return applied;
+      return { kind: "applied", result };
     } catch (error) {
       // Every node gets the same error from the same command, and must continue.
-      return { kind: "refused", message: error instanceof Error ? error.message : String(error) };
+      const refused = { kind: "refused", message: messageOf(error) } as const;
+      return isInPlace ? { ...refused, mayHaveChanged: true } : refused;
     }
   }
 
   #save(options: { readonly isJsonOnly: boolean }): MachineSnapshot {
-    const { snapshot = (state: State) => encoder.encode(JSON.stringify(state)) } = this.#definition;
-    const written = this.#hasDefaultSnapshot ? writeState(this.#state, options) : null;
-    const state = written === null ? snapshot(this.#state) : encoder.encode(written.text);
+    const isDefault = this.#hasDefaultSnapshot;
+    const state = isDefault ? encoder.encode(writeState(this.#state, options)) : this.#ownBytes();
     this.#savedBytes = state.length;
-    return { head: this.#head, state, isTagged: written?.isTagged ?? false };
+    return { head: this.#head, state, isDefault };
   }
 
-  #restore({ state, isTagged }: MachineSnapshot): State {
-    const { restore = (bytes: Uint8Array) => parseJson(bytes) as State } = this.#definition;
-    return isTagged ? readState(decoder.decode(state)) as State : restore(state);
+  #ownBytes(): Uint8Array {
+    const { snapshot, restore } = this.#definition;
+    // The program may return bytes that `apply` changes while they are written.
+    const bytes = new Uint8Array(
+      snapshot?.(this.#state) ?? encoder.encode(JSON.stringify(this.#state)),
+    );
+    if (snapshot !== undefined && restore !== undefined) return bytes;
+    if (isDeepStrictEqual((restore ?? parseJson)(bytes), this.#state)) return bytes;
+    throw new TypeError("It would not come back equal: Define both snapshot and restore");
+  }
+
+  #restore({ state, isDefault }: MachineSnapshot): State {
+    if (isDefault) return readState(decoder.decode(state)) as State;
+    if (isDefault === false && this.#hasDefaultSnapshot) {
+      throw new TypeError(
+        "Cannot restore a snapshot that the program's own function wrote: Keep snapshot and restore",
+      );
+    }
+    return (this.#definition.restore ?? parseJson)(state) as State;
   }
 }
 
@@ -288,14 +320,6 @@ function explain(error: unknown, { isJsonOnly }: { readonly isJsonOnly: boolean 
       `of RaftKV that agrees to cluster version ${VERSIONED}`
     : `${error.message}, which would not come back equal: Keep plain data in the state, or ` +
       "define snapshot and restore";
-}
-
-function parseJson(bytes: Uint8Array): unknown {
-  try {
-    return JSON.parse(decoder.decode(bytes));
-  } catch {
-    throw new DecodeError("Bytes are not JSON", 0);
-  }
 }
 
 /** FNV-1a with 32 bits: detects accidental differences, not forgeries. */

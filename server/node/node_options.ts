@@ -5,7 +5,7 @@
  */
 
 import type { Storage } from "@raftkv/core";
-import type { Configuration, Member, NodeId, StoredEntry } from "@raftkv/core/raft";
+import type { Configuration, Entry, Member, NodeId, StoredEntry } from "@raftkv/core/raft";
 import type { StateMachine } from "@raftkv/core/replica";
 import type { Credentials } from "../auth/credentials.ts";
 import type { NodeConfig } from "../config/config.ts";
@@ -16,12 +16,18 @@ import type { NodeEvent } from "../monitor/node_events.ts";
 import type { ByteBudget } from "../service/byte_budget.ts";
 import type { NodeService, NodeServiceOptions } from "./node_service.ts";
 
-/** The state machine that a node replicates, and its API. */
-export interface Replicated<Result, Service extends NodeService<Result>> {
-  /** The machine without any state; the node restores its snapshot. */
-  readonly machine: StateMachine<Result>;
+/** The checks of a log at the start. */
+export interface LogChecks {
+  /** Whether a command is certainly of another kind of state machine. */
+  readonly isForeign?: (command: Entry) => boolean;
   /** Throws to refuse the entries after the restored snapshot, before the node serves. */
   readonly checkLog?: (entries: readonly StoredEntry[]) => void;
+}
+
+/** The state machine that a node replicates, and its API. */
+export interface Replicated<Result, Service extends NodeService<Result>> extends LogChecks {
+  /** The machine without any state; the node restores its snapshot. */
+  readonly machine: StateMachine<Result>;
   /** Creates the API in front of the replica. */
   readonly createService: (options: NodeServiceOptions<Result>) => Service;
 }

@@ -132,7 +132,7 @@ export class ProgramService extends MachineService<Result> {
     try {
       return this.#machine.backup();
     } catch (error) {
-      throw new ApiError("internal", `Cannot save a backup: ${reasonOf(error)}.`, "not_applied");
+      throw new ApiError("internal", `Cannot save a backup: ${reasonOf(error)}`, "not_applied");
     }
   }
 

@@ -13,7 +13,8 @@ import {
   type Member,
   type StoredEntry,
 } from "@raftkv/core/raft";
-import { CorruptLogError } from "@raftkv/storage";
+import { CorruptLogError, DirectoryUnusableError } from "@raftkv/storage";
+import type { LogChecks } from "./node_options.ts";
 
 /** Returns the members of the last configuration in log or snapshot; null if neither has one. */
 export function recoveredMembers({ snapshot, entries }: DurableState): readonly Member[] | null {
@@ -46,4 +47,21 @@ export function checkRepairable(
     : `Entry ${corrupt.index} of its log is damaged`;
   const reason = `${what}, and there is no other member to repair it from: restore a backup`;
   throw new CorruptLogError({ file: directory, offsetBytes: null, reason });
+}
+
+/**
+ * Refuses a log that the state machine cannot apply. A snapshot has refused another machine by itself.
+ *
+ * @throws {DirectoryUnusableError} if the log is of another kind of machine
+ * @throws the error of `checkLog`
+ */
+export function checkApplicable(
+  { snapshot, entries }: DurableState,
+  { directory, isForeign, checkLog }: LogChecks & { readonly directory: string | null },
+): void {
+  const first = entries.find((entry): entry is Entry => entry.kind === "command");
+  if (snapshot === null && first !== undefined && isForeign?.(first)) {
+    throw new DirectoryUnusableError(directory ?? "", "Its log is of another state machine");
+  }
+  checkLog?.(entries.filter(({ index }) => index > (snapshot?.last.index ?? 0)));
 }

@@ -4,6 +4,7 @@
  * @module
  */
 
+import { isOfProgram } from "@raftkv/core/internal";
 import type { StateMachine } from "@raftkv/core/replica";
 import type { NodeConfig } from "../config/config.ts";
 import type { Host } from "../host/host.ts";
@@ -110,6 +111,7 @@ function replicatedProgram(
   machine.isReadByOlderReleases = true;
   return {
     machine,
+    isForeign: (command) => command.payload.length > 0 && !isOfProgram(command),
     checkLog: (entries) => machine.checkVersionsOf(entries),
     createService: (given) => new ProgramService({ ...given, machine }),
   };

@@ -35,7 +35,7 @@ export function describeItem(item: DumpItem): string {
 export function describeSnapshot(report: SnapshotReport): string {
   const { name, sizeBytes, condition, meta, isDecoded } = report;
   const reason = condition === "sound" && isDecoded === false
-    ? "Only its digest is checked: It belongs to another state machine"
+    ? "Only its digest is checked: Only its program can decode the state"
     : report.reason;
   const content = meta === null
     ? ""

@@ -6,6 +6,8 @@
 
 import { isDeepStrictEqual } from "node:util";
 import type { Outcome } from "@raftkv/client";
+import { STATE_VERSIONS } from "@raftkv/core/kv";
+import { hasStayedUp } from "../clients/request.ts";
 import { Failure } from "../clients/store_client.ts";
 import { orFailure } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
@@ -26,6 +28,9 @@ const EXPECTED: ReadonlySet<string> = new Set([
 ]);
 
 const CALL_MS = 3_000;
+
+/** A call that ends less than this before its deadline counts as timed out. */
+const EARLY_MS = 250;
 
 /** A payment, and what its program has learnt of it. */
 interface Attempt {
@@ -86,15 +91,27 @@ export class Payments implements Load {
     const id = `${this.#name} ${this.#attempts.size + 1}`;
     const attempt: Attempt = { amount: Math.ceil(this.#dice.between(0, 100)), end: "unknown" };
     this.#attempts.set(id, attempt);
-    const before = this.#program.processOf(machine)?.machine.version ?? 0;
+    const process = this.#program.processOf(machine);
+    const before = process?.machine.version ?? 0;
+    const startMs = this.#site.world.nowMs;
+    const installs = process?.run.installs;
+    const hasIds = (process?.run.node?.service.clusterVersion ?? 0) >= STATE_VERSIONS.proposalIds;
     const result = await this.#call(
       `${machine.name} pays ${id}`,
       this.#program.pay(machine, { id, amount: attempt.amount }, CALL_MS),
     );
     attempt.end = result instanceof Failure ? result.outcome : result;
-    if (result instanceof Failure) return;
-    this.#lastAcknowledged = id;
     const { world } = this.#site;
+    if (result instanceof Failure) {
+      const mayBeInDoubt = !hasIds || process === undefined || process.run.installs !== installs ||
+        !hasStayedUp(this.#site, { machine, run: process.run });
+      const isEarly = world.nowMs < startMs + CALL_MS - EARLY_MS;
+      if (result.code === "leadership_lost" && isEarly && !mayBeInDoubt) {
+        world.fail("leaderChange", `${machine.name} pays ${id}: ${result.code}`);
+      }
+      return;
+    }
+    this.#lastAcknowledged = id;
     if (result.version > before) world.hit("a command outlives the version of its node");
     if (result.version >= before) return;
     world.fail("machineVersion", `${id} has version ${result.version}, after ${before} had begun`);

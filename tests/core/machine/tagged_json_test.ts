@@ -6,7 +6,7 @@ import fc from "fast-check";
 import { readState, UnsavableValueError, writeState } from "@raftkv/core/internal";
 
 function copyOf<State>(state: State): State {
-  return readState(writeState(state, { isJsonOnly: false }).text) as State;
+  return readState(writeState(state, { isJsonOnly: false })) as State;
 }
 
 Deno.test("any state of the supported types comes back equal", () => {
@@ -47,10 +47,10 @@ Deno.test("an object stays one object, also in a cycle, and collections keep the
 Deno.test("the text of a state is fixed, and is plain JSON where that keeps it", () => {
   const plain = { a: [1, "two", null, true], b: {} };
   const text = JSON.stringify(plain);
-  assertEquals(writeState(plain, { isJsonOnly: false }), { text, isTagged: false });
+  assertEquals(writeState(plain, { isJsonOnly: false }), text);
   const set = new Set([1n]);
   assertEquals(
-    writeState([new Map([[new Date(5), set]]), set], { isJsonOnly: false }).text,
+    writeState([new Map([[new Date(5), set]]), set], { isJsonOnly: false }),
     '[{"$":"Map","v":[[{"$":"Date","v":5},{"$":"Set","v":[{"$":"bigint","v":"1"}]}]]},' +
       '{"$":"same","v":3}]',
   );
@@ -64,6 +64,11 @@ const UNSAVABLE: readonly (readonly [unknown, string])[] = [
   [new Map([["a b", { "c d": () => 1 }]]), 'state.get("a b")["c d"] is a function'],
   [new Map([[Symbol(), 1]]), "state.keys() is a symbol"],
   [new Set([/a/]), "state[0] is an instance of RegExp"],
+  [{
+    get total() {
+      return 1;
+    },
+  }, "state is an object with the accessor total"],
   [new Index(), "state is an instance of Index"],
   [{ [Symbol()]: 1 }, "state is an object with a symbol as a key"],
   [Object.assign([1], { total: 1 }), "state is an array with properties"],
@@ -78,8 +83,8 @@ Deno.test("a value that would not come back equal is refused with its place", ()
 
 Deno.test("for an older release, only what JSON keeps is written", () => {
   const shared = { $: 1 };
-  assertEquals(writeState([shared, shared], { isJsonOnly: true }).text, '[{"$":1},{"$":1}]');
-  for (const value of [new Map(), new Set(), new Date(), 1n, undefined, NaN]) {
+  assertEquals(writeState([shared], { isJsonOnly: true }), '[{"$":1}]');
+  for (const value of [[shared, shared], new Map(), new Set(), new Date(), 1n, undefined, NaN]) {
     assertThrows(() => writeState({ value }, { isJsonOnly: true }), UnsavableValueError, ".value");
   }
 });

@@ -1,13 +1,21 @@
 // The snapshots of a program's own machine: the default one, that of a clean stop, and their formats.
 
 import { fileURLToPath } from "node:url";
-import { assert, assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertMatch,
+  assertRejects,
+  assertStringIncludes,
+  assertThrows,
+} from "@std/assert";
 import { concatBytes } from "@raftkv/core/bytes";
 import { DecodeError } from "@raftkv/core/codec";
 import { encodeMachineEntry } from "@raftkv/core/internal";
 import type { Entry, LogIndex, Term } from "@raftkv/core/raft";
-import { defineStateMachine, RaftKV } from "@raftkv/embed";
+import { defineStateMachine, RaftKV, type StateMachineDefinition } from "@raftkv/embed";
 import { ProgramMachine } from "@raftkv/server/machine/internal";
+import { DirectoryUnusableError } from "@raftkv/server";
 import { until } from "../../../tools/harness/until.ts";
 import { Places } from "./releases.ts";
 
@@ -132,7 +140,7 @@ Deno.test("entries and snapshots have fixed bytes, those of older releases until
   assertEquals(SET_VERSION.toHex(), "f907020123456789abcdef");
   assertEquals(
     hexOf(),
-    "526166744b56736d" + "070202" + "0524a126" + "010123456789abcdef" + "00" + "5b355d",
+    "526166744b56736d" + "070202" + "df256321" + "010123456789abcdef" + "01" + "5b355d",
   );
   assertEquals(collectorOf(String).encode(5, { version: 2 }).toHex(), "f80235");
 });
@@ -148,4 +156,71 @@ Deno.test("older members get no snapshot that they would misread, and a backup n
   assert(machine.backup().length > 0);
   machine.apply(entryOf(SET_VERSION));
   assertEquals([...machine.snapshot()], machine.backup());
+});
+
+type Conversions = Pick<
+  StateMachineDefinition<unknown, number, null, void, unknown>,
+  "snapshot" | "restore"
+>;
+
+/** Returns a machine whose state is one fixed value. */
+function holderOf(state: unknown, conversions: Conversions = {}) {
+  const apply = () => ({ state, result: null });
+  return defineStateMachine({ ...conversions, initial: () => state, apply, query: () => null })
+    .create();
+}
+
+function restoreInto(machine: ReturnType<typeof holderOf>, slices: Iterable<Uint8Array>): unknown {
+  const restorer = machine.restorer();
+  for (const slice of slices) restorer.push(slice);
+  restorer.finish();
+  return machine.state;
+}
+
+const AS_BYTES: Conversions = {
+  snapshot: (state) => state as Uint8Array,
+  restore: (bytes) => bytes,
+};
+
+Deno.test("the bytes of a program's own snapshot are those of its moment", () => {
+  const state = Uint8Array.of(1);
+  const slices = holderOf(state, AS_BYTES).snapshot();
+  state[0] = 2;
+  assertEquals(restoreInto(holderOf(null, AS_BYTES), slices), Uint8Array.of(1));
+});
+
+Deno.test("a program may add snapshot and restore, but not drop them", () => {
+  assertEquals(restoreInto(holderOf(null, AS_BYTES), holderOf([1]).snapshot()), [1]);
+  const own = holderOf(Uint8Array.of(0x31), AS_BYTES).snapshot();
+  assertThrows(() => restoreInto(holderOf(null), own), TypeError, "Keep snapshot and restore");
+});
+
+Deno.test("with only one of the two functions, the state must come back equal", () => {
+  const restore = (bytes: Uint8Array) => new Date(JSON.parse(new TextDecoder().decode(bytes)));
+  const dated = holderOf(new Date(5), { restore });
+  assertEquals(restoreInto(holderOf(null, { restore }), dated.snapshot()), new Date(5));
+  const snapshot = (state: unknown) =>
+    new TextEncoder().encode(JSON.stringify([...state as Set<1>]));
+  for (const half of [{ restore }, { snapshot }]) {
+    assertThrows(() => [...holderOf(new Set([1]), half).snapshot()], DecodeError, "Define both");
+  }
+});
+
+Deno.test("a store and a machine refuse each other's directory, also without a snapshot", async () => {
+  await using places = new Places();
+  const machine = collectorOf(() => new Seat());
+  {
+    await using kv = await RaftKV.open(places.alone(0));
+    await using group = await RaftKV.openMachine(machine, places.alone(1));
+    await Promise.all([kv.put("name", "kept"), group.propose(1)]);
+  }
+  const message = "of another state machine";
+  await assertRejects(
+    () => RaftKV.openMachine(machine, places.alone(0)),
+    DirectoryUnusableError,
+    message,
+  );
+  await assertRejects(() => RaftKV.open(places.alone(1)), DirectoryUnusableError, message);
+  await using kv = await RaftKV.open(places.alone(0));
+  assertEquals((await kv.get("name"))?.value, "kept");
 });

@@ -1,0 +1,81 @@
+/**
+ * The results of a program's state machine: as its caller gets them, as a leader sends them to the node that
+ * has forwarded the command, and as nodes compare them.
+ *
+ * @module
+ */
+
+import { DecodeError } from "@raftkv/core/codec";
+import { readState, writeState } from "@raftkv/core/internal";
+import type { MachineResult } from "./definition.ts";
+
+/** The readers of a result. */
+interface Readers {
+  /** Whether they may run a release before the versions of machines. */
+  readonly isForOlderReleases: boolean;
+}
+
+/** The form of a result in tagged JSON. Any other is the plain JSON of a {@linkcode MachineResult}. */
+interface Exact<Result> {
+  readonly exact: Result;
+}
+
+const encoder = new TextEncoder();
+const decoder = new TextDecoder();
+
+/** Returns a copy. A result may be a part of the state, which changes before the caller reads it. */
+export function copyOf<Result>(result: MachineResult<Result>): MachineResult<Result> {
+  const text = exactTextOf(result);
+  return text === null ? result : resultIn(text);
+}
+
+/** Returns the bytes that a leader sends. */
+export function encodeResult(result: MachineResult<unknown>, readers: Readers): Uint8Array {
+  const text = readers.isForOlderReleases ? null : exactTextOf(result);
+  return encoder.encode(text ?? JSON.stringify(result));
+}
+
+/** @throws {DecodeError} if the bytes hold no result */
+export function decodeResult(bytes: Uint8Array): MachineResult<unknown> {
+  const json = parseJson(bytes) as MachineResult<unknown> | Exact<unknown>;
+  return "exact" in json ? resultIn(decoder.decode(bytes)) : json;
+}
+
+/** Returns the bytes to hash. Older releases include the message of a refusal, which a program may reword. */
+export function hashedBytesOf(result: MachineResult<unknown>, readers: Readers): Uint8Array {
+  if (result.kind === "applied") return encoder.encode(JSON.stringify(result));
+  const message = readers.isForOlderReleases ? result.message : undefined;
+  return encoder.encode(JSON.stringify({ kind: result.kind, message }));
+}
+
+/** Returns the tagged JSON of a result that is an object; null for any other, and if it would not come back. */
+function exactTextOf(result: MachineResult<unknown>): string | null {
+  if (result.kind !== "applied" || typeof result.result !== "object") return null;
+  try {
+    return writeState({ exact: result.result }, { isJsonOnly: false });
+  } catch {
+    return null;
+  }
+}
+
+function resultIn<Result>(text: string): MachineResult<Result> {
+  return { kind: "applied", result: (readState(text) as Exact<Result>).exact };
+}
+
+/** Returns the text of whatever `apply` has thrown, which may come from a command. */
+export function messageOf(thrown: unknown): string {
+  try {
+    return String(thrown instanceof Error ? thrown.message : thrown);
+  } catch {
+    return "The state machine threw a value without a text";
+  }
+}
+
+/** @throws {DecodeError} if the bytes are not JSON */
+export function parseJson(bytes: Uint8Array): unknown {
+  try {
+    return JSON.parse(decoder.decode(bytes));
+  } catch {
+    throw new DecodeError("Bytes are not JSON", 0);
+  }
+}
