@@ -12,7 +12,7 @@ import type { RequestOptions } from "../request_options.ts";
 import type { Entry } from "../txn/txn_operation.ts";
 import { ClaimLostError } from "./claim_lost_error.ts";
 import type { ClaimStore } from "./claim_store.ts";
-import { endMsOf, KeepAlive, type LeaseTerm } from "./keep_alive.ts";
+import { KeepAlive, type LeaseTerm } from "./keep_alive.ts";
 import type { LeaseContext } from "./lease.ts";
 
 /** A key that is the first in its queue. */
@@ -71,10 +71,15 @@ export class Hold {
   release(options: RequestOptions): Promise<void> {
     // This comes first, because a listener of the signal may release it too.
     this.#keepAlive.end(new DOMException(`The ${this.#place.what} was released`, "AbortError"));
-    return this.#released ??= this.#release(options).catch((error) => {
+    if (this.#released !== undefined) return this.#released;
+    const { places } = this.#store;
+    const { id } = this.#place.term;
+    // A client that closes meanwhile abandons this request, and gives up its places instead.
+    places.add(id);
+    return this.#released = this.#release(options).catch((error) => {
       if (!(error instanceof ClaimLostError)) this.#released = undefined;
       throw error;
-    });
+    }).finally(() => places.delete(id));
   }
 
   /** Gives up the key if the store can be reached. Otherwise the lease expires. */
@@ -97,7 +102,6 @@ export class Hold {
       await this.abandon();
       throw error;
     }
-    if (this.#outlivesClient) return result;
     try {
       await this.release({ timeoutMs: this.#place.term.ttl * 1_000 });
     } catch (error) {
@@ -106,14 +110,6 @@ export class Hold {
       throw Object.assign(new ClaimLostError(this.#place.what, "unreachable"), { cause: error });
     }
     return result;
-  }
-
-  /** Whether the client was closed during the work, and has left the lease with time to spare. */
-  get #outlivesClient(): boolean {
-    const { signal, term } = this.#keepAlive;
-    const { closed } = this.#lease;
-    return closed.aborted && signal.reason === closed.reason &&
-      this.#store.timers.nowMs() < endMsOf(term);
   }
 
   async #release(options: RequestOptions): Promise<void> {
@@ -133,7 +129,10 @@ export class Hold {
   /** An overwritten key has left its lease, and would block the queue for good. */
   async #removeOverwritten(options: RequestOptions): Promise<boolean> {
     const { reason } = this.#keepAlive.signal;
-    if (reason instanceof ClaimLostError && reason.kind !== "overwritten") return false;
+    // A process that was paused has seen nothing of what happened to its key.
+    const mayBeOverwritten = !(reason instanceof ClaimLostError) || reason.kind === "overwritten" ||
+      reason.kind === "paused";
+    if (!mayBeOverwritten) return false;
     return await this.#store.removePlace(this, options).catch(() => false);
   }
 

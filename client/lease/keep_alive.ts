@@ -171,7 +171,6 @@ export async function withTimeLeft(
   return inTime;
 }
 
-/** Returns the earliest time at which a lease may expire, by the timers' clock. */
-export function endMsOf({ sentMs, ttl }: LeaseTerm): number {
+function endMsOf({ sentMs, ttl }: LeaseTerm): number {
   return sentMs + ttl * 1_000;
 }

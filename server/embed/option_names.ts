@@ -5,7 +5,7 @@
  */
 
 import { closestString } from "@raftkv/core/closest-string/internal";
-import { NODE_SETTINGS, type Setting } from "@raftkv/server";
+import { ConfigError, NODE_SETTINGS, type Setting } from "@raftkv/server";
 import { fieldOf, ROOT_TOKEN } from "@raftkv/server/config/internal";
 import type { OpenOptions } from "./options.ts";
 
@@ -40,11 +40,14 @@ export function inSettings(name: string): string {
  * Warns on the console of each unknown name. An error would end programs that pass a larger object.
  *
  * @param further The options that only this call has.
+ * @throws {ConfigError} if an unknown option looks like a protection
  */
 export function warnOfUnknownNames(options: OpenOptions, further: readonly string[]): void {
   const known = [...SETTINGS.map(optionOf), ...OTHER_OPTIONS, ...further];
   for (const name of Object.keys(options)) {
-    if (!known.includes(name)) warn(name, nearestOption(name, known));
+    if (known.includes(name)) continue;
+    if (PROTECTION.test(name)) throw new ConfigError(name, UNKNOWN_PROTECTION);
+    warn(name, nearestOption(name, known));
   }
   const spellings = SETTINGS.flatMap(spellingsOf);
   for (const name of Object.keys(options.settings ?? {})) {
@@ -70,3 +73,8 @@ function nearestOption(name: string, options: readonly string[]): string | undef
     words.find((each) => word.startsWith(each));
   return nearest === undefined ? undefined : optionByWord.get(nearest);
 }
+
+/** The names that are meant to protect the store, which would stay open if the node ignored them. */
+const PROTECTION = /^(?:root.?token|tls)/i;
+const UNKNOWN_PROTECTION =
+  "There is no such option: Use rootToken or rootTokenFile, and tlsCert, tlsKey, tlsCa and tlsMode";

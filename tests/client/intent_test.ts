@@ -91,13 +91,22 @@ Deno.test("close signals the holder of a lock, then releases it and leaves the q
   assertEquals([order, await store.count(LOCKS)], [["signalled", "revoked", "revoked"], 1]);
 });
 
+Deno.test("close frees a lock whose release is under way", async () => {
+  await using store = await RaftKV.open(PATIENT);
+  const kv = clientOf(store);
+  const lock = await kv.lock("a", LONG);
+  await Promise.allSettled([lock.release(), kv.close()]);
+  assertEquals(await store.count(LOCKS), 0);
+});
+
 Deno.test("close leaves a lock to expire while its callback runs", async () => {
   await using store = await RaftKV.open(PATIENT);
   const kv = clientOf(store);
-  await kv.withLock("a", async ({ signal }) => {
+  const closing = kv.withLock("a", async ({ signal }) => {
     await kv.close();
     assert(signal.aborted);
   }, LONG);
+  await assertRejects(() => closing, DOMException, "closed");
   assertEquals(await store.count(LOCKS), 1);
 });
 

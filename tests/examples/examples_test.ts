@@ -217,3 +217,21 @@ Deno.test("a worker sends each welcome mail, shows the one that fails, and ends 
     "0 waiting, 0 running\nnobody failed 3 times: Error: Cannot send to nobody\n",
   );
 });
+
+Deno.test("a ledger books a repeated transfer once, refuses an overdraft, and ends on SIGTERM", async () => {
+  await using stage = await Stage.open();
+  const program = stage.start("ledger", { env: { PORT: "0" } });
+  await said(program, "The ledger serves");
+  const url = `http://127.0.0.1:${/localhost:(\d+)/.exec(program.stdout)![1]}`;
+  const send = async (command: object) =>
+    await (await fetch(`${url}/commands`, { method: "POST", body: JSON.stringify(command) }))
+      .text();
+  for (const name of ["ann", "bob"]) await send({ kind: "open", id: name, name, amount: "100" });
+  const transfer = { kind: "transfer", from: "ann", to: "bob", amount: "60" };
+  assertEquals(await send({ ...transfer, id: "1" }), '{"isRepeated":false}');
+  assertEquals(await send({ ...transfer, id: "1" }), '{"isRepeated":true}');
+  assertMatch(await send({ ...transfer, id: "2" }), /ann has too little/);
+  assertEquals((await (await fetch(`${url}/accounts/bob`)).json()).balance, "160");
+  program.signal("SIGTERM");
+  assertEquals((await program.ended).code, 0, program.stderr);
+});

@@ -145,7 +145,9 @@ export class Deliveries {
     claimed?.held.expireIfOverdue();
     try {
       if (message.error !== undefined) throw new TypeError(message.error);
-      await handler(message.value as never, delivery.context);
+      // A handler that was written for Deno KV may use an optional second parameter for something else.
+      if (handler.length >= 2) await handler(message.value as never, delivery.context);
+      else await (handler as (value: never) => unknown)(message.value as never);
     } catch (thrown) {
       error = textOf(thrown);
       if (delivery.loss === undefined || thrown !== delivery.loss) onError(thrown);

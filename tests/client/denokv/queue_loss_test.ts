@@ -78,6 +78,18 @@ function kindOf(error: unknown): string {
   return error.kind;
 }
 
+Deno.test("a handler that was written for Deno KV gets no second argument", async () => {
+  await using store = await RaftKV.openKv(PATIENT);
+  await store.enqueue("job");
+  const stop = new AbortController();
+  const seen: unknown[] = [];
+  await store.listenQueue((_, isDryRun: unknown = false) => {
+    seen.push(isDryRun);
+    stop.abort();
+  }, { signal: stop.signal });
+  assertEquals(seen, [false]);
+});
+
 Deno.test("each death of a listener uses an attempt, and the last gives the message up", async () => {
   await using store = await RaftKV.openKv(PATIENT);
   await store.enqueue("poison", { backoffSchedule: [1_000], keysIfUndelivered: [["dead"]] });

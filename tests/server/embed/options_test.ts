@@ -217,6 +217,16 @@ Deno.test("a refusal names what the program wrote, and shows no secret", () => {
   for (const [options, message] of refusals) assertEquals(refusalOf(options), message);
 });
 
+Deno.test("a misspelt protection is refused", async () => {
+  for (const name of ["roottoken", "root_token", "tls", "tlsCertificate"]) {
+    await assertRejects(
+      () => RaftKV.open({ [name]: "x" }),
+      ConfigError,
+      `${name}: There is no such`,
+    );
+  }
+});
+
 Deno.test("an unknown name gets a warning with the nearest option", () => {
   const ignored = "RaftKV ignores the unknown option";
   assertEquals(warningsOf({ colour: 1, settings: { "root-token-flie": "f" } }), [
