@@ -19,7 +19,7 @@ const NODE = String
   .raw`\{"id":"n\d","url":"http://[\d.:]+","reachable":true,"role":"(leader|follower)",` +
   String.raw`"term":\d+,"leaderId":"n\d","lastIndex":\d+,"commitIndex":\d+,"appliedIndex":\d+,` +
   String
-    .raw`"snapshotIndex":0,"revision":\d+(,"clusterVersionMax":6,"clockSkewMs":-?\d+,"quotaBytes":\d+)?` +
+    .raw`"snapshotIndex":0,"revision":\d+(,"clusterVersionMax":7,"clockSkewMs":-?\d+,"quotaBytes":\d+)?` +
   String.raw`(,"host":\{(?:[^{}]|\{[^{}]*\})*\})?\}`;
 
 const CURL_LINES: Lines = [
