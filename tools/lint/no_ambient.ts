@@ -57,6 +57,7 @@ const COMPUTING: Readonly<Record<string, readonly string[] | "all">> = {
   "node:net": ["isIP"],
   "node:path": "all",
   "node:stream": ["Duplex"],
+  "node:util": ["isDeepStrictEqual"],
   "node:zlib": ["crc32", "gunzipSync"],
 };
 
