@@ -118,6 +118,13 @@ export interface OpenOptions {
   /** The time that a stopping node waits for requests, in milliseconds; 5,000 if not given. */
   readonly closeMsMax?: number;
 
+  /** The most operations in a branch of a transaction of etcd's API, up to 1,024; 128 if not given. */
+  readonly etcdTxnOpsMax?: number;
+  /** The largest request of etcd's API, in bytes or as `"3MiB"`, up to 4 MB; 1.5 MiB if not given. */
+  readonly etcdRequestBytesMax?: number | `${number}${"KiB" | "MiB"}`;
+  /** Whether etcd's clients get the members without a token; false if not given. */
+  readonly etcdOpenMemberList?: boolean;
+
   /**
    * The time limit of this program's own requests in milliseconds; if not given, 10,000, or 5,000 for
    * a state machine.

@@ -19,10 +19,11 @@ const TOKEN = { kind: "token" } as const;
 /** Returns the methods of the services Cluster and Maintenance. */
 export function clusterMethods(
   store: EtcdStore,
+  { isListOpen }: { readonly isListOpen: boolean },
 ): Pick<EtcdService, "memberList" | "status" | "alarm" | "moveLeader"> {
   const { service } = store;
   return {
-    memberList({ linearizable }, call) {
+    async memberList({ linearizable }, call) {
       const respond = () => ({
         header: store.header(0),
         members: service.members().map(({ id, url }) => ({
@@ -33,9 +34,17 @@ export function clusterMethods(
           isLearner: isLearner(store, id),
         })).sort((a, b) => a.id - b.id),
       });
-      return linearizable
-        ? store.read(call, { needs: TOKEN }, respond)
-        : store.execute(call, { kind: "node", needs: TOKEN, respond });
+      const isAnonymous = call.caller.credential === "";
+      // It gets this node's own list, since no caller without a token may make the node ask others.
+      if (isAnonymous && isListOpen && service.guard.isEnforced) return respond();
+      try {
+        return await (linearizable
+          ? store.read(call, { needs: TOKEN }, respond)
+          : store.execute(call, { kind: "node", needs: TOKEN, respond }));
+      } catch (thrown) {
+        const lacksToken = thrown instanceof ApiError && thrown.code === "unauthenticated";
+        throw isAnonymous && lacksToken ? ETCD_ERRORS.memberListClosed : thrown;
+      }
     },
 
     status: (_, call) =>

@@ -31,6 +31,7 @@ import type { EtcdStore } from "./store.ts";
 /** Returns the methods of the service KV. */
 export function kvMethods(
   store: EtcdStore,
+  { txnOpsMax }: { readonly txnOpsMax: number },
 ): Pick<EtcdService, "range" | "put" | "deleteRange" | "txn" | "compact"> {
   return {
     async range(request, call) {
@@ -59,7 +60,7 @@ export function kvMethods(
     },
 
     async txn(request, call) {
-      const txn = txnOf(request);
+      const txn = txnOf(request, txnOpsMax);
       if (!isReadOnly(txn)) {
         const result = await write(store, txn, call);
         return txnResponse(result, store.header(result.revision));

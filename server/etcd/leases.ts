@@ -8,6 +8,7 @@ import { ApiError } from "@raftkv/core/api";
 import {
   ETCD_LIMITS,
   etcdLeaseIdOf,
+  KEY_FIRST,
   leaseAliasOf,
   type LeaseGranted,
   leaseIdOf,
@@ -52,7 +53,7 @@ export function leaseMethods(store: EtcdStore): Pick<EtcdService, LeaseMethod> {
 
     leaseTimeToLive({ id, keys }, call) {
       const lease = leaseIdOf(id);
-      const needs = keys ? { kind: "lease", mode: "read", lease } as const : TOKEN;
+      const needs = { kind: "lease", mode: "read", lease } as const;
       return store.read(call, { needs }, () => {
         const [header, found] = [store.header(), store.machine.lease(lease)];
         if (found === null) return { header, id, ttl: -1 };
@@ -69,7 +70,7 @@ export function leaseMethods(store: EtcdStore): Pick<EtcdService, LeaseMethod> {
     },
 
     leaseLeases: (_, call) =>
-      store.read(call, { needs: TOKEN }, () => store.run(call, list(store))),
+      store.read(call, { needs: TO_READ_ALL }, () => store.run(call, list(store))),
   };
 }
 
@@ -92,17 +93,26 @@ export async function grant(
   return { header: store.header(revision), id, ttl };
 }
 
-/** Renews a lease. One that has ended has no time to live, which is no failure. */
+/**
+ * Renews a lease. One that has ended has no time to live, which is no failure. A renewal may take effect
+ * twice, so one that a change of leader has left in doubt is proposed again, and its stream goes on.
+ */
 async function renew(store: EtcdStore, id: Int64, call: Call): Promise<LeaseKeepAliveResponse> {
-  try {
-    const command = { kind: "lease_keep_alive", lease: leaseIdOf(id) } as const;
-    const { revision, ttlMs } = await store.propose(call, command) as LeaseGranted;
-    return { header: store.header(revision), id, ttl: secondsOf(ttlMs) };
-  } catch (thrown) {
-    if (!(thrown instanceof ApiError && thrown.code === "lease_not_found")) throw thrown;
-    return { header: store.header(), id };
+  const command = { kind: "lease_keep_alive", lease: leaseIdOf(id) } as const;
+  for (let attempt = 1;; attempt++) {
+    try {
+      const { revision, ttlMs } = await store.propose(call, command) as LeaseGranted;
+      return { header: store.header(revision), id, ttl: secondsOf(ttlMs) };
+    } catch (thrown) {
+      const code = thrown instanceof ApiError ? thrown.code : null;
+      if (code === "lease_not_found") return { header: store.header(), id };
+      if (code !== "leadership_lost" || attempt === RENEWAL_ATTEMPTS_MAX) throw thrown;
+      call.signal.throwIfAborted();
+    }
   }
 }
+
+const RENEWAL_ATTEMPTS_MAX = 3;
 
 /** Lists the leases that live throughout, and some of those that begin or end meanwhile. */
 function* list(store: EtcdStore): Steps<LeaseLeasesResponse> {
@@ -150,4 +160,9 @@ function secondsOf(ttlMs: number): number {
   return Math.ceil(ttlMs / 1_000);
 }
 
-const TOKEN = { kind: "token" } as const;
+/** The ids of all leases let a caller find those that it may revoke or attach keys to. */
+const TO_READ_ALL = {
+  kind: "range",
+  mode: "read",
+  range: { start: KEY_FIRST, end: null },
+} as const;

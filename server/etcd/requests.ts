@@ -5,9 +5,11 @@
  */
 
 import { isUtf8 } from "node:buffer";
+import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
 import {
   type DeleteRangeOperation,
+  ETCD_LIMITS,
   type EtcdCompare,
   type EtcdOperation,
   type EtcdPut,
@@ -31,9 +33,6 @@ import type {
   RequestOp,
   TxnRequest,
 } from "./protocol/messages.ts";
-
-/** etcd's limit of each list of a transaction. A nested one has what the longest list leaves. */
-const LIST_LENGTH_MAX = 128;
 
 // Each list is in the order of etcd's numbers.
 const SORT_ORDERS = ["none", "ascend", "descend"] as const;
@@ -114,7 +113,7 @@ export function putOf(request: PutRequest): EtcdPut {
   return {
     kind: "put",
     key: keyFromBytes(key),
-    value,
+    value: checkedValue(value),
     encoding: isUtf8(value) ? "text" : "bytes",
     prevKv,
     lease: leaseIdOf(lease),
@@ -129,12 +128,38 @@ export function deletionOf(request: DeleteRangeRequest): DeleteRangeOperation {
   return request.prevKv ? { ...deletion, prevKv: true } : deletion;
 }
 
-/** Returns the transaction of a request. */
-export function txnOf(request: TxnRequest): EtcdTxn {
-  const txn = branchesOf(request, LIST_LENGTH_MAX);
+/**
+ * Returns the transaction of a request.
+ *
+ * @param lengthMax The limit of each of its lists. A nested one has what the longest list leaves.
+ */
+export function txnOf(request: TxnRequest, lengthMax: number): EtcdTxn {
+  const txn = branchesOf(request, lengthMax);
   const fault = validateEtcdTxn(txn);
-  if (fault === null) return txn;
-  throw new ApiError(fault === "duplicate_key" ? fault : "too_many_operations");
+  if (fault !== null) throw new ApiError(fault === "duplicate_key" ? fault : "too_many_operations");
+  if (contentBytesOf(txn) > CONTENT_BYTES_MAX) throw ETCD_ERRORS.requestTooLarge;
+  return txn;
+}
+
+/** Leaves room in one message between nodes for the numbers of all operations, and for the caller. */
+const CONTENT_BYTES_MAX = LIMITS.payloadBytesMax - 128 * ETCD_LIMITS.operationsMax - 1_024;
+
+/** Returns the bytes of keys and values in the log. Each range has an end there, unlike in a request. */
+function contentBytesOf({ compares, operations, otherwise }: EtcdTxn): number {
+  let bytes = 0;
+  for (const part of [...compares, ...operations, ...otherwise]) {
+    if ("start" in part) bytes += part.start.length + (part.end?.length ?? 0);
+    if ("operand" in part && part.operand instanceof Uint8Array) bytes += part.operand.length;
+    if ("key" in part) bytes += part.key.length + part.value.length;
+    if ("operations" in part) bytes += contentBytesOf(part);
+  }
+  return bytes;
+}
+
+/** Refuses a value that the log cannot hold, whatever size of requests the node allows. */
+function checkedValue(value: Uint8Array): Uint8Array {
+  if (value.length > ETCD_LIMITS.valueBytesMax) throw ETCD_ERRORS.requestTooLarge;
+  return value;
 }
 
 function branchesOf({ compare, success, failure }: TxnRequest, lengthMax: number): EtcdTxn {
@@ -162,6 +187,6 @@ function compareOf(compare: Compare): EtcdCompare {
   const [relation, target] = [RELATIONS[compare.result], COMPARE_TARGETS[compare.target]];
   if (relation === undefined || target === undefined) throw ETCD_ERRORS.invalidCompare;
   return target === "value"
-    ? { start, end, relation, target, operand: compare.value ?? new Uint8Array(0) }
+    ? { start, end, relation, target, operand: checkedValue(compare.value ?? new Uint8Array(0)) }
     : { start, end, relation, target, operand: compare[OPERANDS[target]] ?? 0 };
 }

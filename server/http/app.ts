@@ -14,15 +14,16 @@ import { type Route, ROUTES } from "../operations/routes.ts";
 import type { ClusterService, KvService } from "../service/kv_service.ts";
 import type { WebSocketConnections } from "../websocket/websocket_connections.ts";
 import { messageOf, newResponse } from "./adapter.ts";
-import { auditHandler, CLUSTER_HANDLERS, replyProbe } from "./cluster_handlers.ts";
+import { auditHandler, CLUSTER_HANDLERS } from "./cluster_handlers.ts";
 import type { ApiErrorHandler, RouteHandler } from "./context.ts";
 import { cors } from "./cors.ts";
 import { type DenoKvOptions, denoKvRoutes } from "./deno_kv_routes.ts";
-import { etcdRoutes } from "./etcd_routes.ts";
+import { etcdRoutes, refuserOf } from "./etcd_routes.ts";
 import { authenticate, both } from "./middleware.ts";
 import { getPath } from "./mounting.ts";
 import { operationRoutes } from "./operation_routes.ts";
 import { pageRoutes } from "./page_routes.ts";
+import { checkRoutes, replyProbe } from "./probes.ts";
 import { replyEmpty, replyFailure } from "./response.ts";
 import { keyHandler, operationHandler, rangeHandler } from "./store_handlers.ts";
 import { watchHandler } from "./watch_stream.ts";
@@ -59,11 +60,13 @@ export function createApp(
   const onError = errorHandler(onInternalError);
   const handlerOf = ({ name }: Route) => HANDLERS[name] ?? operationHandler;
   const app = new Hono({ getPath });
-  app.use(both(cors(origins), authenticate(service)));
+  const refuse = etcd === undefined ? replyFailure : refuserOf(etcd);
+  app.use(both(cors(origins), authenticate(service, refuse)));
 
   for (const routes of Map.groupBy(ROUTES, ({ subject }) => subject).values()) {
     app.route("/", operationRoutes(routes, { handlerOf, monitor: service.monitor, onError }));
   }
+  app.route("/", checkRoutes());
   if (denoKv !== undefined) app.route("/", denoKvRoutes(denoKv));
   if (etcd !== undefined) app.route("/", etcdRoutes(etcd));
   if (sockets !== undefined) app.route("/", webSocketRoutes(sockets, origins));
@@ -108,7 +111,7 @@ export function createProbeApp(
     if (failure) throw failure;
     return next();
   });
-  app.all("/livez", (c) => replyProbe(c));
+  for (const path of ["/livez", "/livez/serializable_read"]) app.all(path, (c) => replyProbe(c));
   app.notFound((c) => {
     const response = failureResponse(new ApiError("no_leader"));
     return newResponse(c, { ...response, headers: { ...response.headers, ...headers } });

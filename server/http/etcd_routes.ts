@@ -6,8 +6,8 @@
 
 import { Buffer } from "node:buffer";
 import { Hono } from "hono";
+import { ApiError } from "@raftkv/core/api";
 import {
-  checkSize,
   type Dispatcher,
   type Metadata,
   type OpenCall,
@@ -19,10 +19,10 @@ import { ETCD_VERSION, type Method, type MethodName, METHODS } from "../etcd/pro
 import { ETCD_ERRORS, type GrpcError, grpcErrorOf, httpStatusOf } from "../etcd/protocol/status.ts";
 import { textOfBody } from "../json/request_body.ts";
 import { messageOf } from "./adapter.ts";
-import type { ApiContext, ApiEnv, ApiErrorHandler, ApiHandler } from "./context.ts";
+import type { ApiContext, ApiEnv, ApiErrorHandler, ApiHandler, ClusterContext } from "./context.ts";
 import { allow, measured, withBody } from "./middleware.ts";
 import { pacedStream } from "./paced_stream.ts";
-import { reply, replyBytes } from "./response.ts";
+import { reply, replyBytes, replyFailure } from "./response.ts";
 import type { Scheduler } from "../scheduler.ts";
 
 /** Creates the sub-app of the gateway. Older clients use the paths of its previews. */
@@ -54,6 +54,19 @@ export function etcdRoutes(dispatcher: Dispatcher): Hono<ApiEnv> {
   return app;
 }
 
+/** Returns the responder to requests that the listener could not read: in etcd's form at the gateway. */
+export function refuserOf(
+  dispatcher: Dispatcher,
+): (c: ClusterContext, failure: ApiError) => Response {
+  return (c, failure) => {
+    const { path } = c.get("raftkv");
+    const isAtGateway = GATEWAY_PREFIXES.some((version) => path.startsWith(`${version}/`));
+    return isAtGateway && failure.code === "body_too_large"
+      ? fail(c, dispatcher, failure)
+      : replyFailure(c, failure);
+  };
+}
+
 /** Creates the gateway of a node that is still starting. It refuses each call in etcd's form. */
 export function startingEtcdRoutes(): Hono {
   const app = new Hono();
@@ -82,8 +95,8 @@ async function serve(c: ApiContext, dispatcher: Dispatcher, name: MethodName): P
   let isStreaming = false;
   try {
     const request = method.kind === "bidirectional"
-      ? requestsOf(method, { text, call, scheduler })
-      : await requestOf(method, text, scheduler);
+      ? requestsOf(method, { text, call, dispatcher })
+      : await requestOf(method, text, dispatcher);
     if (method.kind === "unary") {
       return replyMessage(c, method, await implementation(request, call));
     }
@@ -105,26 +118,27 @@ async function serve(c: ApiContext, dispatcher: Dispatcher, name: MethodName): P
 async function requestOf(
   { request: name }: Method,
   text: string,
-  scheduler: Scheduler,
+  dispatcher: Dispatcher,
 ): Promise<Message> {
-  const request = await parseJson(typeOf(name), text, scheduler);
+  const request = await parseJson(typeOf(name), text, dispatcher.service.host.scheduler);
   if (text.length > PIECE_BYTES) {
-    checkSize(sizeOf(typeOf(name), request, { sizeBytesMax: Infinity }));
+    dispatcher.checkSize(sizeOf(typeOf(name), request, { sizeBytesMax: Infinity }));
   }
   return request;
 }
 
 async function* requestsOf(
   method: Method,
-  { text, call, scheduler }: {
+  { text, call, dispatcher }: {
     readonly text: string;
     readonly call: OpenCall;
-    readonly scheduler: Scheduler;
+    readonly dispatcher: Dispatcher;
   },
 ): AsyncGenerator<Message> {
+  const { scheduler } = dispatcher.service.host;
   try {
     for (const part of splitJson(text)) {
-      yield await requestOf(method, part, scheduler);
+      yield await requestOf(method, part, dispatcher);
       if (part.length < text.length && scheduler.isSpent) await scheduler.pause();
     }
   } catch (thrown) {
@@ -211,8 +225,10 @@ function errorLineOf({ code, message }: GrpcError): Uint8Array {
   return Buffer.from(`${JSON.stringify({ error })}\n`);
 }
 
-function fail(c: ApiContext, dispatcher: Dispatcher, thrown: unknown): Response {
-  const error = dispatcher.errorOf(thrown, c.get("raftkv").caller);
+function fail(c: ClusterContext, dispatcher: Dispatcher, thrown: unknown): Response {
+  const error = thrown instanceof ApiError && thrown.code === "body_too_large"
+    ? ETCD_ERRORS.bodyTooLarge
+    : dispatcher.errorOf(thrown, c.get("raftkv").caller);
   return reply(c, JSON.stringify(errorBodyOf(error)), { status: httpStatusOf(error.code) });
 }
 

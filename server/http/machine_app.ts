@@ -18,6 +18,7 @@ import { cors } from "./cors.ts";
 import { authenticate, both } from "./middleware.ts";
 import { getPath } from "./mounting.ts";
 import { operationRoutes } from "./operation_routes.ts";
+import { checkRoutes } from "./probes.ts";
 import { replyFailure } from "./response.ts";
 import type { Origins } from "../config/origins.ts";
 
@@ -43,6 +44,7 @@ export function createMachineApp(
     onError,
   });
   app.route("/", routes);
+  app.route("/", checkRoutes());
   app.notFound((c: Context) => replyFailure(c, new ApiError("route_not_found", NO_STORE)));
   app.onError((error, c: Context) => onError(error, c));
   return app;

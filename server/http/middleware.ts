@@ -36,7 +36,10 @@ export function both(
  * Identifies the caller by its bearer token or its certificate, and refuses a malformed request. Permissions depend on the
  * keys in a request, so `execute` checks them, for WebSockets too.
  */
-export function authenticate(service: ClusterService): InnerMiddleware {
+export function authenticate(
+  service: ClusterService,
+  refuse: (c: ClusterContext, failure: ApiError) => Response = replyFailure,
+): InnerMiddleware {
   return (c, next) => {
     const { raw } = c.req;
     const message = messageOf(raw);
@@ -50,7 +53,7 @@ export function authenticate(service: ClusterService): InnerMiddleware {
     c.set("raftkv", { service, caller, base, path, query: target.query, body: NO_BYTES });
     const failure = message === undefined ? targetFailure(path) : message.failure;
     if (failure === null) return next();
-    c.res = replyFailure(c, failure);
+    c.res = refuse(c, failure);
     return Promise.resolve();
   };
 }

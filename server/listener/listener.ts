@@ -145,7 +145,7 @@ class PortListener implements Listener {
       return request;
     };
     const handle: HttpHandler = (request) => {
-      if (clientFailure !== null && !PROBES.has(request.path)) {
+      if (clientFailure !== null && !PROBES.test(request.path)) {
         return failureResponse(clientFailure);
       }
       return this.#options.handle(identified(request));
@@ -206,7 +206,7 @@ class PortListener implements Listener {
 }
 
 /** Paths that need neither TLS nor a certificate: supervisors ask them, and they reveal nothing. */
-const PROBES: ReadonlySet<string> = new Set(["/livez", "/readyz"]);
+const PROBES = /^\/(?:livez|readyz)(?:\/[a-z_]+)?$/;
 
 /** The pause after an error of `accept`, so that one that stays does not take the processor. */
 const ACCEPT_PAUSE_MS = 100;

@@ -133,7 +133,8 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     };
     this.#etcd = new Dispatcher({
       service: this,
-      methods: createEtcdService(databases),
+      methods: createEtcdService(databases, config),
+      requestBytesMax: config.etcdRequestBytesMax,
       electionTimeoutMs: config.timing.electionTimeoutMsMin,
       onInternalError: onError,
     });

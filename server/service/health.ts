@@ -20,8 +20,8 @@ export interface HealthSource {
   status(): Pick<NodeStatus, "role" | "leaderId">;
 }
 
-/** Returns the health of a node. */
-export function healthOf(node: HealthSource): HealthAnswer {
+/** Returns the health of a node. Without `needsLeader`, it is enough that it can serve stale reads. */
+export function healthOf(node: HealthSource, { needsLeader = true } = {}): HealthAnswer {
   const { nodeId, clusterId, isShortOfRoom } = node;
   const { role, leaderId } = node.status();
   const fields = {
@@ -29,19 +29,17 @@ export function healthOf(node: HealthSource): HealthAnswer {
     ...(isShortOfRoom ? { shortOfRoom: true } : {}),
     ...(node.memory?.level === "full" ? { quotaFull: true } : {}),
   };
-  const reason = reasonOf(node, leaderId);
+  const reason = reasonOf(node) ?? (needsLeader && leaderId === null ? "no_leader" : null);
   return reason === null
     ? { status: "ok", ...fields, health: "true" }
     : { status: "unavailable", ...fields, reason, health: "false" };
 }
 
-/** Returns the first reason that applies; null if the node can serve. */
+/** Returns the first reason that lies with the node itself; null if none does. */
 function reasonOf(
   { isRemoved, isStopping, isStateLost }: HealthSource,
-  leaderId: string | null,
 ): string | null {
   if (isRemoved) return "removed";
   if (isStopping) return "stopping";
-  if (isStateLost) return "state_lost";
-  return leaderId === null ? "no_leader" : null;
+  return isStateLost ? "state_lost" : null;
 }

@@ -13,6 +13,7 @@
  * end            u32 = 0
  * size           u64      of the state
  * digest         32 B     SHA-256 of all bytes before it
+ * trailer        only if etcd's API has sent the file: see etcd_trailer.ts
  * ```
  *
  * It is written as a stream, to a file or a connection, so its size is known last. A truncated file
@@ -34,6 +35,7 @@ import {
 } from "../wal/file_header.ts";
 import { readU32 } from "../wal/frame.ts";
 import type { NodeIdentity } from "../identity.ts";
+import { etcdTrailerOf } from "./etcd_trailer.ts";
 
 export type { NodeIdentity } from "../identity.ts";
 
@@ -132,12 +134,17 @@ export class BackupReader {
   readonly #onState: (bytes: Uint8Array) => void;
   readonly #hash = createHash("sha256");
   #header: BackupHeader | null = null;
-  #summary: BackupSummary | null = null;
+  #summary: Omit<BackupSummary, "sha256"> | null = null;
   /** Bytes that are not a complete part yet. */
   #held: Uint8Array = new Uint8Array();
   /** Remaining bytes of the current chunk. */
   #chunkLeft = 0;
   #sizeBytes = 0;
+  /** The bytes that may follow the end, and the number of them that have. */
+  #trailer: { readonly bytes: Uint8Array; seenBytes: number } = {
+    bytes: new Uint8Array(),
+    seenBytes: 0,
+  };
   #offsetBytes = 0;
 
   /**
@@ -179,14 +186,16 @@ export class BackupReader {
    * @throws {BackupDamagedError} if something is missing
    */
   finish(): BackupSummary {
+    const { bytes, seenBytes } = this.#trailer;
     if (this.#summary === null) return this.#refuse("It ends early");
-    return this.#summary;
+    if (seenBytes > 0 && seenBytes < bytes.length) return this.#refuse(UNEXPECTED_DATA);
+    return { ...this.#summary, sha256: this.#hash.copy().digest("hex") };
   }
 
   /** Reads the next part of the backup; returns its size, or 0 if more bytes are needed. */
   #take(bytes: Uint8Array): number {
     if (bytes.length === 0) return 0;
-    if (this.#summary !== null) return this.#refuse("Unexpected data after its end");
+    if (this.#summary !== null) return this.#takeEtcdTrailer(bytes);
     if (this.#header === null) return this.#takeHeader(bytes);
     if (this.#chunkLeft > 0) return this.#takeState(bytes);
     return this.#takeLength(bytes);
@@ -234,12 +243,25 @@ export class BackupReader {
     this.#hash.update(bytes.subarray(0, TRAILER_BYTES - DIGEST_BYTES));
     const checksum = bytes.subarray(TRAILER_BYTES - DIGEST_BYTES, TRAILER_BYTES);
     const digest = checksum.toHex();
-    const sha256 = this.#hash.copy().update(checksum).digest("hex");
-    if (digest !== this.#hash.digest("hex")) return this.#refuse("Its digest does not match");
+    if (digest !== this.#hash.copy().digest("hex")) {
+      return this.#refuse("Its digest does not match");
+    }
     const size = new ByteReader(bytes.subarray(LENGTH_BYTES, TRAILER_BYTES - DIGEST_BYTES)).u64();
     if (size !== this.#sizeBytes) return this.#refuse("Its size does not match");
-    this.#summary = { header: this.#header!, sizeBytes: this.#sizeBytes, digest, sha256 };
+    this.#summary = { header: this.#header!, sizeBytes: this.#sizeBytes, digest };
+    this.#hash.update(checksum);
+    const expected = etcdTrailerOf(this.#offsetBytes + TRAILER_BYTES, this.#hash);
+    this.#trailer = { bytes: expected, seenBytes: 0 };
     return TRAILER_BYTES;
+  }
+
+  #takeEtcdTrailer(bytes: Uint8Array): number {
+    const trailer = this.#trailer;
+    const isExpected = bytes.every((byte, at) => byte === trailer.bytes[trailer.seenBytes + at]);
+    if (!isExpected) return this.#refuse(UNEXPECTED_DATA);
+    this.#hash.update(bytes);
+    trailer.seenBytes += bytes.length;
+    return bytes.length;
   }
 
   #refuse(reason: string, offsetBytes = this.#offsetBytes): never {
@@ -294,6 +316,7 @@ function startsWithMagic(bytes: Uint8Array): boolean {
   return bytes.subarray(0, MAGIC.length).every((byte, at) => byte === MAGIC.charCodeAt(at));
 }
 
+const UNEXPECTED_DATA = "Unexpected data after its end";
 const MAGIC = "RaftKVbk";
 /** A release that cannot show the mark of a stale backup refuses this version. */
 const STALE_VERSION = 2;

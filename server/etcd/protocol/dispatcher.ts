@@ -23,6 +23,8 @@ export interface DispatcherOptions {
   readonly methods: Partial<EtcdService>;
   /** After three of these without a leader, the calls end that require one. */
   readonly electionTimeoutMs: number;
+  /** The largest request; etcd's default if not given. */
+  readonly requestBytesMax?: number | undefined;
   readonly onInternalError: (thrown: unknown) => void;
 }
 
@@ -84,6 +86,23 @@ export class Dispatcher {
     const method = this.#options.methods[name];
     if (method === undefined) throw unimplemented(METHODS[name].grpcPath);
     return method as unknown as Implementation;
+  }
+
+  /**
+   * Checks the size of a request in Protocol Buffers. etcd has one limit in its transport, and a lower one
+   * for its log.
+   *
+   * @throws {GrpcError} if it exceeds either
+   */
+  checkSize(sizeBytes: number): void {
+    const { requestBytesMax = LIMITS.requestBytesMax } = this.#options;
+    if (sizeBytes <= requestBytesMax) return;
+    const messageBytesMax = requestBytesMax + TRANSPORT_BYTES;
+    if (sizeBytes <= messageBytesMax) throw ETCD_ERRORS.requestTooLarge;
+    throw new GrpcError(
+      STATUS.resourceExhausted,
+      `grpc: received message larger than max (${sizeBytes} vs. ${messageBytesMax})`,
+    );
   }
 
   /** Returns the error that a caller gets, and reports an unexpected one. */
@@ -174,22 +193,8 @@ export function unimplemented(path: string): GrpcError {
   return new GrpcError(STATUS.unimplemented, unimplementedMessage(path));
 }
 
-/**
- * Checks the size of a request in Protocol Buffers. etcd has one limit in its transport, and a lower one
- * for its log.
- *
- * @throws {GrpcError} if it exceeds either
- */
-export function checkSize(sizeBytes: number): void {
-  if (sizeBytes <= LIMITS.requestBytesMax) return;
-  if (sizeBytes <= MESSAGE_BYTES_MAX) throw ETCD_ERRORS.requestTooLarge;
-  throw new GrpcError(
-    STATUS.resourceExhausted,
-    `grpc: received message larger than max (${sizeBytes} vs. ${MESSAGE_BYTES_MAX})`,
-  );
-}
-
-const MESSAGE_BYTES_MAX = 2_097_152;
+/** The bytes by which the limit of etcd's transport exceeds that of its log. */
+const TRANSPORT_BYTES = 524_288;
 
 function timeoutMsOf(text: string | undefined): number | null {
   if (text === undefined) return null;

@@ -11,7 +11,6 @@ import type { Observation, RouteMonitor } from "../../monitor/route_monitor.ts";
 import { authenticationOf, execute } from "../../operations/service_call.ts";
 import { SMALL_REQUEST_BYTES } from "../../service/byte_budget.ts";
 import {
-  checkSize,
   type Dispatcher,
   type Implementation,
   type OpenCall,
@@ -155,7 +154,7 @@ class Exchange {
 
   /** A large message is read only from a caller with a valid token. */
   readonly #admit = async (sizeBytes: number): Promise<void> => {
-    checkSize(sizeBytes);
+    this.#dispatcher.checkSize(sizeBytes);
     const { service } = this.#dispatcher;
     const authentication = authenticationOf(service, this.#caller);
     if (authentication !== null) await execute(service, authentication, this.#caller);

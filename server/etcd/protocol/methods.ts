@@ -18,7 +18,7 @@ export interface Method {
 }
 
 /** The release of etcd that the node answers as. Clients choose features by it, and parse only numbers. */
-export const ETCD_VERSION = "3.5.16";
+export const ETCD_VERSION = "3.5.33";
 
 const KV = "/etcdserverpb.KV";
 const WATCH = "/etcdserverpb.Watch";
@@ -179,6 +179,20 @@ export const METHODS = {
     grpcPath: `${MAINTENANCE}/Alarm`,
     gatewayPaths: ["/maintenance/alarm"],
   },
+  snapshot: {
+    kind: "serverStream",
+    request: "EmptyRequest",
+    response: "SnapshotResponse",
+    grpcPath: `${MAINTENANCE}/Snapshot`,
+    gatewayPaths: ["/maintenance/snapshot"],
+  },
+  defragment: {
+    kind: "unary",
+    request: "EmptyRequest",
+    response: "EmptyResponse",
+    grpcPath: `${MAINTENANCE}/Defragment`,
+    gatewayPaths: ["/maintenance/defragment"],
+  },
   moveLeader: {
     kind: "unary",
     request: "MoveLeaderRequest",
@@ -224,8 +238,6 @@ const INSTEAD: readonly (readonly [RegExp, string])[] = [
   [/member\/?remove$/i, "use raftkv member remove"],
   [/member\/?promote$/i, "use raftkv member promote"],
   [/member\/?update$/i, "use raftkv member move"],
-  [/\/snapshot$/i, "use raftkv snapshot save"],
-  [/\/defragment$/i, "no file needs it, and raftkv snapshot take frees the log"],
   [/\/hash(?:kv)?$/i, "the nodes compare their states by themselves; use raftkv status"],
   [/\/downgrade$/i, "use raftkv serve --cluster-version-max before an upgrade"],
   [/auth\/?enable$/i, "use raftkv auth enable"],

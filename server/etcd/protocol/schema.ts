@@ -184,6 +184,7 @@ export const MESSAGES = {
   },
   AlarmResponse: { header, alarms: [2, "AlarmMember[]"] },
   AlarmMember: { memberId: [1, "uint64", "memberID"], alarm: [2, "AlarmType"] },
+  SnapshotResponse: { header, remainingBytes: [2, "uint64"], blob: [3, "bytes"] },
   MoveLeaderRequest: { targetId: [1, "uint64", "targetID"] },
 
   AuthenticateRequest: { name: [1, "string"], password: [2, "string"] },

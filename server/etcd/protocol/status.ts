@@ -40,6 +40,12 @@ export const ETCD_ERRORS = {
     "authentication failed, invalid user ID or password",
   ),
   authNotEnabled: etcdError(STATUS.failedPrecondition, "authentication is not enabled"),
+  /** Older releases of Patroni ask for the members before they log in. */
+  memberListClosed: etcdError(
+    STATUS.invalidArgument,
+    "user name is empty: for a client that lists the members before it logs in, " +
+      "start the nodes with --etcd-open-member-list on",
+  ),
   invalidToken: etcdError(STATUS.unauthenticated, "invalid auth token"),
   permissionDenied: etcdError(STATUS.permissionDenied, "permission denied"),
   noLeader: etcdError(STATUS.unavailable, "no leader"),
@@ -55,6 +61,10 @@ export const ETCD_ERRORS = {
   nobodyElected: new GrpcError(STATUS.unknown, "election: no leader"),
   leaderMissing: new GrpcError(STATUS.unknown, '"leader" field must be provided'),
   invalidCompare: ownError(STATUS.invalidArgument, "The target or result of a compare is unknown."),
+  bodyTooLarge: ownError(
+    STATUS.resourceExhausted,
+    "The body is larger than 3,145,728 bytes, which is the most that the gateway takes.",
+  ),
   keyTooLong: ownError(STATUS.invalidArgument, "The key is longer than 16,384 bytes."),
   rangeTooLarge: ownError(
     STATUS.invalidArgument,

@@ -49,6 +49,9 @@ Deno.test("a node that is told nothing is a store of one, for this machine alone
     snapshotLogBytesMin: 67_108_864,
     limits: LISTENER_LIMITS,
     corsOrigins: [],
+    etcdTxnOpsMax: 128,
+    etcdRequestBytesMax: 1_572_864,
+    etcdOpenMemberList: false,
   } as unknown);
 });
 
@@ -96,6 +99,9 @@ Deno.test("flags go before the environment, the environment before the file, for
     "history-ms-max": ["60001", "60002", "60003"],
     "history-revisions-max": ["1", "2", "3"],
     "history-bytes-max": ["1", "2", "3"],
+    "etcd-txn-ops-max": ["1", "2", "3"],
+    "etcd-request-bytes-max": ["100001", "100002", "100003"],
+    "etcd-open-member-list": ["on", "off", "on"],
     "connections-max": ["1", "2", "3"],
     "header-bytes-max": ["20001", "20002", "20003"],
     "headers-ms-max": ["1", "2", "3"],
@@ -133,7 +139,11 @@ Deno.test("flags go before the environment, the environment before the file, for
     assertEquals(shown, alone, name);
     assertEquals(
       new Set([...shown, name.startsWith("tls-") ? JSON.stringify(load({})) : show({})]).size,
-      name === "heal" ? 2 : name === "secret" || name === "cluster-version-max" ? 3 : 4,
+      name === "heal" || name === "etcd-open-member-list"
+        ? 2
+        : name === "secret" || name === "cluster-version-max"
+        ? 3
+        : 4,
     );
   }
 });

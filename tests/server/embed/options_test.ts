@@ -53,6 +53,9 @@ const SAMPLES: { readonly [Name in SettingOption]: readonly [OpenOptions[Name], 
   answerMsMax: [5, "5"],
   idleMsMax: [5, "5"],
   closeMsMax: [5, "5"],
+  etcdTxnOpsMax: [256, "256"],
+  etcdRequestBytesMax: ["2MiB", "2097152"],
+  etcdOpenMemberList: [true, "on"],
   logLevel: ["debug", "debug"],
 };
 

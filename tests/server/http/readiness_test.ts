@@ -2,7 +2,7 @@
 
 import { assertEquals } from "@std/assert";
 import type { Configuration, LogIndex, NodeId } from "@raftkv/core/raft";
-import { whyNotReady } from "../../../server/http/cluster_handlers.ts";
+import { whyNotReady } from "../../../server/http/probes.ts";
 
 const [N1, N2, N3, NEW] = ["n1", "n2", "n3", "new"] as [NodeId, NodeId, NodeId, NodeId];
 const OLD = [N1, N2, N3];

@@ -7,6 +7,8 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { Program } from "../../../../tools/harness/program.ts";
 import { Site } from "../../../../tools/harness/site.ts";
+import { TemporaryDirectory } from "../../../../tools/harness/temporary_directory.ts";
+import { raftkv } from "../../../cli/fake_surroundings.ts";
 import { until } from "../../../../tools/harness/until.ts";
 import { ETCDCTL, Servers } from "../../../support/etcd/servers.ts";
 import { needs } from "../../../support/needs.ts";
@@ -14,15 +16,23 @@ import { outputOf } from "./output.ts";
 
 /** Runs command lines of `etcdctl` with the same flags. */
 class Etcdctl {
+  readonly #urls: readonly string[];
   readonly #flags: readonly string[];
 
   constructor(urls: readonly string[], flags: readonly string[] = []) {
-    const timeouts = ["--dial-timeout=60s", "--command-timeout=60s"];
-    this.#flags = [`--endpoints=${urls.join(",")}`, ...timeouts, ...flags];
+    this.#urls = urls;
+    this.#flags = flags;
+  }
+
+  /** Returns one that has only the first endpoint. */
+  atFirst(): Etcdctl {
+    return new Etcdctl(this.#urls.slice(0, 1), this.#flags);
   }
 
   start(line: string): Program {
-    return new Program(ETCDCTL, [...this.#flags, ...line.split(" ")]);
+    const timeouts = ["--dial-timeout=60s", "--command-timeout=60s"];
+    const flags = [`--endpoints=${this.#urls.join(",")}`, ...timeouts, ...this.#flags];
+    return new Program(ETCDCTL, [...flags, ...line.split(" ")]);
   }
 
   /** Returns the output of a command that must succeed. */
@@ -104,6 +114,15 @@ const STEPS: Record<string, (etcdctl: Etcdctl, servers: Servers) => Promise<void
     assertEquals(await etcdctl.run("alarm list"), "");
   },
 
+  async "snapshot save and defrag"(etcdctl) {
+    using folder = new TemporaryDirectory();
+    const file = `${folder.path}/etcd.db`;
+    await etcdctl.run("put saved yes");
+    await etcdctl.atFirst().run(`snapshot save ${file}`);
+    assertMatch((await raftkv(["snapshot", "inspect", file])).stdout, /sound[^]*^\d+ keys?, /m);
+    assertStringIncludes(await etcdctl.run("defrag"), "Finished defragmenting");
+  },
+
   async "move-leader"(etcdctl, servers) {
     const leader = await servers.leader();
     const rows = (await etcdctl.run("endpoint status")).split("\n").map((row) => row.split(", "));
@@ -151,5 +170,6 @@ needs(ETCDCTL).test("etcdctl signs in with a token, and learns what to use inste
   assertStringIncludes(await new Etcdctl([node.url]).fail("get own/key"), "user name is empty");
   assertEquals(await root.run("get own/key --print-value-only"), "value");
   assertStringIncludes(await root.fail("role add shop"), "use raftkv role");
-  assertStringIncludes(await root.fail(`snapshot save ${site.path("db")}`), "raftkv snapshot save");
+  assertStringIncludes(await tenant.fail(`snapshot save ${site.path("db")}`), "permission denied");
+  await root.run(`snapshot save ${site.path("db")}`);
 });

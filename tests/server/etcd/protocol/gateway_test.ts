@@ -29,7 +29,7 @@ Deno.test("the gateway serves a method under each version, and says which etcd i
   }
   assertEquals([...node.service.monitor.route("POST", "/v3/kv/put").counts], [[200, 3]]);
   const get = async (path: string) => await (await fetch(node.url + path)).json();
-  assertEquals(await get("/version"), { etcdserver: "3.5.16", etcdcluster: "3.5.0" });
+  assertEquals(await get("/version"), { etcdserver: "3.5.33", etcdcluster: "3.5.0" });
   assertEquals((await get("/health")).health, "true");
 });
 

@@ -1,0 +1,51 @@
+/**
+ * The settings of etcd's API. Each node checks them before it proposes, so members may differ.
+ *
+ * @module
+ */
+
+import { LIMITS } from "@raftkv/core";
+import { ETCD_LIMITS } from "@raftkv/core/kv";
+import { byteSize, integer, onOrOff, type SettingReader } from "./config_sources.ts";
+
+/** The defaults, which are etcd's but for the open list. */
+export const ETCD_DEFAULTS = {
+  etcdTxnOpsMax: 128,
+  etcdRequestBytesMax: LIMITS.requestBytesMax as number,
+  etcdOpenMemberList: false,
+};
+
+/** The settings of etcd's API, as fields of a node's configuration. */
+export type EtcdConfig = Readonly<typeof ETCD_DEFAULTS>;
+
+/** Reads the settings. */
+export function readEtcdConfig(reader: SettingReader): EtcdConfig {
+  return {
+    etcdTxnOpsMax: reader.read(ETCD_SETTINGS.etcdTxnOpsMax) ?? ETCD_DEFAULTS.etcdTxnOpsMax,
+    etcdRequestBytesMax: reader.read(ETCD_SETTINGS.etcdRequestBytesMax) ??
+      ETCD_DEFAULTS.etcdRequestBytesMax,
+    etcdOpenMemberList: reader.read(ETCD_SETTINGS.etcdOpenMemberList) === "on",
+  };
+}
+
+/** The settings, by their fields in a configuration file. */
+export const ETCD_SETTINGS = {
+  etcdTxnOpsMax: integer({
+    name: "etcd-txn-ops-max",
+    meaning:
+      `most operations in a branch of etcd's transactions (default ${ETCD_DEFAULTS.etcdTxnOpsMax})`,
+    min: 1,
+    max: ETCD_LIMITS.operationsMax,
+  }),
+  etcdRequestBytesMax: byteSize({
+    name: "etcd-request-bytes-max",
+    meaning: `largest request of etcd's API (default ${ETCD_DEFAULTS.etcdRequestBytesMax})`,
+    min: 65_536,
+    // An entry of the log must fit in one message between nodes.
+    max: 4_000_000,
+  }),
+  etcdOpenMemberList: onOrOff(
+    "etcd-open-member-list",
+    "on to give etcd's clients the members without a token (default off)",
+  ),
+} as const;

@@ -1,0 +1,51 @@
+/**
+ * An online backup, for HTTP and for etcd's API.
+ *
+ * @module
+ */
+
+import type { ApiError } from "@raftkv/core/api";
+import type { Caller } from "@raftkv/core/kv";
+import type { NodeId } from "@raftkv/core/raft";
+import { type BackupHeader, encodeBackup } from "@raftkv/storage/backup";
+import type { CaptureOptions, ClusterService } from "../service/kv_service.ts";
+import { execute } from "./service_call.ts";
+
+/** A backup that is still to be encoded. */
+export interface OnlineBackup {
+  readonly header: BackupHeader;
+  /** The bytes of its file. */
+  readonly pieces: Iterator<Uint8Array> & Iterable<Uint8Array>;
+  /** Returns the failure of a caller that has lost its right meanwhile. */
+  readonly check: () => ApiError | null;
+}
+
+const NEEDS = { kind: "right", right: "snapshots" } as const;
+
+/**
+ * Captures the state for a caller that may have it.
+ *
+ * @throws {ApiError} if the caller may not, or the read fails
+ */
+export async function beginBackup(
+  service: ClusterService,
+  caller: Caller,
+  options: CaptureOptions,
+): Promise<OnlineBackup> {
+  const isStale = options.consistency === "stale";
+  const { result: { point, revision, slices } } = await execute(service, {
+    kind: "node",
+    needs: NEEDS,
+    ...isStale ? {} : { confirmMs: options.timeoutMs },
+    audited: { action: "backup" },
+    respond: () => service.capture(options),
+  }, caller);
+  const identity = { clusterId: service.clusterId, nodeId: service.nodeId as NodeId };
+  const taken = { identity, takenAtMs: service.host.clock.dateMs(), revision, point };
+  const header: BackupHeader = isStale ? { ...taken, isStale } : taken;
+  return {
+    header,
+    pieces: encodeBackup(header, slices),
+    check: () => service.guard.check(caller, [NEEDS]),
+  };
+}
