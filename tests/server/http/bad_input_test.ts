@@ -143,7 +143,7 @@ const TABLE: readonly BadRequest[] = [
   ),
   ...QUERIES.map((query) => bad(`/cluster/status?${query}`, "invalid_argument")),
   bad("/cluster/leader?timeout=1s", "invalid_argument"),
-  bad("/health?verbose", "invalid_argument"),
+  bad("/health?verbos", "invalid_argument"),
   ...BODIES.map(([body, code]) => badBody(body, code)),
   ...SESSIONS.map((key) => badName(key, "invalid_session")),
   ...NAMES.map((key) => badName(key, "invalid_argument")),

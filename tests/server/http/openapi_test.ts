@@ -24,6 +24,8 @@ const OF_NO_ROUTE: readonly FailureCode[] = [
 ];
 /** Paths that are themselves the document, or no request with an answer. */
 const NOT_DOCUMENTED = ["/openapi.json", "/reference", "/*"];
+/** Pages, and the single health checks, which belong to etcd's API. */
+const OF_OTHERS = /^\/(ui\/|playground|(livez|readyz)\/)/;
 
 Deno.test("the document is valid OpenAPI 3.1", async () => {
   const result = await new Validator().validate({ ...structuredClone(DOCUMENT) });
@@ -47,7 +49,7 @@ Deno.test("the document has every route that is served, with its methods, and no
   const { routes } = createApp(new FakeService(), { onInternalError: () => {} });
   const paths = [...new Set(routes.map(({ path }) => path.replace(/:\w+/, ":id")))];
   const served = paths
-    .filter((path) => !/^\/(ui\/|playground)/.test(path) && !NOT_DOCUMENTED.includes(path))
+    .filter((path) => !OF_OTHERS.test(path) && !NOT_DOCUMENTED.includes(path))
     .sort();
   const documented = new Map(
     Object.entries(DOCUMENT.paths).filter(([path]) => !/^\/(deno|v1\/ws)/.test(path)).map((

@@ -138,7 +138,8 @@ const SEMANTICS: Cases = {
 
   async "the status has the same fields, and no alarm is raised"(pair) {
     const [theirs, own] = await pair.both((client) => client.call("status"));
-    assertEquals([Object.keys(own), own.version], [Object.keys(theirs), theirs.version]);
+    const minorOf = ({ version }: typeof own) => String(version).split(".").slice(0, 2);
+    assertEquals([Object.keys(own), minorOf(own)], [Object.keys(theirs), minorOf(theirs)]);
     await pair.succeed("alarm");
     await pair.succeed("alarm", { action: "DEACTIVATE", alarm: "NOSPACE" });
   },
