@@ -11,6 +11,7 @@ import { hasStayedUp } from "../clients/request.ts";
 import { Failure } from "../clients/store_client.ts";
 import { orFailure } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
+import type { NodeRun } from "../site/node_run.ts";
 import type { Site } from "../site/site.ts";
 import type { Load } from "../storm.ts";
 import type { Dice } from "../world/dice.ts";
@@ -104,6 +105,7 @@ export class Payments implements Load {
     const { world } = this.#site;
     if (result instanceof Failure) {
       const mayBeInDoubt = !hasIds || process === undefined || process.run.installs !== installs ||
+        hasJustInstalled(process.run) ||
         !hasStayedUp(this.#site, { machine, run: process.run });
       const isEarly = world.nowMs < startMs + CALL_MS - EARLY_MS;
       if (result.code === "leadership_lost" && isEarly && !mayBeInDoubt) {
@@ -137,4 +139,10 @@ export class Payments implements Load {
     else if (!EXPECTED.has(result.code)) world.fail("exception", `${what}: ${result.message}`);
     return result;
   }
+}
+
+/** Whether a node has received a snapshot that the site has not counted yet. */
+function hasJustInstalled({ node, status }: NodeRun): boolean {
+  return node !== null && status !== null &&
+    node.service.status().snapshotIndex > status.appliedIndex;
 }
