@@ -16,7 +16,7 @@ import {
   WatchCursor,
 } from "@raftkv/core/kv";
 import type { LogIndex, Term } from "@raftkv/core/raft";
-import { finishTextSync } from "../server/json/chunked_text.ts";
+import { finishSteps } from "../server/steps.ts";
 import { getJson } from "../server/json/kv_json.ts";
 import { JsonInput, SLICE_UNITS } from "../server/json/json_input.ts";
 import { txn } from "../server/operations/write.ts";
@@ -143,7 +143,7 @@ const WORST = new Uint8Array(LIMITS.valueBytesMax).fill(1);
 Deno.bench("write the largest value at its worst, in all its slices", () => {
   const history = { createRevision: 1, modRevision: 1, version: 1 };
   const json = getJson({ key: "k" as Key, value: WORST, encoding: "text", ...history }, 1);
-  if (typeof json !== "string") finishTextSync(json);
+  if (typeof json !== "string") finishSteps(json);
 });
 
 /** A machine whose last revision deleted everything, and a watch of that. */

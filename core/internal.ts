@@ -47,3 +47,4 @@ export {
 } from "./machine/snapshot.ts";
 export { readState, UnsavableValueError, writeState } from "./machine/tagged_json.ts";
 export { AuthTable } from "./kv/auth/auth_table.ts";
+export { finishSteps, STEP_WORK, type Steps, workOfBytes } from "./steps.ts";

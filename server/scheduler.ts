@@ -79,15 +79,6 @@ export class Scheduler {
     return new Promise((resolve) => this.defer(resolve, lane));
   }
 
-  /** Runs the steps of a generator and returns its result. The first step runs at once. */
-  async run<T>(steps: Iterator<unknown, T>): Promise<T> {
-    for (;;) {
-      const step = steps.next();
-      if (step.done === true) return step.value;
-      if (this.isSpent) await this.pause();
-    }
-  }
-
   readonly #beginTurn = (): void => {
     this.#turnSlices = this.#lanes.prompt.length + this.#lanes.bulk.length;
     this.#isRunning = this.#turnSlices > 0;

@@ -32,7 +32,8 @@ export type {
   Token,
 } from "./token.ts";
 export { END, isPrimitive } from "./token.ts";
-export { type Readable, readableOfV8, STEP_BYTES, type Steps, writeJsonValue } from "./v8_json.ts";
+export { type Readable, readableOfV8, STEP_BYTES, writeJsonValue } from "./v8_json.ts";
+export type { Steps } from "../steps.ts";
 export { V8Reader } from "./v8_reader.ts";
 export { v8OfTokens, V8Writer } from "./v8_writer.ts";
 export {

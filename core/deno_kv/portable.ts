@@ -6,7 +6,7 @@
 
 import { DecodeError } from "../codec/decode_error.ts";
 import { isPrimitive, type Token } from "./token.ts";
-import { STEP_BYTES, type Steps } from "./v8_json.ts";
+import { STEP_WORK, type Steps } from "../steps.ts";
 import { V8Reader } from "./v8_reader.ts";
 import { V8Writer } from "./v8_writer.ts";
 
@@ -31,7 +31,7 @@ export function* withoutNodeForms(serialized: Uint8Array): Steps<Uint8Array> {
   try {
     const reader = new V8Reader(serialized);
     while (!reader.isAtEnd) {
-      if (tokens.push(reader.next()) % STEP_TOKENS === 0) yield STEP_BYTES;
+      if (tokens.push(reader.next()) % STEP_TOKENS === 0) yield STEP_WORK;
     }
     if (!reader.hasNodeForms) return serialized;
   } catch (error) {
@@ -42,7 +42,7 @@ export function* withoutNodeForms(serialized: Uint8Array): Steps<Uint8Array> {
   for (const [at, token] of tokens.entries()) {
     const isBuffer = !isPrimitive(token) && token.kind === "binary" && token.type === "Buffer";
     writer.write(isBuffer ? { ...token, type: "Uint8Array" } : token);
-    if ((at + 1) % STEP_TOKENS === 0) yield STEP_BYTES;
+    if ((at + 1) % STEP_TOKENS === 0) yield STEP_WORK;
   }
   return writer.finish();
 }

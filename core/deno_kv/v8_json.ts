@@ -6,13 +6,11 @@
 
 import { DecodeError } from "../codec/decode_error.ts";
 import { LIMITS, VALUE_DEPTH_MAX } from "../limits.ts";
+import { STEP_WORK, type Steps } from "../steps.ts";
 import { END, isPrimitive, type Primitive, type Token } from "./token.ts";
 import { V8Reader } from "./v8_reader.ts";
 
-/** Work in steps. Before each step it yields the number of bytes that the step translates. */
-export type Steps<Result> = Generator<number, Result, undefined>;
-
-/** The usual size of a step. */
+/** The bytes that a usual step translates. */
 export const STEP_BYTES = 8_192;
 
 /** A value as text. A well-formed string stands for itself, and any other value is JSON. */
@@ -89,7 +87,7 @@ function* jsonOf(reader: V8Reader, first: Token): Steps<string | null> {
     } else if (text.length <= STEP_BYTES) parts.push(JSON.stringify(text));
     else {
       for (const piece of quotedPieces(text)) {
-        yield STEP_BYTES;
+        yield STEP_WORK;
         json += parts.splice(0).join("") + piece;
         if (json.length > LIMITS.valueBytesMax) return null;
       }
@@ -101,7 +99,7 @@ function* jsonOf(reader: V8Reader, first: Token): Steps<string | null> {
     json += parts.splice(0).join("");
     if (json.length > LIMITS.valueBytesMax) return null;
     stepEndBytes = reader.offsetBytes + STEP_BYTES;
-    yield STEP_BYTES;
+    yield STEP_WORK;
   }
 }
 

@@ -4,6 +4,7 @@
  * @module
  */
 
+import { finishSteps } from "../steps.ts";
 import { bytesOf } from "../codec/byte_string.ts";
 import { DecodeError } from "../codec/decode_error.ts";
 import { encodeUtf8, readUtf8 } from "../codec/utf8.ts";
@@ -84,11 +85,8 @@ export function parseValue(text: string): EncodedValue {
     return wrapOpaque(first.bytes, ENCODING.bytes);
   }
   const v8 = v8OfTokens(tokens);
-  const steps = readableOfV8(v8);
-  let step = steps.next();
-  while (step.done !== true) step = steps.next();
-  const readable = step.value &&
-    { encoding: step.value.encoding, value: bytesOf(encodeUtf8(step.value.text)) };
+  const asText = finishSteps(readableOfV8(v8));
+  const readable = asText && { encoding: asText.encoding, value: bytesOf(encodeUtf8(asText.text)) };
   return readable !== null && u64Of(readable) === null ? readable : wrapOpaque(v8, ENCODING.v8);
 }
 

@@ -8,13 +8,14 @@ import { ByteReader } from "../codec/byte_reader.ts";
 import { ByteSlab } from "../codec/byte_slab.ts";
 import { toBinaryString } from "../codec/byte_string.ts";
 import { ByteWriter, varintBytes } from "../codec/byte_writer.ts";
+import { type Steps, workOfBytes } from "../steps.ts";
 
 /** Encodes and decodes one type of message. A field that is not there has its type's zero value. */
 export interface MessageCodec<Message> {
   /** Encodes a message. Its integers are not negative. */
   encode(message: Message): Uint8Array;
-  /** Encodes a large message. Before each message in it, it yields the size of that one. */
-  encodeInSteps(message: Message): Generator<number, Uint8Array, undefined>;
+  /** Encodes a large message. Before each message in it, it yields the work of that one. */
+  encodeInSteps(message: Message): Steps<Uint8Array>;
   /**
    * Decodes a message, and skips unknown fields. Its bytes are views of `bytes`.
    *
@@ -70,7 +71,7 @@ class Codec implements MessageCodec<unknown> {
     return slab.keep(writer.finish());
   }
 
-  *encodeInSteps(values: Values): Generator<number, Uint8Array, undefined> {
+  *encodeInSteps(values: Values): Steps<Uint8Array> {
     const sizes: number[] = [];
     const writer = new ByteWriter(this.#measure(values, sizes) + VARINT_BYTES_MAX);
     yield* this.#writeInSteps(writer, values, sizes.reverse());
@@ -123,14 +124,14 @@ class Codec implements MessageCodec<unknown> {
     return sum;
   }
 
-  *#writeInSteps(writer: ByteWriter, values: Values, sizes: number[]): Generator<number, void> {
+  *#writeInSteps(writer: ByteWriter, values: Values, sizes: number[]): Steps<void> {
     for (const { name, number, type, max } of this.#fields) {
       if (typeof type === "string" || max === 0) {
         this.#write(writer, { [name]: values[name] }, sizes);
         continue;
       }
       for (const item of (values[name] ?? []) as Values[]) {
-        yield sizes.at(-1)!;
+        yield workOfBytes(sizes.at(-1)!);
         writer.varint(number * 8 + DELIMITED);
         writer.varint(sizes.pop()!);
         yield* type.#writeInSteps(writer, item, sizes);

@@ -22,6 +22,7 @@ import {
   type TxnResponse,
   unreadableReason,
 } from "@raftkv/core/kv";
+import { finishSteps } from "../steps.ts";
 import type { RequestOp } from "./protocol/messages.ts";
 import type { Call, EtcdService } from "./protocol/service.ts";
 import { countOf, deletionOf, putOf, rangeOf, txnOf } from "./requests.ts";
@@ -129,11 +130,8 @@ function* stepsOf(store: EtcdStore, range: EtcdRange): Steps<RangeAtRevision> {
   const { machine, machine: { revision } } = store;
   if (!isOneKey(range)) return { ...yield* readEtcdRange(store.view(), range), revision };
   // A view would make the next write copy its path in the tree. One key needs no pause, so a copy will do.
-  const steps = readEtcdRange(machine, range);
-  let step = steps.next();
-  while (step.done !== true) step = steps.next();
-  const { count, more, keysOnly } = step.value;
-  const records = step.value.records.map((record) => ({ ...record, value: record.value.slice() }));
+  const { records: views, count, more, keysOnly } = finishSteps(readEtcdRange(machine, range));
+  const records = views.map((record) => ({ ...record, value: record.value.slice() }));
   return { kind: "range", records, count, more, keysOnly, revision };
 }
 

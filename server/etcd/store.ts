@@ -5,7 +5,8 @@
  */
 
 import type { Command, EtcdReader, KvStateMachine, Permission, Steps } from "@raftkv/core/kv";
-import { Semaphore } from "../listener/semaphore.ts";
+import type { Semaphore } from "../listener/semaphore.ts";
+import { runSteps } from "../steps.ts";
 import { type Accepted, type ServiceCall, start } from "../operations/service_call.ts";
 import type { KvService } from "../service/kv_service.ts";
 import { numericIdOf } from "./numeric_id.ts";
@@ -18,6 +19,7 @@ import type { Random } from "@raftkv/core";
 export interface EtcdNode {
   readonly service: KvService;
   readonly machine: KvStateMachine;
+  readonly largeReads: Semaphore;
 }
 
 /** The conditions of a read. */
@@ -30,13 +32,6 @@ export interface ReadOptions {
 /** etcd's time limit of a request. */
 const TIMEOUT_MS_MAX = 7_000;
 
-/** The work after which a read lets other requests in. A page of 500 keys takes less. */
-const SLICE_WORK = 1_024;
-
-/** The work after which a read waits for its turn. Its records take much memory until it ends. */
-const LARGE_WORK = 32_768;
-const LARGE_READS_MAX = 2;
-
 /** The store behind etcd's API. */
 export class EtcdStore {
   readonly service: KvService;
@@ -46,9 +41,10 @@ export class EtcdStore {
   readonly memberId: number;
   /** Draws the ids of leases. */
   readonly random: Random;
-  readonly #largeReads = new Semaphore(LARGE_READS_MAX);
+  readonly #largeReads: Semaphore;
 
-  constructor({ service, machine }: EtcdNode) {
+  constructor({ service, machine, largeReads }: EtcdNode) {
+    this.#largeReads = largeReads;
     this.service = service;
     this.machine = machine;
     this.random = seededRandom(service.host);
@@ -108,45 +104,15 @@ export class EtcdStore {
   }
 
   /** Runs steps: the first ones at once, the others in the scheduler, until the call ends. */
-  run<Result>(call: Call, steps: Steps<Result>): Result | Promise<Result> {
-    const step = slice(steps);
-    return step.done === true ? step.value : this.#runLong(call, steps);
-  }
-
-  async #runLong<Result>({ signal }: Call, steps: Steps<Result>): Promise<Result> {
+  run<Result>(call: Call, steps: Steps<Result>): Promise<Result> {
     const { scheduler } = this.service.host;
-    let [work, isLarge] = [0, false];
-    try {
-      while (true) {
-        if (scheduler.isSpent) await scheduler.pause();
-        signal.throwIfAborted();
-        const step = slice(steps);
-        if (step.done === true) return step.value;
-        work += step.value;
-        if (isLarge || work < LARGE_WORK) continue;
-        await this.#largeReads.acquire();
-        isLarge = true;
-      }
-    } finally {
-      if (isLarge) this.#largeReads.release();
-    }
+    return runSteps(steps, { scheduler, call, largeReads: this.#largeReads });
   }
 }
 
 /** Returns the time for which the node works on a request. */
 export function timeoutOf({ timeoutMs }: Call): number {
   return Math.min(timeoutMs ?? Infinity, TIMEOUT_MS_MAX);
-}
-
-/** Runs steps until they end, or have done the work of a slice. */
-function slice<Result>(steps: Steps<Result>): IteratorResult<number, Result> {
-  let work = 0;
-  while (work < SLICE_WORK) {
-    const step = steps.next();
-    if (step.done === true) return step;
-    work += step.value;
-  }
-  return { value: work };
 }
 
 const STALE = { consistency: "stale" } as const;

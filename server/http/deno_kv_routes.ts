@@ -30,7 +30,7 @@ import { metadataOf } from "../kv_connect/metadata.ts";
 import { rangesOf, snapshotRead, type WantedRange } from "../kv_connect/snapshot_read.ts";
 import type { Watches } from "../kv_connect/watches.ts";
 import { commandOf } from "../kv_connect/write_command.ts";
-import { Pace, type Steps } from "../kv_connect/pace.ts";
+import { runSteps, type Steps, workOfBytes } from "../steps.ts";
 import { bearerIn } from "../auth/tokens.ts";
 import { messageOf } from "./adapter.ts";
 import type { ApiContext, ApiEnv, ApiErrorHandler, ApiHandler } from "./context.ts";
@@ -62,19 +62,25 @@ export function denoKvRoutes({ node, writes, watches }: DenoKvOptions): Hono<Api
   post(`${OPERATIONS.kvConnect.path}/`, open);
   post(OPERATIONS.snapshotRead.path, async (c) => {
     const call = callOf(c);
-    const wanted = await call.pace.run(translateRead(call, c.get("raftkv").body));
+    const wanted = await runSteps(
+      translateRead(call, c.get("raftkv").body),
+      call.node.service.host,
+    );
     return replyBytes(c, await snapshotRead(call, wanted), PROTOBUF);
   });
   post(OPERATIONS.atomicWrite.path, (c) => atomicWrite(c, callOf(c), writes));
   post(OPERATIONS.dryRun.path, async (c) => {
     const call = callOf(c);
-    const { command } = await call.pace.run(translateWrite(call, c.get("raftkv").body));
+    const { command } = await runSteps(
+      translateWrite(call, c.get("raftkv").body),
+      call.node.service.host,
+    );
     await writes.dryRun(call, command);
     return replyBytes(c, "", PROTOBUF);
   });
   post(OPERATIONS.watchKeys.path, async (c) => {
     const call = callOf(c);
-    const watch = await call.pace.run(parse(WATCH, c.get("raftkv").body));
+    const watch = await runSteps(parse(WATCH, c.get("raftkv").body), call.node.service.host);
     return replyBytes(c, await watches.open(call, watch), { isEndless: true });
   });
 
@@ -119,8 +125,7 @@ function callReader(node: DatabaseNode): (c: ApiContext) => DatabaseCall {
     // `fetch` in Deno has the same agent, but names a language.
     const isDenoClient = c.req.header("user-agent")?.startsWith("Deno/") === true &&
       c.req.header("accept-language") === undefined;
-    const pace = new Pace(node.service.host.scheduler);
-    return { node, database, caller, timeoutMs, awaitRoom, pace, isDenoClient };
+    return { node, database, caller, timeoutMs, awaitRoom, isDenoClient };
   };
 }
 
@@ -149,7 +154,10 @@ async function atomicWrite(
   call: DatabaseCall,
   writes: AtomicWrites,
 ): Promise<Response> {
-  const { write, command } = await call.pace.run(translateWrite(call, c.get("raftkv").body));
+  const { write, command } = await runSteps(
+    translateWrite(call, c.get("raftkv").body),
+    call.node.service.host,
+  );
   const key = c.req.header("idempotency-key");
   const once = key === undefined ? key : fieldOf("Idempotency-Key", idempotencyKey.safeParse(key));
   const send = messageOf(c.req.raw)?.sendHead;
@@ -205,7 +213,7 @@ function* translateWrite(
 }
 
 function* parse<Message>(codec: MessageCodec<Message>, body: Uint8Array): Steps<Message> {
-  yield body.length;
+  yield workOfBytes(body.length);
   try {
     return codec.decode(body);
   } catch (error) {

@@ -12,7 +12,7 @@ import type { RequestSchema } from "../operations/operation.ts";
 import type { Route } from "../operations/routes.ts";
 import type { ClusterContext } from "./context.ts";
 import { parseQuery } from "./query.ts";
-import type { Scheduler } from "../scheduler.ts";
+import { runSteps, STEP_WORK, type Steps } from "../steps.ts";
 
 /**
  * Collects the fields of a request, still unvalidated. Only a long body takes a promise.
@@ -40,7 +40,8 @@ export function requestFields(
   const input = new JsonInput(textOfBody(body));
   const complete = () => addBodyFields(fields, input.result, schema);
   if (parseSlice(input, schema)) return complete();
-  return parseRest(input, schema, service.host.scheduler).then(complete);
+  const { scheduler } = service.host;
+  return runSteps(parseRest(input, schema), { scheduler, hasBegun: true }).then(complete);
 }
 
 /**
@@ -134,13 +135,9 @@ function parseSlice(input: JsonInput, { failures }: RequestSchema): boolean {
 }
 
 /** Parses the rest of a long body. */
-async function parseRest(
-  input: JsonInput,
-  schema: RequestSchema,
-  scheduler: Scheduler,
-): Promise<void> {
-  do if (scheduler.isSpent) await scheduler.pause(); while (!parseSlice(input, schema));
-  if (scheduler.isSpent) await scheduler.pause();
+function* parseRest(input: JsonInput, schema: RequestSchema): Steps<void> {
+  while (!parseSlice(input, schema)) yield STEP_WORK;
+  yield STEP_WORK;
 }
 
 /** The media type of bytes. Any other means JSON. */

@@ -11,7 +11,7 @@ import { ApiError } from "@raftkv/core/api";
 import { failsIfMatch, isUnchanged } from "./entity_tags.ts";
 import type { ApiContext, RouteHandler } from "./context.ts";
 import { refuseCondition, requestFields } from "./request_fields.ts";
-import { finishText, finishTextSync } from "../json/chunked_text.ts";
+import { finishSteps, runSteps } from "../steps.ts";
 import { ndjsonOf } from "../operations/ndjson.ts";
 import { execute, type Executed, type ServiceResponse } from "../operations/service_call.ts";
 import {
@@ -50,8 +50,9 @@ function replyExecuted(c: ApiContext, { result, served }: Executed): Response | 
   const { host, budget } = c.get("raftkv").service;
   // Without room to hold a value and its text until later slices, the node writes it now.
   const heldBytes = 3 * valueBytes;
-  if (!budget.maybeTake(heldBytes)) return reply(c, finishTextSync(json), options);
-  return finishText(json, host.scheduler).finally(() => budget.release(heldBytes))
+  if (!budget.maybeTake(heldBytes)) return reply(c, finishSteps(json), options);
+  return runSteps(json, { scheduler: host.scheduler, hasBegun: true })
+    .finally(() => budget.release(heldBytes))
     .then((text) => reply(c, text, options));
 }
 

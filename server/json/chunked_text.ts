@@ -5,10 +5,10 @@
  * @module
  */
 
-import type { Scheduler } from "../scheduler.ts";
+import { STEP_WORK, type Steps } from "../steps.ts";
 
-/** A generator that writes a text, and yields where others may have a turn. */
-export type TextChunks = Generator<void, string>;
+/** The steps that write a text. */
+export type TextChunks = Steps<string>;
 
 /** A text, or the generator that writes the rest of it. */
 export type ChunkedText = string | TextChunks;
@@ -17,23 +17,6 @@ export type ChunkedText = string | TextChunks;
 export function startText(slices: TextChunks): ChunkedText {
   const first = slices.next();
   return first.done === true ? first.value : slices;
-}
-
-/** Writes the rest in slices of the scheduler. */
-export async function finishText(slices: TextChunks, scheduler: Scheduler): Promise<string> {
-  for (;;) {
-    if (scheduler.isSpent) await scheduler.pause();
-    const next = slices.next();
-    if (next.done === true) return next.value;
-  }
-}
-
-/** Writes the rest in this turn. */
-export function finishTextSync(slices: TextChunks): string {
-  for (;;) {
-    const next = slices.next();
-    if (next.done === true) return next.value;
-  }
 }
 
 type Ends = readonly [before: string, after: string];
@@ -61,7 +44,7 @@ export function* joined<Item>(
     units += one.length;
     if (units < SLICE_UNITS) continue;
     units = 0;
-    yield;
+    yield STEP_WORK;
   }
   return text;
 }

@@ -7,6 +7,7 @@
 
 import { escapeBytes } from "@raftkv/core/codec";
 import { type Key, keyToBytes, type KvRecord } from "@raftkv/core/kv";
+import { STEP_WORK } from "../steps.ts";
 import { type ChunkedText, enclosed, joined, type TextChunks } from "./chunked_text.ts";
 
 /** A `GetAnswer`. */
@@ -72,13 +73,13 @@ function valueFields({ value, encoding }: KvRecord): ChunkedText {
 function* longTextField(value: Uint8Array): TextChunks {
   let json = '"value":"';
   for (let start = 0, end; start < value.length; start = end) {
-    yield;
+    yield STEP_WORK;
     end = start + ESCAPED_BYTES;
     // A piece ends between two characters.
     while (((value[end] ?? 0) & 0xc0) === 0x80) end--;
     json += JSON.stringify(textOf(value.subarray(start, end))).slice(1, -1);
   }
-  yield;
+  yield STEP_WORK;
   return `${json}"`;
 }
 

@@ -10,7 +10,6 @@ import { execute } from "../operations/service_call.ts";
 import type { KvService } from "../service/kv_service.ts";
 import type { Database } from "./database.ts";
 import type { HttpRequest } from "../listener/message.ts";
-import type { Pace } from "./pace.ts";
 import type { Semaphore } from "../listener/semaphore.ts";
 
 /** The node that serves the databases. */
@@ -33,7 +32,6 @@ export interface DatabaseCall {
   readonly caller: Caller;
   readonly timeoutMs: number;
   readonly awaitRoom: HttpRequest["awaitRoom"];
-  readonly pace: Pace;
   /** Whether the client is `Deno.openKv`, which lacks Node's deserializer. */
   readonly isDenoClient: boolean;
 }

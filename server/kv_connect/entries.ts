@@ -8,7 +8,13 @@
 import { Buffer } from "node:buffer";
 import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
-import { asFormat15, isSerialized, readableOfV8, withoutNodeForms } from "@raftkv/core/deno-kv";
+import {
+  asFormat15,
+  isSerialized,
+  readableOfV8,
+  STEP_BYTES,
+  withoutNodeForms,
+} from "@raftkv/core/deno-kv";
 import {
   type EncodedValue,
   encodeNumeric,
@@ -20,7 +26,7 @@ import {
 import { ENCODING, type KvEntry, type KvValue } from "@raftkv/core/kv-connect";
 import { utf8Of } from "../json/stored_value.ts";
 import type { DatabaseCall } from "./call.ts";
-import { STEP_BYTES, type Steps } from "./pace.ts";
+import { type Steps, workOfBytes } from "../steps.ts";
 import { v8OfJson, v8OfLargeJson } from "./v8_of_json.ts";
 
 /**
@@ -33,7 +39,7 @@ export function* storedOf(
   { data = NO_BYTES, encoding = 0 }: KvValue,
   { isOpaque }: { readonly isOpaque: boolean },
 ): Steps<EncodedValue> {
-  yield data.length;
+  yield workOfBytes(data.length);
   if (encoding === ENCODING.u64 && data.length === 8) {
     return encodeNumeric({ type: "KvU64", value: Buffer.from(data).readBigUInt64LE() });
   }
@@ -52,7 +58,7 @@ export function* entryOf(
   record: KvRecord,
   { isDenoClient }: Pick<DatabaseCall, "isDenoClient">,
 ): Steps<KvEntry> {
-  yield record.value.length;
+  yield workOfBytes(record.value.length);
   const { data, encoding } = record.encoding === "json" && record.value.length > 2 * STEP_BYTES
     ? { data: yield* v8OfLargeJson(decoder.decode(record.value)), encoding: ENCODING.v8 }
     : wireValueOf(record);

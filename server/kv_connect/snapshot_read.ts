@@ -17,7 +17,7 @@ import {
 } from "@raftkv/core/kv-connect";
 import { type DatabaseCall, read } from "./call.ts";
 import { entryOf, versionstampOf } from "./entries.ts";
-import type { Steps } from "./pace.ts";
+import { runSteps, type Steps, workOfBytes } from "../steps.ts";
 
 /** A range of the store, which is also the permission to read it. */
 export interface WantedRange {
@@ -46,7 +46,7 @@ export function* rangesOf(
         "Each range needs a limit of at least 1, and the limits must total at most 1,000.",
       );
     }
-    yield start.length + end.length;
+    yield workOfBytes(start.length + end.length);
     wanted.push({ kind: "range", mode: "read", range: database.rangeOf(start, end), asked });
   }
   return wanted;
@@ -61,7 +61,16 @@ export function snapshotRead(
   call: DatabaseCall,
   wanted: readonly WantedRange[],
 ): Promise<Uint8Array> {
-  const respond = (reader: KvReader) => new RangeReader(call, reader).readAll(wanted);
+  const { node: { service: { host: { scheduler } }, largeReads: places }, awaitRoom } = call;
+  const largeReads = {
+    // In this order, a client that does not read holds no place of the node.
+    acquire: () => Promise.resolve(awaitRoom?.()).then(() => places.acquire()),
+    release: () => places.release(),
+  };
+  const respond = (store: KvReader) => {
+    const reader = new RangeReader(call, store);
+    return runSteps(reader.steps(wanted), { scheduler, largeReads, onPause: reader.onPause });
+  };
   return read(call, { needs: wanted, respond });
 }
 
@@ -69,6 +78,7 @@ export function snapshotRead(
 class RangeReader {
   readonly #call: DatabaseCall;
   #reader: KvReader;
+  #view: KvReader | undefined;
   #sizeBytes = 0;
 
   constructor(call: DatabaseCall, reader: KvReader) {
@@ -76,32 +86,12 @@ class RangeReader {
     this.#reader = reader;
   }
 
-  async readAll(wanted: readonly WantedRange[]): Promise<Uint8Array> {
-    const { node: { service, largeReads }, pace, awaitRoom } = this.#call;
-    const steps = this.#steps(wanted);
-    let view: KvReader | undefined;
-    let hasPlace = false;
-    try {
-      for (let step = steps.next();; step = steps.next()) {
-        if (step.done === true) return step.value;
-        const needsPlace = !hasPlace && this.#sizeBytes > LARGE_BYTES;
-        if (!pace.mustPause(step.value) && !needsPlace) continue;
-        // The view also keeps the bytes of the records that were read before it.
-        this.#reader = view ??= this.#reader.view();
-        if (needsPlace) {
-          // In this order, a client that does not read holds no place of the node.
-          await awaitRoom?.();
-          await largeReads.acquire();
-          hasPlace = true;
-        }
-        await service.host.scheduler.pause();
-      }
-    } finally {
-      if (hasPlace) largeReads.release();
-    }
-  }
+  /** Goes on with a view of the store. The view also keeps the bytes of the records that were read. */
+  readonly onPause = (): void => {
+    this.#reader = this.#view ??= this.#reader.view();
+  };
 
-  *#steps(wanted: readonly WantedRange[]): Steps<Uint8Array> {
+  *steps(wanted: readonly WantedRange[]): Steps<Uint8Array> {
     const ranges: ReadRangeOutput[] = [];
     for (const each of wanted) ranges.push(yield* this.#read(each));
     const output = { ranges, readIsStronglyConsistent: true, status: STATUS.success };
@@ -130,7 +120,7 @@ class RangeReader {
       const expiries = records.map(({ lease }) => lease && node.machine.expireAtMs(lease));
       for (let at = 0; at < records.length && values.length < limit; at++) {
         const record = records[at]!;
-        yield RECORD_BYTES + record.key.length;
+        yield workOfBytes(RECORD_BYTES + record.key.length);
         const key = database.tupleOf(record.key);
         if (key === null) continue;
         this.#count(record.value.length);
@@ -158,8 +148,6 @@ class RangeReader {
 /** The work for a record besides its key and value. */
 const RECORD_BYTES = 64;
 const PAGE_BYTES = 262_144;
-/** The size from which a response needs a place. */
+/** The size from which a response is encoded in steps. */
 const LARGE_BYTES = 131_072;
 const RESPONSE_BYTES_MAX = 134_217_728;
-/** The number of large responses that a node builds at a time. */
-export const LARGE_READS_MAX = 4;

@@ -6,9 +6,9 @@
  */
 
 import { ByteSlab } from "@raftkv/core/codec";
-import { END, V8Writer, writeJsonValue } from "@raftkv/core/deno-kv";
+import { END, STEP_BYTES, V8Writer, writeJsonValue } from "@raftkv/core/deno-kv";
 import { JsonReader, type JsonSink } from "../json/json_reader.ts";
-import { STEP_BYTES, type Steps } from "./pace.ts";
+import { STEP_WORK, type Steps } from "../steps.ts";
 
 /** An array, or an object as a map. */
 type Container = unknown[] | Map<string, unknown>;
@@ -38,7 +38,7 @@ export function* v8OfLargeJson(json: string): Steps<Uint8Array> {
       else writeJsonValue(value, writer);
       if (writer.sizeBytes - steppedBytes < STEP_BYTES) continue;
       steppedBytes = writer.sizeBytes;
-      yield STEP_BYTES;
+      yield STEP_WORK;
     }
     writer.write(END);
   }
@@ -54,7 +54,7 @@ function isContainer(value: unknown): value is Container {
 function* parseTree(json: string): Steps<unknown> {
   const builder = new TreeBuilder(json);
   const reader = new JsonReader(json, builder);
-  do yield STEP_BYTES; while (!reader.read(STEP_BYTES));
+  do yield STEP_WORK; while (!reader.read(STEP_BYTES));
   return builder.top[0];
 }
 

@@ -10,7 +10,7 @@ import type { Key, KvRecord, Permission } from "@raftkv/core/kv";
 import { STATUS, type Watch, WATCH_OUTPUT } from "@raftkv/core/kv-connect";
 import { type DatabaseCall, type DatabaseNode, read } from "./call.ts";
 import { entryOf } from "./entries.ts";
-import { Pace, type Steps } from "./pace.ts";
+import { runSteps, type Steps } from "../steps.ts";
 import type { Timer } from "../host/host.ts";
 
 interface Watcher {
@@ -114,12 +114,12 @@ export class Watches {
     const { call, keys, isBehind } = watcher;
     if (!isBehind) return [PING];
     watcher.isBehind = false;
-    const pace = new Pace(this.#node.service.host.scheduler);
+    const { scheduler } = this.#node.service.host;
     // All records are read before the first pause, and so at one revision.
     const states = keys.map(({ key, tuple }) =>
       this.#states.getOrInsertComputed(key, () => new Map()).getOrInsertComputed(
         call.isDenoClient,
-        () => pace.run(stateOf(tuple, this.#node.machine.get(key), call)),
+        () => runSteps(stateOf(tuple, this.#node.machine.get(key), call), { scheduler }),
       )
     );
     // Messages in a row are read as one with the fields of all.

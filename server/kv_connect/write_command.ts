@@ -24,7 +24,7 @@ import {
 } from "@raftkv/core/kv-connect";
 import type { Database } from "./database.ts";
 import { revisionOf, storedOf, versionstampOf } from "./entries.ts";
-import type { Steps } from "./pace.ts";
+import { type Steps, workOfBytes } from "../steps.ts";
 
 /**
  * Returns the command of a write. Every node returns the same, so that a client may repeat it at any.
@@ -40,7 +40,7 @@ export function* commandOf(
   }
   const checked: RevisionCheck[] = [];
   for (const check of checks) {
-    yield check.key?.length ?? 0;
+    yield workOfBytes(check.key?.length ?? 0);
     checked.push(checkOf(database, check));
   }
   const roomBytes = CONTENT_BYTES_MAX - atomicWriteBytes({ checks: checked, mutations: [] });
@@ -51,7 +51,7 @@ export function* commandOf(
     let leftBytes = roomBytes;
     for (let at = 0; at < mutations.length && leftBytes >= 0; at++) {
       const mutation = mutations[at]!;
-      yield mutation.key?.length ?? 0;
+      yield workOfBytes(mutation.key?.length ?? 0);
       const change = yield* mutationOf(keys[at] ??= keyOf(database, mutation), mutation, {
         isOpaque,
       });

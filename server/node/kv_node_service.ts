@@ -52,7 +52,7 @@ import type { GrpcHandler, GrpcStream } from "../listener/grpc.ts";
 import { MemoryObserver } from "../monitor/memory_level.ts";
 import type { MemoryJson } from "@raftkv/core/api";
 import { type QueuedWrite, WINDOW_COST, WriteQueue } from "../service/write_queue.ts";
-import { LARGE_READS_MAX } from "../kv_connect/snapshot_read.ts";
+import { LARGE_READS_MAX } from "../steps.ts";
 import { Semaphore } from "../listener/semaphore.ts";
 
 /** Dependencies of the service of a store. */

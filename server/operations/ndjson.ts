@@ -9,7 +9,7 @@
 import type { Key, KvReader, RangePage, RangeRequest } from "@raftkv/core/kv";
 import { startText } from "../json/chunked_text.ts";
 import { itemJson } from "../json/kv_json.ts";
-import type { Scheduler } from "../scheduler.ts";
+import { STEP_WORK, type Steps } from "../steps.ts";
 
 /** A range at a revision, to be read in slices. */
 export interface RangeView {
@@ -46,8 +46,8 @@ export function* ndjsonOf({ view, range }: RangeView): Generator<Uint8Array> {
   yield encoder.encode(`{"count":${count},"more":${after !== null},"revision":${revision}}\n`);
 }
 
-/** Counts the keys of a range at a past revision, in slices. */
-export async function countAt({ view, range }: RangeView, scheduler: Scheduler): Promise<number> {
+/** Counts the keys of a range at a past revision, in steps. */
+export function* countAt({ view, range }: RangeView): Steps<number> {
   let count = 0;
   for (let after: Key | null | undefined = range.after; after !== null;) {
     const page = view.range({
@@ -59,7 +59,7 @@ export async function countAt({ view, range }: RangeView, scheduler: Scheduler):
     });
     count += page.records.length;
     after = page.next;
-    if (scheduler.isSpent) await scheduler.pause();
+    yield STEP_WORK;
   }
   return count;
 }

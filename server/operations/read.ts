@@ -30,6 +30,7 @@ import {
 import { RANGE, rangeOf } from "./keys.ts";
 import { operation, type Parsed } from "./operation.ts";
 import type { Scheduler } from "../scheduler.ts";
+import { runSteps } from "../steps.ts";
 
 /** The consistency and timeout of a read. */
 export type ReadFields = Partial<Parsed<typeof READ>>;
@@ -222,7 +223,7 @@ async function countOf(
   const { revision } = range;
   const count = revision === reader.revision
     ? reader.count(range)
-    : await countAt({ view: reader.view(), range }, scheduler);
+    : await runSteps(countAt({ view: reader.view(), range }), { scheduler });
   return { json: `{"count":${count},"revision":${revision}}`, revision };
 }
 

@@ -11,6 +11,7 @@ import { prevKvField } from "../json/txn_json.ts";
 import type { RevisionFeed } from "../service/kv_service.ts";
 import type { ApiError } from "@raftkv/core/api";
 import { failureBody } from "./error_response.ts";
+import { STEP_WORK, type Steps } from "../steps.ts";
 
 /** The options of a watch. */
 export interface Watch {
@@ -33,7 +34,7 @@ export interface Watch {
 export function* eventsMessage(
   events: readonly KvEvent[],
   of: { readonly revision: number; readonly watch: Watch },
-): Generator<void, string | null> {
+): Steps<string | null> {
   let json = "";
   let looked = 0;
   let sliceUnits = 0;
@@ -44,9 +45,9 @@ export function* eventsMessage(
       sliceUnits += part.length;
       if (sliceUnits < SLICE_UNITS) continue;
       sliceUnits = 0;
-      yield;
+      yield STEP_WORK;
     }
-    if (++looked % SLICE_EVENTS === 0) yield;
+    if (++looked % SLICE_EVENTS === 0) yield STEP_WORK;
   }
   return json === "" ? null : `{"type":"events","revision":${of.revision},"events":[${json}]}`;
 }

@@ -12,7 +12,7 @@ import { failureBody, failureOf, ReplayedFailure } from "../operations/error_res
 import { fieldsOf, type JsonFields } from "../json/json_input.ts";
 import type { KvService } from "../service/kv_service.ts";
 import { type ResponseInfo, servedField } from "../service/response_info.ts";
-import { finishText, finishTextSync } from "../json/chunked_text.ts";
+import { finishSteps, runSteps } from "../steps.ts";
 import {
   authenticationOf,
   type ReadCall,
@@ -235,15 +235,17 @@ export class Connection {
     if (typeof json === "string") this.#respond(request, json, { response, served });
     // A thousand that end in one turn could take gigabytes while they wait to be written.
     else if (this.#writing >= WRITING_MAX) {
-      this.#respond(request, finishTextSync(json), { response, served });
+      this.#respond(request, finishSteps(json), { response, served });
     } else {
       this.#writing++;
       this.#writingBytes += valueBytes;
       // An unhandled rejection would end the node.
-      finishText(json, this.#options.service.host.scheduler).finally(() => {
-        this.#writing--;
-        this.#writingBytes -= valueBytes;
-      }).then(
+      runSteps(json, { scheduler: this.#options.service.host.scheduler, hasBegun: true }).finally(
+        () => {
+          this.#writing--;
+          this.#writingBytes -= valueBytes;
+        },
+      ).then(
         (text) => this.#respond(request, text, { response, served }),
         (thrown) => this.onFailure(request, thrown),
       ).catch((thrown) => this.#options.onInternalError(thrown));

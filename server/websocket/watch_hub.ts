@@ -37,6 +37,7 @@ import { type Watcher, WatcherGroup } from "./watcher_group.ts";
 import { BUDGET_MS, type Scheduler } from "../scheduler.ts";
 import type { Clock, Host, Timer } from "../host/host.ts";
 import { seededRandom } from "../host/random.ts";
+import { runSteps, STEP_WORK, type Steps } from "../steps.ts";
 
 /** The hub's share of the event loop. */
 export interface WatchHubOptions {
@@ -59,7 +60,7 @@ export class WatchHub {
   /** The next revision for the synced watchers. */
   #next: number;
   /** The work left to send that revision to the synced watchers; null between two revisions. */
-  #notifying: Iterator<void> | null = null;
+  #notifying: Steps<void> | null = null;
   /** The revisions that the synced watchers have received: unsynced watchers read no further. */
   readonly #sent: WatchSource;
   /** The number of unsynced watchers in a row that could not continue. */
@@ -175,7 +176,7 @@ export class WatchHub {
   }
 
   /** Sends one revision to the synced watchers, some steps at a time. */
-  *#notify(revision: number): Generator<void> {
+  *#notify(revision: number): Steps<void> {
     const notice = yield* this.#read(revision);
     if (notice?.kind === "compacted") return this.#unsyncAll();
     if (notice?.kind !== "events") return;
@@ -186,7 +187,7 @@ export class WatchHub {
     };
     for (const [{ watch, members }, events] of this.#synced.watchersOf(notice.events)) {
       const message = yield* eventsMessage(events, { revision, watch });
-      if (isTimeToLook(events.length)) yield;
+      if (isTimeToLook(events.length)) yield STEP_WORK;
       if (message === null) continue;
       const nowMs = this.#clock.nowMs();
       const stepsEach = 1 + Math.floor(message.length / 1_024);
@@ -200,19 +201,19 @@ export class WatchHub {
           watcher.sentAtMs = nowMs;
           watcher.sink.onMessage(message);
         }
-        if (isTimeToLook(stepsEach)) yield;
+        if (isTimeToLook(stepsEach)) yield STEP_WORK;
       }
     }
   }
 
   /** Reads the events of a revision, some steps at a time; null if there are none. */
-  *#read(revision: number): Generator<void, WatchNotice | null> {
+  *#read(revision: number): Steps<WatchNotice | null> {
     const cursor = new WatchCursor(EVERYTHING, revision);
     const source = upTo(this.#events, () => revision);
     for (;;) {
       const notice = cursor.take(source, this.#stepsPerLook);
       if (notice !== null || cursor.next > revision) return notice;
-      yield;
+      yield STEP_WORK;
     }
   }
 
@@ -273,19 +274,19 @@ export class WatchHub {
       this.#wake.timer.cancel();
     }
     const timer = this.#clock.setTimer(dueMs - nowMs, () => {
-      void this.#scheduler.run(this.#sendBookmarks());
+      void runSteps(this.#sendBookmarks(), { scheduler: this.#scheduler });
     });
     this.#wake = { timer, atMs: dueMs };
   }
 
   /** Sends a bookmark to every watcher that has received nothing for its `bookmarkMs`. */
-  *#sendBookmarks(): Generator<void> {
+  *#sendBookmarks(): Steps<void> {
     this.#wake = null;
     const nowMs = this.#clock.nowMs();
     let earliestMs = Infinity;
     let looked = 0;
     for (const watcher of [...this.#synced.watchers(), ...this.#unsynced]) {
-      if (++looked % LOOK_STEPS === 0) yield;
+      if (++looked % LOOK_STEPS === 0) yield STEP_WORK;
       const isSynced = this.#synced.has(watcher);
       if (!isSynced && !this.#unsynced.has(watcher)) continue;
       const { watch: { bookmarkMs, revision }, sink } = watcher;

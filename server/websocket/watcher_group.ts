@@ -5,6 +5,7 @@
  * @module
  */
 
+import type { Steps } from "../steps.ts";
 import { type KvEvent, WatchCursor } from "@raftkv/core/kv";
 import { keyOf, type Watch } from "../operations/watch_message.ts";
 import { countBefore, RangeIndex } from "../service/range_index.ts";
@@ -27,8 +28,7 @@ export class Watcher {
   /** The position of an unsynced watcher. All synced watchers have the position of the hub. */
   cursor: WatchCursor;
   /** The message that is being written, of the revision before the cursor. */
-  writing: { readonly revision: number; readonly slices: Iterator<void, string | null> } | null =
-    null;
+  writing: { readonly revision: number; readonly slices: Steps<string | null> } | null = null;
   /** When the last message was sent, in milliseconds. */
   sentAtMs = 0;
 

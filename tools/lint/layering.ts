@@ -36,6 +36,7 @@ const MAY_IMPORT: Readonly<Record<Member, readonly string[]>> = {
 const SERVER_ORDER: readonly string[] = [
   ...[
     "scheduler.ts",
+    "steps.ts",
     "host",
     "config",
     "proxy_bypass.ts",

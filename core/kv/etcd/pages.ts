@@ -9,8 +9,7 @@ import { isOneKey, type KvReader, type RangeRequest } from "../mvcc/range.ts";
 import type { Key } from "../records/key.ts";
 import type { KvRecord } from "../records/record.ts";
 
-/** A computation in steps. It yields the work of each. */
-export type Steps<Result> = Generator<number, Result, undefined>;
+export type { Steps } from "../../steps.ts";
 
 /** A state that does not change while it is read. */
 export interface EtcdReader extends Pick<KvReader, "revision" | "range" | "count"> {

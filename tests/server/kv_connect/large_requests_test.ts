@@ -8,7 +8,7 @@ import {
   assertThrows,
 } from "@std/assert";
 import { ApiError } from "@raftkv/core/api";
-import { readableOfV8 } from "@raftkv/core/deno-kv";
+import { readableOfV8, STEP_BYTES, type Steps } from "@raftkv/core/deno-kv";
 import { ANONYMOUS, type AtomicWriteCommand, type Key, KvStateMachine } from "@raftkv/core/kv";
 import { ATOMIC_WRITE, MUTATION_TYPE } from "@raftkv/core/kv-connect";
 import fc from "fast-check";
@@ -16,7 +16,6 @@ import { deserialize, serialize } from "node:v8";
 import { AtomicWrites } from "../../../server/kv_connect/atomic_writes.ts";
 import type { DatabaseCall, DatabaseNode } from "../../../server/kv_connect/call.ts";
 import { Database } from "../../../server/kv_connect/database.ts";
-import { STEP_BYTES, type Steps } from "../../../server/kv_connect/pace.ts";
 import { v8OfLargeJson } from "../../../server/kv_connect/v8_of_json.ts";
 import { commandOf } from "../../../server/kv_connect/write_command.ts";
 import { Site } from "../../../tools/harness/site.ts";

@@ -1,0 +1,55 @@
+// The driver of long work: what it runs at once, where it pauses, and which reads wait for a place.
+
+import { assertEquals, assertRejects } from "@std/assert";
+import type { Scheduler } from "../../server/scheduler.ts";
+import { LARGE_WORK, runSteps, STEP_WORK, type Steps } from "../../server/steps.ts";
+
+/** Returns a scheduler whose budget is always spent, and steps. Both write to one trace. */
+function traced(works: readonly number[]) {
+  const trace: string[] = [];
+  const pause = () => Promise.resolve(void trace.push("pause"));
+  const scheduler = { isSpent: true, pause } as unknown as Scheduler;
+  function* run(): Steps<string> {
+    for (const work of works) {
+      trace.push("step");
+      yield work;
+    }
+    return "result";
+  }
+  return { trace, scheduler, steps: run() };
+}
+
+Deno.test("short work runs at once, and does not ask for the signal of its call", async () => {
+  const { trace, scheduler, steps } = traced([1, STEP_WORK - 2]);
+  const call = {
+    get signal(): AbortSignal {
+      throw new Error("The driver asked for the signal");
+    },
+  };
+  assertEquals(await runSteps(steps, { scheduler, call }), "result");
+  assertEquals(trace, ["step", "step"]);
+});
+
+Deno.test("long work pauses after each step's work, and tells its owner first", async () => {
+  const { trace, scheduler, steps } = traced([STEP_WORK - 1, 1, 1]);
+  await runSteps(steps, { scheduler, onPause: () => trace.push("view") });
+  assertEquals(trace, ["step", "step", "view", "pause", "step"]);
+});
+
+Deno.test("work that has begun pauses before its next step", async () => {
+  const { trace, scheduler, steps } = traced([1]);
+  await runSteps(steps, { scheduler, hasBegun: true });
+  assertEquals(trace, ["pause", "step"]);
+});
+
+Deno.test("a large read holds one place until it ends, also if its call ends first", async () => {
+  const { trace, scheduler, steps } = traced([LARGE_WORK - STEP_WORK, STEP_WORK, LARGE_WORK, 1]);
+  const call = new AbortController();
+  const largeReads = {
+    acquire: () => Promise.resolve(void trace.push("acquire")),
+    release: () => trace.push("release"),
+  };
+  const onPause = () => trace.length > 5 && call.abort(new Error("canceled"));
+  await assertRejects(() => runSteps(steps, { scheduler, call, largeReads, onPause }), "canceled");
+  assertEquals(trace, ["step", "pause", "step", "acquire", "pause", "step", "pause", "release"]);
+});
