@@ -48,3 +48,4 @@ export {
 export { readState, UnsavableValueError, writeState } from "./machine/tagged_json.ts";
 export { AuthTable } from "./kv/auth/auth_table.ts";
 export { finishSteps, STEP_WORK, type Steps, workOfBytes } from "./steps.ts";
+export { type PagedRangeResult, pagingReader } from "./kv/etcd/paged_range.ts";

@@ -6,6 +6,7 @@
  */
 
 import { ApiError } from "@raftkv/core/api";
+import { type PagedRangeResult, pagingReader } from "@raftkv/core/internal";
 import {
   type DeleteResult,
   type EtcdOperation,
@@ -15,7 +16,6 @@ import {
   isReadOnly,
   permissionsOf,
   type PutResult,
-  type RangeResult,
   readEtcdBranches,
   readEtcdRange,
   type Steps,
@@ -24,6 +24,7 @@ import {
 } from "@raftkv/core/kv";
 import { finishSteps } from "../steps.ts";
 import type { RequestOp } from "./protocol/messages.ts";
+import { PIECE_BYTES } from "./protocol/message_type.ts";
 import type { Call, EtcdService } from "./protocol/service.ts";
 import { countOf, deletionOf, putOf, rangeOf, txnOf } from "./requests.ts";
 import { deleteResponse, putResponse, rangeResponse, txnResponse } from "./responses.ts";
@@ -69,7 +70,7 @@ export function kvMethods(
       const serializable = [...request.success, ...request.failure].every(isSerializable);
       return await store.read(call, { needs, serializable }, async () => {
         const view = store.view();
-        const result = await store.run(call, readEtcdBranches(view, txn));
+        const result = await store.run(call, readEtcdBranches(view, txn, rangeReaderOf(store)));
         if (typeof result === "string") throw new ApiError(result);
         return txnResponse(result, store.header(view.revision));
       });
@@ -109,9 +110,9 @@ export function writeOne(
 }
 
 /** The records of a range, and the revision of the store when they were read. */
-export type RangeAtRevision = RangeResult & { readonly revision: number };
+export type RangeAtRevision = PagedRangeResult & { readonly revision: number };
 
-/** Reads a range. */
+/** Reads a range. One with a limit of a few keys has `records`, and a longer one may have `pages`. */
 export function readRange(
   store: EtcdStore,
   range: EtcdRange,
@@ -128,11 +129,23 @@ export function readRange(
 
 function* stepsOf(store: EtcdStore, range: EtcdRange): Steps<RangeAtRevision> {
   const { machine, machine: { revision } } = store;
-  if (!isOneKey(range)) return { ...yield* readEtcdRange(store.view(), range), revision };
-  // A view would make the next write copy its path in the tree. One key needs no pause, so a copy will do.
-  const { records: views, count, more, keysOnly } = finishSteps(readEtcdRange(machine, range));
-  const records = views.map((record) => ({ ...record, value: record.value.slice() }));
-  return { kind: "range", records, count, more, keysOnly, revision };
+  if (isOneKey(range)) {
+    // A view would make the next write copy its path in the tree. For a small value, a copy costs less.
+    const { records: views, count, more, keysOnly } = finishSteps(readEtcdRange(machine, range));
+    if (views.every(({ value }) => value.length <= PIECE_BYTES)) {
+      const records = views.map((record) => ({ ...record, value: record.value.slice() }));
+      return { kind: "range", records, count, more, keysOnly, revision };
+    }
+  }
+  return { ...yield* rangeReaderOf(store)(store.view(), range), revision };
 }
 
+/** Returns the reader of one request's ranges. A response that will wait for room keeps few records. */
+function rangeReaderOf({ service }: EtcdStore): ReturnType<typeof pagingReader> {
+  return pagingReader(service.budget.responses.isCrowded ? CROWDED_RECORDS_MAX : RECORDS_MAX);
+}
+
+/** The records that a response keeps in memory. A page of Kubernetes has 500. */
+const RECORDS_MAX = 1_024;
+const CROWDED_RECORDS_MAX = 16;
 const NONE = [] as const;

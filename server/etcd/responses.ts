@@ -5,6 +5,7 @@
  */
 
 import { invariant } from "@raftkv/core";
+import type { PagedRangeResult } from "@raftkv/core/internal";
 import {
   type DeleteResult,
   etcdLeaseIdOf,
@@ -12,7 +13,6 @@ import {
   type NestedResult,
   type OperationResult,
   type PutResult,
-  type RangeResult,
 } from "@raftkv/core/kv";
 import type {
   DeleteRangeResponse,
@@ -23,6 +23,7 @@ import type {
   ResponseOp,
   TxnResponse,
 } from "./protocol/messages.ts";
+import { PagedList } from "./protocol/paged_list.ts";
 
 /** Returns a record with etcd's id of its lease. Nearly all have that already. */
 export function keyValueOf(record: KvRecord): KeyValue {
@@ -32,10 +33,12 @@ export function keyValueOf(record: KvRecord): KeyValue {
 
 /** Returns the response to a range. */
 export function rangeResponse(
-  { records, more, count }: RangeResult,
+  { records, pages, more, count }: PagedRangeResult,
   header: ResponseHeader,
 ): RangeResponse {
-  return { header, kvs: records.map(keyValueOf), more, count };
+  if (pages === undefined) return { header, kvs: records.map(keyValueOf), more, count };
+  const read = () => Iterator.from(pages.read()).map((page) => page.map(keyValueOf));
+  return { header, kvs: new PagedList(read, pages.heldCount), more, count };
 }
 
 /** Returns the response to a put. */

@@ -14,16 +14,23 @@ import {
   unimplemented,
 } from "../etcd/protocol/dispatcher.ts";
 import { jsonPieces, parseJson, splitJson } from "../etcd/protocol/json.ts";
-import { type Message, PIECE_BYTES, sizeOf, typeOf } from "../etcd/protocol/message_type.ts";
+import {
+  heldBytesOf,
+  type Message,
+  PIECE_BYTES,
+  sizeOf,
+  typeOf,
+} from "../etcd/protocol/message_type.ts";
 import { ETCD_VERSION, type Method, type MethodName, METHODS } from "../etcd/protocol/methods.ts";
 import { ETCD_ERRORS, type GrpcError, grpcErrorOf, httpStatusOf } from "../etcd/protocol/status.ts";
 import { textOfBody } from "../json/request_body.ts";
 import { messageOf } from "./adapter.ts";
 import type { ApiContext, ApiEnv, ApiErrorHandler, ApiHandler } from "./context.ts";
 import { allow, measured, withBody } from "./middleware.ts";
-import { pacedStream } from "./paced_stream.ts";
+import { largeBody, type Recipient } from "./etcd_responses.ts";
 import { reply, replyBytes } from "./response.ts";
 import type { Scheduler } from "../scheduler.ts";
+import type { Room } from "../service/response_room.ts";
 
 /** Creates the sub-app of the gateway. Older clients use the paths of its previews. */
 export function etcdRoutes(dispatcher: Dispatcher): Hono<ApiEnv> {
@@ -65,6 +72,8 @@ export function startingEtcdRoutes(): Hono {
 
 const GATEWAY_PREFIXES = ["/v3", "/v3beta", "/v3alpha"];
 const VERSIONS = JSON.stringify({ etcdserver: ETCD_VERSION, etcdcluster: "3.5.0" });
+/** A line is in memory as pieces, and then as a whole. */
+const LINE_COPIES = 2;
 const JSON_TYPE = { type: "application/json" };
 
 function metadataOf({ req }: ApiContext): Metadata {
@@ -95,7 +104,7 @@ async function serve(c: ApiContext, dispatcher: Dispatcher, name: MethodName): P
     const first = await unlessEnded(call, responses.next());
     isStreaming = true;
     const errorOf = (thrown: unknown) => dispatcher.errorOf(thrown, caller);
-    const lines = linesOf(method, { first, responses, call, errorOf, scheduler });
+    const lines = linesOf(method, { first, responses, call, errorOf, recipient: recipientOf(c) });
     return replyBytes(c, lines, { ...JSON_TYPE, isEndless: true });
   } finally {
     if (!isStreaming) call.end(ETCD_ERRORS.canceled);
@@ -149,13 +158,16 @@ function unlessEnded<Value>({ signal }: OpenCall, promise: Promise<Value>): Prom
   });
 }
 
-function replyMessage(c: ApiContext, { response: name }: Method, response: Message): Response {
-  const type = typeOf(name);
-  const pieces = jsonPieces(type, response);
-  if (sizeOf(type, response) <= PIECE_BYTES) return reply(c, [...pieces].join(""));
-  const { scheduler } = c.get("raftkv").service.host;
-  const bytes = pieces.map((piece) => Buffer.from(piece));
-  return replyBytes(c, pacedStream(bytes, { scheduler, check: () => null }), JSON_TYPE);
+async function replyMessage(c: ApiContext, method: Method, response: Message): Promise<Response> {
+  const type = typeOf(method.response);
+  if (sizeOf(type, response) <= PIECE_BYTES) {
+    return reply(c, [...jsonPieces(type, response)].join(""));
+  }
+  return replyBytes(c, await largeBody(type, response, recipientOf(c)), JSON_TYPE);
+}
+
+function recipientOf(c: ApiContext): Recipient {
+  return { service: c.get("raftkv").service, connection: messageOf(c.req.raw)?.connection };
 }
 
 /** A stream whose first response has come. */
@@ -164,22 +176,31 @@ interface BegunStream {
   readonly responses: AsyncIterator<Message>;
   readonly call: OpenCall;
   readonly errorOf: (thrown: unknown) => GrpcError;
-  readonly scheduler: Scheduler;
+  readonly recipient: Recipient;
 }
 
 /** Sends each message as one line in one chunk: some clients parse each chunk by itself. */
 function linesOf(
   { response: name }: Method,
-  { first, responses, call, errorOf, scheduler }: BegunStream,
+  { first, responses, call, errorOf, recipient: { service, connection } }: BegunStream,
 ): ReadableStream<Uint8Array> {
+  const { host: { scheduler }, budget } = service;
+  const type = typeOf(name);
+  /** The room of a large line. One that is evicted counts only among the bytes of its connection. */
+  let room: Room | undefined;
   let ready: IteratorResult<Message> | null = first;
   let isCanceled = false;
   const nextLine = async (): Promise<Uint8Array | null> => {
+    room?.release();
     const { done, value } = ready ?? await unlessEnded(call, responses.next());
     ready = null;
     if (done) return null;
+    if (sizeOf(type, value) > PIECE_BYTES) {
+      const sizeBytes = LINE_COPIES * heldBytesOf(type, value);
+      room = await budget.responses.acquire({ sizeBytes, connection, call, onEvicted: () => {} });
+    }
     const parts = [Buffer.from('{"result":')];
-    for (const piece of jsonPieces(typeOf(name), value)) {
+    for (const piece of jsonPieces(type, value)) {
       if (scheduler.isSpent) await scheduler.pause("prompt");
       parts.push(Buffer.from(piece));
     }
@@ -192,7 +213,9 @@ function linesOf(
         isLast = true;
         return errorLineOf(errorOf(thrown));
       });
+      if (isCanceled || isLast) room?.release();
       if (isCanceled) return;
+      room?.onBlocked();
       if (line !== null) controller.enqueue(line);
       if (line !== null && !isLast) return;
       controller.close();
@@ -200,6 +223,7 @@ function linesOf(
     },
     cancel: () => {
       isCanceled = true;
+      room?.release();
       call.end(ETCD_ERRORS.canceled);
     },
   }, { highWaterMark: 0 });

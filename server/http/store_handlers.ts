@@ -35,11 +35,21 @@ export const operationHandler: RouteHandler = async (c, route) => {
   const fields = requestFields(c, route);
   const call = schema.parseCall(fields instanceof Promise ? await fields : fields, service.host);
   const executed = await execute(service, call, caller);
-  // A write has taken effect, so that its response cannot be refused.
+  // A write has taken effect, so that its response can neither wait nor be refused.
   if (call.kind !== "read" || typeof executed.result.json === "string") {
     return replyExecuted(c, executed);
   }
-  return service.budget.hold(LIMITS.listBytesMax, async () => await replyExecuted(c, executed));
+  const { budget } = service;
+  if (budget.maybeTake(LIMITS.listBytesMax)) {
+    try {
+      return await replyExecuted(c, executed);
+    } finally {
+      budget.release(LIMITS.listBytesMax);
+    }
+  }
+  // A page that must wait is dropped and read again, so that it takes no memory meanwhile.
+  const readAgain = async () => await replyExecuted(c, await execute(service, call, caller));
+  return budget.hold(LIMITS.listBytesMax, readAgain, { waitingBytes: 0 });
 };
 
 function replyExecuted(c: ApiContext, { result, served }: Executed): Response | Promise<Response> {

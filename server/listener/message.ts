@@ -16,6 +16,8 @@ export interface Client {
   isSecure?: boolean;
   /** The common name in its certificate, if the node's CA has signed that. */
   commonName?: string | null;
+  /** Stands for that connection, if it serves many requests at a time. */
+  readonly connection?: object;
 }
 
 /** A request with its whole body. */

@@ -8,12 +8,16 @@
 import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
 import type { Clock, Timer } from "../host/host.ts";
+import { ResponseRoom } from "./response_room.ts";
 
 /** A request up to this size takes no budget, and is parsed at once. A head may be as large. */
 export const SMALL_REQUEST_BYTES = 16_384;
 
 /** A connection reads this much of a request without a reservation. */
 export const UNRESERVED_BYTES = 65_536;
+
+/** The longest time for which a large body or page waits for the budget. */
+export const HOLD_WAIT_MS_MAX = 10_000;
 
 /** Room for a request that is still arriving. */
 export interface Reservation {
@@ -31,15 +35,27 @@ export interface Reservation {
 export class ByteBudget {
   /** The size of the whole budget. */
   readonly sizeBytes: number;
+  /** The part that large responses hold until they are sent. */
+  readonly responses: ResponseRoom;
   readonly #clock: Clock;
   #leftBytes: number;
   /** The functions that grant the waiting reservations, oldest first. */
   readonly #waiting = new Set<() => void>();
+  /** The functions that start the work that waits for bytes, oldest first, and their sizes. */
+  readonly #queued = new Map<() => void, number>();
+  /** The memory that this work has already. */
+  #queuedBytes = 0;
 
   /** Creates a budget of which nothing is taken. */
   constructor(sizeBytes: number, clock: Clock) {
     this.#clock = clock;
     this.sizeBytes = this.#leftBytes = sizeBytes;
+    this.responses = new ResponseRoom(this, clock);
+  }
+
+  /** Whether any request waits to be read. */
+  get isCrowded(): boolean {
+    return this.#waiting.size > 0;
   }
 
   /** Takes bytes that are in memory already, even if fewer are left. */
@@ -57,6 +73,7 @@ export class ByteBudget {
   /** Gives bytes back. */
   release(sizeBytes: number): void {
     this.#leftBytes += sizeBytes;
+    if (this.#queued.size > 0) this.#startQueued();
     if (this.#waiting.size > 0) this.#grant();
   }
 
@@ -85,18 +102,50 @@ export class ByteBudget {
   }
 
   /**
-   * Holds bytes while `work` runs.
+   * Holds bytes while `work` runs. It waits for them for up to {@linkcode HOLD_WAIT_MS_MAX}.
    *
+   * @param options `waitingBytes` is the memory of the work while it waits. Default: its size.
    * @throws {ApiError} `overloaded`, without running it
    */
-  async hold<T>(sizeBytes: number, work: () => Promise<T>): Promise<T> {
-    if (!this.maybeTake(sizeBytes)) {
+  async hold<T>(
+    sizeBytes: number,
+    work: () => Promise<T>,
+    { waitingBytes = sizeBytes }: { readonly waitingBytes?: number } = {},
+  ): Promise<T> {
+    const isTaken = this.#queued.size === 0 && this.maybeTake(sizeBytes);
+    if (!isTaken && !await this.#takeInTurn(sizeBytes, waitingBytes)) {
       throw new ApiError("overloaded", "The node is processing too many large requests.");
     }
     try {
       return await work();
     } finally {
       this.release(sizeBytes);
+    }
+  }
+
+  /** Waits for bytes, unless the waiting work has a budget's size already. Returns whether it took them. */
+  async #takeInTurn(sizeBytes: number, waitingBytes: number): Promise<boolean> {
+    if (Math.max(sizeBytes, this.#queuedBytes + waitingBytes) > this.sizeBytes) return false;
+    const { promise, resolve } = Promise.withResolvers<boolean>();
+    const start = () => resolve(true);
+    const timer = this.#clock.setTimer(HOLD_WAIT_MS_MAX, () => {
+      this.#queued.delete(start);
+      resolve(false);
+      this.#startQueued();
+    });
+    this.#queued.set(start, sizeBytes);
+    this.#queuedBytes += waitingBytes;
+    const isTaken = await promise;
+    this.#queuedBytes -= waitingBytes;
+    timer.cancel();
+    return isTaken;
+  }
+
+  #startQueued(): void {
+    for (const [start, sizeBytes] of this.#queued) {
+      if (!this.maybeTake(sizeBytes)) return;
+      this.#queued.delete(start);
+      start();
     }
   }
 

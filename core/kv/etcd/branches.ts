@@ -37,17 +37,22 @@ export function* chooseBranches(reader: EtcdReader, txn: EtcdTxn): Steps<ChosenB
   return { operations, resultOf: (results) => resultOf(branch, results) };
 }
 
-/** Executes a transaction that writes nothing. The values are views of the store's memory. */
+/**
+ * Executes a transaction that writes nothing. The values are views of the store's memory.
+ *
+ * @param readRange Reads each of its ranges.
+ */
 export function* readEtcdBranches(
   reader: EtcdReader,
   txn: EtcdTxn,
+  readRange: typeof readEtcdRange = readEtcdRange,
 ): Steps<NestedResult | "compacted" | "future_revision"> {
   const chosen = yield* chooseBranches(reader, txn);
   const results: OperationResult[] = [];
   for (const range of chosen.operations.filter((operation) => operation.kind === "range")) {
     const reason = unreadableReason(reader, range.revision);
     if (reason !== null) return reason;
-    results.push(yield* readEtcdRange(reader, range));
+    results.push(yield* readRange(reader, range));
   }
   return chosen.resultOf(results);
 }

@@ -65,7 +65,10 @@ export function* readEtcdRange(reader: EtcdReader, range: EtcdRange): Steps<Rang
   return { kind: "range", records, count, more, keysOnly };
 }
 
-function passes({ modMin, modMax, createMin, createMax }: RevisionFilter) {
+/** Returns the test of a filter. */
+export function passes(
+  { modMin, modMax, createMin, createMax }: RevisionFilter,
+): (record: KvRecord) => boolean {
   return ({ modRevision: mod, createRevision: create }: KvRecord) =>
     mod >= modMin && mod <= modMax && create >= createMin && create <= createMax;
 }

@@ -10,6 +10,7 @@ import { Semaphore } from "../../listener/semaphore.ts";
 import type { Observation, RouteMonitor } from "../../monitor/route_monitor.ts";
 import { authenticationOf, execute } from "../../operations/service_call.ts";
 import { SMALL_REQUEST_BYTES } from "../../service/byte_budget.ts";
+import type { Room } from "../../service/response_room.ts";
 import {
   checkSize,
   type Dispatcher,
@@ -17,7 +18,13 @@ import {
   type OpenCall,
   unimplemented,
 } from "./dispatcher.ts";
-import { type Message, type MessageType, PIECE_BYTES, typeOf } from "./message_type.ts";
+import {
+  heldBytesOf,
+  type Message,
+  type MessageType,
+  PIECE_BYTES,
+  typeOf,
+} from "./message_type.ts";
 import type { EmptyResponse } from "./messages.ts";
 import { type Method, type MethodName, METHODS } from "./methods.ts";
 import { decode, encode, encodeInPieces } from "./protobuf.ts";
@@ -95,7 +102,7 @@ class Exchange {
       }
       const respond = () => method(decode(type, bytes), call);
       const response = await (isLarge ? this.#inTurn(bytes.length, respond) : respond());
-      const sending = this.#send(response);
+      const sending = this.#send(response, call);
       if (sending !== null) await sending;
       this.#count(200, (response as EmptyResponse).header?.revision);
       stream.end(null);
@@ -161,17 +168,39 @@ class Exchange {
     if (authentication !== null) await execute(service, authentication, this.#caller);
   };
 
-  /** Sends a response. Returns null if it has left, and else a promise for that. */
-  #send(response: Message): Promise<void> | null {
+  /**
+   * Sends a response. Returns null if it has left, and else a promise for that.
+   *
+   * @param call A unary call. Its response waits for room if it is large.
+   */
+  #send(response: Message, call?: OpenCall): Promise<void> | null {
     const bytes = encode(this.#route.response, response);
-    if (bytes === null) return this.#sendInPieces(response);
+    if (bytes === null) {
+      return call === undefined ? this.#sendInPieces(response) : this.#sendInRoom(response, call);
+    }
     this.#workBytes += bytes.length;
     return this.#stream.send(bytes);
   }
 
-  async #sendInPieces(response: Message): Promise<void> {
+  async #sendInRoom(response: Message, call: OpenCall): Promise<void> {
+    const room = await this.#dispatcher.service.budget.responses.acquire({
+      sizeBytes: heldBytesOf(this.#route.response, response),
+      connection: this.#stream.connection,
+      call,
+      onEvicted: () => this.#stream.end(STOPPED_READING),
+    });
+    try {
+      await this.#sendInPieces(response, room);
+    } finally {
+      room.release();
+    }
+  }
+
+  async #sendInPieces(response: Message, room?: Room): Promise<void> {
     for (const piece of encodeInPieces(this.#route.response, response)) {
+      room?.onBlocked();
       if (piece !== null) await this.#stream.send(piece);
+      room?.onTaken();
       if (this.#stream.failure !== null) return;
       if (this.#scheduler.isSpent) await this.#scheduler.pause();
     }
@@ -206,5 +235,9 @@ const MESSAGE_WORK_BYTES = 1_024;
 const NOT_ONE_MESSAGE = new GrpcError(
   STATUS.internal,
   "grpc: the method takes one request message",
+);
+const STOPPED_READING = new GrpcError(
+  STATUS.unavailable,
+  "grpc: a response was not read while others waited for its memory",
 );
 const refuseSecond = () => Promise.reject(NOT_ONE_MESSAGE);

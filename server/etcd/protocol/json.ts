@@ -14,9 +14,11 @@ import {
   isWritten,
   type Message,
   type MessageType,
+  pagesOf,
   PIECE_BYTES,
   sizeOf,
 } from "./message_type.ts";
+import { PagedList } from "./paged_list.ts";
 import { GrpcError, STATUS } from "./status.ts";
 import type { Scheduler } from "../../scheduler.ts";
 
@@ -118,35 +120,55 @@ function fail(reason: string): never {
   throw new GrpcError(STATUS.invalidArgument, reason);
 }
 
-/** Writes a message: a small one in one piece, and a large one in pieces that each take little time. */
+/**
+ * Writes a message: a small one in one piece, and a large one in pieces that each take little time. A piece
+ * may be empty.
+ */
 export function* jsonPieces(type: MessageType, message: Message): Generator<string> {
   let piece = "";
   for (const part of partsOf(type, message)) {
-    if ((piece += part).length < PIECE_BYTES) continue;
+    if (part !== null && (piece += part).length < PIECE_BYTES) continue;
     yield piece;
     piece = "";
   }
   if (piece !== "") yield piece;
 }
 
-function* partsOf(type: MessageType, message: Message): Generator<string> {
+/** Yields the parts of a message, and null after each page of a paged list. */
+function* partsOf(type: MessageType, message: Message): Generator<string | null> {
   if (sizeOf(type, message) <= PIECE_BYTES) {
     return yield JSON.stringify(objectOf(type, message));
   }
-  let before = "{";
+  yield "{";
+  let comma = "";
   for (const field of type.fields) {
     const value = message[field.name];
     if (!isWritten(field, value)) continue;
-    before += `"${field.jsonName}":${field.isList ? "[" : ""}`;
-    for (const item of field.isList ? value as readonly unknown[] : [value]) {
-      yield before;
-      if (field.kind === "message") yield* partsOf(field.type!, item as Message);
-      else yield JSON.stringify(jsonOf(field, item));
-      before = ",";
+    let isBegun = false;
+    for (const page of pagesOf(field, value)) {
+      for (const item of page) {
+        yield isBegun ? "," : `${comma}"${field.jsonName}":${field.isList ? "[" : ""}`;
+        isBegun = true;
+        comma = ",";
+        if (field.type !== null) yield* partsOf(field.type, item as Message);
+        else if (item instanceof Uint8Array) yield* base64Parts(item);
+        else yield JSON.stringify(jsonOf(field, item));
+      }
+      if (value instanceof PagedList) yield null;
     }
-    if (field.isList) yield "]";
+    if (isBegun && field.isList) yield "]";
   }
   yield "}";
+}
+
+function* base64Parts(bytes: Uint8Array): Generator<string> {
+  // A multiple of three bytes needs no padding.
+  const partBytes = PIECE_BYTES / 4 * 3;
+  yield '"';
+  for (let at = 0; at < bytes.length; at += partBytes) {
+    yield bytes.subarray(at, at + partBytes).toBase64();
+  }
+  yield '"';
 }
 
 function objectOf(type: MessageType, message: Message): object {

@@ -6,6 +6,7 @@
 
 import { Buffer } from "node:buffer";
 import { varintBytes } from "@raftkv/core/codec";
+import { PagedList } from "./paged_list.ts";
 import { ENUMS, type MessageName, MESSAGES } from "./schema.ts";
 
 /** A message of any type. */
@@ -89,7 +90,7 @@ function fieldOf(name: string, [number, declared, jsonName]: Declared): Field {
 /** Whether the value of a field is written. Absent and default ones are left out. */
 export function isWritten(field: Field, value: unknown): boolean {
   if (value === undefined) return false;
-  if (field.isList) return (value as readonly unknown[]).length > 0;
+  if (field.isList) return value instanceof PagedList || (value as readonly unknown[]).length > 0;
   if (field.isMember || field.kind === "message") return true;
   return field.kind === "bytes" ? (value as Uint8Array | string).length > 0 : Boolean(value);
 }
@@ -106,6 +107,7 @@ export function sizeOf(type: MessageType, message: Message, limit: SizeLimit = P
     const value = message[field.name];
     if (!isWritten(field, value)) continue;
     if (!field.isList) sizeBytes += sizeOfValue(field, value, limit);
+    else if (value instanceof PagedList) return PAGED_BYTES;
     else {
       for (const item of value as readonly unknown[]) {
         if (sizeBytes > limit.sizeBytesMax) break;
@@ -133,6 +135,38 @@ export function sizeOfValue(field: Field, value: unknown, limit: SizeLimit = PIE
   }
 }
 
+/** Returns the values of a field in pages. Only a paged list has more than one. */
+export function pagesOf(field: Field, value: unknown): Iterable<readonly unknown[]> {
+  if (value instanceof PagedList) return value.read();
+  return [field.isList ? value as readonly unknown[] : [value]];
+}
+
+/** Estimates the memory that a large message needs while it is sent in pieces. */
+export function heldBytesOf(type: MessageType, message: Message): number {
+  // The encoder reads one paged list at a time.
+  let pagedCount = 0;
+  const bytesOf = (field: Pick<Field, "type">, value: unknown): number => {
+    if (field.type === null) return (value as { length?: number }).length ?? 0;
+    let sizeBytes = OBJECT_BYTES;
+    for (const each of field.type.fields) {
+      const inner = (value as Message)[each.name];
+      if (inner === undefined) continue;
+      if (inner instanceof PagedList) pagedCount = Math.max(pagedCount, inner.heldCount);
+      else if (!each.isList) sizeBytes += bytesOf(each, inner);
+      else {
+        const items = inner as readonly unknown[];
+        const stride = Math.ceil(items.length / SAMPLES_MAX);
+        for (let at = 0; at < items.length; at += stride) {
+          sizeBytes += stride * bytesOf(each, items[at]);
+        }
+      }
+    }
+    return sizeBytes;
+  };
+  const messageBytes = bytesOf({ type }, message);
+  return messageBytes + pagedCount * OBJECT_BYTES + PIECE_BYTES;
+}
+
 /** Returns an integer as decoded messages have it. */
 export function int64Of(value: bigint): number | bigint {
   const number = Number(value);
@@ -149,6 +183,12 @@ function integerBytes(value: number | bigint): number {
   return value >= 2 ** 63 ? 10 : value >= 2 ** 56 ? 9 : Math.min(8, varintBytes(Number(value)));
 }
 
+/** The size that stands for a paged list, which only the encoder measures. */
+const PAGED_BYTES = 2 * PIECE_BYTES;
+/** The memory of a record or another message, besides its bytes. */
+const OBJECT_BYTES = 224;
+/** The items of a list that an estimate looks at. */
+const SAMPLES_MAX = 128;
 const PIECE = { sizeBytesMax: PIECE_BYTES };
 const NO_ITEMS = Object.freeze([]);
 const DEFAULTS = { int64: 0, uint64: 0, enum: 0, bool: false, string: "", bytes: new Uint8Array() };

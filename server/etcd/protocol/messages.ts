@@ -4,6 +4,7 @@
  * @module
  */
 
+import type { PagedList } from "./paged_list.ts";
 import { ENUMS, type MessageName, type MESSAGES } from "./schema.ts";
 
 /** An integer of 64 bits. A decoded one is a number whenever that is a safe integer. */
@@ -55,7 +56,9 @@ type DecodedValue<Type> = Type extends `${infer Item}[]` ? readonly DecodedValue
   : Type extends "bytes" ? Uint8Array
   : Scalar<Type>;
 
-type EncodableValue<Type> = Type extends `${infer Item}[]` ? readonly EncodableValue<Item>[]
+type EncodableValue<Type> = Type extends `${infer Item}[]` ?
+    | readonly EncodableValue<Item>[]
+    | (Item extends "KeyValue" ? PagedList<EncodableValue<Item>> : never)
   : Type extends `${infer Member}?` ? EncodableValue<Member>
   : Type extends MessageName ? Encodable<Type>
   : Type extends "bytes" ? Uint8Array | string

@@ -13,11 +13,13 @@ import {
   isWritten,
   type Message,
   type MessageType,
+  pagesOf,
   PIECE_BYTES,
   sizeOf,
   sizeOfValue,
   WIRE,
 } from "./message_type.ts";
+import { PagedList } from "./paged_list.ts";
 import { ETCD_ERRORS, GrpcError, STATUS } from "./status.ts";
 
 /**
@@ -137,56 +139,83 @@ export function encode(type: MessageType, message: Message): Uint8Array | null {
 }
 
 /**
- * Encodes a message with its prefix, a piece in each step, so that no more than that is in memory. The
- * first steps only measure it, and yield null.
+ * Encodes a message with its prefix, a piece in each step, so that no more than that is in memory. A step
+ * that only measures or reads yields null. The prefix has the size, so a paged list is read twice.
  */
 export function* encodeInPieces(type: MessageType, message: Message): Generator<Uint8Array | null> {
-  const parts: Part[] = [];
-  writePrefix(yield* split(type, message, parts));
-  for (const write of parts) {
-    write();
-    if (writer.pos < PIECE_BYTES / 2) continue;
-    yield writer.finish();
-    writer.pos = 0;
-  }
+  const layout = yield* measure(type, message);
+  writePrefix(layout.sizeBytes);
+  yield* writeInPieces(type, message, layout);
   if (writer.pos > 0) yield writer.finish();
 }
 
-/** Writes a part of a message. */
-type Part = () => void;
+/** The size of a large message. */
+interface Layout {
+  readonly sizeBytes: number;
+  /** The layouts of the large messages in it, by their positions among all its values. */
+  readonly nested: ReadonlyMap<number, Layout>;
+}
 
-/** Adds the parts of a message to a list, and returns its size. */
-function* split(type: MessageType, message: Message, parts: Part[]): Generator<null, number> {
-  let sizeBytes = 0;
+function* measure(type: MessageType, message: Message): Generator<null, Layout> {
+  const nested = new Map<number, Layout>();
+  let [sizeBytes, steppedBytes, position] = [0, 0, 0];
   for (const field of type.fields) {
     const value = message[field.name];
     if (!isWritten(field, value)) continue;
-    const items = field.isList ? value as readonly unknown[] : [value];
-    for (let next = 0; next < items.length;) {
-      const first = next;
-      let runBytes = 0;
-      for (; next < items.length && runBytes <= PIECE_BYTES; next++) {
-        const itemBytes = sizeOfValue(field, items[next]);
-        if (itemBytes > PIECE_BYTES && field.kind === "message") break;
-        runBytes += itemBytes;
+    for (const page of pagesOf(field, value)) {
+      for (const item of page) {
+        let itemBytes = sizeOfValue(field, item);
+        if (itemBytes > PIECE_BYTES && field.type !== null) {
+          const layout = yield* measure(field.type, item as Message);
+          nested.set(position, layout);
+          itemBytes = varintBytes(field.tag) + varintBytes(layout.sizeBytes) + layout.sizeBytes;
+        }
+        position++;
+        sizeBytes += itemBytes;
+        if (sizeBytes - steppedBytes <= PIECE_BYTES) continue;
+        steppedBytes = sizeBytes;
+        yield null;
       }
-      if (next === first) sizeBytes += yield* splitNested(field, items[next++] as Message, parts);
-      else {
-        const end = next;
-        parts.push(() => items.slice(first, end).forEach((item) => writeValue(field, item)));
-        sizeBytes += runBytes;
-        if (runBytes > PIECE_BYTES) yield null;
-      }
+      if (value instanceof PagedList) yield null;
     }
   }
-  return sizeBytes;
+  return { sizeBytes, nested };
 }
 
-function* splitNested(field: Field, message: Message, parts: Part[]): Generator<null, number> {
-  let sizeBytes = 0;
-  parts.push(() => writer.uint32(field.tag).uint32(sizeBytes));
-  sizeBytes = yield* split(field.type!, message, parts);
-  return varintBytes(field.tag) + varintBytes(sizeBytes) + sizeBytes;
+function* writeInPieces(
+  type: MessageType,
+  message: Message,
+  { nested }: Layout,
+): Generator<Uint8Array | null, void> {
+  let position = 0;
+  for (const field of type.fields) {
+    const value = message[field.name];
+    if (!isWritten(field, value)) continue;
+    for (const page of pagesOf(field, value)) {
+      for (const item of page) {
+        const layout = nested.get(position++);
+        if (layout !== undefined) {
+          writer.uint32(field.tag).uint32(layout.sizeBytes);
+          yield* writeInPieces(field.type!, item as Message, layout);
+        } else if (item instanceof Uint8Array && item.length > PIECE_BYTES) {
+          writer.uint32(field.tag).uint32(item.length);
+          yield* flush();
+          for (let at = 0; at < item.length; at += PIECE_BYTES) {
+            yield item.subarray(at, at + PIECE_BYTES);
+          }
+          writer.pos = 0;
+        } else writeValue(field, item);
+        if (writer.pos >= PIECE_BYTES / 2) yield* flush();
+      }
+      if (value instanceof PagedList) yield* flush();
+    }
+  }
+}
+
+/** Ends a step. Other messages use the writer before the next one. */
+function* flush(): Generator<Uint8Array | null, void> {
+  yield writer.pos > 0 ? writer.finish() : null;
+  writer.pos = 0;
 }
 
 /** Serves all messages, since each step empties it first. */

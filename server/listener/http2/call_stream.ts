@@ -9,7 +9,13 @@ import { heldBytesMaxOf } from "../connection.ts";
 import { GrpcError, type GrpcStream, PREFIX_BYTES, refuseCall, STATUS } from "../grpc.ts";
 import { ERROR, type Frame, u32At } from "./frames.ts";
 import { type RequestHead, USUAL_HEAD_BYTES_MAX } from "./headers.ts";
-import { Http2Stream, NARROW_WINDOW_BYTES, requestSlab, type StreamOwner } from "./stream.ts";
+import {
+  Http2Stream,
+  NARROW_WINDOW_BYTES,
+  requestSlab,
+  type StreamOwner,
+  TIGHT_WINDOW_BYTES,
+} from "./stream.ts";
 
 /** Splits the request into messages. The window opens as the handler takes them, which paces the client. */
 export class CallStream extends Http2Stream implements GrpcStream {
@@ -73,7 +79,7 @@ export class CallStream extends Http2Stream implements GrpcStream {
 
   async receive(admit: (sizeBytes: number) => Promise<void>): Promise<Uint8Array | null> {
     if (!this.#has(PREFIX_BYTES)) {
-      while (this.#unreadBytes === 0 && !this.#isRequestEnded) await this.#awaitData();
+      while (this.#unreadBytes === 0 && !this.#isRequestEnded) await this.#awaitData(PREFIX_BYTES);
       if (this.#unreadBytes === 0 && this.failure === null) return null;
       await this.#awaitBytes(PREFIX_BYTES);
     }
@@ -134,12 +140,9 @@ export class CallStream extends Http2Stream implements GrpcStream {
   /** Waits for the rest of a message. A large one first waits for room in the node's budget. */
   async #awaitMessage(wholeBytes: number): Promise<void> {
     const reservation = wholeBytes > UNRESERVED_BYTES ? this.owner.budget?.reserve() : undefined;
+    this.receiveByMs = this.owner.clock.nowMs + this.owner.limits.requestMsMax;
     try {
       await reservation?.ready;
-      if (wholeBytes > NARROW_WINDOW_BYTES / 2 && !this.isClosed) {
-        this.widenWindow(this.#owedBytes + wholeBytes);
-        this.#owedBytes = -wholeBytes;
-      }
       await this.#awaitBytes(wholeBytes);
     } finally {
       reservation?.end();
@@ -148,13 +151,18 @@ export class CallStream extends Http2Stream implements GrpcStream {
 
   async #awaitBytes(sizeBytes: number): Promise<void> {
     this.receiveByMs = this.owner.clock.nowMs + this.owner.limits.requestMsMax;
-    while (!this.#has(sizeBytes)) await this.#awaitData();
+    while (!this.#has(sizeBytes)) await this.#awaitData(sizeBytes);
     this.receiveByMs = Infinity;
   }
 
-  #awaitData(): Promise<void> {
+  /** Waits for more bytes. The client may send until so many are unread, also if the window gets tight. */
+  #awaitData(sizeBytes: number): Promise<void> {
     if (this.failure !== null) throw this.failure;
     if (this.#isRequestEnded) throw CUT_OFF;
+    if (this.#owedBytes + sizeBytes > TIGHT_WINDOW_BYTES) {
+      this.widenWindow(this.#owedBytes + sizeBytes);
+      this.#owedBytes = -sizeBytes;
+    }
     return new Promise((resolve) => this.#onReceived = resolve);
   }
 

@@ -4,9 +4,8 @@
  * @module
  */
 
-import { Buffer } from "node:buffer";
 import { DecodeError } from "@raftkv/core/codec";
-import { type Connection, type ConnectionOptions, end } from "../connection.ts";
+import { type Connection, type ConnectionOptions, end, heldBytesMaxOf } from "../connection.ts";
 import { type Field, HpackDecoder } from "./hpack.ts";
 import {
   ERROR,
@@ -26,11 +25,14 @@ import {
   type Http2Stream,
   NARROW_WINDOW_BYTES,
   type StreamOwner,
+  TIGHT_WINDOW_BYTES,
   WIDE_WINDOW_BYTES,
 } from "./stream.ts";
 import { isGrpc } from "../grpc.ts";
 import { Semaphore } from "../semaphore.ts";
 import type { ByteStream, Timer } from "../../host/host.ts";
+import { runSteps, type Steps } from "../../steps.ts";
+import { applySettings, settingsOf, WINDOW_BYTES_MAX } from "./settings.ts";
 
 /** Hands each frame to its stream, and bounds the work that one client causes. */
 export class Http2Connection implements Connection {
@@ -55,6 +57,8 @@ export class Http2Connection implements Connection {
   #heardMs = 0;
   #isPinged = false;
   #state: "open" | "closing" | "ended" = "open";
+  /** Whether the client has broken the protocol, so that no further frame is read. */
+  #isBroken = false;
   /** Null once the socket is closed. */
   #linger: Timer | undefined | null;
   waitingSinceMs: number;
@@ -68,6 +72,8 @@ export class Http2Connection implements Connection {
       output: this.#output,
       blocked: new Set(),
       largeResponses: new Semaphore(LARGE_RESPONSES_MAX),
+      admittedBodies: new Semaphore(ADMITTED_BYTES_MAX),
+      streamWindowBytes: WIDE_WINDOW_BYTES,
       heldBytes: 0,
       onRequest: (stream) => this.#waiting.add(stream),
       onClosed: (stream) => this.#onClosed(stream),
@@ -107,13 +113,13 @@ export class Http2Connection implements Connection {
     // Headers somewhat beyond the limit still get their 431.
     const reader = this.#reader = new FrameReader(received, 4 * headerBytesMax);
     this.#sendSettings(WIDE_WINDOW_BYTES);
-    this.#output.control({ type: FRAME.windowUpdate, streamId: 0 }, [WIDE_WINDOW_BYTES]);
+    this.#output.control({ type: FRAME.windowUpdate, streamId: 0 }, [WINDOW_BYTES]);
     try {
       for (let workBytes = 0;;) {
-        if (this.#state !== "ended") this.#readFrames(reader);
+        if (this.#state !== "ended" && !this.#isBroken) this.#readFrames(reader);
         // A client that does not read must not be able to ask for more.
         if (this.#output.sizeBytes > UNREAD_BYTES_MAX) await this.#output.flushed;
-        const isEnded = this.#state === "ended";
+        const isEnded = this.#state === "ended" || this.#isBroken;
         const sizeBytes = await this.#socket.read(isEnded ? DISCARDED : reader.space());
         if (sizeBytes === null) return;
         if (!isEnded) reader.received(sizeBytes);
@@ -158,7 +164,31 @@ export class Http2Connection implements Connection {
     this.#linger?.cancel();
     this.#linger = null;
     end(this.#socket);
-    for (const stream of this.#streams.values()) stream.close();
+    this.#closeStreams();
+  }
+
+  /** Closes all streams. Thousands of them are closed in slices. */
+  #closeStreams(): void {
+    this.#waiting.clear();
+    void runSteps(closeAll(this.#streams.values()), this.#owner.host);
+  }
+
+  /**
+   * Sets the window of all streams. A request has a limit on its body, but a call has only its window to
+   * keep the client back. In a burst, all windows are tight, so that the requests wait at the client. To
+   * close the connection's window instead would also stop the requests whose turn it is.
+   */
+  #fitWindows(): void {
+    const { heldBytes, streamWindowBytes, budget } = this.#owner;
+    const bytesMax = budget?.isCrowded ? NARROW_WINDOW_BYTES : heldBytesMaxOf(budget) / 16;
+    const isTight =
+      heldBytes > (streamWindowBytes === TIGHT_WINDOW_BYTES ? bytesMax / 2 : bytesMax);
+    const usualBytes = this.#hasCalls ? NARROW_WINDOW_BYTES : WIDE_WINDOW_BYTES;
+    const windowBytes = isTight ? TIGHT_WINDOW_BYTES : usualBytes;
+    if (windowBytes === streamWindowBytes || this.#state === "ended") return;
+    this.#sendSettings(windowBytes);
+    if (windowBytes > streamWindowBytes) return;
+    for (const stream of this.#streams.values()) stream.onNarrowed();
   }
 
   #readFrames(reader: FrameReader): void {
@@ -167,8 +197,10 @@ export class Http2Connection implements Connection {
     } catch (error) {
       if (!(error instanceof Http2Error || error instanceof DecodeError)) throw error;
       this.#goAway(error instanceof Http2Error ? error.code : ERROR.compression);
-      for (const stream of this.#streams.values()) stream.close();
+      this.#isBroken = true;
+      this.#closeStreams();
     }
+    this.#fitWindows();
     this.#pump();
     this.#dispatch();
   }
@@ -214,8 +246,7 @@ export class Http2Connection implements Connection {
     if (isCall && !this.#hasCalls) {
       this.#hasCalls = true;
       this.#heardMs = this.#owner.clock.nowMs;
-      // A request has a limit on its body. A call has only its window to keep the client back.
-      this.#sendSettings(NARROW_WINDOW_BYTES);
+      this.#fitWindows();
     }
     const stream = new (isCall ? CallStream : RequestStream)(this.#owner, { id, head });
     this.#streams.set(id, stream);
@@ -230,7 +261,9 @@ export class Http2Connection implements Connection {
     this.#owner.onReceived?.(sizeBytes);
     if ((flags & FLAG.endStream) !== 0) stream?.onEnd();
     this.#receivedBytes += sizeBytes;
-    if (this.#receivedBytes < WIDE_WINDOW_BYTES / 2) return;
+    if (this.#receivedBytes < WINDOW_BYTES / 4) return;
+    // The client must learn of smaller windows before it may send more.
+    this.#fitWindows();
     this.#output.control({ type: FRAME.windowUpdate, streamId: 0 }, [this.#receivedBytes]);
     this.#receivedBytes = 0;
   }
@@ -250,25 +283,13 @@ export class Http2Connection implements Connection {
   }
 
   #onSettings(payload: Uint8Array): void {
-    for (let at = 0; at < payload.length; at += 6) {
-      const [name, value] = [u32At(payload, at) >>> 16, u32At(payload, at + 2)];
-      const isInvalid = (name === SETTING.enablePush && value > 1) ||
-        (name === SETTING.maxFrameSize && (value < PAYLOAD_BYTES_MAX || value >= 2 ** 24));
-      if (isInvalid) throw new Http2Error(ERROR.protocol);
-      if (name === SETTING.headerTableSize) this.#output.hpack.limitTable(value);
-      if (name !== SETTING.initialWindowSize) continue;
-      if (value > WINDOW_BYTES_MAX) throw new Http2Error(ERROR.flowControl);
-      this.#output.streamWindowBytes = value;
-    }
+    applySettings(payload, this.#output);
     this.#output.frame({ type: FRAME.settings, flags: FLAG.ack, streamId: 0 }, new Uint8Array());
   }
 
   #sendSettings(streamWindowBytes: number): void {
-    const payload = Buffer.alloc(12);
-    payload.writeUInt16BE(SETTING.maxConcurrentStreams, 0);
-    payload.writeUInt32BE(STREAMS_MAX, 2);
-    payload.writeUInt16BE(SETTING.initialWindowSize, 6);
-    payload.writeUInt32BE(streamWindowBytes, 8);
+    this.#owner.streamWindowBytes = streamWindowBytes;
+    const payload = settingsOf({ streamsMax: STREAMS_MAX, streamWindowBytes });
     this.#output.frame({ type: FRAME.settings, flags: 0, streamId: 0 }, payload);
   }
 
@@ -321,24 +342,28 @@ export class Http2Connection implements Connection {
   }
 }
 
-/** Most open streams. Each watch of Deno KV holds one. */
-const STREAMS_MAX = 4_096;
+function* closeAll(streams: Iterable<Http2Stream>): Steps<void> {
+  for (const stream of streams) {
+    stream.close();
+    yield CLOSE_WORK;
+  }
+}
+
+/** The work of closing a stream and ending its call. */
+const CLOSE_WORK = 32;
+/** Most open streams. Each watch of Deno KV holds one, and some of etcd's clients open one for each watch. */
+const STREAMS_MAX = 16_384;
+/** The window of the connection. It bounds what a client sends before it learns of tight windows. */
+const WINDOW_BYTES = 1_048_576;
+/** Twice the largest body. */
+const ADMITTED_BYTES_MAX = 6_291_456;
 /** Most requests that are handled, or whose response is unsent, at a time. Further ones wait. */
 const HANDLERS_MAX = 128;
 const LARGE_RESPONSES_MAX = 4;
 /** At most a quarter of a window, since clients renew it when half is used. */
 const RESERVED_BYTES = 1_048_576;
-const WINDOW_BYTES_MAX = 0x7fff_ffff;
 const UNREAD_BYTES_MAX = 524_288;
 /** Most bytes of one connection in one turn of the event loop. */
 const TURN_BYTES = 32_768;
 const LINGER_MS = 500;
 const DISCARDED = new Uint8Array(PAYLOAD_BYTES_MAX);
-
-const SETTING = {
-  headerTableSize: 1,
-  enablePush: 2,
-  maxConcurrentStreams: 3,
-  initialWindowSize: 4,
-  maxFrameSize: 5,
-};

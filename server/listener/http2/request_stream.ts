@@ -9,14 +9,14 @@ import { ApiError } from "@raftkv/core/api";
 import { ByteWriter } from "@raftkv/core/codec";
 import { bodyBytesMaxOf, cancelBody, type HttpRequest, type HttpResponse } from "../message.ts";
 import { targetFailure, targetOf } from "../request_target.ts";
+import { type Reservation, UNRESERVED_BYTES } from "../../service/byte_budget.ts";
 import { heldBytesMaxOf } from "../connection.ts";
 import { asciiQueryOf } from "../http1/parser.ts";
-import { ERROR, type Frame } from "./frames.ts";
+import { ERROR, FLAG, type Frame } from "./frames.ts";
 import type { RequestHead } from "./headers.ts";
 import {
   COPIED_BYTES_MAX,
   Http2Stream,
-  NARROW_WINDOW_BYTES,
   requestSlab,
   type StreamOwner,
   WIDE_WINDOW_BYTES,
@@ -34,6 +34,10 @@ export class RequestStream extends Http2Stream {
   #reader: ReadableStreamDefaultReader<Uint8Array> | null = null;
   #room: Promise<void> | null = null;
   #onLeft: () => void = IGNORE;
+  #isAdmitting = false;
+  /** The share of the body in the connection's admitted bytes. */
+  #admittedBytes = 0;
+  #reservation: Reservation | undefined;
 
   constructor(
     owner: StreamOwner,
@@ -49,14 +53,10 @@ export class RequestStream extends Http2Stream {
     }
   }
 
-  onData({ payload, sizeBytes }: Frame): void {
+  onData({ flags, payload, sizeBytes }: Frame): void {
     if (this.#isRequestEnded) return this.reset(ERROR.streamClosed);
-    // A call of gRPC narrows the windows of all streams on its connection.
-    const wasSmall = this.#receivedBytes <= NARROW_WINDOW_BYTES / 2;
     this.#receivedBytes += sizeBytes;
-    if (wasSmall && this.#receivedBytes > NARROW_WINDOW_BYTES / 2) {
-      this.widenWindow(WIDE_WINDOW_BYTES);
-    }
+    if ((flags & FLAG.endStream) === 0) this.onNarrowed();
     if (this.#failure !== null) return;
     const bodyBytes = (this.#body?.sizeBytes ?? 0) + payload.length;
     if (bodyBytes > bodyBytesMaxOf(this.#head.headers.get(":path") ?? "")) {
@@ -71,9 +71,17 @@ export class RequestStream extends Http2Stream {
     this.holdRequest(this.#head.sizeBytes + bodyBytes);
   }
 
+  override onNarrowed(): void {
+    if (this.#isRequestEnded || this.#receivedBytes <= this.owner.streamWindowBytes / 2) return;
+    if (!this.#isAdmitting) void this.#admit();
+    this.#isAdmitting = true;
+  }
+
   onEnd(): void {
     if (this.#isRequestEnded || this.isClosed) return this.reset(ERROR.streamClosed);
     this.#isRequestEnded = true;
+    this.#reservation?.end();
+    this.#keepAdmitted(this.#receivedBytes);
     if (this.#response === "ended") this.close();
     if (this.#failure !== null) return;
     const sizeBytes = this.#body?.sizeBytes ?? 0;
@@ -88,6 +96,7 @@ export class RequestStream extends Http2Stream {
       const response = await this.owner.handle(this.#request());
       this.#body = null;
       this.holdRequest(0);
+      this.#keepAdmitted(0);
       const isHead = this.#head.headers.get(":method") === "HEAD";
       if (this.isClosed || isHead) cancelBody(response);
       if (this.isClosed) return;
@@ -124,6 +133,8 @@ export class RequestStream extends Http2Stream {
   override close(): void {
     this.#reader?.cancel().catch(IGNORE);
     this.#onLeft();
+    this.#reservation?.end();
+    this.#keepAdmitted(0);
     super.close();
   }
 
@@ -132,6 +143,26 @@ export class RequestStream extends Http2Stream {
     if (this.#isRequestEnded) return this.close();
     // Many clients read the refusal of a body only after they have sent it all.
     this.receiveByMs = this.owner.clock.nowMs + this.owner.limits.headersMsMax;
+  }
+
+  /** Lets the client send the rest of the body, once the connection and the node have room for it. */
+  async #admit(): Promise<void> {
+    const { headers } = this.#head;
+    const { admittedBodies, budget } = this.owner;
+    const bytesMax = bodyBytesMaxOf(headers.get(":path") ?? "");
+    const sizeBytes = Math.min(Number(headers.get("content-length")) || bytesMax, bytesMax);
+    await admittedBodies.acquire(sizeBytes);
+    if (this.isClosed || this.#isRequestEnded) return admittedBodies.release(sizeBytes);
+    this.#admittedBytes = sizeBytes;
+    if (sizeBytes > UNRESERVED_BYTES) await (this.#reservation = budget?.reserve())?.ready;
+    if (!this.isClosed) this.widenWindow(WIDE_WINDOW_BYTES);
+  }
+
+  /** Gives back the admitted bytes beyond a size. */
+  #keepAdmitted(bytesMax: number): void {
+    if (this.#admittedBytes <= bytesMax) return;
+    this.owner.admittedBodies.release(this.#admittedBytes - bytesMax);
+    this.#admittedBytes = bytesMax;
   }
 
   #arrive(failure: ApiError | null): void {
@@ -148,6 +179,7 @@ export class RequestStream extends Http2Stream {
       path,
       query: asciiQueryOf(query),
       headers,
+      connection: this.connection,
       method: method === "HEAD" ? "GET" : method,
       body: this.#failure === null && this.#body !== null ? this.#body.finish() : NO_BYTES,
       failure: this.#failure ?? targetFailure(path),

@@ -17,6 +17,10 @@ export interface StreamOwner extends ConnectionOptions {
   readonly blocked: Set<Http2Stream>;
   /** The places for large responses, each held until it is sent. */
   readonly largeResponses: Semaphore;
+  /** The bytes of bodies that were let in through a narrow window, each held until its response. */
+  readonly admittedBodies: Semaphore;
+  /** The window with which a stream begins. */
+  streamWindowBytes: number;
   /** The size of the requests and of the unsent responses. */
   heldBytes: number;
   /** Takes a stream that is ready for its handler, to call its `respond`. */
@@ -27,7 +31,10 @@ export interface StreamOwner extends ConnectionOptions {
 /** The window of a stream on a connection that carries gRPC, until the stream asks for more. */
 export const NARROW_WINDOW_BYTES = 65_536;
 
-/** The window of the connection, and of other streams. Limits on bodies bound the memory, not this. */
+/** The window of a stream while its connection holds much. A longer request waits for its turn. */
+export const TIGHT_WINDOW_BYTES = 256;
+
+/** The window of other streams. Limits on bodies bound the memory, not this. */
 export const WIDE_WINDOW_BYTES = 67_108_864;
 
 /** A stream copies a body up to this size if it must wait, so that its sender may reuse the memory. */
@@ -67,11 +74,19 @@ export abstract class Http2Stream {
   /** Takes the end of the request. */
   abstract onEnd(): void;
 
+  /** Takes the news that the connection has made the windows of all streams smaller. */
+  onNarrowed(): void {}
+
   /** Handles the request. Ends when the connection's handler is free for another one. */
   abstract respond(): Promise<void>;
 
   /** Ends a wait for the client that has lasted too long. */
   abstract expire(): void;
+
+  /** Stands for the connection. */
+  get connection(): object {
+    return this.owner;
+  }
 
   /** The time after which {@linkcode Http2Stream.expire} is due. */
   get deadlineMs(): number {

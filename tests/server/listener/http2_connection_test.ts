@@ -98,8 +98,8 @@ const RULES: Readonly<Record<string, readonly [number[], string]>> = {
     get(1, [0x40, ...literal("a", "b".repeat(100)).slice(1), ...Array(9_000).fill(0xbe)]),
     "headers,data headers_too_large",
   ],
-  "at most 4,096 streams are open": [
-    times(4_097, (id) => frame(FRAME.headers, END_HEADERS, id, fieldsOf("PUT", "/"))),
+  "at most 16,384 streams are open": [
+    times(16_385, (id) => frame(FRAME.headers, END_HEADERS, id, fieldsOf("PUT", "/"))),
     "reset refusedStream",
   ],
 };

@@ -1,0 +1,90 @@
+/**
+ * Reads the ranges of one request so that few of their records are in memory at a time.
+ *
+ * @module
+ */
+
+import type { RangeResult } from "../commands/operation_result.ts";
+import type { KvRecord } from "../records/record.ts";
+import { type EtcdReader, PAGE_KEYS, pagesOf, type Steps } from "./pages.ts";
+import { passes, readEtcdRange } from "./range.ts";
+import type { EtcdRange } from "./txn.ts";
+
+/** The result of a range. A long one has `pages` in place of its `records`. */
+export interface PagedRangeResult extends RangeResult {
+  readonly pages?: RecordPages;
+}
+
+/** The records of a long range. */
+export interface RecordPages {
+  /** Reads them from the start, a page in each step. A page may be empty. */
+  readonly read: () => Iterable<readonly KvRecord[]>;
+  /** The number of records that are in memory meanwhile: a page, or all that must be sorted. */
+  readonly heldCount: number;
+}
+
+/**
+ * Returns a function that reads a range of an unchanging state.
+ *
+ * @param recordsMax The number of records that its results hold together. Longer ranges get `pages`.
+ */
+export function pagingReader(
+  recordsMax: number,
+): (reader: EtcdReader, range: EtcdRange) => Steps<PagedRangeResult> {
+  let left = recordsMax;
+  return function* (reader, range) {
+    const limit = range.limit || Infinity;
+    if (!range.countOnly && limit > left) {
+      const counted = yield* readEtcdRange(reader, { ...range, countOnly: true });
+      const { count } = counted;
+      if (count > left) {
+        const more = count > limit && (yield* exceedsLimit(reader, range));
+        const isSorted = range.sortTarget !== "key";
+        const read = () => (isSorted ? sortedPages : pagesByKey)(reader, range);
+        const heldCount = Math.min(count, limit, isSorted ? Infinity : PAGE_KEYS);
+        return { ...counted, more, pages: { read, heldCount } };
+      }
+    }
+    const result = yield* readEtcdRange(reader, range);
+    left -= result.records.length;
+    return result;
+  };
+}
+
+/** Whether more records than the limit pass the filter. The range has more keys than that. */
+function* exceedsLimit(reader: EtcdReader, range: EtcdRange): Steps<boolean> {
+  if (range.filter === null) return true;
+  let count = 0;
+  for (const page of pagesByKey(reader, { ...range, keysOnly: true, limit: range.limit + 1 })) {
+    count += page.length;
+    yield PAGE_KEYS;
+  }
+  return count > range.limit;
+}
+
+function* pagesByKey(reader: EtcdReader, range: EtcdRange): Generator<readonly KvRecord[]> {
+  const { start, end, keysOnly, filter } = range;
+  let left = range.limit || Infinity;
+  const pages = pagesOf(reader, {
+    start,
+    end,
+    revision: range.revision || reader.revision,
+    descending: range.sortOrder === "descend",
+    keysOnly,
+    limit: filter === null ? left : Infinity,
+  });
+  for (const { records } of pages) {
+    const passed = filter === null ? records : records.filter(passes(filter)).slice(0, left);
+    yield passed;
+    left -= passed.length;
+    if (left === 0) return;
+  }
+}
+
+function* sortedPages(reader: EtcdReader, range: EtcdRange): Generator<readonly KvRecord[]> {
+  const steps = readEtcdRange(reader, range);
+  let step = steps.next();
+  for (; step.done !== true; step = steps.next()) yield [];
+  const { records } = step.value;
+  for (let at = 0; at < records.length; at += PAGE_KEYS) yield records.slice(at, at + PAGE_KEYS);
+}

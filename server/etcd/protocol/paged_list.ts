@@ -1,0 +1,18 @@
+/**
+ * A list of a response that is read page by page while the response is encoded.
+ *
+ * @module
+ */
+
+/** The value of a repeated field that is too long to be in memory. */
+export class PagedList<Item> {
+  /** Reads the items from the start. Each call returns the same ones. A page may be empty. */
+  readonly read: () => Iterable<readonly Item[]>;
+  /** The number of items that are in memory meanwhile. */
+  readonly heldCount: number;
+
+  constructor(read: () => Iterable<readonly Item[]>, heldCount: number) {
+    this.read = read;
+    this.heldCount = heldCount;
+  }
+}

@@ -1,0 +1,53 @@
+/**
+ * The frame SETTINGS of HTTP/2 (RFC 9113, section 6.5).
+ *
+ * @module
+ */
+
+import { Buffer } from "node:buffer";
+import { ERROR, Http2Error, PAYLOAD_BYTES_MAX, u32At } from "./frames.ts";
+import type { Http2Output } from "./output.ts";
+
+/** The largest window. */
+export const WINDOW_BYTES_MAX = 0x7fff_ffff;
+
+/** Returns the payload of the node's settings. */
+export function settingsOf(
+  { streamsMax, streamWindowBytes }: {
+    readonly streamsMax: number;
+    readonly streamWindowBytes: number;
+  },
+): Uint8Array {
+  const payload = Buffer.alloc(12);
+  payload.writeUInt16BE(SETTING.maxConcurrentStreams, 0);
+  payload.writeUInt32BE(streamsMax, 2);
+  payload.writeUInt16BE(SETTING.initialWindowSize, 6);
+  payload.writeUInt32BE(streamWindowBytes, 8);
+  return payload;
+}
+
+/**
+ * Applies the settings of a client to the frames that it gets.
+ *
+ * @throws {Http2Error} if a value is invalid
+ */
+export function applySettings(payload: Uint8Array, output: Http2Output): void {
+  for (let at = 0; at < payload.length; at += 6) {
+    const [name, value] = [u32At(payload, at) >>> 16, u32At(payload, at + 2)];
+    const isInvalid = (name === SETTING.enablePush && value > 1) ||
+      (name === SETTING.maxFrameSize && (value < PAYLOAD_BYTES_MAX || value >= 2 ** 24));
+    if (isInvalid) throw new Http2Error(ERROR.protocol);
+    if (name === SETTING.headerTableSize) output.hpack.limitTable(value);
+    if (name !== SETTING.initialWindowSize) continue;
+    if (value > WINDOW_BYTES_MAX) throw new Http2Error(ERROR.flowControl);
+    output.streamWindowBytes = value;
+  }
+}
+
+const SETTING = {
+  headerTableSize: 1,
+  enablePush: 2,
+  maxConcurrentStreams: 3,
+  initialWindowSize: 4,
+  maxFrameSize: 5,
+};
