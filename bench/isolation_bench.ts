@@ -6,24 +6,30 @@
  * Times are milliseconds. During the longest wait, a node's main thread was on a core for at most
  * `running`, and waited for one for at most `queued`.
  *
- * Flags: `--keys 1000000`, `--seconds 0.5` for each load, `--filter REGEXP` for the names of the loads.
- * The exit code is 1 after an election, a wait of 100 ms, or an answer that its load does not expect.
+ * `peak` is the most resident memory of any node so far, and `bound` what the manual allows, in MiB.
+ *
+ * Flags: `--keys 1000000`, `--seconds 0.5` for each load, `--filter REGEXP` for the names of the loads,
+ * `--memory-mib 2048` for each node. The exit code is 1 after an election, a wait of 100 ms, a peak above
+ * the bound, or an answer that its load does not expect.
  *
  * @module
  */
 
 import { parseArgs } from "@std/cli/parse-args";
+import { allowanceWithin, residentBytesMaxOf } from "../server/config/memory_limits.ts";
 import { Cluster } from "../tools/harness/cluster.ts";
 import { allLoads } from "./isolation/loads.ts";
 import { sendFor } from "./isolation/senders.ts";
 import { Store } from "./isolation/store.ts";
+import { peakBytesOf } from "./peak_memory.ts";
 import { Writer } from "./isolation/writer.ts";
 
 const WAIT_MS_MAX = 100;
+const MIB = 2 ** 20;
 
 const flags = parseArgs(Deno.args, {
-  string: ["keys", "seconds", "filter"],
-  default: { keys: "1000000", seconds: "0.5", filter: "" },
+  string: ["keys", "seconds", "filter", "memory-mib"],
+  default: { keys: "1000000", seconds: "0.5", filter: "", "memory-mib": "2048" },
   unknown: (flag) => {
     throw new RangeError(`Cannot read the flag ${flag}: It is unknown`);
   },
@@ -34,35 +40,43 @@ if (!(keys >= 5_000 && seconds > 0 && loads.length > 0)) {
   throw new RangeError("Cannot measure: It takes 5,000 keys, some time, and a filter that matches");
 }
 
-await using cluster = await Cluster.start();
+const memoryBytes = Number(flags["memory-mib"]) * MIB;
+await using cluster = await Cluster.start(["--memory-bytes", `${memoryBytes}`]);
 const store = new Store((await cluster.leader()).url);
 await store.fill(keys);
 const pids = cluster.nodes.map(({ pid }) => pid!);
 await using writer = new Writer({ urls: cluster.urls, pids, token: store.token });
-const total = { elections: 0, longestMs: 0, missed: 0 };
-console.log(`${"load".padEnd(40)}  writes  median longest running  queued elections  answers`);
-for (const { name, expected, prepare, isOnce } of loads) {
+const total = { elections: 0, longestMs: 0, missed: 0, storeBytes: 0, aboveBound: 0 };
+const HEADINGS = "  writes  median longest running  queued elections  peak   bound    answers";
+console.log("load".padEnd(48) + HEADINGS);
+for (const { name, expected, prepare, isOnce, clients } of loads) {
   const senders = await prepare(store);
   const term = await store.settle(cluster.urls);
+  total.storeBytes = Math.max(total.storeBytes, await store.usedBytes());
   await writer.begin();
-  const answers = await sendFor(senders, { store, seconds: isOnce ? 0 : seconds });
+  const answers = await sendFor(senders, { store, clients, seconds: isOnce ? 0 : seconds });
   const { count, medianMs, longestMs, threads, failures } = await writer.end();
   const elections = await store.settle(cluster.urls) - term;
-  const isMet = elections === 0 && failures === 0 && longestMs < WAIT_MS_MAX &&
+  total.storeBytes = Math.max(total.storeBytes, await store.usedBytes());
+  const peak = Math.max(...pids.map(peakBytesOf)) / MIB;
+  const bound = residentBytesMaxOf(total.storeBytes, allowanceWithin(memoryBytes)) / MIB;
+  if (peak > bound) total.aboveBound++;
+  const isMet = elections === 0 && peak <= bound && failures === 0 && longestMs < WAIT_MS_MAX &&
     answers.keys().every((code) => expected.test(code));
   total.elections += elections;
   total.longestMs = Math.max(total.longestMs, longestMs);
   if (!isMet) total.missed++;
-  const figures = [count, medianMs, longestMs, threads.runningMs, threads.queuedMs, elections]
+  const { runningMs, queuedMs } = threads;
+  const figures = [count, medianMs, longestMs, runningMs, queuedMs, elections, peak, bound]
     .map((each) => each.toFixed().padStart(8));
   const notes = [...answers].map(([code, times]) => `${times} ${code}`);
   if (failures > 0) notes.push(`${failures} writes failed`);
   console.log(
-    `${name.padEnd(40)}${figures.join("")}    ${notes.join(", ")}${isMet ? "" : "  MISSED"}`,
+    `${name.padEnd(48)}${figures.join("")}    ${notes.join(", ")}${isMet ? "" : "  MISSED"}`,
   );
 }
 console.log(
   `${loads.length} loads, ${total.missed} missed: ${total.elections} elections, ` +
-    `longest wait ${total.longestMs.toFixed()} ms`,
+    `${total.aboveBound} above the bound of memory, longest wait ${total.longestMs.toFixed()} ms`,
 );
 Deno.exitCode = total.missed > 0 ? 1 : 0;

@@ -10,8 +10,8 @@ import { connect, KvError, put } from "@raftkv/client";
 import { openKv } from "@raftkv/denokv";
 import { allowanceWithin, residentBytesMaxOf } from "@raftkv/server/memory";
 import { Cluster } from "../tools/harness/cluster.ts";
-import type { ServedNode } from "../tools/harness/served_node.ts";
 import { burst, overHttp1, overHttp2, overWebSocket } from "./memory_burst.ts";
+import { peakBytesOf } from "./peak_memory.ts";
 
 const MIB = 2 ** 20;
 const QUOTA = ["--quota-bytes", `${128 * MIB}`];
@@ -79,10 +79,6 @@ async function fillAndInstall(
   await cluster.settled();
 }
 
-function peakBytesOf({ pid }: ServedNode): number {
-  return Number(/VmHWM:\s+(\d+)/.exec(Deno.readTextFileSync(`/proc/${pid}/status`))![1]) * 1_024;
-}
-
 if (!Deno.args.every((name) => Object.hasOwn(LOADS, name))) {
   console.error(`Usage: deno task bench memory [${Object.keys(LOADS).join("] [")}]`);
   Deno.exit(2);
@@ -100,7 +96,7 @@ for (const name of Deno.args.length > 0 ? Deno.args : Object.keys(LOADS)) {
   }
   const allowanceBytes = flags === SMALL_MEMORY ? allowanceWithin(SMALL_MEMORY_BYTES) : 0;
   const ruleBytes = residentBytesMaxOf(storeBytes, allowanceBytes);
-  const peaks = cluster.nodes.map(peakBytesOf);
+  const peaks = cluster.nodes.map(({ pid }) => peakBytesOf(pid!));
   const [store, rule, ...nodes] = [storeBytes, ruleBytes, ...peaks].map((bytes) =>
     Math.round(bytes / MIB)
   );

@@ -12,18 +12,16 @@ import { messageSchema, type RequestSchema } from "../../server/operations/opera
 import { cancel, watch } from "../../server/operations/watch.ts";
 import { type Case, CASES } from "./cases.ts";
 import { denoKvCases } from "./deno_kv_cases.ts";
-import { fetchSender, type Fields, frameSender, routeSender, type Sender } from "./senders.ts";
+import { etcdLoads } from "./etcd_loads.ts";
+import {
+  fetchSender,
+  type Fields,
+  frameSender,
+  type Load,
+  routeSender,
+  type Sender,
+} from "./senders.ts";
 import { CLIENTS, DENSE_VALUE, type Store, times } from "./store.ts";
-
-/** Requests that are measured together. */
-export interface Load {
-  readonly name: string;
-  /** Matches the answers that show that the requests did what they are meant to. */
-  readonly expected: RegExp;
-  /** Whether the requests are not repeated. */
-  readonly isOnce?: boolean;
-  readonly prepare: (store: Store) => readonly Sender[] | Promise<readonly Sender[]>;
-}
 
 const MESSAGES: readonly RequestSchema[] = [
   ...SOCKET_OPERATIONS.values(),
@@ -62,6 +60,7 @@ export function allLoads(cases: typeof CASES = CASES): readonly Load[] {
         prepare: () => malformed(op),
       },
     ]),
+    ...etcdLoads(),
   ];
 }
 

@@ -19,16 +19,32 @@ export type Sender = (
   over: AbortSignal,
 ) => Promise<readonly string[]>;
 
+/** Requests that are measured together. */
+export interface Load {
+  readonly name: string;
+  /** Matches the answers that show that the requests did what they are meant to. */
+  readonly expected: RegExp;
+  /** Whether the requests are not repeated. */
+  readonly isOnce?: boolean;
+  /** The number of clients. Default: sixteen. */
+  readonly clients?: number | undefined;
+  readonly prepare: (store: Store) => readonly Sender[] | Promise<readonly Sender[]>;
+}
+
 /** Sends each request at least once, and again while there is time. Counts the answers. */
 export async function sendFor(
   senders: readonly Sender[],
-  { store, seconds }: { readonly store: Store; readonly seconds: number },
+  { store, seconds, clients = CLIENTS }: {
+    readonly store: Store;
+    readonly seconds: number;
+    readonly clients?: number | undefined;
+  },
 ): Promise<ReadonlyMap<string, number>> {
   const answers = new Map<string, number>();
   const endMs = performance.now() + seconds * 1_000;
   const over = AbortSignal.timeout(seconds * 1_000 + STREAM_MS);
   let next = 0;
-  await Promise.all(times(CLIENTS, async () => {
+  await Promise.all(times(clients, async () => {
     do {
       const codes = await senders[next++ % senders.length]!(store, over);
       for (const code of codes) answers.set(code, (answers.get(code) ?? 0) + 1);

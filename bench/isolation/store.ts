@@ -95,6 +95,11 @@ export class Store {
     return lease;
   }
 
+  /** Returns the size of the store, as the quota counts it. */
+  async usedBytes(): Promise<number> {
+    return Number((await this.ask("POST /v3/maintenance/status", {})).dbSize);
+  }
+
   /** Returns an early revision that stays readable during a load. */
   async earlyRevision(): Promise<number> {
     const { revision, compactRevision } = await this.ask("GET /v1/node");

@@ -1,9 +1,20 @@
 import { assert, assertThrows } from "@std/assert";
 import { CASES } from "../../bench/isolation/cases.ts";
+import { ETCD_CASES } from "../../bench/isolation/etcd_cases.ts";
+import { etcdLoads } from "../../bench/isolation/etcd_loads.ts";
+import { METHODS } from "../../server/etcd/protocol/methods.ts";
 import { allLoads } from "../../bench/isolation/loads.ts";
 
 Deno.test("the benchmark of expensive requests needs a case for every operation, and has one", () => {
   assert(allLoads().some(({ name }) => name === "search, HTTP"));
   const { search: _, ...others } = CASES;
   assertThrows(() => allLoads(others), RangeError, '"search"');
+});
+
+Deno.test("the benchmark needs a case for every method of etcd's API, and has one", () => {
+  const names = allLoads().map(({ name }) => name);
+  for (const method of Object.keys(METHODS)) {
+    assert(names.some((name) => name.startsWith(`etcd ${method},`) && name.endsWith("gRPC")));
+    assertThrows(() => etcdLoads({ ...ETCD_CASES, [method]: [] }), RangeError, `"${method}"`);
+  }
 });
