@@ -39,6 +39,8 @@ import { allow, measured, withBody } from "./middleware.ts";
 import { patternOf } from "./operation_routes.ts";
 import { parseQuery } from "./query.ts";
 import { acceptsType, replyBytes, replyFailure } from "./response.ts";
+import { awaitRoom, replyInRoom } from "./room_for_read.ts";
+import type { Room } from "../service/response_room.ts";
 
 /** The databases of Deno KV on one node. */
 export interface DenoKvOptions {
@@ -60,14 +62,7 @@ export function denoKvRoutes({ node, writes, watches }: DenoKvOptions): Hono<Api
   const open: ApiHandler = async (c) => await exchangeMetadata(c, callOf(c));
   post(OPERATIONS.kvConnect.path, open);
   post(`${OPERATIONS.kvConnect.path}/`, open);
-  post(OPERATIONS.snapshotRead.path, async (c) => {
-    const call = callOf(c);
-    const wanted = await runSteps(
-      translateRead(call, c.get("raftkv").body),
-      call.node.service.host,
-    );
-    return replyBytes(c, await snapshotRead(call, wanted), PROTOBUF);
-  });
+  post(OPERATIONS.snapshotRead.path, (c) => readRanges(c, callOf(c)));
   post(OPERATIONS.atomicWrite.path, (c) => atomicWrite(c, callOf(c), writes));
   post(OPERATIONS.dryRun.path, async (c) => {
     const call = callOf(c);
@@ -121,11 +116,10 @@ function callReader(node: DatabaseNode): (c: ApiContext) => DatabaseCall {
       PARAMETERS,
       (_, value) => timeoutMs = fieldOf("timeout", duration.safeParse(value)),
     );
-    const awaitRoom = messageOf(c.req.raw)?.awaitRoom;
     // `fetch` in Deno has the same agent, but names a language.
     const isDenoClient = c.req.header("user-agent")?.startsWith("Deno/") === true &&
       c.req.header("accept-language") === undefined;
-    return { node, database, caller, timeoutMs, awaitRoom, isDenoClient };
+    return { node, database, caller, timeoutMs, isDenoClient };
   };
 }
 
@@ -147,6 +141,21 @@ async function exchangeMetadata(c: ApiContext, call: DatabaseCall): Promise<Resp
     relativeUrl: root + endpoint,
   });
   return replyBytes(c, metadata, { type: "application/json" });
+}
+
+async function readRanges(c: ApiContext, call: DatabaseCall): Promise<Response> {
+  const wanted = await runSteps(translateRead(call, c.get("raftkv").body), call.node.service.host);
+  let room: Room | undefined;
+  const bytes = await snapshotRead(call, wanted, async (sizeBytes) => {
+    await messageOf(c.req.raw)?.awaitRoom?.();
+    // The protocol has no time limit of its own, and a client repeats a read that is refused.
+    room = await awaitRoom(c, { sizeBytes, waitMsMax: Infinity });
+  }).catch((thrown) => {
+    room?.release();
+    throw thrown;
+  });
+  const respond = () => replyBytes(c, bytes, PROTOBUF);
+  return room === undefined ? respond() : replyInRoom(c, room, respond);
 }
 
 async function atomicWrite(

@@ -13,7 +13,12 @@ import type { ApiContext, RouteHandler } from "./context.ts";
 import { refuseCondition, requestFields } from "./request_fields.ts";
 import { finishSteps, runSteps } from "../steps.ts";
 import { ndjsonOf } from "../operations/ndjson.ts";
-import { execute, type Executed, type ServiceResponse } from "../operations/service_call.ts";
+import {
+  execute,
+  type Executed,
+  type ReadCall,
+  type ServiceResponse,
+} from "../operations/service_call.ts";
 import {
   findCall,
   type FoundKey,
@@ -25,6 +30,7 @@ import {
 } from "../operations/read.ts";
 import { acceptsType, reply, replyBytes, replyEmpty } from "./response.ts";
 import { pacedStream } from "./paced_stream.ts";
+import { awaitRoom, maybeRoom, replyInRoom } from "./room_for_read.ts";
 
 /** Executes an operation, and responds with its JSON. */
 export const operationHandler: RouteHandler = async (c, route) => {
@@ -39,18 +45,25 @@ export const operationHandler: RouteHandler = async (c, route) => {
   if (call.kind !== "read" || typeof executed.result.json === "string") {
     return replyExecuted(c, executed);
   }
-  const { budget } = service;
-  if (budget.maybeTake(LIMITS.listBytesMax)) {
-    try {
-      return await replyExecuted(c, executed);
-    } finally {
-      budget.release(LIMITS.listBytesMax);
-    }
-  }
-  // A page that must wait is dropped and read again, so that it takes no memory meanwhile.
-  const readAgain = async () => await replyExecuted(c, await execute(service, call, caller));
-  return budget.hold(LIMITS.listBytesMax, readAgain, { waitingBytes: 0 });
+  const sizeBytes = LIMITS.listBytesMax;
+  const room = maybeRoom(c, sizeBytes);
+  if (room !== null) return replyInRoom(c, room, () => replyExecuted(c, executed));
+  return readAgain(c, { call, sizeBytes, respond: replyExecuted });
 };
+
+/** Repeats a read once its response has room. The first result is dropped, so that waiting takes no memory. */
+async function readAgain<Result>(
+  c: ApiContext,
+  { call, sizeBytes, respond }: {
+    readonly call: ReadCall<Result>;
+    readonly sizeBytes: number;
+    readonly respond: (c: ApiContext, executed: Executed<Result>) => Response | Promise<Response>;
+  },
+): Promise<Response> {
+  const { service, caller } = c.get("raftkv");
+  const room = await awaitRoom(c, { sizeBytes, waitMsMax: call.timeoutMs });
+  return replyInRoom(c, room, async () => respond(c, await execute(service, call, caller)));
+}
 
 function replyExecuted(c: ApiContext, { result, served }: Executed): Response | Promise<Response> {
   const { json, revision, modRevision, replayed, valueBytes = 0 } = result;
@@ -72,20 +85,34 @@ export const keyHandler: RouteHandler = async (c, route) => {
   const fields = requestFields(c, route);
   const query = get.parse(fields instanceof Promise ? await fields : fields);
   const call = findCall(query, (found) => ({ found, form: formOf(c, found) }));
-  const { result: { found, form }, served } = await execute(service, call, caller);
+  const executed = await execute(service, call, caller);
+  const { found, form } = executed.result;
+  const sizeBytes = found.record.value.length;
+  if (sizeBytes <= ROOMLESS_BYTES_MAX || form === "unchanged") return replyKey(c, executed);
+  const room = maybeRoom(c, sizeBytes);
+  if (room !== null) return replyInRoom(c, room, () => replyKey(c, executed));
+  return readAgain(c, { call, sizeBytes, respond: replyKey });
+};
+
+function replyKey(
+  c: ApiContext,
+  { result: { found, form }, served }: Executed<{ found: FoundKey; form: Form }>,
+): Response | Promise<Response> {
   if (typeof form === "object") return replyExecuted(c, { result: form, served });
   const { record, revision } = found;
   const options = { revision, served, etag: etagOf(record.modRevision) };
   return form === "bytes"
     ? replyBytes(c, record.value, { ...options, headers: rawHeaders(record) })
     : replyEmpty(c, { ...options, status: 304, headers: { "cache-control": "no-store" } });
-};
+}
+
+type Form = "unchanged" | "bytes" | ServiceResponse;
 
 /**
  * Chooses the form of a response, and writes its JSON. That is part of the read, which is paced: responses
  * that waited for a later turn would each hold a copy of the value.
  */
-function formOf(c: ApiContext, found: FoundKey): "unchanged" | "bytes" | ServiceResponse {
+function formOf(c: ApiContext, found: FoundKey): Form {
   const { record } = found;
   const etag = etagOf(record.modRevision);
   if (failsIfMatch(c, etag)) {
@@ -113,6 +140,8 @@ export const rangeHandler: RouteHandler = async (c, route) => {
   return replyBytes(c, body, { revision, served, type: LINES });
 };
 
+/** The largest value whose response needs no room in the allowance. */
+const ROOMLESS_BYTES_MAX = 131_072;
 const LINES = "application/x-ndjson";
 const REPLAYED = { "idempotent-replayed": "true" };
 

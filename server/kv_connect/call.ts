@@ -9,7 +9,6 @@ import type { Caller, KvReader, KvStateMachine, Permission } from "@raftkv/core/
 import { execute } from "../operations/service_call.ts";
 import type { KvService } from "../service/kv_service.ts";
 import type { Database } from "./database.ts";
-import type { HttpRequest } from "../listener/message.ts";
 import type { Semaphore } from "../listener/semaphore.ts";
 
 /** The node that serves the databases. */
@@ -20,7 +19,7 @@ export interface DatabaseNode {
   readonly outdatedFailure: () => ApiError | null;
   /** Whether the cluster is about to commit the version in which `expireIn` is a deadline. */
   readonly isUpgrading: () => boolean;
-  /** The places for large responses that are being built. The listener bounds those that are being sent. */
+  /** The places for large responses that are being built. */
   readonly largeReads: Semaphore;
   readonly onInternalError: (thrown: unknown) => void;
 }
@@ -31,7 +30,6 @@ export interface DatabaseCall {
   readonly database: Database;
   readonly caller: Caller;
   readonly timeoutMs: number;
-  readonly awaitRoom: HttpRequest["awaitRoom"];
   /** Whether the client is `Deno.openKv`, which lacks Node's deserializer. */
   readonly isDenoClient: boolean;
 }

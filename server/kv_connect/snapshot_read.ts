@@ -55,20 +55,22 @@ export function* rangesOf(
 /**
  * Reads ranges, and returns the encoded response.
  *
+ * @param awaitRoom Waits until a large response of about this size may be built.
  * @throws {ApiError} if the values are too large, or the read fails
  */
 export function snapshotRead(
   call: DatabaseCall,
   wanted: readonly WantedRange[],
+  awaitRoom: (sizeBytes: number) => Promise<void>,
 ): Promise<Uint8Array> {
-  const { node: { service: { host: { scheduler } }, largeReads: places }, awaitRoom } = call;
-  const largeReads = {
-    // In this order, a client that does not read holds no place of the node.
-    acquire: () => Promise.resolve(awaitRoom?.()).then(() => places.acquire()),
-    release: () => places.release(),
-  };
+  const { service: { host: { scheduler } }, largeReads: places } = call.node;
   const respond = (store: KvReader) => {
     const reader = new RangeReader(call, store);
+    const largeReads = {
+      // In this order, a client that does not read holds no place of the node.
+      acquire: () => awaitRoom(reader.sizeBytesOf(wanted)).then(() => places.acquire()),
+      release: () => places.release(),
+    };
     return runSteps(reader.steps(wanted), { scheduler, largeReads, onPause: reader.onPause });
   };
   return read(call, { needs: wanted, respond });
@@ -90,6 +92,20 @@ class RangeReader {
   readonly onPause = (): void => {
     this.#reader = this.#view ??= this.#reader.view();
   };
+
+  /** Estimates the size of the response. It reads no more records than a request may ask for. */
+  sizeBytesOf(wanted: readonly WantedRange[]): number {
+    let sizeBytes = 0;
+    for (const { range, asked } of wanted) {
+      const { limit = 0, reverse: descending = false, keysOnly = false, countOnly } = asked;
+      if (countOnly === true) continue;
+      const request = { ...range, limit, descending, keysOnly, asViews: true, bytesMax: Infinity };
+      for (const { key, value } of this.#reader.range(request).records) {
+        sizeBytes += RECORD_BYTES + key.length + value.length;
+      }
+    }
+    return sizeBytes;
+  }
 
   *steps(wanted: readonly WantedRange[]): Steps<Uint8Array> {
     const ranges: ReadRangeOutput[] = [];

@@ -43,6 +43,8 @@ export interface HttpRequest extends Client {
   readonly sendHead?: (head: Omit<HttpResponse, "body">) => Promise<void>;
   /** Waits until the connection has room for one more large response, if it serves many requests at a time. */
   readonly awaitRoom?: () => Promise<void>;
+  /** Calls back when a response that is no stream has been sent, or never will be. */
+  whenSent?: ((onSent: () => void) => void) | undefined;
   /** Calls back when the client leaves, perhaps after the response. The body is no longer valid from now on. */
   watchClient?: ((onLeft: () => void) => void) | undefined;
 }

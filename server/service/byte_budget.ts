@@ -16,7 +16,7 @@ export const SMALL_REQUEST_BYTES = 16_384;
 /** A connection reads this much of a request without a reservation. */
 export const UNRESERVED_BYTES = 65_536;
 
-/** The longest time for which a large body or page waits for the budget. */
+/** The longest time for which a large body that has arrived waits for the budget. */
 export const HOLD_WAIT_MS_MAX = 10_000;
 
 /** Room for a request that is still arriving. */
@@ -104,16 +104,14 @@ export class ByteBudget {
   /**
    * Holds bytes while `work` runs. It waits for them for up to {@linkcode HOLD_WAIT_MS_MAX}.
    *
-   * @param options `waitingBytes` is the memory of the work while it waits. Default: its size.
    * @throws {ApiError} `overloaded`, without running it
    */
   async hold<T>(
     sizeBytes: number,
     work: () => Promise<T>,
-    { waitingBytes = sizeBytes }: { readonly waitingBytes?: number } = {},
   ): Promise<T> {
     const isTaken = this.#queued.size === 0 && this.maybeTake(sizeBytes);
-    if (!isTaken && !await this.#takeInTurn(sizeBytes, waitingBytes)) {
+    if (!isTaken && !await this.#takeInTurn(sizeBytes)) {
       throw new ApiError("overloaded", "The node is processing too many large requests.");
     }
     try {
@@ -124,8 +122,8 @@ export class ByteBudget {
   }
 
   /** Waits for bytes, unless the waiting work has a budget's size already. Returns whether it took them. */
-  async #takeInTurn(sizeBytes: number, waitingBytes: number): Promise<boolean> {
-    if (Math.max(sizeBytes, this.#queuedBytes + waitingBytes) > this.sizeBytes) return false;
+  async #takeInTurn(sizeBytes: number): Promise<boolean> {
+    if (this.#queuedBytes + sizeBytes > this.sizeBytes) return false;
     const { promise, resolve } = Promise.withResolvers<boolean>();
     const start = () => resolve(true);
     const timer = this.#clock.setTimer(HOLD_WAIT_MS_MAX, () => {
@@ -134,9 +132,9 @@ export class ByteBudget {
       this.#startQueued();
     });
     this.#queued.set(start, sizeBytes);
-    this.#queuedBytes += waitingBytes;
+    this.#queuedBytes += sizeBytes;
     const isTaken = await promise;
-    this.#queuedBytes -= waitingBytes;
+    this.#queuedBytes -= sizeBytes;
     timer.cancel();
     return isTaken;
   }

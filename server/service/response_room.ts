@@ -12,12 +12,14 @@ import type { Clock, Timer } from "../host/host.ts";
 
 /** A response that asks for room. */
 export interface RoomRequest {
-  /** The memory that it needs while it is sent. */
+  /** The memory that it needs while it is sent. It counts for at most half of all room. */
   readonly sizeBytes: number;
   /** Its connection, if that serves many requests at a time. */
   readonly connection?: object | undefined;
   /** The wait ends when its signal aborts. A response that need not wait does not ask for the signal. */
   readonly call?: { readonly signal: AbortSignal };
+  /** The longest wait, to about a second, if it is shorter than {@linkcode ROOM_WAIT_SECONDS_MAX}. */
+  readonly waitMsMax?: number;
   /** Ends the response: its client has stopped reading while others wait. */
   readonly onEvicted: () => void;
 }
@@ -25,11 +27,11 @@ export interface RoomRequest {
 /** The room of one response. */
 export interface Room {
   /** Notes that the response waits for its client to take a piece. */
-  onBlocked(): void;
+  readonly onBlocked: () => void;
   /** Notes that the client has taken the piece. */
-  onTaken(): void;
+  readonly onTaken: () => void;
   /** Gives the room back. Further calls do nothing. */
-  release(): void;
+  readonly release: () => void;
 }
 
 /** The budget that the room is a part of. */
@@ -50,7 +52,7 @@ interface Place {
 interface Waiter {
   readonly admit: () => void;
   readonly refuse: (reason: unknown) => void;
-  seconds: number;
+  secondsLeft: number;
 }
 
 /** The time after which a response that waits for room fails. */
@@ -83,17 +85,27 @@ export class ResponseRoom {
     return this.#waiting.size > 0;
   }
 
+  /** Returns room if the response need not wait for it, and else null. */
+  maybeAcquire(request: RoomRequest): Room | null {
+    const place = this.#placeOf(request);
+    this.#waiting.set(place, { admit: IGNORE, refuse: IGNORE, secondsLeft: 0 });
+    this.#admit();
+    if (this.#holders.has(place)) return this.#roomOf(place);
+    this.#refuse(place, null);
+    return null;
+  }
+
   /**
-   * Waits for room. A response that needs more than half of all room counts as half.
+   * Waits for room.
    *
    * @throws {ApiError} `timeout`, or the reason for which the call ends first
    */
   async acquire(request: RoomRequest): Promise<Room> {
-    const { connection = request, call, onEvicted } = request;
-    const sizeBytes = Math.min(Math.ceil(request.sizeBytes), this.#sizeBytes / 2);
-    const place: Place = { sizeBytes, connection, onEvicted, blockedSeconds: null };
+    const { call, waitMsMax = Infinity } = request;
+    const place = this.#placeOf(request);
     const { promise, resolve: admit, reject: refuse } = Promise.withResolvers<void>();
-    this.#waiting.set(place, { admit, refuse, seconds: 0 });
+    const secondsLeft = Math.min(waitMsMax / 1_000, ROOM_WAIT_SECONDS_MAX);
+    this.#waiting.set(place, { admit, refuse, secondsLeft });
     this.#admit();
     const signal = this.#waiting.has(place) ? call?.signal : undefined;
     const onAbort = () => this.#refuse(place, signal?.reason);
@@ -104,6 +116,15 @@ export class ResponseRoom {
     } finally {
       signal?.removeEventListener("abort", onAbort);
     }
+    return this.#roomOf(place);
+  }
+
+  #placeOf({ sizeBytes: neededBytes, connection = {}, onEvicted }: RoomRequest): Place {
+    const sizeBytes = Math.min(Math.ceil(neededBytes), this.#sizeBytes / 2);
+    return { sizeBytes, connection, onEvicted, blockedSeconds: null };
+  }
+
+  #roomOf(place: Place): Room {
     return {
       onBlocked: () => place.blockedSeconds = 0,
       onTaken: () => place.blockedSeconds = null,
@@ -156,10 +177,12 @@ export class ResponseRoom {
       this.#release(place);
     }
     for (const [place, waiter] of this.#waiting) {
-      if (++waiter.seconds < ROOM_WAIT_SECONDS_MAX) continue;
+      if (--waiter.secondsLeft > 0) continue;
       this.#waiting.delete(place);
       waiter.refuse(new ApiError("timeout", "The node is sending too many large responses."));
     }
     this.#admit();
   }
 }
+
+const IGNORE = () => {};

@@ -4,6 +4,8 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { ApiError } from "@raftkv/core/api";
 import { ByteBudget, SMALL_REQUEST_BYTES } from "../../server/service/byte_budget.ts";
 import { Site } from "../../tools/harness/site.ts";
+import { until } from "../../tools/harness/until.ts";
+import { ManualClock } from "../support/host.ts";
 import { spendBudget } from "../support/spent_budget.ts";
 import { appUnderTest } from "./app_under_test.ts";
 import { connect, resultOf } from "./ws_client.ts";
@@ -63,28 +65,41 @@ Deno.test("a large request without a valid token is refused before it is validat
   for (const _ of [1, 2]) resultOf(await client.next());
 });
 
-Deno.test("large requests and lists beyond the budget are refused, and small ones served", async () => {
+Deno.test("large reads beyond the budget wait for a time, and small requests pass", async () => {
   const { service, put, request } = appUnderTest();
-  service.budget = new ByteBudget(1_100_000, systemHost.clock);
-  const large = JSON.stringify({ value: "v".repeat(600_000) });
-  const outcomesOf = (...responses: Promise<Response>[]) =>
-    Promise.all(responses.map(async (each) => (await (await each).json()).error?.code ?? "ok"));
-  await service.budget.hold(600_000, async () => {
-    assertEquals(await outcomesOf(put("/v1/kv/a", large), put("/v1/kv/b", '{"value":1}')), [
-      "overloaded",
-      "ok",
-    ]);
+  const clock = new ManualClock();
+  const budget = service.budget = new ByteBudget(1_100_000, clock);
+  const putLarge = () => put("/v1/kv/a", JSON.stringify({ value: "v".repeat(600_000) }));
+  const outcomeOf = async (response: Promise<Response>) =>
+    (await (await response).json()).error?.code ?? "ok";
+  const untilWaiting = () => until("a request to wait", () => clock.timerCount > 0);
+
+  await budget.hold(600_000, async () => {
+    // Another server gives the body as a stream, which cannot wait with a part of the budget.
+    assertEquals(await outcomeOf(putLarge()), "overloaded");
+    assertEquals(await outcomeOf(put("/v1/kv/b", '{"value":1}')), "ok");
   });
-  assertEquals(await outcomesOf(put("/v1/kv/a", large)), ["ok"]);
-  assertEquals(await outcomesOf(request("/v1/kv"), request("/v1/kv")), ["ok", "overloaded"]);
-  assert(service.budget.maybeTake(1_100_000));
+  assertEquals(await outcomeOf(putLarge()), "ok");
+
+  const rooms = [1, 2].map(() => budget.responses.maybeAcquire({ sizeBytes: 1e6, onEvicted() {} }));
+  for (const path of ["/v1/kv", "/v1/kv/a"]) {
+    const refused = outcomeOf(request(`${path}?timeout=2s`));
+    await untilWaiting();
+    clock.advance(2_000);
+    assertEquals(await refused, "overloaded");
+  }
+  const burst = ["/v1/kv", "/v1/kv/a", "/v1/kv"].map((path) => outcomeOf(request(path)));
+  assertEquals(await outcomeOf(request("/v1/kv/b")), "ok");
+  for (const room of rooms) room!.release();
+  assertEquals(await Promise.all(burst), ["ok", "ok", "ok"]);
+  assert(budget.maybeTake(1_100_000));
 });
 
 Deno.test("a long string is written in slices while the budget holds it, and else at once", async () => {
   const { service, put, request } = appUnderTest();
   const value = "v".repeat(600_000);
   await put("/v1/kv/a", JSON.stringify({ value }));
-  for (const [sizeBytes, isSliced] of [[2_000_000, true], [1_000_000, false]] as const) {
+  for (const [sizeBytes, isSliced] of [[3_000_000, true], [1_000_000, false]] as const) {
     service.budget = new ByteBudget(sizeBytes, systemHost.clock);
     using spent = spendBudget();
     assert((await (await request("/v1/kv/a")).json()).value === value);

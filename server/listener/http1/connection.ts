@@ -26,6 +26,8 @@ export class Http1Connection implements Connection {
   /** A read that began while a response was sent. */
   #early: Promise<number | null> | null = null;
   #reservation: Reservation | undefined;
+  /** The callbacks of the responses that have not been written yet. */
+  readonly #unsent: (() => void)[] = [];
   #isClosing = false;
   /** Whether the connection is between two requests. */
   #isIdle = true;
@@ -92,6 +94,7 @@ export class Http1Connection implements Connection {
       }
       this.heldBytes = 0;
       this.deadlineMs = Infinity;
+      this.#onSent();
       if (next !== null) await this.#options.host.scheduler.pause("prompt");
       this.waitingSinceMs = clock.nowMs;
       this.deadlineMs = clock.nowMs + limits.idleMsMax;
@@ -124,6 +127,7 @@ export class Http1Connection implements Connection {
 
   terminate(): void {
     this.#reservation?.end();
+    this.#onSent();
     end(this.#stream);
   }
 
@@ -151,9 +155,16 @@ export class Http1Connection implements Connection {
   /** Handles a request, apart from `serve`, which would keep the response while the connection is idle. */
   #respond(request: Http1Request): Promise<boolean> {
     request.watchClient = this.#watchClient;
+    request.whenSent = this.#whenSent;
     return Promise.resolve(this.#options.handle(request)).then((response) =>
       this.#send(request, response)
     );
+  }
+
+  readonly #whenSent = (onSent: () => void): void => void this.#unsent.push(onSent);
+
+  #onSent(): void {
+    while (this.#unsent.length > 0) this.#unsent.pop()!();
   }
 
   readonly #watchClient = (onLeft: () => void): void => {
@@ -226,6 +237,7 @@ export class Http1Connection implements Connection {
       this.heldBytes = 0;
       this.deadlineMs = Infinity;
     }
+    this.#onSent();
   }
 
   /** Writes some of the bytes. A client that does not take them all in time is disconnected. */

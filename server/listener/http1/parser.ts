@@ -167,6 +167,7 @@ function headOf([, name = "", target = "", minor]: RegExpExecArray, fields: Head
     isSecure: false,
     commonName: null,
     watchClient: undefined,
+    whenSent: undefined,
     isHead,
     takesChunks: !isOld,
     keepsAlive: fields.keepsAlive ?? !isOld,

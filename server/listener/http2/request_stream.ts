@@ -34,6 +34,7 @@ export class RequestStream extends Http2Stream {
   #reader: ReadableStreamDefaultReader<Uint8Array> | null = null;
   #room: Promise<void> | null = null;
   #onLeft: () => void = IGNORE;
+  #onResponded: () => void = IGNORE;
   #isAdmitting = false;
   /** The share of the body in the connection's admitted bytes. */
   #admittedBytes = 0;
@@ -121,6 +122,7 @@ export class RequestStream extends Http2Stream {
     } catch {
       this.reset(ERROR.internal);
     } finally {
+      this.#onResponded();
       if (this.#room !== null) this.owner.largeResponses.release();
     }
   }
@@ -185,6 +187,7 @@ export class RequestStream extends Http2Stream {
       failure: this.#failure ?? targetFailure(path),
       sendHead: (head) => this.#sendHead(head),
       awaitRoom: () => this.#room ??= this.owner.largeResponses.acquire(),
+      whenSent: (onSent) => this.#onResponded = onSent,
       watchClient: (onLeft) => this.isClosed ? onLeft() : this.#onLeft = onLeft,
     };
   }

@@ -1,6 +1,8 @@
 // Much data on one connection harms neither its other requests nor the node.
 
 import { assert, assertEquals } from "@std/assert";
+import { once } from "node:events";
+import { connect } from "node:http2";
 import { SNAPSHOT_READ, WATCH } from "@raftkv/core/kv-connect";
 import { Site } from "../../../tools/harness/site.ts";
 import { spendBudget } from "../../support/spent_budget.ts";
@@ -22,6 +24,27 @@ Deno.test("watches that nobody reads leave room for writes and lists", async () 
   );
   assertEquals(lists.map(({ length }) => length), Array(6).fill(51));
   await Promise.all(readers.map((reader) => reader.cancel()));
+});
+
+Deno.test("a large list counts against the allowance until it is sent", async () => {
+  await using site = new Site();
+  const { url } = await site.start({ data: ":memory:", "memory-bytes": "512MiB" });
+  using kv = await openRemote(url);
+  await Promise.all(Array.from({ length: 50 }, (_, at) => kv.set([at], LARGE)));
+  using sessions = new DisposableStack();
+  // Each of the two lists takes half of the room for responses.
+  const unread = await Promise.all([1, 2].map(async () => {
+    const session = sessions.adopt(connect(url), (session) => session.destroy());
+    const stream = session.request({ ":method": "POST", ":path": "/deno/default/snapshot_read" });
+    stream.end(SNAPSHOT_READ.encode({ ranges: [{ end: "\xff", limit: 50 }] }));
+    await once(stream, "response");
+    return stream;
+  }));
+  const refused = await (await fetch(`${url}/v1/kv?timeout=1s`)).json();
+  assertEquals(refused.error?.code, "overloaded");
+  const listed = Array.fromAsync(kv.list({ prefix: [] }));
+  await Promise.all(unread.map((stream) => once(stream.resume(), "end")));
+  assertEquals((await listed).length, 50);
 });
 
 Deno.test("watches share the encoding of a large value, and many reads of it take several slices", async () => {

@@ -8,9 +8,14 @@ import {
   residentBytesMaxOf,
 } from "../../../server/config/memory_limits.ts";
 import type { HttpRequest } from "../../../server/listener/message.ts";
-import { ByteBudget, type Reservation } from "../../../server/service/byte_budget.ts";
+import {
+  ByteBudget,
+  HOLD_WAIT_MS_MAX,
+  type Reservation,
+} from "../../../server/service/byte_budget.ts";
 import { until } from "../../../tools/harness/until.ts";
 import { ok } from "../../../tools/harness/raw_http.ts";
+import { ManualClock } from "../../support/host.ts";
 import { connect, withNode } from "../ws_client.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 
@@ -72,6 +77,41 @@ Deno.test("a reservation lapses for the next, and one that has ended takes nothi
   for (const each of [stalled, left, next]) each.end();
   assertEquals([budget.maybeTake(2 * MIB), budget.maybeTake(1)], [true, false]);
 });
+
+Deno.test("a body that has arrived waits for the budget for a time, while few others wait", async () => {
+  const clock = new ManualClock();
+  const budget = new ByteBudget(10, clock);
+  const hold = (sizeBytes: number) =>
+    budget.hold(sizeBytes, () => Promise.resolve("ok")).catch(({ code }) => code);
+  budget.take(6);
+  const late = hold(6);
+  assertEquals(await hold(6), "overloaded");
+  clock.advance(HOLD_WAIT_MS_MAX);
+  assertEquals(await late, "overloaded");
+  const patient = [hold(5), hold(5)];
+  budget.release(6);
+  assertEquals(await Promise.all(patient), ["ok", "ok"]);
+  assertEquals([budget.maybeTake(10), clock.timerCount], [true, 0]);
+});
+
+for (const http2 of [false, true]) {
+  Deno.test(`HTTP/${http2 ? 2 : 1}: a large response holds its room until it is sent`, async () => {
+    const trace: string[] = [];
+    const handle = ({ whenSent }: HttpRequest) => {
+      whenSent!(() => trace.push("sent"));
+      // No socket takes so much at once.
+      return ok("v".repeat(32 * MIB));
+    };
+    await withNode(async ({ url }) => {
+      using client = Deno.createHttpClient({ http1: !http2, http2 });
+      const [read, left] = [await fetch(url, { client }), await fetch(url, { client })];
+      assertEquals(trace, []);
+      await left.body!.cancel();
+      await read.bytes();
+      await until("both responses to end", () => trace.length === 2);
+    }, { listener: { handle } });
+  });
+}
 
 Deno.test("an idle connection keeps no body", async () => {
   const requests: HttpRequest[] = [];

@@ -16,6 +16,7 @@ import {
 import { ByteBudget } from "../../../../server/service/byte_budget.ts";
 import { FakeService } from "../../fake_service.ts";
 import { GrpcClient } from "./grpc_client.ts";
+import type { Clock } from "../../../../server/host/host.ts";
 import { systemHost } from "../../../../server/host/system_host.ts";
 import { BUDGET_BYTES_MAX } from "../../../../server/config/memory_limits.ts";
 
@@ -30,12 +31,15 @@ export class ScriptedNode implements AsyncDisposable {
 
   constructor(
     methods: Partial<EtcdService>,
-    { budgetBytes = BUDGET_BYTES_MAX, ...limits }: Partial<ListenerLimits> & {
-      budgetBytes?: number;
-    } = {},
+    { budgetBytes = BUDGET_BYTES_MAX, budgetClock = systemHost.clock, ...limits }:
+      & Partial<ListenerLimits>
+      & {
+        budgetBytes?: number;
+        budgetClock?: Clock;
+      } = {},
   ) {
     const { service } = this;
-    service.budget = new ByteBudget(budgetBytes, systemHost.clock);
+    service.budget = new ByteBudget(budgetBytes, budgetClock);
     const onInternalError = (thrown: unknown) => this.internalErrors.push(thrown);
     const etcd = new Dispatcher({ service, methods, electionTimeoutMs: 1_000, onInternalError });
     this.dispatcher = etcd;

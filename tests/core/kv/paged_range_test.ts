@@ -1,0 +1,65 @@
+// A range of etcd's API that is read page by page has the result of one that is read whole.
+
+import { assert, assertEquals } from "@std/assert";
+import { finishSteps, pagingReader } from "@raftkv/core/internal";
+import {
+  type EtcdRange,
+  type EtcdReader,
+  KvStateMachine,
+  readEtcdRange,
+  STATE_VERSIONS,
+} from "@raftkv/core/kv";
+import fc from "fast-check";
+import { Log } from "./apply.ts";
+import { put, range, txn, under } from "./etcd_commands.ts";
+
+const KEYS = 2_500;
+
+/** Returns a store in which the orders of keys, revisions and values differ. */
+function filled(): EtcdReader {
+  const [machine, log] = [new KvStateMachine(), new Log()];
+  log.apply(machine, { kind: "set_version", version: STATE_VERSIONS.etcd });
+  for (let batch = 0; batch < 30; batch++) {
+    const puts = Array.from({ length: 100 }, (_, at) => {
+      const number = 100 * batch + at;
+      return put(`k/${number * 7 % KEYS}`, `${number % 13}`);
+    });
+    log.apply(machine, txn(...puts));
+  }
+  return machine.view();
+}
+
+Deno.test("pages hold the same records, with any order, limit, filter and revision", () => {
+  const reader = filled();
+  const filter = { modMin: 10, modMax: 22, createMin: 0, createMax: Infinity };
+  const fields = fc.record<Partial<EtcdRange>>({
+    revision: fc.constantFrom(0, 20),
+    limit: fc.constantFrom(0, 5, 1_024, 1_300, KEYS, KEYS + 1),
+    sortTarget: fc.constantFrom("key", "key", "mod", "value"),
+    sortOrder: fc.constantFrom("none", "ascend", "descend"),
+    keysOnly: fc.boolean(),
+    filter: fc.constantFrom(null, filter, { ...filter, modMin: 99 }),
+  });
+  const summaryOf = (records: readonly { key: string; value: Uint8Array }[]) =>
+    records.map(({ key, value }) => `${key}=${value}`).join(" ");
+  for (const each of fc.sample(fields, { seed: 1, numRuns: 120 })) {
+    const asked = range(under("k/"), each);
+    const whole = finishSteps(readEtcdRange(reader, asked));
+    const { pages, count, more } = finishSteps(pagingReader(2)(reader, asked));
+    assertEquals(
+      [count, more, summaryOf([...pages!.read()].flat())],
+      [whole.count, whole.more, summaryOf(whole.records)],
+      JSON.stringify(each),
+    );
+  }
+});
+
+Deno.test("the ranges of one request keep only so many records together", () => {
+  const [reader, read] = [filled(), pagingReader(1_000)];
+  const results = [600, 600, 400, 1].map((limit) =>
+    finishSteps(read(reader, range(under("k/"), { limit })))
+  );
+  assertEquals(results.map(({ records }) => records.length), [600, 0, 400, 0]);
+  const { pages } = finishSteps(read(reader, range(under("k/"))));
+  assert([...pages!.read()].every(({ length }) => length <= pages!.heldCount && length < KEYS));
+});
