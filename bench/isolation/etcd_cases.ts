@@ -180,6 +180,8 @@ export const ETCD_CASES: EtcdCases = {
   memberList: [{ request: () => ({ linearizable: true }), copies: COPIES }],
   status: PLAIN,
   alarm: PLAIN,
+  snapshot: [{ request: () => ({}) }],
+  defragment: PLAIN,
   // Any other target would begin a term.
   moveLeader: [{
     request: async (store) => ({ targetId: numericIdOf((await store.ask("GET /v1/node")).id) }),
