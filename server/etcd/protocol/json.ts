@@ -5,7 +5,6 @@
  * @module
  */
 
-import { Buffer } from "node:buffer";
 import { JsonInput } from "../../json/json_input.ts";
 import { ExactNumber } from "../../json/raw_json.ts";
 import {
@@ -189,7 +188,7 @@ function jsonOf(field: Field, value: unknown): unknown {
       return objectOf(field.type!, value as Message);
     case "bytes":
       return typeof value === "string"
-        ? Buffer.from(value, "latin1").toString("base64")
+        ? btoa(value)
         : (value as Uint8Array).toBase64();
     case "enum":
       return field.valueNames[value as number] ?? value;
