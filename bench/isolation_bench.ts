@@ -9,7 +9,7 @@
  * `peak` is the most resident memory of any node so far, and `bound` what the manual allows, in MiB.
  *
  * Flags: `--keys 1000000`, `--seconds 0.5` for each load, `--filter REGEXP` for the names of the loads,
- * `--memory-mib 2048` for each node. The exit code is 1 after an election, a wait of 100 ms, a peak above
+ * `--memory-mib 4096` for each node. The exit code is 1 after an election, a wait of 100 ms, a peak above
  * the bound, or an answer that its load does not expect.
  *
  * @module
@@ -29,7 +29,7 @@ const MIB = 2 ** 20;
 
 const flags = parseArgs(Deno.args, {
   string: ["keys", "seconds", "filter", "memory-mib"],
-  default: { keys: "1000000", seconds: "0.5", filter: "", "memory-mib": "2048" },
+  default: { keys: "1000000", seconds: "0.5", filter: "", "memory-mib": "4096" },
   unknown: (flag) => {
     throw new RangeError(`Cannot read the flag ${flag}: It is unknown`);
   },

@@ -184,7 +184,9 @@ export const ETCD_CASES: EtcdCases = {
   defragment: PLAIN,
   // Any other target would begin a term.
   moveLeader: [{
-    request: async (store) => ({ targetId: numericIdOf((await store.ask("GET /v1/node")).id) }),
+    request: async (store) => ({
+      targetId: numericIdOf((await store.ask("GET /cluster/leader")).id),
+    }),
     copies: COPIES,
   }],
   authenticate: [{

@@ -66,8 +66,10 @@ function malformedLoad(name: string, method: Method): Load {
     message.writeUInt8(0, 0);
     message.writeUInt32BE(message.length - PREFIX_BYTES, 1);
     const json = Buffer.from(`{"unknown":[${times(700_000, () => 1)}],x}`);
-    const gateway = method.gatewayPaths.length === 0 ? [] : [gatewaySender(method, json)];
-    return [grpcSender(method, message, { responses: Infinity }), ...gateway];
+    // The clients of a stream also wait for the failure.
+    const unary = { ...method, kind: "unary" } as const;
+    const gateway = method.gatewayPaths.length === 0 ? [] : [gatewaySender(unary, json)];
+    return [grpcSender(unary, message), ...gateway];
   };
   return { name, expected: /unmarshalling|JSON|too many operations/, isOnce: true, prepare };
 }

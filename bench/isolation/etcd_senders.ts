@@ -40,7 +40,7 @@ export function grpcSender(method: Method, body: Uint8Array, options: GrpcOption
     }));
     session.destroy();
     // The work of ending the watches belongs to the load.
-    if (Number.isFinite(responses)) await delay(ENDING_MS);
+    if (responses !== undefined) await delay(ENDING_MS);
     return answers;
   };
 }

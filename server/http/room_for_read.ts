@@ -5,13 +5,38 @@
  */
 
 import { ApiError } from "@raftkv/core/api";
+import { execute, type Executed, type ReadCall } from "../operations/service_call.ts";
 import type { Room, RoomRequest } from "../service/response_room.ts";
 import { messageOf } from "./adapter.ts";
 import type { ApiContext } from "./context.ts";
 
-/** Returns room for a response if it need not wait, and else null. */
-export function maybeRoom(c: ApiContext, sizeBytes: number): Room | null {
-  return c.get("raftkv").service.budget.responses.maybeAcquire(requestOf(c, sizeBytes));
+/** A read with a large response. */
+export interface LargeRead<Result> {
+  readonly call: ReadCall<Result>;
+  readonly sizeBytes: number;
+  readonly respond: (c: ApiContext, executed: Executed<Result>) => Response | Promise<Response>;
+}
+
+/**
+ * Responds to a read that was executed. If it must wait for room, the node drops its result and repeats it
+ * later, so that waiting takes no memory. No closure of the caller may refer to the result.
+ */
+export function replyLarge<Result>(
+  c: ApiContext,
+  executed: Executed<Result>,
+  read: LargeRead<Result>,
+): Promise<Response> {
+  const room = c.get("raftkv").service.budget.responses.maybeAcquire(requestOf(c, read.sizeBytes));
+  return room === null ? readAgain(c, read) : replyInRoom(c, room, () => read.respond(c, executed));
+}
+
+async function readAgain<Result>(
+  c: ApiContext,
+  { call, sizeBytes, respond }: LargeRead<Result>,
+): Promise<Response> {
+  const { service, caller } = c.get("raftkv");
+  const room = await awaitRoom(c, { sizeBytes, waitMsMax: call.timeoutMs });
+  return replyInRoom(c, room, async () => respond(c, await execute(service, call, caller)));
 }
 
 /**

@@ -13,12 +13,7 @@ import type { ApiContext, RouteHandler } from "./context.ts";
 import { refuseCondition, requestFields } from "./request_fields.ts";
 import { finishSteps, runSteps } from "../steps.ts";
 import { ndjsonOf } from "../operations/ndjson.ts";
-import {
-  execute,
-  type Executed,
-  type ReadCall,
-  type ServiceResponse,
-} from "../operations/service_call.ts";
+import { execute, type Executed, type ServiceResponse } from "../operations/service_call.ts";
 import {
   findCall,
   type FoundKey,
@@ -30,7 +25,7 @@ import {
 } from "../operations/read.ts";
 import { acceptsType, reply, replyBytes, replyEmpty } from "./response.ts";
 import { pacedStream } from "./paced_stream.ts";
-import { awaitRoom, maybeRoom, replyInRoom } from "./room_for_read.ts";
+import { replyLarge } from "./room_for_read.ts";
 
 /** Executes an operation, and responds with its JSON. */
 export const operationHandler: RouteHandler = async (c, route) => {
@@ -45,25 +40,8 @@ export const operationHandler: RouteHandler = async (c, route) => {
   if (call.kind !== "read" || typeof executed.result.json === "string") {
     return replyExecuted(c, executed);
   }
-  const sizeBytes = LIMITS.listBytesMax;
-  const room = maybeRoom(c, sizeBytes);
-  if (room !== null) return replyInRoom(c, room, () => replyExecuted(c, executed));
-  return readAgain(c, { call, sizeBytes, respond: replyExecuted });
+  return replyLarge(c, executed, { call, sizeBytes: LIMITS.listBytesMax, respond: replyExecuted });
 };
-
-/** Repeats a read once its response has room. The first result is dropped, so that waiting takes no memory. */
-async function readAgain<Result>(
-  c: ApiContext,
-  { call, sizeBytes, respond }: {
-    readonly call: ReadCall<Result>;
-    readonly sizeBytes: number;
-    readonly respond: (c: ApiContext, executed: Executed<Result>) => Response | Promise<Response>;
-  },
-): Promise<Response> {
-  const { service, caller } = c.get("raftkv");
-  const room = await awaitRoom(c, { sizeBytes, waitMsMax: call.timeoutMs });
-  return replyInRoom(c, room, async () => respond(c, await execute(service, call, caller)));
-}
 
 function replyExecuted(c: ApiContext, { result, served }: Executed): Response | Promise<Response> {
   const { json, revision, modRevision, replayed, valueBytes = 0 } = result;
@@ -89,9 +67,7 @@ export const keyHandler: RouteHandler = async (c, route) => {
   const { found, form } = executed.result;
   const sizeBytes = found.record.value.length;
   if (sizeBytes <= ROOMLESS_BYTES_MAX || form === "unchanged") return replyKey(c, executed);
-  const room = maybeRoom(c, sizeBytes);
-  if (room !== null) return replyInRoom(c, room, () => replyKey(c, executed));
-  return readAgain(c, { call, sizeBytes, respond: replyKey });
+  return replyLarge(c, executed, { call, sizeBytes, respond: replyKey });
 };
 
 function replyKey(

@@ -187,9 +187,7 @@ function jsonOf(field: Field, value: unknown): unknown {
     case "message":
       return objectOf(field.type!, value as Message);
     case "bytes":
-      return typeof value === "string"
-        ? btoa(value)
-        : (value as Uint8Array).toBase64();
+      return typeof value === "string" ? btoa(value) : (value as Uint8Array).toBase64();
     case "enum":
       return field.valueNames[value as number] ?? value;
     case "int64":

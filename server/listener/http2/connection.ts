@@ -26,7 +26,6 @@ import {
   NARROW_WINDOW_BYTES,
   type StreamOwner,
   TIGHT_WINDOW_BYTES,
-  WIDE_WINDOW_BYTES,
 } from "./stream.ts";
 import { isGrpc } from "../grpc.ts";
 import { Semaphore } from "../semaphore.ts";
@@ -49,6 +48,8 @@ export class Http2Connection implements Connection {
   /** The fields of the last request, which the next one may repeat. */
   #last: { readonly fields: readonly Field[]; readonly head: RequestHead } | null = null;
   #reader: FrameReader | null = null;
+  /** The window of the connection. It bounds what a client sends before it learns of tight windows. */
+  readonly #windowBytes: number;
   /** The bytes of bodies that the connection's window has not got back. */
   #receivedBytes = 0;
   /** Whether the connection has had a call of gRPC. */
@@ -66,6 +67,10 @@ export class Http2Connection implements Connection {
   constructor(socket: ByteStream, options: ConnectionOptions) {
     const { clock } = options;
     this.#socket = socket;
+    this.#windowBytes = Math.max(
+      WINDOW_BYTES_MIN,
+      Math.floor(heldBytesMaxOf(options.budget) / WINDOWS),
+    );
     this.#output = new Http2Output(socket, { clock, onWritten: () => this.#pump() });
     this.#owner = {
       ...options,
@@ -73,7 +78,7 @@ export class Http2Connection implements Connection {
       blocked: new Set(),
       largeResponses: new Semaphore(LARGE_RESPONSES_MAX),
       admittedBodies: new Semaphore(ADMITTED_BYTES_MAX),
-      streamWindowBytes: WIDE_WINDOW_BYTES,
+      streamWindowBytes: NARROW_WINDOW_BYTES,
       heldBytes: 0,
       onRequest: (stream) => this.#waiting.add(stream),
       onClosed: (stream) => this.#onClosed(stream),
@@ -112,8 +117,8 @@ export class Http2Connection implements Connection {
     const { headerBytesMax } = this.#owner.limits;
     // Headers somewhat beyond the limit still get their 431.
     const reader = this.#reader = new FrameReader(received, 4 * headerBytesMax);
-    this.#sendSettings(WIDE_WINDOW_BYTES);
-    this.#output.control({ type: FRAME.windowUpdate, streamId: 0 }, [WINDOW_BYTES]);
+    this.#sendSettings(NARROW_WINDOW_BYTES);
+    this.#output.control({ type: FRAME.windowUpdate, streamId: 0 }, [this.#windowBytes]);
     try {
       for (let workBytes = 0;;) {
         if (this.#state !== "ended" && !this.#isBroken) this.#readFrames(reader);
@@ -174,8 +179,7 @@ export class Http2Connection implements Connection {
   }
 
   /**
-   * Sets the window of all streams. A request has a limit on its body, but a call has only its window to
-   * keep the client back. In a burst, all windows are tight, so that the requests wait at the client. To
+   * Sets the window of all streams. In a burst they are tight, so that the requests wait at the client. To
    * close the connection's window instead would also stop the requests whose turn it is.
    */
   #fitWindows(): void {
@@ -183,8 +187,7 @@ export class Http2Connection implements Connection {
     const bytesMax = budget?.isCrowded ? NARROW_WINDOW_BYTES : heldBytesMaxOf(budget) / 16;
     const isTight =
       heldBytes > (streamWindowBytes === TIGHT_WINDOW_BYTES ? bytesMax / 2 : bytesMax);
-    const usualBytes = this.#hasCalls ? NARROW_WINDOW_BYTES : WIDE_WINDOW_BYTES;
-    const windowBytes = isTight ? TIGHT_WINDOW_BYTES : usualBytes;
+    const windowBytes = isTight ? TIGHT_WINDOW_BYTES : NARROW_WINDOW_BYTES;
     if (windowBytes === streamWindowBytes || this.#state === "ended") return;
     this.#sendSettings(windowBytes);
     if (windowBytes > streamWindowBytes) return;
@@ -246,7 +249,6 @@ export class Http2Connection implements Connection {
     if (isCall && !this.#hasCalls) {
       this.#hasCalls = true;
       this.#heardMs = this.#owner.clock.nowMs;
-      this.#fitWindows();
     }
     const stream = new (isCall ? CallStream : RequestStream)(this.#owner, { id, head });
     this.#streams.set(id, stream);
@@ -261,7 +263,7 @@ export class Http2Connection implements Connection {
     this.#owner.onReceived?.(sizeBytes);
     if ((flags & FLAG.endStream) !== 0) stream?.onEnd();
     this.#receivedBytes += sizeBytes;
-    if (this.#receivedBytes < WINDOW_BYTES / 4) return;
+    if (this.#receivedBytes < this.#windowBytes / 4) return;
     // The client must learn of smaller windows before it may send more.
     this.#fitWindows();
     this.#output.control({ type: FRAME.windowUpdate, streamId: 0 }, [this.#receivedBytes]);
@@ -353,8 +355,9 @@ function* closeAll(streams: Iterable<Http2Stream>): Steps<void> {
 const CLOSE_WORK = 32;
 /** Most open streams. Each watch of Deno KV holds one, and some of etcd's clients open one for each watch. */
 const STREAMS_MAX = 16_384;
-/** The window of the connection. It bounds what a client sends before it learns of tight windows. */
-const WINDOW_BYTES = 1_048_576;
+/** The number of connections whose windows together take all bytes that connections may hold. */
+const WINDOWS = 256;
+const WINDOW_BYTES_MIN = 131_072;
 /** Twice the largest body. */
 const ADMITTED_BYTES_MAX = 6_291_456;
 /** Most requests that are handled, or whose response is unsent, at a time. Further ones wait. */
