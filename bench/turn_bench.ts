@@ -21,7 +21,7 @@ import { getJson } from "../server/json/kv_json.ts";
 import { JsonInput, SLICE_UNITS } from "../server/json/json_input.ts";
 import { txn } from "../server/operations/write.ts";
 import { eventsMessage, SLICE_EVENTS } from "../server/operations/watch_message.ts";
-import { EVENT_STREAM } from "../server/http/watch_stream.ts";
+import { encodeEvent } from "../server/http/watch_stream.ts";
 import { systemHost } from "../server/host/system_host.ts";
 
 /** A body of the largest size, all but its beginning and end made of one unit. */
@@ -132,7 +132,7 @@ for (const size of SIZES) {
     while (made.done !== true) made = slices.next();
     const json = made.value!;
     bench.start();
-    new TextEncoder().encode(EVENT_STREAM({ type: "events", revision, json }));
+    encodeEvent(json, "events", revision);
     bench.end();
   });
 }

@@ -25,6 +25,7 @@ export {
   isOverLimit,
   REVISIONS_SLACK,
 } from "./kv/memory/history_room.ts";
+export { EventHistory, type EventQuery } from "./kv/mvcc/event_history.ts";
 export { usedBytesOf } from "./kv/memory/usage.ts";
 export { drawStoreId } from "./kv/store_id.ts";
 export {

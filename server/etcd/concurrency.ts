@@ -36,7 +36,8 @@ import type { Call, EtcdService } from "./protocol/service.ts";
 import { keyRangeOf, putOf } from "./requests.ts";
 import { keyValueOf } from "./responses.ts";
 import type { EtcdStore } from "./store.ts";
-import { Watcher } from "./watcher.ts";
+import { eventFormat } from "./watcher.ts";
+import { WatchSession } from "../service/range_watch.ts";
 
 /** The time to live of the lease that a contender without one gets. */
 const TTL_SECONDS = 60;
@@ -131,6 +132,7 @@ class Queue {
   readonly #store: EtcdStore;
   readonly #call: Call;
   readonly #keys: KeyRange;
+  #hasWaited = false;
 
   constructor(store: EtcdStore, name: Uint8Array, call: Call) {
     this.#store = store;
@@ -154,6 +156,9 @@ class Queue {
    */
   async join(contender: Omit<CampaignRequest, "name">, wins: Wins): Promise<Winner | null> {
     const [store, call] = [this.#store, this.#call];
+    // A denied call must leave no lease behind.
+    const needs = MODES.map((mode) => ({ kind: "range", mode, range: this.#keys }) as const);
+    if (contender.lease === 0) await store.read(call, { needs, serializable: true }, () => {});
     const lease = contender.lease || (await grant(store, { id: 0, ttl: TTL_SECONDS }, call)).id;
     const bytes = keyToBytes(`${this.#keys.start}${lease.toString(16)}` as Key);
     const put = contenderPut(bytes, { lease, value: contender.value });
@@ -254,20 +259,41 @@ class Queue {
   async #read(fields: Partial<EtcdRange>, serializable = false) {
     const range = { ...ONE_RECORD, ...this.#keys, ...fields };
     const options = { call: this.#call, serializable };
-    const { records: [record], revision } = await readRange(this.#store, range, options);
-    return { record, revision };
+    while (true) {
+      try {
+        const { records: [record], revision } = await readRange(this.#store, range, options);
+        return { record, revision };
+      } catch (thrown) {
+        // A call that waits outlives an election, however long that takes.
+        const isLeaderless = thrown instanceof ApiError && LEADERLESS.includes(thrown.code);
+        if (!this.#hasWaited || !isLeaderless) throw thrown;
+        this.#call.signal.throwIfAborted();
+        await new Promise<void>((resolve) =>
+          this.#store.service.host.clock.setTimer(RETRY_MS, resolve)
+        );
+      }
+    }
   }
 
   /** Yields the events after a revision. It ends if they are compacted, or the tokens no longer allow them. */
   async *#events(range: KeyRange, after: number): AsyncGenerator<Event> {
-    const [store, { signal, caller }] = [this.#store, this.#call];
-    const options = { ...range, kinds: KINDS, revision: after + 1, prevKv: false };
-    for (const watcher = new Watcher(store, options); !watcher.isCompacted;) {
-      await watcher.wait({ waitMsMax: WAIT_MS, signal });
+    const { signal, caller } = this.#call;
+    const session = new WatchSession(this.#store.service, caller, eventFormat(this.#store));
+    this.#hasWaited = true;
+    const close = () => session.close();
+    signal.addEventListener("abort", close);
+    try {
+      session.add({ id: 0, session, ...range, next: after + 1, ...ALL_EVENTS });
+      while (!signal.aborted) {
+        const notice = await session.next(CHECK_MS);
+        if (notice.kind === "events") yield* notice.messages.flat();
+        else if (notice.kind !== "idle") break;
+      }
       signal.throwIfAborted();
-      const events = await store.run(this.#call, watcher.read(store.machine.revision));
-      if (store.service.guard.check(caller, [{ kind: "range", mode: "read", range }])) return;
-      yield* events;
+      if (session.isEnded) throw ETCD_ERRORS.stopped;
+    } finally {
+      signal.removeEventListener("abort", close);
+      close();
     }
   }
 }
@@ -309,9 +335,13 @@ const ONE_RECORD = {
   filter: null,
 } as const;
 
-const KINDS = ["put", "delete"] as const;
+const ALL_EVENTS = { kinds: ["put", "delete"], previous: "none", isCurrent: false } as const;
+const MODES = ["read", "write"] as const;
 const EMPTY = new Uint8Array(0);
-const WAIT_MS = 3_600_000;
+/** The time after which a call that waits checks its token again. */
+const CHECK_MS = 60_000;
+const LEADERLESS: readonly ApiError["code"][] = ["no_leader", "leadership_lost", "timeout"];
+const RETRY_MS = 100;
 const WINS_MAX = 4_096;
 
 /** The fields of a put that changes only the revision of a key. */

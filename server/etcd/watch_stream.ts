@@ -1,44 +1,38 @@
 /**
- * etcd's service Watch. A client creates and cancels watches on one stream, and they take turns in it. The
- * client pulls the responses, and a watch without events costs nothing.
+ * etcd's service Watch. A client creates and cancels watches on one stream, and pulls their responses.
+ *
+ * A client resumes a watch after the last response that it got. So a quiet watch gets a progress response,
+ * though it has not asked for one, long before the store would compact that revision by itself.
  *
  * @module
  */
 
 import { ApiError } from "@raftkv/core/api";
+import { type WatchNotice, WatchSession } from "../service/range_watch.ts";
+import type { RangeWatch } from "../service/revision_feed.ts";
 import {
   type Event,
   FilterType,
-  type Int64,
   type WatchCreateRequest,
   type WatchRequest,
   type WatchResponse,
 } from "./protocol/messages.ts";
 import type { Call, EtcdService } from "./protocol/service.ts";
+import { ETCD_ERRORS } from "./protocol/status.ts";
 import { countOf, keyRangeOf } from "./requests.ts";
 import type { EtcdStore } from "./store.ts";
-import { sizeBytesOf, Watcher } from "./watcher.ts";
-import type { Host } from "../host/host.ts";
+import { eventFormat, fragmentsOf } from "./watcher.ts";
+import type { Timer } from "../host/host.ts";
 
-/** Limits of the watches of a node. */
-export interface WatchLimits {
-  /** The time without a response after which a watch with `progress_notify` gets one. */
-  readonly progressMs: number;
-  /** The most watches. Each KiB in the bounds of a range counts as one more. */
-  readonly watchesMax: number;
-}
-
-/** etcd reports progress every ten minutes. A busy store may compact that much of its history. */
-const LIMITS: WatchLimits = { progressMs: 60_000, watchesMax: 100_000 };
-
-/** The size from which a response is split, if its watch allows that: etcd's largest message. */
-const FRAGMENT_BYTES = 2_097_152;
-
+/** The most watches of a node. Each KiB in the bounds of a range counts as one more. */
+const WATCHES_MAX = 100_000;
+/** The interval of `progress_notify`, and of the check for an expired token. etcd's is ten minutes. */
+const PROGRESS_MS = 60_000;
+/** The interval at which a node looks for streams that need a progress response. */
+const POLL_MS = 250;
 /** The id of a response that belongs to no watch, or to all. */
 const NO_WATCH = -1;
-
-/** The size of the events after which a busy stream lets others in, and the share of a turn in it. */
-const [SLICE_BYTES, TURN_BYTES] = [65_536, 2_048];
+const KINDS = ["put", "delete"] as const;
 
 /** The reasons for which a watch ends, as Go prints etcd's errors. */
 const DENIALS: Partial<Record<ApiError["code"], string>> = {
@@ -47,90 +41,105 @@ const DENIALS: Partial<Record<ApiError["code"], string>> = {
 };
 
 /** Returns the method of the service Watch. */
-export function watchMethods(
-  store: EtcdStore,
-  { progressMs, watchesMax }: WatchLimits = LIMITS,
-): Pick<EtcdService, "watch"> {
-  const node = { store, progressMs, watchesLeft: watchesMax };
-  return { watch: (requests, call) => new WatchStream(node, call).responses(requests) };
+export function watchMethods(store: EtcdStore): Pick<EtcdService, "watch"> {
+  const { service, service: { host: { clock }, events, monitor } } = store;
+  const node: WatchNode = { store, streams: new Set(), watchesLeft: WATCHES_MAX, timer: null };
+  const poll = () => {
+    const { quotaBytes } = service.memory;
+    const agingRevision = events.history.agingRevision({ idleMs: monitor.idleMs, quotaBytes });
+    const nowMs = clock.nowMs();
+    for (const stream of node.streams) stream.onPoll(agingRevision, nowMs);
+    node.timer = clock.setTimer(POLL_MS, poll);
+  };
+  return {
+    async *watch(requests, call) {
+      call.signal.throwIfAborted();
+      if (node.streams.size === 0) node.timer = clock.setTimer(POLL_MS, poll);
+      yield* new WatchStream(node, call).responses(requests[Symbol.asyncIterator]());
+    },
+  };
 }
 
 /** The state that the streams of a node share. */
 interface WatchNode {
   readonly store: EtcdStore;
-  readonly progressMs: number;
+  readonly streams: Set<WatchStream>;
   watchesLeft: number;
+  timer: Timer | null;
 }
 
-/** A watch of a stream. It is ready, waits, or has its turn. */
-interface Watch {
-  readonly id: Int64;
-  readonly watcher: Watcher;
+interface Watch extends RangeWatch {
+  readonly firstRevision: number;
   readonly mayFragment: boolean;
   readonly reportsProgress: boolean;
-  /** Its share of the node's limit. */
-  readonly weight: number;
-  /** The time of its last response. */
-  sentMs: number;
-  /** Ends its wait. */
-  interrupt: AbortController;
-  /** Resolves when its last wait has ended. */
-  waited: Promise<void>;
+  /** The revision after which its client would resume it. */
+  toldRevision: number;
+  /** Whether it has had no events in this interval of `progress_notify`. */
+  isQuiet: boolean;
 }
 
 class WatchStream {
   readonly #node: WatchNode;
   readonly #store: EtcdStore;
-  readonly #host: Host;
   readonly #call: Call;
-  readonly #watches = new Map<Int64, Watch>();
-  readonly #ready = new Set<Watch>();
+  readonly #session: WatchSession<Event[], Watch>;
   #idNext = 0;
-  /** The work since the stream last waited. */
-  #workBytes = 0;
+  /** The share of its watches in the node's limit. */
+  #weight = 0;
+  /** No watch has been told less. */
+  #toldRevision = Infinity;
+  /** The last revision of which a watch may have had events. */
+  #eventRevision = 0;
+  /** The watches that have been told less need a progress response. */
+  #agingRevision = 0;
+  #progressAtMs: number;
+  #isProgressDue = false;
   #request: WatchRequest | null = null;
-  #failure: { readonly thrown: unknown } | null = null;
-  #wake = () => {};
+  #failure: unknown = ETCD_ERRORS.stopped;
 
   constructor(node: WatchNode, call: Call) {
     this.#node = node;
     this.#store = node.store;
-    this.#host = node.store.service.host;
     this.#call = call;
+    this.#session = new WatchSession(node.store.service, call.caller, eventFormat(node.store));
+    this.#progressAtMs = node.store.service.host.clock.nowMs() + PROGRESS_MS;
+    node.streams.add(this);
+    call.signal.addEventListener("abort", () => this.#close(call.signal.reason));
   }
 
-  async *responses(requests: AsyncIterable<WatchRequest>): AsyncGenerator<WatchResponse> {
-    const iterator = requests[Symbol.asyncIterator]();
-    const { signal } = this.#call;
-    signal.addEventListener("abort", () => this.#fail(signal.reason));
-    signal.throwIfAborted();
-    this.#receive(iterator);
+  async *responses(requests: AsyncIterator<WatchRequest>): AsyncGenerator<WatchResponse> {
+    const session = this.#session;
+    this.#receive(requests);
     try {
-      while (this.#failure === null) {
-        const request = this.#request;
-        if (request !== null) {
-          this.#receive(iterator);
-          yield* this.#serve(request);
+      while (!session.isEnded) {
+        const { createRequest, cancelRequest, progressRequest } = this.#request ?? {};
+        if (this.#request !== null) this.#receive(requests);
+        if (createRequest !== undefined) yield await this.#create(createRequest);
+        const watch = cancelRequest && session.watches.get(cancelRequest.watchId);
+        if (watch !== undefined) yield this.#cancel(watch);
+        if (
+          progressRequest !== undefined || this.#isProgressDue ||
+          this.#toldRevision < this.#agingRevision
+        ) {
+          yield* this.#reportProgress({ isRequested: progressRequest !== undefined });
         }
-        const [watch] = this.#ready;
-        if (watch !== undefined) yield* this.#takeTurn(watch);
-        if (this.#request === null && this.#ready.size === 0 && this.#failure === null) {
-          await new Promise<void>((resolve) => this.#wake = resolve);
-          this.#workBytes = 0;
-        } else if (this.#isBusy()) await this.#host.scheduler.pause();
+        for (const response of this.#responsesTo(await session.next())) yield response;
       }
-      throw this.#failure.thrown;
+      throw this.#failure;
     } finally {
-      for (const watch of this.#watches.values()) this.#remove(watch);
+      this.#close(this.#failure);
     }
   }
 
-  /** Counts a turn. Returns whether the stream must pause, after which it counts anew. */
-  #isBusy(): boolean {
-    this.#workBytes += TURN_BYTES;
-    if (this.#workBytes < SLICE_BYTES) return false;
-    this.#workBytes = 0;
-    return true;
+  /** Lets the stream report progress if a watch needs it. */
+  onPoll(agingRevision: number, nowMs: number): void {
+    this.#agingRevision = agingRevision;
+    if (nowMs >= this.#progressAtMs) {
+      this.#progressAtMs = nowMs + PROGRESS_MS;
+      this.#isProgressDue = true;
+      this.#session.recheck();
+    }
+    if (this.#isProgressDue || this.#toldRevision < agingRevision) this.#session.interrupt();
   }
 
   /** Reads the next request. The watches go on after the last one. */
@@ -138,148 +147,136 @@ class WatchStream {
     this.#request = null;
     requests.next().then(({ done, value }) => {
       if (done !== true) this.#request = value;
-      this.#wake();
-    }, (thrown) => this.#fail(thrown));
+      this.#session.interrupt();
+    }, (thrown) => this.#close(thrown));
   }
 
-  #fail(thrown: unknown): void {
-    this.#failure ??= { thrown };
-    this.#wake();
+  #close(failure: unknown): void {
+    if (!this.#node.streams.delete(this)) return;
+    if (this.#node.streams.size === 0) this.#node.timer?.cancel();
+    this.#failure = failure;
+    this.#count(-this.#session.watches.size, -this.#weight);
+    this.#session.close();
   }
 
-  async *#serve(request: WatchRequest): AsyncGenerator<WatchResponse> {
-    const { createRequest, cancelRequest, progressRequest } = request;
-    if (createRequest !== undefined) yield await this.#create(createRequest);
-    if (progressRequest !== undefined) yield* this.#reportProgress();
-    const watch = cancelRequest && this.#watches.get(cancelRequest.watchId);
-    if (watch !== undefined) yield this.#cancel(watch);
+  #count(watches: number, weight: number): void {
+    this.#store.service.monitor.streamedWatches += watches;
+    this.#node.watchesLeft -= weight;
+    this.#weight += weight;
   }
 
   async #create(request: WatchCreateRequest): Promise<WatchResponse> {
-    const store = this.#store;
+    const [store, session] = [this.#store, this.#session];
     const key = request.key.length === 0 ? Uint8Array.of(0) : request.key;
-    const range = keyRangeOf({ key, rangeEnd: request.rangeEnd });
-    const needs = { kind: "range", mode: "read", range } as const;
-    const denial = await store.read(this.#call, { needs, serializable: true }, () => null)
-      .catch(denialOf);
-    const weight = 1 + Math.floor((range.start.length + (range.end?.length ?? 0)) / 1_024);
+    const { start, end } = keyRangeOf({ key, rangeEnd: request.rangeEnd });
+    const needs = [{ kind: "range", mode: "read", range: { start, end } }] as const;
+    // With the first watch the stream has waited until the node had its state.
+    const isAllowed = session.watches.size > 0 &&
+      store.service.guard.check(this.#call.caller, needs) === null;
+    const denial = isAllowed
+      ? null
+      : await store.read(this.#call, { needs, serializable: true }, () => null).catch(denialOf);
+    if (session.isEnded) throw this.#failure;
     const header = store.header();
     const cancelReason = denial ??
-      (range.end !== null && range.start >= range.end
+      (end !== null && start >= end
         ? "mvcc: watcher range is empty"
-        : request.watchId !== 0 && this.#watches.has(request.watchId)
+        : request.watchId !== 0 && session.watches.has(request.watchId)
         ? "mvcc: duplicate watch ID provided on the WatchStream"
-        : weight > this.#node.watchesLeft
+        : weightOf({ start, end }) > this.#node.watchesLeft
         ? "The node has too many watches."
         : null);
     if (cancelReason !== null) {
       return { header, watchId: NO_WATCH, created: true, canceled: true, cancelReason };
     }
-    const { startRevision, filters, prevKv } = request;
-    const revision = startRevision === 0 ? header.revision + 1 : countOf(startRevision) || 1;
-    const kinds = (["put", "delete"] as const).filter((kind) =>
-      !filters.includes(kind === "put" ? FilterType.NOPUT : FilterType.NODELETE)
-    );
+    const { startRevision, filters } = request;
+    const next = startRevision === 0 ? header.revision + 1 : countOf(startRevision) || 1;
+    const isWanted = (kind: string) =>
+      !filters.includes(kind === "put" ? FilterType.NOPUT : FilterType.NODELETE);
+    while (request.watchId === 0 && session.watches.has(this.#idNext)) this.#idNext++;
     const watch: Watch = {
-      id: request.watchId || this.#freeId(),
-      watcher: new Watcher(store, { ...range, kinds, revision, prevKv }),
+      id: request.watchId || this.#idNext++,
+      session,
+      start,
+      end,
+      kinds: filters.length === 0 ? KINDS : KINDS.filter(isWanted),
+      previous: request.prevKv ? "all" : "none",
+      next,
+      isCurrent: false,
+      firstRevision: next,
       mayFragment: request.fragment,
       reportsProgress: request.progressNotify,
-      weight,
-      sentMs: this.#host.clock.nowMs(),
-      interrupt: new AbortController(),
-      waited: Promise.resolve(),
+      // Go's client resumes a watch of new events at the revision of this response, not after it.
+      toldRevision: startRevision === 0 ? next - 2 : next - 1,
+      isQuiet: true,
     };
-    this.#watches.set(watch.id, watch);
-    this.#ready.add(watch);
-    this.#node.watchesLeft -= weight;
-    store.service.monitor.streamedWatches++;
+    session.add(watch);
+    this.#count(1, weightOf(watch));
+    this.#toldRevision = Math.min(this.#toldRevision, watch.toldRevision);
     return { header, watchId: watch.id, created: true };
   }
 
-  #freeId(): number {
-    while (this.#watches.has(this.#idNext)) this.#idNext++;
-    return this.#idNext++;
-  }
-
-  #remove(watch: Watch): void {
-    this.#watches.delete(watch.id);
-    this.#ready.delete(watch);
-    watch.interrupt.abort();
-    this.#node.watchesLeft += watch.weight;
-    this.#store.service.monitor.streamedWatches--;
-  }
-
   #cancel(watch: Watch, fields: WatchResponse = {}): WatchResponse {
-    this.#remove(watch);
+    if (!this.#session.isEnded) this.#count(-1, -weightOf(watch));
+    this.#session.remove(watch);
     return { header: this.#store.header(), watchId: watch.id, canceled: true, ...fields };
   }
 
-  #isOpen(watch: Watch): boolean {
-    return this.#watches.get(watch.id) === watch;
-  }
-
-  async *#takeTurn(watch: Watch): AsyncGenerator<WatchResponse> {
-    const { watcher, reportsProgress } = watch;
-    const { machine } = this.#store;
-    const { progressMs } = this.#node;
-    this.#ready.delete(watch);
-    yield* this.#send(watch, machine.revision);
-    if (!this.#isOpen(watch)) return;
-    if (watcher.next <= machine.revision) return void this.#ready.add(watch);
-    if (this.#host.clock.nowMs() >= watch.sentMs + progressMs) {
-      watch.sentMs = this.#host.clock.nowMs();
-      const hasBegun = watcher.options.revision <= machine.revision;
-      if (reportsProgress && hasBegun) yield { header: this.#store.header(), watchId: watch.id };
+  #responsesTo(notice: WatchNotice<Event[], Watch>): WatchResponse[] {
+    const store = this.#store;
+    if (notice.kind === "compacted") {
+      const compactRevision = store.machine.compactRevision + 1;
+      return [this.#cancel(notice.watch, { header: store.header(0), compactRevision })];
     }
-    const waitMsMax = Math.max(1, watch.sentMs + progressMs - this.#host.clock.nowMs());
-    watch.waited = watcher.wait({ waitMsMax, signal: watch.interrupt.signal }).then(() => {
-      if (this.#isOpen(watch)) this.#ready.add(watch);
-      this.#wake();
+    if (notice.kind === "denied") {
+      return [this.#cancel(notice.watch, { cancelReason: denialOf(notice.denial) })];
+    }
+    if (notice.kind !== "events") return [];
+    const { watch, messages, revision } = notice;
+    const events = messages.length === 1 ? messages[0]! : ([] as Event[]).concat(...messages);
+    watch.toldRevision = Number(events.at(-1)!.kv!.modRevision);
+    watch.isQuiet = false;
+    this.#eventRevision = Math.max(this.#eventRevision, watch.toldRevision);
+    const header = store.header(revision);
+    return (watch.mayFragment ? fragmentsOf(events) : [events]).map((events, at, { length }) => {
+      return { header, watchId: watch.id, events, fragment: at < length - 1 };
     });
   }
 
-  /** Sends the next events of a watch up to a revision, or ends the watch. */
-  async *#send(watch: Watch, through: number): AsyncGenerator<WatchResponse> {
-    const { watcher, id: watchId } = watch;
-    const store = this.#store;
-    if (watcher.isCompacted) {
-      const compactRevision = store.machine.compactRevision + 1;
-      return yield this.#cancel(watch, { header: store.header(0), compactRevision });
-    }
-    const events = await store.run(this.#call, watcher.read(through));
-    const needs = [{ kind: "range", mode: "read", range: watcher.options }] as const;
-    const denial = store.service.guard.check(this.#call.caller, needs);
-    if (denial !== null) return yield this.#cancel(watch, { cancelReason: denialOf(denial) });
-    if (events.length === 0) return;
-    watch.sentMs = this.#host.clock.nowMs();
-    for (const event of events) this.#workBytes += sizeBytesOf(event);
-    const header = store.header(watcher.next - 1);
-    const parts = watch.mayFragment ? fragmentsOf(events) : [events];
-    for (const part of parts) {
-      yield { header, watchId, events: part, fragment: part !== parts.at(-1) };
-    }
-  }
-
-  /**
-   * Sends all events up to the present revision, and then says so. No watch may be ahead of that revision,
-   * since a client resumes all of them from it.
-   */
-  async *#reportProgress(): AsyncGenerator<WatchResponse> {
-    const { revision } = this.#store.machine;
-    const watches = [...this.#watches.values()];
-    if (watches.some(({ watcher }) => watcher.options.revision > revision)) return;
+  /** Sends all events up to the present revision, and then says so to the watches that need it. */
+  async *#reportProgress({ isRequested }: { isRequested: boolean }): AsyncGenerator<WatchResponse> {
+    const [isDue, agingRevision] = [this.#isProgressDue, this.#agingRevision];
+    const notices = this.#session.catchUp();
+    let step = await notices.next();
+    for (; step.done !== true; step = await notices.next()) yield* this.#responsesTo(step.value);
+    const header = this.#store.header(step.value);
+    const watches = [...this.#session.watches.values()];
+    // A client resumes all its watches after a response to the whole stream, so none may be ahead of it.
+    // Older clients resume at its revision, and would get the events of that revision again.
+    const mayTellAll = watches.every(({ firstRevision }) => firstRevision <= header.revision) &&
+      (isRequested || this.#eventRevision < header.revision);
+    // Clients that do not resume ignore that response, while one with the id of a watch may surprise them.
+    const tellsAll = mayTellAll &&
+      watches.some((watch) =>
+        isRequested || (watch.toldRevision < agingRevision && !watch.reportsProgress)
+      );
+    this.#isProgressDue &&= !isDue;
+    this.#toldRevision = Infinity;
     for (const watch of watches) {
-      watch.interrupt.abort();
-      watch.interrupt = new AbortController();
-      await watch.waited;
-      while (this.#isOpen(watch) && watch.watcher.next <= revision) {
-        if (this.#isBusy()) await this.#host.scheduler.pause();
-        yield* this.#send(watch, revision);
-      }
+      const isAging = watch.toldRevision < agingRevision && (watch.reportsProgress || !tellsAll);
+      const isNotified = isDue && watch.reportsProgress && watch.isQuiet &&
+        watch.firstRevision <= header.revision;
+      if (isAging || isNotified) yield { header, watchId: watch.id };
+      if (isAging || isNotified || tellsAll) watch.toldRevision = header.revision;
+      watch.isQuiet ||= isDue;
+      this.#toldRevision = Math.min(this.#toldRevision, watch.toldRevision);
     }
-    if (this.#watches.size > 0) yield { header: this.#store.header(revision), watchId: NO_WATCH };
+    if (tellsAll) yield { header, watchId: NO_WATCH };
   }
+}
+
+function weightOf({ start, end }: Pick<Watch, "start" | "end">): number {
+  return 1 + Math.floor((start.length + (end?.length ?? 0)) / 1_024);
 }
 
 /** Returns the reason with which a watch is refused. Any other failure ends its stream. */
@@ -287,18 +284,4 @@ function denialOf(thrown: unknown): string {
   const reason = thrown instanceof ApiError ? DENIALS[thrown.code] : undefined;
   if (reason === undefined) throw thrown;
   return reason;
-}
-
-function fragmentsOf(events: readonly Event[]): Event[][] {
-  const fragments: Event[][] = [];
-  let bytes = Infinity;
-  for (const event of events) {
-    bytes += sizeBytesOf(event);
-    if (bytes >= FRAGMENT_BYTES) {
-      fragments.push([]);
-      bytes = sizeBytesOf(event);
-    }
-    fragments.at(-1)!.push(event);
-  }
-  return fragments;
 }

@@ -28,7 +28,7 @@ import type { DatabaseCall, DatabaseNode } from "../kv_connect/call.ts";
 import { Database } from "../kv_connect/database.ts";
 import { metadataOf } from "../kv_connect/metadata.ts";
 import { rangesOf, snapshotRead, type WantedRange } from "../kv_connect/snapshot_read.ts";
-import type { Watches } from "../kv_connect/watches.ts";
+import { openWatch } from "../kv_connect/watches.ts";
 import { commandOf } from "../kv_connect/write_command.ts";
 import { runSteps, type Steps, workOfBytes } from "../steps.ts";
 import { bearerIn } from "../auth/tokens.ts";
@@ -44,11 +44,10 @@ import { acceptsType, replyBytes, replyFailure } from "./response.ts";
 export interface DenoKvOptions {
   readonly node: DatabaseNode;
   readonly writes: AtomicWrites;
-  readonly watches: Watches;
 }
 
 /** Creates the sub-app of the databases. */
-export function denoKvRoutes({ node, writes, watches }: DenoKvOptions): Hono<ApiEnv> {
+export function denoKvRoutes({ node, writes }: DenoKvOptions): Hono<ApiEnv> {
   const app = new Hono<ApiEnv>();
   const callOf = callReader(node);
   const onError: ApiErrorHandler = (thrown, c) => replyError(c, thrown, node);
@@ -81,7 +80,7 @@ export function denoKvRoutes({ node, writes, watches }: DenoKvOptions): Hono<Api
   post(OPERATIONS.watchKeys.path, async (c) => {
     const call = callOf(c);
     const watch = await runSteps(parse(WATCH, c.get("raftkv").body), call.node.service.host);
-    return replyBytes(c, await watches.open(call, watch), { isEndless: true });
+    return replyBytes(c, await openWatch(call, watch), { isEndless: true });
   });
 
   // The bare URL opens the database `default`. Mounted under `/store`, the route `/` would miss `/store/`.

@@ -93,7 +93,7 @@ export class AtomicWrites {
     const { host: { clock }, guard, events } = service;
     // Half of the time at most, so that the reason reaches a client whose own timer runs.
     const endMs = clock.nowMs() + Math.min(call.timeoutMs / 2, ATTEMPT_MS);
-    if (isTried) await events.reached(this.#revision, { waitMsMax: ATTEMPT_MS, signal: NEVER });
+    if (isTried) await events.reached(this.#revision, { waitMsMax: ATTEMPT_MS });
     const faultOf = () => isTried ? machine.faultOf(command) : null;
     const isDoubtful = !machine.isExtended || isUpgrading() || service.status().leaderId === null ||
       faultOf() !== null ||
@@ -232,4 +232,3 @@ const SMALL_BYTES = 16_384;
 /** The share of its time for which a write waits for the window. A later start risks an unknown outcome. */
 const WAIT_SHARE = 2 / 3;
 const NODE: Caller = { ...ANONYMOUS, credential: VOUCHED.visitor };
-const NEVER = new AbortController().signal;

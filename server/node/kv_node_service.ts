@@ -44,7 +44,6 @@ import { callerOf } from "../http/middleware.ts";
 import { logRequests } from "./request_log.ts";
 import type { DenoKvOptions } from "../http/deno_kv_routes.ts";
 import { AtomicWrites } from "../kv_connect/atomic_writes.ts";
-import { Watches } from "../kv_connect/watches.ts";
 import { Dispatcher } from "../etcd/protocol/dispatcher.ts";
 import { loadGrpc } from "../etcd/protocol/load_grpc.ts";
 import { createEtcdService } from "../etcd/service.ts";
@@ -84,7 +83,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     const { host, config, machine, onInternalError: onError } = options;
     this.#options = options;
     this.#version = new ClusterVersion(this, options);
-    this.events = new MachineFeed(machine, host);
+    this.events = new MachineFeed(machine, host, { largeReads: new Semaphore(LARGE_BUILDS_MAX) });
     this.#reads = new ConsistentReads({
       reader: machine,
       events: this.events,
@@ -129,7 +128,6 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     this.#kvConnect = {
       node: databases,
       writes: new AtomicWrites(databases),
-      watches: new Watches(databases),
     };
     this.#etcd = new Dispatcher({
       service: this,
@@ -314,7 +312,6 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     this.#authTasks.onTurn(this.#version.outdatedMembers);
     this.#quota.onTurn();
     this.#version.onTurn();
-    this.#kvConnect.watches.onTurn();
     this.#etcd.onTurn();
     this.#writes.advance();
     this.events.onTurn();
@@ -331,7 +328,6 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     this.#etcd.stop();
     this.#version.stop();
     this.#writes.stop();
-    this.#kvConnect.watches.stop();
     this.events.stop();
   }
 
@@ -341,10 +337,12 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     super.close();
     this.#etcd.stop();
     this.#version.stop();
-    this.#kvConnect.watches.stop();
     this.#sockets.close();
   }
 }
+
+/** The number of large revisions whose messages a node builds for its watches at a time. */
+const LARGE_BUILDS_MAX = 2;
 
 /** The longest rest after one of the costliest writes. */
 const REST_MS_MAX = 50;

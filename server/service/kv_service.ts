@@ -14,20 +14,14 @@ import type {
   Term,
 } from "@raftkv/core/raft";
 import type { MemberStatus, ReceivedReport, StateSnapshot } from "@raftkv/core/replica";
-import type {
-  Caller,
-  Command,
-  CommandResult,
-  KeyRange,
-  KvReader,
-  WatchSource,
-} from "@raftkv/core/kv";
+import type { Caller, Command, CommandResult, KvReader } from "@raftkv/core/kv";
 import type { Consistency, ResponseInfo } from "./response_info.ts";
 import type { AuditLog } from "../auth/audit_log.ts";
 import type { Guard } from "../auth/guard.ts";
 import type { Monitor } from "../monitor/monitor.ts";
 import type { MemoryJson } from "@raftkv/core/api";
 import type { ByteBudget } from "./byte_budget.ts";
+import type { MachineFeed } from "./revision_feed.ts";
 import type { Host } from "../host/host.ts";
 
 /** The consistency that a read asks for. */
@@ -72,25 +66,7 @@ export interface Callbacks<Result> {
 }
 
 /** The revisions that a node has applied. */
-export interface RevisionFeed extends WatchSource {
-  /**
-   * Resolves when the node has applied `revision`, and at the latest after `waitMsMax`, when `signal` is
-   * aborted or when the node stops.
-   */
-  reached(revision: number, until: WaitLimit): Promise<unknown>;
-
-  /**
-   * Waits as `reached` does, for a revision from `revision` on that changes a key of the range or the
-   * tokens. Resolves to the revision at which to go on reading: those before it left the range alone.
-   */
-  changed(range: KeyRange, revision: number, until: WaitLimit): Promise<number>;
-}
-
-/** The ends of a wait besides its success. */
-export interface WaitLimit {
-  readonly waitMsMax: number;
-  readonly signal?: AbortSignal;
-}
+export type RevisionFeed = Omit<MachineFeed, "onTurn" | "stop">;
 
 /** The whole store at one revision. */
 export interface StoreView extends StateSnapshot {

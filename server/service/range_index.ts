@@ -33,6 +33,11 @@ export class RangeIndex<Item> {
     this.#random = random;
   }
 
+  /** The number of items. */
+  get size(): number {
+    return this.#nodes.size;
+  }
+
   /** Adds an item that is not in the index. */
   add(item: Item, { start, end }: KeyRange): void {
     const [serial, priority] = [this.#serial++, this.#random()];
@@ -50,13 +55,15 @@ export class RangeIndex<Item> {
     this.#root = merge(...split(this.#root, node));
   }
 
-  /** Returns each item once whose range includes one of the keys, which are in order. */
-  matching(keys: readonly Key[]): Item[] {
+  /** Returns the items whose ranges include one of the keys, which are in order. Null stands for all keys. */
+  matching(keys: readonly Key[] | null, countMax = Infinity): Item[] {
+    if (keys === null) return this.#nodes.keys().take(countMax).toArray();
     const found: Item[] = [];
     // No range of the subtree includes a key before `first`.
     const visit = (node: Subtree<Item>, first: Key | undefined): void => {
-      if (node === null || !isBefore(first, node.endMax)) return;
+      if (node === null || found.length === countMax || !isBefore(first, node.endMax)) return;
       visit(node.left, first);
+      if (found.length === countMax) return;
       const next = keys[countBefore(keys, node.start)];
       if (isBefore(next, node.end)) found.push(node.item);
       visit(node.right, next);

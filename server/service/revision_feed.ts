@@ -1,50 +1,69 @@
 /**
- * Wakes reads and watches when the store reaches a revision. A watch keeps only its revision and reads
- * past events from the store, so a slow client costs no more memory than a fast one. A write
- * costs only the calls that it wakes.
+ * Wakes reads and watches when the store reaches a revision. A write costs only the calls that it wakes, and
+ * wakes many of them in slices.
  *
  * @module
  */
 
-import type { Key, KeyRange, KvEvent, KvStateMachine } from "@raftkv/core/kv";
-import type { RevisionFeed, WaitLimit } from "./kv_service.ts";
-import { RangeIndex } from "./range_index.ts";
+import { EventHistory, type EventQuery } from "@raftkv/core/internal";
+import type { Key, KvEvent, KvStateMachine, WatchScope } from "@raftkv/core/kv";
 import type { Host } from "../host/host.ts";
 import { seededRandom } from "../host/random.ts";
+import { type RunOptions, runSteps, STEP_WORK, type Steps } from "../steps.ts";
+import { RangeIndex } from "./range_index.ts";
+import { SharedWork } from "./shared_work.ts";
 
-/** A call that waits. */
-interface Waiter {
-  readonly revision: number;
-  /** The keys of a watch; null for a read. */
-  readonly range: KeyRange | null;
-  readonly wake: () => void;
+/** The keys, the events and the position of a watch. An interface adds its own fields. */
+export interface RangeWatch extends WatchScope, Pick<EventQuery, "previous"> {
+  /** Its name in its session. */
+  readonly id: number | bigint;
+  readonly session: { onWoken(watch: RangeWatch): void };
+  /** The next revision to read. While the watch sleeps, the feed's position counts if it is later. */
+  next: number;
+  /** Whether it has been up to date. A compaction then leaves it a view of what it still has to read. */
+  isCurrent: boolean;
 }
 
-/** The revisions of one state machine. */
-export class MachineFeed implements RevisionFeed {
+/** The revisions that one state machine has applied. */
+export class MachineFeed {
+  readonly history: EventHistory;
+  /** The messages that watches share. */
+  readonly shared: SharedWork;
+  /** The streams of watches, which the feed interrupts when the tokens change or the node stops. */
+  readonly sessions = new Set<{ recheck(): void }>();
+  /** The last revision whose watches are awake. */
+  wokenRevision: number;
+  isStopped = false;
   readonly #machine: KvStateMachine;
   readonly #host: Host;
-  readonly #waiting = new Set<Waiter>();
-  readonly #reads = new Map<number, Set<Waiter>>();
-  readonly #watches: RangeIndex<Waiter>;
-  /** The last revision whose waiters are awake. */
-  #seen: number;
+  readonly #reads = new Map<number, Set<() => void>>();
+  readonly #asleep: RangeIndex<RangeWatch>;
+  /** The watches that were asleep, and have revisions to read. */
+  readonly #awake = new Set<RangeWatch>();
+  /** The last revision whose reads are awake. */
+  #readRevision: number;
   #authGeneration: object;
-  /** The calls woken since the last turn of the replica. */
-  #wokenCount = 0;
-  #isStopped = false;
+  /** The calls resumed since the last turn of the replica. */
+  #resumedCount = 0;
+  #isWaking = false;
+  #trimAtMs = 0;
 
-  constructor(machine: KvStateMachine, host: Host) {
+  constructor(machine: KvStateMachine, host: Host, builds: Pick<RunOptions, "largeReads"> = {}) {
     this.#machine = machine;
     this.#host = host;
-    this.#watches = new RangeIndex(seededRandom(host));
-    this.#seen = machine.revision;
+    this.#asleep = new RangeIndex(seededRandom(host));
+    this.#readRevision = this.wokenRevision = machine.revision;
     this.#authGeneration = machine.auth.generation;
+    this.shared = new SharedWork({ scheduler: host.scheduler, ...builds });
+    this.history = new EventHistory(machine);
+    this.history.keepFor(() => this.#awake);
+    this.history.keepFor(() => this.#asleep.size > 0 ? [{ next: this.wokenRevision + 1 }] : []);
+    machine.onCompacted = () => this.history.onCompacted(host.clock.nowMs());
   }
 
-  /** The number of calls that wait for a revision. */
+  /** The number of watches that wait for a change. */
   get waitingCount(): number {
-    return this.#waiting.size;
+    return this.#asleep.size;
   }
 
   get revision(): number {
@@ -56,81 +75,109 @@ export class MachineFeed implements RevisionFeed {
   }
 
   eventsAt(revision: number, isWanted: (key: Key) => boolean): Iterator<KvEvent, undefined> {
-    return this.#machine.eventsAt(revision, isWanted);
+    const keys = this.history.keysAt(revision)?.filter(isWanted) ?? [];
+    return this.history.events({ revision, keys, previous: "first" });
   }
 
-  reached(revision: number, until: WaitLimit): Promise<unknown> {
-    return this.#wait(null, revision, until);
+  /** Resolves when the node has applied a revision or stops, and at the latest after `waitMsMax`. */
+  reached(revision: number, { waitMsMax }: { readonly waitMsMax: number }): Promise<void> {
+    if (this.isStopped || this.revision >= revision) return Promise.resolve();
+    return new Promise((resolve) => {
+      const reads = this.#reads.getOrInsertComputed(revision, () => new Set());
+      const wake = () => {
+        timer.cancel();
+        reads.delete(wake);
+        if (reads.size === 0) this.#reads.delete(revision);
+        this.resume(resolve);
+      };
+      const timer = this.#host.clock.setTimer(waitMsMax, wake);
+      reads.add(wake);
+    });
   }
 
-  changed(range: KeyRange, revision: number, until: WaitLimit): Promise<number> {
-    return this.#wait(range, revision, until);
+  /** Lets a call go on: the first ones of a turn at once, and further ones in slices. */
+  resume(call: () => void): void {
+    if (++this.#resumedCount <= RESUMED_AT_ONCE_MAX) call();
+    else this.#host.scheduler.defer(call);
   }
 
-  /** Wakes the calls that new revisions concern; to be called after each turn of the replica. */
+  /** Lets a watch sleep if it has read all revisions and the feed is not behind. Returns whether it did. */
+  maybeSleep(watch: RangeWatch): boolean {
+    if (watch.next <= this.revision || !this.wakeWatches()) return false;
+    watch.isCurrent = true;
+    this.#awake.delete(watch);
+    this.#asleep.add(watch, watch);
+    return true;
+  }
+
+  /** Forgets a watch. */
+  remove(watch: RangeWatch): void {
+    this.#awake.delete(watch);
+    this.#asleep.delete(watch);
+  }
+
+  /** Begins to wake the watches that new revisions concern. Returns whether all of them are awake. */
+  wakeWatches(): boolean {
+    if (this.#asleep.size === 0 || this.wokenRevision >= this.revision) {
+      this.wokenRevision = this.revision;
+    } else if (!this.#isWaking) void runSteps(this.#wake(), { scheduler: this.#host.scheduler });
+    return this.wokenRevision === this.revision;
+  }
+
+  /** Wakes the calls that the last turn of the replica concerns. */
   onTurn(): void {
     const { revision, compactRevision, auth: { generation } } = this.#machine;
-    this.#wokenCount = 0;
-    // A snapshot, too, brings another generation.
-    if (this.#seen < compactRevision || generation !== this.#authGeneration) {
-      for (const waiter of this.#waiting) {
-        if (waiter.range !== null || waiter.revision <= revision) waiter.wake();
-      }
-    } else {
-      for (; this.#seen < revision && this.#waiting.size > 0; this.#seen++) {
-        this.#wakeFor(this.#seen + 1);
-      }
+    this.#resumedCount = 0;
+    if (this.#readRevision < compactRevision) this.#wakeReadsUpTo(revision);
+    while (this.#reads.size > 0 && this.#readRevision < revision) {
+      this.#reads.get(++this.#readRevision)?.forEach((wake) => wake());
     }
-    this.#seen = revision;
+    this.#readRevision = revision;
+    // A snapshot, too, brings another generation.
+    if (generation !== this.#authGeneration) this.sessions.forEach((session) => session.recheck());
     this.#authGeneration = generation;
+    this.wakeWatches();
+    const nowMs = this.#host.clock.nowMs();
+    this.history.release(nowMs);
+    if (nowMs < this.#trimAtMs) return;
+    this.#trimAtMs = nowMs + SHARED_MS_MAX;
+    this.shared.trim(0);
   }
 
   /** Wakes all calls: the node stops. */
   stop(): void {
-    this.#isStopped = true;
-    for (const { wake } of this.#waiting) wake();
+    this.isStopped = true;
+    this.#wakeReadsUpTo(Infinity);
+    for (const session of this.sessions) session.recheck();
   }
 
-  #wakeFor(revision: number): void {
-    for (const { wake } of this.#reads.get(revision) ?? []) wake();
-    for (const watch of this.#watches.matching(this.#machine.keysAt(revision))) {
-      if (watch.revision <= revision) watch.wake();
+  #wakeReadsUpTo(revision: number): void {
+    for (const [at, reads] of this.#reads) if (at <= revision) reads.forEach((wake) => wake());
+    this.#readRevision = revision;
+  }
+
+  /** No watch falls asleep meanwhile, so the work ends however fast the store changes. */
+  *#wake(): Steps<void> {
+    this.#isWaking = true;
+    while (this.#asleep.size > 0 && this.wokenRevision < this.revision) {
+      const revision = this.wokenRevision + 1;
+      const woken = this.#asleep.matching(this.history.keysAt(revision), WOKEN_MAX);
+      for (const watch of woken) {
+        this.#asleep.delete(watch);
+        this.#awake.add(watch);
+        watch.next = Math.max(watch.next, revision);
+        watch.session.onWoken(watch);
+      }
+      if (woken.length < WOKEN_MAX) this.wokenRevision = revision;
+      yield 1 + STEP_WORK * woken.length / WOKEN_MAX;
     }
-  }
-
-  #wait(
-    range: KeyRange | null,
-    revision: number,
-    { waitMsMax, signal }: WaitLimit,
-  ): Promise<number> {
-    const isOver = this.#isStopped || signal?.aborted === true || this.revision >= revision;
-    if (isOver) return Promise.resolve(revision);
-    return new Promise((resolve) => {
-      const wake = () => {
-        timer.cancel();
-        signal?.removeEventListener("abort", wake);
-        this.#remove(waiter);
-        const next = Math.max(revision, this.#seen + 1);
-        if (++this.#wokenCount <= WOKEN_AT_ONCE_MAX) resolve(next);
-        else this.#host.scheduler.defer(() => resolve(next));
-      };
-      const waiter = { revision, range, wake };
-      const timer = this.#host.clock.setTimer(waitMsMax, wake);
-      signal?.addEventListener("abort", wake);
-      this.#waiting.add(waiter);
-      if (range !== null) this.#watches.add(waiter, range);
-      else this.#reads.set(revision, (this.#reads.get(revision) ?? new Set()).add(waiter));
-    });
-  }
-
-  #remove(waiter: Waiter): void {
-    this.#waiting.delete(waiter);
-    this.#watches.delete(waiter);
-    const reads = this.#reads.get(waiter.revision);
-    reads?.delete(waiter);
-    if (reads?.size === 0) this.#reads.delete(waiter.revision);
+    this.wokenRevision = this.revision;
+    this.#isWaking = false;
   }
 }
 
-/** Further calls go on in slices of the scheduler. */
-const WOKEN_AT_ONCE_MAX = 32;
+/** The longest time for which a finished message is shared. */
+const SHARED_MS_MAX = 5_000;
+const RESUMED_AT_ONCE_MAX = 32;
+/** The watches that one step wakes. */
+const WOKEN_MAX = 256;

@@ -9,13 +9,13 @@
  *
  * 1. `service/revision_feed.ts` gives the revisions that the state machine has applied.
  * 2. `watch_hub.ts` sends them: `notifyWatchers` to synced watchers, `syncWatchers` to unsynced ones.
- * 3. `core/kv/mvcc/watch_cursor.ts` reads the events of a revision.
+ * 3. `core/kv/mvcc/event_history.ts` reads the events of a revision.
  * 4. `watcher_group.ts` finds the watchers of their keys.
  * 5. `operations/watch_message.ts` writes the message.
  * 6. `connection_watches.ts` adds the id of the watch.
  * 7. `outgoing.ts` sends the frame.
  *
- * Watches over HTTP take steps 1, 3 and 5, and then `http/watch_stream.ts`.
+ * The watches of all other interfaces are in `service/range_watch.ts`.
  *
  * One revision may change thousands of keys. The hub reads it, and writes its message, in several turns
  * of the event loop, and then sends it as a whole. At most one message for synced watchers and one for
@@ -24,13 +24,7 @@
  * @module
  */
 
-import {
-  KEY_FIRST,
-  WatchCursor,
-  type WatchNotice,
-  type WatchScope,
-  type WatchSource,
-} from "@raftkv/core/kv";
+import type { KvEvent, WatchSource } from "@raftkv/core/kv";
 import type { RevisionFeed } from "../service/kv_service.ts";
 import { bookmarkAt, compactedAt, eventsMessage } from "../operations/watch_message.ts";
 import { type Watcher, WatcherGroup } from "./watcher_group.ts";
@@ -77,6 +71,7 @@ export class WatchHub {
     this.#stepsPerLook = stepsPerLook;
     this.#next = events.revision + 1;
     this.#sent = upTo(events, () => this.#next - 1);
+    events.history.keepFor(() => this.#synced.size > 0 ? [{ next: this.#next }] : []);
   }
 
   /** The number of watchers. */
@@ -177,15 +172,14 @@ export class WatchHub {
 
   /** Sends one revision to the synced watchers, some steps at a time. */
   *#notify(revision: number): Steps<void> {
-    const notice = yield* this.#read(revision);
-    if (notice?.kind === "compacted") return this.#unsyncAll();
-    if (notice?.kind !== "events") return;
+    const all = yield* this.#read(revision);
+    if (all === null) return this.#unsyncAll();
     let steps = 0;
     const isTimeToLook = (more: number) => {
       steps = steps >= this.#stepsPerLook ? more : steps + more;
       return steps >= this.#stepsPerLook;
     };
-    for (const [{ watch, members }, events] of this.#synced.watchersOf(notice.events)) {
+    for (const [{ watch, members }, events] of this.#synced.watchersOf(all)) {
       const message = yield* eventsMessage(events, { revision, watch });
       if (isTimeToLook(events.length)) yield STEP_WORK;
       if (message === null) continue;
@@ -206,15 +200,14 @@ export class WatchHub {
     }
   }
 
-  /** Reads the events of a revision, some steps at a time; null if there are none. */
-  *#read(revision: number): Steps<WatchNotice | null> {
-    const cursor = new WatchCursor(EVERYTHING, revision);
-    const source = upTo(this.#events, () => revision);
-    for (;;) {
-      const notice = cursor.take(source, this.#stepsPerLook);
-      if (notice !== null || cursor.next > revision) return notice;
-      yield STEP_WORK;
+  /** Reads the events of a revision, some steps at a time; null if they are gone. */
+  *#read(revision: number): Steps<KvEvent[] | null> {
+    const { history } = this.#events;
+    const events: KvEvent[] = [];
+    for (const event of Iterator.from(this.#events.eventsAt(revision, () => true))) {
+      if (events.push(event) % this.#stepsPerLook === 0) yield STEP_WORK;
     }
+    return history.has(revision) ? events : null;
   }
 
   /** Makes all watchers unsynced: the next revision was compacted, which each learns by itself. */
@@ -314,9 +307,6 @@ function upTo(events: RevisionFeed, revision: () => number): WatchSource {
     eventsAt: (at, isWanted) => events.eventsAt(at, isWanted),
   };
 }
-
-/** Every event of every key. */
-const EVERYTHING: WatchScope = { start: KEY_FIRST, end: null, kinds: ["put", "delete"] };
 
 /** The time that unsynced watchers get even if synced ones have spent the budget. */
 const SYNC_MS_MIN = 1;

@@ -18,6 +18,8 @@ export interface Plan {
   readonly versionMax: number | null;
   /** The value of `--snapshot-log-bytes-min`. */
   readonly snapshotLogBytes: number;
+  /** The value of `--history-revisions-max`; null for the default, which no run reaches. */
+  readonly historyRevisions: number | null;
   /** Whether the nodes write scheduled backups. */
   readonly hasBackups: boolean;
   /** The usual time of a packet. */
@@ -72,6 +74,7 @@ export function drawPlan(
     stormMs: Math.min(stormMsMax, Math.round(dice.between(12_000, 30_000))),
     faults: happenings.filter(({ share }) => dice.chance(share)).map(({ name }) => name)
       .filter((name) => !without.includes(name)),
+    historyRevisions: dice.chance(0.2) ? 40 : null,
   };
 }
 
@@ -82,6 +85,7 @@ export function describePlan(plan: Plan): string {
     ...plan.heals ? ["healing"] : [],
     ...plan.versionMax === null ? [] : [`version ${plan.versionMax}`],
     ...plan.hasBackups ? ["scheduled backups"] : [],
+    ...plan.historyRevisions === null ? [] : ["short history"],
     plan.faults.join(" ") || "no faults",
   ].join(", ");
 }

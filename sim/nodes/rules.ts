@@ -75,6 +75,7 @@ export const MARKS = [
   "a write of unknown outcome took effect",
   "a write is reported as not applied",
   "a watch delivers events",
+  "a quiet watch resumes after its start was compacted",
   "a lock changes hands",
 ] as const;
 

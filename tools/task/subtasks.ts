@@ -59,6 +59,7 @@ export const SUBTASKS = {
   bench: {
     compare: ["Compare RaftKV with etcd and Redis (the default)", "run -A bench/compare.ts"],
     etcd: ["Compare RaftKV with etcd under the same loads of gRPC", "run -A bench/etcd_api.ts"],
+    watches: ["Compare the cost of watches with etcd's", "run -A bench/watches.ts"],
     profile: ["Show where a leader under load spends its time", "run -A bench/profile.ts"],
     failover: [
       "Measure the pause of a Deno KV program when the leader is killed",

@@ -140,4 +140,32 @@ export function compactionDue(
   return target > compactRevision ? target : null;
 }
 
+/**
+ * Returns the revision before which the history has used a quarter of its age, count or size. A client that
+ * would resume a watch from there needs a newer revision before the store compacts by itself.
+ *
+ * @param now `idleMs` is the time since the last entry.
+ */
+export function agingRevisionOf(
+  state: KvState,
+  now: { readonly policy: RetentionPolicy; readonly idleMs: number; readonly quotaBytes: number },
+): number {
+  const { policy, idleMs, quotaBytes } = now;
+  const { revision, compactRevision, sweptRevision, marks, clock } = state;
+  const usage = memoryUsageOf(state);
+  const bytesMax = Math.min(policy.bytesMax, historyBytesMaxOf(usage, quotaBytes));
+  const revisionBytes = Math.max(1, usage.history / Math.max(1, revision - sweptRevision));
+  const revisionsMax = Math.min(policy.revisionsMax, bytesMax / revisionBytes);
+  const byCount = revision - Math.max(1, Math.floor(revisionsMax * AGING_PART));
+  const oldMs = clock.nowMs + idleMs - policy.ageMsMax * AGING_PART;
+  const byAge = Math.min(
+    marks.findLast((mark) => mark.timeMs <= oldMs)?.revision ?? 0,
+    revision - 1,
+  );
+  // A compaction that a client of etcd has asked for ends the same watches as it does on etcd.
+  const isAskedFor = state.etcdCompactRevision > compactRevision;
+  return Math.max(byCount, byAge, isAskedFor ? 0 : compactRevision);
+}
+
+const AGING_PART = 1 / 4;
 const MARK_MS = 60_000;

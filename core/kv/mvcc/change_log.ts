@@ -72,6 +72,15 @@ export class ChangeLog {
     else this.#chunks.get(chunkOf(revision))?.fill(undefined, place, place + 1);
   }
 
+  /** Returns the keys of the present revisions. Dropping a revision does not affect it. */
+  view(): Pick<ChangeLog, "keysAt"> {
+    this.#close();
+    const view = new ChangeLog();
+    for (const [number, chunk] of this.#chunks) view.#chunks.set(number, chunk.slice());
+    for (const [revision, keys] of this.#decoded) view.#decoded.set(revision, keys);
+    return view;
+  }
+
   /** Moves the open keys into their chunk. */
   #close(): void {
     const [keys, revision] = [this.#open, this.#openRevision];

@@ -40,8 +40,9 @@ export interface DeleteEvent {
 }
 
 /** The parts of the state that events are computed from. */
-export interface EventSource extends ReadSource {
-  readonly changes: ChangeLog;
+export interface EventSource
+  extends Pick<ReadSource, "revision" | "compactRevision" | "records" | "history"> {
+  readonly changes: Pick<ChangeLog, "keysAt">;
 }
 
 /**
@@ -73,7 +74,11 @@ function checkKept(source: EventSource, revision: number): void {
   );
 }
 
-function eventOf(
+/**
+ * Returns the event of a key that a revision has changed. It takes the size of the previous record from
+ * `left`, and leaves out the previous value once nothing is left.
+ */
+export function eventOf(
   { records, history }: EventSource,
   key: Key,
   { revision, left }: { readonly revision: number; readonly left: { beforeBytes: number } },

@@ -86,11 +86,24 @@ export class EtcdClient implements StoreClient {
     return { count: kvs.length, revision: header.revision };
   }
 
-  async *watch(prefix: string, signal: AbortSignal): AsyncGenerator<WatchMessage> {
-    const responses = this.#stream("watch", { createRequest: rangeOf(prefix) }, signal);
+  watch(prefix: string, signal: AbortSignal): AsyncGenerator<WatchMessage> {
+    return this.#watch(rangeOf(prefix), signal);
+  }
+
+  resume(
+    prefix: string,
+    { after, signal }: { after: number; signal: AbortSignal },
+  ): AsyncGenerator<WatchMessage> {
+    return this.#watch({ ...rangeOf(prefix), startRevision: after + 1 }, signal);
+  }
+
+  async *#watch(createRequest: object, signal: AbortSignal): AsyncGenerator<WatchMessage> {
+    const responses = this.#stream("watch", { createRequest }, signal);
     for await (const { created, canceled, header, events } of responses) {
       if (canceled) return;
-      if (created) yield { kind: "start", revision: header.revision };
+      if (events.length === 0) {
+        yield { kind: created ? "start" : "progress", revision: header.revision };
+      }
       for (const { kv } of events) {
         yield { kind: "put", key: textOf(kv.key), revision: kv.modRevision };
       }

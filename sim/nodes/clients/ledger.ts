@@ -33,7 +33,11 @@ export interface Count {
 /** The events of a watch since its start. */
 export interface Watched {
   readonly by: string;
+  /** The prefix of its keys, if that is longer than the ledger's. */
+  readonly prefix?: string;
   readonly startRevision: number;
+  /** Each revision that it was told as its progress, with the number of its events by then. */
+  readonly progress: { readonly revision: number; readonly count: number }[];
   readonly events: { readonly key: string; readonly revision: number }[];
 }
 
@@ -134,8 +138,15 @@ export class Ledger {
     );
   }
 
-  #judgeWatch({ by, startRevision, events }: Watched, history: readonly Entry[]): void {
-    const due = history.filter(({ revision }) => revision > startRevision);
+  #judgeWatch(watch: Watched, history: readonly Entry[]): void {
+    const { by, prefix = "", startRevision, events, progress } = watch;
+    const due = history.filter(({ key, revision }) =>
+      revision > startRevision && key.startsWith(prefix)
+    );
+    for (const { revision, count } of progress) {
+      if (due.filter((entry) => entry.revision <= revision).length === count) continue;
+      this.#world.fail("watch", `${by} was told revision ${revision} after ${count} events`);
+    }
     const at = events.findIndex(({ key, revision }, at) =>
       key !== due[at]?.key || revision !== due[at].revision
     );

@@ -25,9 +25,9 @@ export type Keyspace = "keys" | "deno_kv";
 /** The consistency of a read. */
 export type Consistency = "linearizable" | "stale";
 
-/** A message of a watch: where it starts, or a key that was written. */
+/** A message of a watch: where it starts, a key that was written, or a revision up to which it has had all. */
 export type WatchMessage =
-  | { readonly kind: "start"; readonly revision: number }
+  | { readonly kind: "start" | "progress"; readonly revision: number }
   | { readonly kind: "put"; readonly key: string; readonly revision: number };
 
 /** A client. Its requests reject with a {@linkcode Failure}, or with the client's own `KvError`. */
@@ -44,6 +44,11 @@ export interface StoreClient {
   count?(prefix: string, consistency: Consistency): Promise<{ count: number; revision: number }>;
   /** Watches a prefix from now on. After a compaction it starts again or ends. */
   watch?(prefix: string, signal: AbortSignal): AsyncGenerator<WatchMessage>;
+  /** Watches a prefix after a revision. It ends if that is compacted. */
+  resume?(
+    prefix: string,
+    options: { after: number; signal: AbortSignal },
+  ): AsyncGenerator<WatchMessage>;
   /** Waits for a lock, and calls `work` with a write that succeeds only while it holds the lock. */
   withLock?(work: (write: () => Promise<FencedWrite | null>) => Promise<void>): Promise<void>;
 }

@@ -12,6 +12,7 @@ import { EtcdClient } from "./etcd_client.ts";
 import { Ledger, type LedgerState, type Watched } from "./ledger.ts";
 import { nativeClient } from "./native_client.ts";
 import { PlainClient } from "./plain_client.ts";
+import { QuietWatch } from "./quiet_watch.ts";
 import { Registers } from "./registers.ts";
 import {
   attempt,
@@ -70,6 +71,7 @@ export class Workload {
   /** The writes under each lock. */
   readonly #fenced = new Map<string, FencedWrite[]>();
   readonly #watches = new Set<OpenWatch>();
+  #quietWatch: QuietWatch | null = null;
   #isStormOver = false;
 
   /** @param name A word that no other workload of the run has. */
@@ -84,6 +86,9 @@ export class Workload {
   /** Lets a random program send a random request. */
   async act(): Promise<void> {
     const user = this.#drawUser();
+    if (this.#quietWatch === null && user.client.resume !== undefined && !this.#isStormOver) {
+      this.#startQuietWatch(user);
+    }
     const action = this.#dice.pick(this.#actions)!;
     const request = { what: `a request of ${user.name}, begun at ${this.#site.world.nowMs} ms` };
     this.open.add(request);
@@ -95,6 +100,7 @@ export class Workload {
   endWatches(): void {
     this.#isStormOver = true;
     for (const watch of this.#watches) this.#site.world.spawn(() => this.#drain(watch));
+    this.#site.world.spawn(async () => await this.#quietWatch?.drain());
   }
 
   /** Ends all programs. */
@@ -261,10 +267,12 @@ export class Workload {
         for await (const message of client.watch!(this.ledger.prefix, end.signal)) {
           watch.revision = message.revision;
           if (message.kind === "put") watched!.events.push(message);
-          else {
+          else if (message.kind === "progress") {
+            watched!.progress.push({ revision: message.revision, count: watched!.events.length });
+          } else {
             // The real client may name the revision of a write of its own instead of "now".
             if (client.isPlain) checkRevision(message.revision);
-            watched = { by: name, startRevision: message.revision, events: [] };
+            watched = { by: name, startRevision: message.revision, events: [], progress: [] };
             this.ledger.watches.push(watched);
           }
         }
@@ -274,6 +282,13 @@ export class Workload {
       return watched?.events.length;
     });
     this.#watches.delete(watch);
+  }
+
+  /** Starts the one watch that lasts through the whole storm, if the store compacts in this run. */
+  #startQuietWatch(user: User): void {
+    if (this.#site.plan.historyRevisions === null) return;
+    const watch = this.#quietWatch = new QuietWatch(this.#site, { user, ledger: this.ledger });
+    this.#site.world.spawn(() => watch.run());
   }
 
   async #drain(watch: OpenWatch): Promise<void> {

@@ -192,6 +192,9 @@ function sharedFlags(plan: Plan): Flags {
     "snapshot-log-bytes-min": `${plan.snapshotLogBytes}`,
     "quota-bytes": `${QUOTA_BYTES}`,
     ...plan.versionMax === null ? {} : { "cluster-version-max": `${plan.versionMax}` },
+    ...plan.historyRevisions === null
+      ? {}
+      : { "history-revisions-max": `${plan.historyRevisions}` },
     ...plan.hasBackups
       ? { "backup-dir": BACKUPS, "backup-interval-ms": "5000", "backup-keep": "2" }
       : {},

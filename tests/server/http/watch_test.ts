@@ -81,12 +81,12 @@ Deno.test("a watch from a past revision tells the past first, and goes on with t
 
 Deno.test("a watch that is not read costs nothing and misses nothing", async () => {
   const app = appUnderTest();
-  const { events } = app.service;
-  const look = events.eventsAt.bind(events);
+  const { history } = app.service.events;
+  const look = history.events.bind(history);
   let looks = 0;
-  events.eventsAt = (revision, isWanted) => {
+  history.events = (query) => {
     looks++;
-    return look(revision, isWanted);
+    return look(query);
   };
   const { next, cancel } = await watching(app, "prefix=");
   await next();

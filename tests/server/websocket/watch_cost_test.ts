@@ -65,10 +65,10 @@ Deno.test("a write looks at no WebSocket watch of another prefix", async () => {
 Deno.test("an HTTP watch reads no revision of other keys, and outlives their compaction", async () => {
   const { service: { events }, put, request } = appUnderTest();
   const read: number[] = [];
-  const eventsAt = events.eventsAt.bind(events);
-  events.eventsAt = (revision, isWanted) => {
-    read.push(revision);
-    return eventsAt(revision, isWanted);
+  const eventsOf = events.history.events.bind(events.history);
+  events.history.events = (query) => {
+    read.push(query.revision);
+    return eventsOf(query);
   };
   const headers = { accept: "application/x-ndjson" };
   const reader = (await request("/v1/watch?prefix=a&bookmark=60s", { headers })).body!.getReader();

@@ -18,7 +18,7 @@ import { Watcher } from "../../../server/websocket/watcher_group.ts";
 import { WatchHub } from "../../../server/websocket/watch_hub.ts";
 import { appUnderTest } from "../app_under_test.ts";
 import type { FakeService } from "../fake_service.ts";
-import { onEachSlice } from "../../support/spent_budget.ts";
+import { onEachSlice, spendBudget } from "../../support/spent_budget.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { hostWithClock } from "../../support/host.ts";
 
@@ -39,13 +39,13 @@ class Meter implements Disposable {
   #now = 0;
   readonly #slices = onEachSlice(() => this.#now = 0);
 
-  constructor({ events }: FakeService) {
-    const read = events.eventsAt.bind(events);
+  constructor({ events: { history } }: FakeService) {
+    const read = history.events.bind(history);
     // deno-lint-ignore no-this-alias -- generators have no arrow form
     const meter = this;
-    events.eventsAt = function* (revision, isWanted) {
+    history.events = function* (query) {
       meter.mostMidway = Math.max(meter.mostMidway, ++meter.midway);
-      for (const event of Iterator.from(read(revision, isWanted))) yield meter.#metered(event);
+      for (const event of read(query)) yield meter.#metered(event);
       meter.midway--;
       return undefined;
     };
@@ -140,6 +140,7 @@ for (const accept of ["text/event-stream", "application/x-ndjson"]) {
   Deno.test(`a stream of ${accept} tells thousands of deletions whole, some in a turn`, async () => {
     const { service, request } = appUnderTest();
     const revision = await deleteThousands(service);
+    using _ = spendBudget();
     using meter = new Meter(service);
     const path = `/v1/watch?prefix=k&prevKv=true&revision=${revision}`;
     const answer = await request(path, { headers: { accept } });
@@ -322,12 +323,13 @@ Deno.test("no bookmark tells of a revision whose message is still being made", a
   }
 });
 
-Deno.test("what is compacted while it is being read is told as compacted, and never in part", async () => {
+Deno.test("a revision that is compacted while it is read reaches a synced watcher whole, and no other in part", async () => {
   const { service, request } = appUnderTest();
   await putThousands(service);
   const present = new Sink();
   const next = watchFrom(service.events.revision + 1);
   const hub = await settledHub(service, [new Watcher(next, present)]);
+  using _ = spendBudget();
   using meter = new Meter(service);
   const revision = await deleteAll(service);
   const past = new Sink();
@@ -335,11 +337,11 @@ Deno.test("what is compacted while it is being read is told as compacted, and ne
   const headers = { accept: "application/x-ndjson" };
   const answer = await request(`/v1/watch?prefix=k&revision=${revision}`, { headers });
   const text = answer.text();
-  await until(() => meter.midway === 2);
+  await until(() => meter.midway === 3);
   await propose(service, { kind: "compact", revision });
-  await until(() => present.ends.length + past.ends.length === 2);
+  await until(() => present.told.length + past.ends.length === 2);
   const compacted = `{"type":"compacted","compactRevision":${revision}}`;
-  assertEquals([present.told, present.ends], [[], [compacted]]);
+  assertEquals([present.told, present.ends], [[{ revision, count: KEYS }], []]);
   assertEquals([past.told, past.ends], [[], [compacted]]);
   assertEquals(await text, `{"type":"bookmark","revision":${revision - 1}}\n${compacted}\n`);
   hub.stop();

@@ -139,9 +139,9 @@ export const KV: readonly Mutant[] = [
     row: "K10",
     bug: "a watch of a revision to come tells of earlier ones",
     file: "server/http/watch_stream.ts",
-    anchor: "new WatchCursor({ ...range, kinds }, revision)",
-    replacement:
-      "new WatchCursor({ ...range, kinds }, Math.min(revision, service.events.revision + 1))",
+    anchor: "  session.add(watch);",
+    replacement: `  watch.next = Math.min(next, service.events.revision + 1);
+  session.add(watch);`,
     killer: {
       harness: "test",
       file: "server/http/watch_test.ts",

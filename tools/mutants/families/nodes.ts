@@ -120,8 +120,8 @@ export const NODES: readonly Mutant[] = [
   {
     row: "own 211",
     bug: "a watch of etcd's API that has waited once delivers nothing more",
-    file: "server/etcd/watch_stream.ts",
-    anchor: "      if (this.#isOpen(watch)) this.#ready.add(watch);\n",
+    file: "server/service/revision_feed.ts",
+    anchor: "        watch.session.onWoken(watch);\n",
     replacement: "",
     killer: seeds("I27"),
   },

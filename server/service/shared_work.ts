@@ -1,0 +1,59 @@
+/**
+ * Builds a message once for all watches that ask for it at about the same time.
+ *
+ * @module
+ */
+
+import { type RunOptions, runSteps, type Steps, workOfBytes } from "../steps.ts";
+
+/** The result of some steps, and their work. */
+interface Built<Result> {
+  readonly result: Result;
+  readonly work: number;
+}
+
+/** The results that are being built, and the latest finished ones. */
+export class SharedWork {
+  readonly #options: RunOptions;
+  readonly #results = new Map<string, Promise<Built<unknown>>>();
+  /** The weight of each finished result, oldest first. */
+  readonly #finished = new Map<string, number>();
+  #weight = 0;
+
+  constructor(options: RunOptions) {
+    this.#options = options;
+  }
+
+  /** Runs steps, unless a caller with the same name has begun them. */
+  run<Result>(name: string, steps: Steps<Result>): Promise<Built<Result>> {
+    const begin = () => runSteps(this.#count(name, steps), this.#options);
+    return this.#results.getOrInsertComputed(name, begin) as Promise<Built<Result>>;
+  }
+
+  /** Forgets the oldest finished results, until the others have at most a weight. */
+  trim(weightMax: number): void {
+    for (const [name, weight] of this.#finished) {
+      if (this.#weight <= weightMax) return;
+      this.#weight -= weight;
+      this.#finished.delete(name);
+      this.#results.delete(name);
+    }
+  }
+
+  *#count<Result>(name: string, steps: Steps<Result>): Steps<Built<Result>> {
+    let work = 0;
+    let step = steps.next();
+    for (; step.done !== true; step = steps.next()) {
+      work += step.value;
+      yield step.value;
+    }
+    this.trim(WEIGHT_MAX);
+    this.#finished.set(name, work + RESULT_WEIGHT);
+    this.#weight += work + RESULT_WEIGHT;
+    return { result: step.value, work };
+  }
+}
+
+/** The results before the newest one have about this size. There are at most 64 of them. */
+const WEIGHT_MAX = workOfBytes(16 * 2 ** 20);
+const RESULT_WEIGHT = WEIGHT_MAX / 64;

@@ -1,0 +1,167 @@
+// The watches that HTTP, etcd and Deno KV share, on a fake node. Work is counted, not timed.
+
+import { assert, assertEquals } from "@std/assert";
+import { ApiError } from "@raftkv/core/api";
+import { ANONYMOUS, type Command, type Key, type KvEvent, prefixEnd } from "@raftkv/core/kv";
+import { VIEW_MS_MAX, VIEWS_MAX } from "../../../core/kv/mvcc/event_history.ts";
+import { WatchSession } from "../../../server/service/range_watch.ts";
+import type { RangeWatch } from "../../../server/service/revision_feed.ts";
+import { FakeService } from "../fake_service.ts";
+
+/** More watches or keys than one step takes. */
+const MANY = 2_048;
+
+class Node extends FakeService {
+  /** The number of messages that were built. */
+  builds = 0;
+
+  propose(command: Command): Promise<unknown> {
+    return new Promise((resolve, reject) =>
+      this.proposeThen(command, { timeoutMs: 60_000 }, { resolve, reject })
+    );
+  }
+
+  put(...keys: string[]): Promise<unknown> {
+    const value = Uint8Array.of(1);
+    const operations = keys.map((key) =>
+      ({ kind: "put", key: key as Key, value, encoding: "bytes" }) as const
+    );
+    return this.propose({ kind: "commit", operations });
+  }
+
+  async fill(): Promise<void> {
+    for (let from = 0; from < MANY; from += 128) {
+      await this.put(...Array.from({ length: 128 }, (_, at) => `k${from + at}`));
+    }
+  }
+
+  deleteAll(): Promise<unknown> {
+    const operation = { kind: "delete_range", start: "k" as Key, end: "l" as Key } as const;
+    return this.propose({ kind: "commit", operations: [operation] });
+  }
+
+  /** Compacts the whole history, and frees its memory. */
+  async compact(): Promise<void> {
+    await this.propose({ kind: "compact", revision: this.events.revision });
+    this.advance(0);
+  }
+
+  /** Opens a session with some watches of the prefix `k`. Its messages are the events. */
+  open({ count = 1, next = this.events.revision + 1 } = {}) {
+    const onBuild = () => this.builds++;
+    const session = new WatchSession<readonly KvEvent[]>(this, ANONYMOUS, {
+      nameOf: () => "events",
+      isBatched: false,
+      *build(events) {
+        yield onBuild();
+        return events;
+      },
+    });
+    const [start, kinds] = ["k" as Key, ["put", "delete"] as const];
+    const scope = { start, end: prefixEnd(start), kinds, previous: "all" } as const;
+    for (let id = 0; id < count; id++) {
+      session.add({ id, session, ...scope, next, isCurrent: false } satisfies RangeWatch);
+    }
+    return session;
+  }
+}
+
+/** Returns the number of events in the next notice, or its kind. */
+async function nextOf(session: ReturnType<Node["open"]>): Promise<number | string> {
+  const notice = await session.next();
+  return notice.kind === "events" ? notice.messages[0]!.length : notice.kind;
+}
+
+Deno.test("a write wakes many watches in slices, and progress waits for all their events", async () => {
+  const node = new Node();
+  const session = node.open({ count: MANY });
+  let asleep = 0;
+  node.onTurn = () => asleep = node.events.waitingCount;
+  await node.put("k");
+  assert(asleep > MANY / 2, `${MANY - asleep} were woken at once`);
+  const notices = await Array.fromAsync(session.catchUp());
+  assertEquals([notices.length, node.builds, node.events.waitingCount], [MANY, 1, MANY]);
+});
+
+Deno.test("a watch that is still to be woken reports no progress beyond its event", async () => {
+  const node = new Node();
+  const session = node.open({ count: MANY });
+  let told: number[] = [];
+  node.onTurn = () => told = [...session.watches.values()].map((each) => session.revisionOf(each));
+  await node.put("k");
+  assertEquals(new Set(told), new Set([node.events.revision - 1]));
+  await Array.fromAsync(session.catchUp());
+});
+
+Deno.test("a session with many watches ends them in slices", async () => {
+  const node = new Node();
+  node.open({ count: MANY }).close();
+  assert(node.events.waitingCount > MANY / 2);
+  while (node.events.waitingCount > 0) await node.host.scheduler.pause();
+  assertEquals(node.events.sessions.size, 0);
+});
+
+Deno.test("permissions are checked again in slices, and a denied watch is told so", async () => {
+  const node = new Node();
+  const session = node.open({ count: MANY });
+  let checks = 0;
+  node.guard.check = () => ++checks < MANY ? null : new ApiError("permission_denied");
+  session.recheck();
+  const notice = nextOf(session);
+  assert(checks < MANY / 2, `${checks} were checked at once`);
+  assertEquals(await notice, "denied");
+});
+
+Deno.test("a large revision is built once for all sessions", async () => {
+  const node = new Node();
+  await node.fill();
+  const sessions = Array.from({ length: 8 }, () => node.open());
+  const [early, late] = [sessions.slice(1).map(nextOf), sessions[0]!];
+  await node.deleteAll();
+  assertEquals([...await Promise.all(early), await nextOf(late)], Array(8).fill(MANY));
+  assertEquals(node.builds, 1);
+});
+
+Deno.test("a watch that is up to date outlives a compaction, and one that is behind does not", async () => {
+  const node = new Node();
+  await node.fill();
+  const [reading, waiting] = [node.open(), node.open()];
+  const begun = nextOf(reading);
+  await node.deleteAll();
+  const behind = node.open({ next: node.events.revision });
+  await node.put("k");
+  await node.compact();
+  assertEquals([await begun, await nextOf(reading), await nextOf(behind)], [MANY, 1, "compacted"]);
+  node.events.shared.trim(0);
+  const notice = await waiting.next();
+  assert(notice.kind === "events");
+  assertEquals(notice.messages[0]!.filter(({ before }) => before?.value[0] === 1).length, MANY);
+  assertEquals([await nextOf(waiting), node.events.history.viewCount], [1, 1]);
+  await node.put("other");
+  assertEquals(node.events.history.viewCount, 0);
+});
+
+Deno.test("a client that does not read holds few views, and those for a limited time", async () => {
+  const node = new Node();
+  const session = node.open();
+  await node.put("other");
+  await node.compact();
+  const { history } = node.events;
+  assertEquals(history.viewCount, 0);
+  for (let round = 0; round < VIEWS_MAX + 2; round++) {
+    await node.put("k");
+    await node.compact();
+  }
+  assertEquals([history.viewCount, node.events.compactRevision], [VIEWS_MAX, node.events.revision]);
+  history.release(node.host.clock.nowMs() + VIEW_MS_MAX);
+  assertEquals([history.viewCount, await nextOf(session)], [0, "compacted"]);
+});
+
+Deno.test("revisions age after a quarter of the time for which the history keeps them", async () => {
+  const node = new Node();
+  for (const key of "abc") await node.put(key);
+  node.advance(60_000);
+  const agingAfter = (minutes: number) =>
+    node.events.history.agingRevision({ idleMs: minutes * 60_000, quotaBytes: Infinity });
+  assertEquals([agingAfter(13), agingAfter(16)], [0, 3]);
+});
