@@ -35,7 +35,7 @@ Deno.test("a long range is a paged list of its revision, alone and in a transact
     machine,
     largeReads: new Semaphore(1),
   });
-  const methods = kvMethods(store);
+  const methods = kvMethods(store, { txnOpsMax: 128 });
   const defaults = typeOf("RangeRequest").defaults as RangeRequest;
   const requestRange = { ...defaults, key: bytesOf("k/"), rangeEnd: bytesOf("k0") };
   const alone = await methods.range(requestRange, CALL);
