@@ -32,6 +32,7 @@ export function pagingReader(
   recordsMax: number,
 ): (reader: EtcdReader, range: EtcdRange) => Steps<PagedRangeResult> {
   let left = recordsMax;
+  const sorter = new Sorter();
   return function* (reader, range) {
     const limit = range.limit || Infinity;
     if (!range.countOnly && limit > left) {
@@ -40,7 +41,7 @@ export function pagingReader(
       if (count > left) {
         const more = count > limit && (yield* exceedsLimit(reader, range));
         const isSorted = range.sortTarget !== "key";
-        const read = () => (isSorted ? sortedPages : pagesByKey)(reader, range);
+        const read = () => isSorted ? sorter.pages(reader, range) : pagesByKey(reader, range);
         const heldCount = Math.min(count, limit, isSorted ? Infinity : PAGE_KEYS);
         return { ...counted, more, pages: { read, heldCount } };
       }
@@ -81,10 +82,19 @@ function* pagesByKey(reader: EtcdReader, range: EtcdRange): Generator<readonly K
   }
 }
 
-function* sortedPages(reader: EtcdReader, range: EtcdRange): Generator<readonly KvRecord[]> {
-  const steps = readEtcdRange(reader, range);
-  let step = steps.next();
-  for (; step.done !== true; step = steps.next()) yield [];
-  const { records } = step.value;
-  for (let at = 0; at < records.length; at += PAGE_KEYS) yield records.slice(at, at + PAGE_KEYS);
+/** Sorts the ranges of one request. It keeps only the last result, which an encoder reads twice. */
+class Sorter {
+  #last: { readonly range: EtcdRange; readonly records: readonly KvRecord[] } | null = null;
+
+  *pages(reader: EtcdReader, range: EtcdRange): Generator<readonly KvRecord[]> {
+    if (this.#last?.range !== range) {
+      this.#last = null;
+      const steps = readEtcdRange(reader, range);
+      let step = steps.next();
+      for (; step.done !== true; step = steps.next()) yield [];
+      this.#last = { range, records: step.value.records };
+    }
+    const { records } = this.#last;
+    for (let at = 0; at < records.length; at += PAGE_KEYS) yield records.slice(at, at + PAGE_KEYS);
+  }
 }

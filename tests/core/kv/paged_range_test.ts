@@ -63,3 +63,14 @@ Deno.test("the ranges of one request keep only so many records together", () => 
   const { pages } = finishSteps(read(reader, range(under("k/"))));
   assert([...pages!.read()].every(({ length }) => length <= pages!.heldCount && length < KEYS));
 });
+
+Deno.test("a request keeps one sorted range, and does not sort that again", () => {
+  const [reader, read] = [filled(), pagingReader(0)];
+  const [first, second] = [1, 2].map(() =>
+    finishSteps(read(reader, range(under("k/"), { sortTarget: "mod" }))).pages!
+  );
+  const sorts = [first, first, second, first].map((pages) =>
+    [...pages!.read()].some(({ length }) => length === 0)
+  );
+  assertEquals(sorts, [true, false, true, true]);
+});
