@@ -90,6 +90,9 @@ export class CallStream extends Http2Stream implements GrpcStream {
   send(bytes: Uint8Array): Promise<void> | null {
     if (this.isClosed) return null;
     if (!this.#isHeadSent) this.owner.output.head(this.id, HEAD, { isLast: false });
+    // A write for each small message of a busy stream would cost more than the message.
+    const isGathered = this.#isHeadSent && bytes.length < GATHERED_BYTES_MAX;
+    if (isGathered) this.owner.output.gather(this.owner.host.scheduler);
     this.#isHeadSent = true;
     return this.sendBody(bytes, false);
   }
@@ -198,6 +201,7 @@ function percentEncoded(message: string): string {
     .replace(/[^ -$&-~]+/g, encodeURIComponent);
 }
 
+const GATHERED_BYTES_MAX = 4_096;
 const MESSAGE_LENGTH_MAX = 800;
 const NO_BYTES = new Uint8Array();
 const IGNORE = () => {};

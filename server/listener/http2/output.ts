@@ -4,6 +4,7 @@
  * @module
  */
 
+import type { Scheduler } from "../../scheduler.ts";
 import { ByteWriter } from "@raftkv/core/codec";
 import { type CoarseClock, end, writeAll } from "../connection.ts";
 import { HpackEncoder } from "./hpack.ts";
@@ -29,6 +30,8 @@ export class Http2Output {
   /** The callbacks of the next ping, and of those that are on their way, oldest first. */
   #unpinged: (() => void)[] = [];
   readonly #pinged: (readonly (() => void)[])[] = [];
+  /** The scheduler whose turn must end before the write after the next one; null if that need not wait. */
+  #gathering: Scheduler | null = null;
   /** Ends when all frames are written; null if they are. */
   flushed: Promise<void> | null = null;
   /** The time at which the present write began; infinite between two. */
@@ -62,6 +65,11 @@ export class Http2Output {
     writeU32(writer, streamId);
     writer.raw(payload);
     this.flushed ??= this.#flush();
+  }
+
+  /** Lets the frames after the next write wait for the end of the turn, so that they share a write. */
+  gather(scheduler: Scheduler): void {
+    this.#gathering = scheduler;
   }
 
   /** Sends a frame whose payload is integers of 32 bits. */
@@ -118,6 +126,11 @@ export class Http2Output {
       this.#spare = leaving.sizeBytes > KEPT_BYTES ? new ByteWriter(KEPT_BYTES) : leaving;
       this.#spare.clear();
       this.#onWritten();
+      const scheduler = this.#gathering;
+      this.#gathering = null;
+      if (scheduler !== null) {
+        await new Promise<void>((resolve) => scheduler.afterAllReads(resolve));
+      }
     }
     this.flushed = null;
   }

@@ -337,7 +337,7 @@ Deno.test("a revision that is compacted while it is read reaches a synced watche
   const headers = { accept: "application/x-ndjson" };
   const answer = await request(`/v1/watch?prefix=k&revision=${revision}`, { headers });
   const text = answer.text();
-  await until(() => meter.midway === 3);
+  await until(() => meter.midway >= 2);
   await propose(service, { kind: "compact", revision });
   await until(() => present.told.length + past.ends.length === 2);
   const compacted = `{"type":"compacted","compactRevision":${revision}}`;
