@@ -14,7 +14,7 @@ import { PREFIX_BYTES } from "../../server/listener/grpc.ts";
 import type { Sender } from "./senders.ts";
 import { times } from "./store.ts";
 
-/** What a client of gRPC does besides sending its request. */
+/** The behaviour of a client of gRPC, besides its request. */
 export interface GrpcOptions {
   /** The calls that it makes at once. */
   readonly copies?: number | undefined;

@@ -29,7 +29,6 @@ import type { ApiContext, ApiEnv, ApiErrorHandler, ApiHandler, ClusterContext } 
 import { allow, measured, withBody } from "./middleware.ts";
 import { largeBody, type Recipient } from "./etcd_responses.ts";
 import { reply, replyBytes, replyFailure } from "./response.ts";
-import type { Scheduler } from "../scheduler.ts";
 import type { Room } from "../service/response_room.ts";
 
 /** Creates the sub-app of the gateway. Older clients use the paths of its previews. */
@@ -98,7 +97,6 @@ async function serve(c: ApiContext, dispatcher: Dispatcher, name: MethodName): P
   const { caller, body } = c.get("raftkv");
   const method: Method = METHODS[name];
   const implementation = dispatcher.implementationOf(name);
-  const { scheduler } = dispatcher.service.host;
   const text = textOfBody(body);
   const call = dispatcher.open(caller, metadataOf(c));
   let isStreaming = false;

@@ -104,7 +104,7 @@ export class ResponseRoom {
     const { call, waitMsMax = Infinity } = request;
     const place = this.#placeOf(request);
     const { promise, resolve: admit, reject: refuse } = Promise.withResolvers<void>();
-    const secondsLeft = Math.min(waitMsMax / 1_000, ROOM_WAIT_SECONDS_MAX);
+    const secondsLeft = Math.min(waitMsMax / SECOND_MS, ROOM_WAIT_SECONDS_MAX);
     this.#waiting.set(place, { admit, refuse, secondsLeft });
     this.#admit();
     const signal = this.#waiting.has(place) ? call?.signal : undefined;
@@ -144,7 +144,7 @@ export class ResponseRoom {
       this.#budget.take(place.sizeBytes);
       admit();
     }
-    if (this.isCrowded) this.#timer ??= this.#clock.setTimer(1_000, () => this.#onSecond());
+    if (this.isCrowded) this.#timer ??= this.#clock.setTimer(SECOND_MS, () => this.#onSecond());
     else {
       this.#timer?.cancel();
       this.#timer = null;
@@ -185,4 +185,5 @@ export class ResponseRoom {
   }
 }
 
+const SECOND_MS = 1_000;
 const IGNORE = () => {};
