@@ -45,7 +45,9 @@ Deno.test("a long range is a paged list of its revision, alone and in a transact
   log.apply(machine, { kind: "etcd_compact", revision: machine.revision });
   for (const kvs of [alone.kvs, responses![0]!.responseRange!.kvs]) {
     assert(kvs instanceof PagedList);
-    const values = [...kvs.read()].flat().map(({ value }) => new TextDecoder().decode(value));
+    const values = [...kvs.read()].flat().map(({ value }) =>
+      new TextDecoder().decode(value as Uint8Array)
+    );
     assertEquals([values.length, new Set(values)], [2_000, new Set(["old"])]);
   }
 });
