@@ -15,7 +15,9 @@ export class QuietWatch {
   readonly #site: Site;
   readonly #user: User;
   readonly #ledger: Ledger;
-  readonly #end = new AbortController();
+  /** Ends the present connection. */
+  #leave = new AbortController();
+  #isDraining = false;
   #watched: Watched | null = null;
   /** The revision after which it resumes. */
   #revision = 0;
@@ -30,7 +32,7 @@ export class QuietWatch {
   /** Watches until the watch is drained. After a cancellation it starts again. */
   async run(): Promise<void> {
     const { program } = this.#user;
-    while (!this.#end.signal.aborted) {
+    while (!this.#isDraining) {
       const endpoints = program.dice.shuffled(this.#site.machines).map(({ url }) => url).slice(
         0,
         1,
@@ -38,6 +40,11 @@ export class QuietWatch {
       const client = new EtcdClient({ ...program, endpoints });
       const user = { name: "the quiet watcher", client, program: { ...program, endpoints } };
       this.#destination = destinationOf(this.#site, user);
+      const leave = this.#leave = new AbortController();
+      // A client would not notice a power cut otherwise.
+      program.process.after(program.dice.logUniform(1_000, 8_000), () => {
+        if (!this.#isDraining) leave.abort();
+      });
       await attempt(this.#site, { user, what: "watch" }, () => this.#follow(client));
       this.#destination = null;
       await program.process.wait(RETRY_MS);
@@ -48,6 +55,7 @@ export class QuietWatch {
   async drain(): Promise<void> {
     const site = this.#site;
     const destination = this.#destination;
+    this.#isDraining = true;
     const due = this.#ledger.revision - site.plan.historyRevisions! / 2;
     const isDone = () =>
       this.#revision >= due || destination === null || destination !== this.#destination ||
@@ -55,11 +63,11 @@ export class QuietWatch {
     if (!await site.world.until(isDone, DRAIN_MS_MAX)) {
       site.world.fail("watch", `The quiet watch would resume at ${this.#revision}, before ${due}`);
     }
-    this.#end.abort();
+    this.#leave.abort();
   }
 
   async #follow(client: EtcdClient): Promise<void> {
-    const { signal } = this.#end;
+    const { signal } = this.#leave;
     // Of the keys, which are numbered, this has 3, 30 to 39, and few others.
     const prefix = `${this.#ledger.prefix}3`;
     let isResumed = this.#watched !== null;

@@ -56,8 +56,10 @@ Deno.test("the ledger finds a write that is gone or moved after a read, and a ke
 Deno.test("the ledger finds a count or an event that its revision does not explain", () => {
   const count = { by: "a client", revision: 5, count: 0 };
   assertBreaks("serializable", judged(5, [STORED], ({ counts }) => counts.push(count)));
-  const watch = { by: "a client", startRevision: 5, events: [STORED] };
+  const watch = { by: "a client", startRevision: 5, events: [STORED], progress: [] };
   assertBreaks("watch", judged(5, [STORED], ({ watches }) => watches.push(watch)));
+  const early = { ...watch, events: [], progress: [{ revision: STORED.revision, count: 0 }] };
+  assertBreaks("watch", judged(5, [STORED], ({ watches }) => watches.push(early)));
 });
 
 Deno.test("a register finds a read of a value that was overwritten before it", () => {
