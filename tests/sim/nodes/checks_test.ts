@@ -58,7 +58,8 @@ Deno.test("the ledger finds a count or an event that its revision does not expla
   assertBreaks("serializable", judged(5, [STORED], ({ counts }) => counts.push(count)));
   const watch = { by: "a client", startRevision: 5, events: [STORED], progress: [] };
   assertBreaks("watch", judged(5, [STORED], ({ watches }) => watches.push(watch)));
-  const early = { ...watch, events: [], progress: [{ revision: STORED.revision, count: 0 }] };
+  const progress = [{ revision: STORED.revision, count: 0 }];
+  const early = { ...watch, startRevision: 0, events: [], progress };
   assertBreaks("watch", judged(5, [STORED], ({ watches }) => watches.push(early)));
 });
 
