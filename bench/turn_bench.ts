@@ -132,7 +132,7 @@ for (const size of SIZES) {
     while (made.done !== true) made = slices.next();
     const json = made.value!;
     bench.start();
-    encodeEvent(json, "events", revision);
+    encodeEvent(json, { type: "events", revision });
     bench.end();
   });
 }

@@ -66,7 +66,7 @@ function watchStream(
     isBatched: false,
     *build(events, revision) {
       const json = yield* eventsMessage(events, { revision, watch: asked });
-      return encode(json!, "events", revision);
+      return encode(json!, { type: "events", revision });
     },
   });
   const { range, kinds, revision: next, bookmarkMs } = asked;
@@ -76,7 +76,7 @@ function watchStream(
   service.monitor.streamedWatches++;
   const close = () => void (session.close() && service.monitor.streamedWatches--);
   const bookmark = (revision: number, leaderId?: string) =>
-    encode(bookmarkJson(revision, leaderId), "bookmark", revision);
+    encode(bookmarkJson(revision, leaderId), { type: "bookmark", revision });
   return new ReadableStream<Uint8Array>({
     start(controller) {
       // The client learns at once that the watch has begun, and from which revision on.
@@ -92,9 +92,10 @@ function watchStream(
       }
       if (session.isClosed) return;
       if (notice.kind === "events") return controller.enqueue(notice.messages[0]!);
-      if (notice.kind === "denied") controller.enqueue(encode(deniedJson(notice.denial), "denied"));
-      if (notice.kind === "compacted") {
-        controller.enqueue(encode(compactedAt(service.events.compactRevision), "compacted"));
+      if (notice.kind === "denied" || notice.kind === "compacted") {
+        const { compactRevision } = service.events;
+        const json = "denial" in notice ? deniedJson(notice.denial) : compactedAt(compactRevision);
+        controller.enqueue(encode(json, { type: notice.kind }));
       }
       controller.close();
       close();
@@ -104,7 +105,10 @@ function watchStream(
 }
 
 /** Encodes a server-sent event. A browser resumes after its id, so the last message has none. */
-export function encodeEvent(json: string, type: string, revision?: number): Uint8Array {
+export function encodeEvent(
+  json: string,
+  { type, revision }: { readonly type: string; readonly revision?: number },
+): Uint8Array {
   const id = revision === undefined ? "" : `id: ${revision}\n`;
   return encoder.encode(`event: ${type}\n${id}data: ${json}\n\n`);
 }
