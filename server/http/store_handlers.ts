@@ -11,7 +11,7 @@ import { ApiError } from "@raftkv/core/api";
 import { failsIfMatch, isUnchanged } from "./entity_tags.ts";
 import type { ApiContext, RouteHandler } from "./context.ts";
 import { refuseCondition, requestFields } from "./request_fields.ts";
-import { finishText, finishTextSync } from "../json/chunked_text.ts";
+import { finishSteps, runSteps } from "../steps.ts";
 import { ndjsonOf } from "../operations/ndjson.ts";
 import { execute, type Executed, type ServiceResponse } from "../operations/service_call.ts";
 import {
@@ -25,6 +25,7 @@ import {
 } from "../operations/read.ts";
 import { acceptsType, reply, replyBytes, replyEmpty } from "./response.ts";
 import { pacedStream } from "./paced_stream.ts";
+import { replyLarge } from "./room_for_read.ts";
 
 /** Executes an operation, and responds with its JSON. */
 export const operationHandler: RouteHandler = async (c, route) => {
@@ -35,11 +36,11 @@ export const operationHandler: RouteHandler = async (c, route) => {
   const fields = requestFields(c, route);
   const call = schema.parseCall(fields instanceof Promise ? await fields : fields, service.host);
   const executed = await execute(service, call, caller);
-  // A write has taken effect, so that its response cannot be refused.
+  // A write has taken effect, so that its response can neither wait nor be refused.
   if (call.kind !== "read" || typeof executed.result.json === "string") {
     return replyExecuted(c, executed);
   }
-  return service.budget.hold(LIMITS.listBytesMax, async () => await replyExecuted(c, executed));
+  return replyLarge(c, executed, { call, sizeBytes: LIMITS.listBytesMax, respond: replyExecuted });
 };
 
 function replyExecuted(c: ApiContext, { result, served }: Executed): Response | Promise<Response> {
@@ -50,8 +51,9 @@ function replyExecuted(c: ApiContext, { result, served }: Executed): Response | 
   const { host, budget } = c.get("raftkv").service;
   // Without room to hold a value and its text until later slices, the node writes it now.
   const heldBytes = 3 * valueBytes;
-  if (!budget.maybeTake(heldBytes)) return reply(c, finishTextSync(json), options);
-  return finishText(json, host.scheduler).finally(() => budget.release(heldBytes))
+  if (!budget.maybeTake(heldBytes)) return reply(c, finishSteps(json), options);
+  return runSteps(json, { scheduler: host.scheduler, hasBegun: true })
+    .finally(() => budget.release(heldBytes))
     .then((text) => reply(c, text, options));
 }
 
@@ -61,20 +63,32 @@ export const keyHandler: RouteHandler = async (c, route) => {
   const fields = requestFields(c, route);
   const query = get.parse(fields instanceof Promise ? await fields : fields);
   const call = findCall(query, (found) => ({ found, form: formOf(c, found) }));
-  const { result: { found, form }, served } = await execute(service, call, caller);
+  const executed = await execute(service, call, caller);
+  const { found, form } = executed.result;
+  const sizeBytes = found.record.value.length;
+  if (sizeBytes <= ROOMLESS_BYTES_MAX || form === "unchanged") return replyKey(c, executed);
+  return replyLarge(c, executed, { call, sizeBytes, respond: replyKey });
+};
+
+function replyKey(
+  c: ApiContext,
+  { result: { found, form }, served }: Executed<{ found: FoundKey; form: Form }>,
+): Response | Promise<Response> {
   if (typeof form === "object") return replyExecuted(c, { result: form, served });
   const { record, revision } = found;
   const options = { revision, served, etag: etagOf(record.modRevision) };
   return form === "bytes"
     ? replyBytes(c, record.value, { ...options, headers: rawHeaders(record) })
     : replyEmpty(c, { ...options, status: 304, headers: { "cache-control": "no-store" } });
-};
+}
+
+type Form = "unchanged" | "bytes" | ServiceResponse;
 
 /**
  * Chooses the form of a response, and writes its JSON. That is part of the read, which is paced: responses
  * that waited for a later turn would each hold a copy of the value.
  */
-function formOf(c: ApiContext, found: FoundKey): "unchanged" | "bytes" | ServiceResponse {
+function formOf(c: ApiContext, found: FoundKey): Form {
   const { record } = found;
   const etag = etagOf(record.modRevision);
   if (failsIfMatch(c, etag)) {
@@ -102,6 +116,8 @@ export const rangeHandler: RouteHandler = async (c, route) => {
   return replyBytes(c, body, { revision, served, type: LINES });
 };
 
+/** The largest value whose response needs no room in the allowance. */
+const ROOMLESS_BYTES_MAX = 131_072;
 const LINES = "application/x-ndjson";
 const REPLAYED = { "idempotent-replayed": "true" };
 

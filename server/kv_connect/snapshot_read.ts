@@ -17,7 +17,7 @@ import {
 } from "@raftkv/core/kv-connect";
 import { type DatabaseCall, read } from "./call.ts";
 import { entryOf, versionstampOf } from "./entries.ts";
-import type { Steps } from "./pace.ts";
+import { runSteps, type Steps, workOfBytes } from "../steps.ts";
 
 /** A range of the store, which is also the permission to read it. */
 export interface WantedRange {
@@ -46,7 +46,7 @@ export function* rangesOf(
         "Each range needs a limit of at least 1, and the limits must total at most 1,000.",
       );
     }
-    yield start.length + end.length;
+    yield workOfBytes(start.length + end.length);
     wanted.push({ kind: "range", mode: "read", range: database.rangeOf(start, end), asked });
   }
   return wanted;
@@ -55,13 +55,24 @@ export function* rangesOf(
 /**
  * Reads ranges, and returns the encoded response.
  *
+ * @param awaitRoom Waits until a large response of about this size may be built.
  * @throws {ApiError} if the values are too large, or the read fails
  */
 export function snapshotRead(
   call: DatabaseCall,
   wanted: readonly WantedRange[],
+  awaitRoom: (sizeBytes: number) => Promise<void>,
 ): Promise<Uint8Array> {
-  const respond = (reader: KvReader) => new RangeReader(call, reader).readAll(wanted);
+  const { service: { host: { scheduler } }, largeReads: places } = call.node;
+  const respond = (store: KvReader) => {
+    const reader = new RangeReader(call, store);
+    const largeReads = {
+      // In this order, a client that does not read holds no place of the node.
+      acquire: () => awaitRoom(reader.sizeBytesOf(wanted)).then(() => places.acquire()),
+      release: () => places.release(),
+    };
+    return runSteps(reader.steps(wanted), { scheduler, largeReads, onPause: reader.onPause });
+  };
   return read(call, { needs: wanted, respond });
 }
 
@@ -69,6 +80,7 @@ export function snapshotRead(
 class RangeReader {
   readonly #call: DatabaseCall;
   #reader: KvReader;
+  #view: KvReader | undefined;
   #sizeBytes = 0;
 
   constructor(call: DatabaseCall, reader: KvReader) {
@@ -76,32 +88,26 @@ class RangeReader {
     this.#reader = reader;
   }
 
-  async readAll(wanted: readonly WantedRange[]): Promise<Uint8Array> {
-    const { node: { service, largeReads }, pace, awaitRoom } = this.#call;
-    const steps = this.#steps(wanted);
-    let view: KvReader | undefined;
-    let hasPlace = false;
-    try {
-      for (let step = steps.next();; step = steps.next()) {
-        if (step.done === true) return step.value;
-        const needsPlace = !hasPlace && this.#sizeBytes > LARGE_BYTES;
-        if (!pace.mustPause(step.value) && !needsPlace) continue;
-        // The view also keeps the bytes of the records that were read before it.
-        this.#reader = view ??= this.#reader.view();
-        if (needsPlace) {
-          // In this order, a client that does not read holds no place of the node.
-          await awaitRoom?.();
-          await largeReads.acquire();
-          hasPlace = true;
-        }
-        await service.host.scheduler.pause();
+  /** Goes on with a view of the store. The view also keeps the bytes of the records that were read. */
+  readonly onPause = (): void => {
+    this.#reader = this.#view ??= this.#reader.view();
+  };
+
+  /** Estimates the size of the response. It reads no more records than a request may ask for. */
+  sizeBytesOf(wanted: readonly WantedRange[]): number {
+    let sizeBytes = 0;
+    for (const { range, asked } of wanted) {
+      const { limit = 0, reverse: descending = false, keysOnly = false, countOnly } = asked;
+      if (countOnly === true) continue;
+      const request = { ...range, limit, descending, keysOnly, asViews: true, bytesMax: Infinity };
+      for (const { key, value } of this.#reader.range(request).records) {
+        sizeBytes += RECORD_BYTES + key.length + value.length;
       }
-    } finally {
-      if (hasPlace) largeReads.release();
     }
+    return sizeBytes;
   }
 
-  *#steps(wanted: readonly WantedRange[]): Steps<Uint8Array> {
+  *steps(wanted: readonly WantedRange[]): Steps<Uint8Array> {
     const ranges: ReadRangeOutput[] = [];
     for (const each of wanted) ranges.push(yield* this.#read(each));
     const output = { ranges, readIsStronglyConsistent: true, status: STATUS.success };
@@ -130,7 +136,7 @@ class RangeReader {
       const expiries = records.map(({ lease }) => lease && node.machine.expireAtMs(lease));
       for (let at = 0; at < records.length && values.length < limit; at++) {
         const record = records[at]!;
-        yield RECORD_BYTES + record.key.length;
+        yield workOfBytes(RECORD_BYTES + record.key.length);
         const key = database.tupleOf(record.key);
         if (key === null) continue;
         this.#count(record.value.length);
@@ -158,8 +164,6 @@ class RangeReader {
 /** The work for a record besides its key and value. */
 const RECORD_BYTES = 64;
 const PAGE_BYTES = 262_144;
-/** The size from which a response needs a place. */
+/** The size from which a response is encoded in steps. */
 const LARGE_BYTES = 131_072;
 const RESPONSE_BYTES_MAX = 134_217_728;
-/** The number of large responses that a node builds at a time. */
-export const LARGE_READS_MAX = 4;

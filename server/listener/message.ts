@@ -16,6 +16,8 @@ export interface Client {
   isSecure?: boolean;
   /** The common name in its certificate, if the node's CA has signed that. */
   commonName?: string | null;
+  /** Stands for that connection, if it serves many requests at a time. */
+  readonly connection?: object;
 }
 
 /** A request with its whole body. */
@@ -41,6 +43,8 @@ export interface HttpRequest extends Client {
   readonly sendHead?: (head: Omit<HttpResponse, "body">) => Promise<void>;
   /** Waits until the connection has room for one more large response, if it serves many requests at a time. */
   readonly awaitRoom?: () => Promise<void>;
+  /** Calls back when a response that is no stream has been sent, or never will be. */
+  whenSent?: ((onSent: () => void) => void) | undefined;
   /** Calls back when the client leaves, perhaps after the response. The body is no longer valid from now on. */
   watchClient?: ((onLeft: () => void) => void) | undefined;
 }

@@ -12,7 +12,7 @@ import { failureBody, failureOf, ReplayedFailure } from "../operations/error_res
 import { fieldsOf, type JsonFields } from "../json/json_input.ts";
 import type { KvService } from "../service/kv_service.ts";
 import { type ResponseInfo, servedField } from "../service/response_info.ts";
-import { finishText, finishTextSync } from "../json/chunked_text.ts";
+import { finishSteps, runSteps } from "../steps.ts";
 import {
   authenticationOf,
   type ReadCall,
@@ -232,22 +232,22 @@ export class Connection {
   /** Sends the response to a request. */
   onResponse(request: PendingRequest, response: ServiceResponse, served?: ResponseInfo): void {
     const { json, valueBytes = LIMITS.commitAnswerBytesMax } = response;
-    if (typeof json === "string") this.#respond(request, json, { response, served });
+    if (typeof json === "string") return this.#respond(request, json, { response, served });
     // A thousand that end in one turn could take gigabytes while they wait to be written.
-    else if (this.#writing >= WRITING_MAX) {
-      this.#respond(request, finishTextSync(json), { response, served });
-    } else {
-      this.#writing++;
-      this.#writingBytes += valueBytes;
-      // An unhandled rejection would end the node.
-      finishText(json, this.#options.service.host.scheduler).finally(() => {
-        this.#writing--;
-        this.#writingBytes -= valueBytes;
-      }).then(
-        (text) => this.#respond(request, text, { response, served }),
-        (thrown) => this.onFailure(request, thrown),
-      ).catch((thrown) => this.#options.onInternalError(thrown));
+    if (this.#writing >= WRITING_MAX) {
+      return this.#respond(request, finishSteps(json), { response, served });
     }
+    this.#writing++;
+    this.#writingBytes += valueBytes;
+    const { scheduler } = this.#options.service.host;
+    // An unhandled rejection would end the node.
+    runSteps(json, { scheduler, hasBegun: true }).finally(() => {
+      this.#writing--;
+      this.#writingBytes -= valueBytes;
+    }).then(
+      (text) => this.#respond(request, text, { response, served }),
+      (thrown) => this.onFailure(request, thrown),
+    ).catch((thrown) => this.#options.onInternalError(thrown));
   }
 
   #respond(
