@@ -93,8 +93,9 @@ export class DirectConnections {
   /** Returns the options with which `fetch` or a WebSocket connects to a URL. */
   to(url: string): Pick<DirectWay, "client"> {
     const { origin, hostname, protocol } = new URL(url);
-    if (!isLoopback(hostname) && protocol !== "https:" && protocol !== "wss:") return {};
-    const way = this.#ways.get(origin) ?? directWay(url, this.#tls);
+    const isSecure = protocol === "https:" || protocol === "wss:";
+    if (!isSecure && !isLoopback(hostname)) return {};
+    const way = this.#ways.get(origin) ?? (isSecure ? secureWay(this.#tls) : directWay(url));
     this.#ways.set(origin, way);
     return way;
   }
@@ -102,6 +103,13 @@ export class DirectConnections {
   close(): void {
     for (const way of this.#ways.values()) way[Symbol.dispose]();
   }
+}
+
+/** Returns connections with TLS and HTTP/1.1: Deno keeps a silent HTTP/2 connection after a timeout. */
+function secureWay({ ca, ...own }: ClientCredentials["tls"] = {}): DirectWay {
+  const caCerts = ca === undefined ? [] : [ca];
+  const client = Deno.createHttpClient({ ...own, caCerts, http2: false });
+  return { client, [Symbol.dispose]: () => client.close() };
 }
 
 /** Whether a URL belongs to an endpoint with a path: a proxy may serve a node under one. */

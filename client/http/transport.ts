@@ -59,14 +59,29 @@ export function transportOf(options: ConnectOptions): Transport {
   };
 }
 
+/**
+ * The options of Deno's HTTP client. A node prefers HTTP/2 over TLS. But Deno keeps a silent HTTP/2
+ * connection after a timeout, and on one connection a few unread watches block all others.
+ */
+const HTTP1_ONLY = { http2: false };
+
 function defaultTransport(): RuntimeTransport {
+  const { Deno: deno } = globalThis as Runtime;
+  let client: { close(): void } | undefined;
   return {
-    fetch: (url, init) => globalThis.fetch(url, init),
+    fetch: (url, init) => {
+      // Some hosts of Deno lack `createHttpClient`.
+      if (!url.startsWith("https:") || deno?.createHttpClient === undefined) {
+        return globalThis.fetch(url, init);
+      }
+      client ??= denoClientOf(deno, HTTP1_ONLY);
+      return globalThis.fetch(url, { ...init, client } as RequestInit);
+    },
     // Node 20 has no WebSocket. In workerd, one belongs to the request that has opened it.
     webSocket: typeof WebSocket !== "undefined" &&
       globalThis.navigator?.userAgent !== "Cloudflare-Workers" &&
       ((url, protocol) => new WebSocket(url, protocol)),
-    close: () => {},
+    close: () => client?.close(),
   };
 }
 
@@ -99,7 +114,7 @@ function tlsTransport(tls: TlsOptions): RuntimeTransport {
       "Cannot use tls: It needs Deno or Node 20.16; a browser has its own settings",
     );
   }
-  const client = denoClientOf(deno, tls);
+  const client = denoClientOf(deno, { ...tls, ...HTTP1_ONLY });
   return {
     fetch: (url, init) => globalThis.fetch(url, { ...init, client } as RequestInit),
     webSocket: (url, protocol) => new WebSocket(url, { protocols: [protocol], client } as never),

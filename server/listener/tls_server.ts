@@ -81,8 +81,9 @@ export class TlsServer {
 function newServer(certificates: Certificates): Server {
   return createServer({
     ...certificates,
-    // The faster protocol first. The first request tells which one the client speaks.
-    ALPNProtocols: ["http/1.1", "h2"],
+    // A proxy offers both, and can pass gRPC only over h2. The first request tells which one the
+    // client speaks.
+    ALPNProtocols: ["h2", "http/1.1"],
     requestCert: certificates.ca !== undefined,
     // A response can say what is missing, and an alert cannot.
     rejectUnauthorized: false,
