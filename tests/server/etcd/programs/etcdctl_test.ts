@@ -4,45 +4,13 @@
  * @module
  */
 
-import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { Program } from "../../../../tools/harness/program.ts";
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { Site } from "../../../../tools/harness/site.ts";
 import { until } from "../../../../tools/harness/until.ts";
 import { ETCDCTL, Servers } from "../../../support/etcd/servers.ts";
 import { needs } from "../../../support/needs.ts";
+import { Etcdctl, printed } from "./etcdctl.ts";
 import { outputOf } from "./output.ts";
-
-/** Runs command lines of `etcdctl` with the same flags. */
-class Etcdctl {
-  readonly #flags: readonly string[];
-
-  constructor(urls: readonly string[], flags: readonly string[] = []) {
-    const timeouts = ["--dial-timeout=60s", "--command-timeout=60s"];
-    this.#flags = [`--endpoints=${urls.join(",")}`, ...timeouts, ...flags];
-  }
-
-  start(line: string): Program {
-    return new Program(ETCDCTL, [...this.#flags, ...line.split(" ")]);
-  }
-
-  /** Returns the output of a command that must succeed. */
-  async run(line: string, stdin = ""): Promise<string> {
-    await using program = this.start(line);
-    if (stdin !== "") await program.input(stdin);
-    return await outputOf(program);
-  }
-
-  /** Returns the message of a command that must fail. */
-  async fail(line: string): Promise<string> {
-    await using program = this.start(line);
-    assert((await program.ended).code !== 0, `${line} has succeeded`);
-    return program.stderr;
-  }
-}
-
-function printed(program: Program, text: string): Promise<boolean> {
-  return until(`etcdctl to print ${text}`, () => program.stdout.includes(text));
-}
 
 const STEPS: Record<string, (etcdctl: Etcdctl, servers: Servers) => Promise<void>> = {
   async "put, get, txn, del, watch and compaction"(etcdctl) {

@@ -1,0 +1,120 @@
+// Each proxy of deploy/ in front of three nodes with TLS and tokens.
+
+import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import type { ConnectOptions, Kv } from "@raftkv/client";
+import { Ports } from "../../tools/harness/ports.ts";
+import { Program } from "../../tools/harness/program.ts";
+import { until } from "../../tools/harness/until.ts";
+import { raftkv } from "../cli/fake_surroundings.ts";
+import { BrowserPage } from "../process/browser_page.ts";
+import { Etcdctl, printed } from "../server/etcd/programs/etcdctl.ts";
+import { Hosts, IDS } from "../server/membership/hosts.ts";
+import { ETCDCTL } from "../support/etcd/servers.ts";
+import { needs } from "../support/needs.ts";
+import { ask } from "./ask.ts";
+import { PROXIES } from "./proxies.ts";
+
+/** The nodes, and the URL of their proxy. */
+interface Front {
+  readonly hosts: Hosts;
+  readonly url: string;
+}
+
+function connect({ hosts: { site }, url }: Front, options: Partial<ConnectOptions>): Kv {
+  return site.connect({ url }, { token: site.root, tls: { ca: site.read("ca.crt") }, ...options });
+}
+
+async function useKeysAndWatches(front: Front, options: Partial<ConnectOptions>): Promise<void> {
+  const kv = connect(front, options);
+  const { revision } = await kv.put("start", 0);
+  const keys = ["w/a//b/../c", "w/%2F ?#ü", `w/${"ü".repeat(1_000)}`];
+  const value = "v".repeat(1_000_000);
+  const events = kv.watch({ prefix: "w/", revision: revision + 1 });
+  for (const key of keys) {
+    await kv.put(key, value);
+    const { value: event } = await events.next();
+    assertEquals(event?.type === "put" && event.entry.key, key);
+    assert((await front.hosts.client("n1").get(key))?.value === value);
+  }
+  await events.return();
+}
+
+async function useGrpc({ hosts: { site }, url }: Front): Promise<void> {
+  const flags = [`--cacert=${site.path("ca.crt")}`, `--user=root:${site.root}`];
+  const etcdctl = new Etcdctl([new URL(url).origin], flags);
+  const value = "v".repeat(1_400_000);
+  const { header } = JSON.parse(await etcdctl.run("put grpc/small first -w json"));
+  await using watch = etcdctl.start(`watch grpc/ --prefix --rev ${header.revision}`);
+  await printed(watch, "first");
+  assertEquals(await etcdctl.run("put grpc/large", value), "OK");
+  await printed(watch, value);
+  assertEquals(await etcdctl.run("lock job echo ran"), "ran");
+  assertStringIncludes(await etcdctl.fail("get grpc/small --rev 999999"), "future revision");
+}
+
+async function saveBackup({ hosts: { site }, url }: Front): Promise<void> {
+  const flags = [
+    ...["--node", url, "--cacert", site.path("ca.crt")],
+    ...["--token-file", site.path("root.token")],
+  ];
+  assertMatch((await raftkv(["snapshot", "save", site.path("backup"), ...flags])).stdout, /^saved/);
+  assertEquals((await raftkv(["health", ...flags])).code, 0);
+}
+
+const DENO_KV = `
+  const kv = await Deno.openKv(Deno.args[0]);
+  const changes = kv.watch([["url"]]).getReader();
+  await changes.read();
+  await kv.set(["url"], Deno.args[0]);
+  console.log((await changes.read()).value[0].value);
+  Deno.exit();`;
+
+async function useDenoKv({ hosts: { site }, url }: Front): Promise<void> {
+  for (const database of [url, `${url}/`, `${url}/deno/app`, `${url}/deno/app/`]) {
+    const args = ["eval", "--unstable-kv", "--cert", site.path("ca.crt"), DENO_KV, database];
+    const env = { DENO_KV_ACCESS_TOKEN: site.root, NO_PROXY: "*", no_proxy: "*" };
+    await using program = new Program(Deno.execPath(), args, { env });
+    await program.ended;
+    assertEquals(program.stdout.trim(), database, program.stderr);
+  }
+}
+
+async function useDashboard({ hosts, url }: Front): Promise<void> {
+  await using page = await BrowserPage.open(url, { ignoreHTTPSErrors: true });
+  await page.fill("Token", hosts.site.root);
+  await page.click("Sign in");
+  await page.shows("#nodes", /leader/);
+  for (const name of ["Keys", "greeting", "Edit"]) await page.click(name);
+  await page.fill("Value", "2");
+  await page.click("Save");
+  await until("the write", async () => (await hosts.client("n1").get("greeting"))?.value === 2);
+}
+
+async function writeWithoutNode(front: Front): Promise<void> {
+  await front.hosts.stop("n2");
+  const kv = connect(front, { webSocket: false });
+  for (let count = 0; count < 6; count++) await kv.increment("count");
+  assertEquals((await kv.get("count"))?.value, 6);
+}
+
+for (const [name, { program, path, start }] of Object.entries(PROXIES)) {
+  needs(program).test(`everything works behind ${name}`, async (t) => {
+    await using hosts = new Hosts();
+    using ports = new Ports();
+    await hosts.found("greeting", IDS);
+    const front = { hosts, url: `https://localhost:${ports.numbers[0]}${path}` };
+    const ca = hosts.site.read("ca.crt");
+    await using proxy = start(hosts, ports.numbers[0]!);
+    const isServing = async () => (await ask(`${front.url}/livez`, { ca })).status === 200;
+    await until(name, async () => proxy.hasEnded || await isServing());
+    assert(!proxy.hasEnded, proxy.stdout + proxy.stderr);
+
+    await t.step("keys and watches over a WebSocket", () => useKeysAndWatches(front, {}));
+    await t.step("the same over HTTP", () => useKeysAndWatches(front, { webSocket: false }));
+    await needs(ETCDCTL).step(t, "etcd's API over gRPC", () => useGrpc(front));
+    await t.step("a backup, and health", () => saveBackup(front));
+    await t.step("Deno.openKv", () => useDenoKv(front));
+    await needs("chromium").step(t, "the dashboard", () => useDashboard(front));
+    await t.step("writes while a node is down", () => writeWithoutNode(front));
+  });
+}

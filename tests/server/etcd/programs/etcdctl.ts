@@ -1,0 +1,45 @@
+/**
+ * etcd's command line.
+ *
+ * @module
+ */
+
+import { assert } from "@std/assert";
+import { Program } from "../../../../tools/harness/program.ts";
+import { until } from "../../../../tools/harness/until.ts";
+import { ETCDCTL } from "../../../support/etcd/servers.ts";
+import { outputOf } from "./output.ts";
+
+/** Runs command lines of `etcdctl` with the same flags. */
+export class Etcdctl {
+  readonly #flags: readonly string[];
+
+  constructor(urls: readonly string[], flags: readonly string[] = []) {
+    const timeouts = ["--dial-timeout=60s", "--command-timeout=60s"];
+    this.#flags = [`--endpoints=${urls.join(",")}`, ...timeouts, ...flags];
+  }
+
+  /** Starts a command, whose arguments are separated by spaces. */
+  start(line: string): Program {
+    return new Program(ETCDCTL, [...this.#flags, ...line.split(" ")]);
+  }
+
+  /** Returns the output of a command that must succeed. */
+  async run(line: string, stdin = ""): Promise<string> {
+    await using program = this.start(line);
+    if (stdin !== "") await program.input(stdin);
+    return await outputOf(program);
+  }
+
+  /** Returns the message of a command that must fail. */
+  async fail(line: string): Promise<string> {
+    await using program = this.start(line);
+    assert((await program.ended).code !== 0, `${line} has succeeded`);
+    return program.stderr;
+  }
+}
+
+/** Waits until a command has printed a text. */
+export function printed(program: Program, text: string): Promise<boolean> {
+  return until(`etcdctl to print ${text}`, () => program.stdout.includes(text));
+}
