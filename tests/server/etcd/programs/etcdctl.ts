@@ -12,16 +12,24 @@ import { outputOf } from "./output.ts";
 
 /** Runs command lines of `etcdctl` with the same flags. */
 export class Etcdctl {
+  readonly #urls: readonly string[];
   readonly #flags: readonly string[];
 
   constructor(urls: readonly string[], flags: readonly string[] = []) {
-    const timeouts = ["--dial-timeout=60s", "--command-timeout=60s"];
-    this.#flags = [`--endpoints=${urls.join(",")}`, ...timeouts, ...flags];
+    this.#urls = urls;
+    this.#flags = flags;
+  }
+
+  /** Returns one that has only the first endpoint. */
+  atFirst(): Etcdctl {
+    return new Etcdctl(this.#urls.slice(0, 1), this.#flags);
   }
 
   /** Starts a command, whose arguments are separated by spaces. */
   start(line: string): Program {
-    return new Program(ETCDCTL, [...this.#flags, ...line.split(" ")]);
+    const timeouts = ["--dial-timeout=60s", "--command-timeout=60s"];
+    const flags = [`--endpoints=${this.#urls.join(",")}`, ...timeouts, ...this.#flags];
+    return new Program(ETCDCTL, [...flags, ...line.split(" ")]);
   }
 
   /** Returns the output of a command that must succeed. */
