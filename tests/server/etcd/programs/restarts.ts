@@ -1,0 +1,53 @@
+/**
+ * What a program meets in the months of a cluster's life: automatic compaction and rolling restarts.
+ *
+ * @module
+ */
+
+import { assertEquals } from "@std/assert";
+import { until } from "../../../../tools/harness/until.ts";
+import type { Method, Reply, Request } from "../../../support/etcd/client.ts";
+import { Gateway } from "../../../support/etcd/gateway.ts";
+import { IS_CONTROL, Servers } from "../../../support/etcd/servers.ts";
+
+/** Stands in for the default of 100,000 revisions. */
+const HISTORY_REVISIONS = 100;
+const WRITERS = 10;
+
+/** Starts three nodes with a short history. etcd, as the control, keeps its default: all. */
+export function startWithShortHistory(): Promise<Servers> {
+  const flags = IS_CONTROL ? [] : ["--history-revisions-max", `${HISTORY_REVISIONS}`];
+  return Servers.start({ isSteady: true, flags: () => flags });
+}
+
+/** Makes a call at the first node. It must succeed. */
+export async function call(servers: Servers, [method, request]: [Method, Request]): Promise<Reply> {
+  using gateway = new Gateway(servers.urls[0]!);
+  const reply = await gateway.call(method, request);
+  assertEquals(reply.message, undefined);
+  return reply;
+}
+
+/** Writes a key that nobody watches until the present is compacted, then restarts each node. */
+export async function compactAndRestart(servers: Servers): Promise<void> {
+  await compact(servers);
+  for (const node of servers.nodes) {
+    await node.stop();
+    node.start();
+    await servers.leader();
+  }
+}
+
+async function compact(servers: Servers): Promise<void> {
+  using gateway = new Gateway(servers.urls[0]!);
+  const put = () => gateway.call("put", { key: "unwatched" });
+  const revision = (await put()).header?.revision;
+  for (let count = 0; count < 2 * HISTORY_REVISIONS; count += WRITERS) {
+    await Promise.all(Array.from({ length: WRITERS }, put));
+  }
+  if (IS_CONTROL) return;
+  await until(`revision ${revision} to be compacted`, async () => {
+    const { message } = await gateway.call("range", { key: "unwatched", revision });
+    return message?.includes("has been compacted");
+  });
+}
