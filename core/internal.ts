@@ -25,6 +25,7 @@ export {
   isOverLimit,
   REVISIONS_SLACK,
 } from "./kv/memory/history_room.ts";
+export { EventHistory, type EventQuery } from "./kv/mvcc/event_history.ts";
 export { usedBytesOf } from "./kv/memory/usage.ts";
 export { drawStoreId } from "./kv/store_id.ts";
 export {
@@ -47,3 +48,4 @@ export {
 } from "./machine/snapshot.ts";
 export { readState, UnsavableValueError, writeState } from "./machine/tagged_json.ts";
 export { AuthTable } from "./kv/auth/auth_table.ts";
+export { finishSteps, STEP_WORK, type Steps, workOfBytes } from "./steps.ts";
