@@ -1,5 +1,5 @@
 /**
- * What a program meets in the months of a cluster's life: automatic compaction and rolling restarts.
+ * Automatic compaction and a rolling restart, which each program meets sooner or later.
  *
  * @module
  */
