@@ -6,6 +6,7 @@
 
 import { assert, assertEquals } from "@std/assert";
 import { until } from "../../../../tools/harness/until.ts";
+import { ask } from "../../../deploy/ask.ts";
 import type { Method, Reply, Request } from "../../../support/etcd/client.ts";
 import { Gateway } from "../../../support/etcd/gateway.ts";
 import { IS_CONTROL, Servers } from "../../../support/etcd/servers.ts";
@@ -32,10 +33,20 @@ export async function call(servers: Servers, [method, request]: [Method, Request
 export async function compactAndRestart(servers: Servers): Promise<void> {
   await compact(servers);
   for (const node of servers.nodes) {
+    if (await servers.leader() === node) await moveLeader(servers, node.url);
     await node.stop();
     node.start();
     await servers.leader();
   }
+}
+
+/** `etcdctl watch` gives up, also with etcd, if it comes to another node during an election. */
+async function moveLeader(servers: Servers, url: string): Promise<void> {
+  using other = new Gateway(servers.urls.find((each) => each !== url)!);
+  const body = { targetID: (await other.call("status")).header?.member_id };
+  const moved = await ask(`${url}/v3/maintenance/transfer-leadership`, { method: "POST", body });
+  assertEquals(moved.status, 200, moved.text);
+  await servers.leader();
 }
 
 async function compact(servers: Servers): Promise<void> {
