@@ -4,9 +4,15 @@
  *
  * @module
  */
-import { GrpcClient } from "../tests/server/etcd/protocol/grpc_client.ts";
+import { Buffer } from "node:buffer";
+import { connect } from "node:http2";
+import { typeOf } from "../server/etcd/protocol/message_type.ts";
+import { METHODS } from "../server/etcd/protocol/methods.ts";
+import { decode } from "../server/etcd/protocol/protobuf.ts";
+import { PREFIX_BYTES } from "../server/listener/grpc.ts";
 import { Site } from "../tools/harness/site.ts";
 import { startEtcd } from "./compare/etcd_system.ts";
+import { callOf } from "./compare/grpc.ts";
 import { startRaftKv } from "./compare/raftkv_system.ts";
 import { PLAIN } from "./compare/setup.ts";
 import type { SystemNode } from "./compare/system.ts";
@@ -15,6 +21,51 @@ const WATCHES = 100_000;
 const PUTS = 10_000;
 /** The requests that a client sends before it reads their responses. */
 const BATCH = 50;
+
+/** A stream of watches on a connection of its own. */
+class WatchStream implements Disposable {
+  readonly #session;
+  readonly #stream;
+  readonly #chunks: AsyncIterator<Buffer>;
+  #unread: Buffer = Buffer.alloc(0);
+
+  constructor(url: string) {
+    this.#session = connect(url).on("error", () => {});
+    this.#stream = this.#session.request({
+      ":method": "POST",
+      ":path": METHODS.watch.grpcPath,
+      "content-type": "application/grpc",
+    }).on("error", () => {});
+    this.#chunks = this.#stream[Symbol.asyncIterator]();
+  }
+
+  /** Creates a watch of each key. */
+  async create(keys: readonly string[]): Promise<void> {
+    for (const key of keys) this.#stream.write(callOf("watch", { createRequest: { key } }).body);
+    for (const _ of keys) await this.#next();
+  }
+
+  /** Reads a number of events. */
+  async read(count: number): Promise<void> {
+    while (count > 0) {
+      count -= (decode(typeOf("WatchResponse"), await this.#next()).events as unknown[]).length;
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.#session.destroy();
+  }
+
+  async #next(): Promise<Uint8Array> {
+    const end = () => PREFIX_BYTES + this.#unread.readUInt32BE(1);
+    while (this.#unread.length < PREFIX_BYTES || this.#unread.length < end()) {
+      this.#unread = Buffer.concat([this.#unread, (await this.#chunks.next()).value]);
+    }
+    const message = this.#unread.subarray(PREFIX_BYTES, end());
+    this.#unread = this.#unread.subarray(end());
+    return message;
+  }
+}
 
 const figures: Record<string, Record<string, number>> = {};
 for (const start of [startRaftKv, startEtcd]) {
@@ -26,8 +77,8 @@ for (const start of [startRaftKv, startEtcd]) {
 }
 console.table(figures);
 
-async function measure({ url, pid }: SystemNode): Promise<Record<string, number>> {
-  await using client = new GrpcClient(url);
+async function measure(node: SystemNode): Promise<Record<string, number>> {
+  const { url, pid } = node;
   const cpuMsOf = async (work: () => Promise<void>) => {
     const startMs = cpuMs(pid!);
     await work();
@@ -35,30 +86,26 @@ async function measure({ url, pid }: SystemNode): Promise<Record<string, number>
   };
   /** Returns the microseconds of a put, until a stream has had the events of some watches. */
   const putWith = async (watches: number) => {
-    const stream = client.open("watch");
-    for (let at = 0; at < watches; at++) await stream.send({ createRequest: { key: "k" } }).next();
+    using stream = new WatchStream(url);
+    await stream.create(Array(watches).fill("k"));
     const puts = PUTS / Math.max(1, watches / 10);
     const ms = await cpuMsOf(async () => {
       for (let done = 0; done < puts; done += BATCH) {
-        await Promise.all(Array.from({ length: BATCH }, () => client.call("put", { key: "k" })));
-        for (let left = BATCH * watches; left > 0;) left -= (await stream.next())!.events.length;
+        await Promise.all(Array.from({ length: BATCH }, () => node.put("k", "")));
+        await stream.read(BATCH * watches);
       }
     });
-    stream.stream.close();
     return 1_000 * ms / puts;
   };
   const startMib = residentMib(pid!);
-  const stream = client.open("watch");
+  const stream = new WatchStream(url);
   const createMs = await cpuMsOf(async () => {
     for (let first = 0; first < WATCHES; first += 20 * BATCH) {
-      for (let at = 0; at < 20 * BATCH; at++) {
-        stream.send({ createRequest: { key: `w/${first + at}` } });
-      }
-      for (let at = 0; at < 20 * BATCH; at++) await stream.next();
+      await stream.create(Array.from({ length: 20 * BATCH }, (_, at) => `w/${first + at}`));
     }
   });
   const createMib = residentMib(pid!) - startMib;
-  stream.stream.close();
+  stream[Symbol.dispose]();
   // The first round warms up.
   await putWith(1);
   return {
