@@ -43,8 +43,7 @@ export class RangeIndex<Item> {
     const [serial, priority] = [this.#serial++, this.#random()];
     const node = { item, start, end, serial, priority, endMax: end, left: null, right: null };
     this.#nodes.set(item, node);
-    const [before, after] = split(this.#root, node);
-    this.#root = merge(merge(before, node), after);
+    this.#root = insert(this.#root, node);
   }
 
   /** Removes an item if it is there. */
@@ -88,11 +87,26 @@ function isBefore(key: Key | undefined, end: Key | null): boolean {
   return key !== undefined && (end === null || key < end);
 }
 
+function precedes(node: Node<unknown>, other: Node<unknown>): boolean {
+  return node.start === other.start ? node.serial < other.serial : node.start < other.start;
+}
+
+function insert<Item>(node: Subtree<Item>, added: Node<Item>): Node<Item> {
+  if (node === null || added.priority > node.priority) {
+    [added.left, added.right] = split(node, added);
+    return withEndMax(added);
+  }
+  if (precedes(node, added)) node.right = insert(node.right, added);
+  else node.left = insert(node.left, added);
+  node.endMax = laterEnd(node.endMax, added);
+  return node;
+}
+
 /** Returns the nodes before `at` and those after it. Neither part has `at` itself. */
 function split<Item>(node: Subtree<Item>, at: Node<Item>): [Subtree<Item>, Subtree<Item>] {
   if (node === null) return [null, null];
   if (node === at) return [node.left, node.right];
-  if (node.start === at.start ? node.serial < at.serial : node.start < at.start) {
+  if (precedes(node, at)) {
     const [before, after] = split(node.right, at);
     node.right = before;
     return [withEndMax(node), after];

@@ -232,24 +232,22 @@ export class Connection {
   /** Sends the response to a request. */
   onResponse(request: PendingRequest, response: ServiceResponse, served?: ResponseInfo): void {
     const { json, valueBytes = LIMITS.commitAnswerBytesMax } = response;
-    if (typeof json === "string") this.#respond(request, json, { response, served });
+    if (typeof json === "string") return this.#respond(request, json, { response, served });
     // A thousand that end in one turn could take gigabytes while they wait to be written.
-    else if (this.#writing >= WRITING_MAX) {
-      this.#respond(request, finishSteps(json), { response, served });
-    } else {
-      this.#writing++;
-      this.#writingBytes += valueBytes;
-      // An unhandled rejection would end the node.
-      runSteps(json, { scheduler: this.#options.service.host.scheduler, hasBegun: true }).finally(
-        () => {
-          this.#writing--;
-          this.#writingBytes -= valueBytes;
-        },
-      ).then(
-        (text) => this.#respond(request, text, { response, served }),
-        (thrown) => this.onFailure(request, thrown),
-      ).catch((thrown) => this.#options.onInternalError(thrown));
+    if (this.#writing >= WRITING_MAX) {
+      return this.#respond(request, finishSteps(json), { response, served });
     }
+    this.#writing++;
+    this.#writingBytes += valueBytes;
+    const { scheduler } = this.#options.service.host;
+    // An unhandled rejection would end the node.
+    runSteps(json, { scheduler, hasBegun: true }).finally(() => {
+      this.#writing--;
+      this.#writingBytes -= valueBytes;
+    }).then(
+      (text) => this.#respond(request, text, { response, served }),
+      (thrown) => this.onFailure(request, thrown),
+    ).catch((thrown) => this.#options.onInternalError(thrown));
   }
 
   #respond(
