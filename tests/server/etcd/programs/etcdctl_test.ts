@@ -4,55 +4,15 @@
  * @module
  */
 
-import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { Program } from "../../../../tools/harness/program.ts";
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { Site } from "../../../../tools/harness/site.ts";
 import { TemporaryDirectory } from "../../../../tools/harness/temporary_directory.ts";
 import { raftkv } from "../../../cli/fake_surroundings.ts";
 import { until } from "../../../../tools/harness/until.ts";
 import { ETCDCTL, Servers } from "../../../support/etcd/servers.ts";
 import { needs } from "../../../support/needs.ts";
+import { Etcdctl, printed } from "./etcdctl.ts";
 import { outputOf } from "./output.ts";
-
-/** Runs command lines of `etcdctl` with the same flags. */
-class Etcdctl {
-  readonly #urls: readonly string[];
-  readonly #flags: readonly string[];
-
-  constructor(urls: readonly string[], flags: readonly string[] = []) {
-    this.#urls = urls;
-    this.#flags = flags;
-  }
-
-  /** Returns one that has only the first endpoint. */
-  atFirst(): Etcdctl {
-    return new Etcdctl(this.#urls.slice(0, 1), this.#flags);
-  }
-
-  start(line: string): Program {
-    const timeouts = ["--dial-timeout=60s", "--command-timeout=60s"];
-    const flags = [`--endpoints=${this.#urls.join(",")}`, ...timeouts, ...this.#flags];
-    return new Program(ETCDCTL, [...flags, ...line.split(" ")]);
-  }
-
-  /** Returns the output of a command that must succeed. */
-  async run(line: string, stdin = ""): Promise<string> {
-    await using program = this.start(line);
-    if (stdin !== "") await program.input(stdin);
-    return await outputOf(program);
-  }
-
-  /** Returns the message of a command that must fail. */
-  async fail(line: string): Promise<string> {
-    await using program = this.start(line);
-    assert((await program.ended).code !== 0, `${line} has succeeded`);
-    return program.stderr;
-  }
-}
-
-function printed(program: Program, text: string): Promise<boolean> {
-  return until(`etcdctl to print ${text}`, () => program.stdout.includes(text));
-}
 
 const STEPS: Record<string, (etcdctl: Etcdctl, servers: Servers) => Promise<void>> = {
   async "put, get, txn, del, watch and compaction"(etcdctl) {
