@@ -323,8 +323,21 @@ Deno.test("no bookmark tells of a revision whose message is still being made", a
   }
 });
 
-Deno.test("a revision that is compacted while it is read reaches a synced watcher whole, and no other in part", async () => {
+Deno.test("an HTTP watch of the past gets no part of a revision that is compacted while it is read", async () => {
   const { service, request } = appUnderTest();
+  const revision = await deleteThousands(service);
+  using _ = spendBudget();
+  using meter = new Meter(service);
+  const headers = { accept: "application/x-ndjson" };
+  const text = (await request(`/v1/watch?prefix=k&revision=${revision}`, { headers })).text();
+  await until(() => meter.midway === 1);
+  await propose(service, { kind: "compact", revision });
+  const compacted = `{"type":"compacted","compactRevision":${revision}}`;
+  assertEquals(await text, `{"type":"bookmark","revision":${revision - 1}}\n${compacted}\n`);
+});
+
+Deno.test("a revision that is compacted while it is read reaches a synced watcher whole, and no other in part", async () => {
+  const { service } = appUnderTest();
   await putThousands(service);
   const present = new Sink();
   const next = watchFrom(service.events.revision + 1);
@@ -334,16 +347,12 @@ Deno.test("a revision that is compacted while it is read reaches a synced watche
   const revision = await deleteAll(service);
   const past = new Sink();
   hub.add(new Watcher(watchFrom(revision), past));
-  const headers = { accept: "application/x-ndjson" };
-  const answer = await request(`/v1/watch?prefix=k&revision=${revision}`, { headers });
-  const text = answer.text();
-  await until(() => meter.midway >= 2);
+  await until(() => meter.midway === 1);
   await propose(service, { kind: "compact", revision });
   await until(() => present.told.length + past.ends.length === 2);
   const compacted = `{"type":"compacted","compactRevision":${revision}}`;
   assertEquals([present.told, present.ends], [[{ revision, count: KEYS }], []]);
   assertEquals([past.told, past.ends], [[], [compacted]]);
-  assertEquals(await text, `{"type":"bookmark","revision":${revision - 1}}\n${compacted}\n`);
   hub.stop();
 });
 
