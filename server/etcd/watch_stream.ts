@@ -179,7 +179,9 @@ class WatchStream {
     if (session.isEnded) throw this.#failure;
     const header = store.header();
     const cancelReason = denial ??
-      (end !== null && start >= end
+      (request.startRevision < 0
+        ? ETCD_ERRORS.compacted.message
+        : end !== null && start >= end
         ? "mvcc: watcher range is empty"
         : request.watchId !== 0 && session.watches.has(request.watchId)
         ? "mvcc: duplicate watch ID provided on the WatchStream"
@@ -190,7 +192,7 @@ class WatchStream {
       return { header, watchId: NO_WATCH, created: true, canceled: true, cancelReason };
     }
     const { startRevision, filters } = request;
-    const next = startRevision === 0 ? header.revision + 1 : countOf(startRevision) || 1;
+    const next = startRevision === 0 ? header.revision + 1 : countOf(startRevision);
     const isWanted = (kind: string) =>
       !filters.includes(kind === "put" ? FilterType.NOPUT : FilterType.NODELETE);
     while (request.watchId === 0 && session.watches.has(this.#idNext)) this.#idNext++;

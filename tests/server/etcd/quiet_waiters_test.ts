@@ -53,6 +53,17 @@ Deno.test("a quiet watch learns a revision from which it can resume after a comp
   assertEquals((await resumed.next())!.events.length, 1);
 });
 
+Deno.test("a watch of a negative revision is refused, as by etcd from 3.5.24 on", async () => {
+  await using store = await startStore({});
+  const stream = store.grpc.open("watch");
+  const { watchId, created, canceled, cancelReason } =
+    (await stream.send({ createRequest: { key: "k", startRevision: -5 } }).next())!;
+  assertEquals(
+    [watchId, created, canceled, cancelReason],
+    [-1, true, true, "etcdserver: mvcc: required revision has been compacted"],
+  );
+});
+
 Deno.test("a quiet watch gets progress when large values use up the history", async () => {
   await using store = await startStore({ "history-bytes-max": 2 ** 20 });
   const quiet = await store.watch({ key: "quiet" });

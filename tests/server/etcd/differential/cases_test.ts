@@ -125,13 +125,11 @@ const SEMANTICS: Cases = {
     }
   },
 
-  async "a watch may start in the future or far in the past, and have both filters"(pair) {
+  async "a watch may start in the future, and have both filters"(pair) {
     await pair.succeed("put", { key: "k" });
     await pair.succeed("compact", { revision: pair.revision });
     using future = await Watch.create(pair, { key: "k", start_revision: pair.revision + 2 });
     using _none = await Watch.create(pair, { key: "k", filters: ["NOPUT", "NODELETE"] });
-    using negative = await Watch.create(pair, { key: "k", start_revision: "-5" });
-    assertEquals((await negative.next()).canceled, true);
     for (const value of ["early", "due"]) await pair.succeed("put", { key: "k", value });
     assertEquals((await future.until(pair.revision)).events.length, 1);
   },
