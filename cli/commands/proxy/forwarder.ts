@@ -36,7 +36,8 @@ export class Forwarder {
   readonly #clients: ClientPool;
   readonly #onUnavailable: (reason: string) => void;
   readonly #pending = new Set<Promise<HttpResponse>>();
-  readonly #budget = new ByteBudget(PENDING_BYTES_MAX);
+  /** It lets as many bytes wait for it as it holds. */
+  readonly #budget = new ByteBudget(PENDING_BYTES_MAX / 2);
   #isClosing = false;
 
   /** @param onUnavailable Receives the reason of a timeout, and of a failure that the program cannot be told. */
