@@ -56,11 +56,12 @@ export function checkRepairable(
  * @throws the error of `checkLog`
  */
 export function checkApplicable(
-  { snapshot, entries }: DurableState,
+  { snapshot, base, entries }: DurableState,
   { directory, isForeign, checkLog }: LogChecks & { readonly directory: string | null },
 ): void {
   const first = entries.find((entry): entry is Entry => entry.kind === "command");
-  if (snapshot === null && first !== undefined && isForeign?.(first)) {
+  // A node that has lost its state applies nothing until it has a snapshot.
+  if (snapshot === null && base.index === 0 && first !== undefined && isForeign?.(first)) {
     throw new DirectoryUnusableError(directory ?? "", "Its log is of another state machine");
   }
   checkLog?.(entries.filter(({ index }) => index > (snapshot?.last.index ?? 0)));
