@@ -83,10 +83,11 @@ export function clusterVersionSetBy(entry: StoredEntry): number {
 
 /** Whether an entry is of a program's machine. The tags of the store are below the characters of JSON. */
 export function isOfProgram(entry: StoredEntry): boolean {
-  return entry.kind === "command" && (entry.payload[0] ?? 0) >= QUOTATION_MARK;
+  if (entry.kind !== "command") return false;
+  return isTagged(entry.payload) || JSON_START.test(String.fromCharCode(entry.payload[0] ?? 0));
 }
 
-const QUOTATION_MARK = 0x22;
+const JSON_START = /["[{\dtfn-]/;
 
 function isTagged([tag]: Uint8Array): boolean {
   return tag === COMMAND_TAG || tag === SET_VERSION_TAG;
