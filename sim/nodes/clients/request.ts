@@ -25,14 +25,19 @@ export interface Destination {
   readonly run: NodeRun;
 }
 
-/** The failures that faults and procedures explain in any run. */
-const EXPECTED: ReadonlySet<string> = new Set([
+/** The failures that faults and procedures explain for any state machine. */
+export const UNAVAILABLE: ReadonlySet<string> = new Set([
   "no_response",
   "no_leader",
   "timeout",
   "leadership_lost",
   "stopping",
   "overloaded",
+]);
+
+/** The failures that they explain in any run of the store. */
+const EXPECTED: ReadonlySet<string> = new Set([
+  ...UNAVAILABLE,
   "members_outdated",
   "session_expired",
   "lease_not_found",

@@ -80,15 +80,7 @@ async function startAnew(job: Job): Promise<number> {
 async function restore(job: Job): Promise<number> {
   const { site } = job;
   const { bytes, revision } = await chooseBackup(job);
-  for (const machine of site.members) await shutDown(job, machine);
-  const members = site.list;
-  for (const [at, machine] of [...site.members].entries()) {
-    machine.wipe(revision);
-    const backup = await loadBackupFrom(ReadableStream.from([bytes]), "backup");
-    const vfs = machine.drive.files;
-    await restoreBackup(backup, { directory: DATA, id: members[at]!.id, members, vfs });
-  }
-  site.store = site.found();
+  await restoreAll(job, { bytes, revision });
   for (const machine of job.dice.shuffled(site.members)) {
     machine.start();
     await job.pause(1, 1_500);
@@ -235,4 +227,21 @@ async function recoverFrom({ site, dice }: Job, survivor: Machine): Promise<numb
   site.store = new Store(site.world, configurationOf([member]));
   survivor.past = new PastState(revision);
   return revision;
+}
+
+/** Stops all members, and replaces their data by a backup. It does not start them. */
+export async function restoreAll(
+  job: Job,
+  { bytes, revision }: { readonly bytes: Uint8Array; readonly revision: number },
+): Promise<void> {
+  const { site } = job;
+  for (const machine of site.members) await shutDown(job, machine);
+  const members = site.list;
+  for (const [at, machine] of [...site.members].entries()) {
+    machine.wipe(revision);
+    const backup = await loadBackupFrom(ReadableStream.from([bytes]), "backup");
+    const vfs = machine.drive.files;
+    await restoreBackup(backup, { directory: DATA, id: members[at]!.id, members, vfs });
+  }
+  site.store = site.found();
 }

@@ -7,7 +7,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Outcome } from "@raftkv/client";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
-import { hasStayedUp } from "../clients/request.ts";
+import { hasStayedUp, UNAVAILABLE } from "../clients/request.ts";
 import { Failure } from "../clients/store_client.ts";
 import { orFailure } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
@@ -17,16 +17,6 @@ import type { Load } from "../storm.ts";
 import type { Dice } from "../world/dice.ts";
 import { type Books, feeOf, type Receipt, receiptsOf } from "./bank.ts";
 import type { BankProgram } from "./bank_program.ts";
-
-/** The failures that faults and procedures explain. */
-const EXPECTED: ReadonlySet<string> = new Set([
-  "no_response",
-  "no_leader",
-  "timeout",
-  "leadership_lost",
-  "stopping",
-  "overloaded",
-]);
 
 const CALL_MS = 3_000;
 
@@ -136,7 +126,7 @@ export class Payments implements Load {
     this.open.delete(request);
     world.note(`${what}: ${result instanceof Failure ? result.code : JSON.stringify(result)}`);
     if (!(result instanceof Failure)) this.answered++;
-    else if (!EXPECTED.has(result.code)) world.fail("exception", `${what}: ${result.message}`);
+    else if (!UNAVAILABLE.has(result.code)) world.fail("exception", `${what}: ${result.message}`);
     return result;
   }
 }

@@ -6,15 +6,14 @@
  */
 
 import { isDeepStrictEqual } from "node:util";
-import { loadBackupFrom, restoreBackup } from "@raftkv/cli/internal";
 import type { PlanLimits, SeedReport } from "@raftkv/sim";
 import { checkAgreement } from "../checks/agreement.ts";
 import { FAULTS } from "../faults.ts";
+import { restoreAll } from "../operator/disasters.ts";
 import { MAINTENANCE_PROCEDURES, saveBackup } from "../operator/maintenance.ts";
-import { MEMBER_PROCEDURES, shutDown } from "../operator/members.ts";
+import { MEMBER_PROCEDURES } from "../operator/members.ts";
 import type { Job } from "../operator/operator.ts";
 import { drawPlan, type Happening, type Plan } from "../plan.ts";
-import { DATA } from "../site/machine.ts";
 import { Site } from "../site/site.ts";
 import { reportOf, type RunOptions, Storm } from "../storm.ts";
 import { World } from "../world/world.ts";
@@ -135,16 +134,7 @@ const READ_MS = 3_000;
 
 async function restore(job: Job): Promise<void> {
   const { site } = job;
-  const { bytes, revision } = await saveBackup(job);
-  for (const machine of site.members) await shutDown(job, machine);
-  const members = site.list;
-  for (const [at, machine] of [...site.members].entries()) {
-    machine.wipe(revision);
-    const backup = await loadBackupFrom(ReadableStream.from([bytes]), "backup");
-    const vfs = machine.drive.files;
-    await restoreBackup(backup, { directory: DATA, id: members[at]!.id, members, vfs });
-  }
-  site.store = site.found();
+  await restoreAll(job, await saveBackup(job));
   for (const machine of site.members) machine.start();
   site.world.hit("a saved backup is restored");
 }
