@@ -24,11 +24,10 @@ export function eventFormat({ machine }: EtcdStore): WatchFormat<Event[]> {
       for (const event of events) {
         const prevKv = hasPrevKv && event.before !== null ? keyValueOf(event.before) : undefined;
         if (event.kind === "put") built.push({ kv: keyValueOf(event.record), prevKv });
-        else {built.push({
-            type: EventType.DELETE,
-            kv: { key: event.key, modRevision: revision },
-            prevKv,
-          });}
+        else {
+          const kv = { key: event.key, modRevision: revision };
+          built.push({ type: EventType.DELETE, kv, prevKv });
+        }
         yield 1;
       }
       return built;
