@@ -94,7 +94,11 @@ async function answersOver(version: "--http1.1" | "--http2-prior-knowledge", dir
   const flags = { listen: "127.0.0.1:0", data: ":memory:" };
   const node = await startNode(loadNodeConfig({ flags, env: {}, file: null }));
   try {
-    await until("the node to lead", async () => (await fetch(`${node.url}/health`)).ok);
+    // The node writes its port into the log, where it must come before the requests.
+    await until("the node to announce its address", async () => {
+      const { members, committed } = await (await fetch(`${node.url}/cluster/members`)).json();
+      return committed === true && members[0].url === node.url;
+    });
     const answers = [];
     for (const request of REQUESTS) {
       const args = request.slice(0, -1).map((arg) => arg.replace(/^@/, `@${directory}/`));
