@@ -98,7 +98,7 @@ async function serve(c: ApiContext, dispatcher: Dispatcher, name: MethodName): P
   const method: Method = METHODS[name];
   const implementation = dispatcher.implementationOf(name);
   const text = textOfBody(body);
-  const call = dispatcher.open(caller, metadataOf(c));
+  const call = dispatcher.open(name, caller, metadataOf(c));
   let isStreaming = false;
   try {
     const request = method.kind === "bidirectional"

@@ -313,7 +313,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     this.#authTasks.onTurn(this.#version.outdatedMembers);
     this.#quota.onTurn();
     this.#version.onTurn();
-    this.#etcd.onTurn();
+    this.#etcd.onTurn(this.#options.replica.leaderId);
     this.#writes.advance();
     this.events.onTurn();
     this.#sockets.onTurn();

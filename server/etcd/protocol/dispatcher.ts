@@ -45,7 +45,7 @@ export class Dispatcher {
   readonly #options: DispatcherOptions;
   /** The calls whose signals are in use. */
   readonly #signaled = new Set<OpenCall>();
-  #leaderlessSinceMs = Infinity;
+  #leaderlessSinceMs: number | null = null;
 
   constructor(options: DispatcherOptions) {
     this.service = options.service;
@@ -61,15 +61,19 @@ export class Dispatcher {
   }
 
   /**
-   * Begins a call.
+   * Begins a call. One that waits is admitted during an election: its client may have come from a node that
+   * stops, and would give up.
    *
    * @throws {GrpcError} if its metadata is malformed, or the node cannot serve it now
    */
-  open(caller: Caller, metadata: Metadata): OpenCall {
+  open(name: MethodName, caller: Caller, metadata: Metadata): OpenCall {
     const timeoutMs = timeoutMsOf(metadata.get("grpc-timeout"));
     const requiresLeader = metadata.get("hasleader") === "true";
     if (this.service.isStopping) throw ETCD_ERRORS.stopped;
-    if (requiresLeader && this.service.status().leaderId === null) throw ETCD_ERRORS.noLeader;
+    if (requiresLeader && this.service.status().leaderId === null) {
+      const isRefused = METHODS[name].kind === "unary" || this.#isLongWithoutLeader();
+      if (isRefused) throw ETCD_ERRORS.noLeader;
+    }
     return new OpenCall(
       { caller, timeoutMs, requiresLeader },
       this.service.host.clock,
@@ -114,20 +118,22 @@ export class Dispatcher {
   }
 
   /** Ends the calls that require a leader, if the node has long had none. Their clients try another node. */
-  onTurn(): void {
-    if (this.#signaled.size === 0 || this.service.status().leaderId !== null) {
-      this.#leaderlessSinceMs = Infinity;
-      return;
-    }
-    const nowMs = this.service.host.clock.nowMs();
-    this.#leaderlessSinceMs = Math.min(this.#leaderlessSinceMs, nowMs);
-    if (nowMs - this.#leaderlessSinceMs < 3 * this.#options.electionTimeoutMs) return;
+  onTurn(leaderId: string | null): void {
+    const sinceMs = this.#leaderlessSinceMs;
+    this.#leaderlessSinceMs = leaderId === null ? sinceMs ?? this.service.host.clock.nowMs() : null;
+    if (!this.#isLongWithoutLeader()) return;
     for (const call of this.#signaled) if (call.requiresLeader) call.end(ETCD_ERRORS.noLeader);
   }
 
   /** Ends the calls that wait: the node begins to stop. */
   stop(): void {
     for (const call of this.#signaled) call.end(ETCD_ERRORS.stopped);
+  }
+
+  #isLongWithoutLeader(): boolean {
+    if (this.#leaderlessSinceMs === null) return false;
+    const leaderlessMs = this.service.host.clock.nowMs() - this.#leaderlessSinceMs;
+    return leaderlessMs >= 3 * this.#options.electionTimeoutMs;
   }
 
   readonly #onSignaled = (call: OpenCall): void => {

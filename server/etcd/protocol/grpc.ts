@@ -89,7 +89,7 @@ class Exchange {
     const { name, kind, request: type } = this.#route;
     try {
       const method = this.#dispatcher.implementationOf(name);
-      const call = this.#dispatcher.open(this.#caller, stream.headers);
+      const call = this.#dispatcher.open(name, this.#caller, stream.headers);
       stream.onEnded = (reason) => call.end(reason);
       if (kind === "bidirectional") return void this.#serveLong(method, this.#requests(), call);
       const bytes = await stream.receive(this.#admit);

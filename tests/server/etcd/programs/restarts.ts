@@ -33,14 +33,14 @@ export async function call(servers: Servers, [method, request]: [Method, Request
 export async function compactAndRestart(servers: Servers): Promise<void> {
   await compact(servers);
   for (const node of servers.nodes) {
-    if (await servers.leader() === node) await moveLeader(servers, node.url);
+    if (IS_CONTROL && await servers.leader() === node) await moveLeader(servers, node.url);
     await node.stop();
     node.start();
     await servers.leader();
   }
 }
 
-/** `etcdctl watch` gives up, also with etcd, if it comes to another node during an election. */
+/** `etcdctl watch` gives up if it comes to another member of etcd during an election. */
 async function moveLeader(servers: Servers, url: string): Promise<void> {
   using other = new Gateway(servers.urls.find((each) => each !== url)!);
   const body = { targetID: (await other.call("status")).header?.member_id };

@@ -196,13 +196,22 @@ Deno.test("a call ends at its reset, its deadline, the lack of a leader, and a s
   );
   const turnAt = (nowMs: number) => {
     service.host = hostWithClock({ nowMs: () => nowMs });
-    dispatcher.onTurn();
+    dispatcher.onTurn(null);
   };
   turnAt(0);
   turnAt(2_999);
   assert(!calls[1]!.signal.aborted);
+  const duringElection = grpc.open("watch", { hasleader: "true" });
+  assert(await duringElection.next());
   turnAt(3_000);
   assertEquals(await led!.status(), "14 etcdserver: no leader");
+  assertEquals(await duringElection.status(), "14 etcdserver: no leader");
+  const callCount = calls.length;
+  assertEquals(
+    await grpc.open("watch", { hasleader: "true" }).status(),
+    "14 etcdserver: no leader",
+  );
+  assertEquals(calls.length, callCount);
 
   dispatcher.stop();
   assertEquals(await stopped!.status(), "14 etcdserver: server stopped");
