@@ -14,7 +14,12 @@ import { bodyBytesMaxOf } from "../listener/message.ts";
 import { targetFailure } from "../listener/request_target.ts";
 import type { RouteMonitor } from "../monitor/route_monitor.ts";
 import { authenticationOf, execute } from "../operations/service_call.ts";
-import { SMALL_REQUEST_BYTES } from "../service/byte_budget.ts";
+import {
+  HOLD_WAIT_MS_MAX,
+  type Reservation,
+  SMALL_REQUEST_BYTES,
+  UNRESERVED_BYTES,
+} from "../service/byte_budget.ts";
 import type { ClusterService } from "../service/kv_service.ts";
 import { messageOf, rawTargetOf } from "./adapter.ts";
 import type { ApiEnv, ApiErrorHandler, ApiHandler, ApiRequest, ClusterContext } from "./context.ts";
@@ -123,32 +128,49 @@ export function withBody<Service extends ClusterService>(
   };
 }
 
-/** Reads the body from another server. Token and budget are checked as soon as it proves large. */
+/**
+ * Reads the body from another server. A large one needs a token as soon as it proves large. It waits for a
+ * reservation before it takes any of the budget, so that a burst does not fill the budget with parts.
+ */
 async function receiveStream(
   c: ClusterContext,
   handle: () => Promise<Response>,
 ): Promise<Response> {
   const request = c.get("raftkv");
-  const { budget } = request.service;
+  const { budget, host: { clock, scheduler } } = request.service;
   const body = new ByteWriter();
   let heldBytes = 0;
+  const holdBody = async () => {
+    await budget.acquire(body.sizeBytes - heldBytes);
+    heldBytes = body.sizeBytes;
+  };
+  let reservation: Reservation | null = null;
   try {
     for await (const chunk of chunksOf(c)) {
-      const sizeBytes = body.sizeBytes + chunk.length;
-      if (sizeBytes > bodyBytesMaxOf(request.path)) throw new ApiError("body_too_large");
-      if (sizeBytes > SMALL_REQUEST_BYTES) {
-        if (!budget.maybeTake(sizeBytes - heldBytes)) {
-          throw new ApiError("overloaded", "The node is processing too many large requests.");
-        }
-        heldBytes = sizeBytes;
-        if (body.sizeBytes <= SMALL_REQUEST_BYTES) await requireToken(request);
+      const wasSmall = body.sizeBytes <= SMALL_REQUEST_BYTES;
+      if (body.sizeBytes + chunk.length > bodyBytesMaxOf(request.path)) {
+        throw new ApiError("body_too_large");
       }
       body.raw(chunk);
+      if (wasSmall && body.sizeBytes > SMALL_REQUEST_BYTES) await requireToken(request);
+      if (body.sizeBytes <= UNRESERVED_BYTES) continue;
+      if (reservation === null) {
+        reservation = budget.reserve();
+        const timer = clock.setTimer(HOLD_WAIT_MS_MAX, reservation.end);
+        await reservation.ready;
+        timer.cancel();
+      }
+      await holdBody();
+    }
+    reservation?.end();
+    if (body.sizeBytes > SMALL_REQUEST_BYTES) {
+      await holdBody();
+      await scheduler.pause();
     }
     request.body = body.finish();
-    if (heldBytes > 0) await request.service.host.scheduler.pause();
     return await handle();
   } finally {
+    reservation?.end();
     budget.release(heldBytes);
   }
 }

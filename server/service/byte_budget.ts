@@ -102,18 +102,25 @@ export class ByteBudget {
   }
 
   /**
-   * Holds bytes while `work` runs. It waits for them for up to {@linkcode HOLD_WAIT_MS_MAX}.
+   * Takes bytes, after those who asked earlier. It waits for up to {@linkcode HOLD_WAIT_MS_MAX}.
    *
-   * @throws {ApiError} `overloaded`, without running it
+   * @throws {ApiError} `overloaded`
    */
-  async hold<T>(
-    sizeBytes: number,
-    work: () => Promise<T>,
-  ): Promise<T> {
+  async acquire(sizeBytes: number): Promise<void> {
+    if (sizeBytes === 0) return;
     const isTaken = this.#queued.size === 0 && this.maybeTake(sizeBytes);
     if (!isTaken && !await this.#takeInTurn(sizeBytes)) {
       throw new ApiError("overloaded", "The node is processing too many large requests.");
     }
+  }
+
+  /**
+   * Acquires bytes, and holds them while `work` runs.
+   *
+   * @throws {ApiError} `overloaded`, without running it
+   */
+  async hold<T>(sizeBytes: number, work: () => Promise<T>): Promise<T> {
+    await this.acquire(sizeBytes);
     try {
       return await work();
     } finally {

@@ -17,6 +17,13 @@ import { listenerHandler } from "../../../server/http/adapter.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
 import { needs } from "../../support/needs.ts";
 import { appUnderTest, assertFailure } from "../app_under_test.ts";
+import {
+  ByteBudget,
+  HOLD_WAIT_MS_MAX,
+  UNRESERVED_BYTES,
+} from "../../../server/service/byte_budget.ts";
+import { ManualClock } from "../../support/host.ts";
+import { until } from "../../../tools/harness/until.ts";
 
 /** The apps whose `route` mounts the app. */
 const ROUTED = ["Hono 5", "another copy of Hono 5", "Hono 4"] as const;
@@ -202,13 +209,43 @@ Deno.test("a large body without a token is refused before it has arrived", async
   await assertFailure(response, 401, "unauthenticated");
 });
 
-Deno.test("an arriving body counts against the budget until its response", async () => {
-  const { service: { budget }, put } = appUnderTest();
-  const bodyOf = (length: number) => JSON.stringify({ value: "x".repeat(length) });
-  budget.take(budget.sizeBytes - 30_000);
-  await assertFailure(await put("/kv/a", bodyOf(30_000)), 429, "overloaded");
-  assertEquals(await statusOf(put("/kv/a", bodyOf(20_000))), 200);
-  assert(budget.maybeTake(30_000) && !budget.maybeTake(1));
+const bodyOf = (length: number) => JSON.stringify({ value: "x".repeat(length) });
+
+for (const length of [30_000, 300_000]) {
+  Deno.test(`an arriving body of ${length} bytes waits for the budget, for a limited time`, async () => {
+    const { service, put } = appUnderTest();
+    const clock = new ManualClock();
+    service.host = { ...service.host, clock };
+    const budget = service.budget = new ByteBudget(16 * 2 ** 20, clock);
+    budget.take(budget.sizeBytes - 25_000);
+    assertEquals(await statusOf(put("/kv/a", bodyOf(20_000))), 200);
+    const late = put("/kv/a", bodyOf(length));
+    for (let waits = length > UNRESERVED_BYTES ? 2 : 1; waits > 0; waits--) {
+      await until("the body to wait", () => clock.timerCount > 0);
+      clock.advance(HOLD_WAIT_MS_MAX);
+    }
+    await assertFailure(await late, 429, "overloaded");
+    const waiting = put("/kv/a", bodyOf(length));
+    await until("the body to wait", () => clock.timerCount > 0);
+    budget.release(budget.sizeBytes - 25_000);
+    assertEquals(await statusOf(waiting), 200);
+    assert(budget.maybeTake(budget.sizeBytes) && !budget.maybeTake(1));
+  });
+}
+
+Deno.test("a burst of bodies that arrive in turn does not fill the budget with their parts", async () => {
+  const { service, request } = appUnderTest();
+  service.budget = new ByteBudget(4 * 2 ** 20, service.host.clock);
+  const bytes = new TextEncoder().encode(bodyOf(200_000));
+  async function* parts() {
+    for (let at = 0; at < bytes.length; at += 50_000) {
+      await service.host.scheduler.pause();
+      yield bytes.subarray(at, at + 50_000);
+    }
+  }
+  const put = () => request("/kv/a", { method: "PUT", body: ReadableStream.from(parts()) });
+  const statuses = await Promise.all(Array.from({ length: 50 }, () => statusOf(put())));
+  assertEquals(new Set(statuses), new Set([200]));
 });
 
 for (const way of ROUTED) {
