@@ -13,14 +13,13 @@ import {
   keyFromText,
   KvStateMachine,
   prefixEnd,
-  WatchCursor,
 } from "@raftkv/core/kv";
 import type { LogIndex, Term } from "@raftkv/core/raft";
 import { finishSteps } from "../server/steps.ts";
 import { getJson } from "../server/json/kv_json.ts";
 import { JsonInput, SLICE_UNITS } from "../server/json/json_input.ts";
 import { txn } from "../server/operations/write.ts";
-import { eventsMessage, SLICE_EVENTS } from "../server/operations/watch_message.ts";
+import { eventsMessage } from "../server/operations/watch_message.ts";
 import { encodeEvent } from "../server/http/watch_stream.ts";
 import { systemHost } from "../server/host/system_host.ts";
 
@@ -112,25 +111,12 @@ for (const size of SIZES) {
     subject.apply({ kind: "lease_revoke", lease: 7 });
     bench.end();
   });
-  Deno.bench(`read a slice of the deletion of ${name}, for a watch`, (bench) => {
-    const { machine, cursor } = watched(size);
-    bench.start();
-    cursor.take(machine, SLICE_EVENTS);
-    bench.end();
-  });
-  Deno.bench(`write a slice of that`, (bench) => {
-    const slices = messageOf(watched(size));
-    slices.next();
-    bench.start();
-    slices.next();
-    bench.end();
-  });
-  Deno.bench(`hand over the whole of it`, (bench) => {
-    const { revision } = watched(size).machine;
-    const slices = messageOf(watched(size));
-    let made = slices.next();
-    while (made.done !== true) made = slices.next();
-    const json = made.value!;
+  Deno.bench(`hand the deletion of ${name} to a watch`, (bench) => {
+    const subject = new Subject(size);
+    subject.apply(DELETE);
+    const { revision } = subject.machine;
+    const events = [...subject.machine.eventsAt(revision, () => true)];
+    const json = finishSteps(eventsMessage(events, revision, { previous: "first" }));
     bench.start();
     encodeEvent(json, { type: "events", revision });
     bench.end();
@@ -145,22 +131,3 @@ Deno.bench("write the largest value at its worst, in all its slices", () => {
   const json = getJson({ key: "k" as Key, value: WORST, encoding: "text", ...history }, 1);
   if (typeof json !== "string") finishSteps(json);
 });
-
-/** A machine whose last revision deleted everything, and a watch of that. */
-function watched(size: typeof SIZES[number]) {
-  const subject = new Subject(size);
-  subject.apply(DELETE);
-  const { machine } = subject;
-  const { revision } = machine;
-  const kinds = ["put", "delete"] as const;
-  return {
-    machine,
-    cursor: new WatchCursor({ ...EVERYTHING, kinds }, revision),
-    watch: { range: EVERYTHING, kinds, revision, prevKv: true, bookmarkMs: 1_000 },
-  };
-}
-
-function messageOf({ machine, watch }: ReturnType<typeof watched>) {
-  const { revision } = machine;
-  return eventsMessage([...machine.eventsAt(revision, () => true)], { revision, watch });
-}

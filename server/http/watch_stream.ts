@@ -17,13 +17,7 @@ import { watch as watchSchema, watchCall } from "../operations/watch.ts";
 import type { RouteHandler } from "./context.ts";
 import { requestFields } from "./request_fields.ts";
 import { acceptsType, replyBytes } from "./response.ts";
-import {
-  bookmarkJson,
-  compactedAt,
-  deniedJson,
-  eventsMessage,
-  type Watch,
-} from "../operations/watch_message.ts";
+import { bookmarkJson, endJson, eventsMessage, type Watch } from "../operations/watch_message.ts";
 
 /** Starts a watch: server-sent events, which browsers resume by themselves, or lines. */
 export const watchHandler: RouteHandler = async (c, route) => {
@@ -65,13 +59,11 @@ function watchStream(
     nameOf: () => encode === encodeLine ? "lines" : "events",
     isBatched: false,
     *build(events, revision) {
-      const json = yield* eventsMessage(events, { revision, watch: asked });
-      return encode(json!, { type: "events", revision });
+      return encode(yield* eventsMessage(events, revision, asked), { type: "events", revision });
     },
   });
-  const { range, kinds, revision: next, bookmarkMs } = asked;
-  const previous = asked.prevKv ? "first" : "none";
-  const watch: RangeWatch = { id: 0, session, ...range, kinds, previous, next, isCurrent: false };
+  const { next, bookmarkMs } = asked;
+  const watch: RangeWatch = { id: 0, session, isCurrent: false, ...asked };
   session.add(watch);
   service.monitor.streamedWatches++;
   const close = () => void (session.close() && service.monitor.streamedWatches--);
@@ -93,9 +85,7 @@ function watchStream(
       if (session.isClosed) return;
       if (notice.kind === "events") return controller.enqueue(notice.messages[0]!);
       if (notice.kind === "denied" || notice.kind === "compacted") {
-        const { compactRevision } = service.events;
-        const json = "denial" in notice ? deniedJson(notice.denial) : compactedAt(compactRevision);
-        controller.enqueue(encode(json, { type: notice.kind }));
+        controller.enqueue(encode(endJson(notice, service.events), { type: notice.kind }));
       }
       controller.close();
       close();

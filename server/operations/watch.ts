@@ -54,7 +54,7 @@ export function watchCall(service: KvService, request: WatchRequest): ServiceCal
   const startAt = (first: number): Watch => {
     const { compactRevision } = service.events;
     if (first <= compactRevision) throw new CompactedFailure(compactRevision);
-    return { range, revision: first, prevKv, kinds, bookmarkMs };
+    return { ...range, kinds, previous: prevKv ? "first" : "none", next: first, bookmarkMs };
   };
   // A watch of new events must not miss a write that was acknowledged before the watch. Any other
   // needs the node's state all the same, whose tokens decide who may see the past.

@@ -5,75 +5,46 @@
  */
 
 import type { Key, KeyRange, KvEvent } from "@raftkv/core/kv";
-import { type ChunkedText, enclosed } from "../json/chunked_text.ts";
+import type { ChunkedText } from "../json/chunked_text.ts";
 import { itemJson, keyJson } from "../json/kv_json.ts";
 import { prevKvField } from "../json/txn_json.ts";
 import type { RevisionFeed } from "../service/kv_service.ts";
+import type { RangeWatch } from "../service/revision_feed.ts";
 import type { ApiError } from "@raftkv/core/api";
 import { failureBody } from "./error_response.ts";
-import { STEP_WORK, type Steps } from "../steps.ts";
+import { type Steps, workOfBytes } from "../steps.ts";
 
-/** The options of a watch. */
-export interface Watch {
-  readonly range: KeyRange;
-  /** The first revision to send, which may be in the future. */
-  readonly revision: number;
-  /** Whether events include the previous value. */
-  readonly prevKv: boolean;
-  /** The kinds of events to send. */
-  readonly kinds: readonly KvEvent["kind"][];
+/** The options of a watch. `next` is the first revision to send, which may be in the future. */
+export interface Watch extends Omit<RangeWatch, "id" | "session" | "isCurrent"> {
   /** The idle time after which the node sends a bookmark, in milliseconds. */
   readonly bookmarkMs: number;
 }
 
-/**
- * Writes the watched events of one revision as one message; null if there are none. A revision may
- * change thousands of keys, so the message is written in slices: the caller gives others a turn
- * after each.
- */
+/** Writes the events of one revision as one message. No step writes two large values. */
 export function* eventsMessage(
   events: readonly KvEvent[],
-  of: { readonly revision: number; readonly watch: Watch },
-): Steps<string | null> {
+  revision: number,
+  { previous }: Pick<Watch, "previous">,
+): Steps<string> {
   let json = "";
-  let looked = 0;
-  let sliceUnits = 0;
   for (const event of events) {
-    for (const text of partsOf(event, of.watch)) {
-      const part = typeof text === "string" ? text : yield* text;
-      json += part === "{" && json !== "" ? ",{" : part;
-      sliceUnits += part.length;
-      if (sliceUnits < SLICE_UNITS) continue;
-      sliceUnits = 0;
-      yield STEP_WORK;
+    json += json === "" ? "{" : ",{";
+    json += event.kind === "put"
+      ? `"type":"put","kv":${yield* written(itemJson(event.record, { keysOnly: false }))}`
+      : `"type":"delete","key":${keyJson(event.key)}`;
+    if (previous !== "none" && event.isBeforeCut !== true) {
+      json += yield* written(prevKvField(event.before));
     }
-    if (++looked % SLICE_EVENTS === 0) yield STEP_WORK;
+    json += "}";
+    yield EVENT_WORK + workOfBytes(keyOf(event).length);
   }
-  return json === "" ? null : `{"type":"events","revision":${of.revision},"events":[${json}]}`;
+  return `{"type":"events","revision":${revision},"events":[${json}]}`;
 }
 
-/**
- * Returns the text of one event in parts, no two values in one part; nothing if the event is not
- * watched.
- */
-function* partsOf(event: KvEvent, { range, kinds, prevKv }: Watch): Generator<ChunkedText> {
-  const { kind, before } = event;
-  if (!kinds.includes(kind) || !isIn(range, keyOf(event))) return;
-  yield "{";
-  yield kind === "put"
-    ? enclosed(itemJson(event.record, { keysOnly: false }), ['"type":"put","kv":', ""])
-    : `"type":"delete","key":${keyJson(event.key)}`;
-  if (prevKv && event.isBeforeCut !== true) yield prevKvField(before);
-  yield "}";
-}
-
-/**
- * Returns the bookmark of a watch whose next revision is `next`; null if the store has not reached
- * the revision before it.
- */
-export function bookmarkAt(events: RevisionFeed, next: number): string | null {
-  const revision = next - 1;
-  return revision > events.revision ? null : bookmarkJson(revision);
+function* written(text: ChunkedText): Steps<string> {
+  const json = typeof text === "string" ? text : yield* text;
+  yield workOfBytes(json.length);
+  return json;
 }
 
 /**
@@ -86,14 +57,13 @@ export function bookmarkJson(revision: number, leaderId?: string): string {
   return `{"type":"bookmark","revision":${revision}${leader}}`;
 }
 
-/** Says that the next revision was compacted. */
-export function compactedAt(compactRevision: number): string {
-  return `{"type":"compacted","compactRevision":${compactRevision}}`;
-}
-
-/** Says that the client may no longer read the watched keys. */
-export function deniedJson(denial: ApiError): string {
-  return JSON.stringify({ type: "denied", ...failureBody(denial) });
+/** Says why a watch ends: its next revision was compacted, or the client may no longer read its keys. */
+export function endJson(
+  notice: { readonly kind: "compacted" } | { readonly kind: "denied"; readonly denial: ApiError },
+  { compactRevision }: RevisionFeed,
+): string {
+  const fields = notice.kind === "denied" ? failureBody(notice.denial) : { compactRevision };
+  return JSON.stringify({ type: notice.kind, ...fields });
 }
 
 /** Whether a range includes a key. */
@@ -106,6 +76,5 @@ export function keyOf(event: KvEvent): Key {
   return event.kind === "put" ? event.record.key : event.key;
 }
 
-/** The number of events, and of characters, after which a slice of a message ends. */
-export const SLICE_EVENTS = 256;
-const SLICE_UNITS = 65_536;
+/** The work of writing an event, besides that for its bytes. */
+const EVENT_WORK = 4;

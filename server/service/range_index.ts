@@ -38,8 +38,15 @@ export class RangeIndex<Item> {
     return this.#nodes.size;
   }
 
-  /** Adds an item that is not in the index. */
-  add(item: Item, { start, end }: KeyRange): void {
+  /** Returns all items. */
+  items(): IteratorObject<Item> {
+    return this.#nodes.keys();
+  }
+
+  /** Adds an item if it is not there. */
+  add(item: Item, range: KeyRange): void {
+    if (this.#nodes.has(item)) return;
+    const { start, end } = range;
     const [serial, priority] = [this.#serial++, this.#random()];
     const node = { item, start, end, serial, priority, endMax: end, left: null, right: null };
     this.#nodes.set(item, node);
@@ -54,21 +61,29 @@ export class RangeIndex<Item> {
     this.#root = merge(...split(this.#root, node));
   }
 
-  /** Returns the items whose ranges include one of the keys, which are in order. Null stands for all keys. */
-  matching(keys: readonly Key[] | null, countMax = Infinity): Item[] {
-    if (keys === null) return this.#nodes.keys().take(countMax).toArray();
-    const found: Item[] = [];
+  /**
+   * Yields the items whose ranges include one of the keys, in pages. The keys are in order, and null stands
+   * for all keys. The index may change between two pages.
+   */
+  *matching(keys: readonly Key[] | null, pageSize: number): Generator<Item[]> {
+    let last: Subtree<Item> = null;
+    let page: Item[];
     // No range of the subtree includes a key before `first`.
     const visit = (node: Subtree<Item>, first: Key | undefined): void => {
-      if (node === null || found.length === countMax || !isBefore(first, node.endMax)) return;
+      if (node === null || (keys !== null && !isBefore(first, node.endMax))) return;
+      if (last !== null && !precedes(last, node)) return visit(node.right, first);
       visit(node.left, first);
-      if (found.length === countMax) return;
-      const next = keys[countBefore(keys, node.start)];
-      if (isBefore(next, node.end)) found.push(node.item);
-      visit(node.right, next);
+      if (page.length === pageSize) return;
+      const next = keys?.[countBefore(keys, node.start)];
+      if ((keys === null || isBefore(next, node.end)) && page.push(node.item) === pageSize) {
+        last = node;
+      } else visit(node.right, next);
     };
-    visit(this.#root, keys[0]);
-    return found;
+    do {
+      page = [];
+      visit(this.#root, keys?.[0]);
+      yield page;
+    } while (page.length === pageSize);
   }
 }
 

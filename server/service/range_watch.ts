@@ -1,5 +1,5 @@
 /**
- * The watch of a range, for HTTP, etcd and Deno KV. It keeps only its position and reads its events from the
+ * The watch of a range, for all interfaces. It keeps only its position and reads its events from the
  * history, so a slow client costs no more memory than a fast one. While it is up to date it sleeps in the
  * feed, and costs nothing.
  *
@@ -44,7 +44,7 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
   /** The watches by their ids. */
   readonly watches = new Map<RangeWatch["id"], Watch>();
   readonly #node: KvService;
-  readonly #caller: Caller;
+  #caller: Caller;
   readonly #format: WatchFormat<Message>;
   /** The watches that are not asleep, and their turns. */
   readonly #ready = new Set<Watch>();
@@ -77,7 +77,7 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
   add(watch: Watch): void {
     if (this.isEnded) return;
     this.watches.set(watch.id, watch);
-    if (!this.#node.events.maybeSleep(watch)) this.#ready.add(watch);
+    if (!this.#node.events.maybeSleep(watch)) this.onWoken(watch);
   }
 
   /** Ends a watch. */
@@ -111,8 +111,9 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
     this.#resume();
   }
 
-  /** Checks the permissions of all watches before the next events. */
-  recheck(): void {
+  /** Checks the permissions of all watches before the next events. A client may have become another caller. */
+  recheck(caller = this.#caller): void {
+    this.#caller = caller;
     this.#unchecked = this.watches.values();
     this.#resume();
   }
@@ -148,8 +149,9 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
   /** Yields all notices up to the present revision and no later one. Returns that revision. */
   async *catchUp(): AsyncGenerator<WatchNotice<Message, Watch>, number> {
     const { events, host: { scheduler } } = this.#node;
-    while (!events.wakeWatches()) await scheduler.pause();
     const { revision } = events;
+    events.wakeWatches();
+    while (events.wokenRevision < revision) await scheduler.pause();
     for (const watch of [...this.#ready]) {
       while (this.#ready.has(watch) && watch.next <= revision && !this.isEnded) {
         if (this.#work >= STEP_WORK) await this.#pause();
@@ -176,11 +178,16 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
       const [from, to] = [countBefore(all, watch.start), countBefore(all, watch.end)];
       this.#work += Math.min(all.length, TURN_WORK) + 1;
       if (from < to) {
-        const { result, work } = await feed.shared.run(
-          `${nameOf(revision, watch)} ${revision} ${from} ${to} ${kinds} ${previous}`,
-          this.#build(watch, { revision, previous, keys: all.slice(from, to) }),
-        );
+        const only = kinds.length === 1 ? kinds[0] : kinds.length;
+        const name = `${nameOf(revision, watch)} ${revision} ${from} ${to} ${only} ${previous}`;
+        const { result, work } = feed.shared.finished<Message[] | null>(name) ??
+          await feed.shared.run(
+            name,
+            this.#build(watch, { revision, previous, keys: all.slice(from, to) }),
+          );
         this.#work += work;
+        // The client may have cancelled the watch meanwhile.
+        if (!this.#ready.has(watch)) return null;
         if (result === null) continue;
         messages.push(...result);
       }

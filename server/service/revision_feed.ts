@@ -37,7 +37,8 @@ export class MachineFeed {
   readonly #machine: KvStateMachine;
   readonly #host: Host;
   readonly #reads = new Map<number, Set<() => void>>();
-  readonly #asleep: RangeIndex<RangeWatch>;
+  /** The watches that are asleep. One that is woken stays, until a further revision finds it awake. */
+  readonly #index: RangeIndex<RangeWatch>;
   /** The watches that were asleep, and have revisions to read. */
   readonly #awake = new Set<RangeWatch>();
   /** The last revision whose reads are awake. */
@@ -51,19 +52,20 @@ export class MachineFeed {
   constructor(machine: KvStateMachine, host: Host, builds: Pick<RunOptions, "largeReads"> = {}) {
     this.#machine = machine;
     this.#host = host;
-    this.#asleep = new RangeIndex(seededRandom(host));
+    this.#index = new RangeIndex(seededRandom(host));
     this.#readRevision = this.wokenRevision = machine.revision;
     this.#authGeneration = machine.auth.generation;
     this.shared = new SharedWork({ scheduler: host.scheduler, ...builds });
-    this.history = new EventHistory(machine);
-    this.history.keepFor(() => this.#awake);
-    this.history.keepFor(() => this.#asleep.size > 0 ? [{ next: this.wokenRevision + 1 }] : []);
+    this.history = new EventHistory(machine, () => this.#currentReaders());
     machine.onCompacted = () => this.history.onCompacted(host.clock.nowMs());
   }
 
   /** The number of watches that wait for a change. */
   get waitingCount(): number {
-    return this.#asleep.size;
+    return this.#index.items().reduce(
+      (count, watch) => count + (this.#awake.has(watch) ? 0 : 1),
+      0,
+    );
   }
 
   get revision(): number {
@@ -101,27 +103,31 @@ export class MachineFeed {
     else this.#host.scheduler.defer(call);
   }
 
-  /** Lets a watch sleep if it has read all revisions and the feed is not behind. Returns whether it did. */
+  /**
+   * Lets a watch sleep if it has read all revisions. Returns whether it did. None falls asleep while the feed
+   * is more than one revision behind, so the feed catches up however fast the store changes.
+   */
   maybeSleep(watch: RangeWatch): boolean {
-    if (watch.next <= this.revision || !this.wakeWatches()) return false;
+    if (watch.next <= this.revision) return false;
+    this.wakeWatches();
+    if (this.wokenRevision + 1 < this.revision) return false;
     watch.isCurrent = true;
     this.#awake.delete(watch);
-    this.#asleep.add(watch, watch);
+    this.#index.add(watch, watch);
     return true;
   }
 
   /** Forgets a watch. */
   remove(watch: RangeWatch): void {
     this.#awake.delete(watch);
-    this.#asleep.delete(watch);
+    this.#index.delete(watch);
   }
 
-  /** Begins to wake the watches that new revisions concern. Returns whether all of them are awake. */
-  wakeWatches(): boolean {
-    if (this.#asleep.size === 0 || this.wokenRevision >= this.revision) {
-      this.wokenRevision = this.revision;
-    } else if (!this.#isWaking) void runSteps(this.#wake(), { scheduler: this.#host.scheduler });
-    return this.wokenRevision === this.revision;
+  /** Begins to wake the watches that new revisions concern. */
+  wakeWatches(): void {
+    if (this.#isWaking || this.wokenRevision === this.revision) return;
+    if (this.#index.size === 0) this.wokenRevision = this.revision;
+    else void runSteps(this.#wake(), { scheduler: this.#host.scheduler });
   }
 
   /** Wakes the calls that the last turn of the replica concerns. */
@@ -151,28 +157,36 @@ export class MachineFeed {
     for (const session of this.sessions) session.recheck();
   }
 
+  *#currentReaders(): Generator<{ readonly next: number }> {
+    if (this.#index.size > 0) yield { next: this.wokenRevision + 1 };
+    yield* this.#awake;
+  }
+
   #wakeReadsUpTo(revision: number): void {
     for (const [at, reads] of this.#reads) if (at <= revision) reads.forEach((wake) => wake());
     this.#readRevision = revision;
   }
 
-  /** No watch falls asleep meanwhile, so the work ends however fast the store changes. */
   *#wake(): Steps<void> {
     this.#isWaking = true;
-    while (this.#asleep.size > 0 && this.wokenRevision < this.revision) {
+    while (this.#index.size > 0 && this.wokenRevision < this.revision) {
       const revision = this.wokenRevision + 1;
-      const woken = this.#asleep.matching(this.history.keysAt(revision), WOKEN_MAX);
-      for (const watch of woken) {
-        this.#asleep.delete(watch);
-        this.#awake.add(watch);
-        watch.next = Math.max(watch.next, revision);
-        watch.session.onWoken(watch);
+      for (const page of this.#index.matching(this.history.keysAt(revision), WOKEN_MAX)) {
+        for (const watch of page) this.#wakeWatch(watch, revision);
+        yield 1 + STEP_WORK * page.length / WOKEN_MAX;
       }
-      if (woken.length < WOKEN_MAX) this.wokenRevision = revision;
-      yield 1 + STEP_WORK * woken.length / WOKEN_MAX;
+      this.wokenRevision = revision;
     }
     this.wokenRevision = this.revision;
     this.#isWaking = false;
+  }
+
+  #wakeWatch(watch: RangeWatch, revision: number): void {
+    if (this.#awake.has(watch)) return this.#index.delete(watch);
+    if (watch.next > revision) return;
+    this.#awake.add(watch);
+    watch.next = revision;
+    watch.session.onWoken(watch);
   }
 }
 

@@ -16,12 +16,17 @@ interface Built<Result> {
 export class SharedWork {
   readonly #options: RunOptions;
   readonly #results = new Map<string, Promise<Built<unknown>>>();
-  /** The weight of each finished result, oldest first. */
-  readonly #finished = new Map<string, number>();
+  /** The finished results, oldest first. */
+  readonly #finished = new Map<string, Built<unknown>>();
   #weight = 0;
 
   constructor(options: RunOptions) {
     this.#options = options;
+  }
+
+  /** Returns the result of a name if it is finished. */
+  finished<Result>(name: string): Built<Result> | undefined {
+    return this.#finished.get(name) as Built<Result> | undefined;
   }
 
   /** Runs steps, unless a caller with the same name has begun them. */
@@ -32,9 +37,9 @@ export class SharedWork {
 
   /** Forgets the oldest finished results, until the others have at most a weight. */
   trim(weightMax: number): void {
-    for (const [name, weight] of this.#finished) {
+    for (const [name, { work }] of this.#finished) {
       if (this.#weight <= weightMax) return;
-      this.#weight -= weight;
+      this.#weight -= work + RESULT_WEIGHT;
       this.#finished.delete(name);
       this.#results.delete(name);
     }
@@ -48,9 +53,10 @@ export class SharedWork {
       yield step.value;
     }
     this.trim(WEIGHT_MAX);
-    this.#finished.set(name, work + RESULT_WEIGHT);
+    const built = { result: step.value, work };
+    this.#finished.set(name, built);
     this.#weight += work + RESULT_WEIGHT;
-    return { result: step.value, work };
+    return built;
   }
 }
 

@@ -25,20 +25,18 @@ import { budgetBytesOf, type Frame, Incoming } from "./incoming.ts";
 import type { WebSocketLimits } from "./limits.ts";
 import { SOCKET_OPERATIONS } from "../operations/routes.ts";
 import { Outgoing } from "./outgoing.ts";
-import type { WatchHub } from "./watch_hub.ts";
 import { ConnectionWatches } from "./connection_watches.ts";
 import type { Caller } from "@raftkv/core/kv";
 import { requestIdOf } from "../auth/tokens.ts";
 import { auth, authenticate } from "../operations/auth.ts";
 import { PendingRequest } from "./pending_request.ts";
-import { cancel } from "../operations/watch.ts";
+import { cancel, watch, watchCall } from "../operations/watch.ts";
 
 /** The node, and the bounds of a connection. */
 export interface ConnectionOptions {
   readonly service: KvService;
   /** The client, as its handshake names it. */
   readonly caller: Caller;
-  readonly hub: WatchHub;
   readonly limits: WebSocketLimits;
   /** Whether all clients together have so much unread that slow clients are refused. */
   readonly isCrowded: () => boolean;
@@ -73,26 +71,28 @@ export class Connection {
     const { host, budget } = options.service;
     this.#admittedMs = host.clock.nowMs();
     this.#outgoing = new Outgoing(socket, {
-      clock: host.clock,
+      host,
       limits: options.limits,
       onCongested: () => this.#pause(),
-      onDrained: () => {
-        this.#resume();
-        options.hub.onDrained();
-      },
+      onDrained: () => this.#resume(),
       // A client that does not read would not read a closing frame either.
       onOverrun: () => {
         socket.terminate();
         this.#end();
       },
     });
-    this.#watches = new ConnectionWatches(options.hub, this.#outgoing);
+    this.#watches = new ConnectionWatches(options.service, this.#caller, this.#outgoing);
+    this.#watches.run().catch((thrown) => {
+      options.onInternalError(thrown);
+      this.close(1011, "A watch has failed");
+    });
     this.#incoming = new Incoming({
       host,
       budget,
       frameMessagesMax: options.limits.frameMessagesMax,
       onMessage: (message, frame) => this.#onMessage(message, frame),
       onUnreadable: (thrown) => this.#fail(null, thrown),
+      onOverloaded: () => this.close(1013, "The node is overloaded"),
       onDrained: () => this.#resume(),
     });
     socket.listen({
@@ -112,6 +112,11 @@ export class Connection {
     return this.#pendingBytes;
   }
 
+  /** The number of watches. */
+  get watchCount(): number {
+    return this.#watches.size;
+  }
+
   /** Sends a message that answers no request, before all other messages of this turn. */
   announce(message: string): void {
     this.#outgoing.send(message, "first");
@@ -124,17 +129,12 @@ export class Connection {
     this.#end();
   }
 
-  /** Ends the watches that the client may no longer have. */
-  checkWatches(): void {
-    this.#watches.endDenied((needed) => this.#options.service.guard.check(this.#caller, needed));
-  }
-
   /** Ends the watches of a client without a valid token, and after a while its connection. */
   checkToken(nowMs: number): void {
     const { guard } = this.#options.service;
     if (!guard.isEnforced || guard.tokenOf(this.#caller) !== undefined) this.#admittedMs = nowMs;
     else {
-      this.checkWatches();
+      this.#watches.recheck(this.#caller);
       if (nowMs - this.#admittedMs > WITHOUT_TOKEN_MS_MAX) {
         this.close(1008, "The socket has no valid token");
       }
@@ -147,7 +147,7 @@ export class Connection {
     if (isLarger(text, this.#options.limits.messageBytesMax)) {
       return this.close(1009, "The message is too large");
     }
-    if (!this.#incoming.maybePush(text)) return this.close(1013, "The node is overloaded");
+    this.#incoming.push(text);
     if (this.#incoming.waitingUnits > READ_AHEAD_UNITS) this.#pause();
     // Requests beyond the limits are refused as `overloaded`. Only a flood of frames ends the socket.
     if (this.#incoming.waitingUnits > WAITING_SHARE * this.#options.limits.requestBytesMax) {
@@ -173,7 +173,7 @@ export class Connection {
             authenticate.parse(fields).token,
           );
           this.#caller = { ...this.#caller, credential };
-          this.checkWatches();
+          this.#watches.recheck(this.#caller);
           return this.#startRequest(id, auth, { fields: {}, frame });
         }
         case "ping":
@@ -306,19 +306,19 @@ export class Connection {
     const { service, limits } = this.#options;
     this.#admit(id, 0);
     if (this.#watches.size >= limits.watchesMax) {
-      const reason = `A socket has at most ${limits.watchesMax} watches.`;
-      throw new ApiError("overloaded", reason);
+      throw new ApiError("overloaded", `A socket has at most ${limits.watchesMax} watches.`);
     }
-    const call = this.#watches.call(service, id, fields);
+    const call = watchCall(service, watch.parse(fields));
+    this.#watches.expect(id);
     this.#pending.add(id);
     const caller = this.#caller;
     start(service, call, {
       caller,
-      resolve: (watch) => {
+      resolve: (asked) => {
         this.#removePending(id, 0);
-        this.#outgoing.send(`{"id":${id},"result":{"watch":${id},"revision":${watch.revision}}}`);
-        this.#watches.start(id, watch);
-        if (caller !== this.#caller) this.checkWatches();
+        this.#outgoing.send(`{"id":${id},"result":{"watch":${id},"revision":${asked.next}}}`);
+        this.#watches.start(id, asked);
+        if (caller !== this.#caller) this.#watches.recheck(this.#caller);
       },
       reject: (thrown) => {
         this.#removePending(id, 0);
@@ -329,9 +329,9 @@ export class Connection {
   }
 
   #cancel(id: number, fields: JsonFields): void {
-    const { watch } = cancel.parse(fields);
-    const canceled = this.#watches.cancel(watch);
-    this.#outgoing.send(`{"id":${id},"result":{"watch":${watch},"canceled":${canceled}}}`);
+    const watchId = cancel.parse(fields).watch;
+    const canceled = this.#watches.cancel(watchId);
+    this.#outgoing.send(`{"id":${id},"result":{"watch":${watchId},"canceled":${canceled}}}`);
   }
 
   #fail(id: number | null, thrown: unknown): void {

@@ -1,105 +1,140 @@
 /**
- * The watches of one connection, by the id of the message that requested each.
+ * The watches of one connection, by the id of the message that requested each. Their messages are pulled
+ * from a session for as long as the client reads them.
  *
  * @module
  */
 
+import type { Caller } from "@raftkv/core/kv";
+import type { Timer } from "../host/host.ts";
+import { bookmarkJson, endJson, eventsMessage, type Watch } from "../operations/watch_message.ts";
 import type { KvService } from "../service/kv_service.ts";
-import type { JsonFields } from "../json/json_input.ts";
-import type { ServiceCall } from "../operations/service_call.ts";
-import { watch, watchCall } from "../operations/watch.ts";
-import { deniedJson, type Watch } from "../operations/watch_message.ts";
-import { Watcher } from "./watcher_group.ts";
-import type { WatchHub } from "./watch_hub.ts";
-import type { ApiError } from "@raftkv/core/api";
-import type { Permission } from "@raftkv/core/kv";
-import { toRead } from "../operations/read.ts";
+import { type WatchFormat, WatchSession } from "../service/range_watch.ts";
+import type { RangeWatch } from "../service/revision_feed.ts";
 import type { Outgoing } from "./outgoing.ts";
+
+/** The messages for a client, as its watches use them. */
+export type WatchSink = Pick<Outgoing, "isCongested" | "drained" | "sendWithOthers">;
+
+interface SocketWatch extends Watch, RangeWatch {
+  /** The time of its last message. */
+  sentAtMs: number;
+}
 
 /** The watches of one connection. */
 export class ConnectionWatches {
-  readonly #hub: WatchHub;
-  readonly #outgoing: Outgoing;
-  readonly #watchers = new Map<number, Watcher>();
+  readonly #service: KvService;
+  readonly #outgoing: WatchSink;
+  readonly #session: WatchSession<string, SocketWatch>;
   /** The ids of watches whose first revision the node does not know yet. */
   readonly #starting = new Set<number>();
+  #bookmarks: { readonly timer: Timer; readonly atMs: number } | null = null;
 
-  constructor(hub: WatchHub, outgoing: Outgoing) {
-    this.#hub = hub;
+  constructor(service: KvService, caller: Caller, outgoing: WatchSink) {
+    this.#service = service;
     this.#outgoing = outgoing;
+    this.#session = new WatchSession(service, caller, FORMAT);
   }
 
   /** The number of watches. */
   get size(): number {
-    return this.#watchers.size + this.#starting.size;
+    return this.#session.watches.size + this.#starting.size;
   }
 
   /** Whether a watch has this id. */
   has(id: number): boolean {
-    return this.#watchers.has(id);
+    return this.#session.watches.has(id);
   }
 
-  /**
-   * Returns the call that finds the first revision of a watch.
-   *
-   * @throws {ApiError} if the fields are invalid
-   */
-  call(service: KvService, id: number, fields: JsonFields): ServiceCall<Watch> {
-    const call = watchCall(service, watch.parse(fields));
+  /** Counts a watch that the client has asked for. */
+  expect(id: number): void {
     this.#starting.add(id);
-    return call;
   }
 
-  /** Starts a watch, unless the client has cancelled it since. */
-  start(id: number, watch: Watch): void {
+  /** Starts an expected watch, unless the client has cancelled it since. */
+  start(id: number, asked: Watch): void {
     if (!this.#starting.delete(id)) return;
-    const outgoing = this.#outgoing;
-    const watcher = new Watcher(watch, {
-      get isCongested() {
-        return outgoing.isCongested;
-      },
-      onMessage: (json) => outgoing.send(messageOf(id, json)),
-      onEnd: (json) => {
-        this.#watchers.delete(id);
-        outgoing.send(messageOf(id, json));
-      },
-    });
-    this.#watchers.set(id, watcher);
-    this.#hub.add(watcher);
+    const session = this.#session;
+    const sentAtMs = this.#service.host.clock.nowMs();
+    session.add({ id, session, sentAtMs, isCurrent: false, ...asked });
+    this.#planBookmarks(sentAtMs + asked.bookmarkMs);
   }
 
-  /**
-   * Ends a watch.
-   *
-   * @returns Whether there was one.
-   */
+  /** Ends a watch. Returns whether there was one. */
   cancel(id: number): boolean {
-    const watcher = this.#watchers.get(id);
-    if (watcher === undefined) return this.#starting.delete(id);
-    this.#watchers.delete(id);
-    this.#hub.remove(watcher);
+    const watch = this.#session.watches.get(id);
+    if (watch === undefined) return this.#starting.delete(id);
+    this.#session.remove(watch);
     return true;
   }
 
-  /** Ends the watches whose keys the client may no longer read. */
-  endDenied(check: (needed: readonly Permission[]) => ApiError | null): void {
-    for (const [id, { watch }] of this.#watchers) {
-      const denial = check([toRead(watch.range)]);
-      if (denial === null) continue;
-      this.cancel(id);
-      this.#outgoing.send(messageOf(id, deniedJson(denial)));
-    }
+  /** Ends the watches whose keys a caller may not read, before they get further events. */
+  recheck(caller: Caller): void {
+    this.#session.recheck(caller);
   }
 
   /** Ends all watches. */
   end(): void {
-    for (const watcher of this.#watchers.values()) this.#hub.remove(watcher);
-    this.#watchers.clear();
+    this.#session.close();
     this.#starting.clear();
+    this.#bookmarks?.timer.cancel();
+  }
+
+  /** Sends the messages of all watches until they are ended. */
+  async run(): Promise<void> {
+    while (!this.#session.isEnded) {
+      if (this.#outgoing.isCongested) {
+        await this.#outgoing.drained();
+        continue;
+      }
+      const notice = await this.#session.next();
+      if (notice.kind === "events") this.#send(notice.watch, notice.messages[0]!);
+      else if (notice.kind === "compacted" || notice.kind === "denied") {
+        this.#session.remove(notice.watch);
+        this.#send(notice.watch, endJson(notice, this.#service.events));
+      }
+    }
+  }
+
+  #send(watch: SocketWatch, json: string): void {
+    watch.sentAtMs = this.#service.host.clock.nowMs();
+    this.#outgoing.sendWithOthers(`{"watch":${watch.id},${json.slice(1)}`);
+  }
+
+  #planBookmarks(dueMs: number): void {
+    const { clock, scheduler } = this.#service.host;
+    const nowMs = clock.nowMs();
+    const atMs = Math.max(dueMs, nowMs + BOOKMARK_EVERY_MS);
+    if (atMs >= (this.#bookmarks?.atMs ?? Infinity)) return;
+    this.#bookmarks?.timer.cancel();
+    const timer = clock.setTimer(atMs - nowMs, () => scheduler.defer(() => this.#sendBookmarks()));
+    this.#bookmarks = { timer, atMs };
+  }
+
+  /** Sends a bookmark to every watch that has had no message for its `bookmarkMs`. */
+  #sendBookmarks(): void {
+    this.#bookmarks = null;
+    if (this.#session.isEnded) return;
+    const { events, host: { clock } } = this.#service;
+    const nowMs = clock.nowMs();
+    let dueMs = Infinity;
+    for (const watch of this.#session.watches.values()) {
+      if (watch.sentAtMs + watch.bookmarkMs <= nowMs) {
+        const revision = this.#session.revisionOf(watch);
+        if (revision > events.revision || this.#outgoing.isCongested) watch.sentAtMs = nowMs;
+        else this.#send(watch, bookmarkJson(revision));
+      }
+      dueMs = Math.min(dueMs, watch.sentAtMs + watch.bookmarkMs);
+    }
+    this.#planBookmarks(dueMs);
   }
 }
 
-/** Adds the id of the watch to a message. */
-function messageOf(id: number, json: string): string {
-  return `{"watch":${id},${json.slice(1)}`;
-}
+const FORMAT: WatchFormat<string> = {
+  nameOf: () => "json",
+  isBatched: false,
+  build: eventsMessage,
+};
+
+/** The shortest time between two rounds of bookmarks. */
+const BOOKMARK_EVERY_MS = 100;

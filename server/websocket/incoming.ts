@@ -26,6 +26,8 @@ export interface IncomingOptions {
   readonly onMessage: (message: unknown, frame: Frame) => void;
   /** Receives the error of a frame that is no JSON or has too many messages. */
   readonly onUnreadable: (thrown: unknown) => void;
+  /** Called if the node has found no memory for a frame in time. */
+  readonly onOverloaded: () => void;
   /** Called when no frame waits any more. */
   readonly onDrained: () => void;
 }
@@ -45,6 +47,9 @@ export class Incoming {
   #budgetBytes = 0;
   /** The work on the waiting frames; null if there are none. */
   #steps: Iterator<void> | null = null;
+  /** Resolves when the last frame has its memory; null if it has. */
+  #admission: Promise<void> | null = null;
+  #isEnded = false;
   #periodStartMs = -Infinity;
   #spentMs = 0;
 
@@ -57,26 +62,44 @@ export class Incoming {
     return this.#waitingUnits;
   }
 
-  /** Adds a frame if the node has memory for it, and returns whether it did. */
-  maybePush(text: string): boolean {
+  /** Adds a frame. While the node has no memory for it, it waits, and so do all later ones. */
+  push(text: string): void {
+    const { budget, onOverloaded } = this.#options;
     const budgetBytes = budgetBytesOf(text.length);
-    if (!this.#options.budget.maybeTake(budgetBytes)) return false;
-    this.#budgetBytes += budgetBytes;
     this.#waitingUnits += text.length + FRAME_UNITS;
-    this.#waiting.push(text);
-    if (this.#steps !== null) return true;
-    this.#steps = this.#readAll();
-    if (budgetBytes === 0) this.#workAtOnce();
-    if (this.#steps !== null) this.#options.host.scheduler.defer(this.#slice);
-    return true;
+    if (this.#admission === null && budget.maybeTake(budgetBytes)) {
+      this.#budgetBytes += budgetBytes;
+      return this.#enqueue(text);
+    }
+    const earlier = [this.#admission, this.#acquire(budgetBytes)];
+    const admission: Promise<void> = Promise.all(earlier).then(() => {
+      if (this.#admission === admission) this.#admission = null;
+      if (!this.#isEnded) this.#enqueue(text);
+    }, onOverloaded);
+    this.#admission = admission;
   }
 
   /** Removes all waiting frames. */
   end(): void {
+    this.#isEnded = true;
     this.#options.budget.release(this.#budgetBytes);
     this.#waiting = [];
     this.#waitingUnits = this.#budgetBytes = 0;
     this.#steps = null;
+  }
+
+  async #acquire(budgetBytes: number): Promise<void> {
+    await this.#options.budget.acquire(budgetBytes);
+    if (this.#isEnded) this.#options.budget.release(budgetBytes);
+    else this.#budgetBytes += budgetBytes;
+  }
+
+  #enqueue(text: string): void {
+    this.#waiting.push(text);
+    if (this.#steps !== null) return;
+    this.#steps = this.#readAll();
+    if (budgetBytesOf(text.length) === 0) this.#workAtOnce();
+    if (this.#steps !== null) this.#options.host.scheduler.defer(this.#slice);
   }
 
   #workAtOnce(): void {

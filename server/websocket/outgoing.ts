@@ -7,11 +7,11 @@
 
 import type { ClientSocket } from "../listener/client_socket.ts";
 import type { WebSocketLimits } from "./limits.ts";
-import type { Clock, Timer } from "../host/host.ts";
+import type { Host, Timer } from "../host/host.ts";
 
 /** The limits of the client, and callbacks about its speed. */
 export interface OutgoingOptions {
-  readonly clock: Clock;
+  readonly host: Pick<Host, "clock" | "scheduler">;
   readonly limits: WebSocketLimits;
   /** The client reads less than it is sent. */
   readonly onCongested: () => void;
@@ -28,6 +28,7 @@ export class Outgoing {
   #messages: string[] = [];
   #collectedBytes = 0;
   #isFlushing = false;
+  #isFlushingLater = false;
   #isEnded = false;
   /** Checks whether the client has read something, since sockets have no event for it. */
   #timer: Timer | null = null;
@@ -35,6 +36,7 @@ export class Outgoing {
   #takenAtMs = 0;
   /** Whether `onDrained` is owed to a caller that was told to wait. */
   #isAwaited = false;
+  #drained: PromiseWithResolvers<void> | null = null;
 
   constructor(socket: ClientSocket, options: OutgoingOptions) {
     this.#socket = socket;
@@ -58,20 +60,31 @@ export class Outgoing {
     return isCongested;
   }
 
+  /** Resolves when messages need wait no longer; to be called while they should. */
+  drained(): Promise<void> {
+    return (this.#drained ??= Promise.withResolvers()).promise;
+  }
+
   /** Adds a message before or after the others of this turn. */
   send(message: string, place: "first" | "last" = "last"): void {
-    if (this.#isEnded) return;
-    if (place === "last") this.#messages.push(message);
-    else this.#messages.unshift(message);
-    this.#collectedBytes += message.length;
-    // Not only at the end of the turn: one turn can end a thousand requests.
-    if (this.#collectedBytes > FRAME_BYTES) return this.flush();
+    this.#collect(message, place);
     if (this.#isFlushing) return;
     this.#isFlushing = true;
     queueMicrotask(() => {
       this.#isFlushing = false;
       this.flush();
     });
+  }
+
+  /** Adds a message that may wait for those of later microtasks. */
+  sendWithOthers(message: string): void {
+    this.#collect(message, "last");
+    if (this.#isFlushingLater) return;
+    this.#isFlushingLater = true;
+    this.#options.host.scheduler.defer(() => {
+      this.#isFlushingLater = false;
+      this.flush();
+    }, "prompt");
   }
 
   /** Sends the collected messages. */
@@ -94,6 +107,16 @@ export class Outgoing {
     this.#collectedBytes = 0;
     this.#timer?.cancel();
     this.#timer = null;
+    this.#drained?.resolve();
+  }
+
+  #collect(message: string, place: "first" | "last"): void {
+    if (this.#isEnded) return;
+    if (place === "last") this.#messages.push(message);
+    else this.#messages.unshift(message);
+    this.#collectedBytes += message.length;
+    // Not only at the end of the turn: one turn can end a thousand requests.
+    if (this.#collectedBytes > FRAME_BYTES) this.flush();
   }
 
   #beginToWait(): void {
@@ -106,7 +129,7 @@ export class Outgoing {
   }
 
   #wait(): void {
-    const { clock } = this.#options;
+    const { clock } = this.#options.host;
     const { bufferedBytes } = this.#socket;
     if (bufferedBytes < this.#leastBytes) {
       this.#leastBytes = bufferedBytes;
@@ -125,11 +148,13 @@ export class Outgoing {
   #onDrained(): void {
     if (!this.#isAwaited) return;
     this.#isAwaited = false;
+    this.#drained?.resolve();
+    this.#drained = null;
     this.#options.onDrained();
   }
 }
 
-/** With more unread bytes the watches of the client become unsynced and read old revisions later. */
+/** With more unread bytes the watches of the client pause. */
 const CONGESTED_BYTES = 1_048_576;
 /** The size at which a frame is sent before the turn ends. */
 const FRAME_BYTES = 262_144;

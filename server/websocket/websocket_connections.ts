@@ -8,7 +8,6 @@ import type { KvService } from "../service/kv_service.ts";
 import { type ClientSocket, SUBPROTOCOL } from "../listener/client_socket.ts";
 import { Connection } from "./connection.ts";
 import { WEBSOCKET_LIMITS, type WebSocketLimits } from "./limits.ts";
-import { WatchHub } from "./watch_hub.ts";
 import { ANONYMOUS, type Caller } from "@raftkv/core/kv";
 
 /** Settings of the connections. */
@@ -27,12 +26,9 @@ export class WebSocketConnections {
   readonly #options: WebSocketConnectionsOptions;
   readonly #limits: WebSocketLimits;
   readonly #allUnreadBytesMax: number;
-  readonly #hub: WatchHub;
   readonly #connections = new Set<Connection>();
   #leaderId: string | null = null;
   #term = 0;
-  /** The roles and tokens by which the watches were checked. */
-  #generation: object | null = null;
   #checkedMs = 0;
 
   constructor(service: KvService, options: WebSocketConnectionsOptions) {
@@ -40,7 +36,6 @@ export class WebSocketConnections {
     this.#options = options;
     this.#limits = options.limits ?? WEBSOCKET_LIMITS;
     this.#allUnreadBytesMax = options.allUnreadBytesMax ?? service.budget.sizeBytes;
-    this.#hub = new WatchHub(service.events, { host: service.host });
   }
 
   /** The number of clients. */
@@ -57,7 +52,7 @@ export class WebSocketConnections {
 
   /** The number of their watches. */
   get watchCount(): number {
-    return this.#hub.size;
+    return this.#connections.values().reduce((sum, { watchCount }) => sum + watchCount, 0);
   }
 
   /** Takes over a client's socket. Call it in the same turn in which the socket was created. */
@@ -66,7 +61,6 @@ export class WebSocketConnections {
     const connection: Connection = new Connection(socket, this.#hello(), {
       service: this.#service,
       caller,
-      hub: this.#hub,
       limits: this.#limits,
       isCrowded: () => this.unreadBytes > this.#allUnreadBytesMax,
       onInternalError: this.#options.onInternalError,
@@ -75,11 +69,10 @@ export class WebSocketConnections {
     this.#connections.add(connection);
   }
 
-  /** Sends new events to watches, and a message to all clients if the leader has changed. */
+  /** Checks the tokens, and sends a message to all clients if the leader has changed. */
   onTurn(): void {
-    if (this.#connections.size > 0) this.#checkPermissions();
-    this.#hub.onTurn();
     if (this.#connections.size === 0) return;
+    this.#checkTokens();
     const { leaderId, term } = this.#service.status();
     if (leaderId === this.#leaderId && term === this.#term) return;
     [this.#leaderId, this.#term] = [leaderId, term];
@@ -90,17 +83,10 @@ export class WebSocketConnections {
   /** Ends all connections, since the node stops. */
   close(): void {
     for (const connection of this.#connections) connection.close(1012, "The node is shutting down");
-    this.#hub.stop();
   }
 
-  /** Comes before the events of a turn, so that no watch gets one from after the end of its right. */
-  #checkPermissions(): void {
-    const { generation } = this.#service.guard.auth;
-    if (generation !== this.#generation) {
-      this.#generation = generation;
-      for (const connection of this.#connections) connection.checkWatches();
-    }
-    // Tokens also end by time, and with the node's files.
+  /** A token also ends without an entry of the log: by time, and with the node's files. */
+  #checkTokens(): void {
     const nowMs = this.#service.host.clock.nowMs();
     if (nowMs - this.#checkedMs < TOKEN_CHECK_MS) return;
     this.#checkedMs = nowMs;

@@ -48,21 +48,18 @@ export const VIEW_MS_MAX = 30_000;
 /** The history of a store, and the views of its last compactions. */
 export class EventHistory {
   readonly #store: Store;
-  readonly #readers: Readers[] = [];
+  readonly #readers: Readers;
   #views: View[] = [];
 
-  constructor(store: Store) {
+  /** Creates the history of a store. A compaction leaves a view for `readers`. */
+  constructor(store: Store, readers: Readers) {
     this.#store = store;
+    this.#readers = readers;
   }
 
   /** The number of views. */
   get viewCount(): number {
     return this.#views.length;
-  }
-
-  /** Adds readers for which a compaction leaves a view. */
-  keepFor(readers: Readers): void {
-    this.#readers.push(readers);
   }
 
   /** Takes a view if a reader needs it; to be called after a compaction, before its sweep. */
@@ -89,11 +86,6 @@ export class EventHistory {
   release(nowMs: number): void {
     if (this.#views.length === 0) return;
     this.#views = this.#views.filter((view) => nowMs < view.expiresMs && this.#isNeeded(view));
-  }
-
-  /** Whether the events of a revision are in the history or in a view. */
-  has(revision: number): boolean {
-    return this.#sourceOf(revision) !== undefined;
   }
 
   /** Returns the keys that a revision has changed, in order; null if its events are gone. */
@@ -138,12 +130,9 @@ export class EventHistory {
 
   /** Whether a reader is in the revisions of a view, or in those of an earlier one. */
   #isNeeded(view: Pick<View, "compactRevision" | "lastRevision">): boolean {
-    for (const readers of this.#readers) {
-      for (const { next } of readers()) {
-        if (next <= view.lastRevision && (next > view.compactRevision || this.has(next))) {
-          return true;
-        }
-      }
+    for (const { next } of this.#readers()) {
+      const isKept = next > view.compactRevision || this.#sourceOf(next) !== undefined;
+      if (next <= view.lastRevision && isKept) return true;
     }
     return false;
   }

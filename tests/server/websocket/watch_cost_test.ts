@@ -2,14 +2,12 @@
 
 import { assertEquals } from "@std/assert";
 import fc from "fast-check";
-import { type Key, prefixEnd } from "@raftkv/core/kv";
+import type { Key } from "@raftkv/core/kv";
 import { isIn } from "../../../server/operations/watch_message.ts";
 import { RangeIndex } from "../../../server/service/range_index.ts";
-import { WatchHub } from "../../../server/websocket/watch_hub.ts";
-import { Watcher } from "../../../server/websocket/watcher_group.ts";
 import { appUnderTest } from "../app_under_test.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
-import { hostWithClock } from "../../support/host.ts";
+import { turnsUntil, WatchingClient } from "./watching_client.ts";
 
 const VALUE = '{"value":1}';
 
@@ -21,7 +19,7 @@ Deno.test("the index finds the ranges that a look at each finds", () => {
     ranges.forEach((each, at) => index.add(at, each));
     ranges.forEach(({ isDeleted }, at) => isDeleted && index.delete(at));
     assertEquals(
-      index.matching(keys.toSorted()).sort((a, b) => a - b),
+      [...index.matching(keys.toSorted(), 3)].flat().sort((a, b) => a - b),
       ranges.flatMap((each, at) =>
         !each.isDeleted && keys.some((key) => isIn(each, key)) ? at : []
       ),
@@ -29,37 +27,30 @@ Deno.test("the index finds the ranges that a look at each finds", () => {
   }));
 });
 
-Deno.test("a write looks at no WebSocket watch of another prefix", async () => {
+Deno.test("the index yields each item once, whatever is deleted between its pages", () => {
+  const starts = fc.array(fc.stringMatching(/^[a-c]{0,2}$/), { size: "medium" });
+  fc.assert(fc.property(starts, fc.constantFrom(null, ["d" as Key]), (starts, keys) => {
+    const index = new RangeIndex<number>(Math.random);
+    starts.forEach((start, at) => index.add(at, { start: start as Key, end: null }));
+    const found: number[] = [];
+    for (const page of index.matching(keys, 2)) {
+      found.push(...page);
+      for (const item of page) if (item % 2 === 0) index.delete(item);
+    }
+    assertEquals(found.sort((a, b) => a - b), [...starts.keys()]);
+  }));
+});
+
+Deno.test("a write wakes no WebSocket watch of another prefix", async () => {
   const { service, put } = appUnderTest();
-  const hub = new WatchHub(service.events, {
-    host: hostWithClock({ nowMs: () => 0 }),
-    stepsPerLook: 256,
-  });
-  service.onTurn = () => hub.onTurn();
-  const looked = new Set<PropertyKey>();
-  const told = Promise.withResolvers<string>();
-  for (let at = 0; at < 100; at++) {
-    const start = `${at}/` as Key;
-    const watch = {
-      get range() {
-        looked.add(at);
-        return { start, end: prefixEnd(start) };
-      },
-      kinds: ["put"] as const,
-      revision: 2,
-      prevKv: false,
-      bookmarkMs: 60_000,
-    };
-    hub.add(
-      new Watcher(watch, { isCongested: false, onMessage: told.resolve, onEnd: told.reject }),
-    );
-  }
-  await systemHost.scheduler.pause("prompt");
-  looked.clear();
+  using client = new WatchingClient(service);
+  for (let id = 0; id < 100; id++) client.watch(id, { prefix: `${id}/` });
+  let woken = 0;
+  const maybeSleep = service.events.maybeSleep.bind(service.events);
+  service.events.maybeSleep = (watch) => ++woken > 0 && maybeSleep(watch);
   await put("/v1/kv/42/a", VALUE);
-  await told.promise;
-  hub.stop();
-  assertEquals([...looked], [42]);
+  await turnsUntil(() => client.messages.length > 0);
+  assertEquals([client.messages.map(({ watch }) => watch), woken], [[42], 1]);
 });
 
 Deno.test("an HTTP watch reads no revision of other keys, and outlives their compaction", async () => {

@@ -8,26 +8,22 @@ import {
   type Command,
   type Key,
   keyFromText,
-  type KeyRange,
   type KvEvent,
   type KvRecord,
   prefixEnd,
 } from "@raftkv/core/kv";
-import { eventsMessage, SLICE_EVENTS } from "../../../server/operations/watch_message.ts";
-import { Watcher } from "../../../server/websocket/watcher_group.ts";
-import { WatchHub } from "../../../server/websocket/watch_hub.ts";
+import { eventsMessage } from "../../../server/operations/watch_message.ts";
 import { appUnderTest } from "../app_under_test.ts";
 import type { FakeService } from "../fake_service.ts";
 import { onEachSlice, spendBudget } from "../../support/spent_budget.ts";
-import { systemHost } from "../../../server/host/system_host.ts";
-import { hostWithClock } from "../../support/host.ts";
+import { ManualClock } from "../../support/host.ts";
+import { turnsUntil, WatchingClient } from "./watching_client.ts";
 
 const KEYS = LIMITS.commitRangeKeysMax;
 const RANGE = { start: "k" as Key, end: prefixEnd("k" as Key) };
+const EVERYTHING = { prefix: "k", prevKv: true };
 /** A slice may end a step of reading and begin one of writing. */
-const SLICE_EVENTS_MAX = 2 * SLICE_EVENTS;
-
-const turn = () => systemHost.scheduler.pause();
+const SLICE_EVENTS_MAX = 512;
 
 /** Counts the events that are read of revisions, and each look at one of them, in each slice. */
 class Meter implements Disposable {
@@ -99,43 +95,6 @@ async function deleteThousands(service: FakeService): Promise<number> {
   return await deleteAll(service);
 }
 
-function watchFrom(revision: number, range: KeyRange = RANGE) {
-  const kinds = ["put", "delete"] as const;
-  return { range, kinds, revision, prevKv: true, bookmarkMs: 60_000 };
-}
-
-/** Takes what it is told. */
-class Sink {
-  isCongested = false;
-  readonly told: { readonly revision: number; readonly count: number }[] = [];
-  readonly ends: string[] = [];
-
-  onMessage(json: string): void {
-    const { type, revision, events } = JSON.parse(json);
-    if (type === "events") this.told.push({ revision, count: events.length });
-  }
-
-  onEnd(json: string): void {
-    this.ends.push(json);
-  }
-}
-
-/** A hub that lets others have a turn at each look at the clock. */
-function impatientHub({ events }: FakeService): WatchHub {
-  let nowMs = 0;
-  return new WatchHub(events, {
-    host: hostWithClock({ nowMs: () => nowMs += 10 }),
-    stepsPerLook: SLICE_EVENTS,
-  });
-}
-
-async function until(condition: () => boolean): Promise<void> {
-  for (let turns = 0; !condition(); turns++) {
-    assert(turns < 5_000, "it does not come about");
-    await turn();
-  }
-}
-
 for (const accept of ["text/event-stream", "application/x-ndjson"]) {
   Deno.test(`a stream of ${accept} tells thousands of deletions whole, some in a turn`, async () => {
     const { service, request } = appUnderTest();
@@ -155,101 +114,76 @@ for (const accept of ["text/event-stream", "application/x-ndjson"]) {
   });
 }
 
-/** A hub whose watches have been told everything, and are told of the present together. */
-async function settledHub(service: FakeService, watchers: readonly Watcher[]): Promise<WatchHub> {
-  const hub = impatientHub(service);
-  service.onTurn = () => hub.onTurn();
-  for (const watcher of watchers) hub.add(watcher);
-  for (let turns = 2 * watchers.length + 2; turns > 0; turns--) await turn();
-  return hub;
+/** Returns the revision and the number of events of each message, or its type. */
+function summaryOf({ messages }: WatchingClient): (string | number[])[] {
+  return messages.map(({ type, revision, events }) => events ? [revision!, events.length] : type);
 }
 
-Deno.test("watches that are told together are told thousands of deletions whole, some in a turn", async () => {
-  const { service } = appUnderTest();
-  await putThousands(service);
-  const sinks = Array.from({ length: 5 }, () => new Sink());
-  const next = watchFrom(service.events.revision + 1);
-  const hub = await settledHub(service, sinks.map((sink) => new Watcher(next, sink)));
-  using meter = new Meter(service);
-  const revision = await deleteAll(service);
-  // What each takes is large: no two are told in a turn.
-  for (let told = 0; told < sinks.length; await turn()) {
-    const now = sinks.filter((sink) => sink.told.length > 0).length;
-    assert(now <= told + 1, `${now - told} were told in one turn`);
-    told = now;
-  }
-  for (const { told } of sinks) assertEquals(told, [{ revision, count: KEYS }]);
-  assertEquals([meter.mostMidway, meter.midway], [1, 0]);
-  assert(meter.most <= SLICE_EVENTS_MAX, `${meter.most} events in one slice`);
-  hub.stop();
-});
+for (const start of ["the present", "the past"]) {
+  Deno.test(`sockets that watch from ${start} share thousands of deletions, some in a slice`, async () => {
+    const { service } = appUnderTest();
+    await putThousands(service);
+    const revision = service.events.revision + 1;
+    using _ = spendBudget();
+    using meter = new Meter(service);
+    if (start === "the past") await deleteAll(service);
+    using stack = new DisposableStack();
+    const clients = Array.from({ length: 5 }, () => stack.use(new WatchingClient(service)));
+    for (const client of clients) client.watch(1, { ...EVERYTHING, revision });
+    if (start === "the present") await deleteAll(service);
+    await turnsUntil(() => clients.every(({ messages }) => messages.length > 0));
+    for (const client of clients) assertEquals(summaryOf(client), [[revision, KEYS]]);
+    assertEquals([meter.mostMidway, meter.midway], [1, 0]);
+    assert(meter.most <= SLICE_EVENTS_MAX, `${meter.most} events in one slice`);
+  });
+}
 
-Deno.test("ranges that a revision did not touch are looked through some in a turn", async () => {
+Deno.test("no slice sends a large revision to two watches of a socket", async () => {
   const { service } = appUnderTest();
-  const ranges = Array.from({ length: 50 }, (_, at) => ({ start: `x${at}` as Key, end: null }));
-  const from = service.events.revision + 1;
-  const hub = await settledHub(
-    service,
-    ranges.map((range) => new Watcher(watchFrom(from, range), new Sink())),
-  );
-  const last = new Sink();
-  hub.add(new Watcher(watchFrom(from, { start: "k" as Key, end: null }), last));
-  for (let turns = 0; turns < 4; turns++) await turn();
-  using meter = new Meter(service);
-  const operations = Array.from({ length: LIMITS.commitOperationsMax }, (_, at) => ({
-    kind: "put" as const,
-    key: keyFromText(`k${at}`)!,
-    value: new Uint8Array(),
-    encoding: "text" as const,
-  }));
-  await propose(service, { kind: "commit", operations });
-  await until(() => last.told.length > 0);
-  await turn();
-  assert(meter.most > 0 && meter.most <= SLICE_EVENTS_MAX, `${meter.most} events in one slice`);
-  hub.stop();
-});
-
-Deno.test("of the watches that are behind, one alone is in the middle of a revision", async () => {
-  const { service } = appUnderTest();
-  const hub = impatientHub(service);
   const revision = await deleteThousands(service);
-  using meter = new Meter(service);
-  const sinks = Array.from({ length: 5 }, () => new Sink());
-  for (const sink of sinks) hub.add(new Watcher(watchFrom(revision), sink));
-  await until(() => sinks.every(({ told }) => told.length > 0));
-  for (const { told } of sinks) assertEquals(told, [{ revision, count: KEYS }]);
-  assertEquals([meter.mostMidway, meter.midway], [1, 0]);
-  assert(meter.most <= SLICE_EVENTS_MAX, `${meter.most} events in one slice`);
-  hub.stop();
+  using _ = spendBudget();
+  using client = new WatchingClient(service);
+  const counts = new Set<number>();
+  using _slices = onEachSlice(() => counts.add(client.messages.length));
+  for (let id = 0; id < 5; id++) client.watch(id, { ...EVERYTHING, revision });
+  await turnsUntil(() => client.messages.length === 5);
+  assertEquals([...counts].slice(0, 5), [0, 1, 2, 3, 4]);
 });
 
-Deno.test("a watch whose client falls behind lets go of what it has begun, and is told it later", async () => {
+Deno.test("a socket that is not read gets no message, and holds up no other", async () => {
   const { service } = appUnderTest();
-  const hub = impatientHub(service);
   const revision = await deleteThousands(service);
-  using meter = new Meter(service);
-  const sink = new Sink();
-  const watcher = new Watcher(watchFrom(revision), sink);
-  hub.add(watcher);
-  for (const isMidway of [() => watcher.cursor.isMidway, () => watcher.writing !== null]) {
-    await until(isMidway);
-    sink.isCongested = true;
-    await until(() => !watcher.isMidway);
-    assertEquals([watcher.nextRevision, sink.told], [revision, []]);
-    // While it waits, others are told.
-    const other = new Sink();
-    const beside = new Watcher(watchFrom(revision), other);
-    hub.add(beside);
-    await until(() => other.told.length > 0);
-    hub.remove(beside);
-    sink.isCongested = false;
-    hub.onDrained();
-  }
-  await until(() => sink.told.length > 0);
-  assertEquals(sink.told, [{ revision, count: KEYS }]);
-  assert(meter.most <= SLICE_EVENTS_MAX, `${meter.most} events in one slice`);
-  hub.stop();
+  using slow = new WatchingClient(service);
+  using other = new WatchingClient(service);
+  slow.watch(1, { ...EVERYTHING, revision: 2 });
+  slow.isCongested = true;
+  other.watch(1, { ...EVERYTHING, revision });
+  await turnsUntil(() => other.messages.length > 0);
+  // The session was asked for one message before the client fell behind.
+  assert(slow.messages.length <= 1);
+  slow.drain();
+  await turnsUntil(() => slow.messages.at(-1)?.revision === revision);
+  assertEquals(slow.messages.length, revision - 1);
 });
+
+for (const isCompacted of [false, true]) {
+  const meanwhile = isCompacted ? "is compacted" : "is built";
+  Deno.test(`a watch that is cancelled while its revision ${meanwhile} leaves its id to another`, async () => {
+    const { service, put } = appUnderTest();
+    const revision = await deleteThousands(service);
+    using _ = spendBudget();
+    using meter = new Meter(service);
+    using client = new WatchingClient(service);
+    client.watch(1, { ...EVERYTHING, revision });
+    await turnsUntil(() => meter.midway === 1);
+    assert(client.watches.cancel(1));
+    client.watch(1, { prefix: "other" });
+    if (isCompacted) await propose(service, { kind: "compact", revision });
+    await put("/v1/kv/other", '{"value":1}');
+    await turnsUntil(() => client.messages.length > 0);
+    assertEquals([summaryOf(client), service.events.waitingCount], [[[revision + 1, 1]], 1]);
+  });
+}
 
 Deno.test("no slice of a message writes two large values", () => {
   const record = (version: number): KvRecord => ({
@@ -272,14 +206,14 @@ Deno.test("no slice of a message writes two large values", () => {
   const events = [3, 5].map((version): KvEvent => (
     { kind: "put", record: metered(version), before: metered(version - 1) }
   ));
-  const slices = eventsMessage(events, { revision: 9, watch: watchFrom(9) });
+  const slices = eventsMessage(events, 9, { previous: "first" });
   let made = slices.next();
   for (let before = 0; made.done !== true; made = slices.next()) {
     assert(written <= before + 1);
     before = written;
   }
   assertEquals(written, 4);
-  const told = JSON.parse(made.value!).events;
+  const told = JSON.parse(made.value).events;
   const versions = told.map(({ kv, prevKv }: Record<"kv" | "prevKv", { version: number }>) => [
     kv.version,
     prevKv.version,
@@ -290,37 +224,24 @@ Deno.test("no slice of a message writes two large values", () => {
 Deno.test("no bookmark tells of a revision whose message is still being made", async () => {
   const { service } = appUnderTest();
   const revision = await deleteThousands(service);
-  // The hub's timer goes off when the test says so.
-  const { setTimeout } = globalThis;
-  const due: (() => void)[] = [];
-  globalThis.setTimeout = ((act: () => void) => due.push(act)) as unknown as typeof setTimeout;
-  try {
-    const hub = impatientHub(service);
-    const bookmarks: number[] = [];
-    const sink = new Sink();
-    const watch = { ...watchFrom(revision), bookmarkMs: 1 };
-    const watcher: Watcher = new Watcher(watch, {
-      isCongested: false,
-      onMessage: (json) => {
-        const { type, revision } = JSON.parse(json);
-        if (type === "bookmark") bookmarks.push(revision);
-        sink.onMessage(json);
-      },
-      onEnd: (json) => sink.onEnd(json),
-    });
-    hub.add(watcher);
-    for (const isMidway of [() => watcher.cursor.isMidway, () => watcher.writing !== null]) {
-      await until(isMidway);
-      for (const act of due.splice(0)) act();
-    }
-    assertEquals([bookmarks, sink.told], [[revision - 1, revision - 1], []]);
-    await until(() => sink.told.length > 0);
-    for (const act of due.splice(0)) act();
-    assertEquals(bookmarks.at(-1), revision);
-    hub.stop();
-  } finally {
-    globalThis.setTimeout = setTimeout;
-  }
+  const clock = new ManualClock();
+  service.host = { ...service.host, clock };
+  using _ = spendBudget();
+  using meter = new Meter(service);
+  using client = new WatchingClient(service);
+  client.watch(1, { ...EVERYTHING, revision, bookmark: "100ms" });
+  await turnsUntil(() => meter.midway === 1);
+  clock.advance(100);
+  await turnsUntil(() => client.messages.length === 2);
+  clock.advance(100);
+  await turnsUntil(() => client.messages.length === 3);
+  assertEquals(client.messages.map(({ type, revision }) => [type, revision]), [
+    ["bookmark", revision - 1],
+    ["events", revision],
+    ["bookmark", revision],
+  ]);
+  client.watches.end();
+  assertEquals(clock.timerCount, 0);
 });
 
 Deno.test("an HTTP watch of the past gets no part of a revision that is compacted while it is read", async () => {
@@ -330,50 +251,35 @@ Deno.test("an HTTP watch of the past gets no part of a revision that is compacte
   using meter = new Meter(service);
   const headers = { accept: "application/x-ndjson" };
   const text = (await request(`/v1/watch?prefix=k&revision=${revision}`, { headers })).text();
-  await until(() => meter.midway === 1);
+  await turnsUntil(() => meter.midway === 1);
   await propose(service, { kind: "compact", revision });
   const compacted = `{"type":"compacted","compactRevision":${revision}}`;
   assertEquals(await text, `{"type":"bookmark","revision":${revision - 1}}\n${compacted}\n`);
 });
 
-Deno.test("a revision that is compacted while it is read reaches a synced watcher whole, and no other in part", async () => {
+Deno.test("a revision that is compacted while it is read reaches a watch that was up to date whole", async () => {
   const { service } = appUnderTest();
   await putThousands(service);
-  const present = new Sink();
-  const next = watchFrom(service.events.revision + 1);
-  const hub = await settledHub(service, [new Watcher(next, present)]);
   using _ = spendBudget();
   using meter = new Meter(service);
+  using present = new WatchingClient(service);
+  present.watch(1, EVERYTHING);
   const revision = await deleteAll(service);
-  const past = new Sink();
-  hub.add(new Watcher(watchFrom(revision), past));
-  await until(() => meter.midway === 1);
+  await turnsUntil(() => meter.midway === 1);
   await propose(service, { kind: "compact", revision });
-  await until(() => present.told.length + past.ends.length === 2);
-  const compacted = `{"type":"compacted","compactRevision":${revision}}`;
-  assertEquals([present.told, present.ends], [[{ revision, count: KEYS }], []]);
-  assertEquals([past.told, past.ends], [[], [compacted]]);
-  hub.stop();
+  await turnsUntil(() => present.messages.length > 0);
+  assertEquals(summaryOf(present), [[revision, KEYS]]);
 });
 
-Deno.test("who is behind is told once that a revision was compacted while it was being read", async () => {
+Deno.test("a socket that is behind is told once that a revision was compacted while it was read", async () => {
   const { service } = appUnderTest();
-  let [nowMs, lookMs] = [0, 10];
-  const pace = {
-    host: hostWithClock({ nowMs: () => nowMs += lookMs }),
-    stepsPerLook: SLICE_EVENTS,
-  };
-  const hub = new WatchHub(service.events, pace);
   const revision = await deleteThousands(service);
-  const sink = new Sink();
-  const watcher = new Watcher(watchFrom(revision), sink);
-  hub.add(watcher);
-  await until(() => watcher.cursor.isMidway);
+  using _ = spendBudget();
+  using meter = new Meter(service);
+  using client = new WatchingClient(service);
+  client.watch(1, { ...EVERYTHING, revision });
+  await turnsUntil(() => meter.midway === 1);
   await propose(service, { kind: "compact", revision });
-  // From now on there is time for more than one step in a turn.
-  lookMs = 0;
-  await until(() => sink.ends.length > 0);
-  for (let turns = 0; turns < 3; turns++) await turn();
-  assertEquals([sink.told, sink.ends.length, hub.size], [[], 1, 0]);
-  hub.stop();
+  await turnsUntil(() => client.watches.size === 0);
+  assertEquals(client.messages, [{ watch: 1, type: "compacted", compactRevision: revision }]);
 });

@@ -4,7 +4,9 @@ import { assert, assertEquals } from "@std/assert";
 import { Incoming, type IncomingOptions } from "../../../server/websocket/incoming.ts";
 import { WEBSOCKET_LIMITS } from "../../../server/websocket/limits.ts";
 import { connect, resultOf, rule } from "../ws_client.ts";
-import { ByteBudget } from "../../../server/service/byte_budget.ts";
+import { ManualClock } from "../../support/host.ts";
+import { until } from "../../../tools/harness/until.ts";
+import { ByteBudget, HOLD_WAIT_MS_MAX } from "../../../server/service/byte_budget.ts";
 import { systemHost } from "../../../server/host/system_host.ts";
 import { BUDGET_BYTES_MAX } from "../../../server/config/memory_limits.ts";
 
@@ -69,7 +71,12 @@ rule("a node without memory for a large frame serves small ones", async ({ url, 
 });
 
 function incomingWith(options: Partial<IncomingOptions>): Incoming {
-  const handlers = { onMessage: () => {}, onUnreadable: () => {}, onDrained: () => {} };
+  const handlers = {
+    onMessage: () => {},
+    onUnreadable: () => {},
+    onOverloaded: () => {},
+    onDrained: () => {},
+  };
   return new Incoming({
     host: systemHost,
     budget: new ByteBudget(BUDGET_BYTES_MAX, systemHost.clock),
@@ -83,7 +90,7 @@ Deno.test("what waits is let go with its client", async () => {
   const read: unknown[] = [];
   const budget = new ByteBudget(1_000_000, systemHost.clock);
   const incoming = incomingWith({ budget, onMessage: (message) => read.push(message) });
-  for (const frame of ["1", `{"value":${LARGE}}`, "2"]) assert(incoming.maybePush(frame));
+  for (const frame of ["1", `{"value":${LARGE}}`, "2"]) incoming.push(frame);
   assert(incoming.waitingUnits > 0);
   incoming.end();
   await systemHost.scheduler.pause();
@@ -91,11 +98,41 @@ Deno.test("what waits is let go with its client", async () => {
   assertEquals([budget.maybeTake(1_000_000), budget.maybeTake(1)], [true, false]);
 });
 
+Deno.test("a large frame waits for the budget, and later frames keep their order", async () => {
+  const read: unknown[] = [];
+  const clock = new ManualClock();
+  const budget = new ByteBudget(4 * LARGE.length, clock);
+  const incoming = incomingWith({ budget, onMessage: (message) => read.push(message) });
+  budget.take(budget.sizeBytes);
+  for (const frame of ["1", `[2${" ".repeat(LARGE.length)}]`, "3"]) incoming.push(frame);
+  await systemHost.scheduler.pause();
+  assertEquals(read, [1]);
+  budget.release(budget.sizeBytes);
+  await until("all frames to be read", () => incoming.waitingUnits === 0);
+  assertEquals([read, budget.maybeTake(budget.sizeBytes), clock.timerCount], [[1, 2, 3], true, 0]);
+});
+
+for (const outcome of ["gets its memory", "has waited too long"]) {
+  Deno.test(`a frame that ${outcome} after its client has gone holds nothing`, async () => {
+    const clock = new ManualClock();
+    const budget = new ByteBudget(4 * LARGE.length, clock);
+    const read: unknown[] = [];
+    const incoming = incomingWith({ budget, onMessage: (message) => read.push(message) });
+    budget.take(budget.sizeBytes);
+    for (const frame of [LARGE, "1", LARGE]) incoming.push(frame);
+    incoming.end();
+    if (outcome === "has waited too long") clock.advance(HOLD_WAIT_MS_MAX);
+    budget.release(budget.sizeBytes);
+    await systemHost.scheduler.pause();
+    assertEquals([read, budget.maybeTake(budget.sizeBytes)], [[], true]);
+  });
+}
+
 Deno.test("frames without anything in them count while they wait", () => {
   const incoming = incomingWith({});
-  incoming.maybePush(`{"value":${LARGE}}`);
+  incoming.push(`{"value":${LARGE}}`);
   const before = incoming.waitingUnits;
-  for (let left = 0; left < 100; left++) incoming.maybePush("");
+  for (let left = 0; left < 100; left++) incoming.push("");
   assert(incoming.waitingUnits - before >= 100 * 64);
   incoming.end();
 });
@@ -104,8 +141,8 @@ Deno.test("a flood of small frames behind a large one is read to its end", async
   let count = 0;
   const { promise, resolve } = Promise.withResolvers<void>();
   const incoming = incomingWith({ onMessage: () => count++, onDrained: resolve });
-  incoming.maybePush(`{"value":${LARGE}}`);
-  for (let left = 0; left < FLOOD; left++) incoming.maybePush("{}");
+  incoming.push(`{"value":${LARGE}}`);
+  for (let left = 0; left < FLOOD; left++) incoming.push("{}");
   await promise;
   assertEquals([count, incoming.waitingUnits], [FLOOD + 1, 0]);
 });
