@@ -4,7 +4,7 @@
  * @module
  */
 
-import { createServer, type Server } from "node:tls";
+import { createSecureContext, type TLSSocketOptions } from "node:tls";
 import { ApiError } from "@raftkv/core/api";
 import { peerChainOf } from "@raftkv/transport/internal";
 import type { Credentials } from "../auth/credentials.ts";
@@ -31,6 +31,8 @@ export interface Accepted {
 export class TlsServer {
   readonly #credentials: Credentials;
   readonly #clients: TrustedConnections;
+  /** To read the private key takes longer than a handshake. */
+  readonly #options = new WeakMap<Certificates, TLSSocketOptions>();
 
   constructor(credentials: Credentials, host: Host) {
     this.#clients = new TrustedConnections(credentials, host);
@@ -53,7 +55,10 @@ export class TlsServer {
     }
     const stream = new TlsStream(raw);
     const certificates = this.#credentials.certificates!;
-    const secure = await stream.handshake(newServer(certificates), first);
+    const secure = await stream.handshake(
+      this.#options.getOrInsertComputed(certificates, optionsOf),
+      first,
+    );
     const connection: CertifiedConnection = {
       chain: () => peerChainOf(secure),
       role: { kind: "client" },
@@ -77,17 +82,16 @@ export class TlsServer {
   }
 }
 
-/** Creates the server of one connection. Its events could not tell several connections apart. */
-function newServer(certificates: Certificates): Server {
-  return createServer({
-    ...certificates,
+function optionsOf(certificates: Certificates): TLSSocketOptions {
+  return {
+    secureContext: createSecureContext({ ...certificates, honorCipherOrder: true }),
     // A proxy offers both, and can pass gRPC only over h2. The first request tells which one the
     // client speaks.
     ALPNProtocols: ["h2", "http/1.1"],
     requestCert: certificates.ca !== undefined,
     // A response can say what is missing, and an alert cannot.
     rejectUnauthorized: false,
-  });
+  };
 }
 
 /** Returns a stream that begins with a byte that was read from it already. */

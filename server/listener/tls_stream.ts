@@ -6,7 +6,7 @@
  */
 
 import { Duplex } from "node:stream";
-import type { Server, TLSSocket } from "node:tls";
+import { TLSSocket, type TLSSocketOptions } from "node:tls";
 import { ByteSlab } from "@raftkv/core/codec";
 import { end, writeAll } from "./connection.ts";
 import { ReadBuffer } from "./read_buffer.ts";
@@ -20,8 +20,10 @@ export class TlsStream implements ByteStream {
   readonly #buffer = new ReadBuffer();
   readonly #decrypted: Uint8Array[] = [];
   #socket: TLSSocket | null = null;
+  #isSecure = false;
   #isReceiving = false;
   #isEnded = false;
+  #isClosed = false;
   /** Ends the wait of a handshake or read; null if there is none. */
   #wake: (() => void) | null = null;
   #failWrite: (error: Error) => void = () => {};
@@ -34,33 +36,32 @@ export class TlsStream implements ByteStream {
       write: (bytes, _encoding, onDone) => void writeAll(raw, bytes).then(() => onDone(), onDone),
       final: (onDone) => void raw.closeWrite().then(() => onDone(), onDone),
     });
-    this.#wire.on("error", () => this.close()).on("close", () => this.close());
+    this.#wire.on("error", this.#onBroken).on("close", this.#onBroken);
   }
 
   /**
    * Runs the handshake, and returns the socket that knows the client's certificate.
    *
-   * @param server A server for this connection alone.
    * @param first The bytes that were read from the connection already.
    * @throws {Error} if the connection ends or the handshake fails
    */
-  async handshake(server: Server, first: Uint8Array): Promise<TLSSocket> {
-    server.on("tlsClientError", () => this.close()).on("secureConnection", (socket) => {
-      this.#socket = socket;
-      socket.allowHalfOpen = true;
-      socket.on("data", (bytes: Uint8Array) => {
-        this.#decrypted.push(bytes);
-        this.#wakeUp();
-      });
-      socket.on("end", () => this.#onEnd());
-      socket.on("error", () => this.close()).on("close", () => this.close());
+  async handshake(options: TLSSocketOptions, first: Uint8Array): Promise<TLSSocket> {
+    const socket = this.#socket = new TLSSocket(this.#wire, { ...options, isServer: true });
+    socket.on("secure", () => {
+      this.#isSecure = true;
       this.#wakeUp();
     });
-    server.emit("connection", this.#wire);
+    socket.on("data", (bytes: Uint8Array) => {
+      this.#decrypted.push(bytes);
+      this.#wakeUp();
+    });
+    socket.on("end", () => this.#onEnd());
+    // A socket without a server reports a damaged record only as `_tlsError`.
+    for (const event of ["error", "_tlsError", "close"]) socket.on(event, this.#onBroken);
     this.#wire.push(first);
-    while (this.#socket === null && !this.#isEnded) await this.#awaitMore();
-    if (this.#socket === null) throw new Error("The handshake has failed");
-    return this.#socket;
+    while (!this.#isSecure && !this.#isEnded) await this.#awaitMore();
+    if (!this.#isSecure) throw new Error("The handshake has failed");
+    return socket;
   }
 
   async read(space: Uint8Array): Promise<number | null> {
@@ -80,6 +81,7 @@ export class TlsStream implements ByteStream {
 
   write(bytes: Uint8Array): Promise<number> {
     return new Promise((resolve, reject) => {
+      if (this.#isClosed) return reject(CLOSED);
       this.#failWrite = reject;
       this.#socket!.write(bytes, (error) => error ? reject(error) : resolve(bytes.length));
     });
@@ -87,16 +89,19 @@ export class TlsStream implements ByteStream {
 
   closeWrite(): Promise<void> {
     return new Promise((resolve, reject) => {
+      if (this.#isClosed) return reject(CLOSED);
       this.#failWrite = reject;
       this.#socket!.end(() => resolve());
     });
   }
 
   close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     this.#socket?.destroy();
     this.#wire.destroy();
     end(this.#raw);
-    this.#failWrite(new Error("The connection is closed"));
+    this.#failWrite(CLOSED);
     this.#onEnd();
   }
 
@@ -119,7 +124,7 @@ export class TlsStream implements ByteStream {
 
   readonly #onReceived = (sizeBytes: number | null): void => {
     if (sizeBytes === null) {
-      return this.#socket === null ? this.close() : void this.#wire.push(null);
+      return this.#isSecure ? void this.#wire.push(null) : this.close();
     }
     this.#isReceiving = false;
     this.#wire.push(records.copy(this.#buffer.take(sizeBytes)));
@@ -140,6 +145,8 @@ export class TlsStream implements ByteStream {
     wake?.();
   }
 }
+
+const CLOSED = new Error("The connection is closed");
 
 /** The memory of received records until they are decrypted. */
 const records = new ByteSlab();

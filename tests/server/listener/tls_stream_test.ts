@@ -1,5 +1,5 @@
 import { assertEquals, assertLess, assertRejects } from "@std/assert";
-import { createServer } from "node:tls";
+import { createSecureContext } from "node:tls";
 import { writeAll } from "../../../server/listener/connection.ts";
 import { TlsStream } from "../../../server/listener/tls_stream.ts";
 import { Site } from "../../../tools/harness/site.ts";
@@ -15,11 +15,12 @@ async function connected(site: Site, pieceBytes: number) {
     caCerts: [site.read("ca.crt")],
   });
   const accepted = await listener.accept();
-  const counted = { readBytes: 0 };
+  const counted = { readBytes: 0, isDamaged: false };
   const raw: ByteStream = {
     read: async (space) => {
       const sizeBytes = await accepted.read(space.subarray(0, pieceBytes));
       counted.readBytes += sizeBytes ?? 0;
+      if (counted.isDamaged && sizeBytes !== null) space[sizeBytes - 1]! ^= 1;
       return sizeBytes;
     },
     write: (bytes) => accepted.write(bytes),
@@ -28,10 +29,10 @@ async function connected(site: Site, pieceBytes: number) {
   };
   const stream = new TlsStream(raw);
   const first = new Uint8Array(1);
-  const server = createServer(site.certificates("n1"));
+  const secureContext = createSecureContext(site.certificates("n1"));
   await Promise.all([
     client.handshake(),
-    raw.read(first).then(() => stream.handshake(server, first)),
+    raw.read(first).then(() => stream.handshake({ secureContext }, first)),
   ]);
   return { client, stream, counted };
 }
@@ -71,4 +72,14 @@ Deno.test("the stream takes no more from a client than its reader asks for", asy
   client.close();
   await flood;
   await assertRejects(() => stream.write(Uint8Array.of(1)));
+});
+
+Deno.test("a damaged record ends the connection", async () => {
+  await using site = new Site();
+  const { client, stream, counted } = await connected(site, 65_536);
+  using _ = client;
+  counted.isDamaged = true;
+  await writeAll(client, new Uint8Array(100));
+  assertEquals(await stream.read(new Uint8Array(100)), null);
+  await assertRejects(() => stream.write(Uint8Array.of(1)), Error, "closed");
 });
