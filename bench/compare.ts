@@ -7,10 +7,13 @@ import { parseArgs } from "@std/cli/parse-args";
 import { Site } from "../tools/harness/site.ts";
 import { largeStoreRows } from "./compare/bulk.ts";
 import { chartOf } from "./compare/chart.ts";
+import { commandRows } from "./compare/commands.ts";
+import { CLIENT_WORKS, etcdApiRows, kubernetesWorks } from "./compare/etcd_api.ts";
+import { idleRows } from "./compare/idle.ts";
 import { ETCD, startEtcd } from "./compare/etcd_system.ts";
 import { startRaftKv } from "./compare/raftkv_system.ts";
 import { startRedis } from "./compare/redis_system.ts";
-import { DEPLOYED, PLAIN, type Setup, SETUPS } from "./compare/setup.ts";
+import { DEPLOYED, KUBERNETES, PLAIN, type Setup, SETUPS } from "./compare/setup.ts";
 import { clusterRows, type Field, memoryRows, type Scale } from "./compare/suite.ts";
 import { type Row, tableOf } from "./compare/table.ts";
 import { readFlags, usageError } from "../tools/usage_error.ts";
@@ -24,8 +27,8 @@ Usage: deno task bench compare [--short] [--alone] [--setup NAME] [--outages | -
 
   --short       one round of a second, two kills, no large store: to see that it works
   --alone       leave etcd and Redis out
-  --setup NAME  only one table: deployed (TLS and tokens), plain, or distant (deployed, and 1 ms
-                from node to node)
+  --setup NAME  only one table: deployed (TLS and tokens), plain, distant (deployed, and 1 ms
+                from node to node), idle, memory, large, commands, etcd (its API) or kubernetes
   --outages     nothing but leaders that are killed, fall silent or hand over
   --stores      nothing but the memory under writes and the large store, which are deployed
   --rounds N    rounds of each load, the systems in turn, after one to warm up (5)
@@ -40,8 +43,24 @@ apt-get install nghttp2-client etcd-server redis-server`;
 
 const TASK = "bench compare";
 
-const FULL: Scale = { rounds: 5, seconds: 3, kills: 7, memory: 180, keys: 1_000_000 };
-const SHORT: Scale = { rounds: 1, seconds: 1, kills: 2, memory: 2, keys: 0 };
+const FULL: Scale = {
+  rounds: 5,
+  seconds: 3,
+  kills: 7,
+  memory: 180,
+  idle: 25,
+  imported: 50_000,
+  keys: 1_000_000,
+};
+const SHORT: Scale = {
+  rounds: 1,
+  seconds: 1,
+  kills: 2,
+  memory: 2,
+  idle: 1,
+  imported: 1_000,
+  keys: 0,
+};
 
 /** The largest store that the default quota of every machine with enough memory admits. */
 const KEYS_WITHIN_QUOTA = 1_000_000;
@@ -51,6 +70,41 @@ const flags = parseArgs(Deno.args, {
   string: ["setup", "rounds", "seconds", "kills", "memory", "keys", "out"],
   unknown: (flag) => usageError(TASK, `Cannot take ${flag}`),
 });
+
+/** One table: the clusters that it takes, and its measurements. */
+interface Question {
+  readonly setup: Setup;
+  readonly rows: (field: Field, site: Site) => AsyncGenerator<Row>;
+}
+
+const STORES: readonly Question[] = [
+  { setup: { ...DEPLOYED, name: "memory", title: "Memory under writes" }, rows: memoryRows },
+  { setup: { ...DEPLOYED, name: "large", title: "A large store" }, rows: largeStoreRows },
+];
+
+const OUTAGES = SETUPS.map((setup): Question => ({
+  setup,
+  rows: (field) => clusterRows(field, ["outages"]),
+}));
+
+const QUESTIONS: readonly Question[] = [
+  ...SETUPS.map((setup): Question => ({
+    setup,
+    rows: (field) =>
+      clusterRows(field, setup === DEPLOYED ? ["loads", "more", "outages"] : ["loads", "outages"]),
+  })),
+  { setup: { ...DEPLOYED, name: "idle", title: "An idle cluster" }, rows: idleRows },
+  ...STORES,
+  { setup: { ...PLAIN, name: "commands", title: "The command line" }, rows: commandRows },
+  {
+    setup: { ...PLAIN, name: "etcd", title: "etcd's API" },
+    rows: (field) => etcdApiRows(field, CLIENT_WORKS),
+  },
+  {
+    setup: KUBERNETES,
+    rows: (field, site) => etcdApiRows(field, kubernetesWorks(site.certificates("client"))),
+  },
+];
 
 if (flags.help) console.log(HELP);
 else Deno.exit(await bench());
@@ -63,8 +117,9 @@ interface Table {
 
 async function bench(): Promise<number> {
   const scale = readFlags(TASK, () => scaleOf(flags.short ? SHORT : FULL));
-  const setups = SETUPS.filter(({ name }) => name === (flags.setup ?? name));
-  if (setups.length === 0) usageError(TASK, `Cannot find the setup ${flags.setup}`);
+  const questions = (flags.outages ? OUTAGES : flags.stores ? STORES : QUESTIONS)
+    .filter(({ setup: { name } }) => name === (flags.setup ?? name));
+  if (questions.length === 0) usageError(TASK, `Cannot find the setup ${flags.setup}`);
   if (await versionOf("h2load") === null) {
     console.error("Cannot run the bench: h2load is not installed (apt-get install nghttp2-client)");
     return 1;
@@ -81,7 +136,7 @@ async function bench(): Promise<number> {
   await using site = new Site();
   const tables: Table[] = [];
   try {
-    for (const setup of setups) {
+    for (const { setup, rows: rowsOf } of questions) {
       const starts = [
         () => startRaftKv({ ...setup, site }, quota),
         ..."etcd" in versions ? [() => startEtcd({ ...setup, site })] : [],
@@ -89,7 +144,7 @@ async function bench(): Promise<number> {
       ];
       const rows: Row[] = [];
       tables.push({ setup, rows });
-      for await (const row of rowsOf(setup, { starts, scale, onStep })) rows.push(row);
+      for await (const row of rowsOf({ starts, scale, onStep }, site)) rows.push(row);
     }
   } finally {
     // Keeps the rows measured so far if a later step fails: they take half an hour.
@@ -100,16 +155,6 @@ async function bench(): Promise<number> {
     if (flags.out !== undefined) await write(flags.out, { tables, versions, scale });
   }
   return 0;
-}
-
-/** Measures what the flags select of one setup. */
-async function* rowsOf(setup: Setup, field: Field): AsyncGenerator<Row> {
-  if (flags.outages) return yield* clusterRows(field, ["outages"]);
-  const more = setup === DEPLOYED ? ["more" as const] : [];
-  if (!flags.stores) yield* clusterRows(field, ["loads", ...more, "outages"]);
-  if (setup !== DEPLOYED) return;
-  if (field.scale.memory > 0) yield* memoryRows(field);
-  if (field.scale.keys > 0) yield* largeStoreRows(field);
 }
 
 /** Returns the version that a program reports, or null if it is not installed. */
@@ -124,9 +169,10 @@ async function versionOf(program: string): Promise<string | null> {
 }
 
 function scaleOf(base: Scale): Scale {
-  const numberOf = (name: keyof Scale, min: number) =>
+  const numberOf = (name: Exclude<keyof Scale, "idle" | "imported">, min: number) =>
     parseInteger(name, { text: flags[name], base: base[name], min });
   return {
+    ...base,
     rounds: numberOf("rounds", 1),
     seconds: numberOf("seconds", 1),
     kills: numberOf("kills", 1),

@@ -22,6 +22,7 @@ export function bulkKey(number: number): string {
 /** Fills a new cluster of each system, one at a time, and measures it. */
 export async function* largeStoreRows(field: Field): AsyncGenerator<Row> {
   const { starts, scale: { keys }, onStep } = field;
+  if (keys === 0) return;
   const [filling, memory, restart] = [new Samples(), new Samples(), new Samples()];
   const ownRows: Row[] = [];
   for (const start of starts) {
@@ -54,7 +55,7 @@ const CALLS_AT_ONCE = 16;
 const WRITES_PER_SECOND = 500;
 
 /** Writes every key once. */
-async function fill(system: System, keys: number): Promise<void> {
+export async function fill(system: System, keys: number): Promise<void> {
   const leader = await system.leader();
   let next = 0;
   const worker = async () => {
@@ -119,7 +120,7 @@ async function ready(node: SystemNode): Promise<void> {
 }
 
 /** Returns the duration of some work in seconds. */
-async function timeOf(work: () => Promise<unknown>): Promise<number> {
+export async function timeOf(work: () => Promise<unknown>): Promise<number> {
   const startMs = performance.now();
   await work();
   return (performance.now() - startMs) / 1_000;

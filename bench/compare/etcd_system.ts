@@ -7,16 +7,18 @@
 import { isInstalled } from "../../tools/harness/installed.ts";
 import { Program } from "../../tools/harness/program.ts";
 import { until } from "../../tools/harness/until.ts";
-import { callOf, GrpcClient, putAllCall, putCall, rangeCall } from "./grpc.ts";
+import { callOf, type ClientTls, GrpcClient, putAllCall, putCall, rangeCall } from "./grpc.ts";
 import { closedLoop, connectionRate, requestOf } from "./h2load.ts";
 import { keyOf, type Load, type LoadResult, VALUE } from "./load.ts";
 import { Network, type Place } from "./network.ts";
-import { ProcessNode } from "./process_node.ts";
+import { ProcessNode, timeProgram } from "./process_node.ts";
 import type { Deployment } from "./setup.ts";
 import type { Pairs, System, SystemNode } from "./system.ts";
 
 /** The program: etcd 3.5 as `.ci/run` installs it beside an older one, or else the machine's own. */
 export const ETCD: string = isInstalled("etcd3.5") ? "etcd3.5" : "etcd";
+
+const ETCDCTL = ETCD.replace("etcd", "etcdctl");
 
 /** Starts three nodes. */
 export async function startEtcd(deployment: Deployment): Promise<System> {
@@ -34,17 +36,18 @@ class EtcdSystem implements System {
   readonly nodes: readonly EtcdNode[];
   readonly #network: Network;
 
-  constructor({ isSecure, site }: Deployment, network: Network) {
+  constructor({ isSecure, hasClientCertificates, site }: Deployment, network: Network) {
     this.#network = network;
     const places = network.places.slice(0, 3);
     const [cert, key, ca] = [site.path("n1.crt"), site.path("n1.key"), site.path("ca.crt")];
     const tls = [
       ...["--cert-file", cert, "--key-file", key, "--peer-cert-file", cert, "--peer-key-file", key],
       ...["--peer-trusted-ca-file", ca],
+      ...hasClientCertificates ? ["--client-cert-auth", "--trusted-ca-file", ca] : [],
     ];
     this.nodes = places.map((place) =>
       new EtcdNode(place, {
-        ca: site.read("ca.crt"),
+        tls: hasClientCertificates ? site.certificates("client") : { ca: site.read("ca.crt") },
         flags: [
           ...["--initial-cluster", places.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join()],
           ...["--data-dir", network.path(place.name), ...isSecure ? tls : []],
@@ -71,6 +74,11 @@ class EtcdSystem implements System {
     return await connectionRate((await this.leader()).url, requestOf(rangeCall(keyOf(1))));
   }
 
+  command(args: readonly string[]): Promise<number> | undefined {
+    if (!isInstalled(ETCDCTL)) return undefined;
+    return this.leader().then(({ url }) => timeProgram(ETCDCTL, ["--endpoints", url, ...args]));
+  }
+
   async compact(revisionsKept: number): Promise<void> {
     const leader = await this.leader();
     const revision = (await leader.status()).revision - revisionsKept;
@@ -91,12 +99,12 @@ class EtcdNode extends ProcessNode implements SystemNode {
 
   constructor(
     { name, url, listenUrl, peerUrl }: Place,
-    { ca, flags }: { readonly ca: string; readonly flags: readonly string[] },
+    { tls, flags }: { readonly tls: ClientTls; readonly flags: readonly string[] },
   ) {
     super();
     this.name = name;
     this.url = url;
-    this.client = new GrpcClient(url, ca);
+    this.client = new GrpcClient(url, tls);
     this.#args = [
       ...["--name", name, "--log-level", "error", ...flags],
       ...["--listen-client-urls", url, "--advertise-client-urls", url],

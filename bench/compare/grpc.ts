@@ -8,6 +8,7 @@
 import { concatBytes } from "@raftkv/core/bytes";
 import type { IncomingHttpHeaders } from "node:http";
 import { type ClientHttp2Session, connect, constants } from "node:http2";
+import type { Certificates } from "../../server/config/credential_files.ts";
 import { typeOf } from "../../server/etcd/protocol/message_type.ts";
 import type { Decoded, Encodable } from "../../server/etcd/protocol/messages.ts";
 import { type MethodName, METHODS } from "../../server/etcd/protocol/methods.ts";
@@ -53,15 +54,18 @@ export function putAllCall(pairs: Pairs): GrpcCall {
 /** A response with nothing but a header is no smaller. */
 const HEADER_BYTES_MIN = 20;
 
+/** The CA that a client trusts, and its own certificate, in PEM. */
+export type ClientTls = Partial<Certificates>;
+
 /** A client of one node, whose calls share a connection. */
 export class GrpcClient {
   readonly #url: string;
-  readonly #ca: string | undefined;
+  readonly #tls: ClientTls;
   #session: ClientHttp2Session | null = null;
 
-  constructor(url: string, ca?: string) {
+  constructor(url: string, tls: ClientTls = {}) {
     this.#url = url;
-    this.#ca = ca;
+    this.#tls = tls;
   }
 
   /** Calls a method, and returns its response. */
@@ -110,7 +114,7 @@ export class GrpcClient {
 
   #connected(): ClientHttp2Session {
     if (this.#session === null || this.#session.closed || this.#session.destroyed) {
-      this.#session = connect(this.#url, { ca: this.#ca });
+      this.#session = connect(this.#url, { ...this.#tls });
       // Each call reports the error itself.
       this.#session.on("error", () => {});
     }

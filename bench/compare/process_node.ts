@@ -51,3 +51,17 @@ export abstract class ProcessNode {
     this.disconnect();
   }
 }
+
+/**
+ * Runs a program to its end, and returns the seconds.
+ *
+ * @throws if it fails
+ */
+export async function timeProgram(executable: string, args: readonly string[]): Promise<number> {
+  const startMs = performance.now();
+  const { success, stderr } = await new Deno.Command(executable, { args: [...args] }).output();
+  if (!success) {
+    throw new Error(`Cannot use ${args.join(" ")}: ${new TextDecoder().decode(stderr)}`);
+  }
+  return (performance.now() - startMs) / 1_000;
+}

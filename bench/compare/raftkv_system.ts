@@ -13,7 +13,7 @@ import { closedLoop, connectionRate, type RepeatedRequest } from "./h2load.ts";
 import { HttpClient } from "./http_client.ts";
 import { keyOf, type Load, type LoadResult, VALUE } from "./load.ts";
 import { Network, type Place } from "./network.ts";
-import { ProcessNode } from "./process_node.ts";
+import { ProcessNode, timeProgram } from "./process_node.ts";
 import type { Deployment } from "./setup.ts";
 import { lastWatcher, socketLoop } from "./socket_loop.ts";
 import type { Pairs, System, SystemNode } from "./system.ts";
@@ -32,6 +32,7 @@ export async function startRaftKv(
   await Promise.all(system.nodes.map((node) => node.start()));
   const leader = await system.leader();
   if (deployment.isSecure) await system.useTokenOf(leader);
+  if (deployment.hasClientCertificates) await system.bindCertificate(leader);
   owned.move();
   return system;
 }
@@ -81,6 +82,11 @@ export class RaftKvSystem implements System {
     this.#client.token = JSON.parse(created).token;
   }
 
+  /** Gives the site's client certificate the role of the loads. */
+  async bindCertificate({ url }: RaftKvNode): Promise<void> {
+    await this.#admin.call(`${url}/v1/certificates`, "POST", { name: "client", roles: ["bench"] });
+  }
+
   leader(): Promise<RaftKvNode> {
     return until("all running nodes to agree on a leader", async () => {
       const running = this.nodes.filter(({ pid }) => pid !== null);
@@ -107,6 +113,12 @@ export class RaftKvSystem implements System {
     const leader = await this.leader();
     const open = () => this.#client.openSocket(leader.url);
     return await lastWatcher({ open, put: (key) => leader.put(key, "1") }, watches);
+  }
+
+  async command(args: readonly string[]): Promise<number> {
+    const { url } = await this.leader();
+    const line = [...RUN, this.#network.path(BUNDLE), ...args, "--endpoints", url];
+    return await timeProgram(Deno.execPath(), line);
   }
 
   /** Makes a node write a snapshot, and waits until it has. */

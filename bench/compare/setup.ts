@@ -14,6 +14,8 @@ export interface Setup {
   readonly title: string;
   /** Whether clients and peers use TLS. RaftKV then requires tokens, too. */
   readonly isSecure: boolean;
+  /** Whether etcd requires a certificate of its clients. RaftKV then binds that to a role. */
+  readonly hasClientCertificates?: boolean;
   /** The time that a message takes from one node to another, beyond that of loopback. */
   readonly delayMs: number;
 }
@@ -34,7 +36,16 @@ export const PLAIN: Setup = {
   delayMs: 0,
 };
 
-/** All setups, in the order of their tables. */
+/** The setup of Kubernetes. */
+export const KUBERNETES: Setup = {
+  name: "kubernetes",
+  title: "etcd's API with TLS and a client certificate",
+  isSecure: true,
+  hasClientCertificates: true,
+  delayMs: 0,
+};
+
+/** The setups of the loads that all systems have, in the order of their tables. */
 export const SETUPS: readonly Setup[] = [DEPLOYED, PLAIN, {
   ...DEPLOYED,
   name: "distant",

@@ -24,6 +24,10 @@ export interface Scale {
   readonly kills: number;
   /** Seconds of writes, in whose second half memory is measured; 0 to leave it out. */
   readonly memory: number;
+  /** Seconds until a new cluster counts as idle, and for which it is then measured. */
+  readonly idle: number;
+  /** Keys of the import. */
+  readonly imported: number;
   /** Keys of the large store; 0 for none. */
   readonly keys: number;
 }
@@ -202,10 +206,10 @@ async function p99At1000(system: System, { seconds }: Scale): Promise<number> {
 export async function* memoryRows(
   { starts, scale: { memory: seconds }, onStep }: Field,
 ): AsyncGenerator<Row> {
-  const [idle, usual, highest] = [new Samples(), new Samples(), new Samples()];
+  if (seconds === 0) return;
+  const [usual, highest] = [new Samples(), new Samples()];
   for (const start of starts) {
     await using system = await start();
-    idle.add(system.name, await memoryOf(system));
     onStep(`${system.name}: writing for ${seconds} s while memory is measured`);
     // Memory rises and falls with snapshots, so that one reading says little.
     const readings: Promise<number>[] = [];
@@ -215,7 +219,6 @@ export async function* memoryRows(
     usual.add(system.name, median);
     highest.add(system.name, max);
   }
-  yield idle.row({ work: "Memory of a node after its start", unit: "MiB" });
   yield usual.row({ work: "Memory under writes to 20,000 keys, median", unit: "MiB" });
   yield highest.row({ work: "Memory under writes to 20,000 keys, highest", unit: "MiB" });
 }

@@ -51,6 +51,8 @@ export interface System extends AsyncDisposable {
   connect?(): Promise<number>;
   /** Returns the milliseconds from a write until the last of so many watches has it. */
   notify?(watches: number): Promise<number>;
+  /** Runs its command line against the leader, and returns the seconds; undefined if that is not installed. */
+  command?(args: readonly string[]): Promise<number> | undefined;
   /** Drops all but the last revisions; absent if the system does so by itself or keeps none. */
   compact?(revisionsKept: number): Promise<void>;
 }

@@ -57,7 +57,7 @@ Deno.test("A load with a failed request is discarded with its reason, and the ot
   };
   const rows = clusterRows({
     starts: [() => Promise.resolve(system)],
-    scale: { rounds: 3, seconds: 0.01, kills: 0, memory: 0, keys: 0 },
+    scale: { rounds: 3, seconds: 0.01, kills: 0, memory: 0, idle: 0, imported: 0, keys: 0 },
     onStep: (what) => steps.push(what),
   }, ["loads"]);
   const { value: first } = await rows.next();

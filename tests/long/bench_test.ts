@@ -5,24 +5,36 @@ import { largeStoreRows } from "../../bench/compare/bulk.ts";
 import { ETCD, startEtcd } from "../../bench/compare/etcd_system.ts";
 import { startRaftKv } from "../../bench/compare/raftkv_system.ts";
 import { startRedis } from "../../bench/compare/redis_system.ts";
-import { SETUPS } from "../../bench/compare/setup.ts";
+import { commandRows } from "../../bench/compare/commands.ts";
+import { etcdApiRows, kubernetesWorks } from "../../bench/compare/etcd_api.ts";
+import { idleRows } from "../../bench/compare/idle.ts";
+import { KUBERNETES, PLAIN, SETUPS } from "../../bench/compare/setup.ts";
 import { clusterRows, memoryRows } from "../../bench/compare/suite.ts";
 import { Site } from "../../tools/harness/site.ts";
 import { needs } from "../support/needs.ts";
 
 const SYSTEMS = [
-  { name: "RaftKV", start: startRaftKv, programs: ["h2load"], count: 28 },
-  { name: "etcd", start: startEtcd, programs: [ETCD, "h2load"], count: 18 },
-  { name: "Redis", start: startRedis, programs: ["redis-server"], count: 14 },
+  { name: "RaftKV", start: startRaftKv, programs: ["h2load"], count: 30 },
+  { name: "etcd", start: startEtcd, programs: [ETCD, "h2load"], count: 20 },
+  { name: "Redis", start: startRedis, programs: ["redis-server"], count: 16 },
 ] as const;
 
 for (const { name, start, programs, count } of SYSTEMS) {
   needs(...programs).test(`The bench measures ${name} from end to end`, async () => {
     await using site = new Site();
-    const scale = { rounds: 1, seconds: 1, kills: 1, memory: 2, keys: 1_000 };
+    const scale = {
+      rounds: 1,
+      seconds: 1,
+      kills: 1,
+      memory: 2,
+      idle: 1,
+      imported: 1_000,
+      keys: 1_000,
+    };
     const field = { starts: [() => start({ ...SETUPS.at(-1)!, site })], scale, onStep: () => {} };
     const parts = [
       clusterRows(field, ["loads", "more", "outages"]),
+      idleRows(field),
       memoryRows(field),
       largeStoreRows(field),
     ];
@@ -34,3 +46,19 @@ for (const { name, start, programs, count } of SYSTEMS) {
     assertEquals(measured.length, count);
   });
 }
+
+needs(ETCD).test("The bench measures the commands, and the calls of Kubernetes", async () => {
+  await using site = new Site();
+  const scale = { rounds: 1, seconds: 1, kills: 1, memory: 0, idle: 1, imported: 1_000, keys: 0 };
+  const fieldOf = (setup: typeof PLAIN) => ({
+    starts: [startRaftKv, startEtcd].map((start) => () => start({ ...setup, site })),
+    scale,
+    onStep: () => {},
+  });
+  const works = kubernetesWorks(site.certificates("client"));
+  const calls = await Array.fromAsync(etcdApiRows(fieldOf(KUBERNETES), works));
+  const commands = await Array.fromAsync(commandRows(fieldOf(PLAIN)));
+  assertEquals([calls.length, commands.length], [3, 3]);
+  for (const { work, figures } of calls) assert(figures.etcd!.median > 0, work);
+  for (const { work, figures } of [...calls, ...commands]) assert(figures.RaftKV!.median > 0, work);
+});

@@ -58,7 +58,10 @@ export const SUBTASKS = {
   },
   bench: {
     compare: ["Compare RaftKV with etcd and Redis (the default)", "run -A bench/compare.ts"],
-    etcd: ["Compare RaftKV with etcd under the same loads of gRPC", "run -A bench/etcd_api.ts"],
+    etcd: [
+      "Compare RaftKV with etcd under the same loads of gRPC",
+      "run -A bench/compare.ts --setup etcd",
+    ],
     watches: ["Compare the cost of watches with etcd's", "run -A bench/watches.ts"],
     profile: ["Show where a leader under load spends its time", "run -A bench/profile.ts"],
     failover: [
