@@ -10,7 +10,8 @@ class SystemTimer implements Timer {
   readonly #id: ReturnType<typeof setTimeout>;
 
   constructor(delayMs: number, ring: () => void) {
-    this.#id = setTimeout(ring, Math.max(0, delayMs));
+    // The runtime drops the fraction. A timer that rings early is set again, and wakes the node twice.
+    this.#id = setTimeout(ring, Math.max(0, Math.ceil(delayMs)));
   }
 
   cancel(): void {
