@@ -8,6 +8,7 @@ import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { CommandFailure, reasonOf } from "../failures.ts";
+import { MOMENT_HELP, momentIn, type Point, pointOf } from "../parse/moment.ts";
 
 /** Turns the audit on or off, and reads it. */
 export const auditCommand: Command = {
@@ -32,6 +33,8 @@ export const auditCommand: Command = {
     name: "log",
     summary: "Print the audit log",
     ignoresArgument: true,
+    flags: [{ name: "since", value: "WHEN", summary: "print only the lines from then on" }],
+    details: [MOMENT_HELP],
     examples: [{ line: "raftkv audit log", meaning: "Print the recorded changes" }],
     run: log,
   }, {
@@ -51,14 +54,34 @@ async function turn(invocation: Invocation, audit: boolean): Promise<ExitCode> {
 }
 
 async function log(invocation: Invocation): Promise<ExitCode> {
+  const since = momentIn(invocation.flags, "since");
   await using client = connectFor(invocation, { isInOrder: true });
+  const point = since && await pointOf(client, since);
   const lines = await client.auditLog().catch((error) => {
     throw new CommandFailure(`No node sent its audit log: ${reasonOf(error)}`, {
       code: "no_audit_log",
     });
   });
-  for await (const bytes of lines) await invocation.context.stdout.write(bytes);
+  for await (const part of point === undefined ? lines : linesSince(point, lines)) {
+    await invocation.context.stdout.write(part);
+  }
   return EXIT.ok;
+}
+
+/** Yields the log from its first line that is not before a point. */
+async function* linesSince(point: Point, log: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
+  const isReached = (line: string) =>
+    "revision" in point
+      ? Number(/"revision":(\d{1,16})/.exec(line)?.[1]) >= point.revision
+      : Date.parse(/^\{"time":"([^"]+)"/.exec(line)?.[1] ?? "") >= point.timeMs;
+  const decoder = new TextDecoder();
+  let [rest, hasBegun] = ["", false];
+  for await (const bytes of log) {
+    const lines = (rest + decoder.decode(bytes, { stream: true })).split("\n");
+    rest = lines.pop() ?? "";
+    const wanted = lines.filter((line) => hasBegun ||= isReached(line));
+    if (wanted.length > 0) yield `${wanted.join("\n")}\n`;
+  }
 }
 
 async function key(invocation: Invocation, name: string): Promise<ExitCode> {

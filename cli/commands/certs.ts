@@ -6,7 +6,7 @@
 
 import type { Command } from "../command.ts";
 import { EXIT } from "../exit_code.ts";
-import { parseCount } from "../parse/units.ts";
+import { parseDays } from "../parse/units.ts";
 import { UsageError } from "../failures.ts";
 
 /** Writes certificates, a secret and a root token. */
@@ -42,9 +42,7 @@ export const certsCommand: Command = {
       );
     }
     const { parseSubjects, writeCredentials } = await import("./certs/directory.ts");
-    const days = parseCount((flags.get("days") ?? "825").replace(/(?<=\d)d$/, ""), "--days", {
-      min: 1,
-    });
+    const days = parseDays(flags.get("days") ?? "825", "--days");
     const subjects = parseSubjects({ nodes, clients: flags.all("client"), days });
     const json = writeCredentials(directory, { subjects, renews: flags.has("renew") });
     const lines = Object.entries(json).filter(([, names]) => names.length > 0)

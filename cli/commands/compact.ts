@@ -7,7 +7,7 @@
 import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { MOMENT_HELP, parseMoment, revisionAt } from "../parse/moment.ts";
+import { isBeforeHistory, MOMENT_HELP, parseMoment, revisionAt } from "../parse/moment.ts";
 
 /** Deletes the history before a revision. */
 export const compactCommand: Command = {
@@ -27,10 +27,17 @@ export const compactCommand: Command = {
 async function compact(invocation: Invocation, text: string): Promise<ExitCode> {
   const moment = parseMoment(text, "WHEN");
   await using client = connectFor(invocation);
-  const response = await client.compact(await revisionAt(client, moment));
+  const until = await revisionAt(client, moment).catch(async (error) => {
+    if (!isBeforeHistory(error)) throw error;
+    await invocation.output.note(`nothing is deleted: ${error.message}`);
+    return null;
+  });
+  const { compactRevision, revision } = until === null
+    ? await client.describeNode()
+    : await client.compact(until);
   await invocation.output.result({
-    json: response,
-    text: `revisions ${response.compactRevision} to ${response.revision} are kept`,
+    json: { compactRevision, revision },
+    text: `revisions ${Math.max(1, compactRevision)} to ${revision} are kept`,
   });
   return EXIT.ok;
 }

@@ -12,38 +12,39 @@ import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { printablePair } from "../terminal/printable.ts";
 import { DENO_KEY_HELP, prefixIn } from "../parse/keys.ts";
-import { MOMENT_HELP, parseMoment, revisionAt } from "../parse/moment.ts";
+import { MOMENT_HELP, parseMoment, revisionToRead } from "../parse/moment.ts";
 
 /** Prints the differences between two revisions. */
 export const diffCommand: Command = {
   name: "diff",
   summary: "Compare two revisions",
-  usage: "WHEN1 WHEN2 [PREFIX]",
-  arity: [2, 3],
+  usage: "WHEN1 [WHEN2 [PREFIX]]",
+  arity: [1, 3],
   details: [
     "Prints + for an added key, - for a deleted key, and both for a changed value. Neither " +
     "revision may be compacted. With --json, each key is one line of JSON with its state " +
-    "before and after.",
+    "before and after. WHEN2 is now by default.",
     MOMENT_HELP,
     DENO_KEY_HELP,
   ],
   examples: [
     { line: "raftkv diff 100 120", meaning: "Show what changed between two revisions" },
-    { line: "raftkv diff 10m now", meaning: "Show what changed in the last ten minutes" },
+    { line: "raftkv diff 10m", meaning: "Show what changed in the last ten minutes" },
     { line: "raftkv diff 100 120 config/", meaning: "Compare only keys that start with config/" },
   ],
+  mistakes: { "--since": "write raftkv diff WHEN now [PREFIX]" },
   run: diff,
 };
 
 async function diff(
   invocation: Invocation,
   first: string,
-  second: string,
+  second = "now",
   argument = "",
 ): Promise<ExitCode> {
   const [from, to] = [parseMoment(first, "WHEN1"), parseMoment(second, "WHEN2")];
   await using client = connectFor(invocation, { isLong: true });
-  const revisions = [await revisionAt(client, from), await revisionAt(client, to)] as const;
+  const revisions = [await revisionToRead(client, from), await revisionToRead(client, to)] as const;
   const prefix = await prefixIn(client, argument);
   const { output } = invocation;
   for await (const [before, after] of differences(client, { prefix, revisions })) {

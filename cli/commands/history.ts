@@ -4,13 +4,20 @@
  * @module
  */
 
-import type { ResponseOf, StoredEntry } from "@raftkv/client";
+import type { Client, ReadOptions, ResponseOf, StoredEntry } from "@raftkv/client";
 import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import type { Sink } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { DENO_KEY_HELP, keyIn } from "../parse/keys.ts";
-import { describeTime } from "../parse/moment.ts";
+import {
+  describeTime,
+  isBeforeHistory,
+  type Moment,
+  MOMENT_HELP,
+  momentIn,
+  revisionAt,
+} from "../parse/moment.ts";
 import { AT_FLAG, readOptionsOf, STALE_FLAG } from "../parse/read_options.ts";
 import { countIn } from "../parse/units.ts";
 import { printableKey, printablePair, shortened } from "../terminal/printable.ts";
@@ -24,6 +31,7 @@ export const historyCommand: Command = {
   arity: [1, 1],
   flags: [
     { name: "limit", value: "N", summary: "show at most N changes (default: all)" },
+    { name: "since", value: "WHEN", summary: "show only the changes from then on" },
     AT_FLAG,
     STALE_FLAG,
   ],
@@ -31,6 +39,7 @@ export const historyCommand: Command = {
     "Prints a line for each write and deletion, newest first, with its time and revision. The " +
     "history has the last hour by default, and the value from before it. Exits with code 4 if " +
     "it has nothing of the key.",
+    MOMENT_HELP,
     DENO_KEY_HELP,
   ],
   examples: [{ line: "raftkv history db.host", meaning: "Show when the key had which value" }],
@@ -42,21 +51,40 @@ const PAGE_VERSIONS = 500;
 async function history(invocation: Invocation, argument: string): Promise<ExitCode> {
   const { flags, output, context } = invocation;
   let left = countIn(flags, "limit", { min: 1 }) ?? Infinity;
+  const since = momentIn(flags, "since") ?? { revision: 0 };
   await using client = connectFor(invocation, { isLong: true });
   const options = await readOptionsOf(client, flags);
   const key = await keyIn(client, argument);
+  const first = await firstRevisionSince(client, since, options);
   let revision: number | null | undefined = options.revision;
   while (revision !== null && left > 0) {
     const limit = Math.min(PAGE_VERSIONS, left);
     const { versions, next }: Page = await client.history({ ...options, key, revision, limit });
     if (versions.length === 0) throw notFound(key);
     for (const version of versions) {
+      if (version.revision < first) return EXIT.ok;
       await output.result({ json: version, text: lineOf(version, { key, sink: context.stdout }) });
     }
     left -= versions.length;
     revision = next;
   }
   return EXIT.ok;
+}
+
+/** Returns 0 if the whole history is later than the moment. */
+async function firstRevisionSince(
+  client: Client,
+  since: Moment,
+  { consistency = "linearizable" }: ReadOptions,
+): Promise<number> {
+  if ("revision" in since) return since.revision;
+  try {
+    // The revision that was current at a time was written before it.
+    return await revisionAt(client, since, { consistency }) + 1;
+  } catch (error) {
+    if (isBeforeHistory(error)) return 0;
+    throw error;
+  }
 }
 
 type Page = ResponseOf<"history">;

@@ -19,7 +19,7 @@ import {
 } from "../terminal/printable.ts";
 import { stopSignal } from "../stop_signal.ts";
 import { DENO_KEY_HELP, keyIn, prefixIn } from "../parse/keys.ts";
-import { type Moment, momentIn, revisionAt } from "../parse/moment.ts";
+import { type Moment, MOMENT_HELP, momentIn, revisionToRead } from "../parse/moment.ts";
 import { counted } from "../parse/units.ts";
 
 /** Prints changes of keys until it is stopped. */
@@ -35,6 +35,7 @@ export const watchCommand: Command = {
       value: "WHEN",
       summary: "start with this revision, or at a time such as 10m (default: now)",
     },
+    { name: "since", value: "WHEN", summary: "the same as --from" },
     { name: "initial", summary: "print the current keys first" },
     { name: "prev", summary: "print the previous value of each key, too" },
   ],
@@ -44,6 +45,7 @@ export const watchCommand: Command = {
     "printed instead. Ctrl-C ends the watch.",
     "With --json, each event is one line of JSON. If no node responds within --timeout at the " +
     "start, the command fails.",
+    MOMENT_HELP,
     DENO_KEY_HELP,
   ],
   examples: [
@@ -61,12 +63,13 @@ async function watch(invocation: Invocation): Promise<ExitCode> {
   const { flags, output, context } = invocation;
   const [prefix = ""] = invocation.positionals;
   const key = flags.get("key");
-  const from = momentIn(flags, "from");
+  const [from, other] = ["from", "since"].flatMap((name) => momentIn(flags, name) ?? []);
+  if (other !== undefined) throw new UsageError("Cannot use --since together with --from");
   if (key !== undefined && invocation.positionals.length > 0) {
     throw new UsageError("Cannot use PREFIX together with --key");
   }
   if (from !== undefined && flags.has("initial")) {
-    throw new UsageError("Cannot use --initial together with --from");
+    throw new UsageError("Cannot use --initial together with --from or --since");
   }
   const stop = stopSignal(context);
   await using client = connectFor(invocation, { isLong: true });
@@ -97,7 +100,7 @@ async function watch(invocation: Invocation): Promise<ExitCode> {
 async function startOf(client: Client, from: Moment | undefined): Promise<WatchOptions> {
   if (from === undefined) return {};
   // The revision that was current at a time was written before it.
-  return "revision" in from ? from : { revision: await revisionAt(client, from) + 1 };
+  return "revision" in from ? from : { revision: await revisionToRead(client, from) + 1 };
 }
 
 function describeEvent(event: WatchEvent): string {

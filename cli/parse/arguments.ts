@@ -16,6 +16,7 @@ import {
 } from "../command.ts";
 import { UsageError } from "../failures.ts";
 import { closestString } from "@raftkv/core/closest-string/internal";
+import { parseDuration } from "@raftkv/core/duration/internal";
 import { closestCommand } from "./closest_command.ts";
 
 /** Flags that every command understands. */
@@ -157,10 +158,17 @@ export function checkArity(found: FoundCommand, positionals: readonly string[]):
   }
   const extra = positionals[command.ignoresArgument ? 1 : max];
   if (extra === undefined) return command;
-  const advice = command.mistakes?.arguments ??
-    (max === 0 ? null : "put arguments with spaces in quotes");
+  const advice = positionals.slice(1).some(endsTime) || endsTime(extra)
+    ? "put a time with spaces in quotes, as in '2 days ago'"
+    : command.mistakes?.arguments ?? (max === 0 ? null : "put arguments with spaces in quotes");
   const hint = advice === null ? "" : `; ${advice}`;
   throw new UsageError(`Unexpected argument "${extra}"${hint}`);
+}
+
+/** Whether a word looks like the rest of a time that lacks its quotes. */
+function endsTime(word: string): boolean {
+  return /^(?:ago|[ap]m|\d\d?:\d\d(?::\d\d)?)$/.test(word) ||
+    word.length > 2 && parseDuration(`1 ${word}`) !== null;
 }
 
 /** Whether the line has `--help` or `-h`, even if it is wrong otherwise. */

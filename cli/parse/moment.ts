@@ -4,10 +4,12 @@
  * @module
  */
 
-import type { Client, ReadOptions } from "@raftkv/client";
+import { type Client, KvError, type ReadOptions } from "@raftkv/client";
+import { parseDuration } from "@raftkv/core/duration/internal";
 import type { FlagValues } from "../command.ts";
 import { UsageError } from "../failures.ts";
-import { parseCount, parseDurationMs } from "./units.ts";
+import { parseTime } from "./calendar.ts";
+import { parseCount } from "./units.ts";
 
 /** A revision, a time before now, or a time since 1970. */
 export type Moment =
@@ -15,40 +17,40 @@ export type Moment =
   | { readonly agoMs: number }
   | { readonly timeMs: number };
 
+const FORMS = "a revision (1200), a time ago (10m, 1h30m, '2 days ago'), a time of today (09:30, " +
+  "2pm), a day (yesterday, 2027-01-04), both ('yesterday 14:30', 2027-01-04T09:30:00Z), or now";
+
 /** A paragraph for the help of commands that take a moment. */
 export const MOMENT_HELP: string =
-  "WHEN is a revision, a time ago with its unit (90s, 10m, 2h), a time of today (09:30), a " +
-  "timestamp (2027-01-04T09:30:00Z), or now. A time without a zone is local.";
+  `WHEN is ${FORMS}. A day alone means its start. A time without a zone is local.`;
 
 /**
  * Parses a moment. A bare number is a revision.
  *
  * @param name The flag or argument, for the message.
- * @throws {UsageError} if it is none
+ * @param options `now`: the present in the user's zone; that of this machine if not given.
+ * @throws {UsageError} if it is none, or has several readings
  */
-export function parseMoment(text: string, name: string): Moment {
+export function parseMoment(
+  given: string,
+  name: string,
+  { now }: { readonly now?: Temporal.ZonedDateTime } = {},
+): Moment {
+  const text = given.trim().replace(/\s+/g, " ");
   if (/^\d+$/.test(text)) return { revision: parseCount(text, name, { min: 1 }) };
-  if (text === "now") return { agoMs: 0 };
-  const agoMs = /[a-z]$/.test(text) ? parseDurationMs(text) : null;
+  if (/^@\d{1,11}$/.test(text)) return { timeMs: Number(text.slice(1)) * 1_000 };
+  const agoMs = agoMsIn(text);
   if (agoMs !== null) return { agoMs: Math.round(agoMs) };
-  const timeMs = parseTimeMs(text);
-  if (timeMs !== null && timeMs >= 0) return { timeMs };
-  const expected = "a revision, a time ago such as 10m, or a time such as 2027-01-04T09:30:00Z";
-  throw new UsageError(`Cannot read ${name}: Expected ${expected}: "${text}"`);
+  const time = parseTime(text, now ?? Temporal.Now.zonedDateTimeISO());
+  if (time !== null && "timeMs" in time && time.timeMs >= 0) return time;
+  const fault = time !== null && "fault" in time ? `${time.fault}. ` : "";
+  throw new UsageError(`Cannot read ${name}: ${fault}Expected ${FORMS}: "${given}"`);
 }
 
-/** `Date.parse` would guess at other forms, and take February 30. */
-function parseTimeMs(text: string): number | null {
-  const time = /^\d\d:\d\d/.test(text) ? `${Temporal.Now.plainDateISO()}T${text}` : text;
-  try {
-    if (/[+Zz-]/.test(time.slice("2027-01-04".length))) {
-      return Temporal.Instant.from(time).epochMilliseconds;
-    }
-    const zone = Temporal.Now.timeZoneId();
-    return Temporal.PlainDateTime.from(time).toZonedDateTime(zone).epochMilliseconds;
-  } catch {
-    return null;
-  }
+/** Reads `10m`, `10m ago`, and `-10m` and `now-10m` as journalctl and Grafana write it. */
+function agoMsIn(text: string): number | null {
+  if (/^now$/i.test(text)) return 0;
+  return parseDuration(text.replace(/^(?:now ?)?- ?| ago$/i, ""));
 }
 
 /**
@@ -61,14 +63,67 @@ export function momentIn(flags: FlagValues, name: string): Moment | undefined {
   return text === undefined ? undefined : parseMoment(text, `--${name}`);
 }
 
-/** Returns the revision that was current at a moment. */
+/** A revision, or a time since 1970. */
+export type Point = Exclude<Moment, { readonly agoMs: number }>;
+
+/** Turns a time before now into a time since 1970, by the clocks of the cluster. */
+export async function pointOf(client: Client, moment: Moment): Promise<Point> {
+  if (!("agoMs" in moment)) return moment;
+  return { timeMs: (await client.revisionAt({})).timeMs - moment.agoMs };
+}
+
+type Options = Omit<ReadOptions, "revision">;
+
+/**
+ * Returns the revision that was current at a moment.
+ *
+ * @throws {KvError} `compacted` for a time that the history does not reach
+ */
 export async function revisionAt(
   client: Client,
   moment: Moment,
-  options: Omit<ReadOptions, "revision"> = {},
+  options: Options = {},
 ): Promise<number> {
   return ("revision" in moment ? moment : await client.revisionAt({ ...moment, ...options }))
     .revision;
+}
+
+/** The revision of a store before its first write. */
+const EMPTY_REVISION = 1;
+
+/**
+ * Returns the revision that shows the store at a moment. Before it was created, a store was empty.
+ * Not for a rollback, which would delete every key.
+ *
+ * @throws {KvError} `compacted` for a time whose state the store has lost
+ */
+export async function revisionToRead(
+  client: Client,
+  moment: Moment,
+  options: Options = {},
+): Promise<number> {
+  try {
+    return await revisionAt(client, moment, options);
+  } catch (error) {
+    if (isBeforeHistory(error) && await hasWholeHistory(client, options)) return EMPTY_REVISION;
+    throw error;
+  }
+}
+
+/** Whether a node has refused a revision or time because its history begins later. */
+export function isBeforeHistory(error: unknown): error is KvError {
+  return error instanceof KvError && error.code === "compacted";
+}
+
+/** Whether the history has the first write with its time, which earlier releases did not record. */
+async function hasWholeHistory(client: Client, options: Options): Promise<boolean> {
+  try {
+    const { revisions } = await client.changes({ ...options, revision: EMPTY_REVISION + 1 });
+    return revisions[0]?.timeMs !== undefined;
+  } catch (error) {
+    if (!(error instanceof KvError) || error.retryable) throw error;
+    return error.code === "future_revision";
+  }
 }
 
 /** Returns a time in a form that is also a moment. */

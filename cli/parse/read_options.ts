@@ -6,13 +6,13 @@
 
 import type { Client, ReadOptions } from "@raftkv/client";
 import type { Flag, FlagValues } from "../command.ts";
-import { momentIn, revisionAt } from "./moment.ts";
+import { momentIn, revisionToRead } from "./moment.ts";
 
 /** Reads the store as it was at an earlier revision or time. */
 export const AT_FLAG: Flag = {
   name: "at",
   value: "WHEN",
-  summary: "read at a revision or time within the history, such as 1200, 10m or 09:30",
+  summary: "read at a revision or time within the history, such as 1200, 10m, 09:30 or yesterday",
 };
 
 /** Reads from any node, even from one without a connection to the others. */
@@ -26,5 +26,5 @@ export async function readOptionsOf(client: Client, flags: FlagValues): Promise<
   const moment = momentIn(flags, AT_FLAG.name);
   const consistency = flags.has(STALE_FLAG.name) ? "stale" : "linearizable";
   if (moment === undefined) return { consistency };
-  return { consistency, revision: await revisionAt(client, moment, { consistency }) };
+  return { consistency, revision: await revisionToRead(client, moment, { consistency }) };
 }

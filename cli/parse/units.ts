@@ -4,26 +4,13 @@
  * @module
  */
 
+import { parseDuration, UNIT_MS } from "@raftkv/core/duration/internal";
 import type { FlagValues } from "../command.ts";
 import { UsageError } from "../failures.ts";
 
-const UNIT_MS: Readonly<Record<string, number>> = {
-  ms: 1,
-  s: 1_000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-};
-
-/**
- * Parses `500ms`, `1.5s`, `2m`, `8h`, `90d` or a number of seconds into milliseconds; returns null
- * for anything else.
- */
+/** Parses a duration or a number of seconds into milliseconds; returns null for 0 and anything else. */
 export function parseDurationMs(text: string): number | null {
-  const [, amount, unit = "s"] = /^(\d{1,15}(?:\.\d{1,3})?)(ms|s|m|h|d)?$/.exec(text) ?? [];
-  if (amount === undefined) return null;
-  const durationMs = Number(amount) * (UNIT_MS[unit] ?? NaN);
-  return durationMs > 0 ? durationMs : null;
+  return parseDuration(text, UNIT_MS.second) || null;
 }
 
 /**
@@ -36,7 +23,7 @@ export function durationMsIn(flags: FlagValues, name: string): number | undefine
   const durationMs = text === undefined ? undefined : parseDurationMs(text);
   if (durationMs !== null) return durationMs;
   throw new UsageError(
-    `Cannot read --${name}: Expected a duration such as 500ms, 5s or 2m: "${text}"`,
+    `Cannot read --${name}: Expected a duration such as 500ms, 5s, 1h30m or '90 min': "${text}"`,
   );
 }
 
@@ -50,7 +37,7 @@ export function parseSeconds(text: string, name: string): number {
   const seconds = Math.round(parseDurationMs(text) ?? NaN) / 1_000;
   if (Number.isInteger(seconds) && seconds > 0) return seconds;
   throw new UsageError(
-    `Cannot read ${name}: Expected a duration in whole seconds, such as 30, 5m, 8h or 90d: "${text}"`,
+    `Cannot read ${name}: Expected a duration in whole seconds, such as 30, 5m, 1h30m or '90 days': "${text}"`,
   );
 }
 
@@ -62,6 +49,20 @@ export function parseSeconds(text: string, name: string): number {
 export function secondsIn(flags: FlagValues, name: string): number | undefined {
   const text = flags.get(name);
   return text === undefined ? undefined : parseSeconds(text, `--${name}`);
+}
+
+/**
+ * Parses a duration or a number of days into whole days.
+ *
+ * @param name The flag or argument, for the message.
+ * @throws {UsageError} if it is no duration, or has a fraction of a day
+ */
+export function parseDays(text: string, name: string): number {
+  const days = (parseDuration(text, UNIT_MS.day) ?? NaN) / UNIT_MS.day;
+  if (Number.isInteger(days) && days > 0) return days;
+  throw new UsageError(
+    `Cannot read ${name}: Expected a duration in whole days, such as 90, 6w or 2y: "${text}"`,
+  );
 }
 
 /**

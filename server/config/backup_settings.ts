@@ -5,7 +5,7 @@
  */
 
 import { resolve, sep } from "node:path";
-import { ConfigError, filePath, integer, type SettingReader } from "./config_sources.ts";
+import { ConfigError, duration, filePath, integer, type SettingReader } from "./config_sources.ts";
 
 /** The schedule of a node's backups. */
 export interface BackupConfig {
@@ -45,7 +45,7 @@ const KEEP_DEFAULT = 24;
 /** The settings, by their fields in a configuration file. */
 export const BACKUP_SETTINGS = {
   backupDir: filePath("backup-dir", "directory for scheduled backups (default: none are written)"),
-  backupIntervalMs: integer({
+  backupIntervalMs: duration({
     name: "backup-interval-ms",
     meaning: `time between two backups (default ${INTERVAL_MS_DEFAULT})`,
     min: 1_000,

@@ -4,6 +4,8 @@
  * @module
  */
 
+import { parseDuration, UNIT_MS } from "@raftkv/core/duration/internal";
+
 /** The sources of settings. An earlier one overrides the later ones. */
 export interface ConfigSources {
   /** Flags by their names without dashes: `{ "heartbeat-ms": "100" }`. */
@@ -70,7 +72,17 @@ export function fieldOf(name: string): string {
 
 /** Creates a setting for a time in milliseconds, at most an hour. */
 export function milliseconds(name: string, meaning: string): Setting<number> {
-  return integer({ name, meaning, min: 1, max: 3_600_000 });
+  return duration({ name, meaning, min: 1, max: UNIT_MS.hour });
+}
+
+/** Creates a setting for a number of milliseconds, which may be a duration with units, as in `1h30m`. */
+export function duration(options: Parameters<typeof integer>[0]): Setting<number> {
+  const plain = integer(options);
+  return {
+    ...plain,
+    expected: `${plain.expected}, or so many milliseconds with units, as in 500ms, 90s or 1h30m`,
+    parse: (text) => plain.parse(`${parseDuration(text) ?? text}`),
+  };
 }
 
 /** Creates a setting for the path of a file or directory. */

@@ -5,7 +5,7 @@
  */
 
 import { DEFAULT_RETENTION_POLICY as DEFAULTS, type RetentionPolicy } from "@raftkv/core/kv";
-import { byteSize, integer, type Setting, type SettingReader } from "./config_sources.ts";
+import { byteSize, duration, integer, type Setting, type SettingReader } from "./config_sources.ts";
 
 /** The limits of a store. Each is left out unless the operator has set it. */
 export interface MemoryConfig {
@@ -54,7 +54,7 @@ export const MEMORY_SETTINGS: Readonly<Record<keyof MemoryConfig, Setting<number
     min: 1_048_576,
     max,
   }),
-  historyMsMax: integer({
+  historyMsMax: duration({
     name: "history-ms-max",
     meaning: `age at which history is compacted (default ${DEFAULTS.ageMsMax})`,
     min: 60_000,

@@ -6,6 +6,7 @@
  * @module
  */
 
+import { parseDuration, UNIT_MS } from "@raftkv/core/duration/internal";
 import { LIMITS } from "@raftkv/core";
 import type { FailureCode } from "@raftkv/core/api";
 import { INT64_MAX, INT64_MIN, type Key, keyFromBytes, keyFromText } from "@raftkv/core/kv";
@@ -102,7 +103,7 @@ const DURATION = rule("must be from 1ms to 60s, as in 500ms or 2s");
 /** A duration from 1 ms to 60 s: a number of milliseconds, or a string such as `500ms` or `2s`. */
 export const duration: z.ZodType<number> = z.union([
   z.number(DURATION),
-  z.string(DURATION).regex(/^\d{1,9}(?:\.\d{1,3})?(?:ms|s)?$/, DURATION).transform(millisecondsIn),
+  z.string(DURATION).transform((text) => parseDuration(text, UNIT_MS.millisecond) ?? 0),
 ], DURATION).refine((ms) => ms >= 1 && ms <= TIMEOUT_MS_MAX, DURATION);
 
 /** The timeout of a request, in milliseconds. */
@@ -167,10 +168,5 @@ export const leaseId: z.ZodType<number> = integer(1);
 
 /** A time to live in seconds. */
 export const ttlSeconds: z.ZodType<number> = integer(1, TTL_SECONDS_MAX);
-
-function millisecondsIn(value: string): number {
-  const amount = Number.parseFloat(value);
-  return value.endsWith("s") && !value.endsWith("ms") ? amount * 1_000 : amount;
-}
 
 const encoder = new TextEncoder();

@@ -12,7 +12,7 @@ import { type Key, keyFromBytes, type KvRecord, type KvView, prefixEnd } from "@
 import type { ScheduledBackup, StoreBackups } from "@raftkv/server/backup-files";
 import type { CliContext } from "../../context.ts";
 import { CommandFailure } from "../../failures.ts";
-import { describeTime, type Moment } from "../../parse/moment.ts";
+import { describeTime, type Moment, type Point, pointOf } from "../../parse/moment.ts";
 import { loadStoreBackup } from "../snapshot/backup_file.ts";
 import { storesIn } from "../snapshot/list.ts";
 
@@ -25,8 +25,6 @@ export interface BackupSource {
   readonly timeMs: number | undefined;
   readonly entries: Iterable<PastEntry>;
 }
-
-type Point = Exclude<Moment, { readonly agoMs: number }>;
 
 /**
  * Returns the latest state up to a moment that a backup has, or one of the backups in a directory.
@@ -41,9 +39,7 @@ export async function backupSource(
     readonly moment: Moment | undefined;
   },
 ): Promise<BackupSource> {
-  const point = "agoMs" in moment
-    ? { timeMs: (await client.revisionAt({})).timeMs - moment.agoMs }
-    : moment;
+  const point = await pointOf(client, moment);
   const { clusterId, storeId = null } = await client.status();
   for await (const from of candidatesFor(path, { point, running: { clusterId, storeId } })) {
     const { summary: { header }, machine } = await loadStoreBackup(context, from);

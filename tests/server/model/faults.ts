@@ -55,7 +55,7 @@ function integersBut(min: number, max = Number.MAX_SAFE_INTEGER): string[] {
   return INTEGERS.filter((text) => !/^\d+$/.test(text) || +text < min || +text > max);
 }
 
-const DURATIONS = ["", "0", "-1", "0.9ms", "60001", "60000000", "61s", "1m", "1e3", "x", "5 s"];
+const DURATIONS = ["", "0", "-1", "0.9ms", "60001", "60000000", "61s", "2m", "1e3", "x", "1M"];
 const FLAGS = ["", "1", "yes", "True", "null"];
 const BOUNDS = [long(keyBytesMax + 1), long(keyBytesMax * 1_000)];
 

@@ -1,0 +1,70 @@
+/**
+ * Parses durations as people write them, for flags, settings and requests. It is an internal entry
+ * point of its own, since `internal.ts` would delay the start of every command.
+ *
+ * @module
+ */
+
+/** The milliseconds in each unit. A day has 24 hours and a year 365 days. Months differ too much. */
+export const UNIT_MS = {
+  millisecond: 1,
+  second: 1_000,
+  minute: 60_000,
+  hour: 3_600_000,
+  day: 86_400_000,
+  week: 604_800_000,
+  year: 31_536_000_000,
+} as const;
+
+const SHORT_NAMES: Readonly<Record<keyof typeof UNIT_MS, readonly string[]>> = {
+  millisecond: ["ms", "msec", "msecs", "millis"],
+  second: ["s", "sec", "secs"],
+  minute: ["m", "min", "mins"],
+  hour: ["h", "hr", "hrs"],
+  day: ["d"],
+  week: ["w", "wk", "wks"],
+  year: ["y", "yr", "yrs"],
+};
+
+const UNITS: ReadonlyMap<string, number> = new Map(
+  Object.entries(UNIT_MS).flatMap(([unit, unitMs]) =>
+    [unit, `${unit}s`, ...SHORT_NAMES[unit as keyof typeof UNIT_MS]].map((name) => [name, unitMs])
+  ),
+);
+
+/**
+ * Parses a duration such as `500ms`, `1.5h`, `1h30m`, `90 min`, `an hour` or `PT10M` into
+ * milliseconds. Returns null for anything else, also for `1h30` and `1M`, which have two readings.
+ *
+ * @param bareUnitMs The unit of a number alone. Without it, a number needs its unit.
+ */
+export function parseDuration(given: string, bareUnitMs?: number): number | null {
+  const text = given.trim();
+  const durationMs = /^\d{1,15}(?:\.\d{1,3})?$/.test(text)
+    ? Number(text) * (bareUnitMs ?? NaN)
+    : sumOfParts(withoutIsoMarks(text));
+  // 1.1 hours are 3,960,000.0000000005 ms in floating point.
+  return durationMs <= Number.MAX_SAFE_INTEGER ? Math.round(durationMs * 1_000) / 1_000 : null;
+}
+
+/** Turns `P1DT30M` of ISO 8601 into `1d30m`. Before the `T`, an `M` is a month, and stays. */
+function withoutIsoMarks(text: string): string {
+  if (!text.startsWith("P")) return text;
+  const end = text.includes("T") ? text.indexOf("T") : text.length;
+  return text.slice(1, end) + text.slice(end + 1).toLowerCase();
+}
+
+/** Returns NaN unless the text consists of amounts with ever smaller units. */
+function sumOfParts(text: string): number {
+  const part = /(\d{1,15}(?:\.\d{1,3})?|\.\d{1,3}|an? ) ?([a-z]{1,12})(?:,? and |, ?| )?/iy;
+  let [sumMs, lastUnitMs] = [0, Infinity];
+  do {
+    const [, amount = "", name = ""] = part.exec(text) ?? [];
+    // To systemd and Grafana, a capital M is a month.
+    const unitMs = name === "M" ? undefined : UNITS.get(name.toLowerCase());
+    if (unitMs === undefined || unitMs >= lastUnitMs) return NaN;
+    sumMs += (/^a/i.test(amount) ? 1 : Number(amount)) * unitMs;
+    lastUnitMs = unitMs;
+  } while (part.lastIndex < text.length);
+  return sumMs;
+}
