@@ -50,6 +50,8 @@ export interface CliContext {
   readonly stdout: Sink;
   /** Standard error: receives errors and progress. */
   readonly stderr: Sink;
+  /** The folder of the project, if `deno task` runs the program for a user in another folder. */
+  readonly projectDirectory?: string;
   /** Returns an environment variable. */
   env(name: string): string | undefined;
   /**

@@ -4,15 +4,16 @@
  * @module
  */
 
+import { join } from "node:path";
 import type { LeaderAnswer } from "@raftkv/core/api";
 import { KvError } from "@raftkv/client";
 import { ClusterPrinter, describeCluster } from "./cluster/printer.ts";
-import { type ClusterPlan, planCluster } from "./cluster/plan.ts";
+import { type ClusterPlan, DATA_DEFAULT, planCluster } from "./cluster/plan.ts";
 import { ClusterFailed, Supervisor } from "./cluster/supervisor.ts";
 import type { Command, Invocation } from "../command.ts";
 import { CommandFailure } from "../failures.ts";
 import { connectFor } from "../connect/connection.ts";
-import { nodesBelow } from "./cluster/node_directories.ts";
+import { checkNotInProject, nodesBelow } from "./cluster/node_directories.ts";
 import { describeSeconds } from "../parse/units.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 
@@ -53,12 +54,15 @@ const LEADER_MS_MAX = 60_000;
 async function cluster(invocation: Invocation): Promise<ExitCode> {
   const { flags, output, context } = invocation;
   const { readMemoryLimits } = await import("@raftkv/server/memory");
+  // The task finds the same cluster from every folder.
+  const project = context.projectDirectory;
   const plan = planCluster({
     nodes: flags.get("nodes"),
     ports: flags.get("ports"),
-    data: flags.get("data"),
+    data: flags.get("data") ?? (project && join(project, DATA_DEFAULT)),
     corsOrigins: flags.all("cors-origin"),
   }, readMemoryLimits().memoryBytes);
+  checkNotInProject(plan.dataDir, context);
   if (nodesBelow(plan.dataDir).length > 0) {
     // Loaded when needed: other commands start faster without the storage.
     const { checkPlan } = await import("./cluster/existing_members.ts");

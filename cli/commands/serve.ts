@@ -6,6 +6,7 @@
 
 import { CommandFailure, reasonOf, UsageError } from "../failures.ts";
 import { reportOf } from "./cluster/node_report.ts";
+import { checkNotInProject } from "./cluster/node_directories.ts";
 import { NodeLog } from "./cluster/node_log.ts";
 import { readInput } from "../context.ts";
 import type { Command, Flag, Invocation } from "../command.ts";
@@ -158,6 +159,7 @@ async function runNode(
   const { loadNodeConfig, startNode } = await loadServer();
   const foundMemoryBytes = countIn(invocation.flags, "memory-share") ?? memoryBytes;
   const config = { ...loadNodeConfig(await sourcesOf(invocation)), foundMemoryBytes };
+  if (config.dataDirectory !== null) checkNotInProject(config.dataDirectory, invocation.context);
   log.node = config.id;
   log.level = config.logLevel ?? "info";
   const giveUp = new AbortController();

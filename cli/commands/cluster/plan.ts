@@ -30,10 +30,12 @@ export interface ClusterFlags {
   readonly corsOrigins?: readonly string[];
 }
 
+/** The directory of a cluster without `--data`. */
+export const DATA_DEFAULT = "./data";
+
 const NODES_DEFAULT = 3;
 const NODES_MAX = 9;
 const PORT_FIRST = 8001;
-const DATA_DEFAULT = "./data";
 /** An address, because `localhost` may have two and a node listens on one. */
 const HOST = "127.0.0.1";
 
