@@ -49,7 +49,7 @@ export interface LeafCommand extends Described {
   /** Its own flags, or a function that loads them. */
   readonly flags?: readonly Flag[] | (() => Promise<readonly Flag[]>);
   readonly examples?: readonly Example[];
-  /** Advice for flags that it lacks, by the flag, and under `arguments` for too many of those. */
+  /** Advice by each flag that it lacks, under `arguments` for too many, and `missing` for too few. */
   readonly mistakes?: Readonly<Record<string, string>>;
   /**
    * Handles a wrong command line instead of the program, and resolves to the exit code; returns

@@ -12,20 +12,28 @@ import {
   parseLine,
   splitLine,
 } from "./parse/arguments.ts";
-import type { LeafCommand } from "./command.ts";
+import type { Invocation, LeafCommand } from "./command.ts";
 import { COMMANDS } from "./commands.ts";
 import { EXIT } from "./exit_code.ts";
+import { UsageError } from "./failures.ts";
 import { withSubject } from "./refusals.ts";
 import { describeCommand, describeProgram, helpWidthOf } from "./terminal/help.ts";
 import { Output } from "./terminal/output.ts";
 import { type CliContext, OutputClosed } from "./context.ts";
 
 /** Runs the program to its end and returns the exit code; never rejects. */
-export async function run(context: CliContext): Promise<number> {
+export function run(context: CliContext): Promise<number> {
+  return runLine(context, context.args);
+}
+
+async function runLine(context: CliContext, args: readonly string[]): Promise<number> {
   // Before the line is parsed, because its errors are written as JSON, too.
-  const output = new Output(context, { isJson: context.args.includes("--json") });
+  const output = new Output(context, { isJson: args.includes("--json") });
   try {
-    return await dispatch(context, output);
+    const translated = await translationOf(args);
+    return await (translated === null
+      ? dispatch(args, { context, output })
+      : runLine(context, translated));
   } catch (error) {
     if (error instanceof OutputClosed) return EXIT.ok;
     try {
@@ -36,8 +44,28 @@ export async function run(context: CliContext): Promise<number> {
   }
 }
 
-async function dispatch(context: CliContext, output: Output): Promise<number> {
-  const line = splitLine(context.args);
+/**
+ * Returns our form of a line with commands or flags of etcdctl; null for any other line.
+ *
+ * @throws {UsageError} with the answer to those that have no translation
+ */
+export async function translationOf(args: readonly string[]): Promise<readonly string[] | null> {
+  try {
+    const { name, rest } = splitLine(args);
+    if (name === undefined || name === "help") return null;
+    await parseLine(await findCommand(COMMANDS, { name, rest }), rest);
+    return null;
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    return (await import("./parse/etcdctl.ts")).fromEtcdctl(args);
+  }
+}
+
+async function dispatch(
+  args: readonly string[],
+  { context, output }: Pick<Invocation, "context" | "output">,
+): Promise<number> {
+  const line = splitLine(args);
   const isHelp = line.name === "help";
   const { name, rest } = isHelp ? splitLine(line.rest) : line;
   const width = helpWidthOf(context.stdout);

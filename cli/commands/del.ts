@@ -12,6 +12,7 @@ import { CommandFailure, reasonOf, UsageError } from "../failures.ts";
 import { keyIn, prefixIn } from "../parse/keys.ts";
 import { counted } from "../parse/units.ts";
 import { stopSignal } from "../stop_signal.ts";
+import { confirm, mayAsk } from "../terminal/confirm.ts";
 import { printableKey } from "../terminal/printable.ts";
 import { withProgress } from "../terminal/progress.ts";
 import { notFound } from "./get.ts";
@@ -27,10 +28,11 @@ export const delCommand: Command = {
   flags: [
     { name: "prefix", summary: "delete all keys that start with KEY" },
     { name: "dry-run", summary: "count the keys, and delete nothing" },
-    { name: "yes", summary: "do not ask if the history cannot keep the keys of --prefix" },
+    { name: "yes", summary: "do not ask for confirmation" },
   ],
   details: [
-    "Deletes all keys in one transaction. Exits with code 4 if none of them exists.",
+    "Deletes all keys in one transaction. Exits with code 4 if none of them exists. Two keys " +
+    "are not a range, as for etcdctl: if others lie between them, it asks on a terminal.",
     "If --prefix matches more than a transaction takes (4,096 keys), they are deleted in " +
     "batches, which is not atomic, and the command says so.",
     "With --prefix it prints the rollback that brings the keys back. If the history has no room " +
@@ -62,6 +64,7 @@ async function del(invocation: Invocation): Promise<ExitCode> {
   const [key = ""] = keys;
   if (flags.has("dry-run")) return await preview(invocation, client, keys);
   if (isPrefix) return await deletePrefixes(invocation, client, keys);
+  await checkIsNoRange(invocation, client, keys);
   const response = isOne
     ? await client.delete(key)
     : await commit(client, keys.map((key) => remove(key)));
@@ -69,6 +72,32 @@ async function del(invocation: Invocation): Promise<ExitCode> {
   const what = isOne ? printableKey(key) : counted(response.deleted, "key");
   await output.result({ json: response, text: `deleted ${what} at revision ${response.revision}` });
   return EXIT.ok;
+}
+
+/**
+ * Warns of two keys that look like a range of etcdctl, which would keep the second. A person is asked,
+ * and a script continues.
+ *
+ * @throws {CommandFailure} if the person does not agree
+ */
+async function checkIsNoRange(
+  invocation: Invocation,
+  client: Client,
+  [start = "", end, ...others]: readonly string[],
+): Promise<void> {
+  if (end === undefined || others.length > 0 || invocation.output.isJson) return;
+  // A token may lack the right to read them, and the keys may be in descending order.
+  const page = await client.listKeys({ start, end, limit: 2 }).catch((error) => {
+    if (error instanceof KvError && !error.retryable) return null;
+    throw error;
+  });
+  if (!page?.items.some(({ key }) => key !== start)) return;
+  const warning =
+    `unlike etcdctl del, this deletes ${printableKey(start)} and ${printableKey(end)}, ` +
+    "and none of the keys between them";
+  if (!mayAsk(invocation)) return await invocation.output.note(warning);
+  if (await confirm(invocation, { explanation: `warning: ${warning}`, word: "yes" })) return;
+  throw new CommandFailure("Nothing was changed", { code: "not_agreed" });
 }
 
 async function nothingAt({ flags, output }: Invocation, key: string): Promise<CommandFailure> {

@@ -10,7 +10,9 @@ import { responseJson } from "../terminal/output.ts";
 import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { printablePair } from "../terminal/printable.ts";
+import type { Sink } from "../context.ts";
+import { hexdumpDifference } from "../terminal/binary.ts";
+import { binaryOf, shownPair } from "../terminal/printable.ts";
 import { DENO_KEY_HELP, prefixIn } from "../parse/keys.ts";
 import { MOMENT_HELP, parseMoment, revisionToRead } from "../parse/moment.ts";
 
@@ -46,20 +48,25 @@ async function diff(
   await using client = connectFor(invocation, { isLong: true });
   const revisions = [await revisionToRead(client, from), await revisionToRead(client, to)] as const;
   const prefix = await prefixIn(client, argument);
-  const { output } = invocation;
+  const { output, context } = invocation;
   for await (const [before, after] of differences(client, { prefix, revisions })) {
     const key = (before ?? after)?.key;
     await output.write(
       output.isJson
         ? responseJson({ key, before: before ?? null, after: after ?? null })
-        : [lineOf("-", before), lineOf("+", after)].flat().join("\n"),
+        : linesOf([before, after], context.stdout).join("\n"),
     );
   }
   return EXIT.ok;
 }
 
-function lineOf(mark: string, entry: StoredEntry | undefined): string[] {
-  return entry === undefined ? [] : [`${mark} ${printablePair(entry)}`];
+function linesOf([before, after]: Difference, sink: Sink): readonly string[] {
+  const [old, current] = [before, after].map((entry) => entry && shownPair(entry, sink));
+  const lines = [...old ? [`- ${old}`] : [], ...current ? [`+ ${current}`] : []];
+  if (!sink.isTerminal || old !== current) return lines;
+  // Binary values may differ only in their unreadable parts.
+  const [first, second] = [before, after].map((entry) => entry && binaryOf(entry));
+  return first && second ? [...lines, ...hexdumpDifference([first, second], sink.columns)] : lines;
 }
 
 interface Comparison {

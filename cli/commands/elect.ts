@@ -7,9 +7,11 @@
 import { rawJson } from "@raftkv/client";
 import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
+import type { Sink } from "../context.ts";
 import { EXIT } from "../exit_code.ts";
 import { CommandFailure } from "../failures.ts";
-import { printable, printableValue } from "../terminal/printable.ts";
+import { describeBytes } from "../terminal/binary.ts";
+import { printable, printableValue, terminalValue } from "../terminal/printable.ts";
 import { HOLDING_FLAGS, runWhileHolding } from "./run_while_holding.ts";
 
 /** Runs a program while it is the elected leader, or shows the leader. */
@@ -52,7 +54,15 @@ async function show(invocation: Invocation, name: string): Promise<number> {
     const detail = { code: "key_not_found", exitCode: EXIT.notFound };
     throw new CommandFailure(`Nobody is elected for ${printable(name)}`, detail);
   }
-  const text = `${printableValue(rawJson(JSON.stringify(elected.value)))} (token ${elected.token})`;
+  const text = `${
+    describeValue(elected.value, invocation.context.stdout)
+  } (token ${elected.token})`;
   await invocation.output.result({ json: elected, text });
   return EXIT.ok;
+}
+
+function describeValue(value: unknown, { isTerminal }: Sink): string {
+  if (isTerminal && value instanceof Uint8Array) return describeBytes(value);
+  const raw = rawJson(JSON.stringify(value));
+  return isTerminal ? terminalValue({ key: "", raw }) : printableValue(raw);
 }

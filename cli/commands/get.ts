@@ -7,9 +7,18 @@
 import type { Command, Invocation } from "../command.ts";
 import { CommandFailure } from "../failures.ts";
 import { connectFor } from "../connect/connection.ts";
+import type { Sink } from "../context.ts";
+import { counted } from "../parse/units.ts";
+import { hexdump } from "../terminal/binary.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { DENO_KEY_HELP, keyIn } from "../parse/keys.ts";
-import { printableKey, printablePair } from "../terminal/printable.ts";
+import {
+  binaryOf,
+  type Pair,
+  printableKey,
+  printablePair,
+  shownPair,
+} from "../terminal/printable.ts";
 import { AT_FLAG, readOptionsOf, STALE_FLAG } from "../parse/read_options.ts";
 
 /** Reads a key and shows it as `key = value`. */
@@ -25,7 +34,9 @@ export const getCommand: Command = {
   ],
   details: [
     "Prints KEY = VALUE. A string is shown as it is, or quoted if it has control " +
-    "characters. Other values are shown as JSON, and bytes as base64: and their base64 text.",
+    "characters. Other values are shown as JSON.",
+    "A terminal shows binary values as hexdump -C does, and quotes a string that looks like " +
+    'another value, such as "5". A pipe gets bytes as base64: and their base64 text.',
     "--raw prints the value alone and unchanged. It adds a newline only on a terminal.",
     DENO_KEY_HELP,
   ],
@@ -35,7 +46,6 @@ export const getCommand: Command = {
     { line: "raftkv get tls.cert --raw > cert.pem", meaning: "Write the value to a file" },
   ],
   mistakes: {
-    "--prefix": "raftkv list PREFIX reads all keys of a prefix",
     arguments: "get reads one key; raftkv list PREFIX reads several",
   },
   run: get,
@@ -49,13 +59,22 @@ async function get(invocation: Invocation): Promise<ExitCode> {
   if (response === null) throw notFound(key);
   const { stdout } = context;
   if (output.isJson || !flags.has("raw")) {
-    const text = printablePair(response, stdout.isTerminal ? { columns: stdout.columns } : {});
+    const text = describe(response, stdout);
     await output.result({ json: response, text });
     return EXIT.ok;
   }
   await stdout.write(response.bytes);
   if (stdout.isTerminal) await stdout.write("\n");
   return EXIT.ok;
+}
+
+function describe(pair: Pair, sink: Sink): string {
+  if (!sink.isTerminal) return printablePair(pair);
+  const { columns } = sink;
+  const bytes = binaryOf(pair);
+  if (bytes === null) return shownPair(pair, sink, { columns });
+  const head = `${printableKey(pair.key)} = ${counted(bytes.length, "byte")}`;
+  return [head, ...hexdump(bytes, columns)].join("\n");
 }
 
 /** Returns the failure of a command whose key does not exist. */

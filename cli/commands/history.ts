@@ -20,7 +20,7 @@ import {
 } from "../parse/moment.ts";
 import { AT_FLAG, readOptionsOf, STALE_FLAG } from "../parse/read_options.ts";
 import { countIn } from "../parse/units.ts";
-import { printableKey, printablePair, shortened } from "../terminal/printable.ts";
+import { printableKey, shortened, shownPair } from "../terminal/printable.ts";
 import { notFound } from "./get.ts";
 
 /** Prints the writes and deletions of a key. */
@@ -98,7 +98,7 @@ function lineOf(
     : describeTime(timeMs);
   const change = kv === null
     ? `delete ${printableKey(key)}`
-    : `put ${printablePair(kv as StoredEntry)}`;
+    : `put ${shownPair(kv as StoredEntry, sink)}`;
   const line = `${time} ${revision} ${change}`;
   return sink.isTerminal ? shortened(line, Math.max(sink.columns, key.length + COLUMNS_MIN)) : line;
 }

@@ -18,7 +18,8 @@ import { type Format, FORMATS, type Pair } from "./import/pair.ts";
 import type { Input } from "./import/input.ts";
 import type { PairWriter } from "./import/batch.ts";
 import { type ImportFailure, importPairs, writerFor } from "./import/importer.ts";
-import { printable, printablePair, shortened } from "../terminal/printable.ts";
+import { mayAsk } from "../terminal/confirm.ts";
+import { printable, shortened, shownPair } from "../terminal/printable.ts";
 import { ProgressBar } from "../terminal/progress.ts";
 import { stopSignal } from "../stop_signal.ts";
 
@@ -133,7 +134,7 @@ interface Source {
 
 /** Begins the check of the history. Only a person who can be asked waits for a second pass. */
 async function checkHistory(invocation: Invocation, client: Client, source: Source) {
-  const { mayAsk, UndoCheck } = await import("./undo/undo_check.ts");
+  const { UndoCheck } = await import("./undo/undo_check.ts");
   const { measureImport } = await import("./undo/footprints.ts");
   const { input, reopen, signal } = source;
   const isKnown = mayAsk(invocation) && (Array.isArray(input.pairs) || reopen !== null);
@@ -218,7 +219,7 @@ async function show(
     for await (const { pair } of pairs) {
       if (pair.isLeased === true) leased += 1;
       else if (count++ < KEYS_SHOWN) {
-        const line = printablePair({ key: pair.key, raw: pair.value });
+        const line = shownPair({ key: pair.key, raw: pair.value }, stdout);
         first.push(shortened(line, stdout.columns));
       }
     }

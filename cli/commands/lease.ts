@@ -11,6 +11,7 @@ import { EXIT, type ExitCode } from "../exit_code.ts";
 import { CommandFailure, UsageError } from "../failures.ts";
 import { printableKey } from "../terminal/printable.ts";
 import { anyAborted, stopSignal } from "../stop_signal.ts";
+import { leaseIdIn } from "../parse/lease_id.ts";
 import { counted, parseSeconds } from "../parse/units.ts";
 
 /** Grants, renews, revokes and shows leases. */
@@ -74,11 +75,12 @@ async function grant(invocation: Invocation, text: string): Promise<ExitCode> {
   return EXIT.ok;
 }
 
-async function keepAlive(invocation: Invocation, id: string): Promise<ExitCode> {
+async function keepAlive(invocation: Invocation, argument: string): Promise<ExitCode> {
+  const id = await idOf(argument);
   const { flags, output, context } = invocation;
   using stop = stopSignal(context);
   await using client = connectFor(invocation, { isLong: true });
-  const lease = await client.adoptLease(checked(id), { signal: stop.signal });
+  const lease = await client.adoptLease(id, { signal: stop.signal });
   const { ttl } = lease;
   await output.result({ json: { lease: id, ttl }, text: `renewed ${id} for ${ttl} s` });
   if (flags.has("once")) return EXIT.ok;
@@ -87,17 +89,19 @@ async function keepAlive(invocation: Invocation, id: string): Promise<ExitCode> 
   throw lease.signal.reason;
 }
 
-async function revoke(invocation: Invocation, id: string): Promise<ExitCode> {
+async function revoke(invocation: Invocation, argument: string): Promise<ExitCode> {
+  const id = await idOf(argument);
   await using client = connectFor(invocation);
-  const lease = await client.adoptLease(checked(id));
+  const lease = await client.adoptLease(id);
   await lease.revoke();
   await invocation.output.result({ json: { lease: id }, text: `revoked ${id}` });
   return EXIT.ok;
 }
 
-async function show(invocation: Invocation, id: string): Promise<ExitCode> {
+async function show(invocation: Invocation, argument: string): Promise<ExitCode> {
+  const id = await idOf(argument);
   await using client = connectFor(invocation);
-  const found = await client.leaseTime(checked(id));
+  const found = await client.leaseTime(id);
   if (found === null) {
     const detail = { code: "lease_not_found", exitCode: EXIT.notFound };
     throw new CommandFailure(`No such lease: ${id}; raftkv lease list shows the leases`, detail);
@@ -141,7 +145,8 @@ function lineOf({ lease, ttl, grantedTtl, keys: [first, ...others] }: LeaseTime)
  *
  * @throws {UsageError} if it is not one
  */
-function checked(id: string): string {
+async function idOf(argument: string): Promise<string> {
+  const id = await leaseIdIn(argument);
   if (/^[1-9]\d{0,15}$/.test(id)) return id;
-  throw new UsageError(`Cannot read ID: Expected the id of a lease, a number: "${id}"`);
+  throw new UsageError(`Cannot read ID: Expected the id of a lease, a number: "${argument}"`);
 }

@@ -12,6 +12,7 @@ import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { readInput } from "../context.ts";
 import { keyIn } from "../parse/keys.ts";
+import { leaseIdIn } from "../parse/lease_id.ts";
 import { countIn, secondsIn } from "../parse/units.ts";
 import { printableKey } from "../terminal/printable.ts";
 import { decodeText } from "../parse/text_encoding.ts";
@@ -46,6 +47,7 @@ export const putCommand: Command = {
   details: [
     "VALUE is stored as a string, or as JSON with --value-json. A VALUE of - is read from " +
     "standard input. Put -- before a VALUE that starts with a dash.",
+    "Without VALUE, a pipe or a redirected file is stored as with --file, unless it is empty.",
     "--file stores any file: as a string if it is UTF-8, otherwise as bytes. get --raw returns it " +
     "unchanged.",
   ],
@@ -67,7 +69,7 @@ async function put(invocation: Invocation, argument: string): Promise<ExitCode> 
   const value = await valueOf(invocation);
   await using client = connectFor(invocation);
   const key = await keyIn(client, argument, { isWrite: true });
-  const response = await client.put(key, value, optionsOf(invocation));
+  const response = await client.put(key, value, await optionsOf(invocation));
   const text = `stored ${printableKey(key)} at revision ${response.revision}`;
   await invocation.output.result({ json: response, text });
   if (response.version === 1 && isHiddenFromPrograms(key)) {
@@ -76,12 +78,12 @@ async function put(invocation: Invocation, argument: string): Promise<ExitCode> 
   return EXIT.ok;
 }
 
-function optionsOf({ flags }: Invocation): PutOptions {
+async function optionsOf({ flags }: Invocation): Promise<PutOptions> {
   const [ttl, lease] = [secondsIn(flags, "ttl"), flags.get("lease")];
   const revision = countIn(flags, "if-revision");
   return {
     ...ttl === undefined ? {} : { ttl },
-    ...lease === undefined ? {} : { lease },
+    ...lease === undefined ? {} : { lease: await leaseIdIn(lease) },
     ...revision === undefined ? {} : { ifRevision: revision === 0 ? null : revision },
   };
 }
@@ -90,9 +92,8 @@ function optionsOf({ flags }: Invocation): PutOptions {
 async function valueOf(invocation: Invocation): Promise<string | Uint8Array | RawValue> {
   const { positionals: [, given], flags } = invocation;
   const path = flags.get("file");
-  if (given === undefined && path === undefined) {
-    throw new UsageError("Too few arguments: raftkv put KEY VALUE, or KEY --file FILE");
-  }
+  const isImplicit = given === undefined && path === undefined;
+  if (isImplicit && invocation.context.isInteractive) throw new UsageError(NO_VALUE);
   if (given !== undefined && path !== undefined) {
     throw new UsageError("Cannot use VALUE together with --file");
   }
@@ -104,8 +105,10 @@ async function valueOf(invocation: Invocation): Promise<string | Uint8Array | Ra
   const source = path ?? "-";
   try {
     const bytes = await readInput(invocation.context, source);
+    // An unset variable of the shell must not empty the key.
+    if (isImplicit && bytes.length === 0) throw new UsageError(NO_VALUE);
     if (parse !== null) return parse(decodeText(bytes));
-    return path === undefined ? textOf(bytes) : exactTextOf(bytes) ?? bytes;
+    return given === "-" ? textOf(bytes) : exactTextOf(bytes) ?? bytes;
   } catch (error) {
     if (error instanceof UsageError) throw error;
     const [shown, hint] = source === "-" ? ["standard input", HINT] : [`"${source}"`, ""];
@@ -115,6 +118,8 @@ async function valueOf(invocation: Invocation): Promise<string | Uint8Array | Ra
   }
 }
 
+const NO_VALUE =
+  "Too few arguments: raftkv put KEY VALUE, KEY --file FILE, or KEY - for standard input";
 const HINT = "; use --file to store bytes unchanged";
 
 function jsonOf(text: string): RawValue {

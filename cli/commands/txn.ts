@@ -13,7 +13,7 @@ import { decodeText } from "../parse/text_encoding.ts";
 import { RawValue, type TxnOperation } from "@raftkv/client";
 import { responseJson } from "../terminal/output.ts";
 import { connectFor } from "../connect/connection.ts";
-import { printableJsonText } from "../terminal/printable.ts";
+import { binaryOf, listedPair, type Pair, printableJsonText } from "../terminal/printable.ts";
 
 /** Runs a transaction from a file. */
 export const txnCommand: Command = {
@@ -39,6 +39,7 @@ export const txnCommand: Command = {
       meaning: "Read it from standard input and print JSON",
     },
   ],
+  mistakes: { missing: "FILE has the transaction as JSON, and - is standard input" },
   run: txn,
 };
 
@@ -59,10 +60,21 @@ async function txn(invocation: Invocation, path: string): Promise<ExitCode> {
     .then(...operations("success"))
     .else(...operations("failure"))
     .commit();
-  const lines = result.results.map((each) => printableJsonText(responseJson(each)));
+  const { stdout } = invocation.context;
+  const lines = result.results.flatMap((each) => [
+    printableJsonText(responseJson(each)),
+    ...stdout.isTerminal ? binaryPairsIn(each).map((pair) => listedPair(pair, stdout)) : [],
+  ]);
   const head = `${result.succeeded ? "success" : "failure"} at revision ${result.revision}`;
   await invocation.output.result({ json: result, text: [head, ...lines].join("\n") });
   return EXIT.ok;
+}
+
+/** Finds the keys with binary values, which JSON shows as base64, at any depth of a response. */
+function binaryPairsIn(response: unknown): readonly Pair[] {
+  if (typeof response !== "object" || response === null) return [];
+  if (!("raw" in response)) return Object.values(response).flatMap(binaryPairsIn);
+  return "key" in response && binaryOf(response as Pair) !== null ? [response as Pair] : [];
 }
 
 const BRANCHES: ReadonlySet<string> = new Set(["compare", "success", "failure"]);

@@ -8,14 +8,16 @@ import type { Client, WatchEvent, WatchOptions } from "@raftkv/client";
 import { responseJson } from "../terminal/output.ts";
 import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
+import type { Sink } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
 import {
   printableDenoValue,
   printableJsonText,
   printableKey,
-  printablePair,
   printableValue,
+  shownPair,
+  terminalValue,
 } from "../terminal/printable.ts";
 import { stopSignal } from "../stop_signal.ts";
 import { DENO_KEY_HELP, keyIn, prefixIn } from "../parse/keys.ts";
@@ -56,6 +58,10 @@ export const watchCommand: Command = {
       meaning: "Show all changes since revision 120 as JSON",
     },
   ],
+  mistakes: {
+    arguments:
+      "watch takes one prefix and runs no program; pipe raftkv watch PREFIX --json into one",
+  },
   run: watch,
 };
 
@@ -87,7 +93,9 @@ async function watch(invocation: Invocation): Promise<ExitCode> {
     for await (
       const event of client.watch({ ...keys, ...options, ...await startOf(client, from) })
     ) {
-      await output.write(output.isJson ? responseJson(event) : describeEvent(event));
+      await output.write(
+        output.isJson ? responseJson(event) : describeEvent(event, context.stdout),
+      );
     }
   } catch (error) {
     if (!stop.signal.aborted) throw error;
@@ -103,24 +111,28 @@ async function startOf(client: Client, from: Moment | undefined): Promise<WatchO
   return "revision" in from ? from : { revision: await revisionToRead(client, from) + 1 };
 }
 
-function describeEvent(event: WatchEvent): string {
+function describeEvent(event: WatchEvent, sink: Sink): string {
   switch (event.type) {
     case "put":
-      return `${event.revision} put ${printablePair(event.entry)}${before(event)}`;
+      return `${event.revision} put ${shownPair(event.entry, sink)}${before(event, sink)}`;
     case "delete":
-      return `${event.revision} delete ${printableKey(event.key)}${before(event)}`;
+      return `${event.revision} delete ${printableKey(event.key)}${before(event, sink)}`;
     case "reset":
       return [
         `${event.revision} all keys (${counted(event.entries.length, "key")})`,
-        ...event.entries.map((entry) => `${event.revision} is ${printablePair(entry)}`),
+        ...event.entries.map((entry) => `${event.revision} is ${shownPair(entry, sink)}`),
       ].join("\n");
     case "bookmark":
       return `${event.revision} bookmark`;
   }
 }
 
-function before({ prevKv }: Extract<WatchEvent, { readonly prevKv?: unknown }>): string {
+function before(
+  { prevKv }: Extract<WatchEvent, { readonly prevKv?: unknown }>,
+  sink: Sink,
+): string {
   if (prevKv === undefined || prevKv === null) return "";
+  if (sink.isTerminal) return ` (was ${terminalValue(prevKv)})`;
   const { raw } = prevKv;
   const text = printableDenoValue(prevKv) ??
     (raw.encoding === undefined ? printableJsonText(raw.json) : printableValue(raw));

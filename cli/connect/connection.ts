@@ -127,6 +127,10 @@ async function noteRefusal(
   invocation: Invocation,
   { endpoints, timeoutMs }: { readonly endpoints: readonly string[]; readonly timeoutMs: number },
 ): Promise<void> {
+  if (invocation.context.env("ETCDCTL_ENDPOINTS") !== undefined) {
+    // It may name another cluster than the user has in mind.
+    await invocation.output.note("ETCDCTL_ENDPOINTS is ignored: set RAFTKV_ENDPOINTS instead");
+  }
   await invocation.output.note(
     `no node is running at ${endpoints.join(", ")}: start a cluster with raftkv cluster; ` +
       `retrying for ${describeSeconds(timeoutMs)}`,

@@ -80,7 +80,9 @@ export function splitLine(args: readonly string[]): SplitLine {
   if (unknown !== undefined && VERSION_FLAGS.includes(unknown)) {
     return { name: "version", rest: args.toSpliced(args.indexOf(unknown), 1) };
   }
-  if (unknown !== undefined) throw unknownFlag(unknown, COMMON_FLAGS);
+  if (unknown !== undefined) {
+    throw unknownFlag(unknown, COMMON_FLAGS, { advice: "a command's own flags follow its name" });
+  }
   if (words.length === 0) return { name: undefined, rest: args };
   const place = head.length - words.length;
   return { name: head[place], rest: args.toSpliced(place, 1) };
@@ -153,6 +155,9 @@ export function checkArity(found: FoundCommand, positionals: readonly string[]):
   if (command.subcommands !== undefined) throw tooFew();
   const [min, max] = command.arity ?? [0, 0];
   // Subcommands take names, ids and paths: an empty one comes from an unset shell variable.
+  if (positionals.length < min && command.mistakes?.missing !== undefined) {
+    throw new UsageError(`${tooFew().message}; ${command.mistakes.missing}`);
+  }
   if (positionals.length < min || (parent && positionals.slice(0, min).includes(""))) {
     throw tooFew();
   }
@@ -216,15 +221,29 @@ function parse(
 }
 
 /**
- * Appends `=true` to switches. Otherwise the parser would take a following word `true` or `false`
- * as the value of the switch, and `put --value-json on true` would lose its VALUE.
+ * Gives each switch the value `true` or `false`. Otherwise the parser would take a following word
+ * `true` as its value, so that `put --value-json on true` would lose its VALUE. It would also turn
+ * `--prefix=0` on.
  */
 function explicitSwitches(args: readonly string[], switches: readonly string[]): string[] {
   const end = args.indexOf("--");
   return args.map((arg, index) => {
-    const isSwitch = (end < 0 || index < end) && switches.some((name) => arg === `--${name}`);
-    return isSwitch ? `${arg}=true` : arg;
+    const name = switches.find((name) => arg === `--${name}` || arg.startsWith(`--${name}=`));
+    if (name === undefined || (end >= 0 && index > end)) return arg;
+    const flag = `--${name}`;
+    return `${flag}=${arg === flag || parseSwitch(arg.slice(flag.length + 1), flag)}`;
   });
+}
+
+/**
+ * Parses the value of a switch, as in `--prefix=false`.
+ *
+ * @throws {UsageError} if it means neither on nor off
+ */
+export function parseSwitch(text: string, flag: string): boolean {
+  if (/^(?:true|t|1|yes|y|on)$/i.test(text)) return true;
+  if (/^(?:false|f|0|no|n|off)$/i.test(text)) return false;
+  throw new UsageError(`Flag ${flag} takes no value but true or false: "${text}"`);
 }
 
 /** Hides the dash of a negative number from the parser, behind a character that no argument has. */
@@ -245,7 +264,7 @@ function flagValues(parsed: Readonly<Record<string, unknown>>): FlagValues {
   return { all, has: (name) => parsed[name] === true, get: (name) => all(name).at(-1) };
 }
 
-function unknownFlag(flag: string, known: readonly Flag[]): UsageError {
+function unknownFlag(flag: string, known: readonly Flag[], { advice = "" } = {}): UsageError {
   const name = /^--([^=]*)/.exec(flag)?.[1];
   if (name === undefined) {
     return new UsageError(`Unknown flag "${flag}"; put -- before arguments that start with a dash`);
@@ -257,6 +276,6 @@ function unknownFlag(flag: string, known: readonly Flag[]): UsageError {
     );
   }
   const near = closestString(name, known.map((each) => each.name));
-  const question = near === undefined ? "" : `; did you mean --${near}?`;
-  return new UsageError(`Unknown flag "--${name}"${question}`);
+  const hint = near === undefined ? advice : `did you mean --${near}?`;
+  return new UsageError(`Unknown flag "--${name}"${hint && `; ${hint}`}`);
 }

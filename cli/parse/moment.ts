@@ -118,8 +118,10 @@ export function isBeforeHistory(error: unknown): error is KvError {
 /** Whether the history has the first write with its time, which earlier releases did not record. */
 async function hasWholeHistory(client: Client, options: Options): Promise<boolean> {
   try {
-    const { revisions } = await client.changes({ ...options, revision: EMPTY_REVISION + 1 });
-    return revisions[0]?.timeMs !== undefined;
+    // Any prefix that the token may read will do.
+    const [prefix = ""] = (await client.describeNode()).permissions.read;
+    const first = { prefix, from: EMPTY_REVISION, revision: EMPTY_REVISION + 1, limit: 1 };
+    return (await client.diff({ ...options, ...first })).timeMs !== undefined;
   } catch (error) {
     if (!(error instanceof KvError) || error.retryable) throw error;
     return error.code === "future_revision";

@@ -24,6 +24,11 @@ export async function confirm(
   return await firstLine(stdin) === word;
 }
 
+/** Whether a person sees a question and can answer it. */
+export function mayAsk({ context, flags, output }: Invocation): boolean {
+  return context.isInteractive && context.stderr.isTerminal && !output.isJson && !flags.has("yes");
+}
+
 async function firstLine(stream: ReadableStream<Uint8Array>): Promise<string> {
   let text = "";
   for await (const part of stream.pipeThrough(new TextDecoderStream())) {

@@ -1,5 +1,6 @@
 /**
- * Shows keys and values in one line of text.
+ * Shows keys and values as text. A pipe gets the forms that scripts rely on. A terminal also shows the
+ * readable parts of binary values, and which values are strings.
  *
  * @module
  */
@@ -8,7 +9,15 @@ import type { RawValue } from "@raftkv/client";
 import type { Sink } from "../context.ts";
 import { jsonTokens } from "@raftkv/core/api/json-scanner";
 import { printable, printableJson, printableJsonText } from "@raftkv/core/api/printable";
-import { denoKeyOf, printKey, type PrintOptions, printValue } from "@raftkv/core/deno-kv";
+import {
+  denoKeyOf,
+  isSerialized,
+  printKey,
+  type PrintOptions,
+  printValue,
+  unwrapOpaque,
+} from "@raftkv/core/deno-kv";
+import { describeBytes } from "./binary.ts";
 
 export { printable, printableJson, printableJsonText, printKey as printableKey };
 
@@ -28,11 +37,14 @@ function readableJson(json: string): string {
   ).join("");
 }
 
+/** A key with its exact value. */
+export interface Pair {
+  readonly key: string;
+  readonly raw: RawValue;
+}
+
 /** Returns the value of a key of Deno KV as programs see it; null for other keys, or invalid bytes. */
-export function printableDenoValue(
-  { key, raw }: { key: string; raw: RawValue },
-  options: PrintOptions = {},
-): string | null {
+export function printableDenoValue({ key, raw }: Pair, options: PrintOptions = {}): string | null {
   if (denoKeyOf(key) === null) return null;
   const stored = raw.encoding === undefined
     ? { encoding: "json", value: new TextEncoder().encode(raw.json) } as const
@@ -40,12 +52,59 @@ export function printableDenoValue(
   return printValue(stored, options);
 }
 
-/** Returns `key = value`. The options apply to a value of Deno KV. */
-export function printablePair(
-  pair: { key: string; raw: RawValue },
-  options: PrintOptions = {},
-): string {
-  return `${printKey(pair.key)} = ${printableDenoValue(pair, options) ?? printableValue(pair.raw)}`;
+/** Returns `key = value` for a pipe. */
+export function printablePair(pair: Pair): string {
+  return `${printKey(pair.key)} = ${printableDenoValue(pair) ?? printableValue(pair.raw)}`;
+}
+
+/** Returns `key = value` for a terminal or a pipe. The options apply to a terminal. */
+export function shownPair(pair: Pair, sink: Sink, options: PrintOptions = {}): string {
+  if (!sink.isTerminal) return printablePair(pair);
+  return `${printKey(pair.key)} = ${terminalValue(pair, options)}`;
+}
+
+/** Returns a value for a terminal: a string that looks like another value has quotes. */
+export function terminalValue(pair: Pair, options: PrintOptions = {}): string {
+  const { raw } = pair;
+  const bytes = binaryOf(pair);
+  if (bytes !== null) return describeBytes(bytes, options.lengthMax);
+  const notation = printableDenoValue(pair, options);
+  if (notation !== null) return notation;
+  if (raw.encoding !== undefined) return describeBytes(raw.bytes, options.lengthMax);
+  return raw.json.startsWith('"') ? terminalString(JSON.parse(raw.json)) : printableValue(raw);
+}
+
+/** Returns the bytes of a value that is neither text, JSON nor an object of Deno KV; otherwise null. */
+export function binaryOf({ key, raw }: Pair): Uint8Array | null {
+  const isOfDenoKv = denoKeyOf(key) !== null;
+  if (raw.encoding === undefined) return !isOfDenoKv && isBinaryString(raw) ? raw.bytes : null;
+  const value = raw.bytes;
+  if (!isOfDenoKv) return value;
+  return isSerialized({ encoding: "bytes", value }) ? null : unwrapOpaque(value).data;
+}
+
+/** etcd's API stores Protocol Buffers as a string if they happen to be UTF-8. */
+function isBinaryString({ json }: RawValue): boolean {
+  const text: string = json.startsWith('"') ? JSON.parse(json) : "";
+  // deno-lint-ignore no-control-regex -- text has no controls but white space and the escape of colours
+  return /[\x00-\x08\x0e-\x1a\x1c-\x1f]/.test(text) && text.isWellFormed();
+}
+
+function terminalString(text: string): string {
+  if (printable(text) !== text) return printableJson(text);
+  const isPlain = text !== "" && text.trim() === text && !/^(?:["']|\d+ bytes?\b)/.test(text);
+  if (isPlain && !isJson(text)) return text;
+  // A JSON document would be full of backslashes.
+  return text.includes('"') && !text.includes("'") ? `'${text}'` : printableJson(text);
+}
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** Returns a text of fewer than `length` characters; it ends with `…` if it was cut. */
@@ -54,10 +113,10 @@ export function shortened(text: string, length: number): string {
 }
 
 /** Returns `key = value` for a list. On a terminal the value is cut to the rest of the line. */
-export function listedPair(pair: { key: string; raw: RawValue }, sink: Sink): string {
+export function listedPair(pair: Pair, sink: Sink): string {
   if (!sink.isTerminal) return printablePair(pair);
   const lengthMax = Math.max(sink.columns, printKey(pair.key).length + VALUE_COLUMNS_MIN);
-  return shortened(printablePair(pair, { lengthMax }), lengthMax);
+  return shortened(shownPair(pair, sink, { lengthMax }), lengthMax);
 }
 
 const VALUE_COLUMNS_MIN = 24;

@@ -33,6 +33,7 @@ export type {
 } from "./token.ts";
 export { END, isPrimitive } from "./token.ts";
 export { type Readable, readableOfV8, STEP_BYTES, writeJsonValue } from "./v8_json.ts";
+export { unwrapOpaque } from "../kv/records/deno_value.ts";
 export type { Steps } from "../steps.ts";
 export { V8Reader } from "./v8_reader.ts";
 export { v8OfTokens, V8Writer } from "./v8_writer.ts";

@@ -46,7 +46,7 @@ Deno.test("list cuts long values on a terminal, and only there", () =>
 Deno.test("what other tools call a subcommand leads to its name here", async () => {
   const meant = {
     "member ls": "list",
-    "role delete r": "del",
+    "role remove r": "del",
     "token rm t": "revoke",
     "lease create 5": "grant",
   };

@@ -11,7 +11,6 @@ const REFUSED: readonly (readonly [line: string, code: number, says: RegExp])[] 
   ["put hits 2 --lease 77", 4, /put hits --lease 77: .*raftkv lease list/],
   ["get hits --at 999", 1, /has not reached 999.*10m/],
   ["token create ci --role shpo", 4, /--role shpo: .*raftkv role list/],
-  ["get config/ --prefix", 2, /raftkv list PREFIX/],
   ["get a b", 2, /get reads one key/],
   ["list config/*", 0, /\* is no wildcard here; use config\//],
   ["cluster status", 2, /raftkv status/],

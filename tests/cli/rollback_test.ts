@@ -1,11 +1,10 @@
 // Going back in time on the command line: times, history, rollback, and the deletion of large prefixes.
 
-import { assert, assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { type Kv, put, rawJson } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { rollbackLine } from "../../cli/commands/rollback/command_line.ts";
-import { parseMoment } from "../../cli/parse/moment.ts";
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 import { until } from "../../tools/harness/until.ts";
 import { withNode } from "./in_process_node.ts";
@@ -25,23 +24,6 @@ function advised(stderr: string, words: string): string {
   const line = stderr.split("\n").find((each) => each.includes(words)) ?? "";
   return line.slice(line.lastIndexOf("raftkv ") + "raftkv ".length);
 }
-
-Deno.test("a moment is a revision, a time ago, or a time that exists", () => {
-  const parse = (text: string) => parseMoment(text, "--at");
-  assertEquals(["12", "90s", "1.5h", "now"].map(parse), [
-    ...[{ revision: 12 }, { agoMs: 90_000 }, { agoMs: 5_400_000 }, { agoMs: 0 }],
-  ]);
-  for (const text of ["2027-01-04T09:30:00Z", "2027-01-04 04:30-05:00", "2027-01-04T10:30+01:00"]) {
-    assertEquals(parse(text), { timeMs: Date.UTC(2027, 0, 4, 9, 30) }, text);
-  }
-  assertEquals(parse("2027-01-04T09:30"), { timeMs: new Date(2027, 0, 4, 9, 30).getTime() });
-  assertEquals(new Date((parse("09:30") as { timeMs: number }).timeMs).getHours(), 9);
-  for (
-    const text of ["0", "1.5", "-5m", "10min", "2027-02-30", "25:00", "yesterday", "1960-01-01"]
-  ) {
-    assertThrows(() => parse(text), Error, "Cannot read --at", text);
-  }
-});
 
 Deno.test("the line of a rollback is safe to paste", () => {
   const line = (prefix: string) =>

@@ -45,7 +45,7 @@ Deno.test("durations are above nothing, and seconds without a unit", () => {
     ["5", 5_000],
     ["0s", null],
     ["-1s", null],
-    ["5 s", null],
+    ["5 s", 5_000],
     ["1e3s", null],
     ["", null],
     ["s", null],

@@ -16,7 +16,7 @@ import {
 } from "@raftkv/core/internal";
 import type { Invocation } from "../../command.ts";
 import { CommandFailure } from "../../failures.ts";
-import { confirm } from "../../terminal/confirm.ts";
+import { confirm, mayAsk } from "../../terminal/confirm.ts";
 
 /** The fields about the undo in the JSON of a result. */
 export interface Undoable {
@@ -210,11 +210,6 @@ export class UndoCheck {
       : `the newest backup is on ${last.nodeId}, of revision ${last.revision} and ` +
         `${describeAge(last.ageMs)} old; ${save}`;
   }
-}
-
-/** Whether a person sees a question and can answer it. */
-export function mayAsk({ context, flags, output }: Invocation): boolean {
-  return context.isInteractive && context.stderr.isTerminal && !output.isJson && !flags.has("yes");
 }
 
 function fateAt(

@@ -14,6 +14,7 @@ import type {
   SnapshotReport,
 } from "@raftkv/storage/inspect";
 import { contentOf, describeEntry } from "./entry_lines.ts";
+import type { Sink } from "../../context.ts";
 import { counted } from "../../parse/units.ts";
 
 /** Returns a snapshot, segment or record as JSON. */
@@ -24,11 +25,11 @@ export function jsonOfItem(item: DumpItem): unknown {
 }
 
 /** Returns a snapshot, segment or record as a line. */
-export function describeItem(item: DumpItem): string {
+export function describeItem(item: DumpItem, sink: Sink): string {
   if (item.kind === "snapshot") return describeSnapshot(item.report);
   if (item.kind === "segment") return describeSegment(item.report);
   const torn = item.isWhole ? "" : "  (part of an incomplete batch: ignored)";
-  return `  ${String(item.offsetBytes).padStart(10)}  ${describeRecord(item.record)}${torn}`;
+  return `  ${String(item.offsetBytes).padStart(10)}  ${describeRecord(item.record, sink)}${torn}`;
 }
 
 /** Returns the line of a snapshot. */
@@ -122,12 +123,12 @@ function fieldsOf(record: LogRecord): object {
   }
 }
 
-function describeRecord(record: LogRecord): string {
+function describeRecord(record: LogRecord, sink: Sink): string {
   switch (record.kind) {
     case "entry":
-      return describeEntry(record.entry);
+      return describeEntry(record.entry, sink);
     case "repair":
-      return `${describeEntry(record.entry)}  (repaired copy of a damaged entry)`;
+      return `${describeEntry(record.entry, sink)}  (repaired copy of a damaged entry)`;
     case "hard_state":
       return `hard state  ${describeHardState(record.hardState)}`;
     case "commit":

@@ -7,7 +7,8 @@
 import { bytesOf, decodeConfiguration, DecodeError } from "@raftkv/core/codec";
 import { ANONYMOUS, decodeCommand, splitCaller } from "@raftkv/core/kv";
 import type { Entry } from "@raftkv/core/raft";
-import { printable } from "../../terminal/printable.ts";
+import { describeBytes } from "../../terminal/binary.ts";
+import { printable, shortened } from "../../terminal/printable.ts";
 
 /** Returns the decoded content of an entry, or its bytes if they cannot be decoded. */
 export function contentOf({ kind, payload }: Entry): Plain {
@@ -22,28 +23,37 @@ export function contentOf({ kind, payload }: Entry): Plain {
   }
 }
 
-/** An entry as one line. */
-export function describeEntry(entry: Entry): string {
+/** An entry as one line. A terminal gets the readable parts of bytes in place of their base64. */
+export function describeEntry(entry: Entry, { isTerminal = false } = {}): string {
   const { index, term, kind, timeMs } = entry;
-  const content = kind === "noop" ? "" : ` ${describeContent(contentOf(entry))}`;
+  const content = kind === "noop" ? "" : ` ${describeContent(contentOf(entry), isTerminal)}`;
   return `entry ${index}  term ${term}  ${new Date(timeMs).toISOString()}  ${kind}${content}`;
 }
 
 const VALUE_CHARACTERS_MAX = 60;
 
 /** Nested content in one line: the names of fields in front of all but the first. */
-function describeContent(content: Plain): string {
+function describeContent(content: Plain, isTerminal: boolean): string {
   if (typeof content === "string") return quote(content);
   if (content === null || typeof content !== "object") return String(content);
-  if (Array.isArray(content)) return `[${content.map(describeContent).join("; ")}]`;
+  if (Array.isArray(content)) {
+    return `[${content.map((each) => describeContent(each, isTerminal)).join("; ")}]`;
+  }
+  if (isTerminal && typeof content.base64 === "string" && !("undecodable" in content)) {
+    const bytes = Uint8Array.fromBase64(content.base64);
+    return shortened(describeBytes(bytes, VALUE_CHARACTERS_MAX), VALUE_CHARACTERS_MAX);
+  }
   const { kind, ...fields } = content;
-  const rest = Object.entries(fields).map(([name, field]) => `${name}=${describeField(field)}`);
+  const rest = Object.entries(fields).map(([name, field]) =>
+    `${name}=${describeField(field, isTerminal)}`
+  );
   return [...(typeof kind === "string" ? [kind] : []), ...rest].join(" ");
 }
 
-function describeField(field: Plain): string {
+function describeField(field: Plain, isTerminal: boolean): string {
   const isNested = field !== null && typeof field === "object" && !Array.isArray(field);
-  return isNested ? `{${describeContent(field)}}` : describeContent(field);
+  const text = describeContent(field, isTerminal);
+  return isNested ? `{${text}}` : text;
 }
 
 function quote(text: string): string {

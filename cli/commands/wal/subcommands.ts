@@ -30,12 +30,14 @@ import {
 const verifier = () => new KvStateMachine().verifier();
 
 /** Prints the records of a data directory. */
-export async function dump({ output }: Invocation, path: string): Promise<ExitCode> {
+export async function dump({ output, context }: Invocation, path: string): Promise<ExitCode> {
   checkIsOfOneNode(path);
   let isDamaged = false;
   for await (const item of dumpDirectory(path, { verifier })) {
     if (item.kind !== "record") isDamaged ||= item.report.condition === "damaged";
-    await output.write(output.isJson ? JSON.stringify(jsonOfItem(item)) : describeItem(item));
+    await output.write(
+      output.isJson ? JSON.stringify(jsonOfItem(item)) : describeItem(item, context.stdout),
+    );
   }
   return isDamaged ? EXIT.damaged : EXIT.ok;
 }

@@ -1,0 +1,127 @@
+/**
+ * Translates a command line of etcdctl. Only lines that the program refuses come here, so that no
+ * habit changes the meaning of one of ours.
+ *
+ * @module
+ */
+
+import { UsageError } from "../failures.ts";
+import { COMMON_FLAGS, parseSwitch } from "./arguments.ts";
+import { type Habit, HABITS, PREFIX_ONLY, SHORT_FLAGS } from "./etcdctl_habits.ts";
+
+/** Commands on which a flag such as `--cert` would be meant for a server, not for our client. */
+const WITHOUT_HABITS: readonly string[] = ["serve", "cluster", "proxy", "import"];
+
+/**
+ * Returns our form of a line; null if it has no habit.
+ *
+ * @throws {UsageError} with the answer to a habit that has no translation
+ */
+export function fromEtcdctl(args: readonly string[]): readonly string[] | null {
+  const end = args.includes("--") ? args.indexOf("--") : args.length;
+  const given = tokensOf(args.slice(0, end));
+  if (WITHOUT_HABITS.includes(wordsOf(given)[0] ?? "")) return null;
+  const tokens = HABITS.reduce(applied, given);
+  if (tokens.length === given.length && tokens.every((token, at) => token === given[at])) {
+    return null;
+  }
+  const [command, ...positionals] = [...wordsOf(tokens), ...args.slice(end + 1)];
+  if (command === "del" && positionals.length > 1) {
+    // We would delete the end of the range, which etcdctl keeps.
+    throw new UsageError(`Unsupported range of etcdctl: ${PREFIX_ONLY}`);
+  }
+  // etcdctl takes any flag before the command.
+  const first = tokens.find((token) => token.flag === undefined);
+  const ordered = first ? [first, ...tokens.filter((token) => token !== first)] : tokens;
+  return [...ordered.flatMap((token) => token.args), ...args.slice(end)];
+}
+
+/** A word, or a flag with its value. */
+interface Token {
+  /** Its arguments in the line. */
+  readonly args: readonly string[];
+  /** The long name of a flag, with its dashes; empty once a habit has translated it. */
+  readonly flag?: string;
+  readonly value?: string | undefined;
+}
+
+/** The parts of {@linkcode Habit.typed} or `means`. */
+function partsOf(text: string) {
+  const start = text.includes("--") ? text.indexOf("--") : text.length;
+  const [flag = "", value] = text.slice(start).split("=");
+  const commands = text.slice(0, start).trim().split("|");
+  return { commands: commands.map((path) => path === "" ? [] : path.split(" ")), flag, value };
+}
+
+const VALUED_FLAGS: ReadonlySet<string> = new Set([
+  ...HABITS.map(({ typed }) => partsOf(typed)).flatMap(({ flag, value }) =>
+    value === "*" ? flag : []
+  ),
+  ...COMMON_FLAGS.flatMap(({ name, value }) => value === undefined ? [] : `--${name}`),
+]);
+
+function tokensOf(args: readonly string[]): readonly Token[] {
+  const tokens: Token[] = [];
+  for (let at = 0; at < args.length; at++) {
+    const arg = args[at]!;
+    if (!/^-[a-z-]/i.test(arg)) {
+      tokens.push({ args: [arg] });
+      continue;
+    }
+    const [name = "", ...rest] = arg.replace(/^-w(?=json$|table$|simple$|fields$)/, "-w=").split(
+      "=",
+    );
+    const flag = SHORT_FLAGS.get(name) ?? name;
+    const next = args[at + 1];
+    if (rest.length > 0) tokens.push({ args: [arg], flag, value: rest.join("=") });
+    else if (!VALUED_FLAGS.has(flag)) tokens.push({ args: [arg], flag });
+    // A flag without its value must not swallow `--dry-run`.
+    else if (next === undefined || next.startsWith("--")) {
+      tokens.push({ args: [arg], flag, value: "" });
+    } else tokens.push({ args: [arg, args[++at]!], flag, value: next });
+  }
+  return tokens;
+}
+
+function wordsOf(tokens: readonly Token[]): readonly string[] {
+  return tokens.flatMap((token) => token.flag === undefined ? token.args : []);
+}
+
+/** Returns the tokens after one habit. */
+function applied(tokens: readonly Token[], habit: Habit): readonly Token[] {
+  const typed = partsOf(habit.typed);
+  const words = wordsOf(tokens);
+  const path = typed.commands.find((each) => each.every((word, at) => word === words[at]));
+  if (path === undefined) return tokens;
+  // That is a flag of ours.
+  if (typed.flag === "--key" && words[0] === "watch") return tokens;
+  const found = tokens.filter((token) => typed.flag !== "" && token.flag === typed.flag);
+  const matches = found.filter((token) => hasValue(token, typed.value));
+  // A switch that is turned off has no effect.
+  const isOff = (token: Token) => typed.value === undefined && !matches.includes(token);
+  const rest = tokens.filter((token) => !(found.includes(token) && isOff(token)));
+  if (typed.flag !== "" && matches.length === 0) return rest;
+  if ("answer" in habit) {
+    const what = typed.flag === ""
+      ? `command "${path.join(" ")}"`
+      : `flag "${matches[0]!.args[0]!.split("=")[0]}"`;
+    throw new UsageError(`Unsupported ${what} of etcdctl: ${habit.answer}`);
+  }
+  const { commands: [command = []], flag, value } = partsOf(habit.means);
+  const translated = rest.flatMap((token): readonly Token[] => {
+    if (!matches.includes(token)) return [token];
+    return flag === "" ? [] : [{ args: [value ? `${flag}=${token.value}` : flag], flag: "" }];
+  });
+  if (command.length === 0) return translated;
+  const replaced = translated.filter((token) => token.flag === undefined).slice(0, path.length);
+  return [
+    ...command.map((word) => ({ args: [word] })),
+    ...translated.filter((token) => !replaced.includes(token)),
+  ];
+}
+
+/** Whether a flag has the value of a habit. A habit without one is a switch that is on. */
+function hasValue({ flag = "", value }: Token, expected: string | undefined): boolean {
+  if (VALUED_FLAGS.has(flag)) return expected === "*" || expected === value?.toLowerCase();
+  return parseSwitch(value ?? "true", flag) === (expected !== "false");
+}
