@@ -11,6 +11,7 @@ import {
   type ParsedLine,
   parseLine,
   splitLine,
+  splitTimeWarning,
 } from "./parse/arguments.ts";
 import type { Invocation, LeafCommand } from "./command.ts";
 import { COMMANDS } from "./commands.ts";
@@ -93,6 +94,8 @@ async function dispatch(
   if (command.ignoresArgument && parsed.positionals.length > 0) {
     await output.note(`${found.path} takes no argument; "${parsed.positionals[0]}" is ignored`);
   }
+  const warning = await splitTimeWarning(command, rest);
+  if (warning !== null) await output.note(warning);
   const invocation = { ...parsed, output, context, commands: COMMANDS };
   try {
     return await command.run(invocation, ...parsed.positionals);

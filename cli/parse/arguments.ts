@@ -164,10 +164,26 @@ export function checkArity(found: FoundCommand, positionals: readonly string[]):
   const extra = positionals[command.ignoresArgument ? 1 : max];
   if (extra === undefined) return command;
   const advice = positionals.slice(1).some(endsTime) || endsTime(extra)
-    ? "put a time with spaces in quotes, as in '2 days ago'"
+    ? QUOTE_TIME
     : command.mistakes?.arguments ?? (max === 0 ? null : "put arguments with spaces in quotes");
   const hint = advice === null ? "" : `; ${advice}`;
   throw new UsageError(`Unexpected argument "${extra}"${hint}`);
+}
+
+const QUOTE_TIME = "put a time with spaces in quotes, as in '2 days ago'";
+
+/**
+ * Returns a warning if an argument seems to belong to the time before it, as in `--ttl 90 min`; null
+ * otherwise. The line is valid, since `min` may be a key or a value.
+ */
+export async function splitTimeWarning(
+  command: Command,
+  args: readonly string[],
+): Promise<string | null> {
+  const timed = [...COMMON_FLAGS, ...await flagsOf(command)]
+    .flatMap(({ name, value }) => value === "TIME" || value === "WHEN" ? `--${name}` : []);
+  const word = args.find((arg, at) => timed.includes(args[at - 2] ?? "") && endsTime(arg));
+  return word === undefined ? null : `"${word}" is taken as an argument; ${QUOTE_TIME}`;
 }
 
 /** Whether a word looks like the rest of a time that lacks its quotes. */

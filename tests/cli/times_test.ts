@@ -84,6 +84,10 @@ Deno.test("a store that is younger than a time was empty then, but is not rolled
     assertEquals((await command("count --at 1h")).stdout, "0\n");
     assertEquals((await command("put a 1 --ttl 1h30m --timeout 1min")).code, 0);
     await kv.put("b", 2);
+    assertMatch(
+      (await command("list --at 2 days")).stderr,
+      /^note: "days" is taken as an argument/,
+    );
     assertEquals((await command("diff 1h")).stdout, "+ a = 1\n+ b = 2\n");
     assertEquals((await command("count --at yesterday")).stdout, "0\n");
     assertEquals((await command("get a --at 1h")).code, 4);

@@ -224,7 +224,7 @@ Deno.test("malformed values are refused, each with its source", () => {
     ],
     join: ["", "n1", "http://a,", "http://a/path", "n1=http://a", "http://a:0"],
     replaces: ["", "a b"],
-    "heartbeat-ms": ["", "0", "-1", "1.5", "1e3", "100ms", "3600001"],
+    "heartbeat-ms": ["", "0", "-1", "1.5", "1e3", "0.5ms", "61m", "3600001"],
     "header-bytes-max": ["16383", "1048577"],
     "connections-max": ["0", "1000001"],
   };
