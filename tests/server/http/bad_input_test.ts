@@ -56,7 +56,7 @@ const QUERIES = [
   "timeout=60000000",
   "timeout=61s",
   "timeout=-1",
-  "timeout=1m",
+  "timeout=2m",
   "timeout=1e3",
   "timeout=NaN",
   "timeout=5s&timeout=5s",
