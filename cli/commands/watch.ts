@@ -8,18 +8,20 @@ import type { Client, WatchEvent, WatchOptions } from "@raftkv/client";
 import { responseJson } from "../terminal/output.ts";
 import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
+import type { Sink } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { UsageError } from "../failures.ts";
 import {
   printableDenoValue,
   printableJsonText,
   printableKey,
-  printablePair,
   printableValue,
+  shownPair,
+  terminalValue,
 } from "../terminal/printable.ts";
 import { stopSignal } from "../stop_signal.ts";
 import { DENO_KEY_HELP, keyIn, prefixIn } from "../parse/keys.ts";
-import { type Moment, momentIn, revisionAt } from "../parse/moment.ts";
+import { type Moment, MOMENT_HELP, momentIn, revisionToRead } from "../parse/moment.ts";
 import { counted } from "../parse/units.ts";
 
 /** Prints changes of keys until it is stopped. */
@@ -35,6 +37,7 @@ export const watchCommand: Command = {
       value: "WHEN",
       summary: "start with this revision, or at a time such as 10m (default: now)",
     },
+    { name: "since", value: "WHEN", summary: "the same as --from" },
     { name: "initial", summary: "print the current keys first" },
     { name: "prev", summary: "print the previous value of each key, too" },
   ],
@@ -44,6 +47,7 @@ export const watchCommand: Command = {
     "printed instead. Ctrl-C ends the watch.",
     "With --json, each event is one line of JSON. If no node responds within --timeout at the " +
     "start, the command fails.",
+    MOMENT_HELP,
     DENO_KEY_HELP,
   ],
   examples: [
@@ -54,6 +58,10 @@ export const watchCommand: Command = {
       meaning: "Show all changes since revision 120 as JSON",
     },
   ],
+  mistakes: {
+    arguments:
+      "watch takes one prefix and runs no program; pipe raftkv watch PREFIX --json into one",
+  },
   run: watch,
 };
 
@@ -61,12 +69,13 @@ async function watch(invocation: Invocation): Promise<ExitCode> {
   const { flags, output, context } = invocation;
   const [prefix = ""] = invocation.positionals;
   const key = flags.get("key");
-  const from = momentIn(flags, "from");
+  const [from, other] = ["from", "since"].flatMap((name) => momentIn(flags, name) ?? []);
+  if (other !== undefined) throw new UsageError("Cannot use --since together with --from");
   if (key !== undefined && invocation.positionals.length > 0) {
     throw new UsageError("Cannot use PREFIX together with --key");
   }
   if (from !== undefined && flags.has("initial")) {
-    throw new UsageError("Cannot use --initial together with --from");
+    throw new UsageError("Cannot use --initial together with --from or --since");
   }
   const stop = stopSignal(context);
   await using client = connectFor(invocation, { isLong: true });
@@ -84,7 +93,9 @@ async function watch(invocation: Invocation): Promise<ExitCode> {
     for await (
       const event of client.watch({ ...keys, ...options, ...await startOf(client, from) })
     ) {
-      await output.write(output.isJson ? responseJson(event) : describeEvent(event));
+      await output.write(
+        output.isJson ? responseJson(event) : describeEvent(event, context.stdout),
+      );
     }
   } catch (error) {
     if (!stop.signal.aborted) throw error;
@@ -97,27 +108,31 @@ async function watch(invocation: Invocation): Promise<ExitCode> {
 async function startOf(client: Client, from: Moment | undefined): Promise<WatchOptions> {
   if (from === undefined) return {};
   // The revision that was current at a time was written before it.
-  return "revision" in from ? from : { revision: await revisionAt(client, from) + 1 };
+  return "revision" in from ? from : { revision: await revisionToRead(client, from) + 1 };
 }
 
-function describeEvent(event: WatchEvent): string {
+function describeEvent(event: WatchEvent, sink: Sink): string {
   switch (event.type) {
     case "put":
-      return `${event.revision} put ${printablePair(event.entry)}${before(event)}`;
+      return `${event.revision} put ${shownPair(event.entry, sink)}${before(event, sink)}`;
     case "delete":
-      return `${event.revision} delete ${printableKey(event.key)}${before(event)}`;
+      return `${event.revision} delete ${printableKey(event.key)}${before(event, sink)}`;
     case "reset":
       return [
         `${event.revision} all keys (${counted(event.entries.length, "key")})`,
-        ...event.entries.map((entry) => `${event.revision} is ${printablePair(entry)}`),
+        ...event.entries.map((entry) => `${event.revision} is ${shownPair(entry, sink)}`),
       ].join("\n");
     case "bookmark":
       return `${event.revision} bookmark`;
   }
 }
 
-function before({ prevKv }: Extract<WatchEvent, { readonly prevKv?: unknown }>): string {
+function before(
+  { prevKv }: Extract<WatchEvent, { readonly prevKv?: unknown }>,
+  sink: Sink,
+): string {
   if (prevKv === undefined || prevKv === null) return "";
+  if (sink.isTerminal) return ` (was ${terminalValue(prevKv)})`;
   const { raw } = prevKv;
   const text = printableDenoValue(prevKv) ??
     (raw.encoding === undefined ? printableJsonText(raw.json) : printableValue(raw));
