@@ -16,7 +16,10 @@ import { type CliContext, OutputClosed, type Sink, type StopReason } from "./con
 export function systemContext(script: string): CliContext {
   return {
     args: Deno.args,
-    stdin: Deno.stdin.readable,
+    // The runtime loads its streams at their first use.
+    get stdin() {
+      return Deno.stdin.readable;
+    },
     isInteractive: Deno.stdin.isTerminal(),
     stdout: sinkOf(Deno.stdout, { keepsTime: isJournal() }),
     stderr: sinkOf(Deno.stderr),
@@ -102,7 +105,8 @@ function sinkOf(stream: typeof Deno.stdout, { keepsTime = false } = {}): Sink {
     isTerminal: stream.isTerminal(),
     keepsTime,
     get columns() {
-      return consoleColumns();
+      // Without a terminal the runtime throws, and the stack of that error makes V8 parse the bundle again.
+      return stream.isTerminal() ? consoleColumns() : COLUMNS_DEFAULT;
     },
     write: async (text) => {
       const bytes = typeof text === "string" ? encoder.encode(text) : text;

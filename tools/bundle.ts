@@ -7,6 +7,7 @@
 import { dirname, join } from "node:path";
 import { ROOT } from "./build_step.ts";
 import { bundle } from "./bundle/bundler.ts";
+import { asAscii, withLazyBuiltins } from "./bundle/fast_start.ts";
 import { joinNotices, NOTICES } from "./bundle/notices.ts";
 import { readModule } from "./page/page_module.ts";
 
@@ -19,7 +20,8 @@ export async function writeBundle(path: string): Promise<void> {
   const pages = await Promise.all(["dashboard", "playground"].map(readModule));
   const notices = joinNotices([program.notices, ...pages.flatMap((page) => page[NOTICES] ?? [])]);
   Deno.mkdirSync(dirname(path), { recursive: true });
-  Deno.writeTextFileSync(path, program.scripts["main.js"] + notices.replaceAll(/^(?=.)/gm, "// "));
+  const comment = notices.replaceAll(/^(?=.)/gm, "// ").replaceAll(/[“”]/g, '"');
+  Deno.writeTextFileSync(path, asAscii(withLazyBuiltins(program.scripts["main.js"]!) + comment));
   Deno.writeTextFileSync(join(dirname(path), NOTICES), notices);
 }
 

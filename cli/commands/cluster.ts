@@ -4,12 +4,12 @@
  * @module
  */
 
-import { join } from "node:path";
 import type { LeaderAnswer } from "@raftkv/core/api";
 import { KvError } from "@raftkv/client";
 import { ClusterPrinter, describeCluster } from "./cluster/printer.ts";
 import { type ClusterPlan, DATA_DEFAULT, planCluster } from "./cluster/plan.ts";
 import { ClusterFailed, Supervisor } from "./cluster/supervisor.ts";
+import { nodePath } from "../builtins.ts";
 import type { Command, Invocation } from "../command.ts";
 import { CommandFailure } from "../failures.ts";
 import { connectFor } from "../connect/connection.ts";
@@ -59,7 +59,7 @@ async function cluster(invocation: Invocation): Promise<ExitCode> {
   const plan = planCluster({
     nodes: flags.get("nodes"),
     ports: flags.get("ports"),
-    data: flags.get("data") ?? (project && join(project, DATA_DEFAULT)),
+    data: flags.get("data") ?? (project && nodePath().join(project, DATA_DEFAULT)),
     corsOrigins: flags.all("cors-origin"),
   }, readMemoryLimits().memoryBytes);
   checkNotInProject(plan.dataDir, context);

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { Buffer } from "node:buffer";
+import { nodeBuffer } from "../builtins.ts";
 import { type Client, KvError, type StoredEntry } from "@raftkv/client";
 import { responseJson } from "../terminal/output.ts";
 import type { Command, Invocation } from "../command.ts";
@@ -127,5 +127,6 @@ const PAGE_KEYS = 500;
 function compareKeys(left: StoredEntry | undefined, right: StoredEntry | undefined): number {
   if (left === undefined) return 1;
   if (right === undefined) return -1;
+  const { Buffer } = nodeBuffer();
   return Buffer.compare(Buffer.from(left.key), Buffer.from(right.key));
 }

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { isAbsolute, join, resolve } from "node:path";
+import { nodePath } from "../../builtins.ts";
 import type { CliContext } from "../../context.ts";
 import { UsageError } from "../../failures.ts";
 
@@ -26,6 +26,7 @@ export function hasLog(path: string): boolean {
  */
 export function checkNotInProject(path: string, { projectDirectory }: CliContext): void {
   const hasData = (path: string) => hasLog(path) || nodesBelow(path).length > 0;
+  const { isAbsolute, join, resolve } = nodePath();
   if (projectDirectory === undefined || isAbsolute(path) || hasData(path)) return;
   const other = join(projectDirectory, path);
   if (!hasData(other)) return;

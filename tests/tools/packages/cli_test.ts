@@ -12,6 +12,7 @@ import { describeMissingRuntime } from "../../../tools/compile/missing_runtime.t
 import { CLIENT, EMBEDDED } from "../../../tools/harness/install/programs.ts";
 import { LocalJsr } from "../../../tools/harness/install/local_jsr.ts";
 import { Shell } from "../../../tools/harness/install/shell.ts";
+import { Site } from "../../../tools/harness/site.ts";
 import { needs } from "../../support/needs.ts";
 
 const ROOT = new URL("../../../", import.meta.url);
@@ -81,6 +82,7 @@ needs("sh").test(
       const bundle = `${folder}/raftkv.js`;
       await writeBundle(bundle);
       await assertNotices(folder);
+      await assertLoadsOnDemand(bundle);
       const complaint = "https://deno.example/release/v2/denort-x.zip";
       const advice = describeMissingRuntime(complaint, { denoDir: "", bundle }) ?? "";
       await new Shell(folder).useCluster(advice.split("\n").at(-1)?.trim() ?? "");
@@ -90,13 +92,37 @@ needs("sh").test(
   },
 );
 
+/** A short command loads no module of Node, and the commands that need some get them. */
+async function assertLoadsOnDemand(bundle: string): Promise<void> {
+  const text = await Deno.readTextFile(bundle);
+  assertEquals(text.match(/^import .*|[^\0-\x7f]/m)?.[0], undefined);
+  await using site = new Site();
+  const { url } = await site.start();
+  const spy = site.path("spy.js");
+  await Deno.writeTextFile(spy, "process.getBuiltinModule = (name) => { throw new Error(name); };");
+  const run = async (flags: readonly string[], line: readonly string[]) => {
+    const args = ["run", "-qA", "--no-config", ...flags, bundle, ...line];
+    const env = { RAFTKV_ENDPOINTS: url };
+    const { code, stderr } = await new Deno.Command(Deno.execPath(), { args, env }).output();
+    assertEquals(code, 0, new TextDecoder().decode(stderr));
+  };
+  for (const line of [["put", "a", "b"], ["get", "a"]]) await run(["--preload", spy], line);
+  await run([], ["certs", site.path("pki"), "--client", "a"]);
+  await run([], ["snapshot", "save", site.path("a.backup")]);
+  await run([], ["snapshot", "inspect", site.path("a.backup")]);
+  await run([], ["export", "--deno-kv", site.path("a.sqlite")]);
+}
+
 /** The bundle and the file beside it have the licences of its packages, and no path of the cache. */
 async function assertNotices(folder: string): Promise<void> {
   const ofPage = (await readModule("playground"))["licenses.txt"]?.split("\n") ?? [];
   const holders = ["Yusuke Wada", "Colin McDonnell", "the Deno authors", "Federico Romero"];
   for (const name of ["raftkv.js", "licenses.txt"]) {
     const text = await Deno.readTextFile(`${folder}/${name}`);
-    for (const line of [...holders, "Apache License", ...ofPage]) assert(text.includes(line), line);
+    for (const line of [...holders, "Apache License", ...ofPage]) {
+      // The script is in ASCII.
+      assert(text.includes(name === "raftkv.js" ? line.replaceAll(/[“”]/g, '"') : line), line);
+    }
     assertEquals(text.match(/\/npm\/.*/)?.[0], undefined);
   }
 }

@@ -1,0 +1,16 @@
+/**
+ * Node's modules, for the files that every command loads. An import of one would take as long as the rest
+ * of a short command.
+ *
+ * @module
+ */
+
+/** Returns `node:path`. */
+export function nodePath(): typeof import("node:path") {
+  return globalThis.process.getBuiltinModule("node:path");
+}
+
+/** Returns `node:buffer`. */
+export function nodeBuffer(): typeof import("node:buffer") {
+  return globalThis.process.getBuiltinModule("node:buffer");
+}

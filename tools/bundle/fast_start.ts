@@ -1,0 +1,45 @@
+/**
+ * Rewrites the bundler's output so that a command loads only what it runs.
+ *
+ * @module
+ */
+
+/**
+ * Makes each module that is initialised on demand load its built-in modules of Node then. The bundler leaves
+ * them as imports, which all load before the first line and take longer than the rest of a short command.
+ *
+ * @throws {Error} if the output has a form that this does not know
+ */
+export function withLazyBuiltins(script: string): string {
+  if (!script.includes(REQUIRE)) throw new Error("Cannot find the bundler's require");
+  return script.replace(REQUIRE, LAZY_REQUIRE).split(MODULE_START).map(lazyModule).join("");
+}
+
+/** Escapes all characters beyond ASCII. One of them makes V8 keep two bytes for each of the script. */
+export function asAscii(script: string): string {
+  return script.replaceAll(
+    /[^\0-\x7f]/g,
+    (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+}
+
+function lazyModule(module: string): string {
+  if (!INITIALIZER.test(module)) return module;
+  let loads = "";
+  const declared = module.replaceAll(BUILTIN_IMPORT, (_, bindings: string, name: string) => {
+    const pattern = bindings.replaceAll(" as ", ": ");
+    loads += `    (${pattern} = globalThis.process.getBuiltinModule("${name}"));\n`;
+    return `var ${bindings.replaceAll(/\w+ as |[{}]/g, "").trim()};`;
+  });
+  return declared.replace(INITIALIZER, (start) => start + loads);
+}
+
+const REQUIRE = `import { createRequire as __deno_internal_createRequire } from "node:module";
+var __require = __deno_internal_createRequire(import.meta.url);`;
+const LAZY_REQUIRE = `var __require = (name) =>
+  globalThis.process.getBuiltinModule("node:module").createRequire(import.meta.url)(name);`;
+
+/** The bundler begins each module with its path in a comment. */
+const MODULE_START = /^(?=\/\/ \S+\.[cm]?[jt]sx?\n)/m;
+const INITIALIZER = /^var init_\w+ = __esm\(\{\n {2}(?:async )?"[^"]+"\(\) \{\n/m;
+const BUILTIN_IMPORT = /^import (\w+|\{[^}]+\}) from "(node:[\w/]+)";$/gm;
