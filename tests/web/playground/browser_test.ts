@@ -3,7 +3,6 @@
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import { KV, planOf, runSeed } from "@raftkv/sim";
 import { openLink } from "../../../web/playground/play/link.ts";
-import { LESSONS } from "../../../web/playground/scenarios/lessons.ts";
 import { readModule } from "../../../tools/page/page_module.ts";
 import { serveFolder, writeFolder } from "../../../tools/page/static_folder.ts";
 import { failureLines } from "../../../tools/sim/text.ts";
@@ -12,6 +11,7 @@ import { BrowserPage } from "../../process/browser_page.ts";
 import { Cluster } from "../../../tools/harness/cluster.ts";
 import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
 import { needs } from "../../support/needs.ts";
+import { LESSON_STEPS } from "./lesson_steps.ts";
 
 /** Each step continues where the one before it ends. */
 const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
@@ -65,28 +65,7 @@ const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
     assert(await page.offers("Play"));
   },
 
-  "every lesson plays from end to end, and the reader takes over": async (page) => {
-    await page.click("Lessons");
-    await page.click("Why three machines?");
-    for (const [number, { title, steps }] of [...LESSONS.values()].entries()) {
-      if (number > 0) await page.click("Next lesson");
-      await page.shows("#guide h2", new RegExp(title));
-      for (const [at, { question, text, rule }] of steps.entries()) {
-        if (question && title === "Figure 8") await assertAccessible(page);
-        await page.click(question?.answer ?? (at === 0 ? "Start" : "Next"));
-        await page.shows(
-          "#step",
-          new RegExp(`^${question ? "Right.*" : ""}${RegExp.escape(text)}\\s+Rule ${rule}`, "s"),
-        );
-      }
-    }
-    await page.click("Rule E-7 and its code");
-    await page.shows("dialog", /A later term.*term_check\.ts:\d+\s+function enterTerm/s);
-    await assertAccessible(page);
-    await page.press("Escape");
-    await page.click("Write");
-    await page.shows("#guide", /You have taken over/);
-  },
+  ...LESSON_STEPS,
 
   "a rule that is taken out loses a write, and keeps it once it is back": async (page) => {
     await page.emulate({ width: 768, isMotionReduced: true });

@@ -51,7 +51,7 @@ Deno.test("playback follows the speed, and stops at the end of a step", async ()
 Deno.test("a malformed link is refused with its reason", async () => {
   const node = '{"id":"a","voter":true,"up":true}';
   const reasons = {
-    "lesson=constructor": 'There is no lesson "constructor". Choose from copies',
+    "lesson=constructor": 'There is no lesson "constructor". Choose from basics',
     "bug=": 'There is no bug ""',
     "leson=write": 'The field "leson" has no meaning',
     "nodes=0": "1 to 9 nodes",

@@ -48,6 +48,14 @@ const EFFECTS: Readonly<Record<string, Script>> = {
     node("n2", ({ durableIndex, commitIndex }) => durableIndex === 4 && commitIndex === 3),
     node("n2", ({ appliedIndex }) => appliedIndex === 4),
   ],
+  "a node shows a value once it is on disk, and as committed once it knows that": [
+    "write n1",
+    node("n2", ({ lastIndex, copy }) => lastIndex === 4 && copy?.label === "x=1"),
+    node("n2", ({ copy }) => copy?.label === "x=2" && !copy.isCommitted),
+    node("n2", ({ copy }) => copy?.label === "x=2" && copy.isCommitted),
+    "kill n2",
+    node("n2", ({ copy }) => copy?.label === "x=2" && copy.isCommitted),
+  ],
   "a command whose result is null is acknowledged": ["write n2", told("write", 2)],
   "a kill loses what is not on disk, and the client cannot know": [
     ...["write n1", "kill n1", "restart n1"],
@@ -76,6 +84,14 @@ const EFFECTS: Readonly<Record<string, Script>> = {
 for (const [effect, script] of Object.entries(EFFECTS)) {
   Deno.test(effect, () => void endOf(runOf(script)));
 }
+
+Deno.test("a node that has installed a snapshot shows the value in it", () => {
+  const { frames, stepEnds } = new Run(LESSONS.get("snapshot")!);
+  const { entries, copy, snapshotIndex } = frames[stepEnds[1]!]!.nodes[2]!;
+  assertEquals(entries, []);
+  // Two entries precede x=1.
+  assertEquals(copy, { label: `x=${snapshotIndex - 2}`, isCommitted: true });
+});
 
 Deno.test("a dropped message does not arrive, and the leader sends it again", () => {
   const { id } = endOf(runOf(["write n1"])).flights.find(({ to }) => to === "n3")!;

@@ -10,7 +10,7 @@ import { FRAMES_MAX, type Move, type Recording, Run } from "../run/run.ts";
 import type { Scenario } from "../run/scenario.ts";
 import { BUGS, storyOf } from "../scenarios/bugs.ts";
 import { led } from "../scenarios/conditions.ts";
-import { LESSONS } from "../scenarios/lessons.ts";
+import { FIRST_LESSON, LESSONS } from "../scenarios/lessons.ts";
 import { whatIf } from "../scenarios/what_if.ts";
 import { Player } from "./player.ts";
 
@@ -27,7 +27,7 @@ const FIELDS = {
 export interface Session {
   readonly kind: keyof typeof FIELDS;
   readonly fields: URLSearchParams;
-  readonly story: Pick<Scenario, "title" | "intro" | "steps">;
+  readonly story: Pick<Scenario, "title" | "intro" | "steps" | "shows">;
   readonly player: Player;
   /** Whether the run came to another digest than the link names. */
   readonly hasDiverged: boolean;
@@ -49,6 +49,7 @@ export async function openLink(fragment: string): Promise<Session> {
     if (!known.includes(name)) throw new RangeError(`The field "${name}" has no meaning here`);
   }
   const at = integerOf(fields, "at");
+  renameLesson(fields);
   const { story, recording } = kind === "seed"
     ? await openSeed(fields)
     : openScenario(kind, fields);
@@ -71,6 +72,16 @@ export function linkTo({ fields, player }: Session): string {
     "digest",
     player.frame.digest,
   ]])}`;
+}
+
+/**
+ * Earlier releases call their first lesson `copies`. The name alone opens the first lesson. A link to
+ * one of its events opens `log`, which is the same run.
+ */
+function renameLesson(fields: URLSearchParams): void {
+  if (fields.get("lesson") !== "copies") return;
+  const namesEvent = ["at", "do", "digest"].some((name) => fields.has(name));
+  fields.set("lesson", namesEvent ? "log" : FIRST_LESSON);
 }
 
 function openScenario(kind: Session["kind"], fields: URLSearchParams): Opened {

@@ -42,6 +42,8 @@ export interface NodeView {
   readonly votersOutgoing: readonly string[];
   /** Start and end of the election timeout in virtual time; null unless the node may campaign. */
   readonly timer: { readonly fromMs: number; readonly toMs: number } | null;
+  /** Null before the first write, and in a run of the simulator. */
+  readonly copy: Copy | null;
   /** The last entries of the log. */
   readonly entries: readonly EntryView[];
   readonly baseIndex: number;
@@ -54,6 +56,13 @@ export interface NodeView {
   readonly disk: "idle" | "syncing" | DiskFault;
   readonly clockRate: number;
   readonly isPaused: boolean;
+}
+
+/** A node's copy of `x`: the last write that it has on disk, or knows to be committed. */
+export interface Copy {
+  readonly label: string;
+  /** Whether the node has learnt that the write is committed, also before a restart. */
+  readonly isCommitted: boolean;
 }
 
 /** A disk finishes no write, or is down to its reserved space. */

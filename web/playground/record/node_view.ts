@@ -7,18 +7,25 @@
 import { decodeConfiguration } from "@raftkv/core/codec";
 import { type Entry, isJoint, isVoter } from "@raftkv/core/raft";
 import type { SimulatedNode } from "@raftkv/sim/cluster";
-import type { DiskFault, EntryView, NodeView } from "./frame.ts";
+import type { Copy, DiskFault, EntryView, NodeView } from "./frame.ts";
 
 /** Number of entries that a frame keeps of each log. */
 export const ENTRIES_MAX = 24;
+
+/** The names of what a state machine holds. */
+export interface Labels {
+  /** Names a command in a few characters. */
+  readonly labelOf: (payload: Uint8Array) => string;
+  /** Names the last command that a running node has applied. Only a register has this. */
+  readonly appliedOf?: (node: SimulatedNode<unknown>) => string | null;
+}
 
 /** The facts about a node that it does not know itself. */
 export interface ViewOptions {
   readonly before: NodeView | undefined;
   readonly nowMs: number;
   readonly diskFault: DiskFault | undefined;
-  /** Names a command in a few characters. */
-  readonly labelOf: (payload: Uint8Array) => string;
+  readonly labels: Labels;
 }
 
 /** Returns the node as it is now. */
@@ -36,7 +43,7 @@ export function viewOf(node: SimulatedNode<unknown>, options: ViewOptions): Node
   const isSynced = durableIndex >= lastIndex && term === disk.hardState.term &&
     votedFor === disk.hardState.votedFor;
   const mayCampaign = live !== undefined && role !== "leader" && isVoter(configuration, id);
-  return {
+  const view: Omit<NodeView, "copy"> = {
     id,
     role,
     term,
@@ -58,6 +65,26 @@ export function viewOf(node: SimulatedNode<unknown>, options: ViewOptions): Node
     clockRate: node.clock.rate,
     isPaused: node.isPaused,
   };
+  return { ...view, copy: copyOf(node, view, options) };
+}
+
+function copyOf(
+  node: SimulatedNode<unknown>,
+  { entries, durableIndex, commitIndex }: Omit<NodeView, "copy">,
+  { before, labels: { appliedOf } }: ViewOptions,
+): Copy | null {
+  if (appliedOf === undefined) return null;
+  const known = before?.copy?.isCommitted ? before.copy : null;
+  const write = entries.findLast(({ kind, index }) =>
+    kind === "command" && index <= Math.max(durableIndex, commitIndex)
+  );
+  if (write !== undefined) {
+    const { label, index } = write;
+    return { label, isCommitted: index <= commitIndex || label === known?.label };
+  }
+  // The write is in a snapshot, or before the entries that a frame keeps.
+  const label = node.isUp ? appliedOf(node) : null;
+  return label === null ? known : { label, isCommitted: true };
 }
 
 function roleOf({ id, replica }: SimulatedNode<unknown>): NodeView["role"] {
@@ -88,7 +115,7 @@ function entryViewsOf(entries: readonly Entry[], options: ViewOptions): readonly
 }
 
 function labelOf({ kind, payload }: Entry, options: ViewOptions): string {
-  if (kind === "command") return options.labelOf(payload);
+  if (kind === "command") return options.labels.labelOf(payload);
   if (kind === "noop") return "no-op";
   return isJoint(decodeConfiguration(payload)) ? "joint" : "conf";
 }

@@ -17,7 +17,7 @@ import type {
   Note,
 } from "./frame.ts";
 import { narrate, type Turn } from "./narration.ts";
-import { viewOf, type ViewOptions } from "./node_view.ts";
+import { type Labels, viewOf } from "./node_view.ts";
 import { messageNames } from "./wording.ts";
 
 /** The observations since the last frame. */
@@ -36,7 +36,7 @@ export class Recorder {
   /** The faults of disks by node, for the next frames. */
   readonly diskFaults: Map<string, DiskFault> = new Map();
   readonly #cluster: BaseCluster<unknown>;
-  readonly #labelOf: ViewOptions["labelOf"];
+  readonly #labels: Labels;
   readonly #flights = new Map<Packet, Flight>();
   #flightCount = 0;
   #seen = new Observations();
@@ -44,9 +44,9 @@ export class Recorder {
   #links: readonly LinkFault[] = [];
   #violation: string | null = null;
 
-  constructor(cluster: BaseCluster<unknown>, labelOf: ViewOptions["labelOf"]) {
+  constructor(cluster: BaseCluster<unknown>, labels: Labels) {
     this.#cluster = cluster;
-    this.#labelOf = labelOf;
+    this.#labels = labels;
     cluster.network.onPacket = (packet) => this.#onPacket(packet);
     cluster.witnesses.add({
       onReceived: ({ id }, from, message) => {
@@ -151,7 +151,7 @@ export class Recorder {
       // A fault can change a node that takes no step.
       if (before && !seen.stepped.has(node.id) && seen.notes.length === 0) return before;
       const diskFault = this.diskFaults.get(node.id);
-      const after = viewOf(node, { before, nowMs, diskFault, labelOf: this.#labelOf });
+      const after = viewOf(node, { before, nowMs, diskFault, labels: this.#labels });
       const sent = seen.sent.filter(({ from }) => from === node.id).map(({ message }) => message);
       const received = seen.received.get(node.id);
       if (before) notes.push(...narrate({ before, after, sent, received }));

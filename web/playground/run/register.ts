@@ -17,6 +17,11 @@ export function decodeWrite(payload: Uint8Array): number {
   return Number(new TextDecoder().decode(payload));
 }
 
+/** Names a command: "x=2". */
+export function labelOfWrite(payload: Uint8Array): string {
+  return `x=${decodeWrite(payload)}`;
+}
+
 /** The register. Its revision is the index of the last write. */
 export class Register implements StateMachine<null> {
   value = 0;

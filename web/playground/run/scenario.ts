@@ -4,6 +4,7 @@
  * @module
  */
 
+import type { Part } from "../parts.ts";
 import type { Frame } from "../record/frame.ts";
 import type { RuleId } from "../rules.ts";
 
@@ -38,6 +39,15 @@ export interface Scenario {
   readonly steps: readonly Step[];
   /** The name of the bug that the nodes have. */
   readonly bug?: string;
+  /** The parts of the page at the start; all if not given. */
+  readonly shows?: readonly Part[];
+}
+
+/** A scenario that shows only the parts of the page that it needs. */
+export interface Lesson extends Scenario {
+  /** Its line in the menu. */
+  readonly summary: string;
+  readonly shows: readonly Part[];
 }
 
 /** A part of a scenario. Playback stops at its end. */
@@ -45,7 +55,11 @@ export interface Step {
   /** Asked before the step plays. */
   readonly question?: Question;
   readonly text: string;
-  readonly rule: RuleId;
+  /** The state at the end of the step. It appears only then, when the picture shows it too. */
+  readonly result?: string;
+  readonly rule?: RuleId;
+  /** The parts that the text explains. They appear with it, and stay. */
+  readonly shows?: readonly Part[];
   readonly script: Script;
 }
 

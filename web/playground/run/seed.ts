@@ -30,7 +30,7 @@ export async function recordSeed(
     ...limits,
     workload: KV,
     onCluster: (cluster) => {
-      recorder = new Recorder(cluster as BaseCluster<unknown>, () => "cmd");
+      recorder = new Recorder(cluster as BaseCluster<unknown>, { labelOf: () => "cmd" });
       cluster.queue.onStep = capture;
       cluster.trace.onNote = (what) => {
         if (what.startsWith("* ")) {

@@ -23,7 +23,7 @@ import type { Frame } from "../record/frame.ts";
 import { Recorder } from "../record/recorder.ts";
 import { harmOf } from "../record/verdict.ts";
 import { Clients } from "./clients.ts";
-import { decodeWrite, Register } from "./register.ts";
+import { labelOfWrite, Register } from "./register.ts";
 import type { Setup } from "./scenario.ts";
 
 // Messages, syncs and timeouts are closer together than in production, so that all can be seen.
@@ -65,7 +65,13 @@ export class World {
         new ModelStorage({ ...parts, syncMs: () => SYNC_MS, random: () => 0.5 }),
       wrapChecker: (checker) => this.#reporting(checker),
     });
-    this.recorder = new Recorder(this.cluster, (payload) => `x=${decodeWrite(payload)}`);
+    this.recorder = new Recorder(this.cluster, {
+      labelOf: labelOfWrite,
+      appliedOf: ({ machine }) => {
+        const { value, revision } = machine as Register;
+        return revision === 0 ? null : `x=${value}`;
+      },
+    });
     this.clients = new Clients(this.cluster, this.recorder);
     const hardState = { term: term as Term, votedFor: null };
     for (const { id, disk } of this.cluster.nodes) {

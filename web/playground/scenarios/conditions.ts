@@ -44,6 +44,12 @@ export const quiet: Condition = ({ nodes, flights }) =>
   nodes.every(({ disk }) => disk !== "syncing") &&
   flights.every(({ message }) => isRoutine(message));
 
+/** Waits until heartbeats are in flight in one direction, and no other message is. */
+export function heartbeat(direction: "request" | "response"): Condition {
+  return ({ flights }) =>
+    flights.length > 0 && flights.every(({ message }) => message.type === `heartbeat_${direction}`);
+}
+
 /** Waits until the latest leader has committed its whole log. */
 export const committed: Condition = (frame) => {
   const leader = leaderOf(frame);

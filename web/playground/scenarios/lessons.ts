@@ -1,16 +1,19 @@
 /**
- * The lessons. The conditions of each script assert what its text claims.
+ * The lessons after the first. The conditions of each script assert what its text claims.
  *
  * @module
  */
 
+import type { Part } from "../parts.ts";
 import { holdersOf, leaderOf } from "../record/frame.ts";
-import type { Scenario, Script } from "../run/scenario.ts";
+import type { Lesson, Script } from "../run/scenario.ts";
+import { BASICS } from "./basics.ts";
 import {
   answered,
   committed,
   converged,
   fresh,
+  heartbeat,
   holds,
   is,
   led,
@@ -19,59 +22,74 @@ import {
   told,
 } from "./conditions.ts";
 
-const COPIES: Scenario = {
-  title: "Why three machines?",
+/** The parts of the picture that the first lesson explains, apart from the client. */
+const BASIC_PICTURE: readonly Part[] = ["pending", "roles", "votes"];
+
+/** The picture once the lesson on elections has explained the rest of it. */
+const PICTURE: readonly Part[] = [...BASIC_PICTURE, "terms", "entries", "heartbeats"];
+
+const PICTURE_AND_LOGS: readonly Part[] = [...PICTURE, "log", "stages"];
+
+const LOG: Lesson = {
+  title: "The log",
+  summary: "How a node that was down gets what it has missed.",
   intro:
-    "A machine can fail at any moment, so three of them keep a copy of the same number, x. Each circle is one machine, called a node. Raft is the method by which they agree. One node, the leader, wears a crown and decides the order of all changes.",
+    "A node that was down must find out what it has missed. See how, with three nodes again: n1 is the leader, and n1, n2 and n3 have x=1.",
   setup: led(3),
+  shows: [...BASIC_PICTURE, "client"],
   steps: [{
     text:
-      "A program asks the leader to set x to 2. The leader adds this change to its list of changes, the log, and sends it to the others. It reports success once two of the three have saved it: a majority.",
+      "Each node keeps a list of all changes, in the order of the leader: its log. Each new value adds one entry to it.",
+    result: "n1, n2 and n3 have x=2 at the end of their logs, and the client gets its answer.",
     rule: "C-1",
+    shows: ["log"],
     script: ["write n1", told("write", 2), converged],
   }, {
     question: {
-      text: "Now the leader, n1, loses its power. Is x=2 gone?",
+      text: "Suppose that the leader fails. Does the next leader begin with an empty log?",
       choices: ["Yes", "No"],
       answer: "No",
     },
     text:
-      "The other two notice that it is gone, and vote for one of themselves as the new leader. Both have x=2, so the program can go on.",
+      "A new leader goes on with its own log. No node votes for a log that is behind its own, so the winner has every entry that counts.",
+    result: "n1 is down, and n2 is the leader.",
     rule: "E-2",
     script: ["kill n1", (frame) => leaderOf(frame) !== undefined, converged],
   }, {
     question: {
-      text:
-        "n3 fails too. A program asks n2, the last node, to set x to 3. Does n2 report success?",
+      text: "Suppose that n3 fails too, and the client asks to set x=3. Does it get an answer?",
       choices: ["Yes", "No"],
       answer: "No",
     },
     text:
-      "One of three is no majority. n2 cannot tell whether the others have failed, or are working on without it. It lets the program wait, so that two different values of x can never both count.",
+      "An entry in one log of three does not count. A leader that reaches no majority gives up, and keeps its log.",
+    result: "n1 and n3 are down, and there is no leader. So only n2 has x=3, and the client waits.",
     rule: "C-1",
     script: ["kill n3", "write n2", is("n2", "follower"), told("write", 3, { outcome: "waiting" })],
   }, {
     text:
-      "n1 starts again, with what it had saved. Two nodes are a majority: they choose a leader, both save x=3, and the program hears of its success. Then n3 returns, and gets what it has missed. The next lessons show how voting and saving work.",
+      "The two nodes start again, and there is another election. The leader sends each follower the entries that its log lacks.",
+    result: "n2 is the leader. n1, n2 and n3 have x=3, and the client gets its answer.",
     rule: "R-2",
     script: ["restart n1", told("write", 3), "restart n3", converged],
   }],
 };
 
-const ELECTION: Scenario = {
+const ELECTION: Lesson = {
   title: "An election",
+  summary: "Timers, votes and terms.",
   intro:
-    "Three nodes start without a leader, as followers. Elections are numbered, and the time from one to the next is a term. The ring around each is its election timer, set to a random length. Only a leader's messages keep it from running out.",
+    "A new cluster of three nodes has no leader. Elections are numbered, and the time from one to the next is a term. The ring around each node is its election timer, set to a random length.",
   setup: fresh(3),
+  shows: [...BASIC_PICTURE, "terms"],
   steps: [{
     text:
-      "The timer of n1 runs out first. It asks who would vote for it. This trial, the pre-vote, starts no new term, so a node that cannot win disturbs nobody.",
+      "The timer of n1 runs out first. It asks who would vote for it. This trial, the pre-vote, starts no new term, so a node that cannot win disturbs nobody. The others agree, and n1 starts term 1 as a candidate.",
     rule: "E-3",
     script: ["timeout n1", is("n1", "candidate")],
   }, {
     question: {
-      text:
-        "n1 is now a candidate in term 1. Suppose that n3 dies before it votes. Can n1 still win?",
+      text: "Suppose that n3 fails before it votes. Can n1 still win?",
       choices: ["Yes", "No"],
       answer: "Yes",
     },
@@ -81,17 +99,31 @@ const ELECTION: Scenario = {
     script: ["kill n3", is("n1", "leader")],
   }, {
     text:
-      "n1 opens its term with an empty entry, the no-op, and records the members in a second one. n3 returns and follows. From now on each heartbeat refills the timers.",
-    rule: "E-8",
+      "n1 appends two entries to the log: an empty one that opens its term, no-op, and the list of members, conf. Each has a number, its index, and its term: t1. n3 returns and gets both.",
+    rule: "R-1",
+    shows: ["log", "entries"],
     script: ["restart n3", converged],
+  }, {
+    text:
+      "The small arrows are heartbeats, which n1 sends all the time. Each refills a timer, so no follower starts an election while it hears the leader.",
+    rule: "E-8",
+    shows: ["heartbeats"],
+    script: [
+      heartbeat("response"),
+      heartbeat("request"),
+      heartbeat("response"),
+      heartbeat("request"),
+    ],
   }],
 };
 
-const WRITE: Scenario = {
+const WRITE: Lesson = {
   title: "A write",
+  summary: "An entry in memory, on disk, committed and applied.",
   intro:
-    "The cluster stores one value, x. Follow a write from its client to the moment at which no crash can lose it.",
+    "An entry is first in memory, then on disk. It is committed once it counts, and applied once a node has changed x by it. The legend shows these four stages. Follow one write through them.",
   setup: led(3),
+  shows: [...PICTURE_AND_LOGS, "client"],
   steps: [{
     text:
       "The disks of both followers hang. n1 appends x=2 to its log, writes it to its own disk and sends it out. The dashed entries are only in memory.",
@@ -105,7 +137,7 @@ const WRITE: Scenario = {
   }, {
     question: {
       text:
-        "All three nodes have x=2, and one disk has it. When is the client told that it is safe?",
+        "All three logs have x=2, and one disk has it. When is the client told that it is safe?",
       choices: ["Now", "With two disks", "With three disks"],
       answer: "With two disks",
     },
@@ -115,21 +147,24 @@ const WRITE: Scenario = {
     script: [told("write", 2, { outcome: "waiting" }), "disk n2 ok", told("write", 2)],
   }, {
     text:
-      "The followers learn the commit index from the leader's next message, and apply the entry too. The slowest disk never delayed the client.",
+      "The leader's next message tells the followers the last committed entry, the commit index. They apply the entry too, and drop the question mark. The slowest disk never delayed the client.",
     rule: "C-3",
     script: ["disk n3 ok", converged],
   }],
 };
 
-const SPLIT_BRAIN: Scenario = {
+const SPLIT_BRAIN: Lesson = {
   title: "A harmless split brain",
+  summary: "Two leaders, of which only one can commit.",
   intro:
     "Two nodes can believe at the same time that they lead. See why only one of them can commit.",
   setup: led(5),
+  shows: PICTURE_AND_LOGS,
   steps: [{
     text:
-      "A partition leaves n1 with n2 alone, and a slow clock keeps n1 from noticing. It accepts x=2, which reaches two disks of five.",
+      "A partition leaves n1 with n2 alone, and a slow clock keeps n1 from noticing. It accepts x=2, which reaches two disks of five. The list below the logs shows what each client is told.",
     rule: "C-1",
+    shows: ["requests"],
     script: ["partition n1,n2 n3,n4,n5", "clock n1 0.25", "write n1", holds("n2", 2)],
   }, {
     text:
@@ -154,19 +189,22 @@ const SPLIT_BRAIN: Scenario = {
 };
 
 /** Parts (a) to (d) of figure 8 of the Raft paper. */
-export const FIGURE_8: Scenario = {
+export const FIGURE_8: Lesson = {
   title: "Figure 8",
+  summary: "An entry on a majority of disks that is still replaced.",
   intro:
     "The subtlest case of the Raft paper: an entry is on a majority of disks, and is still not safe. Leaders send one entry at a time here.",
   setup: { ...led(5), isOneByOne: true },
+  shows: [...PICTURE_AND_LOGS, "requests"],
   steps: [{
     text: "(a) n1 leads term 1. Its entry 4, x=2, reaches only n2.",
     rule: "C-1",
     script: ["partition n1,n2 n3,n5 n4,n5", "write n1", holds("n2", 2)],
   }, {
     text:
-      "(b) n5 wins term 2 with n3 and n4. It writes an entry 4 of its own, and is cut off before that reaches anyone.",
+      "(b) n5 wins term 2 with n3 and n4. It writes an entry 4 of its own, and is cut off before that reaches anyone. The timeline shows who led when, and its buttons replay each event.",
     rule: "R-1",
+    shows: ["time"],
     script: [
       is("n5", "leader"),
       "partition n1,n2 n1,n3",
@@ -207,14 +245,16 @@ export const FIGURE_8: Scenario = {
 
 const SIX_WRITES: Script = Array.from({ length: 6 }, () => ["write n1", answered]).flat();
 
-const SNAPSHOT: Scenario = {
+const SNAPSHOT: Lesson = {
   title: "A snapshot",
+  summary: "A follower that needs deleted entries.",
   intro:
     "A log cannot grow for ever. Nodes save their state as a snapshot and delete the entries before it. Here they do so every few entries.",
   setup: { ...led(3), snapshotLogBytesMin: 100 },
+  shows: PICTURE_AND_LOGS,
   steps: [{
     text:
-      "n3 is down while clients write. n1 and n2 save snapshots and delete old entries, among them some that n3 never got.",
+      "n3 is down while clients write. n1 and n2 save snapshots and delete old entries, marked snap. Among them are some that n3 never got.",
     rule: "S-10",
     script: ["kill n3", ...SIX_WRITES, node("n1", ({ baseIndex }) => baseIndex > 3)],
   }, {
@@ -233,11 +273,13 @@ const SNAPSHOT: Scenario = {
   }],
 };
 
-const MEMBERS: Scenario = {
+const MEMBERS: Lesson = {
   title: "A change of members",
+  summary: "A node joins, and the leader leaves.",
   intro:
     "The list of members is an entry of the log, and nodes get it at different times. Yet the old and the new members must never elect a leader each.",
   setup: led(3),
+  shows: PICTURE_AND_LOGS,
   steps: [{
     text:
       "n4 joins as a learner. It receives the log and has no vote, so its empty disk delays no write.",
@@ -261,11 +303,13 @@ const MEMBERS: Scenario = {
   }],
 };
 
-const STALE_READ: Scenario = {
+const STALE_READ: Lesson = {
   title: "A stale read",
+  summary: "Why even a read needs a majority.",
   intro:
     "A read changes nothing, so why not answer it at once? Because a leader cannot tell by itself that it has been replaced.",
   setup: led(3),
+  shows: [...PICTURE, "client"],
   steps: [{
     text:
       "n1 is cut off, and its clock is slow. The others elect a leader and commit x=2. n1 still believes that it leads.",
@@ -285,7 +329,7 @@ const STALE_READ: Scenario = {
     script: ["stale-read n1", told("stale-read", 1), quiet],
   }, {
     question: {
-      text: "Another client sends n1 an ordinary, linearizable read. What does n1 do?",
+      text: "Now the client sends n1 an ordinary, linearizable read. What does n1 do?",
       choices: ["It returns x=1", "It returns x=2", "It waits"],
       answer: "It waits",
     },
@@ -305,9 +349,13 @@ const STALE_READ: Scenario = {
   }],
 };
 
+/** The name of the lesson that assumes no knowledge. */
+export const FIRST_LESSON = "basics";
+
 /** The lessons in their order, by their names in links. */
-export const LESSONS: ReadonlyMap<string, Scenario> = new Map([
-  ["copies", COPIES],
+export const LESSONS: ReadonlyMap<string, Lesson> = new Map([
+  [FIRST_LESSON, BASICS],
+  ["log", LOG],
   ["election", ELECTION],
   ["write", WRITE],
   ["split-brain", SPLIT_BRAIN],

@@ -7,6 +7,7 @@
 import type { VNode } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { openLink, type Session } from "../play/link.ts";
+import { FIRST_LESSON } from "../scenarios/lessons.ts";
 import { Header } from "./header.tsx";
 import { Workbench } from "./workbench.tsx";
 
@@ -19,15 +20,23 @@ type State =
 export function App(): VNode {
   const [hasMotion, setMotion] = useState(!matchMedia("(prefers-reduced-motion: reduce)").matches);
   const state = useLink();
+  const session = state.kind === "open" ? state.session : null;
+  // The wish for all controls ends with its lesson.
+  const [unfolded, unfold] = useState<Session | null>(null);
+  const showsAll = unfolded === session;
+  const isPlain = session?.fields.get("lesson") === FIRST_LESSON && !showsAll &&
+    !session.fields.has("do");
   return (
     <>
-      <Header
-        session={state.kind === "open" ? state.session : null}
-        hasMotion={hasMotion}
-        onMotion={setMotion}
-      />
-      {state.kind === "open" && (
-        <Workbench key={state} session={state.session} hasMotion={hasMotion} />
+      <Header session={session} isPlain={isPlain} hasMotion={hasMotion} onMotion={setMotion} />
+      {session && (
+        <Workbench
+          key={session}
+          session={session}
+          hasMotion={hasMotion}
+          showsAll={showsAll}
+          onShowAll={(isWanted) => unfold(isWanted ? session : null)}
+        />
       )}
       {state.kind === "loading" && (
         <main class="message">

@@ -13,10 +13,27 @@ export interface Point {
 /** The radius of a node, with its timer. */
 export const NODE_RADIUS = 41;
 
-/** Places nodes on a ring, the first at the top. Returns them with the box that holds their labels. */
-export function ringOf(
-  count: number,
-): { readonly points: readonly Point[]; readonly viewBox: string } {
+/** The places in a picture, and the box that holds them with their labels. */
+export interface Layout {
+  readonly points: readonly Point[];
+  readonly client?: Point;
+  readonly viewBox: string;
+}
+
+/** Most nodes beside which the client has a free way to each. */
+export const NODES_BESIDE_CLIENT_MAX = 3;
+
+/** Places a client and up to three nodes. A node keeps its place when another joins. */
+export function triangleOf(count: number): Layout {
+  return {
+    points: [{ x: 50, y: -100 }, { x: 160, y: 110 }, { x: -110, y: 110 }].slice(0, count),
+    client: { x: -175, y: -100 },
+    viewBox: count === 1 ? "-235 -250 360 300" : "-225 -186 450 384",
+  };
+}
+
+/** Places nodes on a ring, the first at the top. */
+export function ringOf(count: number): Layout {
   const radius = Math.max(168, 30 * count);
   const points = Array.from({ length: count }, (_, at) => {
     const angle = 2 * Math.PI * at / count;

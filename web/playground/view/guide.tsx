@@ -5,15 +5,13 @@
  */
 
 import type { VNode } from "preact";
-import { useRef, useState } from "preact/hooks";
 import type { Session } from "../play/link.ts";
 import type { Frame } from "../record/frame.ts";
 import { safetyOf } from "../record/verdict.ts";
-import { outcomeName, requestName } from "../record/wording.ts";
 import { FRAMES_MAX } from "../run/run.ts";
-import type { Question } from "../run/scenario.ts";
-import { LESSONS } from "../scenarios/lessons.ts";
-import { BugPatch, RuleLink } from "./rule.tsx";
+import { FIRST_LESSON, LESSONS } from "../scenarios/lessons.ts";
+import { BugPatch } from "./rule.tsx";
+import { Steps } from "./steps.tsx";
 
 const KINDS = {
   nodes: "Sandbox",
@@ -26,14 +24,20 @@ const KINDS = {
 interface Props {
   readonly session: Session;
   readonly hasMotion: boolean;
+  /** Whether the reader has asked for all controls in a lesson. */
+  readonly showsAll: boolean;
+  readonly onShowAll: (showsAll: boolean) => void;
 }
 
 /** The story at the present frame. */
-export function Guide({ session, hasMotion }: Props): VNode {
+export function Guide({ session, hasMotion, showsAll, onShowAll }: Props): VNode {
   const { kind, fields, story, player, hasDiverged } = session;
   const isScripted = story.steps.length > 0 && player.recording.moves.length === 0;
   const isTelling = isScripted && player.index < player.recording.stepEnds.at(-1)!;
   const bug = fields.has("fixed") ? null : fields.get("bug");
+  const isInLesson = kind === "lesson" && isScripted;
+  const offersAll = isInLesson && (showsAll || !isTelling || fields.get(kind) !== FIRST_LESSON);
+  const onward = <Onward session={session} />;
   return (
     <section id="guide" aria-label="Guide">
       <p class="eyebrow">{KINDS[kind]}</p>
@@ -44,109 +48,33 @@ export function Guide({ session, hasMotion }: Props): VNode {
           from another version of the code.
         </p>
       )}
-      {(kind !== "lesson" || (player.index === 0 && !player.isPlaying)) && <p>{story.intro}</p>}
+      {kind !== "lesson" && <p>{story.intro}</p>}
       {bug !== null && <BugPatch name={bug} />}
-      {isScripted && <Steps session={session} hasMotion={hasMotion} />}
+      {isScripted && (
+        <Steps
+          session={session}
+          hasMotion={hasMotion}
+          onward={isInLesson && onward}
+        />
+      )}
       {!isScripted && story.steps.length > 0 && <p>You have taken over from the script.</p>}
       {kind !== "seed" && !player.canAct && (
         <p>A run ends after {FRAMES_MAX} events. Go back in time, or start a new one.</p>
       )}
       <Verdict
         frame={player.frame}
-        showsSafety={!isTelling && !(isScripted && kind === "lesson")}
+        showsSafety={!isTelling && !isInLesson}
       />
-      {!isTelling && <Onward session={session} />}
-    </section>
-  );
-}
-
-function Steps({ session: { kind, story: { steps }, player }, hasMotion }: Props): VNode {
-  const [guesses, setGuesses] = useState<Readonly<Record<number, string>>>({});
-  const text = useRef<HTMLDivElement>(null);
-  const { index, recording: { stepEnds } } = player;
-  const doneCount = stepEnds.filter((end) => end <= index).length;
-  const next = steps[doneCount];
-  const isBetween = next === undefined ||
-    (!player.isPlaying && index === (stepEnds[doneCount - 1] ?? 0));
-  const at = Math.max(isBetween ? doneCount - 1 : doneCount, kind === "lesson" ? -1 : 0);
-  const step = steps[at];
-  const question = isBetween ? next?.question : undefined;
-  const proceed = () => {
-    if (hasMotion && isBetween) player.play();
-    else player.seek(stepEnds[doneCount]!);
-  };
-  const onGuess = (choice: string) => {
-    setGuesses({ ...guesses, [doneCount]: choice });
-    // The chosen button disappears, and must not take the focus with it.
-    text.current?.focus({ preventScroll: true });
-    proceed();
-  };
-  const answer = step?.question?.answer;
-  const request = player.frame.requests.at(-1);
-  return (
-    <>
-      <div id="step" ref={text} tabIndex={-1} aria-live="polite">
-        {answer && at in guesses && (
-          <p>
-            <b>{guesses[at] === answer ? "Right" : "Not quite. The answer"}: {answer}.</b>
-          </p>
-        )}
-        {step && (
-          <p>
-            {step.text} <RuleLink id={step.rule} isLong />
-          </p>
-        )}
-        {!next && kind === "lesson" && (
-          <p>
-            <b>Your turn.</b> The cluster is yours: write, or break something.
-          </p>
-        )}
-        {!next && kind === "from" && request && (
-          <p>
-            <b>{requestName(request)}: {outcomeName(request)}.</b>
-          </p>
-        )}
-      </div>
-      {question && <Choices question={question} onGuess={onGuess} />}
-      {next && (
-        <div class="bar">
-          {!question && (
-            <button type="button" class={isBetween ? "primary" : ""} onClick={proceed}>
-              {!isBetween ? "Skip ahead" : index === 0 ? "Start" : "Next"}
-            </button>
-          )}
-          {steps.length > 1 && at >= 0 && (
-            <span class="quiet">Step {at + 1} of {steps.length}</span>
-          )}
-        </div>
-      )}
-    </>
-  );
-}
-
-function Choices(
-  { question, onGuess }: {
-    readonly question: Question;
-    readonly onGuess: (choice: string) => void;
-  },
-): VNode {
-  return (
-    <div class="question" role="group" aria-labelledby="question">
-      <p id="question">
-        <b>Your guess.</b> {question.text}
-      </p>
-      <div class="buttons">
-        {question.choices.map((choice) => (
-          <button
-            key={choice}
-            type="button"
-            onClick={() => onGuess(choice)}
-          >
-            {choice}
+      {!isTelling && !isInLesson && onward}
+      {offersAll && (
+        <p class="offer quiet">
+          {!isTelling && "Or change x yourself, and make nodes fail. "}
+          <button type="button" class="rule" onClick={() => onShowAll(!showsAll)}>
+            {showsAll ? "Show fewer controls" : "Show all controls"}
           </button>
-        ))}
-      </div>
-    </div>
+        </p>
+      )}
+    </section>
   );
 }
 
@@ -177,11 +105,11 @@ function Onward({ session: { kind, fields } }: Pick<Props, "session">): VNode | 
       ? <a class="button" href={`#bug=${name}`}>Take the rule out</a>
       : <a class="button primary" href={`#bug=${name}&fixed`}>Put the rule back</a>;
   }
-  const names = [...LESSONS.keys()];
   if (kind === "nodes") {
-    return <a href={`#lesson=${names[0]}`}>New to Raft? Take the first lesson</a>;
+    return <a href={`#lesson=${FIRST_LESSON}`}>New to Raft? Take the first lesson</a>;
   }
   if (kind !== "lesson") return null;
+  const names = [...LESSONS.keys()];
   const next = names[names.indexOf(name) + 1];
   return next === undefined
     ? <a class="button primary" href="#bug=unconfirmed-read">Now take that rule out</a>

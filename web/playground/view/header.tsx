@@ -23,7 +23,7 @@ const MENUS = [{
 }, {
   field: "lesson",
   title: "Lessons",
-  items: [...LESSONS].map(([name, { title, intro }]) => ({ name, title, text: intro })),
+  items: [...LESSONS].map(([name, { title, summary }]) => ({ name, title, text: summary })),
 }, {
   field: "bug",
   title: "Take a rule out",
@@ -38,8 +38,10 @@ const MENUS = [{
 const IS_ON_NODE = location.pathname.endsWith("/playground");
 
 /** The header of the page. */
-export function Header({ session, hasMotion, onMotion }: {
+export function Header({ session, isPlain, hasMotion, onMotion }: {
   readonly session: Session | null;
+  /** Whether it offers only the ways out of the first lesson, and the switch for motion. */
+  readonly isPlain: boolean;
   readonly hasMotion: boolean;
   readonly onMotion: (hasMotion: boolean) => void;
 }): VNode {
@@ -51,7 +53,7 @@ export function Header({ session, hasMotion, onMotion }: {
         <span>playground</span>
       </h1>
       <nav>
-        {MENUS.map((each) => (
+        {MENUS.filter(({ field }) => !isPlain || field !== "bug").map((each) => (
           <button
             key={each.field}
             type="button"
@@ -67,8 +69,8 @@ export function Header({ session, hasMotion, onMotion }: {
       <label>
         <input type="checkbox" checked={hasMotion} onChange={() => onMotion(!hasMotion)} />Motion
       </label>
-      <Help />
-      {session && <CopyLink session={session} />}
+      {!isPlain && <Help />}
+      {!isPlain && session && <CopyLink session={session} />}
       {menu && (
         <Dialog title={menu.title} onClose={() => setMenu(null)}>
           <ul class="menu">

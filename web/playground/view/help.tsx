@@ -13,6 +13,8 @@ const TOPICS = {
     "Time is divided into numbered terms, each with one leader at most. Each term has a colour, and t2 is short for term 2.",
   Nodes:
     "The leader wears a crown. The ring around a follower is its election timer. Select a node to see its state and to break it.",
+  Values:
+    "Each node shows the last value of x that it has saved. A question mark says that the node does not know yet whether that value is committed.",
   Messages:
     "Requests are filled, responses hollow. Small arrows are heartbeats, or messages that will not arrive. Select one to pause and lose it.",
   Entries:

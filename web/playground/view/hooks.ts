@@ -33,9 +33,10 @@ export function usePlayback(player: Player): void {
   }, [player, player.isPlaying]);
 }
 
-/** Steps with the arrow keys, and plays or pauses with the space bar. */
-export function useKeyboard(player: Player): void {
+/** Steps with the arrow keys, and plays or pauses with the space bar, while it is enabled. */
+export function useKeyboard(player: Player, isEnabled: boolean): void {
   useLayoutEffect(() => {
+    if (!isEnabled) return;
     const onKey = (event: KeyboardEvent) => {
       const { key, shiftKey, altKey, ctrlKey, metaKey } = event;
       const isIn = (selector: string) => (event.target as Element).closest(selector) !== null;
@@ -52,7 +53,7 @@ export function useKeyboard(player: Player): void {
     };
     addEventListener("keydown", onKey);
     return () => removeEventListener("keydown", onKey);
-  }, [player]);
+  }, [player, isEnabled]);
 }
 
 /** Keeps the link to the run in the address bar, after each move and pause. */

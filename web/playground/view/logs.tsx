@@ -6,6 +6,7 @@
 
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
+import type { Shown } from "../parts.ts";
 import { type Frame, holdersOf, type NodeView } from "../record/frame.ts";
 import { ENTRIES_MAX } from "../record/node_view.ts";
 import { disksName, outcomeName, requestName, shortName } from "../record/wording.ts";
@@ -16,33 +17,29 @@ const COLUMNS_MIN = 6;
 const REQUESTS_MAX = 3;
 
 /** A row for each node, and a column for each of the last indexes. */
-export function Logs({ frame }: { readonly frame: Frame }): VNode {
+export function Logs({ frame, shown }: { readonly frame: Frame; readonly shown: Shown }): VNode {
   const last = Math.max(COLUMNS_MIN, ...frame.nodes.map(({ lastIndex }) => lastIndex));
   const first = Math.max(1, last - ENTRIES_MAX + 1);
-  const indexes = Array.from({ length: last - first + 1 }, (_, at) => first + at);
+  const indexes = Array.from({ length: last - first + 1 }, (_, at) => first + at)
+    .filter((index) => shown.has("entries") || hasWrite(frame, index));
   const scroller = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => scroller.current?.scrollTo({ left: scroller.current.scrollWidth }), [last]);
   return (
     <section id="logs" aria-label="Logs">
       <div class="bar">
         <h2 class="eyebrow">Logs</h2>
-        <ul class="legend term-0">
-          {Object.entries(STAGES).map(([stage, name]) => (
-            <li key={stage}>
-              <span class={`entry ${stage}`} />
-              {name}
-            </li>
-          ))}
-        </ul>
+        {shown.has("stages") && <Legend />}
       </div>
       <div ref={scroller} class="scrolls" tabIndex={0} role="group" aria-label="Entries">
         <table>
-          <thead>
-            <tr>
-              <th scope="col">index</th>
-              {indexes.map((index) => <th key={index} scope="col">{index}</th>)}
-            </tr>
-          </thead>
+          {shown.has("entries") && (
+            <thead>
+              <tr>
+                <th scope="col">index</th>
+                {indexes.map((index) => <th key={index} scope="col">{index}</th>)}
+              </tr>
+            </thead>
+          )}
           <tbody>
             {frame.nodes.map((node) => (
               <tr key={node.id} class={node.role}>
@@ -53,7 +50,7 @@ export function Logs({ frame }: { readonly frame: Frame }): VNode {
                 </th>
                 {indexes.map((index) => (
                   <td key={index}>
-                    <Entry node={node} index={index} />
+                    <Entry node={node} index={index} shown={shown} />
                   </td>
                 ))}
               </tr>
@@ -61,12 +58,35 @@ export function Logs({ frame }: { readonly frame: Frame }): VNode {
           </tbody>
         </table>
       </div>
-      <Requests frame={frame} />
+      {shown.has("requests") && <Requests frame={frame} />}
     </section>
   );
 }
 
-function Entry({ node, index }: { readonly node: NodeView; readonly index: number }): VNode {
+function hasWrite({ nodes }: Frame, index: number): boolean {
+  return nodes.some(({ entries }) =>
+    entries.some((entry) => entry.index === index && entry.kind === "command")
+  );
+}
+
+function Legend(): VNode {
+  return (
+    <ul class="legend term-0">
+      {Object.entries(STAGES).map(([stage, name]) => (
+        <li key={stage}>
+          <span class={`entry ${stage}`} />
+          {name}
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+function Entry({ node, index, shown }: {
+  readonly node: NodeView;
+  readonly index: number;
+  readonly shown: Shown;
+}): VNode {
   if (index <= node.baseIndex) {
     return <span class="entry compacted" title="In the snapshot">snap</span>;
   }
@@ -74,6 +94,10 @@ function Entry({ node, index }: { readonly node: NodeView; readonly index: numbe
   if (entry === undefined) {
     return <span class="entry absent">{index <= node.lastIndex && "lost"}</span>;
   }
+  const hasTerm = shown.has("entries");
+  const look = `entry ${entry.kind} ${termClass(hasTerm ? entry.term : 1)}`;
+  const content = <>{entry.label}{hasTerm && <small>t{entry.term}</small>}</>;
+  if (!shown.has("stages")) return <span class={`${look} disk`}>{content}</span>;
   const stages: (keyof typeof STAGES)[] = [index <= node.durableIndex ? "disk" : "memory"];
   if (index <= node.commitIndex) stages.push(index <= node.appliedIndex ? "applied" : "committed");
   const name = `${entry.label}, term ${entry.term}, ${
@@ -81,13 +105,12 @@ function Entry({ node, index }: { readonly node: NodeView; readonly index: numbe
   }`;
   return (
     <span
-      class={`entry ${entry.kind} ${stages.join(" ")} ${termClass(entry.term)}`}
+      class={`${look} ${stages.join(" ")}`}
       role="img"
       aria-label={name}
       title={name}
     >
-      {entry.label}
-      <small>t{entry.term}</small>
+      {content}
     </span>
   );
 }

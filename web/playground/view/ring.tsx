@@ -1,37 +1,56 @@
 /**
- * The picture of the cluster: nodes with their timers, links with their faults, messages in flight.
+ * The picture of the cluster: the client, nodes, links with their faults, messages in flight.
  *
  * @module
  */
 
 import type { VNode } from "preact";
+import type { Shown } from "../parts.ts";
 import type { Player } from "../play/player.ts";
-import { type Flight, linkOf, nodeOf, type NodeView } from "../record/frame.ts";
-import { isRoutine, messageNames, roleName, shortName } from "../record/wording.ts";
-import { along, NODE_RADIUS, type Point, ringOf, rotate, translate } from "./geometry.ts";
+import { type Flight, type Frame, linkOf, nodeOf, type NodeView } from "../record/frame.ts";
+import { messageCaption, requestSince } from "./captions.ts";
+import { Client } from "./client.tsx";
+import {
+  along,
+  NODES_BESIDE_CLIENT_MAX,
+  type Point,
+  ringOf,
+  rotate,
+  translate,
+  triangleOf,
+} from "./geometry.ts";
 import { usePlayerEvent } from "./hooks.ts";
+import { Node } from "./node.tsx";
 import { termClass } from "./term_class.ts";
 
 type Way = readonly [Point, Point];
 type LinkState = ReturnType<typeof linkOf>;
 
-/** The cluster at the player's time. Without motion, messages stand halfway. */
-export function Ring({ player, hasMotion, selected, onSelect }: {
+interface Props {
   readonly player: Player;
+  readonly shown: Shown;
+  /** A request that had ended by this frame is not drawn. */
+  readonly start: Frame;
   readonly hasMotion: boolean;
   readonly selected: NodeView | undefined;
   readonly onSelect: (id: string | null) => void;
-}): VNode {
+}
+
+/** The cluster at the player's time. Without motion, messages stand halfway. */
+export function Ring({ player, shown, start, hasMotion, selected, onSelect }: Props): VNode {
   usePlayerEvent(player, "tick");
   const { frame } = player;
   const nowMs = hasMotion ? player.nowMs : frame.atMs;
   const ids = frame.nodes.map(({ id }) => id);
-  const { points, viewBox } = ringOf(ids.length);
-  const wayOf = (
-    from: string,
-    to: string,
-  ): Way => [points[ids.indexOf(from)]!, points[ids.indexOf(to)]!];
+  const hasClient = shown.has("client") && ids.length <= NODES_BESIDE_CLIENT_MAX;
+  const { points, client, viewBox } = (hasClient ? triangleOf : ringOf)(ids.length);
+  const pointOf = (id: string) => points[ids.indexOf(id)]!;
+  const wayOf = (from: string, to: string): Way => [pointOf(from), pointOf(to)];
+  // Labels lie above the small arrows.
+  const hasLabel = ({ message }: Flight) => Number(Boolean(messageCaption(message, shown)));
+  const flights = frame.flights.toSorted((a, b) => hasLabel(a) - hasLabel(b));
   const inspectMessages = () => {
+    if (!shown.has("tools")) return;
     player.pause();
     onSelect(null);
   };
@@ -47,10 +66,12 @@ export function Ring({ player, hasMotion, selected, onSelect }: {
           />
         ))
       )}
+      {client && <Client point={client} request={requestSince(frame, start)} pointOf={pointOf} />}
       {frame.nodes.map((node, at) => (
         <Node
           key={node.id}
           node={node}
+          shown={shown}
           point={points[at]!}
           isTop={at === 0 || points[at]!.y < -1}
           nowMs={nowMs}
@@ -59,7 +80,7 @@ export function Ring({ player, hasMotion, selected, onSelect }: {
         />
       ))}
       <g aria-hidden="true" onPointerDown={inspectMessages}>
-        {frame.flights.map((flight) => {
+        {flights.map((flight) => {
           const { id, from, to, sentMs, dueMs } = flight;
           const share = hasMotion ? (nowMs - sentMs) / (dueMs - sentMs || 1) : 0.45;
           const isDoomed = linkOf(frame, [from, to]) === "cut" ||
@@ -68,6 +89,7 @@ export function Ring({ player, hasMotion, selected, onSelect }: {
             <Message
               key={id}
               flight={flight}
+              shown={shown}
               way={wayOf(from, to)}
               share={share}
               isDoomed={isDoomed}
@@ -95,16 +117,19 @@ function Link(
   );
 }
 
-function Message({ flight: { message }, way, share, isDoomed }: {
+function Message({ flight: { message }, shown, way, share, isDoomed }: {
   readonly flight: Flight;
+  readonly shown: Shown;
   readonly way: Way;
   readonly share: number;
   readonly isDoomed: boolean;
-}): VNode {
-  const [label] = messageNames(message);
-  const width = 8 + 6.6 * label.length;
+}): VNode | null {
+  const label = messageCaption(message, shown);
+  if (label === null) return null;
+  const term = "term" in message ? message.term : 0;
+  const width = 12 + 6.6 * label.length;
   const kind = /request|timeout_now/.test(message.type) ? "request" : "response";
-  const isDot = isRoutine(message) || isDoomed;
+  const isDot = label === "" || isDoomed;
   // Labels keep clear of the nodes, where those of a broadcast would cover each other.
   const margin = isDot ? 0.04 : 0.25;
   const point = along(
@@ -114,7 +139,7 @@ function Message({ flight: { message }, way, share, isDoomed }: {
   );
   return (
     <g
-      class={`flight ${kind} ${termClass("term" in message ? message.term : 0)}`}
+      class={`flight ${kind} ${termClass(shown.has("terms") ? term : 1)}`}
       transform={translate(point) + rotate(way)}
       opacity={isDoomed ? 1 - 0.8 * share : 1}
     >
@@ -122,75 +147,4 @@ function Message({ flight: { message }, way, share, isDoomed }: {
       {!isDot && <text y={4} transform={way[1].x < way[0].x ? "rotate(180)" : ""}>{label}</text>}
     </g>
   );
-}
-
-function Node({ node, point, isTop, nowMs, isSelected, onSelect }: {
-  readonly node: NodeView;
-  readonly point: Point;
-  readonly isTop: boolean;
-  readonly nowMs: number;
-  readonly isSelected: boolean;
-  readonly onSelect: () => void;
-}): VNode {
-  const { id, role, term, timer } = node;
-  const left = timer && Math.max(0, (timer.toMs - nowMs) / Math.max(1, timer.toMs - timer.fromMs));
-  const faults = faultsOf(node);
-  const onKeyDown = (event: KeyboardEvent) => {
-    if (event.key !== "Enter" && event.key !== " ") return;
-    event.preventDefault();
-    onSelect();
-  };
-  return (
-    <g
-      class={`node ${role} ${termClass(role === "down" ? 0 : term)}`}
-      transform={translate(point)}
-      role="button"
-      tabindex={0}
-      aria-pressed={isSelected}
-      onClick={onSelect}
-      onKeyDown={onKeyDown}
-    >
-      <circle class="halo" r={NODE_RADIUS + 5} />
-      {left !== null && (
-        <circle
-          class="timer"
-          r={NODE_RADIUS - 2}
-          pathLength={1}
-          stroke-dasharray={`${left} 1`}
-          transform="rotate(-90)"
-        />
-      )}
-      <circle class="body" r={role === "leader" ? NODE_RADIUS - 1 : NODE_RADIUS - 8} />
-      {role === "leader" && <path class="crown" d="M-9-19-11-30-5-25 0-33 5-25 11-30 9-19z" />}
-      {role === "down" && (
-        <path class="cross" d="M-29-29-18-18M29-29 18-18M-29 29-21 21M29 29 21 21" />
-      )}
-      <text class={id.length > 4 ? "id long" : "id"} y={1}>
-        {shortName(id)}
-      </text>
-      <text class="term" y={17}>{term < 100 ? "term " : "t"}{term}</text>
-      <text class="label" y={isTop ? -52 : 62}>{roleName(node)}</text>
-      <text class={faults ? "label detail fault" : "label detail"} y={isTop ? -69 : 78}>
-        {faults || activityOf(node)}
-      </text>
-    </g>
-  );
-}
-
-function faultsOf({ disk, clockRate, isPaused }: NodeView): string {
-  return [
-    isPaused && "frozen",
-    (disk === "hung" || disk === "full") && `disk ${disk}`,
-    clockRate !== 1 && `clock ${+clockRate.toFixed(2)}×`,
-  ].filter(Boolean).join(", ");
-}
-
-function activityOf({ role, disk, votes, voters, votedFor, leaderId }: NodeView): string {
-  if (disk === "syncing") return "writing to disk";
-  if (role.endsWith("candidate")) {
-    return `${votes.length} of ${voters.length} ${role === "candidate" ? "votes" : "pre-votes"}`;
-  }
-  return role === "follower" && leaderId === null && votedFor !== null
-    ? `voted for ${votedFor}`
-    : "";
 }

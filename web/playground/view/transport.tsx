@@ -12,7 +12,9 @@ type Control = readonly [label: string, key: string, icon: string, onClick: () =
 const SPEEDS = [0.25, 0.5, 1, 2, 4, 16];
 
 /** Buttons to step and play, and the choice of speed. */
-export function Transport({ player }: { readonly player: Player }): VNode {
+export function Transport(
+  { player, hasDigest }: { readonly player: Player; readonly hasDigest: boolean },
+): VNode {
   const { frame, index, isPlaying } = player;
   const buttons: readonly Control[] = [
     ["Previous notable event", "Shift+Left", "M8 4 3 9l5 5M15 4l-5 5 5 5", () => player.skip(-1)],
@@ -49,8 +51,7 @@ export function Transport({ player }: { readonly player: Player }): VNode {
       <p id="cause">{frame.cause}</p>
       <p id="position" class="quiet">
         {((frame.atMs - player.recording.frames[0]!.atMs) / 1_000).toFixed(3)} s · event {index}
-        {" "}
-        · digest {frame.digest}
+        {hasDigest && ` · digest ${frame.digest}`}
       </p>
     </div>
   );

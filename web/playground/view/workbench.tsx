@@ -1,12 +1,14 @@
 /**
- * All panels of an opened run.
+ * The panels of an opened run.
  *
  * @module
  */
 
 import type { VNode } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
+import { ALL_PARTS } from "../parts.ts";
 import type { Session } from "../play/link.ts";
+import { partsOf, progressOf } from "../play/progress.ts";
 import { leaderOf, nodeOf } from "../record/frame.ts";
 import { headlineOf } from "../record/verdict.ts";
 import type { RuleId } from "../rules.ts";
@@ -22,18 +24,23 @@ import { Timeline } from "./timeline.tsx";
 import { Transport } from "./transport.tsx";
 
 /** Lays out the panels, and holds the selection that they share. */
-export function Workbench(
-  { session, hasMotion }: { readonly session: Session; readonly hasMotion: boolean },
-): VNode {
+export function Workbench({ session, hasMotion, showsAll, onShowAll }: {
+  readonly session: Session;
+  readonly hasMotion: boolean;
+  readonly showsAll: boolean;
+  readonly onShowAll: (showsAll: boolean) => void;
+}): VNode {
   const { player, kind, fields, story } = session;
   const { frame } = player;
+  const shown = showsAll ? ALL_PARTS : partsOf(session);
+  const hasTools = shown.has("tools");
   // Null selects the messages in flight.
   const [selectedId, select] = useState<string | null>((leaderOf(frame) ?? frame.nodes[0]!).id);
   const [rule, showRule] = useState<RuleId | null>(null);
   const selected = selectedId === null ? undefined : nodeOf(frame, selectedId);
   usePlayerEvent(player, "change");
   usePlayback(player);
-  useKeyboard(player);
+  useKeyboard(player, shown.has("time"));
   useAddressBar(session);
   useLayoutEffect(() => {
     document.title = `${story.title} · RaftKV playground`;
@@ -41,24 +48,38 @@ export function Workbench(
   }, []);
   return (
     <ShowRule.Provider value={showRule}>
-      <main class="workbench">
+      <main class={hasTools ? "workbench" : "lesson"}>
         <div class="column">
-          <Guide session={session} hasMotion={hasMotion} />
-          <Events player={player} />
+          <Guide
+            session={session}
+            hasMotion={hasMotion}
+            showsAll={showsAll}
+            onShowAll={onShowAll}
+          />
+          {hasTools && <Events player={player} />}
         </div>
         <section id="cluster" aria-label="Cluster">
-          <h2 id="headline">{headlineOf(frame)}</h2>
-          <Ring player={player} hasMotion={hasMotion} selected={selected} onSelect={select} />
-          <QuickActions player={player} />
+          {shown.has("terms") && <h2 id="headline">{headlineOf(frame)}</h2>}
+          <Ring
+            player={player}
+            shown={shown}
+            start={progressOf(session).start}
+            hasMotion={hasMotion}
+            selected={selected}
+            onSelect={select}
+          />
+          {hasTools && <QuickActions player={player} />}
         </section>
         <div class="column">
-          <Logs frame={frame} />
-          <Inspector player={player} node={selected} onSelect={select} />
+          {shown.has("log") && <Logs frame={frame} shown={shown} />}
+          {hasTools && <Inspector player={player} node={selected} onSelect={select} />}
         </div>
-        <section id="time" aria-label="Time">
-          <Transport player={player} />
-          <Timeline player={player} />
-        </section>
+        {shown.has("time") && (
+          <section id="time" aria-label="Time">
+            <Transport player={player} hasDigest={hasTools} />
+            <Timeline player={player} />
+          </section>
+        )}
         {rule && <RuleDialog id={rule} onClose={() => showRule(null)} />}
       </main>
     </ShowRule.Provider>

@@ -1,0 +1,154 @@
+/**
+ * The lessons in a browser: what is on the page at each step.
+ *
+ * @module
+ */
+
+import { assert, assertEquals, assertLessOrEqual } from "@std/assert";
+import type { Step } from "../../../web/playground/run/scenario.ts";
+import { BASICS } from "../../../web/playground/scenarios/basics.ts";
+import { LESSONS } from "../../../web/playground/scenarios/lessons.ts";
+import { assertAccessible } from "../../process/accessibility.ts";
+import type { BrowserPage } from "../../process/browser_page.ts";
+import { assertAgrees, assertExplained, type Picture, textsOf } from "./claims.ts";
+
+/** The words of the header and the buttons, none of which is about Raft. */
+const NAVIGATION = `RaftKV playground Sandbox Lessons Dashboard Motion
+  Start Next Back Step of Your guess Right Yes No One Two All three`;
+
+const OFFER = "Or change x yourself, and make nodes fail. Show all controls";
+
+/** The panels beside the guide and the picture at the start of each later lesson, and at its end. */
+const PANELS: Readonly<Record<string, readonly [start: string, end: string]>> = {
+  log: ["", "logs"],
+  election: ["", "logs"],
+  write: ["logs", "logs"],
+  "split-brain": ["logs", "logs"],
+  "figure-8": ["logs", "logs time"],
+  snapshot: ["logs", "logs"],
+  members: ["logs", "logs"],
+  "stale-read": ["", ""],
+};
+
+const READ_PICTURE = `({
+  nodes: [...document.querySelectorAll("#ring .node")].map((node) => Object.fromEntries(
+    ["id", "value", "role"].map((name) => [name, node.querySelector("." + name)?.textContent ?? ""]),
+  )),
+  client: ["#client .arrow", "#client .state"]
+    .map((selector) => document.querySelector(selector)?.textContent ?? "").join(" ").trim(),
+})`;
+
+/** The words for the eye and for screen readers, apart from the names of the regions. */
+const READ_WORDS = `[...document.querySelectorAll("#app *")].flatMap((element) => [
+  element.matches("section, svg") ? "" : element.ariaLabel,
+  element.title,
+  ...[...element.childNodes].map((child) => child.nodeValue),
+]).join(" ")`;
+
+const COUNT_CONTROLS =
+  `document.querySelectorAll("a, button, input, select, [role=button], [tabindex='0']").length`;
+
+/** Each step continues where the one before it ends. They begin in the sandbox, without motion. */
+export const LESSON_STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
+  "the first lesson begins with one client, one node, one value and one button": async (page) => {
+    await page.click("New to Raft? Take the first lesson");
+    await page.shows("#guide h2", /Why three machines/);
+    assertEquals(await page.evaluate(READ_PICTURE), {
+      nodes: [{ id: "n1", value: "x=1", role: "" }],
+      client: "",
+    });
+    await page.shows("#cluster", /^client\s+n1\s+x=1\s*$/);
+    // The header has three ways out, and the switch for motion.
+    assertEquals(await page.evaluate(COUNT_CONTROLS), 5);
+  },
+
+  "each of its steps agrees with the picture, with few controls and no new word": async (page) => {
+    const texts = textsOf(BASICS);
+    for (const [at, text] of texts.entries()) {
+      const next = BASICS.steps[at];
+      assertAgrees(text, await page.evaluate<Picture>(READ_PICTURE));
+      assertExplained(await page.evaluate<string>(READ_WORDS), [
+        NAVIGATION,
+        BASICS.title,
+        next ? next.question?.text ?? "" : OFFER,
+        ...texts.slice(0, at + 1),
+      ]);
+      assertLessOrEqual(await page.evaluate<number>(COUNT_CONTROLS), 8);
+      assertEquals(await panelsOf(page), "");
+      if ([0, 2, 5, 12].includes(at)) await assertAccessible(page);
+      if (next) await play(page, next, at);
+    }
+  },
+
+  "the reader goes back a step, and asks for all controls and for fewer": async (page) => {
+    await page.click("Show all controls");
+    await page.shows("#position", /digest/);
+    assertEquals(await panelsOf(page), "events logs inspector time");
+    assert(await page.offers("Help"));
+    await page.click("Show fewer controls");
+    await page.click("Back");
+    await page.shows("#guide", /n2 is the leader.*Step 11 of 12/s);
+    assertEquals(await panelsOf(page), "");
+  },
+
+  "a step plays with motion, and the keyboard alone goes through the lesson": async (page) => {
+    await page.click("Lessons");
+    await page.click(BASICS.title);
+    await page.shows("#step", /^The circle is a node/);
+    await page.click("Motion");
+    const whilePlaying = await page.evaluate<string>(`(async () => {
+      document.querySelector("#guide .primary").click();
+      await null;
+      return document.querySelector("#step").textContent.trim();
+    })()`);
+    assertEquals(whilePlaying, BASICS.steps[0]!.text);
+    await page.shows("#step", /n1 has x=2/);
+    await page.shows("#cluster", /x=2 done/);
+    await page.click("Motion");
+    await page.evaluate(`document.querySelector("#guide .primary").focus()`);
+    for (let number = 2; number <= BASICS.steps.length; number++) {
+      if (await page.evaluate(`document.activeElement.id === "step"`)) await page.press("Tab");
+      await page.press("Enter");
+      await page.shows("#guide", new RegExp(`Step ${number} of`));
+    }
+    await page.shows("#step", /called Raft/);
+  },
+
+  "each later lesson plays from end to end, with only the panels that it needs": async (page) => {
+    for (const [name, { title, steps }] of [...LESSONS].slice(1)) {
+      await page.click("Next lesson");
+      await page.shows("#guide h2", new RegExp(title));
+      const start = await panelsOf(page);
+      for (const [at, step] of steps.entries()) {
+        if (step.question && ["log", "figure-8"].includes(name)) await assertAccessible(page);
+        await play(page, step, at);
+      }
+      assertEquals([name, start, await panelsOf(page)], [name, ...PANELS[name]!]);
+    }
+  },
+
+  "a step leads to its rule, and the reader takes over": async (page) => {
+    await page.click("Rule E-7 and its code");
+    await page.shows("dialog", /A later term.*term_check\.ts:\d+\s+function enterTerm/s);
+    await assertAccessible(page);
+    await page.press("Escape");
+    await page.click("Show all controls");
+    await page.click("Write");
+    await page.shows("#guide", /You have taken over/);
+  },
+};
+
+async function play(page: BrowserPage, { question, text, rule }: Step, at: number): Promise<void> {
+  await page.click(question?.answer ?? (at === 0 ? "Start" : "Next"));
+  const link = rule ? `\\s+Rule ${rule}` : "";
+  await page.shows(
+    "#step",
+    new RegExp(`^${question ? "Right.*" : ""}${RegExp.escape(text)}${link}`, "s"),
+  );
+}
+
+function panelsOf(page: BrowserPage): Promise<string> {
+  return page.evaluate(
+    `[...document.querySelectorAll("section:not(#guide, #cluster)")].map(({ id }) => id).join(" ")`,
+  );
+}

@@ -1,0 +1,105 @@
+// The pace of the lessons: the text and the picture agree, and nothing appears before its step.
+
+import { assert, assertEquals, assertThrows } from "@std/assert";
+import { ALL_PARTS } from "../../../web/playground/parts.ts";
+import { linkTo, openLink, type Session } from "../../../web/playground/play/link.ts";
+import { partsOf, progressOf } from "../../../web/playground/play/progress.ts";
+import { BASICS } from "../../../web/playground/scenarios/basics.ts";
+import { LESSONS } from "../../../web/playground/scenarios/lessons.ts";
+import {
+  messageCaption,
+  nodeCaptions,
+  requestCaptions,
+  requestSince,
+} from "../../../web/playground/view/captions.ts";
+import { assertAgrees, assertExplained, type Picture, PLAIN_LESSONS, textsOf } from "./claims.ts";
+
+function pictureOf(session: Session): Picture {
+  const { frame } = session.player;
+  const request = requestSince(frame, progressOf(session).start);
+  return {
+    nodes: frame.nodes.map((node) => ({ id: node.id, ...nodeCaptions(node, partsOf(session)) })),
+    client: request ? Object.values(requestCaptions(request)).join(" ").trim() : "",
+  };
+}
+
+for (const name of PLAIN_LESSONS) {
+  Deno.test(`each step of the lesson ${name} says what its picture shows`, async () => {
+    const session = await openLink(`#lesson=${name}`);
+    const ends = [0, ...session.player.recording.stepEnds];
+    for (const [at, text] of textsOf(LESSONS.get(name)!).entries()) {
+      session.player.seek(ends[at]!);
+      const picture = pictureOf(session);
+      assertAgrees(text, picture);
+      assertEquals(/client (gets|waits)/.test(text), picture.client !== "", text);
+    }
+  });
+
+  Deno.test(`while a step of the lesson ${name} plays, its text holds at every event`, async () => {
+    const session = await openLink(`#lesson=${name}`);
+    for (let index = 1; index <= session.player.recording.stepEnds.at(-1)!; index++) {
+      session.player.seek(index);
+      assertAgrees(session.story.steps[progressOf(session).at]!.text, pictureOf(session));
+    }
+  });
+}
+
+Deno.test("a text that differs from the picture, or that cannot be checked, is refused", async () => {
+  const picture = pictureOf(await openLink("#lesson=basics"));
+  for (const text of ["n1 has x=2.", "n1 is down.", "The client waits.", "n1 stores x=1."]) {
+    assertThrows(() => assertAgrees(text, picture));
+  }
+});
+
+Deno.test("no event of the first lesson puts a word in the picture that the text has not used", async () => {
+  const session = await openLink("#lesson=basics");
+  const { player } = session;
+  for (let index = 0; index <= player.recording.stepEnds.at(-1)!; index++) {
+    player.seek(index);
+    const { nodes, client } = pictureOf(session);
+    const labels = player.frame.flights.map(({ message }) =>
+      messageCaption(message, partsOf(session))
+    );
+    const shown = [client, ...nodes.flatMap(Object.values), ...labels].join(" ");
+    const { at, doneCount } = progressOf(session);
+    const texts = [...textsOf(BASICS).slice(0, doneCount + 1), BASICS.steps[at]?.text ?? ""];
+    assertExplained(shown, texts);
+    assert(!shown.includes("?") || texts.join().includes("question mark"), shown);
+  }
+});
+
+Deno.test("the first lesson brings its ideas one at a time, and none of the later lessons", () => {
+  const firstUse = (word: RegExp) => textsOf(BASICS).findIndex((text) => word.test(text));
+  const uses = [/second machine/, /majority/, /leader/, /election/, /Raft/].map(firstUse);
+  assertEquals(uses, [3, 7, 8, 10, 12]);
+  assertEquals(firstUse(/\b(log|entry|term|commit|index|heartbeat|cluster|quorum|candidate)/), -1);
+});
+
+Deno.test("a step's parts appear when it begins to play, and go when the reader goes back", async () => {
+  const session = await openLink("#lesson=log");
+  assertEquals(partsOf(session).has("log"), false);
+  session.player.play();
+  assertEquals(partsOf(session).has("log"), true);
+  session.player.seek(0);
+  assertEquals(partsOf(session).has("log"), false);
+});
+
+Deno.test("the sandbox, a bug and a lesson that was taken over have all parts", async () => {
+  for (const link of ["", "#bug=early-ack&fixed", "#lesson=basics&do=0+0+kill+n1"]) {
+    assertEquals(partsOf(await openLink(link)), ALL_PARTS);
+  }
+});
+
+Deno.test("links to the lesson copies open the first lesson, or the event that they name", async () => {
+  assertEquals((await openLink("#lesson=copies")).story, BASICS);
+  const { story, player } = await openLink("#lesson=copies&at=17");
+  assertEquals(player.index, 17);
+  // These actions make the run that such a link names.
+  assertEquals(
+    story.steps.flatMap(({ script }) => script.filter((line) => typeof line === "string")),
+    ["write n1", "kill n1", "kill n3", "write n2", "restart n1", "restart n3"],
+  );
+  const session = await openLink("#lesson=copies&do=17+0+kill+n3");
+  assertEquals(session.player.frame.cause, "n3 is killed. Only its disk remains.");
+  assertEquals((await openLink(linkTo(session))).player.frame, session.player.frame);
+});

@@ -1,0 +1,42 @@
+/**
+ * The parts of the page that a lesson leaves out until it has explained them. The nodes, their values
+ * and their messages are always there.
+ *
+ * @module
+ */
+
+const PARTS = [
+  // The client with its latest request. It fits beside three nodes at most.
+  "client",
+  // The question mark after a value that is not committed.
+  "pending",
+  // The crown, and the words "leader" and "follower".
+  "roles",
+  // The labels of votes.
+  "votes",
+  // The panel of logs, with only the writes.
+  "log",
+  // Terms and their colours, election timers, pre-votes, candidates and the headline.
+  "terms",
+  // All entries with their indexes and terms, and the labels of all messages.
+  "entries",
+  // The messages of an idle cluster.
+  "heartbeats",
+  // The four stages of an entry, and their legend.
+  "stages",
+  // The list of the latest requests, below the logs.
+  "requests",
+  // The controls of playback, and the timeline.
+  "time",
+  // The actions, the details of a node, the list of events and the digest.
+  "tools",
+] as const;
+
+/** The name of a part. */
+export type Part = typeof PARTS[number];
+
+/** The parts that are on the page. */
+export type Shown = ReadonlySet<Part>;
+
+/** The parts of the sandbox. */
+export const ALL_PARTS: Shown = new Set(PARTS);

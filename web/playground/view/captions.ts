@@ -1,0 +1,103 @@
+/**
+ * The words in the picture of the cluster, limited to the parts that are shown.
+ *
+ * @module
+ */
+
+import type { Message } from "@raftkv/core/raft";
+import type { Shown } from "../parts.ts";
+import type { ClientRequest, Frame, NodeView } from "../record/frame.ts";
+import { isRoutine, messageNames, roleName } from "../record/wording.ts";
+import { labelOfWrite } from "../run/register.ts";
+
+/** The words in and around a node. Each may be empty. */
+export interface NodeCaptions {
+  readonly value: string;
+  readonly term: string;
+  readonly role: string;
+  readonly faults: string;
+  readonly activity: string;
+}
+
+/** The words of the client's latest request. */
+export interface RequestCaptions {
+  /** The request while the client waits, then the answer. */
+  readonly message: string;
+  /** Empty once the client has an answer. */
+  readonly state: string;
+}
+
+/** Returns the role in which a node is drawn. A role that is not explained looks like a follower. */
+export function drawnRoleOf({ role }: NodeView, shown: Shown): NodeView["role"] {
+  const isExplained = role === "down" || shown.has("terms") ||
+    (role === "leader" && shown.has("roles"));
+  return isExplained ? role : "follower";
+}
+
+/** Returns the words of a node. */
+export function nodeCaptions(node: NodeView, shown: Shown): NodeCaptions {
+  const { copy, term } = node;
+  const mark = shown.has("pending") && !copy?.isCommitted ? "?" : "";
+  return {
+    value: copy === null ? "" : copy.label + mark,
+    term: shown.has("terms") ? `${term < 100 ? "term " : "t"}${term}` : "",
+    role: roleCaption(node, shown),
+    faults: faultsOf(node),
+    activity: shown.has("terms") ? activityOf(node) : "",
+  };
+}
+
+/** Returns the label of a message; empty for a small arrow, and null if it is not drawn. */
+export function messageCaption(message: Message, shown: Shown): string | null {
+  if (isRoutine(message)) return shown.has("heartbeats") ? "" : null;
+  const isExplained = shown.has("entries") ||
+    (shown.has("terms") && message.type.startsWith("pre_vote_")) ||
+    (shown.has("votes") && message.type.startsWith("vote_"));
+  if (isExplained) return messageNames(message)[0];
+  if (message.type !== "append_request") return "";
+  const write = message.entries.findLast(({ kind }) => kind === "command");
+  return write === undefined ? "" : labelOfWrite(write.payload);
+}
+
+/** Returns the latest request, unless it had ended by the frame `start`. */
+export function requestSince(frame: Frame, start: Frame): ClientRequest | undefined {
+  const request = frame.requests.at(-1);
+  const isOld = request === start.requests.at(-1) && request?.outcome !== "waiting";
+  return isOld ? undefined : request;
+}
+
+/** Returns the words of a request. */
+export function requestCaptions({ kind, outcome, value }: ClientRequest): RequestCaptions {
+  if (outcome === "ok") {
+    return { message: kind === "write" ? `x=${value} done` : `x is ${value}`, state: "" };
+  }
+  const isRefused = kind === "write" && outcome === "failed";
+  return {
+    message: kind === "write" ? `set x=${value}` : "get x",
+    state: outcome === "waiting" ? "waits" : isRefused ? "refused" : "no answer",
+  };
+}
+
+function roleCaption(node: NodeView, shown: Shown): string {
+  if (node.role === "down" || shown.has("terms")) return roleName(node);
+  if (shown.has("votes") && node.role.endsWith("candidate")) return "asks for votes";
+  return shown.has("roles") ? drawnRoleOf(node, shown) : "";
+}
+
+function faultsOf({ disk, clockRate, isPaused }: NodeView): string {
+  return [
+    isPaused && "frozen",
+    (disk === "hung" || disk === "full") && `disk ${disk}`,
+    clockRate !== 1 && `clock ${+clockRate.toFixed(2)}×`,
+  ].filter(Boolean).join(", ");
+}
+
+function activityOf({ role, disk, votes, voters, votedFor, leaderId }: NodeView): string {
+  if (disk === "syncing") return "writing to disk";
+  if (role.endsWith("candidate")) {
+    return `${votes.length} of ${voters.length} ${role === "candidate" ? "votes" : "pre-votes"}`;
+  }
+  return role === "follower" && leaderId === null && votedFor !== null
+    ? `voted for ${votedFor}`
+    : "";
+}

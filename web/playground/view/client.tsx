@@ -1,0 +1,53 @@
+/**
+ * The client in the picture of the cluster, with its latest request.
+ *
+ * @module
+ */
+
+import type { VNode } from "preact";
+import type { ClientRequest } from "../record/frame.ts";
+import { requestCaptions } from "./captions.ts";
+import { along, type Point, rotate, translate } from "./geometry.ts";
+
+/** The client. Its arrow points to a node until the answer comes back. */
+export function Client({ point, request, pointOf }: {
+  readonly point: Point;
+  readonly request: ClientRequest | undefined;
+  readonly pointOf: (id: string) => Point;
+}): VNode {
+  return (
+    <g id="client" class={request?.outcome}>
+      <g transform={translate(point)}>
+        <rect class="box" x={-34} y={-24} width={68} height={48} rx={8} />
+        <text class="name" y={5}>client</text>
+        <text class="state" y={-36}>{request && requestCaptions(request).state}</text>
+      </g>
+      {request && (
+        <Arrow
+          way={request.outcome === "ok"
+            ? [pointOf(request.node), point]
+            : [point, pointOf(request.node)]}
+          label={requestCaptions(request).message}
+        />
+      )}
+    </g>
+  );
+}
+
+function Arrow(
+  { way, label }: { readonly way: readonly [Point, Point]; readonly label: string },
+): VNode {
+  const at = (share: number) => along(way, share, { aside: 0 });
+  const [start, end] = [at(0.02), at(0.97)];
+  const width = 14 + 8.4 * label.length;
+  return (
+    <g class="arrow">
+      <line x1={start.x} y1={start.y} x2={end.x} y2={end.y} />
+      <path d="M-8-5 0 0-8 5" transform={translate(end) + rotate(way)} />
+      <g transform={translate(at(0.5))}>
+        <rect x={-width / 2} y={-11} width={width} height={22} rx={6} />
+        <text y={5}>{label}</text>
+      </g>
+    </g>
+  );
+}
