@@ -198,10 +198,13 @@ export const FAILURES: Readonly<Record<FailureCode, FailureRow>> = {
   },
 };
 
+// The annotations let a bundler drop the table from a page that does not use it.
+// @__NO_SIDE_EFFECTS__
 function row(status: FailureRow["status"], meaning: string): FailureRow {
   return { status, retryable: false, outcome: "not_applied", meaning };
 }
 
+// @__NO_SIDE_EFFECTS__
 function retryable(
   status: FailureRow["status"],
   meaning: string,
