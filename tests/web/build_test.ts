@@ -9,7 +9,7 @@ const EXPECTED = {
   dashboard: { kilobytes: 60, packages: ["diff", "preact"] },
   playground: { kilobytes: 100, packages: ["@noble/hashes", "preact"] },
 };
-const LOADED_ON_DEMAND = ["seed.js", "licenses.txt"];
+const LOADED_ON_DEMAND = ["seed.js", "rules.json", "licenses.txt"];
 
 for (const [page, { kilobytes, packages }] of Object.entries(EXPECTED)) {
   slow.test(`the ${page} loads less than ${kilobytes} KB, and has licence notices`, async () => {

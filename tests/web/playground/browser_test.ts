@@ -1,6 +1,6 @@
 // The playground in a real browser, served by a node and as a static folder.
 
-import { assert, assertEquals, assertNotEquals } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertNotEquals, assertNotMatch } from "@std/assert";
 import { KV, planOf, runSeed } from "@raftkv/sim";
 import { openLink } from "../../../web/playground/play/link.ts";
 import { readModule } from "../../../tools/page/page_module.ts";
@@ -63,6 +63,12 @@ const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
     await follow(page, "#nodes=3");
     await page.shows("#position", /event 0 /);
     assert(await page.offers("Play"));
+  },
+
+  "the sandbox does not load the rules": async (page) => {
+    const asked = `performance.getEntriesByType("resource").map((it) => it.name).join()`;
+    assertMatch(await page.evaluate<string>(asked), /main\.js/);
+    assertNotMatch(await page.evaluate<string>(asked), /rules\.json/);
   },
 
   ...LESSON_STEPS,
