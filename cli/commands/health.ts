@@ -5,7 +5,7 @@
  */
 
 import type { HealthAnswer } from "@raftkv/core/api";
-import type { Finding } from "@raftkv/core/api/findings";
+import { describeOnset, type Finding } from "@raftkv/core/api/findings";
 import { type Client, KvError } from "@raftkv/client";
 import type { Command, Invocation } from "../command.ts";
 import { type NodeResult, requestEach } from "../connect/connection.ts";
@@ -130,9 +130,11 @@ async function hasQuorum(client: Client): Promise<boolean> {
   }
 }
 
-function describeFinding({ level, problem, remedy }: Finding, style: Style): string {
+function describeFinding({ level, problem, remedy, since }: Finding, style: Style): string {
   const label = level === "critical" ? style.red(level) : style.yellow(level);
-  return `${label}: ${problem}\n  ${remedy}`;
+  const time = since && new Date(since.timeMs).toISOString().replace(/\.\d+/, "");
+  const onset = since && time ? ` ${describeOnset(since, time)}.` : "";
+  return `${label}: ${problem}${onset}\n  ${remedy}`;
 }
 
 /**

@@ -4,6 +4,11 @@
  * @module
  */
 
+import type { TypeOf } from "./shape.ts";
+
+/** The time at which a trouble began, or at which a node first saw it. */
+export type Onset = TypeOf<"Onset">;
+
 /** A condition that harms the cluster, or will. */
 export interface Finding {
   /** The subject of the check that found it. */
@@ -25,4 +30,8 @@ export interface Finding {
   readonly problem: string;
   /** The operator's next step, as a sentence. */
   readonly remedy: string;
+  /** The member that is silent, or whose disk is short of space. */
+  readonly nodeId?: string;
+  /** The beginning of the condition, if the node keeps track of it. */
+  readonly since?: Onset;
 }

@@ -7,12 +7,12 @@
 
 import { backupFindings } from "./backup_findings.ts";
 import { describeAge } from "./backups.ts";
-import type { Finding } from "./finding.ts";
+import type { Finding, Onset } from "./finding.ts";
 import { CLOCK_SKEW_MS_MAX, type ClusterStatusAnswer, type HostJson } from "./json.ts";
 import { describeMemory } from "./memory.ts";
 import { HIGH_PART } from "../kv/memory/quota.ts";
 
-export type { Finding };
+export type { Finding, Onset };
 
 /** Returns the findings in the status of a cluster, critical ones first. */
 export function findingsOf(status: ClusterStatusAnswer): readonly Finding[] {
@@ -26,18 +26,32 @@ export function findingsOf(status: ClusterStatusAnswer): readonly Finding[] {
   return ["critical", "warning"].flatMap((level) => all.filter((each) => each.level === level));
 }
 
+/**
+ * Says since when a trouble has lasted, as in `Since 10:03 (5 min)`.
+ *
+ * @param time The time of the onset, in the reader's notation.
+ */
+export function describeOnset({ ageMs, isExact }: Onset, time: string): string {
+  const age = describeAge(ageMs);
+  return isExact ? `Since ${time} (${age})` : `Since ${time} or earlier (at least ${age})`;
+}
+
 /** A node and what is known of its machine. */
 interface Machine {
   readonly nodeId: string;
   readonly host: HostJson | undefined;
   readonly shortOfRoom: boolean;
+  /** Known only for the responding node. */
+  readonly shortOfRoomSince: Onset | undefined;
 }
 
-function machinesOf({ nodes, nodeId, shortOfRoom = false }: ClusterStatusAnswer): Machine[] {
+function machinesOf({ nodes, nodeId, shortOfRoom = false, since }: ClusterStatusAnswer): Machine[] {
   // A node of an earlier release tells only of its own disk.
   return nodes.map(({ id, host }) => ({
-    ...{ nodeId: id, host },
+    nodeId: id,
+    host,
     shortOfRoom: host?.shortOfRoom ?? (id === nodeId && shortOfRoom),
+    shortOfRoomSince: id === nodeId ? since?.shortOfRoom : undefined,
   }));
 }
 
@@ -52,25 +66,32 @@ function silentMembers(
   { nodes, leaderId, machineVersion }: ClusterStatusAnswer,
 ): readonly Finding[] {
   const members = nodes.filter(({ waitsFor }) => waitsFor === undefined);
-  const silent = members.filter(({ reachable }) => !reachable).map(({ id }) => id);
+  const silent = members.filter(({ reachable }) => !reachable);
   // A new node that has received no entry yet knows no members.
   if (leaderId === null && silent.length > 0 && 2 * silent.length >= members.length) {
+    const oldestFirst = silent.flatMap(({ silentSince }) => silentSince ?? [])
+      .sort((one, other) => other.ageMs - one.ageMs);
+    // The majority ended when half of the members had fallen silent.
+    const since = oldestFirst[Math.ceil(members.length / 2) - 1];
     return [{
       kind: "member",
       level: "critical",
-      problem: `There is no majority without ${silent.join(", ")}.`,
+      problem: `There is no majority without ${silent.map(({ id }) => id).join(", ")}.`,
       remedy: "Start the members, or if their data is lost, " +
         (machineVersion === undefined
           ? "run raftkv recover on one that has it."
           : "run raftkv snapshot save --stale at one that has it, and restore that."),
+      ...since && { since },
     }];
   }
-  return silent.map((id) => ({
+  return silent.map(({ id, silentSince: since }) => ({
     kind: "member",
     level: "warning",
     problem: `${id} does not respond.`,
     remedy: "Start it, replace it if its disk is lost, or remove it. If it runs, check the " +
       "network to it.",
+    nodeId: id,
+    ...since && { since },
   }));
 }
 
@@ -187,13 +208,15 @@ function mebibytesOf(bytes: number): number {
   return Number((bytes / 2 ** 20).toFixed(1));
 }
 
-function quota({ memory, nodes }: ClusterStatusAnswer): readonly Finding[] {
+function quota({ memory, nodes, since }: ClusterStatusAnswer): readonly Finding[] {
   if (memory === undefined || memory.level === "ok") return [];
   return [{
     kind: "quota",
     level: memory.level === "full" ? "critical" : "warning",
     problem: `The ${describeMemory(memory).split(":")[0]}.`,
-    remedy: `Delete keys, or raise --quota-bytes${whereQuotaIsSet(nodes, memory.quotaBytes)}.`,
+    remedy: "Delete keys (raftkv du shows the largest), or raise " +
+      `--quota-bytes${whereQuotaIsSet(nodes, memory.quotaBytes)}.`,
+    ...since?.memory && { since: since.memory },
   }];
 }
 
@@ -211,10 +234,11 @@ function whereQuotaIsSet(nodes: ClusterStatusAnswer["nodes"], bytes: number): st
     : ` on ${silent.join(" or ")}: its quota counts until it returns or is removed`;
 }
 
-function disk({ host, nodeId, shortOfRoom }: Machine): readonly Finding[] {
+function disk({ host, nodeId, shortOfRoom, shortOfRoomSince: since }: Machine): readonly Finding[] {
   const remedy = "Extend its file system, or delete keys and other files.";
   if (shortOfRoom) {
-    return [{ kind: "disk", level: "critical", problem: `The disk of ${nodeId} is full.`, remedy }];
+    const problem = `The disk of ${nodeId} is full.`;
+    return [{ kind: "disk", level: "critical", problem, remedy, nodeId, ...since && { since } }];
   }
   if (host?.disk?.freeBytes === undefined) return [];
   const { freeBytes, usedBytes, boundBytes } = host.disk;
@@ -222,7 +246,7 @@ function disk({ host, nodeId, shortOfRoom }: Machine): readonly Finding[] {
   const [free, more] = [freeBytes, boundBytes - usedBytes].map((n) => Math.round(n / 2 ** 20));
   const problem =
     `The disk of ${nodeId} has ${free} MiB free, and its files may grow by ${more} MiB.`;
-  return [{ kind: "disk", level: "warning", problem, remedy }];
+  return [{ kind: "disk", level: "warning", problem, remedy, nodeId }];
 }
 
 function syncs({ host, nodeId }: Machine): readonly Finding[] {

@@ -6,6 +6,7 @@
 
 import type { ChainExpiry } from "../config/certificate_check.ts";
 import { DiskGauge } from "./disk_gauge.ts";
+import { Onsets } from "./onsets.ts";
 import { Histogram } from "./prometheus.ts";
 import { RecentEvents } from "./recent_events.ts";
 import { type RequestLog, RouteMonitor } from "./route_monitor.ts";
@@ -59,6 +60,7 @@ export class Monitor implements RequestLog {
   readonly fsync = new Histogram();
   readonly apply = new Histogram();
   readonly disk: DiskGauge;
+  readonly onsets: Onsets;
   readonly recentEvents = new RecentEvents();
   readonly sampler: Sampler = new Sampler(this);
   /** The time of the monotonic clock at which the node last applied an entry; null before the first. */
@@ -82,6 +84,7 @@ export class Monitor implements RequestLog {
   constructor(host: Host) {
     this.#clock = host.clock;
     this.disk = new DiskGauge(host);
+    this.onsets = new Onsets(host.clock);
   }
 
   /** The routes that have had a request. */

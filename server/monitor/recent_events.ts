@@ -27,6 +27,9 @@ export class RecentEvents {
       case "repaired":
       case "short_of_room":
       case "has_room":
+      case "memory_ok":
+      case "memory_high":
+      case "memory_full":
         return this.#push({ kind: event.kind, timeMs });
       case "leader_elected":
       case "leader_lost":

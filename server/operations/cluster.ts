@@ -33,6 +33,7 @@ export const status = clusterOperation("status", {
       const { leaderId, term } = service.status();
       const { machineVersion, memory } = service;
       const backups = clusterBackups(service);
+      const since = service.monitor.onsets.own;
       const response: ClusterStatusAnswer = {
         clusterId: service.clusterId,
         ...(service.storeId === null ? {} : { storeId: service.storeId }),
@@ -45,6 +46,7 @@ export const status = clusterOperation("status", {
         ...(memory === undefined ? {} : { memory }),
         ...(service.isShortOfRoom ? { shortOfRoom: true } : {}),
         ...(backups === null ? {} : { backups }),
+        ...(Object.keys(since).length === 0 ? {} : { since }),
       };
       return { json: JSON.stringify(response) };
     },
@@ -114,7 +116,10 @@ function nodeStatus(
   // A learner may be connected to this node, and not to the leader.
   const waitsFor = wait === "log" && !status?.leaderId ? "connection" : wait;
   const waiting = waitsFor === undefined ? {} : { waitsFor };
-  if (status === null) return { id, url, reachable: false, ...waiting };
+  if (status === null) {
+    const silentSince = id === service.nodeId ? null : service.monitor.onsets.ofLink(id);
+    return { id, url, reachable: false, ...silentSince && { silentSince }, ...waiting };
+  }
   const report = service.reports.get(id);
   const host = hostStatusOfMember(service, id);
   return {

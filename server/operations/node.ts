@@ -21,12 +21,14 @@ export const node = operation("node", {
     needs: { kind: "token" },
     respond: (service, caller) => {
       const { host, events: { revision, compactRevision }, monitor, guard } = service;
+      const token = guard.isEnforced ? guard.tokenOf(caller) : undefined;
       const response: NodeAnswer = {
         revision,
         compactRevision,
         timeMs: host.clock.dateMs(),
         idleMs: monitor.idleMs,
         permissions: permissionsOf(guard, caller),
+        ...token && { tokenName: token.name },
         events: monitor.recentEvents.all,
         ...historyOf(service),
       };

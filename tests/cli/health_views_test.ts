@@ -80,3 +80,19 @@ Deno.test("writes through a node fail if too many disks are full, or it has lost
   const { status } = viewOf("n2", { leaderId: null });
   assertEquals(refusalAt({ health: follower!, status }), "no_leader");
 });
+
+Deno.test("a member is down since the last node lost it, and a guess yields to a witness", () => {
+  const sinceIn = (...onsets: readonly (readonly [ageMs: number, isExact: boolean])[]) => {
+    const views = onsets.map(([ageMs, isExact], at): View => {
+      const { health, status } = viewOf(IDS[at]!, { misses: ["n3"] });
+      const silentSince = { timeMs: 0, ageMs, isExact };
+      const nodes = status.nodes.map((node) => node.reachable ? node : { ...node, silentSince });
+      return { health, status: { ...status, nodes } };
+    });
+    const [finding] = mergeFindings(views.flatMap((view) => findingsIn(view, views)));
+    return finding?.since?.ageMs;
+  };
+  assertEquals([sinceIn([5, true], [9, true]), sinceIn([9, true], [5, true])], [5, 5]);
+  assertEquals([sinceIn([9, true], [5, false]), sinceIn([5, false], [9, true])], [9, 9]);
+  assertEquals([sinceIn([9, false], [5, false]), sinceIn([5, false], [9, false])], [9, 9]);
+});

@@ -118,3 +118,13 @@ Deno.test("a quota finding names the member that sets the quota, even if it is d
     "on n3: its quota counts until it returns or is removed.",
   );
 });
+
+Deno.test("the majority is lost since the member fell silent that ended it", () => {
+  const nodes = [null, 40, 10, 30, 20].map((ageMs, at) => ({
+    id: `n${at + 1}`,
+    url: "",
+    reachable: ageMs === null,
+    ...ageMs !== null && { silentSince: { timeMs: 0, ageMs, isExact: true } },
+  }));
+  assertEquals(findingsOf({ ...SOUND, leaderId: null, nodes })[0]?.since?.ageMs, 20);
+});

@@ -63,7 +63,8 @@ export function findingsIn(view: View, all: readonly View[]): readonly Finding[]
     const seen = running.get(node.id);
     // A learner's wait has a finding of its own.
     if (node.reachable || node.waitsFor !== undefined || seen === undefined) return node;
-    links.push(cutLink([status.nodeId, node.id], hasLeader ? "warning" : "critical"));
+    const link = cutLink([status.nodeId, node.id], hasLeader ? "warning" : "critical");
+    links.push({ ...link, ...node.silentSince && { since: node.silentSince } });
     // The skew is from the clock of another node.
     return { ...seen, clockSkewMs: 0 };
   });
@@ -74,7 +75,19 @@ export function findingsIn(view: View, all: readonly View[]): readonly Finding[]
 export function mergeFindings(findings: readonly Finding[]): readonly Finding[] {
   // Each node reports on all members, and their figures differ a little.
   const subjectOf = ({ problem }: Finding) => problem.replaceAll(/ \d+ /g, " ");
-  return criticalFirst([...new Map(findings.map((each) => [subjectOf(each), each])).values()]);
+  const groups = Map.groupBy(findings, subjectOf).values();
+  return criticalFirst(Array.from(groups, (same) => same.reduce(betterDated)));
+}
+
+/**
+ * Returns the finding with the better onset. A member was up until the last node lost its link to it.
+ * Of nodes that did not see a trouble begin, the one that has seen it longest knows most.
+ */
+function betterDated(one: Finding, other: Finding): Finding {
+  const [a, b] = [one.since, other.since];
+  if (a === undefined || b === undefined) return a === undefined ? other : one;
+  if (a.isExact !== b.isExact) return a.isExact ? one : other;
+  return (a.isExact ? a.ageMs < b.ageMs : a.ageMs > b.ageMs) ? one : other;
 }
 
 function viewsOfCluster({ health }: View, all: readonly View[]): readonly View[] {

@@ -22,6 +22,8 @@ export const CLUSTER_OPERATIONS = {
       idleMs: "integer",
       /** The union of the caller's roles; everything if the cluster requires no token. */
       permissions: "Permissions",
+      /** The name of the caller's token; left out if the cluster requires none. */
+      tokenName: "string?",
       /** The latest events since the node started, oldest first. */
       events: "Event[]",
       /** The room of the history; left out while the node does not know the leader's limits. */
@@ -69,6 +71,8 @@ export const CLUSTER_OPERATIONS = {
       shortOfRoom: "boolean?",
       /** The scheduled backups; left out if no connected member has `--backup-dir`. */
       backups: "Backups?",
+      /** The beginnings of the responding node's troubles; left out if it has none of them. */
+      since: "Onsets?",
     },
   },
   leader: {
@@ -257,8 +261,10 @@ export const CLUSTER_SHAPES = {
     id: "string",
     /** Its base URL. */
     url: "string",
-    /** Whether it responded in time. If not, the fields below are left out. */
+    /** Whether it responded in time. If not, the fields about its state are left out. */
     reachable: "boolean",
+    /** The time since which the responding node has had no link to it, if it did not respond. */
+    silentSince: "Onset?",
     /** Its role in its term. */
     role: "RaftRole?",
     /** Its current term. */
@@ -287,6 +293,14 @@ export const CLUSTER_SHAPES = {
     waitsFor: "'connection' | 'log' | 'quota'?",
     /** Its machine; left out until it has reported that, and by earlier releases. */
     host: "Host?",
+  },
+  Onsets: {
+    /** The time since which it has known no leader. */
+    leaderless: "Onset?",
+    /** The time since which the `level` of its memory has been `high`, or `full`. */
+    memory: "Onset?",
+    /** The time since which its disk has been full. */
+    shortOfRoom: "Onset?",
   },
   Memory: {
     /** The memory of everything that the store keeps. */
@@ -368,11 +382,12 @@ export const CLUSTER_SHAPES = {
     fsyncMs: "number | null",
   },
   Probe: { status: "'ok' | 'unavailable'", reason: "string?" },
-  Event: "NodeEvent | LeaderEvent | PeerUpEvent | PeerDownEvent",
+  Event: "NodeEvent | MemoryEvent | LeaderEvent | PeerUpEvent | PeerDownEvent",
   NodeEvent: {
     kind: "'started' | 'votes' | 'damaged' | 'repaired' | 'short_of_room' | 'has_room'",
     timeMs: "integer",
   },
+  MemoryEvent: { kind: "'memory_ok' | 'memory_high' | 'memory_full'", timeMs: "integer" },
   LeaderEvent: {
     kind: "'leader_elected' | 'leader_lost'",
     timeMs: "integer",

@@ -141,6 +141,14 @@ export const KEY_SHAPES = {
   Conditions: { ifMatch: "integer | string?", ifNoneMatch: "integer | string?" },
   Idempotent: { idempotencyKey: "string?" },
 
+  Onset: {
+    /** The time of the responding node's wall clock, in milliseconds since 1970. */
+    timeMs: "integer",
+    /** The time that has passed since. */
+    ageMs: "integer",
+    /** Whether the trouble began then. If not, the node first saw it then, and it may be older. */
+    isExact: "boolean",
+  },
   Revision: {
     /** The revision of the store that the response reflects. */
     revision: "integer",

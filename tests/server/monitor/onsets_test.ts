@@ -1,0 +1,53 @@
+// Since when a node has had its troubles.
+
+import { assertEquals } from "@std/assert";
+import type { NodeId } from "@raftkv/core/raft";
+import { systemHost } from "../../../server/host/system_host.ts";
+import { Onsets } from "../../../server/monitor/onsets.ts";
+
+const [n2, n3] = ["n2", "n3"] as [NodeId, NodeId];
+
+/** Returns the onsets of a node that started at the time 1,000, and a function that lets time pass. */
+function started(): [Onsets, (ms: number) => void] {
+  let nowMs = 0;
+  const clock = { ...systemHost.clock, nowMs: () => nowMs, dateMs: () => 1_000 + nowMs };
+  return [new Onsets(clock), (ms) => nowMs += ms];
+}
+
+Deno.test("a link is down since it broke, whatever attempts and elections follow", () => {
+  const [onsets, pass] = started();
+  onsets.onPeerUp(n2);
+  assertEquals(onsets.ofLink(n2), null);
+  pass(10);
+  onsets.onPeerDown(n2);
+  pass(5);
+  onsets.onPeerDown(n2);
+  onsets.onEvent({ kind: "leader_elected", leaderId: n3, term: 2 as never });
+  assertEquals(onsets.ofLink(n2), { timeMs: 1_010, ageMs: 5, isExact: true });
+  onsets.onPeerUp(n2);
+  assertEquals(onsets.ofLink(n2), null);
+});
+
+Deno.test("a node does not claim to know when a peer went down that it has never reached", () => {
+  const [onsets, pass] = started();
+  pass(10);
+  onsets.onPeerDown(n2);
+  assertEquals(onsets.ofLink(n2), { timeMs: 1_000, ageMs: 10, isExact: false });
+});
+
+Deno.test("a lost leader, a full store and a full disk have onsets for as long as they last", () => {
+  const [onsets, pass] = started();
+  const leader = { leaderId: n2, term: 1 as never };
+  const memory = { usedBytes: 0, quotaBytes: 0 };
+  pass(10);
+  onsets.onEvent({ kind: "leader_lost", ...leader });
+  onsets.onEvent({ kind: "memory_full", ...memory });
+  onsets.onEvent({ kind: "short_of_room" });
+  const seen = { timeMs: 1_010, ageMs: 0, isExact: false };
+  const leaderless = { ...seen, isExact: true };
+  assertEquals(onsets.own, { leaderless, memory: seen, shortOfRoom: seen });
+  onsets.onEvent({ kind: "leader_elected", ...leader });
+  onsets.onEvent({ kind: "memory_ok", ...memory });
+  onsets.onEvent({ kind: "has_room" });
+  assertEquals(onsets.own, {});
+});
