@@ -25,6 +25,7 @@ import { memberCommand } from "./commands/member.ts";
 import { moveLeaderCommand } from "./commands/move_leader.ts";
 import { proxyCommand } from "./commands/proxy.ts";
 import { putCommand } from "./commands/put.ts";
+import { queueCommand } from "./commands/queue.ts";
 import { recoverCommand } from "./commands/recover.ts";
 import { rollbackCommand } from "./commands/rollback.ts";
 import { serveCommand } from "./commands/serve.ts";
@@ -52,7 +53,7 @@ export const COMMAND_GROUPS: Readonly<Record<string, readonly Command[]>> = {
     txnCommand,
     watchCommand,
   ],
-  "Leases and locks": [leaseCommand, lockCommand, electCommand],
+  "Leases, locks and queues": [leaseCommand, lockCommand, electCommand, queueCommand],
   "History, import and export": [
     historyCommand,
     diffCommand,

@@ -29,9 +29,7 @@ import type { KvKey } from "../deno_kv.ts";
 import { decodeKey, encodeKey } from "../key_codec.ts";
 import type { Bounds } from "../key_range.ts";
 import { decodeValue, encodeValue } from "../value_codec.ts";
-
-/** The first part of all keys of the queue. */
-export const QUEUE = "raftkv:queue";
+import { type Folder, QUEUE, SIGNAL_PART, timePart, UNREADABLE } from "./names.ts";
 
 /** A message as it is stored. */
 export interface Message {
@@ -50,11 +48,8 @@ export interface Message {
 /** An entry of a response. */
 export type Stored = Required<Pick<KvEntry, "key" | "value" | "encoding" | "versionstamp">>;
 
-/** The second part of a key. */
-export type Folder = "ready" | "delayed" | "running" | "leases" | "failed";
-
 /** The key that consumers watch. */
-export const SIGNAL_KEY: string = encodeKey([QUEUE, "signal"]);
+export const SIGNAL_KEY: string = encodeKey([QUEUE, SIGNAL_PART]);
 /** All keys of the queue. */
 export const QUEUE_RANGE: Bounds = below(encodeKey([QUEUE]));
 
@@ -80,11 +75,6 @@ export function delayedAt(dateMs: number): { readonly due: Bounds; readonly late
   return { due: { start, end: border }, later: { start: border, end } };
 }
 
-/** Returns a time as a key part that sorts by it. */
-export function timePart(dateMs: number): string {
-  return new Date(Math.ceil(dateMs)).toISOString();
-}
-
 /** Returns the time in the key of a waiting or failed message. */
 export function timeMsOf({ key }: Stored): number {
   return Date.parse(String(decodeKey(key)[2]));
@@ -104,13 +94,13 @@ export function messageOf({ value, encoding }: Stored): Message {
     return {
       value: message,
       backoffSchedule: [],
-      error: "Cannot read the message: It has another form",
+      error: `${UNREADABLE}: It has another form`,
     };
   } catch (error) {
     return {
       value: new Uint8Array(value),
       backoffSchedule: [],
-      error: `Cannot read the message: ${error}`,
+      error: `${UNREADABLE}: ${error}`,
     };
   }
 }

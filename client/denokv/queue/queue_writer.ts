@@ -7,7 +7,8 @@
 import { ENCODING, type KvValue, type Mutation, MUTATION_TYPE } from "@raftkv/core/kv-connect";
 import type { KvEnqueueOptions } from "../deno_kv.ts";
 import { MAX, refusal } from "../refusal.ts";
-import { type Folder, keyIn, type Message, set, SIGNAL_KEY, timePart } from "./layout.ts";
+import { keyIn, type Message, set, SIGNAL_KEY } from "./layout.ts";
+import { type Folder, timePart } from "./names.ts";
 
 /** The mutation that wakes the consumers. Every write with a waiting message has it. */
 export const SIGNAL: Mutation = set(SIGNAL_KEY, {

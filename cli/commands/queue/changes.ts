@@ -1,0 +1,111 @@
+/**
+ * `raftkv queue retry` and `raftkv queue discard`.
+ *
+ * @module
+ */
+
+import {
+  type ChangeOptions,
+  discardFailed,
+  failedEntry,
+  type FailedSelection,
+  type Handled,
+  type QueueStore,
+  retryFailed,
+} from "@raftkv/denokv/queues/internal";
+import type { Invocation } from "../../command.ts";
+import { connectFor } from "../../connect/connection.ts";
+import { EXIT, type ExitCode } from "../../exit_code.ts";
+import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
+import { counted } from "../../parse/units.ts";
+import { stopSignal } from "../../stop_signal.ts";
+import { confirm } from "../../terminal/confirm.ts";
+import { printable } from "../../terminal/printable.ts";
+import { withProgress } from "../../terminal/progress.ts";
+import { queueStoreOf, requireQueue } from "./store.ts";
+
+/** The messages that a command line names, and their number. */
+type Selected = FailedSelection & { readonly count: number };
+
+/** Retries failed messages. It fails if one of them cannot be retried. */
+export async function retry(invocation: Invocation): Promise<ExitCode> {
+  const { output } = invocation;
+  await using client = connectFor(invocation, { isLong: true, isBulk: true });
+  const store = queueStoreOf(client);
+  const selected = await select(invocation, store);
+  const { changed, gone, unreadable } = await apply(invocation, {
+    total: selected.count,
+    work: (options) => retryFailed(store, selected, { ...options, dateMs: Date.now() }),
+  });
+  const text = `retried ${counted(changed, "message")}`;
+  await output.result({ json: { retried: changed, gone, unreadable }, text });
+  if (unreadable === 0) return EXIT.ok;
+  await output.note(`left ${counted(unreadable, "message")} that no listener can read`);
+  return EXIT.failed;
+}
+
+/** Deletes failed messages, once the user has agreed. */
+export async function discard(invocation: Invocation): Promise<ExitCode> {
+  const { flags, output } = invocation;
+  await using client = connectFor(invocation, { isLong: true, isBulk: true });
+  const store = queueStoreOf(client);
+  const selected = await select(invocation, store);
+  const explanation = `This deletes ${counted(selected.count, "failed message")} of the queue ` +
+    `${selected.database}. No listener will get them again.`;
+  const isAsked = selected.count > 0 && !flags.has("yes");
+  if (isAsked && !await confirm(invocation, { explanation, word: "yes" })) {
+    throw new CommandFailure("Nothing was deleted", { code: "not_agreed" });
+  }
+  const { changed, gone } = await apply(invocation, {
+    total: selected.count,
+    work: (options) => discardFailed(store, selected, options),
+  });
+  const text = `discarded ${counted(changed, "message")}`;
+  await output.result({ json: { discarded: changed, gone }, text });
+  return EXIT.ok;
+}
+
+/** Reads the arguments, and checks that each id names a failed message. */
+async function select({ positionals, flags }: Invocation, store: QueueStore): Promise<Selected> {
+  const database = positionals[0]!;
+  const ids = [...new Set(positionals.slice(1))];
+  if (flags.has("all") === ids.length > 0) {
+    throw new UsageError("Cannot choose the messages: Give the database, then either ids or --all");
+  }
+  const { failed, revision } = await requireQueue(store, database);
+  if (flags.has("all")) return { database, revision, count: failed };
+  for (const id of ids) {
+    if (await failedEntry(store, { database, id }) !== null) continue;
+    throw new CommandFailure(
+      `No such failed message: ${printable(id)}; raftkv queue show ${database} lists them`,
+      { code: "message_not_found", exitCode: EXIT.notFound },
+    );
+  }
+  return { database, ids, count: ids.length };
+}
+
+/** Shows the progress of a change, and says how far it got if it stops. */
+async function apply(
+  { context, output }: Invocation,
+  { total, work }: { readonly total: number; work(options: ChangeOptions): Promise<Handled> },
+): Promise<Handled> {
+  using stop = stopSignal(context);
+  let done = 0;
+  const handled = await withProgress(context.stderr, { unit: "messages", total }, (show) => {
+    return work({ signal: stop.signal, onProgress: (messages) => show(done = messages) });
+  }).catch((error) => {
+    if (done === 0) throw error;
+    const reason = reasonOf(error).replace(/\.$/, "");
+    throw new CommandFailure(
+      `Stopped after ${done} of ${total} messages: ${reason}; run it again`,
+      {
+        code: "incomplete",
+        exitCode: EXIT.unknown,
+      },
+    );
+  });
+  if (handled.gone > 0) {
+    await output.note(`another operator or their expiry came first for ${handled.gone}`);
+  }
+  return handled;
+}

@@ -1,0 +1,45 @@
+/**
+ * The queues of the cluster to which a command is connected.
+ *
+ * @module
+ */
+
+import type { Client } from "@raftkv/client";
+import { isDatabaseName } from "@raftkv/core/api";
+import { type QueueState, queueState, type QueueStore } from "@raftkv/denokv/queues/internal";
+import { EXIT } from "../../exit_code.ts";
+import { CommandFailure, UsageError } from "../../failures.ts";
+import { printableJson } from "../../terminal/printable.ts";
+
+/** Returns the requests that the tools for queues need. */
+export function queueStoreOf(client: Client): QueueStore {
+  const read = ({ succeeded }: { readonly succeeded: boolean }) => succeeded;
+  return {
+    folder: (fields) => client.folder(fields),
+    listPage: (range) => client.listPage(range),
+    count: (range) => client.count(range),
+    async commitEach(txns) {
+      const operations = txns.map((txn) => ({ json: { txn }, read }));
+      return (await client.txn().then(...operations).commit()).results;
+    },
+  };
+}
+
+/**
+ * Returns the state of a database's queue.
+ *
+ * @throws {UsageError} if no database can have the name
+ * @throws {CommandFailure} if it has no queue
+ */
+export async function requireQueue(store: QueueStore, database: string): Promise<QueueState> {
+  if (!isDatabaseName(database)) {
+    const given = printableJson(database);
+    throw new UsageError(`Cannot read DATABASE: Expected a name from raftkv queue list: ${given}`);
+  }
+  const state = await queueState(store, database, { dateMs: Date.now() });
+  if (state !== null) return state;
+  throw new CommandFailure(`No such queue: ${database}; raftkv queue list shows the queues`, {
+    code: "queue_not_found",
+    exitCode: EXIT.notFound,
+  });
+}

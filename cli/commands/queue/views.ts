@@ -1,0 +1,114 @@
+/**
+ * `raftkv queue list` and `raftkv queue show`.
+ *
+ * @module
+ */
+
+import { describeAge } from "@raftkv/core/api";
+import {
+  failedPage,
+  listQueues,
+  oldestWaiting,
+  type QueueMessage,
+  type QueueState,
+  type QueueStore,
+} from "@raftkv/denokv/queues/internal";
+import type { Invocation } from "../../command.ts";
+import { connectFor } from "../../connect/connection.ts";
+import { EXIT, type ExitCode } from "../../exit_code.ts";
+import { counted, countIn } from "../../parse/units.ts";
+import { printable } from "../../terminal/printable.ts";
+import { tableLines } from "../../terminal/table.ts";
+import { queueStoreOf, requireQueue } from "./store.ts";
+
+const LIMIT_DEFAULT = 20;
+const PAGE_MESSAGES = 1_000;
+
+/** Lists the queues that the token may read. */
+export async function list(invocation: Invocation): Promise<ExitCode> {
+  const { output } = invocation;
+  await using client = connectFor(invocation);
+  const { read: readable } = (await client.describeNode()).permissions;
+  const queues = await listQueues(queueStoreOf(client), { readable, dateMs: Date.now() });
+  const none = readable.includes("") ? "no queues" : "no queues that this token may read";
+  await output.result({ json: queues, text: queues.length === 0 ? none : tableOf(queues) });
+  const failing = queues.find(({ failed }) => failed > 0);
+  if (failing !== undefined) {
+    await output.note(`raftkv queue show ${failing.database} prints the errors of failed messages`);
+  }
+  return EXIT.ok;
+}
+
+/** Shows one queue with its oldest and its failed messages. */
+export async function show(invocation: Invocation, database: string): Promise<ExitCode> {
+  const { output, flags } = invocation;
+  const limit = countIn(flags, "limit") ?? LIMIT_DEFAULT;
+  await using client = connectFor(invocation);
+  const store = queueStoreOf(client);
+  const state = await requireQueue(store, database);
+  const oldest = await oldestWaiting(store, database, { dateMs: Date.now() });
+  const failedMessages = await newestFailed(store, database, { limit });
+  const paragraphs = [
+    tableOf([state]),
+    ...oldest === null ? [] : [describeOldest(oldest)],
+    ...failedMessages.map(describeFailed),
+  ];
+  await output.result({
+    json: { ...state, oldest, failedMessages },
+    text: paragraphs.join("\n\n"),
+  });
+  if (state.failed > limit) {
+    await output.note(`these are the newest ${limit} of ${state.failed}; --limit shows more`);
+  }
+  if (state.failed > 0) {
+    await output.note(
+      `raftkv queue retry ${database} and raftkv queue discard ${database} take ids, or --all`,
+    );
+  }
+  return EXIT.ok;
+}
+
+async function newestFailed(
+  store: QueueStore,
+  database: string,
+  { limit }: { readonly limit: number },
+): Promise<QueueMessage[]> {
+  const all: QueueMessage[] = [];
+  let after: string | undefined;
+  while (all.length < limit) {
+    const page = { limit: Math.min(PAGE_MESSAGES, limit - all.length), after };
+    const { messages, next } = await failedPage(store, database, page);
+    all.push(...messages);
+    if (next === null) break;
+    after = next;
+  }
+  return all;
+}
+
+function tableOf(queues: readonly QueueState[]): string {
+  const figures = ["READY", "OLDEST", "RUNNING", "DELAYED", "FAILED"];
+  const rows = queues.map(({ database, ready, readySinceMs, running, delayed, failed }) =>
+    [database, ready, ageOf(readySinceMs), running, delayed, failed].map(String)
+  );
+  return tableLines([
+    { title: "DATABASE", align: "left" },
+    ...figures.map((title) => ({ title, align: "right" as const })),
+  ], rows).join("\n");
+}
+
+function describeOldest({ timeMs, value }: QueueMessage): string {
+  return `the oldest ready message has waited for ${ageOf(timeMs)}\n  value: ${value}`;
+}
+
+function describeFailed({ id, timeMs, attempts, error, value }: QueueMessage): string {
+  const when = timeMs === null ? "" : ` ${ageOf(timeMs)} ago`;
+  return [
+    `${printable(id)}  failed${when}, after ${counted(attempts, "attempt")}`,
+    `  error: ${printable(error ?? "unknown")}`,
+    `  value: ${value}`,
+  ].join("\n");
+}
+
+function ageOf(timeMs: number | null): string {
+  return timeMs === null ? "-" : describeAge(Math.max(0, Date.now() - timeMs));
+}

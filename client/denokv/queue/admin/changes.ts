@@ -1,0 +1,166 @@
+/**
+ * Retries and discards failed messages.
+ *
+ * Each message moves in a transaction of its own, on the condition that its key is unchanged. Of
+ * several operators only one moves it, and a repeated request moves nothing. One request carries many
+ * such transactions.
+ *
+ * @module
+ */
+
+import type { KeyValueJson } from "@raftkv/core/api";
+import { failedEntry, retryableObjectOf } from "./messages.ts";
+import { idOfKey, prefixOfQueue, readyKeyOf, signalKeyOf } from "./paths.ts";
+import type { QueueStore, TxnJson } from "./store.ts";
+
+/**
+ * Failed messages of a database: some by their ids, or all that had failed at a revision. The latter
+ * spares those that the operator has not seen, and those that fail again during a retry.
+ */
+export type FailedSelection =
+  & { readonly database: string }
+  & ({ readonly ids: readonly string[] } | { readonly revision: number });
+
+/** The fate of the selected messages. */
+export interface Handled {
+  /** The number that were retried or discarded. */
+  readonly changed: number;
+  /** The number that another operator or their expiry took first. */
+  readonly gone: number;
+  /** The number that stay among the failed ones, because no listener could read them. */
+  readonly unreadable: number;
+}
+
+/** The options of a change of many messages. */
+export interface ChangeOptions {
+  /** Ends the work between two requests. It then rejects with the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
+  /** Called after each request with the number of changed messages so far. */
+  readonly onProgress?: (messages: number) => void;
+}
+
+/** A request has at most 128 operations: three for each retry, and two for the signal. */
+const BATCH_MESSAGES = 42;
+/** The characters of JSON that fill a request, unless one message needs more. */
+const BATCH_LENGTH = 200_000;
+const PAGE_MESSAGES = 10 * BATCH_MESSAGES;
+
+/** The fields that a message gains by failing. */
+const FAILURE_FIELDS = ["attempts", "losses", "error"];
+
+/**
+ * Puts failed messages at the end of their queue, each with all the attempts of a new one.
+ *
+ * @param options `dateMs` is the time at which they become ready.
+ */
+export function retryFailed(
+  store: QueueStore,
+  selection: FailedSelection,
+  { dateMs, ...options }: ChangeOptions & { readonly dateMs: number },
+): Promise<Handled> {
+  const { database } = selection;
+  const signal = { put: { key: signalKeyOf(database), value: "", encoding: "base64" } };
+  return change(store, selection, {
+    ...options,
+    txnOf: (entry) => retryOf(entry, readyKeyOf(database, { id: idOfKey(entry.key), dateMs })),
+    always: [{ compare: [], success: [signal] }],
+  });
+}
+
+/** Deletes failed messages. */
+export function discardFailed(
+  store: QueueStore,
+  selection: FailedSelection,
+  options: ChangeOptions = {},
+): Promise<Handled> {
+  return change(store, selection, { ...options, txnOf: removalOf, always: [] });
+}
+
+function removalOf({ key, modRevision }: KeyValueJson): TxnJson {
+  return { compare: [{ key, target: "mod", value: modRevision }], success: [{ delete: { key } }] };
+}
+
+function retryOf(entry: KeyValueJson, key: string | null): TxnJson | null {
+  const fresh = retryableObjectOf(entry)?.without(FAILURE_FIELDS);
+  if (fresh === undefined || key === null) return null;
+  const value = fresh.encoding === "bytes"
+    ? { value: fresh.value.toBase64(), encoding: "base64" }
+    : { value: JSON.parse(new TextDecoder().decode(fresh.value)) };
+  const { compare, success } = removalOf(entry);
+  return {
+    compare: [...compare, { key, target: "mod", value: 0 }],
+    success: [...success, { put: { key, ...value } }],
+  };
+}
+
+interface Change extends ChangeOptions {
+  /** Returns the transaction of a message; null to leave it. */
+  readonly txnOf: (entry: KeyValueJson) => TxnJson | null;
+  /** The further transactions of each request. */
+  readonly always: readonly TxnJson[];
+}
+
+async function change(
+  store: QueueStore,
+  selection: FailedSelection,
+  { txnOf, always, signal, onProgress }: Change,
+): Promise<Handled> {
+  const handled = { changed: 0, gone: 0, unreadable: 0 };
+  for await (const page of pagesOf(store, selection)) {
+    const entries = page.filter((entry) => entry !== null);
+    const txns = entries.flatMap((entry) => txnOf(entry) ?? []);
+    handled.gone += page.length - entries.length;
+    handled.unreadable += entries.length - txns.length;
+    for (const batch of batchesOf(txns)) {
+      signal?.throwIfAborted();
+      const held = await store.commitEach([...batch, ...always]);
+      const changed = held.slice(0, batch.length).filter(Boolean).length;
+      handled.changed += changed;
+      handled.gone += batch.length - changed;
+      onProgress?.(handled.changed);
+    }
+  }
+  return handled;
+}
+
+/** Yields the selected entries, with null for an id that has none. */
+async function* pagesOf(
+  store: QueueStore,
+  selection: FailedSelection,
+): AsyncGenerator<readonly (KeyValueJson | null)[]> {
+  const { database } = selection;
+  if ("ids" in selection) {
+    const entries = new Map<string, KeyValueJson | null>();
+    for (const id of selection.ids) {
+      const entry = await failedEntry(store, { database, id });
+      entries.set(entry?.key ?? id, entry);
+    }
+    return yield [...entries.values()];
+  }
+  const prefix = prefixOfQueue(database, "failed");
+  const { items: [last] } = await store.listPage({ prefix, limit: 1, reverse: true });
+  if (last === undefined) return;
+  // A cursor would need the history of its revision, which these very changes push out.
+  for (let start = prefix;;) {
+    const range = { start, end: `${last.key}\0` };
+    const { items, cursor } = await store.listPage({ ...range, limit: PAGE_MESSAGES });
+    yield items.filter(({ modRevision }) => modRevision <= selection.revision);
+    if (cursor === null) return;
+    start = `${items.at(-1)!.key}\0`;
+  }
+}
+
+function* batchesOf(txns: readonly TxnJson[]): Generator<TxnJson[]> {
+  let batch: TxnJson[] = [];
+  let length = 0;
+  for (const txn of txns) {
+    const own = JSON.stringify(txn).length;
+    if (batch.length === BATCH_MESSAGES || (batch.length > 0 && length + own > BATCH_LENGTH)) {
+      yield batch;
+      [batch, length] = [[], 0];
+    }
+    batch.push(txn);
+    length += own;
+  }
+  if (batch.length > 0) yield batch;
+}

@@ -1,0 +1,70 @@
+/**
+ * The keys of a queue as keys of the store, and the ids by which people name failed messages.
+ *
+ * @module
+ */
+
+import { storedKeyOf } from "@raftkv/core/deno-kv";
+import { type Folder, QUEUE, SIGNAL_PART, timePart } from "../names.ts";
+import type { Range } from "./store.ts";
+
+/** Returns the prefix of a database's queue, or of one of its folders. */
+export function prefixOfQueue(database: string, folder?: Folder): string {
+  return `${storedKeyOf({ database, parts: folder ? [QUEUE, folder] : [QUEUE] })}/`;
+}
+
+/** Returns the key that the consumers of a queue watch. */
+export function signalKeyOf(database: string): string {
+  return storedKeyOf({ database, parts: [QUEUE, SIGNAL_PART] });
+}
+
+/** Returns the delayed messages that are due at a time. */
+export function dueAt(database: string, dateMs: number): Range {
+  const start = prefixOfQueue(database, "delayed");
+  return { start, end: `${start}'${timePart(dateMs + 1)}'` };
+}
+
+/** Returns the time in a key, or in a prefix, below a folder of a queue; null if it has none. */
+export function timeMsIn(key: string): number | null {
+  const timeMs = Date.parse(key.split("/")[4]?.slice(1, -1) ?? "");
+  return Number.isNaN(timeMs) ? null : timeMs;
+}
+
+/** Returns the key under which a failed message waits again. It keeps the parts that make it unique. */
+export function readyKeyOf(database: string, { id, dateMs }: ReadyPlace): string | null {
+  const parts = partsOfId(id);
+  if (parts === null) return null;
+  return storedKeyOf({ database, parts: [QUEUE, "ready", timePart(dateMs), ...parts.slice(1)] });
+}
+
+interface ReadyPlace {
+  readonly id: string;
+  readonly dateMs: number;
+}
+
+/**
+ * Returns the id of a message: the time, serial and revision of its key, as in `mjn3k2xq-4f-1a2`. A key
+ * that no client of a queue has written goes by the rest of its name.
+ */
+export function idOfKey(key: string): string {
+  const rest = key.split("/").slice(4).join("/");
+  const [, serial, revision] = /^'[^']+'\/'([\da-z]{8})'\/'([\da-f]{16})0000'$/.exec(rest) ?? [];
+  const id = [timeMsIn(key)?.toString(36), serial, revision]
+    .map((part = "") => part.replace(/^0{1,15}(?=.)/, "")).join("-");
+  return partsOfId(id)?.map((part) => `'${part}'`).join("/") === rest ? id : `/${rest}`;
+}
+
+/** Returns the key of the failed message with an id; null if the text is no id. */
+export function failedKeyOf(database: string, id: string): string | null {
+  if (id.startsWith("/")) return prefixOfQueue(database, "failed") + id.slice(1);
+  const parts = partsOfId(id);
+  return parts && storedKeyOf({ database, parts: [QUEUE, "failed", ...parts] });
+}
+
+function partsOfId(id: string): readonly string[] | null {
+  const [, time, serial = "", revision = ""] =
+    /^([\da-z]{1,9})-([\da-z]{1,8})-([\da-f]{1,16})$/.exec(id) ?? [];
+  if (time === undefined) return null;
+  const versionstamp = `${revision.padStart(16, "0")}0000`;
+  return [timePart(parseInt(time, 36)), serial.padStart(8, "0"), versionstamp];
+}

@@ -1,0 +1,104 @@
+/**
+ * Finds the queues of a store, and counts their messages. No request reads the messages themselves.
+ *
+ * @module
+ */
+
+import { databaseOf } from "@raftkv/core/deno-kv";
+import type { Folder } from "../names.ts";
+import { dueAt, prefixOfQueue, timeMsIn } from "./paths.ts";
+import type { QueueStore } from "./store.ts";
+
+/** The messages of one database's queue. The counts are those of `queueStats`. */
+export interface QueueState {
+  readonly database: string;
+  /** The messages that are due and wait for a listener. */
+  readonly ready: number;
+  /** Those that are not due yet, also between two attempts. */
+  readonly delayed: number;
+  /** Those that a listener has taken. */
+  readonly running: number;
+  /** Those whose last attempt has failed. */
+  readonly failed: number;
+  /** The time since which the oldest ready message waits, in milliseconds since 1970. */
+  readonly readySinceMs: number | null;
+  /** The time at which the oldest failed message was given up. */
+  readonly failedSinceMs: number | null;
+  /** The revision at which the failed messages were counted. */
+  readonly revision: number;
+}
+
+const DATABASES = "deno/";
+/** The databases that are read at a time. */
+const WIDTH = 4;
+
+/**
+ * Returns the queues that have ever had a message, in the order of their databases.
+ *
+ * @param options `readable` has the prefixes that the caller may read. Other queues are left out.
+ */
+export async function listQueues(
+  store: QueueStore,
+  { readable, dateMs }: { readonly readable: readonly string[]; readonly dateMs: number },
+): Promise<QueueState[]> {
+  const found = await Promise.all(readable.map((prefix) => databasesWithin(store, prefix)));
+  const databases = [...new Set(found.flat())].sort();
+  const states: (QueueState | null)[] = [];
+  for (let at = 0; at < databases.length; at += WIDTH) {
+    const some = databases.slice(at, at + WIDTH);
+    states.push(...await Promise.all(some.map((each) => queueState(store, each, { dateMs }))));
+  }
+  return states.filter((state) => state !== null);
+}
+
+/** Returns the databases whose whole queue has a prefix. */
+async function databasesWithin(store: QueueStore, readable: string): Promise<string[]> {
+  const named = databaseOf(readable);
+  if (named !== null) return prefixOfQueue(named).startsWith(readable) ? [named] : [];
+  const prefix = DATABASES.startsWith(readable) ? DATABASES : readable;
+  if (!prefix.startsWith(DATABASES)) return [];
+  const databases: string[] = [];
+  for (let page = await store.folder({ prefix, limit: 1_000 });;) {
+    databases.push(...page.folders.flatMap((folder) => databaseOf(folder.prefix) ?? []));
+    if (page.next === null) return databases;
+    page = await store.folder({ prefix, limit: 1_000, startAfter: page.next });
+  }
+}
+
+/** Returns the state of a database's queue at a time; null if it has no key. */
+export async function queueState(
+  store: QueueStore,
+  database: string,
+  { dateMs }: { readonly dateMs: number },
+): Promise<QueueState | null> {
+  const { folders, count, revision } = await store.folder({ prefix: prefixOfQueue(database) });
+  if (count === 0) return null;
+  const countOf = (folder: Folder) =>
+    folders.find(({ prefix }) => prefix === prefixOfQueue(database, folder))?.count ?? 0;
+  const firstMsOf = async (folder: Folder) => {
+    if (countOf(folder) === 0) return null;
+    const page = await store.folder({ prefix: prefixOfQueue(database, folder), limit: 1 });
+    return timeMsIn(page.folders[0]?.prefix ?? "");
+  };
+  const [readyMs, delayedMs, failedSinceMs] = await Promise.all([
+    firstMsOf("ready"),
+    firstMsOf("delayed"),
+    firstMsOf("failed"),
+  ]);
+  const dueMs = delayedMs !== null && delayedMs <= dateMs ? delayedMs : null;
+  // More messages may have become delayed since the first count.
+  const due = dueMs === null
+    ? 0
+    : Math.min(countOf("delayed"), await store.count(dueAt(database, dateMs)));
+  const times = [readyMs, dueMs].filter((timeMs) => timeMs !== null);
+  return {
+    database,
+    ready: countOf("ready") + due,
+    delayed: countOf("delayed") - due,
+    running: countOf("running"),
+    failed: countOf("failed"),
+    readySinceMs: times.length === 0 ? null : Math.min(...times),
+    failedSinceMs,
+    revision,
+  };
+}

@@ -1,0 +1,32 @@
+/**
+ * The requests that the tools for queues send.
+ *
+ * @module
+ */
+
+import type { KeyValueJson, RequestOf, ResponseOf } from "@raftkv/core/api";
+
+/** The keys with a prefix, or those from `start` up to `end`. */
+export type Range = { readonly prefix: string } | { readonly start: string; readonly end: string };
+
+/** A transaction, as in the body of the request. */
+export interface TxnJson {
+  readonly compare: readonly object[];
+  readonly success: readonly object[];
+}
+
+/** A store. */
+export interface QueueStore {
+  /** Lists a folder. */
+  folder(
+    fields: Pick<RequestOf<"folder">, "prefix" | "limit" | "startAfter">,
+  ): Promise<ResponseOf<"folder">>;
+  /** Reads the first entries of a range. Its `cursor` is null if there are no more. */
+  listPage(
+    range: Range & { readonly limit: number; readonly reverse?: boolean },
+  ): Promise<{ readonly items: readonly KeyValueJson[]; readonly cursor: string | null }>;
+  /** Counts the keys of a range. */
+  count(range: Range): Promise<number>;
+  /** Executes transactions at one revision. Returns for each whether its comparisons held. */
+  commitEach(txns: readonly TxnJson[]): Promise<readonly boolean[]>;
+}

@@ -1,0 +1,142 @@
+/**
+ * The properties of an object that a program of Deno KV has stored, without a runtime that could
+ * deserialize it.
+ *
+ * @module
+ */
+
+import { bytesOf } from "../codec/byte_string.ts";
+import { ByteWriter } from "../codec/byte_writer.ts";
+import { DecodeError } from "../codec/decode_error.ts";
+import { encodeUtf8, readUtf8 } from "../codec/utf8.ts";
+import { type EncodedValue, unwrapOpaque, wrapOpaque } from "../kv/records/deno_value.ts";
+import { ENCODING } from "../kv_connect/constants.ts";
+import { isPrimitive, type Primitive, type Token } from "./token.ts";
+import { TAG } from "./v8_format.ts";
+import { V8Reader } from "./v8_reader.ts";
+import { v8OfTokens } from "./v8_writer.ts";
+
+/** A plain object in the store. */
+export interface StoredObject {
+  /** Returns a property if it is no object. */
+  primitive(name: string): Primitive;
+  /** Returns a property as a value of its own, to show it; null if there is none. */
+  property(name: string): EncodedValue | null;
+  /** Returns the object without those of some properties that are no objects. The rest is unchanged. */
+  without(names: readonly string[]): EncodedValue;
+}
+
+/** Returns the object in a value; null if the value is anything else. */
+export function storedObjectOf({ encoding, value }: EncodedValue): StoredObject | null {
+  if (encoding === "text") return null;
+  if (encoding === "json") return jsonObjectOf(JSON.parse(readUtf8(value)!));
+  const opaque = unwrapOpaque(value);
+  try {
+    return opaque.encoding === ENCODING.v8 ? v8ObjectOf(opaque.data) : null;
+  } catch (error) {
+    if (error instanceof DecodeError) return null;
+    throw error;
+  }
+}
+
+function jsonObjectOf(json: unknown): StoredObject | null {
+  if (typeof json !== "object" || json === null || Array.isArray(json)) return null;
+  const properties = new Map(Object.entries(json));
+  const encoded = (value: unknown): EncodedValue => ({
+    encoding: "json",
+    value: bytesOf(encodeUtf8(JSON.stringify(value))),
+  });
+  return {
+    primitive: (name) => isPrimitive(properties.get(name)) ? properties.get(name) : undefined,
+    property: (name) => properties.has(name) ? encoded(properties.get(name)) : null,
+    without(names) {
+      const kept = [...properties].filter(([name, value]) =>
+        !names.includes(name) || !isPrimitive(value)
+      );
+      return encoded(Object.fromEntries(kept));
+    },
+  };
+}
+
+/** A property of a serialized object. */
+interface Property {
+  readonly name: string;
+  /** The tokens of its value. */
+  readonly tokens: readonly Token[];
+  /** The number of objects before it, which references count. */
+  readonly ordinal: number;
+  /** The serialized name and value. */
+  readonly bytes: Uint8Array;
+}
+
+/** V8 ends an object with a tag and the number of its properties, which takes one byte up to here. */
+const PROPERTIES_MAX = 127;
+
+function v8ObjectOf(serialized: Uint8Array): StoredObject | null {
+  const reader = new V8Reader(serialized);
+  const first = reader.next();
+  if (isPrimitive(first) || first.kind !== "object") return null;
+  const head = serialized.subarray(0, reader.offsetBytes);
+  const properties = [...propertiesIn(reader, serialized)];
+  if (properties.length > PROPERTIES_MAX) return null;
+  const named = (name: string) => properties.findLast((each) => each.name === name);
+  return {
+    primitive(name) {
+      const [token] = named(name)?.tokens ?? [];
+      return isPrimitive(token) ? token : undefined;
+    },
+    property(name) {
+      const property = named(name);
+      return property === undefined ? null : detached(property);
+    },
+    // Only objects have ordinals, so the references of the other properties stay valid.
+    without(names) {
+      const kept = properties.filter(({ name, tokens }) =>
+        !names.includes(name) || !isPrimitive(tokens[0])
+      );
+      const end = Uint8Array.of(TAG.objectEnd, kept.length);
+      return wrapOpaque(joined([head, ...kept.map(({ bytes }) => bytes), end]), ENCODING.v8);
+    },
+  };
+}
+
+/** Yields the properties of the outermost object, whose start the reader has read. */
+function* propertiesIn(reader: V8Reader, serialized: Uint8Array): Generator<Property> {
+  for (let objects = 1;;) {
+    const [start, ordinal] = [reader.offsetBytes, objects];
+    const key = reader.next();
+    if (isPrimitive(key) || key.kind !== "name") return;
+    const tokens: Token[] = [];
+    let depth = 0;
+    do {
+      const token = reader.next();
+      tokens.push(token);
+      if (isPrimitive(token)) continue;
+      if (token.kind === "end") depth--;
+      if (STARTS.includes(token.kind)) depth++;
+      if (STARTS.includes(token.kind) || LEAVES.includes(token.kind)) objects++;
+    } while (depth > 0);
+    const bytes = serialized.subarray(start, reader.offsetBytes);
+    yield { name: key.name, tokens, ordinal, bytes };
+  }
+}
+
+const STARTS: readonly string[] = ["object", "array", "map", "set", "error", "host"];
+const LEAVES: readonly string[] = ["date", "regexp", "boxed", "binary"];
+
+/** Serializes the value of a property alone. Returns null if it refers to an object outside of it. */
+function detached({ tokens, ordinal }: Property): EncodedValue | null {
+  const own: Token[] = [];
+  for (const token of tokens) {
+    if (isPrimitive(token) || token.kind !== "reference") own.push(token);
+    else if (token.ordinal < ordinal) return null;
+    else own.push({ kind: "reference", ordinal: token.ordinal - ordinal });
+  }
+  return wrapOpaque(v8OfTokens(own), ENCODING.v8);
+}
+
+function joined(parts: readonly Uint8Array[]): Uint8Array {
+  const writer = new ByteWriter();
+  for (const part of parts) writer.raw(part);
+  return writer.finish();
+}
