@@ -29,7 +29,13 @@ const MAY_IMPORT: Readonly<Record<Member, readonly string[]>> = {
   "web/playground": ["core", "sim"],
   "client/denokv": ["client", "core"],
   "server/embed": ["server", "client", "denokv", "core"],
-  "web/dashboard": ["core/api", "core/deno-kv", "client/bulk", "client/node-connection"],
+  "web/dashboard": [
+    "core/api",
+    "core/deno-kv",
+    "client/bulk",
+    "client/node-connection",
+    "denokv/queues",
+  ],
 };
 
 /** The parts of `server/`. Each imports only those before it. */

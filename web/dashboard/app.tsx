@@ -16,6 +16,7 @@ import { ClusterPage } from "./cluster/cluster_page.tsx";
 import { Summary } from "./cluster/summary.tsx";
 import { KeysPage } from "./keys/keys_page.tsx";
 import { LeasesPage } from "./leases/leases_page.tsx";
+import { QueuesPage } from "./queues/queues_page.tsx";
 import { PAGES, parseRoute, type Route } from "./route.ts";
 import { type LastCommit, SessionContext } from "./session.ts";
 import { useQuery } from "./ui/use_query.ts";
@@ -33,6 +34,7 @@ export function App(): JSX.Element {
   const { value: node, error } = useQuery(() => send("node", {}), { version: tick });
   const cluster = useQuery(loadCluster, { version: tick });
   const { page } = route;
+  const isOperating = page === "cluster" && route.view !== "explained";
   const nodeId = cluster.value?.nodeId;
   const refusal = hasCode(error, "unauthenticated") ? error : undefined;
   if (refusal && isLive) setLive(false);
@@ -62,26 +64,39 @@ export function App(): JSX.Element {
           <label class="inline" hidden={refusal !== undefined}>
             <input type="checkbox" checked={isLive} onChange={() => setLive(!isLive)} />Live
           </label>
-          {token !== null && (
-            <button type="button" onClick={() => switchToken(null)}>Sign out</button>
-          )}
         </div>
+        <Account name={refusal ? undefined : node?.tokenName} />
       </header>
       <main class="stack" data-page={page}>
-        {refusal
-          ? <SignIn refusal={refusal.message} />
-          : <Summary cluster={cluster} isLive={isLive} />}
+        {refusal && <SignIn refusal={refusal.message} />}
+        {!refusal && !node && <Summary cluster={cluster} isLive={isLive} isBrief />}
         {!refusal && node && (
           <SessionContext.Provider value={{ route, node, tick, lastCommit, onChanged }}>
+            <Summary cluster={cluster} isLive={isLive} isBrief={!isOperating} />
             {page === "cluster" && cluster.value && <ClusterPage cluster={cluster.value} />}
             {page === "keys" && <KeysPage />}
             {page === "changes" && <ChangesPage />}
+            {page === "queues" && <QueuesPage />}
             {page === "leases" && <LeasesPage />}
             {page === "access" && <AccessPage />}
           </SessionContext.Provider>
         )}
       </main>
     </>
+  );
+}
+
+/** Says who is signed in. The holder of a client certificate has a name, and no token to forget. */
+function Account({ name }: { readonly name: string | undefined }): JSX.Element {
+  return (
+    <div id="account" class="inline">
+      {name !== undefined && (
+        <span class="quiet">
+          Signed in as <b>{name}</b>
+        </span>
+      )}
+      {token !== null && <button type="button" onClick={() => switchToken(null)}>Sign out</button>}
+    </div>
   );
 }
 

@@ -11,6 +11,7 @@ export const PAGES = {
   cluster: "Cluster",
   keys: "Keys",
   changes: "Changes",
+  queues: "Queues",
   leases: "Leases",
   access: "Access",
 } as const;
@@ -18,6 +19,10 @@ export const PAGES = {
 /** A view. */
 export interface Route {
   readonly page: keyof typeof PAGES;
+  /** `explained` for the explanation of the cluster. */
+  readonly view?: string | undefined;
+  /** The database whose queue is open. */
+  readonly database?: string | undefined;
   readonly prefix?: string | undefined;
   /** The key that is open, or whose history is. */
   readonly key?: string | undefined;
@@ -43,6 +48,8 @@ export function parseRoute(fragment: string): Route {
     /^[1-9]\d{0,15}$/.test(text(name) ?? "") ? Number(text(name)) : undefined;
   return {
     page: Object.hasOwn(PAGES, page) ? page as Route["page"] : "cluster",
+    view: text("view"),
+    database: text("database"),
     prefix: text("prefix"),
     key: text("key"),
     search: text("search"),

@@ -15,12 +15,15 @@ export const CLUSTER_STEPS: Steps = {
     await page.click("Cluster");
     await page.shows("#summary", /^Healthy: n\d leads, and the cluster can lose 1 node\./);
     await page.shows("#charts", /^Writes applied\s+[\d.]+\/s\s+Peak (?!0\/)/);
-    await page.shows("#store", /Keys\s+5,0\d\d\s+Memory\s+[\d.]+ MiB of[^]*Version\s+\d+\.\d/);
+    await page.shows("#store", /Memory\s+[\d.]+ \wiB of[^]*Keys\s+5,0\d\d[^]*Version\s+\d+\.\d/);
+    await assertAccessible(page);
+    await page.click("How this cluster works");
     const before = await page.textOf("#write");
     await page.click("Trace a write");
     await page.waitFor(`document.querySelector("#write").innerText !== ${JSON.stringify(before)}`);
     await page.shows("#write", /Queue[^]*of leader[^]*of peer[^]*of peer[^]*Quorum[^]*Apply/);
     await assertAccessible(page);
+    await page.click("Back to the cluster");
   },
 
   async "a change of members is confirmed, and refused if another came first"({ node, page }) {
@@ -66,13 +69,16 @@ export const CLUSTER_STEPS: Steps = {
     });
     await page.click("Make leader");
     await page.click("Confirm");
+    await page.waitFor(CLOSED);
+    await page.click("How this cluster works");
     await page.shows("#leader", new RegExp(`^Why ${next.id} leads[^]*stepped down`));
     await next.kill();
+    await page.shows("#leader", new RegExp(`${next.id} led term \\d+, until the link to it broke`));
+    await page.click("Cluster");
     await page.shows(
       "#summary",
       new RegExp(`^Degraded.*no voter to spare.\\s+${next.id} does not respond`),
     );
-    await page.shows("#leader", new RegExp(`${next.id} led term \\d+, until the link to it broke`));
     await page.shows("#events", new RegExp(`leads term[^]*lost its link to ${next.id}`));
     await page.emulate({ width: 390, colorScheme: "dark" });
     await assertAccessible(page);
@@ -80,8 +86,13 @@ export const CLUSTER_STEPS: Steps = {
 
   async "without a quorum the page still opens and shows keys"({ cluster, node, page }) {
     await cluster.running.find((each) => each !== node)!.kill();
-    await page.shows("#leader", /^Why nobody leads/);
+    await page.shows(
+      "#summary",
+      /^No quorum[^]*does not respond\. Since[^]*does not respond\. Since/,
+    );
     assertFalse(await page.offers("Add member"));
+    await page.click("How this cluster works");
+    await page.shows("#leader", /^Why nobody leads/);
     await page.goto(`${node.url}/#keys?prefix=app/&key=app/id`);
     await page.shows("main", /^No quorum: n\d reaches 1 of 3 voters[^]*12345678901234567890/);
     await page.emulate({ width: 768, colorScheme: "dark" });

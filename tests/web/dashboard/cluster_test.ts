@@ -3,6 +3,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import type { NodeStatusJson } from "@raftkv/core/api";
 import { findingsOf } from "@raftkv/core/api/findings";
+import { barsOf, topOf } from "../../../web/dashboard/cluster/bars.ts";
 import { type Cluster, clusterOf, differenceOf } from "../../../web/dashboard/cluster/cluster.ts";
 import { healthOf } from "../../../web/dashboard/cluster/health.ts";
 import { memberChanges } from "../../../web/dashboard/cluster/member_changes.ts";
@@ -36,9 +37,10 @@ Deno.test("a follower is behind if it lacks entries of the last poll, and gets a
   const at = (...indexes: number[]) =>
     indexes.map((index) => ({ commitIndex: index, appliedIndex: index }));
   const before = polled(at(5_000, 4_990, 1_000, 4_000));
-  assertEquals(healthOf(polled(at(6_000, 5_900, 3_000, 4_500), before)).details, [
-    "n3 is 3,000 entries behind and will catch up in about 3 s.",
-    "n4 is 1,500 entries behind and not gaining: if that lasts, check its disk and network.",
+  const { findings } = healthOf(polled(at(6_000, 5_900, 3_000, 4_500), before));
+  assertEquals(findings.map(({ problem, remedy }) => `${problem} ${remedy}`), [
+    "n3 is 3,000 entries behind. It will catch up in about 3 s.",
+    "n4 is 1,500 entries behind. It is not gaining: if that lasts, check its disk and network.",
   ]);
 });
 
@@ -97,7 +99,17 @@ Deno.test("the findings of raftkv health are listed, and a critical one is bad",
     const health = healthOf({ ...cluster, status });
     assertEquals(health.level, level);
     assertMatch(health.headline, headline);
-    const findings = findingsOf(status).map(({ problem, remedy }) => `${problem} ${remedy}`);
-    if (level !== "good") assertEquals(health.details, findings);
+    assertEquals(health.findings, findingsOf(status));
   }
+});
+
+Deno.test("a bar has the highest sample of its ten seconds, and noise stays low on the scale", () => {
+  const samples = [[400_000, 9], [21_000, 2], [19_000, 3], [9_000, null], [1_000, 1]] as const;
+  const rest = { revisionsPerSecond: 0, requestsPerSecond: 0, fsyncMs: null };
+  const bars = barsOf(samples.map(([ageMs, requestMs]) => ({ ...rest, ageMs, requestMs })), {
+    field: "requestMs",
+    atMs: 1_005_000,
+  });
+  assertEquals(bars, [...Array(27).fill(null), 3, null, 1]);
+  assertEquals([0, 0.4, 10, 11, 480, 501].map(topOf), [10, 10, 10, 20, 500, 1_000]);
 });

@@ -12,6 +12,7 @@ needs("chromium").test(
     await using place = new Place();
     await place.up();
     await using page = await BrowserPage.open(`http://localhost:${place.ports()[0]}/`);
+    await page.click("How this cluster works");
     await page.shows(
       "main",
       /^Healthy: (n\d) leads[^]*Why \1 leads[^]*A majority voted for \1 in term \d+: its log/,
@@ -20,9 +21,9 @@ needs("chromium").test(
     // The leader may change at any time on a busy machine.
     const leader = await until("the link to the playground", () =>
       page.evaluate<string>(`{
-      const link = document.querySelector("#leader a");
-      link.click();
-      /^What if I stop (n.) now/.exec(link.text)[1];
+      const [, id] = /^Why (n.) leads/.exec(document.querySelector("#leader").innerText);
+      [...document.links].find(({ text }) => text === "What if " + id + " stops?").click();
+      id;
     }`));
     await page.shows("#guide", new RegExp(`What if ${leader} stops`));
     await page.shows("#headline", new RegExp(`^${leader} leads`));

@@ -7,64 +7,66 @@
 import type { JSX } from "preact";
 import type { SampleJson } from "@raftkv/core/api";
 import { send } from "../api/store.ts";
-import { duration, rounded } from "../format.ts";
+import { grouped, rounded } from "../format.ts";
 import { useSession } from "../session.ts";
 import { useQuery } from "../ui/use_query.ts";
+import { BARS, barsOf, topOf } from "./bars.ts";
 
-const SPAN_MS_MIN = 30_000;
+/** The samples of a node, and the time at which they arrived. */
+interface Sampled {
+  readonly samples: readonly SampleJson[];
+  readonly atMs: number;
+}
 
 /** Shows a chart for each figure that the node samples. */
 export function Charts({ nodeId }: { readonly nodeId: string }): JSX.Element {
   // The node takes a sample every two seconds.
   const version = Math.floor(useSession().tick / 2);
-  const { samples = [] } = useQuery(() => send("samples", {}), { version }).value ?? {};
+  const load = async (): Promise<Sampled> => ({ ...await send("samples", {}), atMs: Date.now() });
+  const { value: sampled = { samples: [], atMs: 0 } } = useQuery(load, { version });
   return (
     <div id="charts">
-      <Chart samples={samples} field="revisionsPerSecond" title="Writes applied" unit="/s" />
-      <Chart
-        samples={samples}
-        field="requestsPerSecond"
-        title={`Requests to ${nodeId}`}
-        unit="/s"
-      />
-      <Chart samples={samples} field="requestMs" title="Mean latency" unit=" ms" />
-      <Chart samples={samples} field="fsyncMs" title="Mean disk sync" unit=" ms" />
+      <Chart {...sampled} field="revisionsPerSecond" title="Writes applied" unit="/s" />
+      <Chart {...sampled} field="requestsPerSecond" title={`Requests to ${nodeId}`} unit="/s" />
+      <Chart {...sampled} field="requestMs" title="Latest latency" unit=" ms" />
+      <Chart {...sampled} field="fsyncMs" title="Latest disk sync" unit=" ms" />
     </div>
   );
 }
 
-function Chart({ samples, field, title, unit }: {
-  readonly samples: readonly SampleJson[];
+function Chart({ samples, atMs, field, title, unit }: Sampled & {
   readonly field: keyof SampleJson;
   readonly title: string;
   readonly unit: string;
 }): JSX.Element {
-  const last = samples.at(-1);
-  const endMs = last?.ageMs ?? 0;
-  const spanMs = Math.max(SPAN_MS_MIN, (samples[0]?.ageMs ?? 0) - endMs);
-  const peak = Math.max(0, ...samples.map((sample) => sample[field] ?? 0));
-  // A sample without a value interrupts the line; `h0` makes a dot of one that stands alone.
-  const line = samples.map(({ ageMs, [field]: value }, at) => {
-    if (value === null) return "";
-    const command = (samples[at - 1]?.[field] ?? null) === null ? "M" : "L";
-    return `${command}${100 - 100 * (ageMs - endMs) / spanMs} ${100 - 100 * value / (peak || 1)}h0`;
-  });
-  const latest = last?.[field] ?? null;
+  const bars = barsOf(samples, { field, atMs });
+  const peak = Math.max(...bars.map((bar) => bar ?? 0));
+  const top = topOf(peak);
+  const latest = samples.findLast((sample) => sample[field] !== null)?.[field] ?? null;
+  // The smallest value still has a bar that can be seen.
+  const path = bars.map((bar, at) =>
+    bar ? `M${at + 0.15} 100h.7v${-Math.max(4, 100 * bar / top)}h-.7z` : ""
+  );
   return (
     <section class="card">
       <h2 class="quiet">{title}</h2>
-      <p>
-        {latest === null ? <b>idle</b> : (
-          <>
-            <b>{rounded(latest)}</b>
-            {unit}
-          </>
-        )}
+      <p class="row head">
+        <span>
+          <b>{latest === null ? "–" : rounded(latest)}</b>
+          {latest !== null && unit}
+        </span>
+        {peak > 0 && <small>Peak {rounded(peak)}{unit}</small>}
       </p>
-      <svg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true">
-        <path d={line.join("")} />
-      </svg>
-      <small>Peak {rounded(peak)}{unit} in {duration(spanMs)}</small>
+      <div class="plot">
+        <svg viewBox={`0 0 ${BARS} 100`} preserveAspectRatio="none" aria-hidden="true">
+          <path d={path.join("")} />
+        </svg>
+        {peak > 0 ? <small>{grouped(top)}{unit}</small> : <small class="none">No activity</small>}
+      </div>
+      <small class="axis">
+        <span>5 min ago</span>
+        <span>now</span>
+      </small>
     </section>
   );
 }

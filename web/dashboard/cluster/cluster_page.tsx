@@ -1,17 +1,15 @@
 /**
- * The first page: nodes, leader, store, rates and events.
+ * The first page: events, nodes, store and rates. One link leads to its explanation.
  *
  * @module
  */
 
 import type { JSX } from "preact";
-import { duration } from "../format.ts";
+import { QueueNotice } from "../queues/queue_notice.tsx";
 import { useSession } from "../session.ts";
-import { Card } from "../ui/card.tsx";
-import { Icon } from "../ui/icon.tsx";
 import { Charts } from "./charts.tsx";
 import type { Cluster } from "./cluster.ts";
-import { describeEvent } from "./events.ts";
+import { EventsCard } from "./events_card.tsx";
 import { LeaderCard } from "./leader_card.tsx";
 import { NodeTable } from "./node_table.tsx";
 import { StoreCard } from "./store_card.tsx";
@@ -19,34 +17,27 @@ import { WriteCard } from "./write_card.tsx";
 
 /** Shows the cluster. */
 export function ClusterPage({ cluster }: { readonly cluster: Cluster }): JSX.Element {
-  const { permissions, events, timeMs } = useSession().node;
+  const { route, node: { permissions } } = useSession();
+  if (route.view === "explained") {
+    return (
+      <>
+        <a href="#cluster">Back to the cluster</a>
+        <div class="columns">
+          <LeaderCard cluster={cluster} />
+          {permissions.write.length > 0 && <WriteCard />}
+        </div>
+      </>
+    );
+  }
   return (
     <>
-      <div class="columns wide-first">
+      <QueueNotice />
+      <div class="columns wide-last">
+        <EventsCard nodeId={cluster.nodeId} />
         <NodeTable cluster={cluster} />
-        <LeaderCard cluster={cluster} />
       </div>
       <StoreCard status={cluster.status} />
       {permissions.rights.includes("metrics") && <Charts nodeId={cluster.nodeId} />}
-      <div class="columns">
-        <Card id="events" title="Recent events">
-          <ol tabIndex={0} aria-label="Events, newest first">
-            {events.map((event, at) => {
-              const [icon, sentence] = describeEvent(event, cluster.nodeId);
-              return (
-                <li key={at}>
-                  <Icon name={icon} />
-                  <span>{sentence}</span>
-                  <small title={new Date(event.timeMs).toISOString()}>
-                    {duration(timeMs - event.timeMs)} ago
-                  </small>
-                </li>
-              );
-            }).reverse()}
-          </ol>
-        </Card>
-        {permissions.write.length > 0 && <WriteCard />}
-      </div>
     </>
   );
 }

@@ -8,10 +8,14 @@ import type { EventJson } from "@raftkv/core/api";
 import { printable } from "@raftkv/core/api/printable";
 import type { Health } from "./health.ts";
 
-/** Returns the kind and the sentence of an event that the node `self` saw. */
+/**
+ * Returns the kind and the sentence of an event that the node `self` saw.
+ *
+ * @param options `earlier` has the events before it.
+ */
 export function describeEvent(
   event: EventJson,
-  self: string,
+  { self, earlier }: { readonly self: string; readonly earlier: readonly EventJson[] },
 ): [Health["level"] | "leader", string] {
   switch (event.kind) {
     case "started":
@@ -26,6 +30,12 @@ export function describeEvent(
       return ["warning", `The disk of ${self} became nearly full`];
     case "has_room":
       return ["good", `The disk of ${self} has room again`];
+    case "memory_high":
+      return ["warning", `${self} found the store nearly full`];
+    case "memory_full":
+      return ["bad", `${self} found the store full`];
+    case "memory_ok":
+      return ["good", "The store has room again"];
     case "leader_elected":
       return ["leader", `${event.leaderId} leads term ${event.term}`];
     case "leader_lost":
@@ -37,8 +47,13 @@ export function describeEvent(
       ];
     case "peer_up":
       return ["good", `${self} connected to ${event.peer}`];
-    case "peer_down":
-      return ["bad", `${self} lost its link to ${event.peer}: ${printable(event.reason)}`];
+    case "peer_down": {
+      const end = `${event.peer}: ${printable(event.reason)}`;
+      // At the start of a cluster, some nodes always come before the others.
+      return earlier.some((each) => each.kind === "peer_up" && each.peer === event.peer)
+        ? ["bad", `${self} lost its link to ${end}`]
+        : ["warning", `${self} did not reach ${end}`];
+    }
   }
 }
 

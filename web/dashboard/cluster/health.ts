@@ -4,8 +4,8 @@
  * @module
  */
 
-import { findingsOf } from "@raftkv/core/api/findings";
-import { counted, duration, listed } from "../format.ts";
+import { type Finding, findingsOf } from "@raftkv/core/api/findings";
+import { counted, duration } from "../format.ts";
 import { type Cluster, type Member, quorumOf } from "./cluster.ts";
 
 /** A judgement of the cluster. */
@@ -13,69 +13,82 @@ export interface Health {
   readonly level: "good" | "warning" | "bad";
   /** The state, the leader, and the failures that the cluster can still take. */
   readonly headline: string;
-  /** The problems, each with what to do. */
-  readonly details: readonly string[];
+  /** The findings of `raftkv health`, and those that only the page can make. The gravest is first. */
+  readonly findings: readonly Finding[];
+  /** A sentence that follows the headline. */
+  readonly note?: string;
 }
 
 /** Judges a cluster. */
 export function healthOf(cluster: Cluster): Health {
-  const { nodeId, leader, voters } = cluster;
+  const { nodeId, leader, voters, status } = cluster;
   const quorum = quorumOf(voters.length);
   const up = voters.filter(({ reachable }) => reachable);
   // Another node that leads may reach voters that this one does not.
   if (up.length < quorum && (leader === undefined || leader.id === nodeId)) {
-    const down = voters.filter(({ reachable }) => !reachable).map(({ id }) => id);
     return {
       level: "bad",
       headline:
         `No quorum: ${nodeId} reaches ${up.length} of ${voters.length} voters, and a write needs ${quorum}.`,
-      details: [`Start ${listed(down)}, or repair the network. The keys here may be out of date.`],
+      // Each silent member has a time and a remedy of its own, and none of them risks data.
+      findings: findingsOf({ ...status, leaderId: nodeId }),
+      note: "The keys here may be out of date.",
     };
   }
-  const findings = findingsOf(cluster.status);
-  const lagging = cluster.members.flatMap((member) => problemOf(member, leader) ?? []);
-  const details = [...findings.map(({ problem, remedy }) => `${problem} ${remedy}`), ...lagging];
+  const lagging = cluster.members.flatMap((member) => lagFindingOf(member, leader) ?? []);
+  const findings = [...findingsOf(status), ...lagging];
   if (leader === undefined) {
-    return { level: "warning", headline: "No leader: writes wait for an election.", details };
-  }
-  if (cluster.status.memory?.level === "full") {
-    return {
-      level: "bad",
-      headline: "Full: the store accepts only reads, deletes and renewals.",
-      details,
+    const since = status.since?.leaderless;
+    const election: Finding = {
+      kind: "member",
+      level: "warning",
+      problem: `${nodeId} knows no leader.`,
+      remedy: "If that lasts, check the network between the voters, and their disks.",
+      ...since && { since },
     };
+    const headline = "No leader: writes wait for an election.";
+    return { level: "warning", headline, findings: [election, ...findings] };
+  }
+  if (status.memory?.level === "full") {
+    const headline = "Full: the store accepts only reads, deletes and renewals.";
+    return { level: "bad", headline, findings };
   }
   if (cluster.isJoint) {
-    return { level: "warning", headline: `${leader.id} leads while the voters change.`, details };
+    return { level: "warning", headline: `${leader.id} leads while the voters change.`, findings };
   }
   const spare = up.filter(({ leaderId }) => leaderId === leader.id).length - quorum;
   const margin = spare > 0
     ? `the cluster can lose ${counted(spare, "node")}`
     : "the cluster has no voter to spare";
   const state = `${leader.id} leads, and ${margin}.`;
-  if (details.length > 0) {
-    const isDegraded = lagging.length > 0 || findings.some(({ kind }) => kind === "member");
+  if (findings.length > 0) {
+    const word = findings.some(({ kind }) => kind === "member") ? "Degraded" : "Needs attention";
     const level = findings[0]?.level === "critical" ? "bad" : "warning";
-    return { level, headline: `${isDegraded ? "Degraded" : "Needs attention"}: ${state}`, details };
+    return { level, headline: `${word}: ${state}`, findings };
   }
-  const advice = spare > 0
-    ? "Every node is up to date. There is nothing to do."
+  const note = spare > 0
+    ? "Every node is up to date."
     : "Add members: three voters survive the loss of one.";
-  return { level: "good", headline: `Healthy: ${state}`, details: [advice] };
+  return { level: "good", headline: `Healthy: ${state}`, findings, note };
 }
 
 /** Returns what only successive polls, or a comparison with the leader, show of a member. */
-function problemOf(
+function lagFindingOf(
   { id, reachable, leaderId, lag }: Member,
   leader: Member | undefined,
-): string | null {
+): Finding | null {
+  const finding = { kind: "member", level: "warning" } as const;
   if (!reachable) return null;
   if (leader !== undefined && leaderId !== leader.id) {
-    return `${id} does not hear the leader: check the network between them.`;
+    const remedy = "Check the network between them.";
+    return { ...finding, problem: `${id} does not hear the leader.`, remedy };
   }
   if (lag === null) return null;
-  const behind = `${id} is ${counted(lag.entries, "entry", "entries")} behind`;
-  return lag.remainingMs === null
-    ? `${behind} and not gaining: if that lasts, check its disk and network.`
-    : `${behind} and will catch up in about ${duration(Math.max(1_000, lag.remainingMs))}.`;
+  return {
+    ...finding,
+    problem: `${id} is ${counted(lag.entries, "entry", "entries")} behind.`,
+    remedy: lag.remainingMs === null
+      ? "It is not gaining: if that lasts, check its disk and network."
+      : `It will catch up in about ${duration(Math.max(1_000, lag.remainingMs))}.`,
+  };
 }

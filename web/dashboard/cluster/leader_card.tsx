@@ -30,9 +30,15 @@ export function LeaderCard({ cluster }: { readonly cluster: Cluster }): JSX.Elem
         <Ring cluster={cluster} />
         <div>{reasons.map((reason) => <p key={reason}>{reason}</p>)}</div>
       </div>
-      {leader && (
-        <a class="button" href={whatIfUrl(cluster, leader.id)}>What if I stop {leader.id} now?</a>
-      )}
+      <p>
+        Each node appends a write to its <b>log</b>. Once a majority has it, it is{" "}
+        <b>committed</b>, and then <b>applied</b> to the keys.
+      </p>
+      <p class="row">
+        {cluster.members.filter(({ reachable }) => reachable).map(({ id }) => (
+          <a key={id} href={whatIfUrl(cluster, id)}>What if {id} stops?</a>
+        ))}
+      </p>
     </Card>
   );
 }

@@ -20,6 +20,12 @@ export interface MemberChange {
   ) => readonly ["changeMembers", MembersBody] | readonly ["moveLeader", MoveLeaderBody];
 }
 
+/** Whether a token with these rights can change the members now. */
+export function mayChangeMembers(cluster: Cluster, rights: readonly string[]): boolean {
+  const { leader, configurationIndex } = cluster;
+  return rights.includes("members") && leader !== undefined && configurationIndex !== undefined;
+}
+
 /** Returns the changes of a member, or without one the ways to add a member. */
 export function memberChanges(cluster: Cluster, member?: Member): MemberChange[] {
   const { leader, voters, configurationIndex: expectedIndex = 0 } = cluster;

@@ -18,14 +18,16 @@ export interface MemberSubject {
   readonly cluster: Cluster;
   /** The member to change; none to add one. */
   readonly member?: Member;
+  /** The change that is chosen at first. */
+  readonly verb?: string;
 }
 
 /** Offers the changes of a member. */
 export function MemberDialog(
-  { cluster, member, onClose }: MemberSubject & { readonly onClose: () => void },
+  { cluster, member, verb: first, onClose }: MemberSubject & { readonly onClose: () => void },
 ): JSX.Element {
   const changes = memberChanges(cluster, member);
-  const [verb, setVerb] = useState(changes[0]!.verb);
+  const [verb, setVerb] = useState(first ?? changes[0]!.verb);
   const { consequence, asks, request } = changes.find((each) => each.verb === verb)!;
 
   async function change(_: string, { url = "", id }: FormFields): Promise<undefined> {

@@ -6,13 +6,14 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { grouped } from "../format.ts";
+import { duration, grouped } from "../format.ts";
+import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import { Icon } from "../ui/icon.tsx";
 import { type Cluster, differenceOf, type Member } from "./cluster.ts";
+import { mayChangeMembers } from "./member_changes.ts";
 import { MemberDialog, type MemberSubject } from "./member_dialog.tsx";
-import { whatIfUrl } from "./what_if.ts";
 
 const COLUMNS = [["term", "Term"], ["lastIndex", "Log"], ["commitIndex", "Commit"], [
   "appliedIndex",
@@ -23,9 +24,8 @@ const COLUMNS = [["term", "Term"], ["lastIndex", "Log"], ["commitIndex", "Commit
 export function NodeTable({ cluster }: { readonly cluster: Cluster }): JSX.Element {
   const { rights } = useSession().node.permissions;
   const [subject, setSubject] = useState<MemberSubject | null>(null);
-  const { members, leader, configurationIndex } = cluster;
-  const mayChange = rights.includes("members") && leader !== undefined &&
-    configurationIndex !== undefined;
+  const { members, leader } = cluster;
+  const mayChange = mayChangeMembers(cluster, rights);
   return (
     <Card
       id="nodes"
@@ -40,42 +40,29 @@ export function NodeTable({ cluster }: { readonly cluster: Cluster }): JSX.Eleme
             <th>Node</th>
             <th>Role</th>
             {COLUMNS.map(([field, title]) => <th key={field} class="number">{title}</th>)}
-            <th class="number">Actions</th>
+            {mayChange && <th class="number">Actions</th>}
           </tr>
         </thead>
         <tbody>
           {members.map((member) => (
             <tr key={member.id}>
               <Cells member={member} leader={leader} />
-              <td>
-                <div class="row end">
-                  {member.reachable && (
-                    <a
-                      href={whatIfUrl(cluster, member.id)}
-                      aria-label={`What if ${member.id} stops?`}
-                    >
-                      What if…
-                    </a>
-                  )}
-                  {mayChange && (
-                    <button
-                      type="button"
-                      aria-label={`Manage ${member.id}`}
-                      onClick={() => setSubject({ cluster, member })}
-                    >
-                      Manage
-                    </button>
-                  )}
-                </div>
-              </td>
+              {mayChange && (
+                <td class="number action">
+                  <button
+                    type="button"
+                    aria-label={`Manage ${member.id}`}
+                    onClick={() => setSubject({ cluster, member })}
+                  >
+                    Manage
+                  </button>
+                </td>
+              )}
             </tr>
           ))}
         </tbody>
       </table>
-      <p class="quiet">
-        Entries are logged, committed by a majority, then applied. <mark>Marks</mark>{" "}
-        show differences from the leader.
-      </p>
+      <a href={hrefOf({ page: "cluster", view: "explained" })}>How this cluster works</a>
       {subject && <MemberDialog {...subject} onClose={() => setSubject(null)} />}
     </Card>
   );
@@ -84,7 +71,7 @@ export function NodeTable({ cluster }: { readonly cluster: Cluster }): JSX.Eleme
 function Cells(
   { member, leader }: { readonly member: Member; readonly leader: Member | undefined },
 ): JSX.Element {
-  const { id, url, role, membership } = member;
+  const { id, url, role, membership, silentSince } = member;
   const icon = member === leader
     ? "leader"
     : !member.reachable
@@ -110,6 +97,7 @@ function Cells(
             ? "leaving"
             : !member.isVoter && "no vote"}
         </small>
+        {silentSince?.isExact && <small>for {duration(silentSince.ageMs)}</small>}
       </td>
       {COLUMNS.map(([field, title]) => {
         const value = member[field];
@@ -119,7 +107,10 @@ function Cells(
             {value === undefined ? "–" : grouped(value)}
             {difference !== 0 && (
               <small>
-                <mark>{difference > 0 ? "+" : "−"}{grouped(Math.abs(difference))}</mark>
+                <mark title="Difference from the leader">
+                  {difference > 0 ? "+" : "−"}
+                  {grouped(Math.abs(difference))}
+                </mark>
               </small>
             )}
           </td>

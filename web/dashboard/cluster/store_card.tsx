@@ -4,8 +4,9 @@
  * @module
  */
 
-import type { JSX } from "preact";
-import type { ClusterStatusAnswer } from "@raftkv/core/api";
+import type { ComponentChildren, JSX } from "preact";
+import type { ClusterStatusAnswer, HostJson, MemoryJson } from "@raftkv/core/api";
+import { type Finding, findingsOf } from "@raftkv/core/api/findings";
 import { RELEASE } from "@raftkv/core/api/release";
 import { read } from "../api/store.ts";
 import { counted, duration, grouped, size } from "../format.ts";
@@ -13,6 +14,7 @@ import { covers } from "../permissions.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import { Fact } from "../ui/fact.tsx";
+import { Icon } from "../ui/icon.tsx";
 import { useStoreQuery } from "../ui/use_query.ts";
 
 /** Shows the figures of the store on the node that serves the page. */
@@ -23,36 +25,111 @@ export function StoreCard({ status }: { readonly status: ClusterStatusAnswer }):
   const load = async () =>
     covers(permissions.read, "") ? await read("range", { countOnly: true }) : null;
   const { value: keys } = useStoreQuery(load, { key: [] });
+  const findings = findingsOf(status);
+  const ofDisk = findings.find((each) => each.kind === "disk" && each.nodeId === nodeId);
   return (
     <Card id="store" title="Store">
       <dl>
+        {memory && <Memory {...memory} />}
+        {host?.disk && <Disk {...host.disk} level={ofDisk?.level} />}
         {keys && "count" in keys && <Fact name="Keys">{grouped(keys.count)}</Fact>}
-        {memory && (
-          <Fact name="Memory" note={`${size(memory.historyBytes)} of it is history`}>
-            {size(memory.usedBytes)} of {size(memory.quotaBytes)}
-          </Fact>
-        )}
-        {host?.disk && <Fact name="Disk">{size(host.disk.usedBytes)}</Fact>}
         <Fact name="Revision" note={`history from ${grouped(Math.max(1, compactRevision))}`}>
           {grouped(revision)}
         </Fact>
         <Fact name="Version" note={`cluster version ${clusterVersion}`}>{RELEASE}</Fact>
-        <LastBackup backups={backups} />
+        <LastBackup
+          backups={backups}
+          level={findings.find(({ kind }) => kind === "backup")?.level}
+        />
       </dl>
     </Card>
   );
 }
 
-function LastBackup(
-  { backups }: { readonly backups: ClusterStatusAnswer["backups"] },
+/** The gravity of a finding about a figure; undefined without one. */
+interface Judged {
+  readonly level: Finding["level"] | undefined;
+}
+
+/** The quota limits what no compaction can free, so the history does not count towards it. */
+function Memory({ usedBytes, historyBytes, quotaBytes, level }: MemoryJson): JSX.Element {
+  const liveBytes = usedBytes - historyBytes;
+  return (
+    <Fact name="Memory" note={`plus ${size(historyBytes)} of history`}>
+      <Gauge
+        level={({ ok: undefined, high: "warning", full: "critical" } as const)[level]}
+        part={liveBytes / quotaBytes}
+      >
+        {size(liveBytes)} <span class="number">of {size(quotaBytes)}</span>
+      </Gauge>
+    </Fact>
+  );
+}
+
+function Disk(
+  { usedBytes, freeBytes, level }: NonNullable<HostJson["disk"]> & Judged,
 ): JSX.Element {
-  const name = "Last good backup";
-  if (backups === undefined) return <Fact name={name} note="set --backup-dir">not scheduled</Fact>;
-  const { last, intervalMs, failures } = backups;
-  const note = [
+  const part = freeBytes === undefined ? undefined : usedBytes / (usedBytes + freeBytes);
+  return (
+    <Fact name="Disk" note={freeBytes !== undefined && `${size(freeBytes)} free`}>
+      <Gauge level={level} part={part}>{size(usedBytes)}</Gauge>
+    </Fact>
+  );
+}
+
+/** Shows a figure with the part of its limit that it takes. Near the limit, a sign and a word say so. */
+function Gauge({ level, part, children }: Judged & {
+  readonly part: number | undefined;
+  readonly children: ComponentChildren;
+}): JSX.Element {
+  const percent = part === undefined ? undefined : Math.floor(100 * part);
+  return (
+    <div class={`gauge ${toneOf(level)}`}>
+      {children}
+      {percent !== undefined && (
+        <span class="bar">
+          <span style={{ width: `${Math.min(100, percent)}%` }} />
+        </span>
+      )}
+      <Verdict level={level}>
+        {level === "critical" ? "Full" : "Nearly full"}
+        {percent !== undefined && `: ${percent}%`}
+      </Verdict>
+    </div>
+  );
+}
+
+function Verdict(
+  { level, children }: Judged & { readonly children: ComponentChildren },
+): JSX.Element | null {
+  const tone = toneOf(level);
+  if (tone === "") return null;
+  return (
+    <span class={`verdict inline ${tone}`}>
+      <Icon name={tone} />
+      {children}
+    </span>
+  );
+}
+
+function toneOf(level: Judged["level"]): "" | "warning" | "bad" {
+  return level === "critical" ? "bad" : level ?? "";
+}
+
+function LastBackup(
+  { backups, level }: Judged & { readonly backups: ClusterStatusAnswer["backups"] },
+): JSX.Element {
+  const { last, intervalMs = 0, failures = [] } = backups ?? {};
+  const note = backups === undefined ? "set --backup-dir" : [
     last && `on ${last.nodeId}`,
     `every ${duration(intervalMs)}`,
     failures.length > 0 && `${counted(failures.length, "node")} failed`,
   ].filter(Boolean).join(", ");
-  return <Fact name={name} note={note}>{last ? `${duration(last.ageMs)} ago` : "none yet"}</Fact>;
+  const age = last ? `${duration(last.ageMs)} ago` : backups ? "none yet" : "not scheduled";
+  return (
+    <Fact name="Last good backup" note={note}>
+      {age}
+      <Verdict level={level}>Needs attention</Verdict>
+    </Fact>
+  );
 }

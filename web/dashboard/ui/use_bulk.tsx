@@ -12,12 +12,13 @@ import { counted } from "../format.ts";
 /** Returns the options of work that stops when its component is closed, and a view of its progress. */
 export function useBulk(
   participle: string,
+  noun = "key",
 ): { readonly options: BulkOptions; readonly progress: JSX.Element | null } {
   const [controller] = useState(() => new AbortController());
   const [keys, onProgress] = useState(0);
   useEffect(() => () => controller.abort(), []);
   return {
     options: { signal: controller.signal, onProgress },
-    progress: keys === 0 ? null : <p class="quiet">{counted(keys, "key")} {participle} so far.</p>,
+    progress: keys === 0 ? null : <p class="quiet">{counted(keys, noun)} {participle} so far.</p>,
   };
 }

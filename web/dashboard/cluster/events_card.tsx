@@ -1,0 +1,38 @@
+/**
+ * The latest events of the node that serves the page.
+ *
+ * @module
+ */
+
+import type { JSX } from "preact";
+import { duration } from "../format.ts";
+import { useSession } from "../session.ts";
+import { Card } from "../ui/card.tsx";
+import { Icon } from "../ui/icon.tsx";
+import { describeEvent } from "./events.ts";
+
+/** Lists the events, the newest first. */
+export function EventsCard({ nodeId }: { readonly nodeId: string }): JSX.Element {
+  const { events, timeMs } = useSession().node;
+  return (
+    <Card id="events" title="Recent events">
+      <ol tabIndex={0} aria-label="Events, newest first">
+        {events.map((event, at) => {
+          const [icon, sentence] = describeEvent(event, {
+            self: nodeId,
+            earlier: events.slice(0, at),
+          });
+          return (
+            <li key={at}>
+              <Icon name={icon} />
+              <span>{sentence}</span>
+              <small title={new Date(event.timeMs).toISOString()}>
+                {duration(timeMs - event.timeMs)} ago
+              </small>
+            </li>
+          );
+        }).reverse()}
+      </ol>
+    </Card>
+  );
+}

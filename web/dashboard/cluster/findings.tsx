@@ -1,0 +1,100 @@
+/**
+ * The troubles of the cluster: what is wrong, since when, and what to do.
+ *
+ * @module
+ */
+
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { describeOnset, type Finding, type Onset } from "@raftkv/core/api/findings";
+import { queryOf } from "../route.ts";
+import { useSession } from "../session.ts";
+import { Icon } from "../ui/icon.tsx";
+import type { Cluster } from "./cluster.ts";
+import { RecoveryDialog } from "./recovery_dialog.tsx";
+
+const TIME = new Intl.DateTimeFormat("en-GB", { timeStyle: "medium" });
+const DATE_AND_TIME = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "short" });
+
+/** Shows the first finding with its remedy as the main action. The others open to show theirs. */
+export function Findings({ findings: [first, ...others], cluster }: {
+  readonly findings: readonly Finding[];
+  readonly cluster: Cluster;
+}): JSX.Element {
+  const [recovering, setRecovering] = useState<string | null>(null);
+  const member = cluster.members.find(({ id, reachable }) => id === recovering && !reachable);
+  if (member === undefined && recovering !== null) setRecovering(null);
+  return (
+    <ul class="findings">
+      {first && (
+        <li class="finding">
+          <div>
+            <Problem finding={first} />
+            <p>{first.remedy}</p>
+          </div>
+          <Action finding={first} isMain onRecover={setRecovering} />
+          {member && (
+            <RecoveryDialog
+              cluster={cluster}
+              member={member}
+              onClose={() => setRecovering(null)}
+            />
+          )}
+        </li>
+      )}
+      {others.map((finding) => (
+        <li key={finding.problem.replace(/ [\d,.]+ /g, " ")}>
+          <details>
+            <summary>
+              {finding.level === "critical" && <Icon name="bad" />}
+              <Problem finding={finding} />
+            </summary>
+            <div class="finding">
+              <p>{finding.remedy}</p>
+              <Action finding={finding} isMain={false} onRecover={setRecovering} />
+            </div>
+          </details>
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+function Problem(
+  { finding: { problem, since } }: { readonly finding: Finding },
+): JSX.Element {
+  return (
+    <span class="problem">
+      <b>{problem}</b> {since && <Since onset={since} />}
+    </span>
+  );
+}
+
+/** Shows since when a trouble has lasted. A time of another day has its date. */
+function Since({ onset }: { readonly onset: Onset }): JSX.Element {
+  const date = new Date(onset.timeMs);
+  const isToday = date.toDateString() === new Date(onset.timeMs + onset.ageMs).toDateString();
+  const text = describeOnset(onset, (isToday ? TIME : DATE_AND_TIME).format(date));
+  return <time dateTime={date.toISOString()} title={date.toISOString()}>{text}</time>;
+}
+
+/** Offers the first step of a remedy, if the page can help with it. */
+function Action({ finding: { kind, nodeId }, isMain, onRecover }: {
+  readonly finding: Finding;
+  readonly isMain: boolean;
+  readonly onRecover: (id: string) => void;
+}): JSX.Element | null {
+  const { read } = useSession().node.permissions;
+  const rank = isMain ? "primary" : "";
+  if (kind === "member" && nodeId !== undefined) {
+    return (
+      <button type="button" class={rank} onClick={() => onRecover(nodeId)}>
+        Bring {nodeId} back…
+      </button>
+    );
+  }
+  if ((kind !== "quota" && kind !== "disk") || read.length === 0) return null;
+  return (
+    <a class={`button ${rank}`} href={`#keys${queryOf({ sort: "size" })}`}>Find the largest keys</a>
+  );
+}

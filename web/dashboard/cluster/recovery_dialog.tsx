@@ -1,0 +1,68 @@
+/**
+ * The steps that bring back a member that does not respond, the safest first.
+ *
+ * @module
+ */
+
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { useSession } from "../session.ts";
+import { Dialog } from "../ui/dialog.tsx";
+import type { Cluster, Member } from "./cluster.ts";
+import { mayChangeMembers, memberChanges } from "./member_changes.ts";
+import { MemberDialog, type MemberSubject } from "./member_dialog.tsx";
+
+/** Shows the steps, and leads on to the replacement or removal of the member. */
+export function RecoveryDialog({ cluster, member, onClose }: {
+  readonly cluster: Cluster;
+  readonly member: Member;
+  readonly onClose: () => void;
+}): JSX.Element {
+  const { rights } = useSession().node.permissions;
+  const [subject, setSubject] = useState<MemberSubject | null>(null);
+  if (subject !== null) return <MemberDialog {...subject} onClose={onClose} />;
+  const { id, url } = member;
+  const verbs = mayChangeMembers(cluster, rights)
+    ? memberChanges(cluster, member).map(({ verb }) => verb)
+    : [];
+  return (
+    <Dialog title={`Bring ${id} back`} onClose={onClose}>
+      <ol class="steps">
+        <li>
+          <b>Start it</b>{" "}
+          on its host, with the command and the data directory that it had. It catches up by itself.
+          If it stops again, its log says why.
+        </li>
+        <li>
+          <b>If it runs,</b> check the network and the firewall between {cluster.nodeId} and{" "}
+          {id}. Ask it directly: <code>raftkv health --node {url}</code>
+        </li>
+        <li>
+          <b>If its disk or host is lost,</b> {cluster.leader === undefined
+            ? (
+              <>
+                start the other voters first. If a majority is lost for good, see{" "}
+                <code>raftkv recover --help</code>.
+              </>
+            )
+            : (
+              <>
+                replace it with a new node, or remove it: <code>raftkv member --help</code>
+              </>
+            )}
+          <div class="row">
+            {["Replace", "Remove"].filter((verb) => verbs.includes(verb)).map((verb) => (
+              <button
+                key={verb}
+                type="button"
+                onClick={() => setSubject({ cluster, member, verb })}
+              >
+                {verb} {id}…
+              </button>
+            ))}
+          </div>
+        </li>
+      </ol>
+    </Dialog>
+  );
+}

@@ -1,0 +1,147 @@
+/**
+ * The failed messages of a queue, with their errors.
+ *
+ * @module
+ */
+
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { printable } from "@raftkv/core/api/printable";
+import {
+  failedPage,
+  prefixOfQueue,
+  type QueueMessage,
+  type QueueState,
+} from "@raftkv/denokv/queues/internal";
+import { counted } from "../format.ts";
+import { covers } from "../permissions.ts";
+import { hrefOf, hrefOfKey } from "../route.ts";
+import { useSession } from "../session.ts";
+import { Card } from "../ui/card.tsx";
+import { Loaded } from "../ui/loaded.tsx";
+import { Time } from "../ui/time.tsx";
+import { useAction } from "../ui/use_action.tsx";
+import { useStoreQuery } from "../ui/use_query.ts";
+import { apply, type FailedChange, FailedChangeDialog } from "./failed_change.tsx";
+import { QUEUE_STORE } from "./use_queues.ts";
+
+const PAGE_MESSAGES = 20;
+
+/** Lists the failed messages, the newest first, and offers what the token may do with them. */
+export function FailedCard({ queue }: { readonly queue: QueueState }): JSX.Element {
+  const { route: { after }, node: { permissions, timeMs } } = useSession();
+  const { database, failed, revision } = queue;
+  const [asked, ask] = useState<FailedChange | null>(null);
+  const [result, setResult] = useState("");
+  const { run, outcome } = useAction();
+  const mayChange = covers(permissions.write, prefixOfQueue(database));
+  const load = () => failedPage(QUEUE_STORE, database, { limit: PAGE_MESSAGES, after });
+  const all = { selection: { database, revision }, count: failed };
+  const one = ({ id, value }: QueueMessage) => ({
+    selection: { database, ids: [id] },
+    count: 1,
+    value,
+  });
+  const retry = (message: QueueMessage) =>
+    run(async () => {
+      setResult("");
+      setResult(await apply({ verb: "Retry", ...one(message) }, { dateMs: timeMs }));
+    });
+  return (
+    <Card
+      id="failed"
+      title={`Failed messages of ${database}`}
+      controls={mayChange && failed > 0 && (
+        <div class="row">
+          <button type="button" onClick={() => ask({ verb: "Discard", ...all })}>
+            Discard all
+          </button>
+          <button type="button" class="primary" onClick={() => ask({ verb: "Retry", ...all })}>
+            Retry all
+          </button>
+        </div>
+      )}
+    >
+      <div role="status">{result && <p class="notice">{result}</p>}</div>
+      {outcome}
+      <Loaded query={useStoreQuery(load, { key: [database, after] })}>
+        {({ messages, next }) => (
+          <>
+            {messages.length === 0 && (
+              <p class="quiet">
+                None{after !== undefined && " on this page"}. A message whose last attempt has
+                failed stays here for seven days.
+              </p>
+            )}
+            <ul class="messages">
+              {messages.map((message) => (
+                <Message
+                  key={message.id}
+                  message={message}
+                  mayChange={mayChange}
+                  onRetry={() => retry(message)}
+                  onDiscard={() => ask({ verb: "Discard", ...one(message) })}
+                />
+              ))}
+            </ul>
+            <PageLinks database={database} next={next} />
+          </>
+        )}
+      </Loaded>
+      {asked && (
+        <FailedChangeDialog
+          change={asked}
+          onResult={setResult}
+          onClose={() => ask(null)}
+        />
+      )}
+    </Card>
+  );
+}
+
+function PageLinks(
+  { database, next }: { readonly database: string; readonly next: string | null },
+): JSX.Element {
+  const { after } = useSession().route;
+  return (
+    <div class="row end">
+      {after !== undefined && <a href={hrefOf({ page: "queues", database })}>Newest</a>}
+      {next !== null && <a href={hrefOf({ page: "queues", database, after: next })}>Older</a>}
+    </div>
+  );
+}
+
+function Message({ message, mayChange, onRetry, onDiscard }: {
+  readonly message: QueueMessage;
+  readonly mayChange: boolean;
+  readonly onRetry: () => void;
+  readonly onDiscard: () => void;
+}): JSX.Element {
+  const { key, timeMs, attempts, error, value, isRetryable } = message;
+  const id = printable(message.id);
+  return (
+    <li>
+      <div>
+        <b class="bad">{printable(error ?? "Unknown error")}</b>
+        <code>{value}</code>
+        <small>
+          {timeMs !== null && (
+            <>
+              <Time ms={timeMs} /> ·{" "}
+            </>
+          )}
+          {counted(attempts, "attempt")} · <a href={hrefOfKey(key)}>{id}</a>
+          {!isRetryable && " · no listener can read it"}
+        </small>
+      </div>
+      {mayChange && (
+        <div class="row">
+          <button type="button" aria-label={`Discard ${id}`} onClick={onDiscard}>Discard</button>
+          {isRetryable && (
+            <button type="button" aria-label={`Retry ${id}`} onClick={onRetry}>Retry</button>
+          )}
+        </div>
+      )}
+    </li>
+  );
+}

@@ -1,0 +1,69 @@
+/**
+ * Retries or discards failed messages, and asks first.
+ *
+ * @module
+ */
+
+import type { JSX } from "preact";
+import {
+  type ChangeOptions,
+  discardFailed,
+  type FailedSelection,
+  retryFailed,
+} from "@raftkv/denokv/queues/internal";
+import { counted, grouped } from "../format.ts";
+import { useSession } from "../session.ts";
+import { Dialog } from "../ui/dialog.tsx";
+import { useBulk } from "../ui/use_bulk.tsx";
+import { QUEUE_STORE } from "./use_queues.ts";
+
+/** A change of failed messages, as the user saw them. */
+export interface FailedChange {
+  readonly verb: "Retry" | "Discard";
+  readonly selection: FailedSelection;
+  readonly count: number;
+  /** The value of a single message. */
+  readonly value?: string;
+}
+
+/** Makes a change, and says how it ended. */
+export async function apply(
+  { verb, selection }: FailedChange,
+  options: ChangeOptions & { readonly dateMs: number },
+): Promise<string> {
+  const work = verb === "Retry" ? retryFailed : discardFailed;
+  const { changed, gone, unreadable } = await work(QUEUE_STORE, selection, options);
+  return [
+    `${verb === "Retry" ? "Retried" : "Discarded"} ${counted(changed, "message")}.`,
+    gone > 0 && `Another operator or their expiry came first for ${grouped(gone)}.`,
+    unreadable > 0 && `Left ${grouped(unreadable)} that no listener can read.`,
+  ].filter(Boolean).join(" ");
+}
+
+/** Asks before a change. Closing the dialog stops it. */
+export function FailedChangeDialog({ change, onResult, onClose }: {
+  readonly change: FailedChange;
+  readonly onResult: (result: string) => void;
+  readonly onClose: () => void;
+}): JSX.Element {
+  const { timeMs } = useSession().node;
+  const { verb, selection: { database }, count, value } = change;
+  const { options, progress } = useBulk(verb === "Retry" ? "retried" : "discarded", "message");
+  return (
+    <Dialog
+      title={`${verb} ${counted(count, "failed message")} of ${database}?`}
+      verb={verb}
+      change={async () => void onResult(await apply(change, { ...options, dateMs: timeMs }))}
+      onClose={onClose}
+    >
+      {value !== undefined && <pre tabIndex={0}>{value}</pre>}
+      <p>
+        {verb === "Retry"
+          ? "A retried message waits at the end of the queue, and has all its attempts again."
+          : "A discarded message is deleted, and no listener gets it again."}
+        {value === undefined && " Messages that fail from now on stay in the list."}
+      </p>
+      {progress}
+    </Dialog>
+  );
+}

@@ -1,0 +1,40 @@
+/**
+ * The line about failing or stuck queues on the page of the cluster.
+ *
+ * @module
+ */
+
+import type { JSX } from "preact";
+import { counted, duration } from "../format.ts";
+import { hrefOf } from "../route.ts";
+import { useSession } from "../session.ts";
+import { Icon } from "../ui/icon.tsx";
+import { isStuck, useQueues } from "./use_queues.ts";
+
+/** Says how many messages have failed and how long the oldest waits, if either is a trouble. */
+export function QueueNotice(): JSX.Element | null {
+  const { timeMs } = useSession().node;
+  const troubled = (useQueues().value?.states ?? [])
+    .filter((queue) => queue.failed > 0 || isStuck(queue, timeMs));
+  const first = troubled.find(({ failed }) => failed > 0) ?? troubled[0];
+  if (first === undefined) return null;
+  const agoOf = (times: (number | null)[]) =>
+    duration(timeMs - Math.min(...times.map((each) => each ?? timeMs)));
+  const failed = troubled.reduce((sum, { failed }) => sum + failed, 0);
+  const failedAgo = agoOf(troubled.map(({ failedSinceMs }) => failedSinceMs));
+  const facts = [
+    failed > 0 && `${counted(failed, "message")} failed, the first ${failedAgo} ago.`,
+    troubled.some((queue) => isStuck(queue, timeMs)) &&
+    `A message has waited for ${agoOf(troubled.map(({ readySinceMs }) => readySinceMs))}.`,
+  ].filter((fact) => fact !== false);
+  return (
+    <p id="queue-notice" class="notice warning inline">
+      <Icon name="warning" />
+      <span>
+        <b>{troubled.length === 1 ? `Queue ${first.database}` : `${troubled.length} queues`}:</b>
+        {` ${facts.join(" ")} `}
+        <a href={hrefOf({ page: "queues", database: first.database })}>Show the messages</a>
+      </span>
+    </p>
+  );
+}

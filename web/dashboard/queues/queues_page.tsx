@@ -1,0 +1,130 @@
+/**
+ * The page of queues: their backlogs, and the messages of one of them.
+ *
+ * @module
+ */
+
+import type { JSX } from "preact";
+import { oldestWaiting, type QueueState } from "@raftkv/denokv/queues/internal";
+import { useState } from "preact/hooks";
+import { duration, grouped } from "../format.ts";
+import { hrefOf } from "../route.ts";
+import { useSession } from "../session.ts";
+import { Card } from "../ui/card.tsx";
+import { Icon } from "../ui/icon.tsx";
+import { Loaded } from "../ui/loaded.tsx";
+import { Time } from "../ui/time.tsx";
+import { useQuery } from "../ui/use_query.ts";
+import { FailedCard } from "./failed_card.tsx";
+import { isStuck, QUEUE_STORE, useQueues } from "./use_queues.ts";
+
+/** Shows the queues that the token may read. */
+export function QueuesPage(): JSX.Element {
+  return <Loaded query={useQueues()}>{({ states }) => <Queues queues={states} />}</Loaded>;
+}
+
+function Queues({ queues }: { readonly queues: readonly QueueState[] }): JSX.Element {
+  const { route, node: { permissions } } = useSession();
+  // The view stays with its queue when the last failed message has left it.
+  const [usual, setUsual] = useState<string>();
+  if (usual === undefined && queues.length > 0) {
+    setUsual((queues.find(({ failed }) => failed > 0) ?? queues[0]!).database);
+  }
+  const open = queues.find(({ database }) => database === (route.database ?? usual));
+  return (
+    <>
+      <Card id="queue-list" title="Queues">
+        {queues.length === 0
+          ? (
+            <p class="quiet">
+              There are no queues{!permissions.read.includes("") && " that your token may read"}. A
+              database of Deno KV gets one with its first <code>kv.enqueue()</code>.
+            </p>
+          )
+          : (
+            <table>
+              <thead>
+                <tr>
+                  <th>Database</th>
+                  {TITLES.map((title) => <th key={title} class="number">{title}</th>)}
+                </tr>
+              </thead>
+              <tbody>
+                {queues.map((queue) => (
+                  <Row key={queue.database} queue={queue} isOpen={queue === open} />
+                ))}
+              </tbody>
+            </table>
+          )}
+      </Card>
+      {open && open.ready > 0 && <OldestCard queue={open} />}
+      {open && <FailedCard key={open.database} queue={open} />}
+    </>
+  );
+}
+
+const TITLES = ["Ready", "Longest wait", "Running", "Delayed", "Failed"];
+
+function Row(
+  { queue, isOpen }: { readonly queue: QueueState; readonly isOpen: boolean },
+): JSX.Element {
+  const { timeMs } = useSession().node;
+  const { database, ready, readySinceMs, running, delayed, failed } = queue;
+  const cells = [
+    { text: grouped(ready) },
+    {
+      text: readySinceMs === null ? "–" : duration(timeMs - readySinceMs),
+      isMarked: isStuck(queue, timeMs),
+    },
+    { text: grouped(running) },
+    { text: grouped(delayed) },
+    { text: grouped(failed), isMarked: failed > 0 },
+  ];
+  return (
+    <tr aria-current={isOpen}>
+      <th scope="row">
+        <a href={hrefOf({ page: "queues", database })}>{database}</a>
+      </th>
+      {cells.map(({ text, isMarked }, at) => (
+        <td key={at} class="number" data-title={TITLES[at]}>
+          {isMarked
+            ? (
+              <span class="verdict warning">
+                <Icon name="warning" /> {text}
+              </span>
+            )
+            : text}
+        </td>
+      ))}
+    </tr>
+  );
+}
+
+function OldestCard({ queue }: { readonly queue: QueueState }): JSX.Element {
+  const { timeMs } = useSession().node;
+  const { database, readySinceMs, running } = queue;
+  const load = () => oldestWaiting(QUEUE_STORE, database, { dateMs: timeMs });
+  return (
+    <Card id="oldest" title={`Oldest ready message of ${database}`}>
+      <Loaded query={useQuery(load, { key: [database], version: readySinceMs })}>
+        {(message) =>
+          message && (
+            <>
+              <p class="quiet">
+                {message.timeMs !== null && (
+                  <>
+                    Ready since <Time ms={message.timeMs} />.{" "}
+                  </>
+                )}
+                {isStuck(queue, timeMs) &&
+                  (running === 0
+                    ? "No listener is taking messages: start one with kv.listenQueue()."
+                    : "The listeners are behind: add one, or raise their concurrency.")}
+              </p>
+              <pre tabIndex={0}>{message.value}</pre>
+            </>
+          )}
+      </Loaded>
+    </Card>
+  );
+}
