@@ -33,6 +33,14 @@ Deno.test("only voters that follow the leader are spare", () => {
   for (const [states, headline] of cases) assertMatch(healthOf(polled(states)).headline, headline);
 });
 
+Deno.test("a node without a quorum advises only what is safe if the others are well", () => {
+  const { findings } = healthOf(polled([{ role: "candidate", leaderId: null }, null, null]));
+  assertEquals(findings.map(({ nodeId, remedy }) => [nodeId, remedy]), [
+    ["n2", "Start it, or repair the network to it."],
+    ["n3", "Start it, or repair the network to it."],
+  ]);
+});
+
 Deno.test("a follower is behind if it lacks entries of the last poll, and gets a forecast", () => {
   const at = (...indexes: number[]) =>
     indexes.map((index) => ({ commitIndex: index, appliedIndex: index }));

@@ -30,8 +30,12 @@ export function healthOf(cluster: Cluster): Health {
       level: "bad",
       headline:
         `No quorum: ${nodeId} reaches ${up.length} of ${voters.length} voters, and a write needs ${quorum}.`,
-      // Each silent member has a time and a remedy of its own, and none of them risks data.
-      findings: findingsOf({ ...status, leaderId: nodeId }),
+      // The others may be well. So this one node advises neither a recovery nor a removal.
+      findings: findingsOf({ ...status, leaderId: nodeId }).map((finding) =>
+        finding.kind === "member"
+          ? { ...finding, remedy: "Start it, or repair the network to it." }
+          : finding
+      ),
       note: "The keys here may be out of date.",
     };
   }

@@ -6,7 +6,8 @@
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { duration, grouped } from "../format.ts";
+import { describeAge } from "@raftkv/core/api";
+import { grouped } from "../format.ts";
 import { hrefOf } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
@@ -97,7 +98,7 @@ function Cells(
             ? "leaving"
             : !member.isVoter && "no vote"}
         </small>
-        {silentSince?.isExact && <small>for {duration(silentSince.ageMs)}</small>}
+        {silentSince?.isExact && <small>for {describeAge(silentSince.ageMs)}</small>}
       </td>
       {COLUMNS.map(([field, title]) => {
         const value = member[field];
