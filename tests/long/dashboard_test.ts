@@ -31,7 +31,7 @@ for (const keys of [100_000, 1_000_000]) {
     const counts = new RegExp(
       `${grouped(keys)} keys in all\\s+100/\\s+${grouped(keys / 200)} keys`,
     );
-    await printTimes("cluster", /Why n\d leads/);
+    await printTimes("cluster", /Nodes[^]*leader/);
     await printTimes("keys?prefix=many/", counts);
     await printTimes(`keys?prefix=many/&revision=${revision}`, counts);
     // These two read every key.

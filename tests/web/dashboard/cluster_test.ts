@@ -6,7 +6,7 @@ import { findingsOf } from "@raftkv/core/api/findings";
 import { barsOf, topOf } from "../../../web/dashboard/cluster/bars.ts";
 import { type Cluster, clusterOf, differenceOf } from "../../../web/dashboard/cluster/cluster.ts";
 import { healthOf } from "../../../web/dashboard/cluster/health.ts";
-import { memberChanges } from "../../../web/dashboard/cluster/member_changes.ts";
+import { mayChangeMembers, memberChanges } from "../../../web/dashboard/cluster/member_changes.ts";
 import { writeSteps } from "../../../web/dashboard/cluster/write_steps.ts";
 
 /** Returns a cluster that n1 leads, a second after the previous one. Null is a node that is down. */
@@ -77,6 +77,12 @@ Deno.test("no change is offered that would cost the quorum, or that needs a node
     ["Change URL", "Replace", "Remove"],
     ["Promote", "Change URL", "Remove"],
   ]);
+});
+
+Deno.test("a leader that has yet to notice the loss of its majority offers no change", () => {
+  const offers = (states: Parameters<typeof polled>[0]) =>
+    mayChangeMembers({ ...polled(states), configurationIndex: 1 }, ["members"]);
+  assertEquals([offers([{}, {}, null]), offers([{}, null, null])], [true, false]);
 });
 
 Deno.test("the disks of a write work side by side, between queue and apply", () => {

@@ -58,6 +58,12 @@ export function quorumOf(voters: number): number {
   return Math.floor(voters / 2) + 1;
 }
 
+/** Whether the node reaches no majority. Another node that leads may reach voters that it does not. */
+export function lacksQuorum({ nodeId, leader, voters }: Cluster): boolean {
+  const up = voters.filter(({ reachable }) => reachable);
+  return up.length < quorumOf(voters.length) && (leader === undefined || leader.id === nodeId);
+}
+
 /** Returns by how much a figure of a member exceeds the leader's; 0 if one of them is unknown. */
 export function differenceOf(
   member: Member,

@@ -6,7 +6,7 @@
 
 import { type Finding, findingsOf } from "@raftkv/core/api/findings";
 import { counted, duration } from "../format.ts";
-import { type Cluster, type Member, quorumOf } from "./cluster.ts";
+import { type Cluster, lacksQuorum, type Member, quorumOf } from "./cluster.ts";
 
 /** A judgement of the cluster. */
 export interface Health {
@@ -24,8 +24,7 @@ export function healthOf(cluster: Cluster): Health {
   const { nodeId, leader, voters, status } = cluster;
   const quorum = quorumOf(voters.length);
   const up = voters.filter(({ reachable }) => reachable);
-  // Another node that leads may reach voters that this one does not.
-  if (up.length < quorum && (leader === undefined || leader.id === nodeId)) {
+  if (lacksQuorum(cluster)) {
     return {
       level: "bad",
       headline:

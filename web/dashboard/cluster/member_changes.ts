@@ -7,7 +7,7 @@
 
 import type { MembersBody, MoveLeaderBody } from "@raftkv/core/api";
 import { counted } from "../format.ts";
-import { type Cluster, type Member, quorumOf } from "./cluster.ts";
+import { type Cluster, lacksQuorum, type Member, quorumOf } from "./cluster.ts";
 
 /** A change that the user can choose. */
 export interface MemberChange {
@@ -23,7 +23,8 @@ export interface MemberChange {
 /** Whether a token with these rights can change the members now. */
 export function mayChangeMembers(cluster: Cluster, rights: readonly string[]): boolean {
   const { leader, configurationIndex } = cluster;
-  return rights.includes("members") && leader !== undefined && configurationIndex !== undefined;
+  return rights.includes("members") && leader !== undefined && configurationIndex !== undefined &&
+    !lacksQuorum(cluster);
 }
 
 /** Returns the changes of a member, or without one the ways to add a member. */
