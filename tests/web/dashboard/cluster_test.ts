@@ -3,9 +3,10 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import type { NodeStatusJson } from "@raftkv/core/api";
 import { findingsOf } from "@raftkv/core/api/findings";
+import { barsOf, topOf } from "../../../web/dashboard/cluster/bars.ts";
 import { type Cluster, clusterOf, differenceOf } from "../../../web/dashboard/cluster/cluster.ts";
 import { healthOf } from "../../../web/dashboard/cluster/health.ts";
-import { memberChanges } from "../../../web/dashboard/cluster/member_changes.ts";
+import { mayChangeMembers, memberChanges } from "../../../web/dashboard/cluster/member_changes.ts";
 import { writeSteps } from "../../../web/dashboard/cluster/write_steps.ts";
 
 /** Returns a cluster that n1 leads, a second after the previous one. Null is a node that is down. */
@@ -32,13 +33,22 @@ Deno.test("only voters that follow the leader are spare", () => {
   for (const [states, headline] of cases) assertMatch(healthOf(polled(states)).headline, headline);
 });
 
+Deno.test("a node without a quorum advises only what is safe if the others are well", () => {
+  const { findings } = healthOf(polled([{ role: "candidate", leaderId: null }, null, null]));
+  assertEquals(findings.map(({ nodeId, remedy }) => [nodeId, remedy]), [
+    ["n2", "Start it, or repair the network to it."],
+    ["n3", "Start it, or repair the network to it."],
+  ]);
+});
+
 Deno.test("a follower is behind if it lacks entries of the last poll, and gets a forecast", () => {
   const at = (...indexes: number[]) =>
     indexes.map((index) => ({ commitIndex: index, appliedIndex: index }));
   const before = polled(at(5_000, 4_990, 1_000, 4_000));
-  assertEquals(healthOf(polled(at(6_000, 5_900, 3_000, 4_500), before)).details, [
-    "n3 is 3,000 entries behind and will catch up in about 3 s.",
-    "n4 is 1,500 entries behind and not gaining: if that lasts, check its disk and network.",
+  const { findings } = healthOf(polled(at(6_000, 5_900, 3_000, 4_500), before));
+  assertEquals(findings.map(({ problem, remedy }) => `${problem} ${remedy}`), [
+    "n3 is 3,000 entries behind. It will catch up in about 3 s.",
+    "n4 is 1,500 entries behind. It is not gaining: if that lasts, check its disk and network.",
   ]);
 });
 
@@ -69,6 +79,12 @@ Deno.test("no change is offered that would cost the quorum, or that needs a node
   ]);
 });
 
+Deno.test("a leader that has yet to notice the loss of its majority offers no change", () => {
+  const offers = (states: Parameters<typeof polled>[0]) =>
+    mayChangeMembers({ ...polled(states), configurationIndex: 1 }, ["members"]);
+  assertEquals([offers([{}, {}, null]), offers([{}, null, null])], [true, false]);
+});
+
 Deno.test("the disks of a write work side by side, between queue and apply", () => {
   const timing =
     `queue;dur=1, fsync;dur=2, quorum;dur=3, peer;desc="n3";dur=3, forward;desc="n2";dur=5, total;dur=6`;
@@ -97,7 +113,17 @@ Deno.test("the findings of raftkv health are listed, and a critical one is bad",
     const health = healthOf({ ...cluster, status });
     assertEquals(health.level, level);
     assertMatch(health.headline, headline);
-    const findings = findingsOf(status).map(({ problem, remedy }) => `${problem} ${remedy}`);
-    if (level !== "good") assertEquals(health.details, findings);
+    assertEquals(health.findings, findingsOf(status));
   }
+});
+
+Deno.test("a bar has the highest sample of its ten seconds, and noise stays low on the scale", () => {
+  const samples = [[400_000, 9], [21_000, 2], [19_000, 3], [9_000, null], [1_000, 1]] as const;
+  const rest = { revisionsPerSecond: 0, requestsPerSecond: 0, fsyncMs: null };
+  const bars = barsOf(samples.map(([ageMs, requestMs]) => ({ ...rest, ageMs, requestMs })), {
+    field: "requestMs",
+    atMs: 1_005_000,
+  });
+  assertEquals(bars, [...Array(27).fill(null), 3, null, 1]);
+  assertEquals([0, 0.4, 10, 11, 480, 501].map(topOf), [10, 10, 10, 20, 500, 1_000]);
 });

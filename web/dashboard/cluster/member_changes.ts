@@ -7,7 +7,7 @@
 
 import type { MembersBody, MoveLeaderBody } from "@raftkv/core/api";
 import { counted } from "../format.ts";
-import { type Cluster, type Member, quorumOf } from "./cluster.ts";
+import { type Cluster, lacksQuorum, type Member, quorumOf } from "./cluster.ts";
 
 /** A change that the user can choose. */
 export interface MemberChange {
@@ -18,6 +18,13 @@ export interface MemberChange {
   readonly request: (
     url: string,
   ) => readonly ["changeMembers", MembersBody] | readonly ["moveLeader", MoveLeaderBody];
+}
+
+/** Whether a token with these rights can change the members now. */
+export function mayChangeMembers(cluster: Cluster, rights: readonly string[]): boolean {
+  const { leader, configurationIndex } = cluster;
+  return rights.includes("members") && leader !== undefined && configurationIndex !== undefined &&
+    !lacksQuorum(cluster);
 }
 
 /** Returns the changes of a member, or without one the ways to add a member. */
