@@ -102,6 +102,17 @@ export interface Client extends Kv {
   folder(options?: OptionsOf<"folder">): Promise<ResponseOf<"folder">>;
 
   /**
+   * Returns the size of a prefix, and the largest keys and folders directly below it.
+   *
+   * @example
+   * ```ts
+   * declare const kv: Client;
+   * const { memoryBytes, folders } = await kv.sizes({ limit: 10 });
+   * ```
+   */
+  sizes(options?: OptionsOf<"sizes">): Promise<ResponseOf<"sizes">>;
+
+  /**
    * Lists the keys below a prefix whose rest, or value, contains a string.
    *
    * @example
@@ -309,6 +320,7 @@ export function plainMethods(requester: Requester): PlainMethods {
     applyRollback: (plan, options) => applyRollback(send, plan, options),
     deletePrefix: (prefix, options) => deletePrefix(send, prefix, options),
     folder: read("folder"),
+    sizes: read("sizes"),
     search: read("search"),
     changes: read("changes"),
     diff: read("diff"),

@@ -82,7 +82,19 @@ export const CASES: Readonly<Record<string, readonly Case[]>> = {
     { name: "past count", isOnce: true, ...scanFrom("revision", { countOnly: true }) },
     { name: "lines", fields: {}, accept: "application/x-ndjson" },
   ],
-  folder: [scanFrom("revision", { prefix: "k/" })],
+  folder: [
+    scanFrom("revision", { prefix: "k/" }),
+    {
+      name: "sizes",
+      fields: { ...SCAN, prefix: "k/", endBefore: "l", collapse: true, sizes: true },
+      failure: "timeout|overloaded",
+    },
+    { name: "details", fields: { limit, prefix: "k/00000/", details: true } },
+  ],
+  sizes: [
+    { fields: { ...SCAN, collapse: true }, failure: "timeout|overloaded" },
+    { name: "no folders", fields: { ...SCAN, delimiter: "none" }, failure: "timeout|overloaded" },
+  ],
   search: [{ fields: { ...SCAN, contains: "vvvvx", values: true }, failure: "timeout|overloaded" }],
   changes: [{ fields: SCAN, failure: "timeout|overloaded" }],
   diff: [scanFrom("from", {})],

@@ -14,6 +14,8 @@ async function useEachMethod(kv: Client): Promise<void> {
   const { folders, items } = await kv.folder({ prefix: "app/", timeoutMs: 60_000 });
   assertEquals([folders, items.length], [[{ prefix: "app/db/", count: 1 }], 1]);
   assertEquals((await kv.search({ contains: "sho", values: true })).items, items);
+  const { count, sizeBytes } = await kv.sizes({ prefix: "app/" });
+  assertEquals([count, sizeBytes], [2, "pgshop".length]);
   const { revisions } = await kv.changes({ limit: 1 });
   assertEquals(revisions.map(({ timeMs: _, ...rest }) => rest), [{ changes, count: 1, revision }]);
   assertEquals((await kv.history({ key: "app/name" })).versions[0]?.kv?.value, "shop");

@@ -14,9 +14,9 @@ export const STORE_OPERATIONS = {
     subject: "Keys",
     permission: "read",
     query: {
-      "...": "Scan & Continued",
-      /** The end of a folder's name; if not given, `/` outside the strings of a Deno KV key. */
-      delimiter: "string?",
+      "...": "Scan & Paged & Folders",
+      /** Whether each folder has its sizes. The node then reads all their keys. */
+      sizes: "boolean?",
     },
     response: {
       "...": "ScanPage",
@@ -26,6 +26,23 @@ export const STORE_OPERATIONS = {
       count: "integer",
     },
   },
+  sizes: {
+    summary: "Returns the size of a prefix, and the largest keys and folders directly below it.",
+    method: "GET",
+    path: "/v1/sizes",
+    subject: "Keys",
+    permission: "read",
+    query: { "...": "Scan & Folders" },
+    response: {
+      "...": "Revision & Sizes & Earliest",
+      /** The number of keys with the requested prefix, at any depth. */
+      count: "integer",
+      /** The folders among the `limit` largest children, by `memoryBytes` and largest first. */
+      folders: "SizedFolder[]",
+      /** The keys among them, in the same order. */
+      items: "SizedKey[]",
+    },
+  },
   search: {
     summary: "Lists the keys below a prefix whose rest, or value, contains a string.",
     method: "GET",
@@ -33,7 +50,7 @@ export const STORE_OPERATIONS = {
     subject: "Keys",
     permission: "read",
     query: {
-      "...": "Scan & Continued",
+      "...": "Scan & Paged",
       /** The string to find, by bytes. Deno KV data is also searched as people see it. */
       contains: "string",
       /** Whether to search the values too. */
@@ -241,23 +258,63 @@ export const STORE_SHAPES = {
     /** The most items in the response, from 1 to 1,000; 100 if not given. */
     limit: "integer?",
   },
-  Continued: {
+  Paged: {
     /** The `next` of the previous page. */
     startAfter: "string?",
+    /** The `previous` of the next page. */
+    endBefore: "string?",
+    /** Whether each key has a preview of its value, its sizes and its time. */
+    details: "boolean?",
+  },
+  Folders: {
+    /** The end of a folder's name; if not given, `/` outside the strings of a Deno KV key. */
+    delimiter: "string?",
+    /** Whether to list the only child of a folder in the place of that folder. */
+    collapse: "boolean?",
   },
   ScanPage: {
-    "...": "Revision",
+    "...": "Revision & Earliest",
     /** The keys of this page, in order. */
-    items: "KeyOnly[]",
+    items: "ListedKey[]",
     /** The `startAfter` of the next page; null on the last. */
     next: "string | null",
+    /** The `endBefore` of the previous page; left out on the first. */
+    previous: "string?",
   },
-  Folder: {
+  Earliest: {
+    /** With details, the time at which the history begins. A key without `timeMs` is older. */
+    earliestMs: "integer?",
+  },
+  Sizes: {
+    /** The size of the values. */
+    sizeBytes: "integer",
+    /** An estimate of the part of the quota that keys and values take, without their history. */
+    memoryBytes: "integer",
+  },
+  SizesOnRequest: {
+    /** The size of the values, if the request asks for it. */
+    sizeBytes: "integer?",
+    /** An estimate of the part of the quota that keys and values take, in the same case. */
+    memoryBytes: "integer?",
+  },
+  ListedKey: {
+    "...": "KeyOnly & SizesOnRequest & Dated",
+    /** With details, the beginning of the value as one line for people. */
+    preview: "string?",
+  },
+  SizedKey: {
+    "...": "KeyOnly & Sizes & Dated",
+    /** The beginning of the value as one line for people. */
+    preview: "string",
+  },
+  Counted: {
     /** The prefix, with the delimiter. */
     prefix: "string",
     /** The number of keys with the prefix, at any depth. */
     count: "integer",
   },
+  Folder: { "...": "Counted & SizesOnRequest" },
+  SizedFolder: { "...": "Counted & Sizes" },
   Change: {
     "...": "Key",
     /** Its `modRevision` at the earlier revision; 0 if it did not exist. */

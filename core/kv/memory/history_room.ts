@@ -6,6 +6,7 @@
  */
 
 import type { TypeOf } from "../../api/shape.ts";
+import { recordBytesOf } from "./key_memory.ts";
 import { OVERHEAD_BYTES } from "./overhead.ts";
 import { historyBytesMaxOf } from "./quota.ts";
 
@@ -26,17 +27,15 @@ export class Footprint {
 
   /** Adds the write of a key. A value's size is null where the key does not exist. */
   add(keyBytes: number, values: { readonly before: number | null; readonly after: number | null }) {
-    const { string, treeKey, versionList, version } = OVERHEAD_BYTES;
+    const { string, versionList, version } = OVERHEAD_BYTES;
     const sizeOf = (valueBytes: number | null) =>
-      valueBytes === null ? 0 : 2 * keyBytes + valueBytes + RECORD_HEADER_BYTES + treeKey;
+      valueBytes === null ? 0 : recordBytesOf(keyBytes, valueBytes);
     this.liveBytes += sizeOf(values.after) - sizeOf(values.before);
     this.historyBytes += keyBytes + string;
     if (values.before !== null) this.historyBytes += sizeOf(values.before) + versionList + version;
   }
 }
 
-/** The lengths, revisions and version of a typical record. */
-const RECORD_HEADER_BYTES = 14;
 /** A revision in the change log, and its date. */
 const REVISION_BYTES = OVERHEAD_BYTES.revision + Float64Array.BYTES_PER_ELEMENT;
 

@@ -1,5 +1,5 @@
 /**
- * Operations for people who look through the store: folders, search, changes and differences.
+ * Operations for people who look through the store: folders, sizes, search, changes and differences.
  *
  * @module
  */
@@ -8,47 +8,78 @@ import * as z from "zod";
 import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
 import { unescapeBytes } from "@raftkv/core/codec";
-import { type Key, KEY_FIRST, type KvRecord, STORED_KEY_BYTES_MAX } from "@raftkv/core/kv";
+import { type Key, KEY_FIRST, STORED_KEY_BYTES_MAX } from "@raftkv/core/kv";
 import { readChanges, readDiff } from "./changes.ts";
 import { readFolder } from "./folder.ts";
+import { foldersField, itemsFields, neighbourFields } from "./listing.ts";
+import { type Position, takePage } from "./paging.ts";
 import { Scan } from "./scan.ts";
-import { searchKeys } from "./search.ts";
-import { keyItemJson, keyJson } from "../../json/kv_json.ts";
+import { matchesOf } from "./search.ts";
+import { readLargest } from "./sizes.ts";
 import { bound, callOf, flag, integer, revision, rule } from "../fields.ts";
 import { RANGE, rangeOf } from "../keys.ts";
-import { operation } from "../operation.ts";
+import { operation, type Parsed } from "../operation.ts";
 import { limit, READ, readableRevision, readCall, type ReadFields, toRead } from "../read.ts";
 import type { ReadCall } from "../service_call.ts";
 
 const SCAN = { prefix: RANGE.prefix, revision, limit, ...READ };
 const failures = ["compacted", "future_revision"] as const;
 // A page may end at a key of Deno KV or etcd, which can be longer than a bound, and need not be UTF-8.
-const startAfter = z.string(rule("must be a string")).transform(unescapeBytes).refine(
+const pageBound = z.string(rule("must be a string")).transform(unescapeBytes).refine(
   (bytes) => bytes !== null && bytes.length <= STORED_KEY_BYTES_MAX,
   rule("must not exceed the maximum key length"),
-).transform((bytes) => bytes as Key).optional().meta({
-  description: "The `next` of the previous page.",
-});
+).transform((bytes) => bytes as Key).optional();
 const part = bound.refine((bytes) => bytes !== "", rule("must not be empty"));
+
+const PAGED = {
+  startAfter: pageBound.meta({ description: "The `next` of the previous page." }),
+  endBefore: pageBound.meta({ description: "The `previous` of the next page." }),
+  details: flag.optional().meta({
+    description: "Whether each key has a preview of its value, its sizes and its time.",
+  }),
+};
+
+const FOLDERS = {
+  delimiter: part.optional().meta({
+    description:
+      "The end of a folder's name; by default `/`, except within a string of a Deno KV key.",
+  }),
+  collapse: flag.optional().meta({
+    description: "Whether to list the only child of a folder in the place of that folder.",
+  }),
+};
 
 /** Lists a folder. */
 export const folder = operation("folder", {
   fields: {
     ...SCAN,
-    startAfter,
-    delimiter: part.optional().meta({
-      description:
-        "The end of a folder's name; by default `/`, except within a string of a Deno KV key.",
+    ...PAGED,
+    ...FOLDERS,
+    sizes: flag.optional().meta({
+      description: "Whether each folder has its sizes. The node then reads all their keys.",
     }),
   },
   failures,
-  call: ({ startAfter: after, delimiter, ...request }) =>
+  call: ({ delimiter, collapse = false, sizes = false, details = false, ...request }) => {
+    const bounds = boundsOf(request);
+    return scanCall(request, async (scan, scope) => {
+      const page = await readFolder(scan, { ...scope, ...bounds, delimiter, collapse, sizes });
+      const folders = foldersField(page.children);
+      const items = await itemsFields(scan, page.children, { ...scope, details });
+      return `{${folders},"count":${page.count},${items},${neighbourFields(page)}}`;
+    });
+  },
+});
+
+/** Finds the largest keys and folders. */
+export const sizes = operation("sizes", {
+  fields: { ...SCAN, ...FOLDERS },
+  failures,
+  call: ({ delimiter, collapse = false, ...request }) =>
     scanCall(request, async (scan, scope) => {
-      const page = await readFolder(scan, { ...scope, after, delimiter });
-      const folders = [...page.folders].map(([prefix, count]) =>
-        `{"prefix":${keyJson(prefix)},"count":${count}}`
-      );
-      return `{"folders":[${folders}],"count":${page.count},${pageFields(page, scope)}}`;
+      const { total, children } = await readLargest(scan, { ...scope, delimiter, collapse });
+      const items = await itemsFields(scan, children, { ...scope, details: true });
+      return `{${foldersField(children)},${items},${JSON.stringify(total).slice(1)}`;
     }),
 });
 
@@ -56,7 +87,7 @@ export const folder = operation("folder", {
 export const search = operation("search", {
   fields: {
     ...SCAN,
-    startAfter,
+    ...PAGED,
     contains: part.meta({
       description:
         "The string to find, compared by bytes. Deno KV data is also searched as people see it.",
@@ -64,11 +95,15 @@ export const search = operation("search", {
     values: flag.optional().meta({ description: "Whether to search the values too." }),
   },
   failures,
-  call: ({ startAfter: after, contains, values = false, ...request }) =>
-    scanCall(request, async (scan, scope) => {
-      const page = await searchKeys(scan, { ...scope, after, contains, values });
-      return `{${pageFields(page, scope)}}`;
-    }),
+  call: ({ contains, values = false, details = false, ...request }) => {
+    const bounds = boundsOf(request);
+    return scanCall(request, async (scan, scope) => {
+      const wanted = { ...scope, ...bounds, contains, values };
+      const page = await takePage(matchesOf(scan, wanted), wanted);
+      const items = await itemsFields(scan, page.entries, { ...scope, details });
+      return `{${items},${neighbourFields(page)}}`;
+    });
+  },
 });
 
 /** Lists the latest revisions. */
@@ -114,10 +149,11 @@ function scanCall(
   });
 }
 
-function pageFields(
-  { records, next }: { readonly records: readonly KvRecord[]; readonly next: Key | null },
-  { revision }: Scope,
-): string {
-  const items = records.map(keyItemJson);
-  return `"items":[${items}],"next":${next === null ? null : keyJson(next)},"revision":${revision}`;
+function boundsOf(
+  { startAfter, endBefore }: Partial<Parsed<typeof PAGED>>,
+): Omit<Position, "limit"> {
+  if (startAfter !== undefined && endBefore !== undefined) {
+    throw new ApiError("invalid_argument", "Specify either startAfter or endBefore, not both.");
+  }
+  return { after: startAfter, before: endBefore };
 }

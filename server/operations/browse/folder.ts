@@ -5,30 +5,33 @@
  * @module
  */
 
-import { endOfFolder } from "@raftkv/core/deno-kv";
-import { type Key, keyAfter, type KeyRange, type KvRecord, prefixEnd } from "@raftkv/core/kv";
+import type { Key } from "@raftkv/core/kv";
+import {
+  childrenOf,
+  collapsed,
+  folderOf,
+  innermostOf,
+  type Parent,
+  rangeBelow,
+} from "./children.ts";
+import type { Listed } from "./listing.ts";
+import { type Neighbours, type Position, takePage } from "./paging.ts";
 import type { Scan } from "./scan.ts";
+import { measureFolder } from "./sizes.ts";
 
 /** A request for one page of a folder. */
-export interface FolderRequest {
-  readonly prefix: Key;
-  /** The end of the name of a folder; by default a slash, unless it is within a string of Deno KV. */
-  readonly delimiter?: Key | undefined;
-  readonly revision: number;
-  /** The last key or folder of the previous page. */
-  readonly after?: Key | undefined;
-  /** The most keys and folders together. */
-  readonly limit: number;
+export interface FolderRequest extends Parent, Position {
+  /** Whether to skip folders that have one child. */
+  readonly collapse: boolean;
+  /** Whether to add up the sizes of the page's folders. */
+  readonly sizes: boolean;
 }
 
 /** One page of a folder. */
-export interface FolderPage {
-  readonly records: readonly KvRecord[];
-  /** The number of keys in each folder of the page, in order. */
-  readonly folders: ReadonlyMap<Key, number>;
+export interface FolderPage extends Neighbours {
+  readonly children: readonly Listed[];
   /** The number of all keys with the prefix. */
   readonly count: number;
-  readonly next: Key | null;
 }
 
 /** The number of keys below each of some prefixes. */
@@ -40,29 +43,25 @@ const KEYS_PER_CHANGE = 20;
 const CHANGES_FREE = 16;
 
 /** Reads one page of a folder. */
-export async function readFolder(scan: Scan, request: FolderRequest): Promise<FolderPage> {
-  const records: KvRecord[] = [];
-  const folders: Key[] = [];
-  let last: Key | null = null;
-  let record = await recordAfter(scan, request);
-  while (record !== undefined && records.length + folders.length < request.limit) {
-    const folder = folderOf(record.key, request);
-    if (folder === null) records.push(record);
-    else folders.push(folder);
-    last = folder ?? record.key;
-    record = await recordAfter(scan, { ...request, after: last });
-  }
-  const wanted = { ...request, prefixes: [request.prefix, ...folders] };
+export async function readFolder(scan: Scan, asked: FolderRequest): Promise<FolderPage> {
+  const { prefix } = asked.collapse ? await innermostOf(scan, asked) : asked;
+  const request = { ...asked, prefix };
+  const { entries, ...neighbours } = await takePage(childrenOf(scan, request), request);
+  const folders = entries.filter(({ record }) => record === null).map(({ key }) => key);
+  const wanted = { ...request, prefixes: [prefix, ...folders] };
   const counts = await countByChanges(scan, wanted) ?? await countByKeys(scan, wanted);
-  return {
-    records,
-    folders: new Map(folders.map((folder) => [folder, counts.get(folder)!])),
-    count: counts.get(request.prefix)!,
-    next: record === undefined ? null : last,
-  };
+  const children: Listed[] = [];
+  for (const entry of entries) {
+    const child = request.collapse ? await collapsed(scan, entry, request) : entry;
+    const sizes = request.sizes && child.record === null
+      ? await measureFolder(scan, { ...request, prefix: child.key })
+      : { count: counts.get(entry.key) ?? 1 };
+    children.push({ ...child, sizes });
+  }
+  return { children, count: counts.get(prefix)!, ...neighbours };
 }
 
-type CountRequest = FolderRequest & { readonly prefixes: readonly Key[] };
+type CountRequest = Parent & { readonly prefixes: readonly Key[] };
 
 /** Takes the later changes out of the present counts. Returns null if they are too many. */
 async function countByChanges(scan: Scan, request: CountRequest): Promise<Counts | null> {
@@ -93,34 +92,10 @@ async function countByKeys(scan: Scan, request: CountRequest): Promise<Counts> {
 }
 
 /** Returns a function that adds to the counts that a key is in. */
-function adderOf(counts: Counts, request: FolderRequest): (key: Key, delta: number) => void {
+function adderOf(counts: Counts, request: Parent): (key: Key, delta: number) => void {
   return (key, delta) => {
     for (const prefix of [request.prefix, folderOf(key, request)]) {
       if (prefix !== null && counts.has(prefix)) counts.set(prefix, counts.get(prefix)! + delta);
     }
   };
-}
-
-/** Returns the first record behind `after`, and behind the folder that `after` is in. */
-async function recordAfter(scan: Scan, request: FolderRequest): Promise<KvRecord | undefined> {
-  const { prefix, after, revision } = request;
-  let start: Key | null = prefix;
-  if (after !== undefined && after >= prefix) {
-    const folder = folderOf(after, request);
-    start = folder === null ? keyAfter(after) : prefixEnd(folder);
-  }
-  if (start === null) return undefined;
-  const rest = { start, end: prefixEnd(prefix), revision, keysOnly: true, limit: 1 };
-  for await (const [record] of scan.pages(rest)) if (record !== undefined) return record;
-}
-
-function folderOf(key: Key, { prefix, delimiter }: FolderRequest): Key | null {
-  const at = delimiter === undefined
-    ? endOfFolder(key, prefix.length)
-    : key.indexOf(delimiter, prefix.length);
-  return at < 0 ? null : key.slice(0, at + (delimiter?.length ?? 0)) as Key;
-}
-
-function rangeBelow(prefix: Key): KeyRange {
-  return { start: prefix, end: prefixEnd(prefix) };
 }

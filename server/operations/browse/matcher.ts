@@ -125,5 +125,5 @@ export function finderOf(part: Uint8Array): (value: Uint8Array) => boolean {
 
 const ANY_DATABASE = "*";
 /** The largest value of Deno's client. Larger text and JSON would take too long to parse at once. */
-const PARSED_BYTES_MAX = 65_536;
+export const PARSED_BYTES_MAX = 65_536;
 const encoder = new TextEncoder();

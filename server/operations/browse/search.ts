@@ -4,35 +4,35 @@
  * @module
  */
 
-import { type Key, type KvRecord, prefixEnd } from "@raftkv/core/kv";
+import { type Child, rangeBelow } from "./children.ts";
 import { Matcher, type Wanted } from "./matcher.ts";
+import type { Position } from "./paging.ts";
 import type { Scan } from "./scan.ts";
 
-/** A request for one page of matches. */
-export interface SearchRequest extends Wanted {
+/** A request for the matches from a position on. */
+export interface SearchRequest extends Wanted, Position {
   readonly revision: number;
-  /** The last key of the previous page. */
-  readonly after?: Key | undefined;
-  readonly limit: number;
 }
 
-/** Returns one page of matches, without their values. */
-export async function searchKeys(
-  scan: Scan,
-  { revision, after, limit, ...wanted }: SearchRequest,
-): Promise<{ readonly records: readonly KvRecord[]; readonly next: Key | null }> {
-  const { prefix, values } = wanted;
-  const matcher = new Matcher(wanted);
-  const range = { start: prefix, end: prefixEnd(prefix), ...after === undefined ? {} : { after } };
-  const records: KvRecord[] = [];
-  for await (const page of scan.pages({ ...range, revision, keysOnly: !values, limit: 1_000 })) {
+/** Yields the matches in the direction of the position, without their values. */
+export async function* matchesOf(scan: Scan, request: SearchRequest): AsyncGenerator<Child> {
+  const { prefix, values, revision, after, before } = request;
+  const matcher = new Matcher(request);
+  const bound = before ?? after;
+  const pages = scan.pages({
+    ...rangeBelow(prefix),
+    ...bound === undefined ? {} : { after: bound },
+    descending: before !== undefined,
+    revision,
+    keysOnly: !values,
+    asViews: true,
+    limit: 1_000,
+  });
+  for await (const page of pages) {
     for (const record of page) {
       const matches = matcher.matchesStored(record) ||
         (matcher.isShownOtherwise(record) && await matcher.matchesShown(record, scan));
-      if (!matches) continue;
-      if (records.length === limit) return { records, next: records.at(-1)!.key };
-      records.push({ ...record, value: new Uint8Array() });
+      if (matches) yield { key: record.key, record: { ...record, value: new Uint8Array() } };
     }
   }
-  return { records, next: null };
 }

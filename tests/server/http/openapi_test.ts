@@ -102,6 +102,7 @@ Deno.test("each response is as the table of operations declares it", async () =>
   await hold("range", "GET /v1/kv?countOnly=true");
   await hold("range", "GET /kv?limit=1");
   for (const name of ["folder", "changes", "node"] as const) await hold(name, `GET /v1/${name}`);
+  await hold("sizes", "GET /v1/sizes");
   await hold("search", "GET /v1/search?contains=a");
   await hold("diff", "GET /v1/diff?from=1");
   await hold("samples", "GET /v1/node/samples");

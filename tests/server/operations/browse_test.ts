@@ -1,10 +1,17 @@
-// Folders, search, changes and differences, compared with what plain lists say.
+// Folders, sizes, search, changes and differences, compared with what plain lists say.
 
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import fc from "fast-check";
-import { ApiError, type KeyValueJson, type OperationName, OPERATIONS } from "@raftkv/core/api";
+import {
+  ApiError,
+  type FolderJson,
+  type KeyValueJson,
+  type OperationName,
+  OPERATIONS,
+} from "@raftkv/core/api";
 import { KEY_FIRST, type KvReader } from "@raftkv/core/kv";
 import { finderOf } from "../../../server/operations/browse/matcher.ts";
+import { previewOf } from "../../../server/operations/browse/preview.ts";
 import { Scan } from "../../../server/operations/browse/scan.ts";
 import { assertDeclared } from "../response_schema.ts";
 import { appUnderTest, assertFailure } from "../app_under_test.ts";
@@ -43,7 +50,15 @@ async function storeAfter(all: readonly Write[]) {
     }
     return found;
   };
-  return { ...app, get, list, pages };
+  /** Returns the same pages from the last one back, in the order of the list. */
+  const pagesBack = async (name: string, query: Query) => {
+    const found = (await pages(name, query)).slice(-1);
+    while (found[0].previous !== undefined) {
+      found.unshift(await get(name, { ...query, limit: 2, endBefore: found[0].previous }));
+    }
+    return found;
+  };
+  return { ...app, get, list, pages, pagesBack };
 }
 
 Deno.test("the pages of a folder have each key or its folder once, with exact counts at any revision", () =>
@@ -80,6 +95,89 @@ Deno.test("a search finds the keys, and on request the values, that contain a te
     }),
     RUNS,
   ));
+
+Deno.test("a folder and a search have the same pages in both directions", () =>
+  fc.assert(
+    fc.asyncProperty(writes, scopes, text(1, 2), fc.boolean(), async (all, scope, part, flag) => {
+      const { pages, pagesBack } = await storeAfter(all);
+      const folder = { ...scope, delimiter: part, collapse: flag };
+      assertEquals(await pagesBack("folder", folder), await pages("folder", folder));
+      const search = { ...scope, contains: part, values: flag };
+      assertEquals(await pagesBack("search", search), await pages("search", search));
+    }),
+    RUNS,
+  ));
+
+Deno.test("sizes are the sums over a list, and the largest children come first", () =>
+  fc.assert(
+    fc.asyncProperty(writes, scopes, fc.integer({ min: 1, max: 4 }), async (all, scope, limit) => {
+      const store = await storeAfter(all);
+      const keys = await store.list(scope);
+      const sumsOf = (some: readonly KeyValueJson[]) => {
+        const sum = (texts: unknown[]) => new TextEncoder().encode(texts.join("")).length;
+        const sizeBytes = sum(some.map(({ value }) => value));
+        const memoryBytes = sizeBytes + 2 * sum(some.map(({ key }) => key)) + 70 * some.length;
+        return { count: some.length, sizeBytes, memoryBytes };
+      };
+      const groups = Map.groupBy(
+        keys,
+        ({ key }) => key.slice(0, key.indexOf("/", scope.prefix.length) + 1) || key,
+      );
+      const children = [...groups].map(([name, some]) => ({ name, ...sumsOf(some) }));
+      const isFolder = ({ name }: { name: string }) => name.endsWith("/") && name !== scope.prefix;
+      const asFolder = ({ name, ...sums }: { name: string }) => ({ prefix: name, ...sums });
+      const pages = await store.pages("folder", { ...scope, sizes: true });
+      assertEquals(
+        pages.flatMap(({ folders }) => folders),
+        children.filter(isFolder).map(asFolder),
+      );
+
+      const largest = children.sort((a, b) => b.memoryBytes - a.memoryBytes).slice(0, limit);
+      const { folders, items, ...total } = await store.get("sizes", { ...scope, limit });
+      assertEquals(total, { ...sumsOf(keys), revision: scope.revision });
+      assertEquals(folders, largest.filter(isFolder).map(asFolder));
+      assertEquals(
+        items.map(({ key }: KeyValueJson) => key),
+        largest.filter((each) => !isFolder(each)).map(({ name }) => name),
+      );
+    }),
+    RUNS,
+  ));
+
+Deno.test("a folder with one child is skipped, also the one that is asked for", async () => {
+  const keys = ["/r/a/b/1", "/r/a/b/2", "/r/c/d/only", "/r/e/", "/r/e/f/1", "/r/g/1", "/r/g/2"];
+  const store = await storeAfter([...keys.map((key) => [key, ""] as const), ["/r/g/2", null]]);
+  const names = async (route: string, query: Query = {}) => {
+    const { folders, items } = await store.get(route, { ...query, collapse: true });
+    return [
+      ...folders.map(({ prefix, count }: FolderJson) => `${prefix} ${count}`),
+      ...items.map(({ key }: KeyValueJson) => key),
+    ];
+  };
+  for (const route of ["folder", "sizes"]) {
+    assertEquals(await names(route), ["/r/a/b/ 2", "/r/e/ 2", "/r/c/d/only", "/r/g/1"]);
+    assertEquals(await names(route, { prefix: "/r/c" }), ["/r/c/d/only"]);
+    assert((await names(route, { revision: 8 })).includes("/r/g/ 2"));
+  }
+});
+
+Deno.test("a preview is one short line, with the readable parts of binary data", () => {
+  const preview = (value: string | Uint8Array) =>
+    previewOf({
+      key: KEY_FIRST,
+      value: typeof value === "string" ? new TextEncoder().encode(value) : value,
+      encoding: "bytes",
+      createRevision: 2,
+      modRevision: 2,
+      version: 1,
+    });
+  assertEquals(preview("a:\n  b: 1\n"), "a: b: 1");
+  assertEquals(preview("☕".repeat(1_000)), `${"☕".repeat(120)}…`);
+  assertEquals(preview(`a${" ".repeat(1_000)}b`), "a…");
+  assertEquals(preview("k8s\0\n\t\n\x02v1\x12\x03Pod\x12\x05nginx\x1a\0"), "k8s Pod nginx");
+  assertEquals(preview(Uint8Array.of(0, 0xff, 0x41)), "00 ff 41");
+  assertEquals(preview(new Uint8Array(1_000)), `${"00 ".repeat(12).trim()}…`);
+});
 
 Deno.test("a search finds a text that overlaps its own partial matches", () => {
   const word = (maxLength: number) =>
@@ -145,6 +243,7 @@ Deno.test("a scan with a bad field says what is wrong", async () => {
   await request("/v1/compact", { method: "POST", body: `{"revision":2}` });
   const messages = {
     "folder?delimiter=": /delimiter must not be empty/,
+    "folder?startAfter=a&endBefore=b": /not both/,
     "search": /contains is missing/,
     "diff": /from is missing/,
     "diff?from=3&revision=2": /3 is after 2/,

@@ -1,0 +1,64 @@
+/**
+ * The JSON of the keys and folders in a list.
+ *
+ * @module
+ */
+
+import { memoryBytesOf } from "@raftkv/core/internal";
+import { keyAfter, type KvRecord } from "@raftkv/core/kv";
+import { keyItemJson, keyJson } from "../../json/kv_json.ts";
+import type { Child } from "./children.ts";
+import type { Neighbours } from "./paging.ts";
+import { previewOf } from "./preview.ts";
+import type { Scan } from "./scan.ts";
+import type { Sizes } from "./sizes.ts";
+
+/** A key, or a folder with at least its count. */
+export interface Listed extends Child {
+  readonly sizes: Pick<Sizes, "count"> | Sizes;
+}
+
+/** Returns the field `folders`. */
+export function foldersField(children: readonly Listed[]): string {
+  const folders = children.filter(({ record }) => record === null).map(({ key, sizes }) =>
+    `{"prefix":${keyJson(key)},${JSON.stringify(sizes).slice(1)}`
+  );
+  return `"folders":[${folders}]`;
+}
+
+/** Returns the fields `items` and `revision`, and with details `earliestMs`. */
+export async function itemsFields(
+  scan: Scan,
+  children: readonly Child[],
+  { revision, details }: { readonly revision: number; readonly details: boolean },
+): Promise<string> {
+  const items: string[] = [];
+  for (const { record } of children) {
+    if (record === null) continue;
+    items.push(details ? await detailedJson(scan, record, revision) : keyItemJson(record));
+  }
+  const { earliestMs } = scan.view.times;
+  const earliest = details && earliestMs !== Infinity ? `,"earliestMs":${earliestMs}` : "";
+  return `"items":[${items}],"revision":${revision}${earliest}`;
+}
+
+/** Returns the field `next`, and `previous` if there is such a page. */
+export function neighbourFields({ previous, next }: Neighbours): string {
+  const back = previous === null ? "" : `,"previous":${keyJson(previous)}`;
+  return `"next":${next === null ? null : keyJson(next)}${back}`;
+}
+
+async function detailedJson(scan: Scan, { key }: KvRecord, revision: number): Promise<string> {
+  await scan.maybePause();
+  const { view } = scan;
+  // Unlike `get`, a range does not copy the value.
+  const one = { start: key, end: keyAfter(key), revision, asViews: true, limit: 1, bytesMax: 1 };
+  const record = view.range(one).records[0]!;
+  const details = JSON.stringify({
+    preview: previewOf(record),
+    sizeBytes: record.value.length,
+    memoryBytes: memoryBytesOf(record),
+    timeMs: view.times.timeOf(record.modRevision),
+  });
+  return `${keyItemJson(record).slice(0, -1)},${details.slice(1)}`;
+}

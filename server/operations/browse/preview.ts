@@ -1,0 +1,60 @@
+/**
+ * The beginning of a value as one short line for people.
+ *
+ * @module
+ */
+
+import { denoKeyOf, piecesOfValue } from "@raftkv/core/deno-kv";
+import type { KvRecord } from "@raftkv/core/kv";
+import { keyText } from "../../json/kv_json.ts";
+import { PARSED_BYTES_MAX } from "./matcher.ts";
+
+const LENGTH_MAX = 120;
+/** Enough for the longest preview, also of characters with four bytes. */
+const SAMPLE_BYTES = 512;
+/** Shorter runs of readable characters in binary data are mostly chance. */
+const RUN_LENGTH_MIN = 3;
+/** Binary data with a smaller readable part is shown in hexadecimal. */
+const READABLE_PART_MIN = 1 / 3;
+const HEX_BYTES = 12;
+
+// deno-lint-ignore no-control-regex -- control characters other than white space mark binary data
+const UNREADABLE = /[\x00-\x08\x0e-\x1f\x7f-\x9f\ufffd]/;
+const decoder = new TextDecoder();
+
+/**
+ * Returns text and JSON as stored, a value of Deno KV as programs see it, and of binary data the readable
+ * parts or else the first bytes. It ends with `…` if the value has more.
+ */
+export function previewOf(record: KvRecord): string {
+  const { value } = record;
+  const notation = notationOf(record);
+  if (notation !== "") return lineOf(notation, { isCut: false });
+  let end = Math.min(value.length, SAMPLE_BYTES);
+  // The sample ends between two characters, if it is text.
+  while (end > SAMPLE_BYTES - 3 && ((value[end] ?? 0) & 0xc0) === 0x80) end--;
+  const sample = decoder.decode(value.subarray(0, end));
+  const isCut = end < value.length;
+  if (!UNREADABLE.test(sample)) return lineOf(sample, { isCut });
+  const readable = sample.split(/[\p{Cc}\ufffd]/u).filter((run) => run.length >= RUN_LENGTH_MIN);
+  if (readable.join("").length >= sample.length * READABLE_PART_MIN) {
+    return lineOf(readable.join(" "), { isCut });
+  }
+  const hex = value.subarray(0, HEX_BYTES).toHex().replace(/../g, "$& ");
+  return lineOf(hex, { isCut: value.length > HEX_BYTES });
+}
+
+/** Returns the beginning of a value of Deno KV; empty for other values, and for plain bytes. */
+function notationOf(record: KvRecord): string {
+  const { key, value } = record;
+  if (value.length > PARSED_BYTES_MAX || denoKeyOf(keyText(key)) === null) return "";
+  let text = "";
+  for (const piece of piecesOfValue(record)) if ((text += piece).length > SAMPLE_BYTES) break;
+  return text.startsWith("Uint8Array") ? "" : text.slice(0, SAMPLE_BYTES);
+}
+
+function lineOf(text: string, { isCut }: { readonly isCut: boolean }): string {
+  const line = text.replace(/\s+/g, " ").trim();
+  if (!isCut && line.length <= LENGTH_MAX) return line;
+  return `${line.slice(0, LENGTH_MAX).toWellFormed()}…`;
+}
