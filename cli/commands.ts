@@ -11,6 +11,7 @@ import { completionCommand } from "./commands/completion.ts";
 import { countCommand } from "./commands/count.ts";
 import { delCommand } from "./commands/del.ts";
 import { diffCommand } from "./commands/diff.ts";
+import { duCommand } from "./commands/du.ts";
 import { electCommand } from "./commands/elect.ts";
 import { exportCommand } from "./commands/export.ts";
 import { getCommand } from "./commands/get.ts";
@@ -27,6 +28,7 @@ import { proxyCommand } from "./commands/proxy.ts";
 import { putCommand } from "./commands/put.ts";
 import { recoverCommand } from "./commands/recover.ts";
 import { rollbackCommand } from "./commands/rollback.ts";
+import { searchCommand } from "./commands/search.ts";
 import { serveCommand } from "./commands/serve.ts";
 import { snapshotCommand } from "./commands/snapshot.ts";
 import { statusCommand } from "./commands/status.ts";
@@ -47,7 +49,9 @@ export const COMMAND_GROUPS: Readonly<Record<string, readonly Command[]>> = {
     getCommand,
     delCommand,
     listCommand,
+    searchCommand,
     countCommand,
+    duCommand,
     incrementCommand,
     txnCommand,
     watchCommand,

@@ -1,0 +1,100 @@
+/**
+ * `raftkv du`: lists folders with their sizes.
+ *
+ * @module
+ */
+
+import type { MemoryJson } from "@raftkv/core/api/memory";
+import type { Command, Invocation } from "../command.ts";
+import { connectFor } from "../connect/connection.ts";
+import { EXIT, type ExitCode } from "../exit_code.ts";
+import { UsageError } from "../failures.ts";
+import { DENO_KEY_HELP } from "../parse/keys.ts";
+import { AT_FLAG, STALE_FLAG } from "../parse/read_options.ts";
+import { countIn } from "../parse/units.ts";
+import { printableKey } from "../terminal/printable.ts";
+import { HEADING, lineOf, sizeText } from "./du/lines.ts";
+import { noteWildcard } from "./list.ts";
+import { planScan, SCAN_HELP } from "./scan.ts";
+
+const LARGEST_DEFAULT = 10;
+const LARGEST_MAX = 1_000;
+
+/** Prints the keys and folders below a prefix with the memory that they take. */
+export const duCommand: Command = {
+  name: "du",
+  summary: "List folders with their sizes, largest first",
+  usage: "[PREFIX]",
+  arity: [0, 1],
+  flags: [
+    { name: "sort", value: "ORDER", summary: "size (default), or name to list all of one folder" },
+    {
+      name: "limit",
+      value: "N",
+      summary: `list at most N entries of a folder (default: ${LARGEST_DEFAULT}; by name, all)`,
+    },
+    AT_FLAG,
+    STALE_FLAG,
+  ],
+  details: [
+    "Folders end at /, and one with a single child is skipped. By size, a folder that has more " +
+    "than half of the total is opened too. With --json, each key or folder is one line of JSON.",
+    "MEMORY estimates the part of the quota that keys and values take, without their history.",
+    SCAN_HELP,
+    DENO_KEY_HELP,
+  ],
+  examples: [
+    { line: "raftkv du", meaning: "Find the largest part of the store" },
+    { line: "raftkv du app/ --sort name", meaning: "List the folders and keys in app/" },
+  ],
+  run: du,
+};
+
+async function du(invocation: Invocation, argument = ""): Promise<ExitCode> {
+  const { flags, output } = invocation;
+  const sort = flags.get("sort") ?? "size";
+  if (sort !== "size" && sort !== "name") {
+    throw new UsageError(`Cannot read --sort: Expected size or name: "${printableKey(sort)}"`);
+  }
+  const limit = countIn(flags, "limit", { min: 1 }) ??
+    (sort === "size" ? LARGEST_DEFAULT : Infinity);
+  if (sort === "size" && limit > LARGEST_MAX) {
+    throw new UsageError(`Cannot list the ${limit} largest: Use at most 1000, or --sort name`);
+  }
+  await using client = connectFor(invocation, { isLong: true });
+  const { prefixes, options, node } = await planScan(invocation, { client, argument });
+  // The module would slow down the start of every command.
+  const { largestRows, rowsByName } = await import("./du/rows.ts");
+  const rowsOf = sort === "size" ? largestRows : rowsByName;
+  let isEmpty = true;
+  for (const prefix of prefixes) {
+    for await (const row of rowsOf(client, { ...options, prefix, limit })) {
+      if (isEmpty && !output.isJson) await output.write(HEADING);
+      isEmpty = false;
+      await output.result({ json: row, text: lineOf(row) });
+    }
+  }
+  if (isEmpty) await noteEmpty(invocation, argument);
+  await noteFullStore(invocation, node.history?.memory);
+  return EXIT.ok;
+}
+
+async function noteEmpty({ output }: Invocation, argument: string): Promise<void> {
+  if (argument.includes("*")) return await noteWildcard(output, argument);
+  await output.note(
+    argument === "" ? "there are no keys" : `no key starts with ${printableKey(argument)}`,
+  );
+}
+
+async function noteFullStore(
+  { output }: Invocation,
+  memory: MemoryJson | undefined,
+): Promise<void> {
+  if (memory === undefined || memory.level === "ok") return;
+  const { level, usedBytes, quotaBytes } = memory;
+  await output.note(
+    `the store is ${level === "full" ? "full" : "nearly full"}, at ${sizeText(usedBytes)} of ` +
+      `${sizeText(quotaBytes)}: raftkv del --prefix FOLDER frees a folder's memory, ` +
+      "and the history then shrinks by itself",
+  );
+}

@@ -1,0 +1,39 @@
+/**
+ * The text of `raftkv du`. Its columns have fixed widths, so that each row can be printed at once.
+ *
+ * @module
+ */
+
+import { denoKeyOf } from "@raftkv/core/deno-kv";
+import { printable, printableKey } from "../../terminal/printable.ts";
+import type { Row } from "./rows.ts";
+
+/** The titles of the columns. */
+export const HEADING: string = columns("MEMORY", "KEYS", "NAME");
+
+/** Returns a row, indented by its depth. A key has no count. */
+export function lineOf(row: Row): string {
+  const count = "key" in row ? "" : row.count.toLocaleString("en");
+  return columns(sizeText(row.memoryBytes), count, "  ".repeat(row.depth) + nameOf(row));
+}
+
+/** Returns a number of bytes in the largest binary unit of which it has at least one. */
+export function sizeText(bytes: number): string {
+  const power = [3, 2, 1].find((each) => bytes >= 1_024 ** each);
+  if (power === undefined) return `${bytes} B`;
+  return `${(bytes / 1_024 ** power).toFixed(1)} ${"KMG"[power - 1]}iB`;
+}
+
+/** Returns a name as other commands take it. */
+function nameOf(row: Row): string {
+  if ("key" in row) return printableKey(row.key);
+  if ("restOf" in row) return "(the rest)";
+  const { prefix } = row;
+  if (prefix === "") return "(all keys)";
+  const isOfDeno = prefix.endsWith("/") && denoKeyOf(prefix.slice(0, -1)) !== null;
+  return isOfDeno ? printableKey(prefix.slice(0, -1)) : printable(prefix);
+}
+
+function columns(memory: string, count: string, name: string): string {
+  return `${memory.padStart(10)}  ${count.padStart(10)}  ${name}`;
+}

@@ -1,0 +1,102 @@
+/**
+ * Reads the rows of `raftkv du`.
+ *
+ * @module
+ */
+
+import { Buffer } from "node:buffer";
+import type { Client, ReadOptions } from "@raftkv/client";
+import { LIMITS } from "@raftkv/core";
+
+/** The sums over some keys. */
+interface Sizes {
+  readonly count: number;
+  readonly sizeBytes: number;
+  readonly memoryBytes: number;
+}
+
+/** A folder, a key, or the entries of the folder `restOf` that the limit leaves out. */
+export type Row =
+  & ({ readonly prefix: string } | { readonly key: string } | { readonly restOf: string })
+  & Sizes
+  & {
+    /** The number of listed folders that it is in. */
+    readonly depth: number;
+  };
+
+/** A folder, and the most entries to list of it. */
+export interface Listing extends ReadOptions {
+  readonly prefix: string;
+  readonly limit: number;
+}
+
+/** Each opened folder is another scan of most keys. */
+const DEPTH_MAX = 5;
+const PAGE_ROWS = 500;
+
+/** Yields a folder, and then its largest entries. It opens those with more than half of its memory. */
+export async function* largestRows(client: Client, listing: Listing): AsyncGenerator<Row> {
+  const read = (prefix: string) => client.sizes({ ...listing, prefix, collapse: true });
+  const top = await read(listing.prefix);
+  if (top.count === 0) return;
+  yield { prefix: listing.prefix, ...sizesOf(top), depth: 0 };
+  yield* inside(listing.prefix, top, 1);
+
+  async function* inside(prefix: string, folder: typeof top, depth: number): AsyncGenerator<Row> {
+    const rows = rowsOf(folder, depth).sort((a, b) => b.memoryBytes - a.memoryBytes);
+    for (const row of rows) {
+      yield row;
+      const isLarge = row.memoryBytes > top.memoryBytes / 2;
+      if ("prefix" in row && isLarge && depth < DEPTH_MAX && isRequestable(row.prefix)) {
+        yield* inside(row.prefix, await read(row.prefix), depth + 1);
+      }
+    }
+    const restOf = (name: keyof Sizes) =>
+      rows.reduce((rest, row) => rest - row[name], folder[name]);
+    if (restOf("count") === 0) return;
+    yield {
+      restOf: prefix,
+      count: restOf("count"),
+      sizeBytes: restOf("sizeBytes"),
+      memoryBytes: restOf("memoryBytes"),
+      depth,
+    };
+  }
+}
+
+/** Yields the entries of a folder at one revision, in the order of their names. */
+export async function* rowsByName(client: Client, listing: Listing): AsyncGenerator<Row> {
+  const wanted = { ...listing, collapse: true, details: true, sizes: true };
+  let position = {};
+  for (let left = listing.limit; left > 0;) {
+    const page = await client.folder({ ...wanted, ...position, limit: Math.min(PAGE_ROWS, left) });
+    const rows = rowsOf(page, 0);
+    yield* rows.sort((a, b) => Buffer.compare(nameOf(a), nameOf(b)));
+    if (page.next === null) return;
+    left -= rows.length;
+    position = { startAfter: page.next, revision: page.revision };
+  }
+}
+
+function rowsOf(
+  { folders, items }: Pick<Awaited<ReturnType<Client["folder"]>>, "folders" | "items">,
+  depth: number,
+): Exclude<Row, { readonly restOf: string }>[] {
+  return [
+    ...folders.map((folder) => ({ prefix: folder.prefix, ...sizesOf(folder), depth })),
+    ...items.map((item) => ({ key: item.key, ...sizesOf(item), depth })),
+  ];
+}
+
+function sizesOf({ count = 1, sizeBytes = 0, memoryBytes = 0 }: Partial<Sizes>): Sizes {
+  return { count, sizeBytes, memoryBytes };
+}
+
+function nameOf(row: { readonly prefix: string } | { readonly key: string }): Buffer {
+  return Buffer.from("key" in row ? row.key : row.prefix);
+}
+
+/** Whether a request can name a prefix. Keys of etcd and Deno KV may be longer, or not UTF-8. */
+function isRequestable(prefix: string): boolean {
+  return prefix.isWellFormed() && Buffer.byteLength(prefix) <= LIMITS.keyBytesMax;
+}

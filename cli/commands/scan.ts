@@ -1,0 +1,50 @@
+/**
+ * The start of a command that makes a node read all keys below a prefix.
+ *
+ * @module
+ */
+
+import type { Client, NodeAnswer, ReadOptions } from "@raftkv/client";
+import type { Invocation } from "../command.ts";
+import { prefixIn } from "../parse/keys.ts";
+import { readOptionsOf } from "../parse/read_options.ts";
+import { durationMsIn } from "../parse/units.ts";
+
+/** The client gives each attempt a third of it. A busy node needs seconds for a million keys. */
+const TIMEOUT_MS_DEFAULT = 120_000;
+
+/** A paragraph for the help of such a command. */
+export const SCAN_HELP: string =
+  "A node reads all keys below PREFIX between its other requests, so the default --timeout is 2m. " +
+  "A token that may read only parts of PREFIX gets those parts.";
+
+/** The requests of a scan. */
+export interface ScanPlan {
+  /** The prefix of the argument, or the parts of it that the token may read. */
+  readonly prefixes: readonly string[];
+  readonly options: ReadOptions;
+  readonly node: NodeAnswer;
+}
+
+/** Plans a scan. Its own requests have the usual timeout, so that a command without a node fails soon. */
+export async function planScan(
+  invocation: Invocation,
+  { client, argument }: { readonly client: Client; readonly argument: string },
+): Promise<ScanPlan> {
+  const { flags, output } = invocation;
+  const timeoutMs = durationMsIn(flags, "timeout") ?? TIMEOUT_MS_DEFAULT;
+  const options = { ...await readOptionsOf(client, flags), timeoutMs };
+  const prefix = await prefixIn(client, argument);
+  const node = await client.describeNode();
+  const prefixes = readableParts(prefix, node.permissions.read);
+  if (prefixes[0] !== prefix) await output.note("these are only the keys that your token may read");
+  return { prefixes, options, node };
+}
+
+/** Returns the prefix, unless a token may read only parts of it. The node refuses one without any. */
+function readableParts(prefix: string, readable: readonly string[]): readonly string[] {
+  if (readable.some((each) => prefix.startsWith(each))) return [prefix];
+  const below = [...new Set(readable)].filter((each) => each.startsWith(prefix)).sort();
+  const outermost = below.filter((each) => below.find((other) => each.startsWith(other)) === each);
+  return outermost.length > 0 ? outermost : [prefix];
+}
