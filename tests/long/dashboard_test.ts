@@ -29,12 +29,13 @@ for (const keys of [100_000, 1_000_000]) {
     }
 
     const counts = new RegExp(
-      `${grouped(keys)} keys in all\\s+100/\\s+${grouped(keys / 200)} keys`,
+      `${grouped(keys)} keys in all[^]*\\s100/\\s+${grouped(keys / 200)} keys`,
     );
     await printTimes("cluster", /Why n\d leads/);
     await printTimes("keys?prefix=many/", counts);
     await printTimes(`keys?prefix=many/&revision=${revision}`, counts);
-    // These two read every key.
+    // These read every key.
+    await printTimes("keys?prefix=many/&sort=size", /MiB of memory/);
     await printTimes("keys?search=other", /1 match/);
     await printTimes(
       `keys?prefix=many/&revision=${revision / 2}`,

@@ -25,6 +25,10 @@ export interface Route {
   readonly search?: string | undefined;
   /** The last item of the previous page of a list. */
   readonly after?: string | undefined;
+  /** The first item of the next page of a list. */
+  readonly before?: string | undefined;
+  /** The order of a list of keys; by name if undefined. */
+  readonly sort?: "size" | undefined;
   /** The revision to show; the present one if undefined. */
   readonly revision?: number | undefined;
   /** The revision to compare it with. */
@@ -47,6 +51,8 @@ export function parseRoute(fragment: string): Route {
     key: text("key"),
     search: text("search"),
     after: text("after"),
+    before: text("before"),
+    sort: text("sort") === "size" ? "size" : undefined,
     revision: revision("revision"),
     from: revision("from"),
   };

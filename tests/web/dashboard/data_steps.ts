@@ -19,7 +19,10 @@ export const DATA_STEPS: Steps = {
     await kv.set(["users", 1], user, { expireIn: 3_600_000 });
     await kv.set(["https://a.test/x", "hits"], new Deno.KvU64(7n));
     await show("keys?prefix=deno/default/");
-    await page.shows("#folder", /\["https:\/\/a\.test\/x", …\]\s+1 key\s+\["users", …\]/);
+    await page.shows(
+      "#folder",
+      /\["https:\/\/a\.test\/x", "hits"\]\s+KvU64\(7n\)[^]*\["users", 1\]\s+expires\s+\{ name: "Zoë", created/,
+    );
     await page.fill("Text in keys or values", "Zoë");
     await page.press("Enter");
     await page.click('["users", 1] expires');
@@ -151,12 +154,12 @@ export const DATA_STEPS: Steps = {
     await write(Uint8Array.of(...new TextEncoder().encode("large/"), 0xff), Uint8Array.of(1));
     await show(hrefOfKey("large/value"));
     await page.shows("#key", /first 100,000 characters[^]*1,570,000 bytes[^]*up to 1 MiB/);
-    await page.shows("#folder", /3 keys in all\s+k{300}…\s+value\s+"\\udcff"\s+not UTF-8/);
+    await page.shows("#folder", /3 keys in all[^]*k{300}…[^]*value[^]*"\\udcff"\s+not UTF-8/);
     assertFalse(await page.offers("Edit"));
     await page.click("History");
     await page.shows("#revisions", /changed/);
     await page.evaluate(`document.querySelector("#revisions li a").click()`);
-    await page.shows("#diff", /unchanged lines[^]*\+ 01 fe/);
+    await page.shows("#diff", /unchanged lines[^]*\+ 0007a120 {2}01 fe/);
     assertLess((await page.textOf("#diff")).length, 5_000);
     await show(hrefOfKey(`large/${"k".repeat(16_000)}`));
     await page.shows("#key", /This key has 16,006 bytes/);

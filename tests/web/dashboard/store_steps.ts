@@ -23,7 +23,7 @@ export const STORE_STEPS: Steps = {
     await page.shows("#key pre", /img/);
     assertEquals(await page.textOf("#key pre"), MARKUP);
     await page.click("Bytes");
-    await page.shows("#key pre", /^3c 69 6d 67/);
+    await page.shows("#key pre", /^00000000 {2}3c 69 6d 67/);
     await assertAccessible(page);
     await show("changes?from=1");
     await page.shows("#diff", /\+ <img/);
@@ -33,12 +33,20 @@ export const STORE_STEPS: Steps = {
   async "folders have exact counts and pages, and the keyboard finds a key"({ node, page, show }) {
     await fill(node, 1_000);
     await show("keys?prefix=many/");
-    await page.shows("#folder", /1,000 keys in all\s+100\/\s+5 keys/);
+    await page.shows("#folder", /1,000 keys in all[^]*\s100\/\s+5 keys\s+13 B/);
     await page.click("Next page");
-    await page.shows("#folder", /in all\s+200\/[^]*299\/\s+5 keys\s+First page\s+Folder history/);
+    await page.shows(
+      "#folder",
+      /Changed\s+200\/[^]*299\/\s+5 keys\s+15 B\s+First page\s+Previous page\s+Folder/,
+    );
+    await page.click("Previous page");
+    await page.shows(
+      "#folder",
+      /Changed\s+100\/[^]*199\/\s+5 keys\s+14 B\s+First page\s+Next page/,
+    );
     await page.fill("Text in keys or values", "777");
     await page.press("Enter");
-    await page.shows("#folder", /1 match\s+277\/777/);
+    await page.shows("#folder", /1 match[^]*277\/777\s+777\s+3 B/);
     for (const key of ["Tab", "Tab", "Enter"] as const) await page.press(key);
     await page.shows("#key pre", /^777$/);
     await page.waitFor(`document.activeElement.matches("#key h2")`);
@@ -116,7 +124,9 @@ export const STORE_STEPS: Steps = {
     await page.shows("dialog", /Delete app\/mode\?/);
     await page.click("Delete");
     await page.shows("main", /1 key in all[^]*does not exist/);
-    await page.fill("Revision", `${modRevision}`);
+    await page.click("Go back in time…");
+    await page.select("Keys as of: unit", "revision");
+    await page.fill("Keys as of", `${modRevision}`);
     await page.press("Enter");
     await page.shows("main", /read-only[^]*2 keys in all[^]*mine/);
     for (const name of ["Edit", "Delete", "New key"]) assertFalse(await page.offers(name));
@@ -130,7 +140,7 @@ export const STORE_STEPS: Steps = {
     const { revision } = await client.txn().then(put("app/a", 1), put("app/b", 2)).commit();
     await page.shows("#revisions li", /changed\s+app\/a\s+created\s+app\/b/);
     await page.evaluate(`document.querySelector("#revisions li a").click()`);
-    await page.shows("#diff", /− 00 ff\s+\+ 1/);
+    await page.shows("#diff", /− 00000000 {2}00 ff\s+\|\.\.\|\s+\+ 1/);
     assertMatch(await page.textOf("#diff"), /Stored as: Bytes before, JSON after/);
     await assertAccessible(page);
     const undo = async () => {

@@ -7,6 +7,7 @@ import {
   display,
   draftOf,
   type Encoding,
+  formOf,
   parseDraft,
   valueFields,
 } from "../../../web/dashboard/keys/value.ts";
@@ -55,6 +56,16 @@ Deno.test("a draft that is not of its encoding is refused", () => {
 Deno.test("characters that reorder a value are shown as escapes", () => {
   assertEquals(display(stored("text")("a\n\u202eb")), `a\n"\\u202eb"`);
   assertEquals(display(stored("json")(`["\u202e"]`)), `[\n  "\\u202e"\n]`);
+});
+
+Deno.test("binary values are shown as hexdump -C shows them, also if they are UTF-8", () => {
+  const value = stored("text")("k8s\0\n\t\n\x02v1\x12\x03Pod\x12é");
+  assertEquals(
+    display(value, formOf(value, "a")),
+    "00000000  6b 38 73 00 0a 09 0a 02  76 31 12 03 50 6f 64 12  |k8s.....v1..Pod.|\n" +
+      "00000010  c3 a9                                             |..|",
+  );
+  assertEquals(display(value, "text"), "k8s·····v1··Pod·é");
 });
 
 Deno.test("a link carries any key, and a damaged one opens the first page", () => {

@@ -15,11 +15,18 @@ import type { FailureCode, OperationName, RequestOf, ResponseOf } from "@raftkv/
 import { type Value, valueFields } from "../keys/value.ts";
 import { token } from "./token.ts";
 
-// The time limit is longer than the node's own, whose failure says more.
-const node = new NodeConnection(new URL(".", location.href).href, {
-  token: token ?? undefined,
-  timeoutMs: 7_000,
-});
+const NODE_TIMEOUT_MS = 5_000;
+/** A busy node needs seconds to read a million keys. */
+const SCAN_TIMEOUT_MS = 30_000;
+
+const node = connectionFor(NODE_TIMEOUT_MS);
+const scanning = connectionFor(SCAN_TIMEOUT_MS);
+
+function connectionFor(nodeTimeoutMs: number): NodeConnection {
+  // The time limit is longer than the node's own, whose failure says more.
+  const options = { token: token ?? undefined, timeoutMs: nodeTimeoutMs + 2_000 };
+  return new NodeConnection(new URL(".", location.href).href, options);
+}
 
 /** A key's value and history. */
 export type Entry = StoredBytes;
@@ -61,6 +68,15 @@ export function read<Name extends OperationName>(
   fields: RequestOf<Name>,
 ): Promise<ResponseOf<Name>> {
   return send(op, { ...fields, consistency: "stale" });
+}
+
+/** Does the same with an operation that reads all keys of a folder, and waits longer. */
+export async function scan<Name extends "folder" | "sizes" | "search">(
+  op: Name,
+  fields: RequestOf<Name>,
+): Promise<ResponseOf<Name>> {
+  return (await scanning.send(op, { ...fields, consistency: "stale", timeout: SCAN_TIMEOUT_MS }))
+    .body;
 }
 
 /**

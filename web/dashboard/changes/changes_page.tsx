@@ -5,55 +5,24 @@
  */
 
 import type { JSX } from "preact";
+import { useRef } from "preact/hooks";
 import { WriteCard } from "../cluster/write_card.tsx";
 import { nameOfKey, nameOfPrefix, prefixOfText } from "../keys/names.ts";
-import { hrefOf, hrefOfKey, queryOf } from "../route.ts";
+import { hrefOf, hrefOfKey } from "../route.ts";
 import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
-import { Form, type FormFields } from "../ui/form.tsx";
+import type { FormFields } from "../ui/form.tsx";
 import { Readable } from "../ui/readable.tsx";
 import { DiffCard } from "./diff_card.tsx";
+import { MomentField, MomentForm, type RevisionIn } from "./moment.tsx";
 import { KeyHistory, PrefixHistory } from "./revision_list.tsx";
 
 /** Shows the history of a prefix, or of one key. */
 export function ChangesPage(): JSX.Element {
-  const { route, lastCommit } = useSession();
-  const { prefix = "", key, from, revision } = route;
-  const shown = nameOfPrefix(prefix);
-  const show = ({ prefix: typed = "", ...fields }: FormFields) => {
-    const subject = key ? { key } : { prefix: typed === shown ? prefix : prefixOfText(typed) };
-    location.hash = `#changes${queryOf({ ...subject, ...fields })}`;
-  };
+  const { route: { key, from }, lastCommit } = useSession();
   return (
     <>
-      <Form
-        key={hrefOf(route)}
-        class="card toolbar"
-        onSubmit={show}
-      >
-        {key === undefined
-          ? (
-            <label>
-              Prefix <input name="prefix" defaultValue={shown} placeholder="all keys" />
-            </label>
-          )
-          : (
-            <p>
-              Key{" "}
-              <a href={hrefOfKey(key)}>
-                <code>{nameOfKey(key)}</code>
-              </a>
-            </p>
-          )}
-        <label>
-          From revision <input name="from" type="number" min={1} defaultValue={from} />
-        </label>
-        <label>
-          To revision{" "}
-          <input name="revision" type="number" min={1} defaultValue={revision} placeholder="now" />
-        </label>
-        <button type="submit">Show</button>
-      </Form>
+      <Toolbar />
       <div class="columns">
         <Card id="revisions" title={key === undefined ? "Latest changes" : "History of this key"}>
           {key === undefined
@@ -72,5 +41,50 @@ export function ChangesPage(): JSX.Element {
         </div>
       </div>
     </>
+  );
+}
+
+/** Asks for a prefix and two moments. The list then begins at the later one. */
+function Toolbar(): JSX.Element {
+  const { route } = useSession();
+  const { prefix = "", key, from, revision } = route;
+  const shown = nameOfPrefix(prefix);
+  // The fields keep the times that were typed, until a link leads to another view.
+  const form = useRef({ href: "", askedHref: "", generation: 0 }).current;
+  const href = hrefOf(route);
+  if (href !== form.href && href !== form.askedHref) form.generation++;
+  form.href = href;
+
+  async function show({ prefix: typed = "" }: FormFields, revisionIn: RevisionIn): Promise<void> {
+    const [from, revision] = [await revisionIn("from"), await revisionIn("to")];
+    if (from !== undefined && revision !== undefined && from > revision) {
+      throw new Error("Cannot compare: From is later than To");
+    }
+    const subject = key ? { key } : { prefix: typed === shown ? prefix : prefixOfText(typed) };
+    const after = revision?.toString();
+    form.askedHref = hrefOf({ page: "changes", ...subject, after, revision, from });
+    location.hash = form.askedHref;
+  }
+
+  return (
+    <MomentForm key={form.generation} class="card row moments" onSubmit={show}>
+      {key === undefined
+        ? (
+          <label class="inline">
+            Prefix <input name="prefix" defaultValue={shown} placeholder="all keys" />
+          </label>
+        )
+        : (
+          <p>
+            Key{" "}
+            <a href={hrefOfKey(key)}>
+              <code>{nameOfKey(key)}</code>
+            </a>
+          </p>
+        )}
+      <MomentField label="From" name="from" revision={from} />
+      <MomentField label="To" name="to" revision={revision} placeholder="now" />
+      <button type="submit">Show</button>
+    </MomentForm>
   );
 }

@@ -32,10 +32,14 @@ export function ValueDiff(
     () => compared(linesOf(before, name), linesOf(after, name)),
     [before?.modRevision, after?.modRevision],
   );
+  const isDump = useMemo(
+    () => [before, after].some((entry) => entry && formOf(entry, name) === "bytes"),
+    [lines],
+  );
   const [leaseBefore, leaseAfter] = [before, after].map((entry) => entry?.lease ?? "none");
   return (
     <>
-      <pre tabIndex={0}>{lines}</pre>
+      <pre tabIndex={0} class={isDump ? "bytes" : undefined}>{lines}</pre>
       {leaseBefore !== leaseAfter && <p>Lease: {leaseBefore} before, {leaseAfter} after</p>}
       {before && after && before.encoding !== after.encoding && denoKeyOf(name) === null && (
         <p>Stored as: {ENCODINGS[before.encoding]} before, {ENCODINGS[after.encoding]} after</p>

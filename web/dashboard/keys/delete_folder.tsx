@@ -11,6 +11,7 @@ import { read, send } from "../api/store.ts";
 import { UndoOffer } from "../changes/undo_offer.tsx";
 import { counted, grouped } from "../format.ts";
 import { hrefOf } from "../route.ts";
+import { useSession } from "../session.ts";
 import { Dialog } from "../ui/dialog.tsx";
 import type { FormFields } from "../ui/form.tsx";
 import { Loaded } from "../ui/loaded.tsx";
@@ -24,6 +25,8 @@ export function DeleteFolder(
 ): JSX.Element {
   const query = useQuery(() => read("folder", { prefix, limit: 1 }), { key: [prefix] });
   const { options, progress } = useBulk("deleted");
+  const level = useSession().node.history?.memory.level;
+  const [wasFull] = useState(level === "full");
   const [result, setResult] = useState<PrefixDeleted | null>(null);
 
   async function remove(_: string, { word }: FormFields): Promise<undefined> {
@@ -44,6 +47,9 @@ export function DeleteFolder(
             </UndoOffer>
           )}
         </p>
+        {wasFull && (level === "full"
+          ? <p class="notice warning">The store is still full.</p>
+          : <p class="notice good">The store accepts writes again.</p>)}
       </Dialog>
     );
   }
@@ -65,6 +71,9 @@ export function DeleteFolder(
           </p>
         )}
       </Loaded>
+      {wasFull && (
+        <p class="notice warning">The store is full: a large deletion cannot be undone.</p>
+      )}
       <label>
         Type delete to confirm <input name="word" required />
       </label>

@@ -30,7 +30,7 @@ const [KEY_BYTES_MAX, VALUE_BYTES_MAX] = [2_048, 1_048_576];
 
 /** Shows a key, and the changes that the token allows. */
 export function KeyCard({ name }: { readonly name: string }): JSX.Element {
-  // The card is a whole list away from its link, for a keyboard and on a phone.
+  // The card is a whole list away from its link, for a keyboard.
   useEffect(() => document.querySelector<HTMLElement>("#key h2")?.focus(), []);
   const sizeBytes = new TextEncoder().encode(name).length;
   if (sizeBytes <= KEY_BYTES_MAX) return <OpenKey name={name} />;
@@ -45,7 +45,8 @@ export function KeyCard({ name }: { readonly name: string }): JSX.Element {
 }
 
 function OpenKey({ name }: { readonly name: string }): JSX.Element {
-  const { route: { revision }, node } = useSession();
+  const { route, node } = useSession();
+  const { revision } = route;
   const query = useStoreQuery((known?: Entry | null) => readEntry(name, revision, { known }), {
     key: [name],
     revision,
@@ -57,6 +58,7 @@ function OpenKey({ name }: { readonly name: string }): JSX.Element {
   const mayEdit = mayWrite && entry.bytes.length <= VALUE_BYTES_MAX;
   const controls = (
     <div class="row">
+      <a href={hrefOf({ ...route, key: undefined })}>Close</a>
       <a href={hrefOf({ page: "changes", key: name })}>History</a>
       {mayWrite && <button type="button" onClick={() => setToDelete(entry)}>Delete</button>}
       {mayEdit && (

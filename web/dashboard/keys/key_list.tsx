@@ -1,100 +1,122 @@
 /**
- * The content of a folder, or the result of a search.
+ * The content of a folder by name or by size, or the result of a search.
  *
  * @module
  */
 
 import type { ComponentChildren, JSX } from "preact";
-import type { FolderAnswer, SearchAnswer } from "@raftkv/core/api";
-import { read } from "../api/store.ts";
-import { counted } from "../format.ts";
-import { hrefOf } from "../route.ts";
+import { useRef } from "preact/hooks";
+import type { FolderAnswer } from "@raftkv/core/api";
+import { read, scan } from "../api/store.ts";
+import { counted, size } from "../format.ts";
 import { useSession } from "../session.ts";
-import { Icon } from "../ui/icon.tsx";
 import { Loaded } from "../ui/loaded.tsx";
 import { Pager } from "../ui/pager.tsx";
-import { useQuery, useStoreQuery } from "../ui/use_query.ts";
-import { nameWithin } from "./names.ts";
+import { type Query, useQuery, useStoreQuery } from "../ui/use_query.ts";
+import { KeyTable } from "./key_table.tsx";
 
-/** Lists the folder of the view. */
+/** The keys per second that a live page may make its node read for sizes, on average. */
+const SCANNED_KEYS_PER_TICK = 20_000;
+
+/** Lists the folder of the view by name. The sizes of its folders follow, since they take longer. */
 export function FolderList(): JSX.Element {
-  const { prefix, after, revision } = useSession().route;
-  const load = () => read("folder", { prefix, startAfter: after, revision });
+  const { prefix, after, before, revision } = useSession().route;
+  const fields = { prefix, startAfter: after, endBefore: before, revision, collapse: true };
+  const query = useStoreQuery(() => read("folder", { ...fields, details: true }), {
+    key: [fields],
+    revision,
+  });
+  const keys = query.value?.folders.reduce((sum, { count }) => sum + count, 0) ?? 0;
+  const measure = async () => keys > 0 ? await scan("folder", { ...fields, sizes: true }) : null;
+  const measured = useScan(measure, { key: [fields, keys > 0], keys }).value?.folders;
+  const withSizes = ({ folders }: FolderAnswer) =>
+    folders.map((folder) => ({
+      ...measured?.find(({ prefix }) => prefix === folder.prefix),
+      ...folder,
+    }));
   return (
-    <Loaded query={useStoreQuery(load, { key: [prefix, after], revision })}>
+    <Loaded query={query}>
       {(page) => (
         <>
-          <p class="quiet">
-            {page.count === 0 ? "There are no keys here." : `${counted(page.count, "key")} in all`}
-          </p>
-          <Rows {...page} />
+          <Total count={page.count} />
+          <KeyTable {...page} folders={withSizes(page)} />
+          <Pager previous={page.previous} next={page.next} />
         </>
       )}
+    </Loaded>
+  );
+}
+
+/** Lists the largest keys and folders in the folder of the view. */
+export function LargestList(): JSX.Element {
+  const { prefix, revision } = useSession().route;
+  const counting = useStoreQuery(() => read("range", { prefix, revision, countOnly: true }), {
+    key: [prefix],
+    revision,
+  });
+  const keys = counting.value && "count" in counting.value ? counting.value.count : null;
+  const load = async () =>
+    keys === null ? undefined : await scan("sizes", { prefix, revision, collapse: true });
+  const { value, error } = useScan(load, {
+    key: [prefix, revision, keys === null],
+    keys: keys ?? 0,
+  });
+  const failure = error ?? counting.error;
+  return (
+    <Loaded query={{ value, ...failure && { error: failure } }}>
+      {(page) => {
+        const listed = page.folders.reduce((sum, { count }) => sum + count, page.items.length);
+        return (
+          <>
+            <Total count={page.count}>, {size(page.memoryBytes)} of memory</Total>
+            <KeyTable {...page} totalBytes={page.memoryBytes} />
+            {listed < page.count && (
+              <p class="quiet">Smaller entries have {counted(page.count - listed, "more key")}.</p>
+            )}
+          </>
+        );
+      }}
     </Loaded>
   );
 }
 
 /** Lists the matches of the view's search. It reads every key, so only own writes repeat it. */
 export function SearchList(): JSX.Element {
-  const { route: { prefix, after, revision, search }, lastCommit } = useSession();
-  const fields = { prefix, startAfter: after, revision, contains: search ?? "", values: true };
-  const load = () => read("search", fields);
+  const { route: { prefix, after, before, revision, search = "" }, lastCommit } = useSession();
+  const fields = { prefix, startAfter: after, endBefore: before, revision, contains: search };
+  const load = () => scan("search", { ...fields, values: true, details: true });
   return (
     <Loaded query={useQuery(load, { key: [fields], version: lastCommit })}>
       {(page) => (
         <>
           <p class="quiet" role="status">
             {counted(page.items.length, "match", "matches")}
-            {(page.next ?? after) && " on this page"}
+            {(page.next ?? page.previous) && " on this page"}
           </p>
-          <Rows {...page} />
+          <KeyTable {...page} folders={[]} />
+          <Pager previous={page.previous} next={page.next} />
         </>
       )}
     </Loaded>
   );
 }
 
-function Rows({ folders = [], items, next }: SearchAnswer & Partial<FolderAnswer>): JSX.Element {
-  const { route } = useSession();
-  const { prefix: parent = "", revision } = route;
-  return (
-    <>
-      <ul class="list">
-        {folders.map(({ prefix, count }) => (
-          <Row key={prefix} name={prefix} href={hrefOf({ page: "keys", prefix, revision })}>
-            <Icon name="folder" />
-            <code>{nameWithin(parent, prefix, { isFolder: true })}</code>
-            <small>{counted(count, "key")}</small>
-          </Row>
-        ))}
-        {items.map(({ key, lease }) => (
-          <Row key={key} name={key} href={hrefOf({ ...route, key })}>
-            <Icon name="key" />
-            <code>{nameWithin(parent, key)}</code>
-            {lease && <small>expires</small>}
-          </Row>
-        ))}
-      </ul>
-      <Pager next={next} />
-    </>
-  );
+function Total(
+  { count, children }: { readonly count: number; readonly children?: ComponentChildren },
+): JSX.Element {
+  if (count === 0) return <p class="quiet">There are no keys here.</p>;
+  return <p class="quiet">{counted(count, "key")} in all{children}</p>;
 }
 
-/** Links to a key or folder. No request can name one that is not UTF-8, as etcd's API may write. */
-function Row({ name, href, children }: {
-  readonly name: string;
-  readonly href: string;
-  readonly children: ComponentChildren;
-}): JSX.Element {
-  const isOpen = name === useSession().route.key;
-  return (
-    <li>
-      {name.isWellFormed() ? <a href={href} aria-current={isOpen}>{children}</a> : (
-        <a>
-          {children}
-          <small>not UTF-8</small>
-        </a>
-      )}
-    </li>
-  );
+/** Runs a query that reads so many keys. It follows the store the less often, the more they are. */
+function useScan<T>(
+  load: () => Promise<T>,
+  { key, keys }: { readonly key: readonly unknown[]; readonly keys: number },
+): Query<T> {
+  const { route, node: { revision }, tick, lastCommit } = useSession();
+  const seen = useRef({ revision, tick, lastCommit });
+  const isDue = tick - seen.current.tick >= Math.floor(keys / SCANNED_KEYS_PER_TICK) ||
+    lastCommit !== seen.current.lastCommit;
+  if (isDue && revision !== seen.current.revision) seen.current = { revision, tick, lastCommit };
+  return useQuery(load, { key, version: route.revision ?? seen.current.revision });
 }

@@ -1,10 +1,10 @@
 /**
- * The page of the keys: folders on one side, a value on the other.
+ * The page of the keys: a folder, and beside it the key that is open.
  *
  * @module
  */
 
-import { useLayoutEffect, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import type { JSX } from "preact";
 import { Rollback } from "../changes/rollback.tsx";
 import { WriteCard } from "../cluster/write_card.tsx";
@@ -14,58 +14,51 @@ import { useSession } from "../session.ts";
 import { Card } from "../ui/card.tsx";
 import { Form } from "../ui/form.tsx";
 import { Readable } from "../ui/readable.tsx";
-import { RevisionTime } from "../ui/time.tsx";
 import { DeleteFolder } from "./delete_folder.tsx";
 import { Editor } from "./editor.tsx";
 import { KeyCard } from "./key_card.tsx";
-import { FolderList, SearchList } from "./key_list.tsx";
+import { FolderList, LargestList, SearchList } from "./key_list.tsx";
 import { crumbsOf } from "./names.ts";
+import { PastBar } from "./past_bar.tsx";
+import { QuotaNote } from "./quota_note.tsx";
 
 /** Shows the keys. */
 export function KeysPage(): JSX.Element {
   const { route, node: { permissions }, lastCommit } = useSession();
-  const { prefix = "", key, search, revision } = route;
+  const { prefix = "", key, revision } = route;
   const [isCreating, setCreating] = useState(false);
+  const [isChoosingTime, setChoosingTime] = useState(false);
   // The condition of a write reads the key.
   const writable = coveredParts(permissions.write, prefix).find((part) =>
     covers(permissions.read, part)
   );
-  const mayCreate = writable !== undefined && revision === undefined;
+  const showsPast = isChoosingTime || revision !== undefined;
+  const controls = (
+    <div class="row">
+      {!showsPast && (
+        <button type="button" onClick={() => setChoosingTime(true)}>Go back in time…</button>
+      )}
+      {writable !== undefined && revision === undefined && (
+        <button
+          type="button"
+          onClick={() => setCreating(true)}
+        >
+          New key
+        </button>
+      )}
+    </div>
+  );
   return (
     <>
-      <RevisionPicker />
-      <div class="columns wide-last">
-        <Card
-          id="folder"
-          title={<Breadcrumbs />}
-          controls={mayCreate && (
-            <button type="button" onClick={() => setCreating(true)}>New key</button>
-          )}
-        >
+      {showsPast && <PastBar onClose={() => setChoosingTime(false)} />}
+      <div class={key === undefined ? "stack" : "columns wide-last"}>
+        <Card id="folder" title={<Breadcrumbs />} controls={controls}>
           <Readable>
-            <Form
-              key={prefix}
-              class="inline"
-              onSubmit={({ search }) =>
-                location.hash = hrefOf({ ...route, search, after: undefined })}
-            >
-              <input
-                type="search"
-                name="search"
-                defaultValue={search}
-                aria-label="Text in keys or values"
-                placeholder="Text in keys or values"
-              />
-              <button type="submit">Search</button>
-            </Form>
-            {search === undefined ? <FolderList /> : <SearchList />}
-            {search === undefined && <FolderActions key={`actions ${prefix}`} />}
+            <Folder />
           </Readable>
         </Card>
         <div class="stack">
-          {key === undefined
-            ? <p class="placeholder quiet">Choose a key to see its value.</p>
-            : <KeyCard key={key} name={key} />}
+          {key !== undefined && <KeyCard key={key} name={key} />}
           {lastCommit && revision === undefined && <WriteCard />}
         </div>
       </div>
@@ -76,6 +69,45 @@ export function KeysPage(): JSX.Element {
           onClose={() => setCreating(false)}
         />
       )}
+    </>
+  );
+}
+
+/** Shows the list of the view, with the controls that choose it. */
+function Folder(): JSX.Element {
+  const { route } = useSession();
+  const { prefix, search, sort } = route;
+  const firstPage = { ...route, after: undefined, before: undefined };
+  const sortedBy = (order: typeof sort, title: string) => (
+    <a href={hrefOf({ ...firstPage, sort: order })} aria-current={sort === order}>{title}</a>
+  );
+  return (
+    <>
+      <div class="row">
+        {search === undefined && (
+          <div class="switch">
+            {sortedBy(undefined, "By name")}
+            {sortedBy("size", "Largest first")}
+          </div>
+        )}
+        <Form
+          key={prefix}
+          class="inline"
+          onSubmit={({ search }) => location.hash = hrefOf({ ...firstPage, search })}
+        >
+          <input
+            type="search"
+            name="search"
+            defaultValue={search}
+            aria-label="Text in keys or values"
+            placeholder="Key or value"
+          />
+          <button type="submit">Search</button>
+        </Form>
+      </div>
+      {search !== undefined ? <SearchList /> : sort === "size" ? <LargestList /> : <FolderList />}
+      {search === undefined && sort === "size" && <QuotaNote />}
+      {search === undefined && <FolderActions key={`actions ${prefix}`} />}
     </>
   );
 }
@@ -105,53 +137,13 @@ function FolderActions(): JSX.Element {
 }
 
 function Breadcrumbs(): JSX.Element {
-  const { prefix = "", revision } = useSession().route;
+  const { prefix = "", revision, sort } = useSession().route;
   return (
     <span class="row breadcrumbs">
-      <a href={hrefOf({ page: "keys", revision })}>All keys</a>
+      <a href={hrefOf({ page: "keys", revision, sort })}>All keys</a>
       {crumbsOf(prefix).map(({ prefix, name }) => (
-        <a key={prefix} href={hrefOf({ page: "keys", prefix, revision })}>{name}</a>
+        <a key={prefix} href={hrefOf({ page: "keys", prefix, revision, sort })}>{name}</a>
       ))}
     </span>
-  );
-}
-
-/** Shows the revision of the view as a slider and as a number. */
-function RevisionPicker(): JSX.Element {
-  const { route, node } = useSession();
-  const { revision, prefix } = route;
-  // The input of a user who still drags or types.
-  const [pending, setPending] = useState<string | null>(null);
-  useLayoutEffect(() => setPending(null), [revision]);
-  const min = Math.max(1, node.compactRevision);
-  const field = {
-    min,
-    max: node.revision,
-    value: pending ?? revision ?? node.revision,
-    onInput: ({ target }: Event) => setPending((target as HTMLInputElement).value),
-    onChange: ({ target }: Event) => {
-      const wanted = Math.max(min, Math.round((target as HTMLInputElement).valueAsNumber));
-      const next = wanted < node.revision ? wanted : undefined;
-      if (next === revision) setPending(null);
-      location.replace(hrefOf({ ...route, revision: next }));
-    },
-  };
-  return (
-    <div id="revision" class={`card ${revision ? "warning" : ""}`}>
-      <label class="inline">
-        Revision <input type="number" {...field} />
-      </label>
-      <input type="range" aria-label="Go back in time" {...field} />
-      {revision === undefined
-        ? <p class="row end quiet">The present. Drag to see the past.</p>
-        : (
-          <p class="row end">
-            <b>The past, read-only</b>
-            <RevisionTime revision={revision} prefix={prefix} />
-            <a href={hrefOf({ page: "changes", prefix, from: revision })}>Changes since</a>
-            <a href={hrefOf({ ...route, revision: undefined })}>Back to now</a>
-          </p>
-        )}
-    </div>
   );
 }

@@ -1,5 +1,6 @@
 /**
- * Values as text, JSON, hexadecimal bytes and in the notation of Deno KV. No conversion changes a byte or a digit.
+ * Values as text, JSON, hexadecimal bytes and in the notation of Deno KV. No edit changes a byte or a digit
+ * that the user has not changed.
  *
  * @module
  */
@@ -7,6 +8,7 @@
 import { jsonTokens } from "@raftkv/core/api/json-scanner";
 import { printable, printableJson, printableJsonText } from "@raftkv/core/api/printable";
 import { denoKeyOf, parseValue, printValue } from "@raftkv/core/deno-kv";
+import { hexdump } from "./hexdump.ts";
 
 /** The names of the encodings. */
 export const ENCODINGS = { text: "Text", json: "JSON", bytes: "Bytes" } as const;
@@ -30,35 +32,35 @@ export interface Draft {
 }
 
 /** Returns the names of the forms to offer. */
-export function formsOf(isOfDeno: boolean): Readonly<Partial<Record<ValueForm, string>>> {
-  return isOfDeno ? { deno: "Deno KV", ...ENCODINGS } : ENCODINGS;
+export function formsOf(withDeno: boolean): Readonly<Partial<Record<ValueForm, string>>> {
+  return withDeno ? { deno: "Deno KV", ...ENCODINGS } : ENCODINGS;
 }
 
 /** Returns the form in which the value of a key is best read. */
 export function formOf(value: Value, key: string): ValueForm {
-  const isOfDeno = denoKeyOf(key) !== null && displayForDeno(value, 0) !== null;
-  return isOfDeno ? "deno" : value.encoding;
+  return isOfDeno(value, key) ? "deno" : isBinary(value) ? "bytes" : value.encoding;
 }
 
 /**
  * Returns a value for reading, with escapes for characters that could mislead.
  *
- * @param lengthMax The length after which the rest may be left out.
+ * @param options `lengthMax` is the length after which the rest may be left out, and `lineBytes` the number
+ * of bytes in a line of a hex dump.
  */
 export function display(
   value: Value,
   as: ValueForm = value.encoding,
-  lengthMax = Infinity,
+  options: { readonly lengthMax?: number; readonly lineBytes?: number } = {},
 ): string {
+  const { lengthMax = Infinity, lineBytes } = options;
   const { bytes } = value;
-  if (as === "deno") return displayForDeno(value, lengthMax) ?? display(value, "bytes", lengthMax);
-  if (as === "bytes") {
-    return bytes.subarray(0, lengthMax).toHex()
-      .replace(/..(?!$)/g, (pair, at) => pair + (at % 32 === 30 ? "\n" : " "));
-  }
+  if (as === "deno") return displayForDeno(value, lengthMax) ?? display(value, "bytes", options);
+  if (as === "bytes") return hexdump(bytes.subarray(0, lengthMax / COLUMNS_PER_BYTE), lineBytes);
   const text = decode(bytes);
   if (as === "text") {
-    return text.slice(0, lengthMax + 1).toWellFormed().replace(/[^\n\t]+/g, printable);
+    const start = text.slice(0, lengthMax + 1).toWellFormed();
+    const readable = isBinary(value) ? start.replace(/[\p{Cc}\ufffd]/gu, "·") : start;
+    return readable.replace(/[^\n\t]+/g, printable);
   }
   return jsonErrorOf(text) === null ? printableJsonText(indent(text)) : printableJson(text);
 }
@@ -69,7 +71,14 @@ export function draftOf(value: Value, key: string): Draft {
   // A program would round the numbers of JSON that another client wrote.
   const isExact = encoding !== "json" ||
     JSON.stringify(JSON.parse(decode(bytes))) === decode(bytes);
-  const form = isExact ? formOf(value, key) : encoding;
+  const form = isExact && isOfDeno(value, key) ? "deno" : encoding;
+  if (form === "bytes") {
+    const text = bytes.toHex().replace(
+      /..(?!$)/g,
+      (pair, at) => pair + (at % 32 === 30 ? "\n" : " "),
+    );
+    return { text, form };
+  }
   const text = display(value, form);
   if (form !== "text" || text === decode(bytes)) return { text, form };
   return { text: printableJson(decode(bytes)), form: "json" };
@@ -103,6 +112,15 @@ export function valueFields({ bytes, encoding }: Value): string {
   return `"value":${encoding === "json" ? decode(bytes) : JSON.stringify(decode(bytes))}`;
 }
 
+function isOfDeno(value: Value, key: string): boolean {
+  return denoKeyOf(key) !== null && displayForDeno(value, 0) !== null;
+}
+
+/** Whether a value is not meant as text. etcd's API stores protobuf as text if it happens to be UTF-8. */
+function isBinary({ bytes, encoding }: Value): boolean {
+  return encoding === "bytes" || bytes.some((byte) => byte < 0x20 && !TEXT_CONTROLS.includes(byte));
+}
+
 function displayForDeno({ bytes, encoding }: Value, lengthMax: number): string | null {
   return printValue({ value: bytes, encoding }, { columns: COLUMNS, lengthMax });
 }
@@ -131,5 +149,9 @@ function indent(json: string): string {
   }).join("");
 }
 
+/** Tab, line feed, form feed, carriage return and escape. */
+const TEXT_CONTROLS = [0x09, 0x0a, 0x0c, 0x0d, 0x1b];
+/** A line of a hex dump has more than this for each of its bytes. */
+const COLUMNS_PER_BYTE = 4;
 const COLUMNS = 60;
 const INDENT_LEVELS_MAX = 16;

@@ -9,6 +9,7 @@ import { useMemo, useState } from "preact/hooks";
 import type { Entry } from "../api/store.ts";
 import { grouped, shortened } from "../format.ts";
 import { Choice } from "../ui/form.tsx";
+import { LINE_BYTES, SHORT_LINE_BYTES } from "./hexdump.ts";
 import { display, formOf, formsOf, type ValueForm } from "./value.ts";
 
 /** A browser takes seconds to lay out megabytes of text. */
@@ -21,7 +22,11 @@ export function ValueView(
   const usual = useMemo(() => formOf(entry, name), [entry.modRevision]);
   const [chosen = usual, choose] = useState<ValueForm>();
   const form = chosen === "deno" ? usual : chosen;
-  const text = useMemo(() => display(entry, form, SHOWN_LENGTH_MAX), [entry.modRevision, form]);
+  const lineBytes = matchMedia("(width < 44rem)").matches ? SHORT_LINE_BYTES : LINE_BYTES;
+  const text = useMemo(
+    () => display(entry, form, { lengthMax: SHOWN_LENGTH_MAX, lineBytes }),
+    [entry.modRevision, form, lineBytes],
+  );
   return (
     <>
       <Choice
@@ -30,7 +35,7 @@ export function ValueView(
         chosen={form}
         onChoose={choose}
       />
-      <pre tabIndex={0}>{shortened(text, SHOWN_LENGTH_MAX)}</pre>
+      <pre tabIndex={0} class={form}>{shortened(text, SHOWN_LENGTH_MAX)}</pre>
       {text.length > SHOWN_LENGTH_MAX && (
         <p class="row">
           <span class="quiet">These are the first {grouped(SHOWN_LENGTH_MAX)} characters.</span>

@@ -66,7 +66,9 @@ export function LocksCard(): JSX.Element {
 function Row({ kind, name, holder, waiting }: Queue): JSX.Element {
   const { key, lease, createRevision, modRevision } = holder;
   const { value: entry } = useQuery(() => readEntry(key), { key: [key], version: modRevision });
-  const value = entry ? display(entry, "text", HOLDER_LENGTH_MAX).slice(0, HOLDER_LENGTH_MAX) : "";
+  const value = entry
+    ? display(entry, "text", { lengthMax: HOLDER_LENGTH_MAX }).slice(0, HOLDER_LENGTH_MAX)
+    : "";
   const isAnonymous = value === "" || value === "null";
   return (
     <tr>

@@ -12,12 +12,17 @@ import { useQuery } from "./use_query.ts";
 
 const FORMAT = new Intl.DateTimeFormat("en-GB", { dateStyle: "medium", timeStyle: "medium" });
 
+/** Returns a date and time. */
+export function timeText(ms: number): string {
+  return FORMAT.format(ms);
+}
+
 /** Shows a time. Its tooltip has the distance from the present, and the time in UTC. */
 export function Time({ ms }: { readonly ms: number }): JSX.Element {
   const agoMs = useSession().node.timeMs - ms;
   const utc = new Date(ms).toISOString();
   const distance = agoMs >= 0 ? `${duration(agoMs)} ago` : `in ${duration(-agoMs)}`;
-  return <time dateTime={utc} title={`${distance}, ${utc}`}>{FORMAT.format(ms)}</time>;
+  return <time dateTime={utc} title={`${distance}, ${utc}`}>{timeText(ms)}</time>;
 }
 
 /** Shows the time of a revision, if the history has it. The token must be able to read the prefix. */

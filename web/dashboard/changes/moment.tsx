@@ -1,0 +1,118 @@
+/**
+ * Forms that ask for a moment of the history: how long ago, a date and time, or a revision.
+ *
+ * @module
+ */
+
+import type { ComponentChildren, JSX } from "preact";
+import { useState } from "preact/hooks";
+import type { RequestOf } from "@raftkv/core/api";
+import { hasCode, read } from "../api/store.ts";
+import { useSession } from "../session.ts";
+import { Form, type FormFields } from "../ui/form.tsx";
+
+/** The first is the default. */
+const UNIT_MS: Readonly<Record<string, number>> = {
+  "minutes ago": 60_000,
+  "hours ago": 3_600_000,
+  "days ago": 86_400_000,
+};
+const DATE = "date and time";
+const REVISION = "revision";
+
+/** Asks for a moment. It begins with `revision`, if that is given. */
+export function MomentField({ label, name, revision, placeholder }: {
+  readonly label: string;
+  readonly name: string;
+  readonly revision?: number | undefined;
+  readonly placeholder?: string;
+}): JSX.Element {
+  const nowMs = useSession().node.timeMs;
+  const kinds = [...Object.keys(UNIT_MS), DATE, REVISION];
+  const [{ kind, text }, setMoment] = useState({
+    kind: revision === undefined ? kinds[0]! : REVISION,
+    text: `${revision ?? ""}`,
+  });
+  const choose = (next: string) => {
+    const isAlike = kind in UNIT_MS && next in UNIT_MS;
+    setMoment({ kind: next, text: next === DATE ? localTime(nowMs) : isAlike ? text : "" });
+  };
+  const input = kind === DATE ? { type: "datetime-local", step: 1 } as const : {
+    type: "number",
+    min: kind === REVISION ? 1 : 0,
+    step: kind === REVISION ? 1 : "any",
+  } as const;
+  return (
+    <div class="moment">
+      <label class="inline">
+        {label}
+        <input
+          {...input}
+          name={name}
+          value={text}
+          placeholder={placeholder}
+          onInput={({ currentTarget }) => setMoment({ kind, text: currentTarget.value })}
+        />
+      </label>
+      <select
+        name={`${name} kind`}
+        aria-label={`${label}: unit`}
+        value={kind}
+        onChange={({ currentTarget }) => choose(currentTarget.value)}
+      >
+        {kinds.map((each) => <option key={each}>{each}</option>)}
+      </select>
+    </div>
+  );
+}
+
+/** Resolves the {@linkcode MomentField} with a name to its revision; to undefined if it is empty. */
+export type RevisionIn = (name: string) => Promise<number | undefined>;
+
+/** Shows a form with moments, and why one of them has no revision. */
+export function MomentForm({ onSubmit, children, ...props }: {
+  readonly onSubmit: (fields: FormFields, revisionIn: RevisionIn) => Promise<void>;
+  readonly class: string;
+  readonly children: ComponentChildren;
+}): JSX.Element {
+  const { compactRevision } = useSession().node;
+  const [notice, setNotice] = useState<{ level: string; text: string } | null>(null);
+
+  async function revisionIn(fields: FormFields, name: string): Promise<number | undefined> {
+    const [text = "", kind = ""] = [fields[name], fields[`${name} kind`]];
+    if (text === "") return undefined;
+    if (kind === REVISION) return Number(text);
+    try {
+      return (await read("revisionAt", timeOf(text, kind))).revision;
+    } catch (error) {
+      if (!hasCode(error, "compacted")) throw error;
+      setNotice({ level: "warning", text: BEFORE_HISTORY });
+      return Math.max(1, compactRevision);
+    }
+  }
+
+  const submit = (fields: FormFields) => {
+    setNotice(null);
+    onSubmit(fields, (name) => revisionIn(fields, name))
+      .catch(({ message }) => setNotice({ level: "bad", text: message }));
+  };
+  return (
+    <Form {...props} onSubmit={submit}>
+      {children}
+      {notice && <p class={`notice ${notice.level}`} role="alert">{notice.text}</p>}
+    </Form>
+  );
+}
+
+const BEFORE_HISTORY = "The history does not reach back to that time: its first revision is used.";
+
+function timeOf(text: string, kind: string): RequestOf<"revisionAt"> {
+  if (kind !== DATE) return { agoMs: Math.round(Number(text) * UNIT_MS[kind]!) };
+  // A time that is shown to the second includes the writes of that second.
+  return { timeMs: Math.max(0, new Date(text).getTime() + 999) };
+}
+
+/** Returns a time as a field of type `datetime-local` takes it. */
+function localTime(ms: number): string {
+  return new Date(ms - new Date(ms).getTimezoneOffset() * 60_000).toISOString().slice(0, 19);
+}

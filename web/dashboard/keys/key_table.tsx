@@ -1,0 +1,116 @@
+/**
+ * Folders and keys as rows: name, beginning of the value, size and age.
+ *
+ * @module
+ */
+
+import type { JSX } from "preact";
+import type { FolderAnswer, FolderJson } from "@raftkv/core/api";
+import { printable } from "@raftkv/core/api/printable";
+import { counted, duration, size } from "../format.ts";
+import { hrefOf } from "../route.ts";
+import { useSession } from "../session.ts";
+import { Icon } from "../ui/icon.tsx";
+import { timeText } from "../ui/time.tsx";
+import { nameWithin } from "./names.ts";
+
+type Entry = FolderJson | FolderAnswer["items"][number];
+
+/** The content of a table. */
+export interface TableProps extends Pick<FolderAnswer, "folders" | "items" | "earliestMs"> {
+  /** The memory of the whole folder, if the rows are to be ordered by their parts of it. */
+  readonly totalBytes?: number;
+}
+
+/** Shows folders and then keys, or both by their memory. */
+export function KeyTable(props: TableProps): JSX.Element | null {
+  const { folders, items, totalBytes } = props;
+  const entries: Entry[] = [...folders, ...items];
+  if (entries.length === 0) return null;
+  if (totalBytes !== undefined) entries.sort((a, b) => b.memoryBytes! - a.memoryBytes!);
+  const { prefix, after, before } = useSession().route;
+  return (
+    // Another page begins at its top.
+    <div class="entries" key={JSON.stringify([prefix, after, before])}>
+      <table>
+        <thead>
+          <tr>
+            <th>Name</th>
+            <th>Content</th>
+            <th class="number">{totalBytes === undefined ? "Size" : "Memory"}</th>
+            <th class="number">{totalBytes === undefined ? "Changed" : "Share"}</th>
+          </tr>
+        </thead>
+        <tbody>
+          {entries.map((entry) => <Row key={nameOf(entry)} entry={entry} table={props} />)}
+        </tbody>
+      </table>
+    </div>
+  );
+}
+
+function Row({ entry, table }: { readonly entry: Entry; readonly table: TableProps }): JSX.Element {
+  const { route } = useSession();
+  const { prefix: parent = "", revision, sort } = route;
+  const { totalBytes, earliestMs } = table;
+  const name = nameOf(entry);
+  const isKey = "key" in entry;
+  const href = hrefOf(
+    isKey ? { ...route, key: name } : { page: "keys", prefix: name, revision, sort },
+  );
+  const bytes = totalBytes === undefined ? entry.sizeBytes : entry.memoryBytes;
+  // No request can name what is not UTF-8, as etcd's API may write.
+  const link = name.isWellFormed() ? { href, "aria-current": isKey && name === route.key } : null;
+  return (
+    <tr>
+      <td>
+        <a {...link}>
+          <Icon name={isKey ? "key" : "folder"} />
+          <code>{nameWithin(parent, name, { isFolder: !isKey })}</code>
+          {link === null && <small>not UTF-8</small>}
+          {isKey && entry.lease && <small>expires</small>}
+        </a>
+      </td>
+      <td>
+        {isKey ? <code>{printable(entry.preview ?? "")}</code> : counted(entry.count, "key")}
+      </td>
+      <td class="number">{bytes !== undefined && size(bytes)}</td>
+      <td class="number">
+        {totalBytes !== undefined && <Share part={entry.memoryBytes! / totalBytes} />}
+        {totalBytes === undefined && isKey && <Age timeMs={entry.timeMs} earliestMs={earliestMs} />}
+      </td>
+    </tr>
+  );
+}
+
+function Share({ part }: { readonly part: number }): JSX.Element {
+  const percent = 100 * part;
+  return (
+    <span class="share">
+      <span class="bar">
+        <span style={{ width: `${percent}%` }} />
+      </span>
+      {percent < 1 ? "<1" : Math.round(percent)}%
+    </span>
+  );
+}
+
+/** Shows the time since a write. The store has it only for as long as the history has that revision. */
+function Age(
+  { timeMs, earliestMs }: {
+    readonly timeMs: number | undefined;
+    readonly earliestMs: number | undefined;
+  },
+): JSX.Element | null {
+  const nowMs = useSession().node.timeMs;
+  if (timeMs !== undefined) {
+    return <span title={timeText(timeMs)}>{duration(nowMs - timeMs)} ago</span>;
+  }
+  if (earliestMs === undefined) return null;
+  const title = `Written before ${timeText(earliestMs)}, when the history begins`;
+  return <span title={title}>over {duration(nowMs - earliestMs)} ago</span>;
+}
+
+function nameOf(entry: Entry): string {
+  return "key" in entry ? entry.key : entry.prefix;
+}

@@ -1,0 +1,70 @@
+/**
+ * The controls that show the keys as they were.
+ *
+ * @module
+ */
+
+import type { JSX } from "preact";
+import { useLayoutEffect, useState } from "preact/hooks";
+import { MomentField, MomentForm } from "../changes/moment.tsx";
+import { grouped } from "../format.ts";
+import { hrefOf } from "../route.ts";
+import { useSession } from "../session.ts";
+import { RevisionTime } from "../ui/time.tsx";
+
+/** Asks for a time or revision, and says which one the view shows. */
+export function PastBar({ onClose }: { readonly onClose: () => void }): JSX.Element {
+  const { route } = useSession();
+  const { revision, prefix } = route;
+  // The button that opens the bar disappears. A link to the past keeps the focus on what it names.
+  useLayoutEffect(() => {
+    if (revision === undefined) document.querySelector<HTMLElement>("#past input")?.focus();
+  }, []);
+  return (
+    <div id="past" class={`card ${revision ? "warning" : ""}`}>
+      <MomentForm
+        class="row"
+        onSubmit={async (_, revisionIn) => {
+          location.hash = hrefOf({ ...route, revision: await revisionIn("at") });
+        }}
+      >
+        <MomentField label="Keys as of" name="at" />
+        <button type="submit">Show</button>
+        <Slider />
+      </MomentForm>
+      <p class="row">
+        {revision !== undefined && (
+          <>
+            <b>The past, read-only</b>
+            <span>revision {grouped(revision)}</span>
+            <RevisionTime revision={revision} prefix={prefix} />
+            <a href={hrefOf({ page: "changes", prefix, from: revision })}>Changes since</a>
+          </>
+        )}
+        <a href={hrefOf({ ...route, revision: undefined })} onClick={onClose}>Back to now</a>
+      </p>
+    </div>
+  );
+}
+
+/** Steps through the revisions that the history has. */
+function Slider(): JSX.Element {
+  const { route, node } = useSession();
+  // The position of a user who still drags.
+  const [pending, setPending] = useState<string | null>(null);
+  useLayoutEffect(() => setPending(null), [route.revision]);
+  return (
+    <input
+      type="range"
+      aria-label="Revision"
+      min={Math.max(1, node.compactRevision)}
+      max={node.revision}
+      value={pending ?? route.revision ?? node.revision}
+      onInput={({ currentTarget }) => setPending(currentTarget.value)}
+      onChange={({ currentTarget: { valueAsNumber: revision } }) => {
+        if (revision === route.revision) setPending(null);
+        location.replace(hrefOf({ ...route, revision }));
+      }}
+    />
+  );
+}

@@ -1,0 +1,23 @@
+/**
+ * The memory of the whole store, below a list of sizes.
+ *
+ * @module
+ */
+
+import type { JSX } from "preact";
+import { size } from "../format.ts";
+import { useSession } from "../session.ts";
+
+/** Shows the memory of the store, and how to free some if it is short. */
+export function QuotaNote(): JSX.Element | null {
+  const memory = useSession().node.history?.memory;
+  if (memory === undefined) return null;
+  const { usedBytes, quotaBytes, historyBytes, level } = memory;
+  return (
+    <p class={level === "ok" ? "quiet" : "notice"}>
+      {level !== "ok" && <b>To free memory, open a large folder or key and delete it.</b>}
+      The store uses {size(usedBytes)} of {size(quotaBytes)}. Of that, {size(historyBytes)}{" "}
+      is history, which shrinks by itself to make room.
+    </p>
+  );
+}
