@@ -22,10 +22,9 @@ const SCANNED_KEYS_PER_TICK = 20_000;
 export function FolderList(): JSX.Element {
   const { prefix, after, before, revision } = useSession().route;
   const fields = { prefix, startAfter: after, endBefore: before, revision, collapse: true };
-  const query = useStoreQuery(() => read("folder", { ...fields, details: true }), {
-    key: [fields],
-    revision,
-  });
+  // Counts in the past may take all keys.
+  const load = () => (revision === undefined ? read : scan)("folder", { ...fields, details: true });
+  const query = useStoreQuery(load, { key: [fields], revision });
   const keys = query.value?.folders.reduce((sum, { count }) => sum + count, 0) ?? 0;
   const measure = async () => keys > 0 ? await scan("folder", { ...fields, sizes: true }) : null;
   const measured = useScan(measure, { key: [fields, keys > 0], keys }).value?.folders;
@@ -50,20 +49,12 @@ export function FolderList(): JSX.Element {
 /** Lists the largest keys and folders in the folder of the view. */
 export function LargestList(): JSX.Element {
   const { prefix, revision } = useSession().route;
-  const counting = useStoreQuery(() => read("range", { prefix, revision, countOnly: true }), {
-    key: [prefix],
-    revision,
-  });
-  const keys = counting.value && "count" in counting.value ? counting.value.count : null;
-  const load = async () =>
-    keys === null ? undefined : await scan("sizes", { prefix, revision, collapse: true });
-  const { value, error } = useScan(load, {
-    key: [prefix, revision, keys === null],
-    keys: keys ?? 0,
-  });
-  const failure = error ?? counting.error;
+  const count = () => read("range", { prefix, countOnly: true });
+  const { value: present } = useStoreQuery(count, { key: [prefix] });
+  const keys = present && "count" in present ? present.count : Infinity;
+  const load = () => scan("sizes", { prefix, revision, collapse: true });
   return (
-    <Loaded query={{ value, ...failure && { error: failure } }}>
+    <Loaded query={useScan(load, { key: [prefix, revision], keys })}>
       {(page) => {
         const listed = page.folders.reduce((sum, { count }) => sum + count, page.items.length);
         return (

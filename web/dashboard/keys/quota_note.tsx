@@ -15,7 +15,7 @@ export function QuotaNote(): JSX.Element | null {
   const { usedBytes, quotaBytes, historyBytes, level } = memory;
   return (
     <p class={level === "ok" ? "quiet" : "notice"}>
-      {level !== "ok" && <b>To free memory, open a large folder or key and delete it.</b>}
+      {level !== "ok" && <b>To free memory, open a large folder or key and delete it.</b>}{" "}
       The store uses {size(usedBytes)} of {size(quotaBytes)}. Of that, {size(historyBytes)}{" "}
       is history, which shrinks by itself to make room.
     </p>
