@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { Key, KeyRange, KvEvent } from "@raftkv/core/kv";
+import type { Key, KvEvent } from "@raftkv/core/kv";
 import type { ChunkedText } from "../json/chunked_text.ts";
 import { itemJson, keyJson } from "../json/kv_json.ts";
 import { prevKvField } from "../json/txn_json.ts";
@@ -64,11 +64,6 @@ export function endJson(
 ): string {
   const fields = notice.kind === "denied" ? failureBody(notice.denial) : { compactRevision };
   return JSON.stringify({ type: notice.kind, ...fields });
-}
-
-/** Whether a range includes a key. */
-export function isIn({ start, end }: KeyRange, key: Key): boolean {
-  return key >= start && (end === null || key < end);
 }
 
 /** Returns the key of an event. */

@@ -15,7 +15,6 @@ import type {
   RangeRequest,
   WatchSource,
 } from "@raftkv/core/kv";
-import { isIn } from "../watch_message.ts";
 import type { Host } from "../../host/host.ts";
 
 const PAGE_EVENTS = 256;
@@ -88,4 +87,9 @@ export class Scan {
     }
     if (scheduler.isSpent) await scheduler.pause();
   }
+}
+
+/** Whether a range includes a key. */
+export function isIn({ start, end }: KeyRange, key: Key): boolean {
+  return key >= start && (end === null || key < end);
 }

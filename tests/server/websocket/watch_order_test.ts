@@ -3,7 +3,8 @@
 import { assert, assertEquals } from "@std/assert";
 import { pcg32 } from "@raftkv/core";
 import type { Key } from "@raftkv/core/kv";
-import { isIn, type Watch } from "../../../server/operations/watch_message.ts";
+import { isIn } from "../../../server/operations/browse/scan.ts";
+import type { Watch } from "../../../server/operations/watch_message.ts";
 import { spendBudget } from "../../support/spent_budget.ts";
 import { FakeService } from "../fake_service.ts";
 import { turnsUntil, WatchingClient } from "./watching_client.ts";
