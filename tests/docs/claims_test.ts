@@ -87,7 +87,7 @@ const GUARANTEES: Readonly<Record<string, string>> = {
   "Unique": "an EventSource that lost its connection goes on where it was, by itself",
   "Reliable": "what was compacted before it was told is said to be, and nothing comes after",
   "Atomic":
-    "a revision that is compacted while it is read reaches a synced watcher whole, and no other in part",
+    "a revision that is compacted while it is read reaches a watch that was up to date whole, and no other in part",
   "Resumable": "a watch from a past revision tells the past first, and goes on with the present",
   "Bookmarked": "bookmarks go on while nothing that is watched happens, and never overtake events",
   "Bounded": "a watch that is not read holds no memory, misses nothing and catches up",

@@ -6,12 +6,17 @@
  */
 
 import { assertEquals } from "@std/assert";
+import { connect } from "@raftkv/client";
+import { openKv } from "@raftkv/denokv";
+import { failedPage } from "@raftkv/denokv/queues/internal";
+import { queueStoreOf } from "../../cli/commands/queue/store.ts";
 import { examplesOf } from "../../cli/command.ts";
 import { COMMANDS } from "../../cli/commands.ts";
 import { Cluster } from "../../tools/harness/cluster.ts";
 import { Program } from "../../tools/harness/program.ts";
 import { MAIN } from "../../tools/harness/served_node.ts";
 import { until } from "../../tools/harness/until.ts";
+import { drain, failAll } from "../support/failed_messages.ts";
 import { needs } from "../support/needs.ts";
 
 /** Lines that start nodes or change the membership: help_nodes_test.ts runs each of them. */
@@ -69,6 +74,17 @@ async function prepare(directory: string, cluster: Cluster): Promise<Record<stri
   };
 }
 
+/** Lets a message of the default queue fail, and returns its id in place of the help's. */
+async function prepareQueue(cluster: Cluster): Promise<Record<string, string>> {
+  await using kv = await openKv({ endpoints: cluster.urls });
+  await using client = connect({ endpoints: cluster.urls });
+  await drain(kv);
+  await failAll(kv, ["job"]);
+  const { messages } = await failedPage(queueStoreOf(client), "default", { limit: 1 });
+  // No terminal answers the question here.
+  return { "mjn3k2xq-4f-1a2": `${messages[0]!.id} --yes` };
+}
+
 /** Writes the keys that the program may wait for until it prints something, then presses Ctrl-C. */
 async function interruptOnceHeard(program: Program, cluster: Cluster): Promise<void> {
   await until("the program to say something", async () => {
@@ -95,7 +111,8 @@ needs("bash").test("every line of the help does what it says when it is pasted",
   const failed: string[] = [];
   for (const { line } of COMMANDS.flatMap(examplesOf)) {
     if (OF_NODES.test(line)) continue;
-    const places = await prepare(directory, cluster);
+    const places =
+      await (/^raftkv queue /.test(line) ? prepareQueue(cluster) : prepare(directory, cluster));
     const pasted = Object.entries(places).reduce(
       (text, [from, to]) => text.replaceAll(from, to),
       line,

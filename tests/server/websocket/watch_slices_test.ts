@@ -257,7 +257,7 @@ Deno.test("an HTTP watch of the past gets no part of a revision that is compacte
   assertEquals(await text, `{"type":"bookmark","revision":${revision - 1}}\n${compacted}\n`);
 });
 
-Deno.test("a revision that is compacted while it is read reaches a watch that was up to date whole", async () => {
+Deno.test("a revision that is compacted while it is read reaches a watch that was up to date whole, and no other in part", async () => {
   const { service } = appUnderTest();
   await putThousands(service);
   using _ = spendBudget();
@@ -266,9 +266,15 @@ Deno.test("a revision that is compacted while it is read reaches a watch that wa
   present.watch(1, EVERYTHING);
   const revision = await deleteAll(service);
   await turnsUntil(() => meter.midway === 1);
+  using past = new WatchingClient(service);
+  // Without previous values, it cannot share the other's message.
+  past.watch(1, { prefix: "k", revision });
   await propose(service, { kind: "compact", revision });
-  await turnsUntil(() => present.messages.length > 0);
+  await turnsUntil(() => present.messages.length > 0 && past.messages.length > 0);
   assertEquals(summaryOf(present), [[revision, KEYS]]);
+  assert(
+    past.messages.every(({ type, events }) => type === "compacted" || events?.length === KEYS),
+  );
 });
 
 Deno.test("a socket that is behind is told once that a revision was compacted while it was read", async () => {
