@@ -47,7 +47,7 @@ export function utf16Of(bytes: Uint8Array): string | undefined {
  */
 export function decodeUtf8(bytes: Uint8Array, firstLine = 1): string {
   try {
-    return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
+    return strictDecoder.decode(bytes);
   } catch {
     const at = firstWrongByte(bytes);
     const before = bytes.subarray(0, at);
@@ -84,3 +84,5 @@ function firstWrongByte(bytes: Uint8Array): number {
   while (!isSound(sound, false)) sound -= 1;
   return sound;
 }
+
+const strictDecoder = new TextDecoder("utf-8", { fatal: true });

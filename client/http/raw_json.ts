@@ -100,10 +100,12 @@ export function messageText(part: unknown): string {
   if (part instanceof RawValue) return part.json;
   if (typeof part !== "object" || part === null) return JSON.stringify(part);
   if (Array.isArray(part)) return `[${part.map(messageText)}]`;
-  const texts = Object.entries(part).flatMap(([name, field]) =>
-    field === undefined ? [] : `${JSON.stringify(name)}:${fieldText(name, field)}`
-  );
-  return `{${texts}}`;
+  let text = "";
+  for (const [name, field] of Object.entries(part)) {
+    if (field === undefined) continue;
+    text += `${text && ","}${JSON.stringify(name)}:${fieldText(name, field)}`;
+  }
+  return `{${text}}`;
 }
 
 /** Copies fields, so that later changes by the program do not affect the request. */
