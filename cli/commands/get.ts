@@ -56,7 +56,7 @@ async function get(invocation: Invocation): Promise<ExitCode> {
   await using client = connectFor(invocation);
   const key = await keyIn(client, argument);
   const response = await client.get(key, await readOptionsOf(client, flags));
-  if (response === null) throw notFound(key);
+  if (response === null) throw notFound(key, flags.get("at"));
   const { stdout } = context;
   if (output.isJson || !flags.has("raw")) {
     const text = describe(response, stdout);
@@ -77,9 +77,10 @@ function describe(pair: Pair, sink: Sink): string {
   return [head, ...hexdump(bytes, columns)].join("\n");
 }
 
-/** Returns the failure of a command whose key does not exist. */
-export function notFound(key: string): CommandFailure {
-  return new CommandFailure(`No such key: ${printableKey(key)}`, {
+/** Returns the failure of a command whose key does not exist, now or at the value of `--at`. */
+export function notFound(key: string, at?: string): CommandFailure {
+  const when = at === undefined ? "" : ` (with --at ${printableKey(at)})`;
+  return new CommandFailure(`No such key: ${printableKey(key)}${when}`, {
     code: "key_not_found",
     exitCode: EXIT.notFound,
   });

@@ -141,7 +141,8 @@ async function checkHistory(invocation: Invocation, client: Client, source: Sour
   const again = !isKnown ? null : Array.isArray(input.pairs) ? input : await reopen!();
   const measured = again && await measureImport(client, pairsToStore({ ...source, input: again }));
   const check = await UndoCheck.begin(invocation, client);
-  await check.agree(measured?.footprint ?? null, signal);
+  const subject = `The import replaces ${counted(measured?.existing ?? 0, "key")}.`;
+  await check.agree(measured?.footprint ?? null, { subject, signal });
   return check;
 }
 
@@ -267,7 +268,9 @@ function failureOf(
   const what = isStopped
     ? "Stopped"
     : pair !== undefined
-    ? `Cannot store ${printable(pair.key)} of line ${pair.line}: ${reasonOf(error)}`
+    ? `Cannot store ${printable(pair.key)} of line ${pair.line}: ${
+      reasonOf(error).replace(/\.$/, "")
+    }`
     : error instanceof BadLine
     ? `Cannot read line ${error.line}: ${error.message}`
     : `Cannot read further: ${reasonOf(error)}`;

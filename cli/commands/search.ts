@@ -30,7 +30,7 @@ export const searchCommand: Command = {
   ],
   details: [
     "Prints each key that contains TEXT after PREFIX, or whose value contains it, with the " +
-    "beginning of the value; get prints all of it. TEXT is case-sensitive and has no wildcards. " +
+    "part of the value that matches; get prints all of it. TEXT is case-sensitive and has no wildcards. " +
     "With --json, each key is one line of JSON.",
     SCAN_HELP,
     DENO_KEY_HELP,

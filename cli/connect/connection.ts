@@ -74,9 +74,15 @@ export function requestEach<T>(
   invocation: Invocation,
   request: (client: Client) => Promise<T>,
 ): Promise<NodeResult<T>[]> {
+  const endpoints = endpointsOf(invocation);
+  let refusedCount = 0;
+  const onAllRefused = () => {
+    if (++refusedCount < endpoints.length) return;
+    void noteRefusal(invocation, { endpoints, timeoutMs: timeoutMsOf(invocation) });
+  };
   return Promise.all(
-    endpointsOf(invocation).map(async (endpoint): Promise<NodeResult<T>> => {
-      await using client = connectFor(invocation, { endpoints: [endpoint] });
+    endpoints.map(async (endpoint): Promise<NodeResult<T>> => {
+      await using client = connectFor(invocation, { endpoints: [endpoint], onAllRefused });
       try {
         return { endpoint, ...await request(client) };
       } catch (error) {
@@ -97,14 +103,14 @@ interface ClientOptions {
   /** Whether the client begins with the first endpoint instead of a random one. */
   readonly isInOrder?: boolean;
   readonly endpoints?: readonly string[];
+  /** Called in place of the note that no node is running. */
+  readonly onAllRefused?: () => void;
 }
 
 /** Returns the options of a command's client. */
-export function connectOptionsOf(
-  invocation: Invocation,
-  { isLong = false, isBulk = false, isInOrder, endpoints = endpointsOf(invocation), token }:
-    ClientOptions,
-): ConnectOptions {
+export function connectOptionsOf(invocation: Invocation, options: ClientOptions): ConnectOptions {
+  const { isLong = false, isBulk = false, isInOrder, token } = options;
+  const { endpoints = endpointsOf(invocation) } = options;
   const timeoutMs = timeoutMsOf(invocation, { isBulk });
   return {
     endpoints,
@@ -116,7 +122,8 @@ export function connectOptionsOf(
       env: (name) => invocation.context.env(name),
       onHint: (hint) => invocation.output.explain(hint),
       endpoints,
-      onAllRefused: () => void noteRefusal(invocation, { endpoints, timeoutMs }),
+      onAllRefused: options.onAllRefused ??
+        (() => void noteRefusal(invocation, { endpoints, timeoutMs })),
     }),
     ...token === undefined ? {} : { token },
   };

@@ -21,7 +21,10 @@ export async function confirm(
     throw new UsageError("Cannot ask for confirmation without a terminal: Add --yes to continue");
   }
   await stderr.write(`${explanation}\n\nType ${word} to continue: `);
-  return await firstLine(stdin) === word;
+  const answer = await firstLine(stdin);
+  const isShort = answer !== "" && answer !== word && word.startsWith(answer.toLowerCase());
+  if (isShort) await output.note(`only the whole word ${word} confirms`);
+  return answer === word;
 }
 
 /** Whether a person sees a question and can answer it. */

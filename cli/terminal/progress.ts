@@ -24,7 +24,8 @@ const REPAINT_MS = 100;
 export function progressLine(progress: Progress, columns: number): string {
   const { count, unit = "keys", elapsedMs } = progress;
   const perSecond = elapsedMs > 0 ? Math.round(count / (elapsedMs / 1_000)) : 0;
-  const numbers = `${count.toLocaleString("en-US")} ${unit}, ${
+  const noun = count === 1 ? unit.replace(/s$/, "") : unit;
+  const numbers = `${count.toLocaleString("en-US")} ${noun}, ${
     perSecond.toLocaleString("en-US")
   }/s`;
   return `${bar(progress)}${numbers}`.slice(0, Math.max(0, columns - 1));

@@ -75,7 +75,9 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
   readonly #kvConnect: DenoKvOptions;
   readonly #etcd: Dispatcher;
   readonly #sockets: WebSocketConnections;
-  readonly #memoryObserver = new MemoryObserver();
+  readonly #memoryObserver = new MemoryObserver(() =>
+    this.host.clock.dateMs() - (this.events.history.timeOf(this.events.revision) ?? 0)
+  );
   #grpc: GrpcHandler | null = null;
 
   constructor(options: KvNodeServiceOptions) {

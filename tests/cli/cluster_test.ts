@@ -155,7 +155,7 @@ Deno.test("elections and losses are told once, links not at all", () =>
     await code;
     assertEquals(
       surroundings.stdout.text.slice(before),
-      "n1 | lost its leader n1 in term 3\nn2 | leads in term 4\n",
+      "n1 | stepped down, and is in term 3\nn2 | leads in term 4\n",
     );
   }));
 

@@ -10,6 +10,7 @@ import { Ports } from "../../tools/harness/ports.ts";
 import { run as runProgram } from "@raftkv/cli";
 import { until } from "../../tools/harness/until.ts";
 import { FakeSurroundings, type Given, raftkv, type Ran } from "./fake_surroundings.ts";
+import { withNode } from "./in_process_node.ts";
 
 type Run = (args: readonly string[], given?: Given) => Promise<Ran>;
 
@@ -212,7 +213,7 @@ Deno.test("a terminal sees the import's progress on standard error", () =>
     const { stderr } = await run(["import", "f"], { files, isTerminal: true });
     const [before, line, after] = stderr.split("\r\x1b[K");
     assertEquals([before, after], ["", ""]);
-    assertMatch(line ?? "", /^\[#{24}\] 100% {2}1 keys, [\d,]+\/s$/);
+    assertMatch(line ?? "", /^\[#{24}\] 100% {2}1 key, [\d,]+\/s$/);
   }));
 
 Deno.test("status is a table in which an unreachable node has its row", () =>
@@ -284,6 +285,17 @@ Deno.test("the time for a command is limited, whatever the nodes do", () =>
     const ran = await run(["get", "a", "--timeout", "50ms"]);
     assertEquals(ran.code, 1);
     assertMatch(ran.stderr, /^error: Gave up after 50 ms and /);
+  }));
+
+Deno.test("health advises to start a cluster only if none of its nodes runs", () =>
+  withNode(async ({ env }) => {
+    using ports = new Ports();
+    const [dead, other] = ports.numbers.map((port) => `http://127.0.0.1:${port}`);
+    const notesWith = async (endpoint: string) => {
+      const ran = await raftkv(["health", "--timeout=200ms", `--endpoints=${dead},${endpoint}`]);
+      return ran.stderr.match(/no node is running at/g)?.length ?? 0;
+    };
+    assertEquals([await notesWith(env.RAFTKV_ENDPOINTS!), await notesWith(other!)], [0, 1]);
   }));
 
 Deno.test("if no node is running, a command says how to start some", async () => {

@@ -62,6 +62,15 @@ Deno.test("du and search list more than a page, the past, and keys that could mi
     ]);
     assertEquals(await out("search 699 --keys-only"), "n/699/a\nn/699/b\n");
     assertEquals(JSON.parse(await out("search 699 n/699/ --json")).preview, "699");
+    await kv.put("far/text", `${"é".repeat(500)}xneedle`);
+    await kv.put(
+      "far/bytes",
+      Uint8Array.of(...new Uint8Array(300), ...new TextEncoder().encode("needle"), 0),
+    );
+    assertEquals(linesOf(await out("search needle")), [
+      "far/bytes = …needle",
+      `far/text = …${"é".repeat(9)}xneedle`,
+    ]);
     const none = await command("search pg --skip-values");
     assertEquals([none.code, none.stdout], [0, ""]);
     assertMatch(none.stderr, /nothing contains pg/);

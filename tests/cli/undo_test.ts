@@ -66,8 +66,12 @@ Deno.test("just above the limit, a person is asked, and a script deletes without
     const { kv, command } = node;
     await fill(kv, ABOVE);
     assertStringIncludes((await command("del --prefix a/ --dry-run")).stderr, LOST);
-    const refused = await command("del --prefix a/", { isTerminal: true, stdin: "no\n" });
-    assertMatch(refused.stderr, /cannot keep[^]*raftkv snapshot save[^]*Type yes/);
+    const refused = await command("del --prefix a/", { isTerminal: true, stdin: "y\n" });
+    assertStringIncludes(refused.stderr, `This deletes ${ABOVE} keys: a/…\n`);
+    assertMatch(
+      refused.stderr,
+      /cannot keep[^]*raftkv snapshot save[^]*Type yes[^]*whole word yes/,
+    );
     assertEquals([refused.code, await kv.count({ prefix: "a/" })], [1, ABOVE]);
     const deleted = await command("del --prefix a/");
     assertStringIncludes(deleted.stderr, LOST);

@@ -36,7 +36,7 @@ export class NodeLog {
     const time = new Date().toISOString();
     const json = { ...report, time, level, node: this.node };
     // A reason may quote a file or another node.
-    const message = describeReport(report).replaceAll(/\p{Cc}+/gu, " ");
+    const message = describeReport(report, this.node ?? null).replaceAll(/\p{Cc}+/gu, " ");
     const text = `${level.toUpperCase().padEnd(5)} ${this.node ?? "-"} ${message}`;
     this.#waiting++;
     this.#writing = this.#writing

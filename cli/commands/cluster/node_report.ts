@@ -127,7 +127,7 @@ export const LEVELS: Readonly<Record<NodeReport["event"], LogLevel>> = {
 const MEMORY_LEVELS = { memory_ok: "ok", memory_high: "high", memory_full: "full" } as const;
 
 /** Returns a log line as text. */
-export function describeReport(report: NodeReport): string {
+export function describeReport(report: NodeReport, node: string | null): string {
   switch (report.event) {
     case "started":
       return `started on ${report.url} as process ${report.pid}, ` +
@@ -156,7 +156,9 @@ export function describeReport(report: NodeReport): string {
     case "leader_elected":
       return `${report.leader} leads in term ${report.term}`;
     case "leader_lost":
-      return `lost its leader ${report.leader} in term ${report.term}`;
+      return report.leader === node
+        ? `stepped down, and is in term ${report.term}`
+        : `lost its leader ${report.leader} in term ${report.term}`;
     case "peer_up":
       return `connected to ${report.peer}`;
     case "peer_down":

@@ -48,7 +48,7 @@ export class ClusterPrinter {
         if (!this.#isNews(event.node, event.report)) return null;
         return event.report.event === "leader_elected"
           ? `leads in term ${event.report.term}`
-          : describeReport(event.report);
+          : describeReport(event.report, event.node);
       case "stray_line":
         return event.line;
       case "died":

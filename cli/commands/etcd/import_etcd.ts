@@ -61,7 +61,9 @@ async function store(
   });
   try {
     first = await source.head();
-    await (await UndoCheck.begin(invocation, client)).agree("compacts", limits.signal);
+    const check = await UndoCheck.begin(invocation, client);
+    const subject = "An import from etcd compacts the history.";
+    await check.agree("compacts", { subject, signal: limits.signal });
     await output.track(client.raiseRevision(first.revision + 1, limits)).catch(explainHistory);
     await copy.run(first.revision, skip);
     last = await source.head();

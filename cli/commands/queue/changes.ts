@@ -51,7 +51,7 @@ export async function discard(invocation: Invocation): Promise<ExitCode> {
   const store = queueStoreOf(client);
   const selected = await select(invocation, store);
   const explanation = `This deletes ${counted(selected.count, "failed message")} of the queue ` +
-    `${selected.database}. No listener will get them again.`;
+    `${selected.database}. No listener will get ${selected.count === 1 ? "it" : "them"} again.`;
   const isAsked = selected.count > 0 && !flags.has("yes");
   if (isAsked && !await confirm(invocation, { explanation, word: "yes" })) {
     throw new CommandFailure("Nothing was deleted", { code: "not_agreed" });

@@ -18,9 +18,11 @@ export interface Measured {
   readonly footprint: Footprint | null;
   /** The number of old values with a lease or a TTL, or beyond the limits of a transaction. */
   readonly fragile: number;
+  /** The number of keys that exist and would change. */
+  readonly existing: number;
 }
 
-const UNKNOWN: Measured = { footprint: null, fragile: 0 };
+const UNKNOWN: Measured = { footprint: null, fragile: 0, existing: 0 };
 /** The keys of a page, and of one transaction of a large deletion. */
 const PAGE_KEYS = 1_000;
 /** The characters of keys and values that fill one transaction of a rollback. */
@@ -45,7 +47,7 @@ export async function measureDeletion(
     return nullIfRefused(error) ?? UNKNOWN;
   }
   footprint.revisions = keys <= LIMITS.commitRangeKeysMax ? 1 : Math.ceil(keys / PAGE_KEYS);
-  return { footprint, fragile };
+  return { footprint, fragile, existing: keys };
 }
 
 /** Measures the writes of a rollback. */
@@ -105,7 +107,7 @@ async function measureWrites(
   for (const [key, after] of sizes) {
     footprint.add(sizeOfText(key), { before: found.get(key) ?? null, after });
   }
-  return { footprint, fragile };
+  return { footprint, fragile, existing: found.size };
 }
 
 /**

@@ -98,9 +98,13 @@ export class UndoCheck {
   /**
    * Warns if the history will lose revisions. A person is asked, and a script continues.
    *
+   * @param options `subject` tells the person in a sentence what the command is about to do.
    * @throws {CommandFailure} if the person does not agree
    */
-  async agree(change: Footprint | "compacts" | null, signal?: AbortSignal): Promise<void> {
+  async agree(
+    change: Footprint | "compacts" | null,
+    { subject, signal }: { readonly subject: string; readonly signal?: AbortSignal },
+  ): Promise<void> {
     const invocation = this.#invocation;
     const warning = await this.forecast(change);
     if (warning === null) return;
@@ -109,7 +113,8 @@ export class UndoCheck {
       if (signal?.aborted) resolve(false);
       signal?.addEventListener("abort", () => resolve(false), { once: true });
     });
-    const answer = confirm(invocation, { explanation: `warning: ${warning}`, word: "yes" });
+    const explanation = `${subject}\nwarning: ${warning}`;
+    const answer = confirm(invocation, { explanation, word: "yes" });
     if (await Promise.race([answer, stopped])) return;
     throw new CommandFailure("Nothing was changed", { code: "not_agreed" });
   }

@@ -93,6 +93,11 @@ export class EventHistory {
     return this.#sourceOf(revision)?.changes.keysAt(revision) ?? null;
   }
 
+  /** Returns the date at which a revision was written; undefined if it is not known. */
+  timeOf(revision: number): number | undefined {
+    return this.#store[HISTORY].state.times.timeOf(revision);
+  }
+
   /** Computes events on demand, while the store goes on. It ends early if they are gone meanwhile. */
   *events({ revision, keys, previous }: EventQuery): Generator<KvEvent, undefined> {
     const left = { beforeBytes: previous === "none" ? 0 : LIMITS.listBytesMax };

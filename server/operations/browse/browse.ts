@@ -8,10 +8,11 @@ import * as z from "zod";
 import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
 import { unescapeBytes } from "@raftkv/core/codec";
-import { type Key, KEY_FIRST, STORED_KEY_BYTES_MAX } from "@raftkv/core/kv";
+import { type Key, KEY_FIRST, keyToBytes, STORED_KEY_BYTES_MAX } from "@raftkv/core/kv";
 import { readChanges, readDiff } from "./changes.ts";
 import { readFolder } from "./folder.ts";
 import { foldersField, itemsFields, neighbourFields } from "./listing.ts";
+import { finderOf } from "./matcher.ts";
 import { type Position, takePage } from "./paging.ts";
 import { Scan } from "./scan.ts";
 import { matchesOf } from "./search.ts";
@@ -100,7 +101,8 @@ export const search = operation("search", {
     return scanCall(request, async (scan, scope) => {
       const wanted = { ...scope, ...bounds, contains, values };
       const page = await takePage(matchesOf(scan, wanted), wanted);
-      const items = await itemsFields(scan, page.entries, { ...scope, details });
+      const indexIn = values ? finderOf(keyToBytes(contains)) : undefined;
+      const items = await itemsFields(scan, page.entries, { ...scope, details, indexIn });
       return `{${items},${neighbourFields(page)}}`;
     });
   },

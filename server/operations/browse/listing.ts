@@ -18,6 +18,14 @@ export interface Listed extends Child {
   readonly sizes: Pick<Sizes, "count"> | Sizes;
 }
 
+/** The form of the keys in a list. */
+interface ItemOptions {
+  readonly revision: number;
+  readonly details: boolean;
+  /** Finds the place in a value that its preview must show. */
+  readonly indexIn?: ((value: Uint8Array) => number) | undefined;
+}
+
 /** Returns the field `folders`. */
 export function foldersField(children: readonly Listed[]): string {
   const folders = children.filter(({ record }) => record === null).map(({ key, sizes }) =>
@@ -30,12 +38,13 @@ export function foldersField(children: readonly Listed[]): string {
 export async function itemsFields(
   scan: Scan,
   children: readonly Child[],
-  { revision, details }: { readonly revision: number; readonly details: boolean },
+  options: ItemOptions,
 ): Promise<string> {
+  const { revision, details } = options;
   const items: string[] = [];
   for (const { record } of children) {
     if (record === null) continue;
-    items.push(details ? await detailedJson(scan, record, revision) : keyItemJson(record));
+    items.push(details ? await detailedJson(scan, record, options) : keyItemJson(record));
   }
   const { earliestMs } = scan.view.times;
   const earliest = details && earliestMs !== Infinity ? `,"earliestMs":${earliestMs}` : "";
@@ -48,14 +57,18 @@ export function neighbourFields({ previous, next }: Neighbours): string {
   return `"next":${next === null ? null : keyJson(next)}${back}`;
 }
 
-async function detailedJson(scan: Scan, { key }: KvRecord, revision: number): Promise<string> {
+async function detailedJson(
+  scan: Scan,
+  { key }: KvRecord,
+  { revision, indexIn }: ItemOptions,
+): Promise<string> {
   await scan.maybePause();
   const { view } = scan;
   // Unlike `get`, a range does not copy the value.
   const one = { start: key, end: keyAfter(key), revision, asViews: true, limit: 1, bytesMax: 1 };
   const record = view.range(one).records[0]!;
   const details = JSON.stringify({
-    preview: previewOf(record),
+    preview: previewOf(record, indexIn?.(record.value)),
     sizeBytes: record.value.length,
     memoryBytes: memoryBytesOf(record),
     timeMs: view.times.timeOf(record.modRevision),

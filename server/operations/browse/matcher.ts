@@ -46,7 +46,8 @@ export class Matcher {
   constructor(wanted: Wanted) {
     this.#wanted = wanted;
     this.#text = keyText(wanted.contains);
-    this.#isFoundIn = finderOf(keyToBytes(wanted.contains));
+    const indexIn = finderOf(keyToBytes(wanted.contains));
+    this.#isFoundIn = (value) => indexIn(value) >= 0;
     this.#named = maybeKey(this.#text);
     this.#isWord = /^[\p{L}\p{N}_]+$/u.test(this.#text);
     let folders = 0;
@@ -102,11 +103,11 @@ function maybeKey(text: string): DenoKey | null {
 }
 
 /**
- * Returns a test of whether a value contains `part`, which is not empty. It takes linear time (Knuth,
+ * Returns a search for the first place of `part`, which is not empty, in a value, or -1. It takes linear time (Knuth,
  * Morris and Pratt). The searches of the platform can take the product of both lengths: seconds for
  * one value, in which a leader sends no heartbeat.
  */
-export function finderOf(part: Uint8Array): (value: Uint8Array) => boolean {
+export function finderOf(part: Uint8Array): (value: Uint8Array) => number {
   // For each length of a partial match, the length of the next shorter one that ends with it.
   const fallbacks = new Int32Array(part.length + 1);
   function extend(matched: number, byte: number): number {
@@ -116,10 +117,11 @@ export function finderOf(part: Uint8Array): (value: Uint8Array) => boolean {
   for (let at = 1; at < part.length; at++) fallbacks[at + 1] = extend(fallbacks[at]!, part[at]!);
   return (value) => {
     let matched = 0;
-    for (let at = 0; at < value.length && matched < part.length; at++) {
+    for (let at = 0; at < value.length; at++) {
       matched = extend(matched, value[at]!);
+      if (matched === part.length) return at + 1 - matched;
     }
-    return matched === part.length;
+    return -1;
   };
 }
 

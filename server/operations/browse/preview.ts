@@ -1,5 +1,5 @@
 /**
- * The beginning of a value as one short line for people.
+ * The beginning of a value, or the place of a match, as one short line for people.
  *
  * @module
  */
@@ -17,6 +17,8 @@ const RUN_LENGTH_MIN = 3;
 /** Binary data with a smaller readable part is shown in hexadecimal. */
 const READABLE_PART_MIN = 1 / 3;
 const HEX_BYTES = 12;
+/** The bytes before a match that a preview begins with. */
+const CONTEXT_BYTES = 20;
 
 // deno-lint-ignore no-control-regex -- control characters other than white space mark binary data
 const UNREADABLE = /[\x00-\x08\x0e-\x1f\x7f-\x9f\ufffd]/;
@@ -25,11 +27,20 @@ const decoder = new TextDecoder();
 /**
  * Returns text and JSON as stored, a value of Deno KV as programs see it, and of binary data the readable
  * parts or else the first bytes. It ends with `…` if the value has more.
+ *
+ * @param matchAt The place of a search's match in the stored value, which the preview includes; -1 for none.
  */
-export function previewOf(record: KvRecord): string {
+export function previewOf(record: KvRecord, matchAt = -1): string {
   const { value } = record;
   const notation = notationOf(record);
   if (notation !== "") return lineOf(notation, { isCut: false });
+  if (matchAt <= 2 * CONTEXT_BYTES) return sampleOf(value, { hasMatch: matchAt >= 0 });
+  let start = matchAt - CONTEXT_BYTES;
+  while (start < matchAt && (value[start]! & 0xc0) === 0x80) start++;
+  return `…${sampleOf(value.subarray(start), { hasMatch: true })}`;
+}
+
+function sampleOf(value: Uint8Array, { hasMatch }: { readonly hasMatch: boolean }): string {
   let end = Math.min(value.length, SAMPLE_BYTES);
   // The sample ends between two characters, if it is text.
   while (end > SAMPLE_BYTES - 3 && ((value[end] ?? 0) & 0xc0) === 0x80) end--;
@@ -37,7 +48,7 @@ export function previewOf(record: KvRecord): string {
   const isCut = end < value.length;
   if (!UNREADABLE.test(sample)) return lineOf(sample, { isCut });
   const readable = sample.split(/[\p{Cc}\ufffd]/u).filter((run) => run.length >= RUN_LENGTH_MIN);
-  if (readable.join("").length >= sample.length * READABLE_PART_MIN) {
+  if (hasMatch || readable.join("").length >= sample.length * READABLE_PART_MIN) {
     return lineOf(readable.join(" "), { isCut });
   }
   const hex = value.subarray(0, HEX_BYTES).toHex().replace(/../g, "$& ");

@@ -187,7 +187,7 @@ Deno.test("a search finds a text that overlaps its own partial matches", () => {
     fc.property(
       word(60),
       word(8),
-      (value, part) => finderOf(bytesOf(part))(bytesOf(value)) === value.includes(part),
+      (value, part) => finderOf(bytesOf(part))(bytesOf(value)) === value.indexOf(part),
     ),
     { examples: [["aabaaabaaaa", "aabaaaa"]] },
   );

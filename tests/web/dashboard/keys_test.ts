@@ -57,6 +57,7 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     );
     await assertAccessible(page);
     await page.emulate({ width: 1360 });
+    await page.shows("#key pre", /^00000000 {2}6b 38 73/);
   },
 
   async "keys and changes go back to a time"({ kv, page, show }) {

@@ -5,7 +5,7 @@
  */
 
 import type { JSX } from "preact";
-import { useMemo, useState } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import type { Entry } from "../api/store.ts";
 import { grouped, shortened } from "../format.ts";
 import { Choice } from "../ui/form.tsx";
@@ -22,7 +22,7 @@ export function ValueView(
   const usual = useMemo(() => formOf(entry, name), [entry.modRevision]);
   const [chosen = usual, choose] = useState<ValueForm>();
   const form = chosen === "deno" ? usual : chosen;
-  const lineBytes = matchMedia("(width < 44rem)").matches ? SHORT_LINE_BYTES : LINE_BYTES;
+  const lineBytes = useIsNarrow() ? SHORT_LINE_BYTES : LINE_BYTES;
   const text = useMemo(
     () => display(entry, form, { lengthMax: SHOWN_LENGTH_MAX, lineBytes }),
     [entry.modRevision, form, lineBytes],
@@ -44,6 +44,17 @@ export function ValueView(
       )}
     </>
   );
+}
+
+/** Returns whether the window is as narrow as a phone, which may be turned. */
+function useIsNarrow(): boolean {
+  const query = useMemo(() => matchMedia("(width < 44rem)"), []);
+  const [isNarrow, setIsNarrow] = useState(query.matches);
+  useEffect(() => {
+    query.onchange = () => setIsNarrow(query.matches);
+    return () => query.onchange = null;
+  }, []);
+  return isNarrow;
 }
 
 function download({ bytes }: Entry): void {
