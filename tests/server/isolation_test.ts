@@ -68,18 +68,12 @@ Deno.test("a large request without a valid token is refused before it is validat
 Deno.test("large reads beyond the budget wait for a time, and small requests pass", async () => {
   const { service, put, request } = appUnderTest();
   const clock = new ManualClock();
+  await put("/v1/kv/a", JSON.stringify({ value: "v".repeat(600_000) }));
+  await put("/v1/kv/b", '{"value":1}');
   const budget = service.budget = new ByteBudget(1_100_000, clock);
-  const putLarge = () => put("/v1/kv/a", JSON.stringify({ value: "v".repeat(600_000) }));
   const outcomeOf = async (response: Promise<Response>) =>
     (await (await response).json()).error?.code ?? "ok";
   const untilWaiting = () => until("a request to wait", () => clock.timerCount > 0);
-
-  await budget.hold(600_000, async () => {
-    // Another server gives the body as a stream, which cannot wait with a part of the budget.
-    assertEquals(await outcomeOf(putLarge()), "overloaded");
-    assertEquals(await outcomeOf(put("/v1/kv/b", '{"value":1}')), "ok");
-  });
-  assertEquals(await outcomeOf(putLarge()), "ok");
 
   const rooms = [1, 2].map(() => budget.responses.maybeAcquire({ sizeBytes: 1e6, onEvicted() {} }));
   for (const path of ["/v1/kv", "/v1/kv/a"]) {

@@ -16,6 +16,7 @@ import { LESSON_STEPS } from "./lesson_steps.ts";
 /** Each step continues where the one before it ends. */
 const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
   "the dashboard's what if plays on a model of the cluster": async (page) => {
+    await page.click("How this cluster works");
     await page.click("What if n2 stops?");
     await page.select("Speed", "16");
     await page.shows("#guide", /What if n2 stops\?.*No acknowledged write is lost/s);
