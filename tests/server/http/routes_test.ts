@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import type { NodeId, Term } from "@raftkv/core/raft";
 import { appUnderTest, assertFailure } from "../app_under_test.ts";
 
 const ROUTES: readonly [path: string, methods: readonly string[]][] = [
@@ -46,8 +47,11 @@ Deno.test("OPTIONS lists the methods and lets no other origin in", async () => {
 });
 
 Deno.test("the cluster's status has every member, reachable or not", async () => {
-  const { request } = appUnderTest();
-  assertEquals(await (await request("/cluster/status")).json(), {
+  const { request, service: { monitor: { onsets } } } = appUnderTest();
+  onsets.onEvent({ kind: "leader_elected", leaderId: "n2" as NodeId, term: 7 as Term });
+  const silentSince = { timeMs: onsets.ofLink("n2" as NodeId)?.timeMs, isExact: false };
+  const text = await (await request("/cluster/status")).text();
+  assertEquals(JSON.parse(text, (name, value) => name === "ageMs" ? undefined : value), {
     clusterId: "test-cluster",
     nodeId: "n1",
     leaderId: "n2",
@@ -68,8 +72,8 @@ Deno.test("the cluster's status has every member, reachable or not", async () =>
         snapshotIndex: 0,
         revision: 1,
       },
-      { id: "n2", url: "http://n2.test:8001", reachable: false },
-      { id: "n3", url: "http://n3.test:8001", reachable: false },
+      { id: "n2", url: "http://n2.test:8001", reachable: false, silentSince },
+      { id: "n3", url: "http://n3.test:8001", reachable: false, silentSince },
     ],
   });
 });

@@ -20,7 +20,10 @@ rule("every operation is answered as over HTTP", async ({ url, service }) => {
     const answer = await client.ask(message);
     const response = await fetch(url + path, init);
     const body = await response.json();
-    assertEquals(answer.error ?? answer.result, body.error ?? body, JSON.stringify(message));
+    const [overSocket, overHttp] = [answer.error ?? answer.result, body.error ?? body].map((each) =>
+      JSON.parse(JSON.stringify(each), (name, value) => name === "ageMs" ? 0 : value)
+    );
+    assertEquals(overSocket, overHttp, JSON.stringify(message));
     return revision;
   };
   const body = (value: unknown) => ({ method: "POST", body: JSON.stringify(value) });
