@@ -77,7 +77,7 @@ const REPORTS: readonly NodeReport[] = [
 Deno.test("reports survive the way through a pipe, and each can be shown in one line", () => {
   for (const report of REPORTS) {
     assertEquals(parseReport(JSON.stringify(report)), report);
-    assert(!describeReport(report).includes("\n"));
+    assert(!describeReport(report, null).includes("\n"));
   }
   for (const line of ["", "{", "null", "[]", '{"event": "other"}', '"started"']) {
     assertEquals(parseReport(line), null, line);

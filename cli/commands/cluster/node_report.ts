@@ -156,9 +156,8 @@ export function describeReport(report: NodeReport, node: string | null): string 
     case "leader_elected":
       return `${report.leader} leads in term ${report.term}`;
     case "leader_lost":
-      return report.leader === node
-        ? `stepped down, and is in term ${report.term}`
-        : `lost its leader ${report.leader} in term ${report.term}`;
+      if (report.leader === node) return `stepped down, and is in term ${report.term}`;
+      return `lost its leader ${report.leader} in term ${report.term}`;
     case "peer_up":
       return `connected to ${report.peer}`;
     case "peer_down":
