@@ -88,6 +88,12 @@ const CAUSES: Readonly<Record<string, (socket: RawSocket, node: NodeUnderTest) =
     return socket.write(bytes);
   },
   1009: (socket) => socket.frame(0x81, new Uint8Array(WEBSOCKET_LIMITS.messageBytesMax + 1)),
+  1011: (socket, { service }) => {
+    service.events.history.keysAt = () => {
+      throw new Error("The history is broken");
+    };
+    return socket.send({ id: 1, op: "watch", prefix: "", revision: 1 });
+  },
   1012: (_socket, { connections }) => connections.close(),
 };
 
@@ -100,7 +106,10 @@ for (const [code, cause] of Object.entries(CAUSES)) {
       const closed = socket.closeCode();
       await cause(socket, node);
       assertEquals(await closed, Number(code));
-    }, { limits: { ...WEBSOCKET_LIMITS, requestBytesMax: 1_000 } }));
+    }, {
+      limits: { ...WEBSOCKET_LIMITS, requestBytesMax: 1_000 },
+      internalErrors: code === "1011" ? 1 : 0,
+    }));
 }
 
 Deno.test("a node that has not joined its cluster yet closes sockets with 1013", async () => {
