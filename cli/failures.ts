@@ -61,6 +61,11 @@ export function reasonOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
+/** Returns the message of an error without its full stop, for a sentence that goes on. */
+export function clauseOf(error: unknown): string {
+  return reasonOf(error).replace(/\.$/, "");
+}
+
 /** Whether a failure is that of a write that may have been applied. */
 export function isInDoubt(error: unknown): boolean {
   return error instanceof KvError

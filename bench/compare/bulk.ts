@@ -6,7 +6,7 @@
  */
 
 import { until } from "../../tools/harness/until.ts";
-import { VALUE } from "./load.ts";
+import { timeOf, VALUE } from "./load.ts";
 import { openLoop, type OpenLoopResult } from "./open_loop.ts";
 import { RaftKvSystem } from "./raftkv_system.ts";
 import { Samples } from "./samples.ts";
@@ -117,11 +117,4 @@ async function followerOf(system: System): Promise<SystemNode> {
 
 async function ready(node: SystemNode): Promise<void> {
   await until(`${node.name} to serve`, () => node.isHealthy(), { waitMsMax: 900_000 });
-}
-
-/** Returns the duration of some work in seconds. */
-export async function timeOf(work: () => Promise<unknown>): Promise<number> {
-  const startMs = performance.now();
-  await work();
-  return (performance.now() - startMs) / 1_000;
 }

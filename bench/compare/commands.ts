@@ -5,8 +5,8 @@
  */
 
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
-import { bulkKey, fill, timeOf } from "./bulk.ts";
-import { keyOf, VALUE } from "./load.ts";
+import { bulkKey, fill } from "./bulk.ts";
+import { keyOf, timeOf, VALUE } from "./load.ts";
 import { Samples } from "./samples.ts";
 import type { Field } from "./suite.ts";
 import type { System } from "./system.ts";

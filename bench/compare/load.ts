@@ -76,3 +76,10 @@ export async function measured(work: (latencies: number[]) => Promise<void>): Pr
     generatorCores: (user + system) / 1_000 / elapsedMs,
   };
 }
+
+/** Returns the duration of some work in seconds. */
+export async function timeOf(work: () => Promise<unknown>): Promise<number> {
+  const startMs = performance.now();
+  await work();
+  return (performance.now() - startMs) / 1_000;
+}

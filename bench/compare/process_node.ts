@@ -5,6 +5,7 @@
  */
 
 import type { Program } from "../../tools/harness/program.ts";
+import { timeOf } from "./load.ts";
 
 /** Starts and ends a process. A subclass says how to talk to it. */
 export abstract class ProcessNode {
@@ -57,11 +58,10 @@ export abstract class ProcessNode {
  *
  * @throws if it fails
  */
-export async function timeProgram(executable: string, args: readonly string[]): Promise<number> {
-  const startMs = performance.now();
-  const { success, stderr } = await new Deno.Command(executable, { args: [...args] }).output();
-  if (!success) {
+export function timeProgram(executable: string, args: readonly string[]): Promise<number> {
+  return timeOf(async () => {
+    const { success, stderr } = await new Deno.Command(executable, { args: [...args] }).output();
+    if (success) return;
     throw new Error(`Cannot use ${args.join(" ")}: ${new TextDecoder().decode(stderr)}`);
-  }
-  return (performance.now() - startMs) / 1_000;
+  });
 }

@@ -8,7 +8,7 @@ import { type Client, type Deleted, KvError, remove, removeAll } from "@raftkv/c
 import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
-import { CommandFailure, reasonOf, UsageError } from "../failures.ts";
+import { clauseOf, CommandFailure, UsageError } from "../failures.ts";
 import { keyIn, prefixIn } from "../parse/keys.ts";
 import { counted } from "../parse/units.ts";
 import { stopSignal } from "../stop_signal.ts";
@@ -222,9 +222,7 @@ async function deleteInBatches(
       const onProgress = (keys: number) => show(deleted = before + keys);
       return client.deletePrefix(prefix, { signal: stop.signal, onProgress });
     }).catch((error) => {
-      const reason = isTooLarge(error)
-        ? INSEPARABLE
-        : `${reasonOf(error).replace(/\.$/, "")}; ${advice}`;
+      const reason = isTooLarge(error) ? INSEPARABLE : `${clauseOf(error)}; ${advice}`;
       const message = `The deletion stopped after ${deleted} of ${total} keys: ${reason}`;
       throw new CommandFailure(message, { code: "incomplete", exitCode: EXIT.unknown });
     });

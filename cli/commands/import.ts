@@ -5,7 +5,7 @@
  */
 
 import { type Client, KvError } from "@raftkv/client";
-import { BadLine, CommandFailure, isInDoubt, reasonOf, UsageError } from "../failures.ts";
+import { BadLine, clauseOf, CommandFailure, isInDoubt, reasonOf, UsageError } from "../failures.ts";
 import type { Command, Invocation } from "../command.ts";
 import { connectFor, timeoutMsOf } from "../connect/connection.ts";
 import { DATABASE_FLAG, isServerUrl, isSqlite } from "./deno_kv/location.ts";
@@ -268,9 +268,7 @@ function failureOf(
   const what = isStopped
     ? "Stopped"
     : pair !== undefined
-    ? `Cannot store ${printable(pair.key)} of line ${pair.line}: ${
-      reasonOf(error).replace(/\.$/, "")
-    }`
+    ? `Cannot store ${printable(pair.key)} of line ${pair.line}: ${clauseOf(error)}`
     : error instanceof BadLine
     ? `Cannot read line ${error.line}: ${error.message}`
     : `Cannot read further: ${reasonOf(error)}`;

@@ -5,8 +5,8 @@
  * @module
  */
 
+import { concatBytes } from "../bytes.ts";
 import { bytesOf } from "../codec/byte_string.ts";
-import { ByteWriter } from "../codec/byte_writer.ts";
 import { DecodeError } from "../codec/decode_error.ts";
 import { encodeUtf8, readUtf8 } from "../codec/utf8.ts";
 import { type EncodedValue, unwrapOpaque, wrapOpaque } from "../kv/records/deno_value.ts";
@@ -95,7 +95,7 @@ function v8ObjectOf(serialized: Uint8Array): StoredObject | null {
         !names.includes(name) || !isPrimitive(tokens[0])
       );
       const end = Uint8Array.of(TAG.objectEnd, kept.length);
-      return wrapOpaque(joined([head, ...kept.map(({ bytes }) => bytes), end]), ENCODING.v8);
+      return wrapOpaque(concatBytes([head, ...kept.map(({ bytes }) => bytes), end]), ENCODING.v8);
     },
   };
 }
@@ -133,10 +133,4 @@ function detached({ tokens, ordinal }: Property): EncodedValue | null {
     else own.push({ kind: "reference", ordinal: token.ordinal - ordinal });
   }
   return wrapOpaque(v8OfTokens(own), ENCODING.v8);
-}
-
-function joined(parts: readonly Uint8Array[]): Uint8Array {
-  const writer = new ByteWriter();
-  for (const part of parts) writer.raw(part);
-  return writer.finish();
 }

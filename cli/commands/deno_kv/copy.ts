@@ -9,7 +9,7 @@ import { setImmediate } from "node:timers/promises";
 import type { Sink } from "../../context.ts";
 import { ProgressBar } from "../../terminal/progress.ts";
 import type { Entry, Source, Target } from "./entry.ts";
-import { CommandFailure, reasonOf } from "../../failures.ts";
+import { clauseOf, CommandFailure } from "../../failures.ts";
 
 /** The limits of a write that every server of KV Connect accepts. */
 const BATCH = { entriesMax: 500, bytesMax: 80_000 };
@@ -71,7 +71,7 @@ export function moveFailure(error: unknown, state: string): Error {
   if (error instanceof DOMException && error.name === "AbortError") {
     return new CommandFailure(`Stopped; ${state}`, { code: "interrupted" });
   }
-  const message = `${reasonOf(error).replace(/\.$/, "")}; ${state}`;
+  const message = `${clauseOf(error)}; ${state}`;
   if (error instanceof KvError) return new KvError(message, error);
   return error instanceof CommandFailure ? new CommandFailure(message, error) : new Error(message);
 }

@@ -16,7 +16,7 @@ import {
 import type { Invocation } from "../../command.ts";
 import { connectFor } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
-import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
+import { clauseOf, CommandFailure, UsageError } from "../../failures.ts";
 import { counted } from "../../parse/units.ts";
 import { stopSignal } from "../../stop_signal.ts";
 import { confirm } from "../../terminal/confirm.ts";
@@ -95,9 +95,8 @@ async function apply(
     return work({ signal: stop.signal, onProgress: (messages) => show(done = messages) });
   }).catch((error) => {
     if (done === 0) throw error;
-    const reason = reasonOf(error).replace(/\.$/, "");
     throw new CommandFailure(
-      `Stopped after ${done} of ${total} messages: ${reason}; run it again`,
+      `Stopped after ${done} of ${total} messages: ${clauseOf(error)}; run it again`,
       {
         code: "incomplete",
         exitCode: EXIT.unknown,

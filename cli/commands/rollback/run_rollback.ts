@@ -16,7 +16,7 @@ import {
 import type { Invocation } from "../../command.ts";
 import { connectFor } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
-import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
+import { clauseOf, CommandFailure, UsageError } from "../../failures.ts";
 import { prefixIn } from "../../parse/keys.ts";
 import { describeTime, momentIn, revisionAt } from "../../parse/moment.ts";
 import { counted } from "../../parse/units.ts";
@@ -172,9 +172,7 @@ async function apply(
     });
   } catch (error) {
     const message = `The rollback stopped after ${done} of ${counted(total, "key")}: ` +
-      `${reasonOf(error).replace(/\.$/, "")}; ${
-        mayResume ? "resume" : "try to resume"
-      } with ${resume}`;
+      `${clauseOf(error)}; ${mayResume ? "resume" : "try to resume"} with ${resume}`;
     throw new CommandFailure(message, { code: "incomplete", exitCode: EXIT.unknown });
   }
 }
