@@ -249,8 +249,7 @@ export class ApiError extends Error {
    * @param outcome The fate of the write, where the caller knows more than the table.
    */
   constructor(code: FailureCode, message?: string, outcome?: Outcome) {
-    // A meaning is in Markdown, and a message is plain text.
-    super(message ?? FAILURES[code].meaning.replaceAll("`", ""));
+    super(message ?? FAILURES[code].meaning);
     this.code = code;
     this.retryable = FAILURES[code].retryable;
     this.outcome = outcome ?? FAILURES[code].outcome;
