@@ -69,8 +69,8 @@ export interface Invocation {
   readonly flags: FlagValues;
   readonly output: Output;
   readonly context: CliContext;
-  /** All commands of the program. */
-  readonly commands: readonly Command[];
+  /** Loads all commands of the program. */
+  readonly loadCommands: () => Promise<readonly Command[]>;
 }
 
 /** A wrong command line. */

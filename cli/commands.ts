@@ -1,82 +1,87 @@
 /**
- * The commands, in the order of the help.
+ * The commands, in the order of the help. The program loads only those that a line needs.
  *
  * @module
  */
 
 import type { Command } from "./command.ts";
-import { clusterCommand } from "./commands/cluster.ts";
-import { compactCommand } from "./commands/compact.ts";
-import { completionCommand } from "./commands/completion.ts";
-import { countCommand } from "./commands/count.ts";
-import { delCommand } from "./commands/del.ts";
-import { diffCommand } from "./commands/diff.ts";
-import { duCommand } from "./commands/du.ts";
-import { electCommand } from "./commands/elect.ts";
-import { exportCommand } from "./commands/export.ts";
-import { getCommand } from "./commands/get.ts";
-import { healthCommand } from "./commands/health.ts";
-import { historyCommand } from "./commands/history.ts";
-import { importCommand } from "./commands/import.ts";
-import { incrementCommand } from "./commands/increment.ts";
-import { leaseCommand } from "./commands/lease.ts";
-import { listCommand } from "./commands/list.ts";
-import { lockCommand } from "./commands/lock.ts";
-import { memberCommand } from "./commands/member.ts";
-import { moveLeaderCommand } from "./commands/move_leader.ts";
-import { proxyCommand } from "./commands/proxy.ts";
-import { putCommand } from "./commands/put.ts";
-import { queueCommand } from "./commands/queue.ts";
-import { recoverCommand } from "./commands/recover.ts";
-import { rollbackCommand } from "./commands/rollback.ts";
-import { searchCommand } from "./commands/search.ts";
-import { serveCommand } from "./commands/serve.ts";
-import { snapshotCommand } from "./commands/snapshot.ts";
-import { statusCommand } from "./commands/status.ts";
-import { txnCommand } from "./commands/txn.ts";
-import { versionCommand } from "./commands/version.ts";
-import { walCommand } from "./commands/wal.ts";
-import { watchCommand } from "./commands/watch.ts";
-import { auditCommand } from "./commands/audit.ts";
-import { authCommand } from "./commands/auth.ts";
-import { certsCommand } from "./commands/certs.ts";
-import { roleCommand } from "./commands/role.ts";
-import { tokenCommand } from "./commands/token.ts";
 
-/** The commands under their headings in the help. */
-export const COMMAND_GROUPS: Readonly<Record<string, readonly Command[]>> = {
-  "Keys": [
-    putCommand,
-    getCommand,
-    delCommand,
-    listCommand,
-    searchCommand,
-    countCommand,
-    duCommand,
-    incrementCommand,
-    txnCommand,
-    watchCommand,
-  ],
-  "Leases, locks and queues": [leaseCommand, lockCommand, electCommand, queueCommand],
-  "History, import and export": [
-    historyCommand,
-    diffCommand,
-    rollbackCommand,
-    compactCommand,
-    importCommand,
-    exportCommand,
-  ],
-  "State and members of a cluster": [
-    statusCommand,
-    healthCommand,
-    memberCommand,
-    moveLeaderCommand,
-  ],
-  "Access": [authCommand, roleCommand, tokenCommand, auditCommand, certsCommand],
-  "Running nodes": [clusterCommand, serveCommand, proxyCommand],
-  "Backup and repair": [snapshotCommand, walCommand, recoverCommand],
-  "This program": [completionCommand, versionCommand],
+type LoadCommand = () => Promise<Command>;
+
+/** The commands by their names, under their headings in the help. */
+const GROUPS: Readonly<Record<string, Readonly<Record<string, LoadCommand>>>> = {
+  "Keys": {
+    put: async () => (await import("./commands/put.ts")).putCommand,
+    get: async () => (await import("./commands/get.ts")).getCommand,
+    del: async () => (await import("./commands/del.ts")).delCommand,
+    list: async () => (await import("./commands/list.ts")).listCommand,
+    search: async () => (await import("./commands/search.ts")).searchCommand,
+    count: async () => (await import("./commands/count.ts")).countCommand,
+    du: async () => (await import("./commands/du.ts")).duCommand,
+    increment: async () => (await import("./commands/increment.ts")).incrementCommand,
+    txn: async () => (await import("./commands/txn.ts")).txnCommand,
+    watch: async () => (await import("./commands/watch.ts")).watchCommand,
+  },
+  "Leases, locks and queues": {
+    lease: async () => (await import("./commands/lease.ts")).leaseCommand,
+    lock: async () => (await import("./commands/lock.ts")).lockCommand,
+    elect: async () => (await import("./commands/elect.ts")).electCommand,
+    queue: async () => (await import("./commands/queue.ts")).queueCommand,
+  },
+  "History, import and export": {
+    history: async () => (await import("./commands/history.ts")).historyCommand,
+    diff: async () => (await import("./commands/diff.ts")).diffCommand,
+    rollback: async () => (await import("./commands/rollback.ts")).rollbackCommand,
+    compact: async () => (await import("./commands/compact.ts")).compactCommand,
+    import: async () => (await import("./commands/import.ts")).importCommand,
+    export: async () => (await import("./commands/export.ts")).exportCommand,
+  },
+  "State and members of a cluster": {
+    status: async () => (await import("./commands/status.ts")).statusCommand,
+    health: async () => (await import("./commands/health.ts")).healthCommand,
+    member: async () => (await import("./commands/member.ts")).memberCommand,
+    "move-leader": async () => (await import("./commands/move_leader.ts")).moveLeaderCommand,
+  },
+  "Access": {
+    auth: async () => (await import("./commands/auth.ts")).authCommand,
+    role: async () => (await import("./commands/role.ts")).roleCommand,
+    token: async () => (await import("./commands/token.ts")).tokenCommand,
+    audit: async () => (await import("./commands/audit.ts")).auditCommand,
+    certs: async () => (await import("./commands/certs.ts")).certsCommand,
+  },
+  "Running nodes": {
+    cluster: async () => (await import("./commands/cluster.ts")).clusterCommand,
+    serve: async () => (await import("./commands/serve.ts")).serveCommand,
+    proxy: async () => (await import("./commands/proxy.ts")).proxyCommand,
+  },
+  "Backup and repair": {
+    snapshot: async () => (await import("./commands/snapshot.ts")).snapshotCommand,
+    wal: async () => (await import("./commands/wal.ts")).walCommand,
+    recover: async () => (await import("./commands/recover.ts")).recoverCommand,
+  },
+  "This program": {
+    completion: async () => (await import("./commands/completion.ts")).completionCommand,
+    version: async () => (await import("./commands/version.ts")).versionCommand,
+  },
 };
 
-/** The commands of the program. */
-export const COMMANDS: readonly Command[] = Object.values(COMMAND_GROUPS).flat();
+const LOADERS: ReadonlyMap<string, LoadCommand> = new Map(
+  Object.values(GROUPS).flatMap((group) => Object.entries(group)),
+);
+
+/** The names of the commands. */
+export const COMMAND_NAMES: readonly string[] = [...LOADERS.keys()];
+
+/** The names of the commands under each heading in the help. */
+export const COMMAND_GROUPS: readonly (readonly [title: string, names: readonly string[]])[] =
+  Object.entries(GROUPS).map(([title, group]) => [title, Object.keys(group)]);
+
+/** Loads a command. Returns undefined if there is none of that name. */
+export async function loadCommand(name: string): Promise<Command | undefined> {
+  return await LOADERS.get(name)?.();
+}
+
+/** Loads all commands. */
+export function loadCommands(): Promise<readonly Command[]> {
+  return Promise.all(LOADERS.values().map((load) => load()));
+}

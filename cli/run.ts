@@ -14,7 +14,7 @@ import {
   splitTimeWarning,
 } from "./parse/arguments.ts";
 import type { Invocation, LeafCommand } from "./command.ts";
-import { COMMANDS } from "./commands.ts";
+import { COMMAND_NAMES, loadCommands } from "./commands.ts";
 import { EXIT } from "./exit_code.ts";
 import { UsageError } from "./failures.ts";
 import { withSubject } from "./refusals.ts";
@@ -54,7 +54,7 @@ export async function translationOf(args: readonly string[]): Promise<readonly s
   try {
     const { name, rest } = splitLine(args);
     if (name === undefined || name === "help") return null;
-    await parseLine(await findCommand(COMMANDS, { name, rest }), rest);
+    await parseLine(await findCommand({ name, rest }), rest);
     return null;
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
@@ -71,11 +71,11 @@ async function dispatch(
   const { name, rest } = isHelp ? splitLine(line.rest) : line;
   const width = helpWidthOf(context.stdout);
   if (name === undefined) {
-    await output.write(describeProgram(width));
+    await output.write(await describeProgram(width));
     return EXIT.ok;
   }
-  output.command = COMMANDS.find((each) => each.name === name)?.name;
-  const found = await findCommand(COMMANDS, { name, rest });
+  output.command = COMMAND_NAMES.find((each) => each === name);
+  const found = await findCommand({ name, rest });
   output.command = found.path;
   if (isHelp || asksForHelp(rest)) {
     await output.write(await describeCommand(found, { width }));
@@ -96,7 +96,7 @@ async function dispatch(
   }
   const warning = await splitTimeWarning(command, rest);
   if (warning !== null) await output.note(warning);
-  const invocation = { ...parsed, output, context, commands: COMMANDS };
+  const invocation = { ...parsed, output, context, loadCommands };
   try {
     return await command.run(invocation, ...parsed.positionals);
   } catch (error) {

@@ -43,10 +43,10 @@ export const completionCommand: Command = {
 };
 
 async function print(
-  { output, commands }: Invocation,
+  { output, loadCommands }: Invocation,
   shell: "bash" | "zsh" | "fish",
 ): Promise<number> {
-  const script = scripts[shell](await scripts.placesOf(commands));
+  const script = scripts[shell](await scripts.placesOf(await loadCommands()));
   await output.result({ json: { shell, script }, text: script.trimEnd() });
   return EXIT.ok;
 }

@@ -14,6 +14,7 @@ import {
   type NamedCommand,
   usageOf,
 } from "../command.ts";
+import { COMMAND_NAMES, loadCommand } from "../commands.ts";
 import { UsageError } from "../failures.ts";
 import { closestString } from "@raftkv/core/closest-string/internal";
 import { parseDuration } from "@raftkv/core/duration/internal";
@@ -94,25 +95,24 @@ export function splitLine(args: readonly string[]): SplitLine {
  * @throws {UsageError} if there is no such command
  */
 export async function findCommand(
-  commands: readonly Command[],
   { name, rest }: SplitLine & { readonly name: string },
 ): Promise<FoundCommand> {
-  const command = commandNamed(commands, name);
+  const command = await loadCommand(name);
+  if (command === undefined) throw unknownCommand(name, COMMAND_NAMES);
   if (command.subcommands === undefined) return { path: name, command };
   const flags = [...COMMON_FLAGS, ...await flagsOf(command)];
   const [word] = parse(rest, { flags, stopEarly: false }).words;
   if (word === undefined) return { path: name, command };
   const path = `${name} ${word}`;
-  return { path, command: commandNamed(command.subcommands, word, path), parent: command };
+  const subcommand = command.subcommands.find((each) => each.name === word);
+  if (subcommand !== undefined) return { path, command: subcommand, parent: command };
+  throw unknownCommand(word, command.subcommands.map((each) => each.name), path);
 }
 
-function commandNamed(commands: readonly Command[], name: string, path = name): Command {
-  const command = commands.find((each) => each.name === name);
-  if (command !== undefined) return command;
-  const names = commands.map((each) => each.name);
+function unknownCommand(name: string, names: readonly string[], path = name): UsageError {
   const near = closestCommand(name, names);
   const choices = path === name ? "" : `: Expected ${names.join(", ")}`;
-  throw new UsageError(`Unknown command "${path}"${near ? `; did you mean ${near}?` : choices}`);
+  return new UsageError(`Unknown command "${path}"${near ? `; did you mean ${near}?` : choices}`);
 }
 
 /**

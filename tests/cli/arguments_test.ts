@@ -1,10 +1,9 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { checkArity, findCommand, parseLine, splitLine } from "../../cli/parse/arguments.ts";
-import { COMMANDS } from "../../cli/commands.ts";
 import { UsageError } from "../../cli/failures.ts";
 
 async function parseAs(name: string, ...rest: string[]) {
-  const found = await findCommand(COMMANDS, { name, rest });
+  const found = await findCommand({ name, rest });
   const line = await parseLine(found, rest);
   checkArity(found, line.positionals);
   return { ...line, path: found.path };

@@ -5,9 +5,11 @@
  */
 
 import { assert, assertEquals } from "@std/assert";
-import { COMMANDS } from "../../cli/commands.ts";
+import { loadCommands } from "../../cli/commands.ts";
 import { needs } from "../support/needs.ts";
 import { raftkv } from "./fake_surroundings.ts";
+
+const COMMANDS = await loadCommands();
 
 /** A shell's own way to say how it would complete a line, one word a line. */
 const ASKED: Readonly<Record<string, (script: string, line: string) => readonly string[]>> = {

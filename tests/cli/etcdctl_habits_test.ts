@@ -1,7 +1,6 @@
 // Each command and flag of etcdctl works, or is answered with our form.
 
 import { assert, assertEquals, assertGreater, assertMatch, assertRejects } from "@std/assert";
-import { COMMANDS } from "../../cli/commands.ts";
 import { UsageError } from "../../cli/failures.ts";
 import { findCommand, parseLine, splitLine } from "../../cli/parse/arguments.ts";
 import { HABITS } from "../../cli/parse/etcdctl_habits.ts";
@@ -13,7 +12,7 @@ import { withNode } from "./in_process_node.ts";
 /** @throws if the program knows no such command or flag */
 async function checkIsOurs(args: readonly string[]): Promise<void> {
   const { name = "", rest } = splitLine(args);
-  await parseLine(await findCommand(COMMANDS, { name, rest }), rest);
+  await parseLine(await findCommand({ name, rest }), rest);
 }
 
 /** @throws unless a line is ours, has a translation, or gets an answer */

@@ -1,9 +1,11 @@
 import { examplesOf, walk } from "../../cli/command.ts";
 import { CLI_PAGE, cliPage } from "../../tools/docs_site/cli_page.ts";
 import { assert, assertEquals } from "@std/assert";
-import { COMMANDS } from "../../cli/commands.ts";
+import { loadCommands } from "../../cli/commands.ts";
 import { raftkv } from "./fake_surroundings.ts";
 import { parseCommandLine } from "./parse.ts";
+
+const COMMANDS = await loadCommands();
 
 Deno.test("the help names every command", async () => {
   const { code, stdout } = await raftkv(["--help"]);

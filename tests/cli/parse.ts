@@ -6,7 +6,6 @@
 
 import { assert } from "@std/assert";
 import { checkArity, findCommand, parseLine, splitLine } from "../../cli/parse/arguments.ts";
-import { COMMANDS } from "../../cli/commands.ts";
 
 /** @throws if the line is none of the program's */
 export async function parseCommandLine(line: string): Promise<void> {
@@ -15,7 +14,7 @@ export async function parseCommandLine(line: string): Promise<void> {
   const { name, rest } = splitLine(args);
   if (rest.includes("--help")) return;
   assert(name !== undefined, line);
-  const found = await findCommand(COMMANDS, { name, rest });
+  const found = await findCommand({ name, rest });
   const { positionals } = await parseLine(found, rest);
   // A line may name a subcommand and its flags without the arguments.
   if (found.parent === undefined || positionals.length > 0) checkArity(found, positionals);

@@ -11,13 +11,15 @@ import { openKv } from "@raftkv/denokv";
 import { failedPage } from "@raftkv/denokv/queues/internal";
 import { queueStoreOf } from "../../cli/commands/queue/store.ts";
 import { examplesOf } from "../../cli/command.ts";
-import { COMMANDS } from "../../cli/commands.ts";
+import { loadCommands } from "../../cli/commands.ts";
 import { Cluster } from "../../tools/harness/cluster.ts";
 import { Program } from "../../tools/harness/program.ts";
 import { MAIN } from "../../tools/harness/served_node.ts";
 import { until } from "../../tools/harness/until.ts";
 import { drain, failAll } from "../support/failed_messages.ts";
 import { needs } from "../support/needs.ts";
+
+const COMMANDS = await loadCommands();
 
 /** Lines that start nodes or change the membership: help_nodes_test.ts runs each of them. */
 const OF_NODES =

@@ -7,13 +7,15 @@
 
 import { assertEquals, assertMatch } from "@std/assert";
 import { examplesOf } from "../../cli/command.ts";
-import { COMMANDS } from "../../cli/commands.ts";
+import { loadCommands } from "../../cli/commands.ts";
 import { Cluster } from "../../tools/harness/cluster.ts";
 import { Ports } from "../../tools/harness/ports.ts";
 import { Program } from "../../tools/harness/program.ts";
 import { MAIN } from "../../tools/harness/served_node.ts";
 import { until } from "../../tools/harness/until.ts";
 import { needs } from "../support/needs.ts";
+
+const COMMANDS = await loadCommands();
 
 const LINES: readonly string[] = COMMANDS.flatMap(examplesOf).map(({ line }) => line);
 
