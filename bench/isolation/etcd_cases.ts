@@ -29,6 +29,8 @@ export interface EtcdCase<Request = object> {
   readonly responses?: number;
   /** Changes the store once each client has its first response. */
   readonly meanwhile?: (store: Store) => Promise<unknown>;
+  /** Whether each node deletes or compares the most keys in one step. */
+  readonly isAtomic?: true;
   /** Matches the failures that the request may have. */
   readonly failure?: string;
 }
@@ -103,7 +105,7 @@ export const ETCD_CASES: EtcdCases = {
     { request: () => ({ key: "put", value: VALUE, prevKv: true }) },
     { name: "burst", request: () => ({ key: "put", value: VALUE.slice(0, 100_000) }), copies: 64 },
   ],
-  deleteRange: [{ request: fillDeleted, onceBy: 1 }],
+  deleteRange: [{ request: fillDeleted, onceBy: 1, isAtomic: true }],
   txn: [
     {
       name: "ranges",
@@ -112,6 +114,7 @@ export const ETCD_CASES: EtcdCases = {
     },
     {
       name: "comparison",
+      isAtomic: true,
       request: () => ({
         compare: [{ ...MANY_KEYS, result: CompareResult.GREATER, version: 0 }],
         success: [{ requestPut: { key: "put" } }],
@@ -152,6 +155,7 @@ export const ETCD_CASES: EtcdCases = {
     },
     {
       name: "large deletion",
+      isAtomic: true,
       request: async (store) => ({ createRequest: { ...await fillDeleted(store), prevKv: true } }),
       onceBy: 16,
       responses: 2,
@@ -163,7 +167,11 @@ export const ETCD_CASES: EtcdCases = {
     },
   ],
   leaseGrant: [{ request: () => ({ ttl: 3_600 }), copies: COPIES }],
-  leaseRevoke: [{ request: async (store) => ({ id: await fullLease(store) }), onceBy: 1 }],
+  leaseRevoke: [{
+    request: async (store) => ({ id: await fullLease(store) }),
+    onceBy: 1,
+    isAtomic: true,
+  }],
   leaseKeepAlive: [{
     request: async (store) => Array(1_000).fill({ id: await newLease(store) }),
   }],

@@ -34,13 +34,14 @@ export function etcdLoads(
 }
 
 function legalLoads(methodName: string, method: Method, legal: EtcdCase): Load[] {
-  const { name, onceBy, failure, copies, responses, meanwhile } = legal;
+  const { name, onceBy, isAtomic, failure, copies, responses, meanwhile } = legal;
   const type = typeOf(method.request);
   const loadOf = (over: string, senderOf: (requests: Message[], store: Store) => Sender): Load => ({
     name: [methodName, name ?? [], over].flat().join(", "),
     expected: new RegExp(failure === undefined ? "^ok$" : `^ok$|${failure}`),
     isOnce: onceBy !== undefined,
     clients: onceBy,
+    isAtomic,
     prepare: async (store) => [senderOf([await legal.request(store)].flat() as Message[], store)],
   });
   const grpc = loadOf("gRPC", (requests, store) => {

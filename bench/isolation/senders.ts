@@ -26,6 +26,8 @@ export interface Load {
   readonly expected: RegExp;
   /** Whether the requests are not repeated. */
   readonly isOnce?: boolean;
+  /** Whether each node applies the request to many keys in one step, which may be a long turn. */
+  readonly isAtomic?: boolean | undefined;
   /** The number of clients. Default: sixteen. */
   readonly clients?: number | undefined;
   readonly prepare: (store: Store) => readonly Sender[] | Promise<readonly Sender[]>;

@@ -110,7 +110,12 @@ export class ServedNode implements AsyncDisposable {
       args: [...this.#args, ...flags],
     });
     const [run = "", ...others] = args;
-    const whole = [run, ...this.#runtimeFlags, ...others];
+    // Deno refuses single permissions beside all of them.
+    const hasAll = this.#runtimeFlags.includes("--allow-all");
+    const kept = others.filter((arg) =>
+      !hasAll || !/^--allow-(net|read|write|env|sys)\b/.test(arg)
+    );
+    const whole = [run, ...this.#runtimeFlags, ...kept];
     this.#program = new Program(executable, whole, { onLine: (line) => this.#onLine(line) });
   }
 
