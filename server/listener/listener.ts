@@ -108,7 +108,7 @@ class PortListener implements Listener {
   async #open({ stream, remoteAddress }: IncomingConnection): Promise<void> {
     try {
       const accepted = this.#tls === null
-        ? { stream, isSecure: false, clientFailure: null, peerFailure: null }
+        ? { stream, isSecure: false, clientFailure: null, peerFailure: () => null }
         : await this.#handshake(stream, this.#tls);
       await this.#serve(accepted, remoteAddress);
     } catch {
@@ -183,7 +183,7 @@ class PortListener implements Listener {
         await http2.serve(connection.rest()).finally(() => this.#connections.delete(http2));
       } else if (request !== null) {
         const isPeer = request.path === PEER_PATH;
-        const refusal = (isPeer ? peerFailure : clientFailure) ??
+        const refusal = (isPeer ? peerFailure() : clientFailure) ??
           this.#webSockets.accept(identified(request), () => socketOf(isPeer));
         if (refusal !== null) await connection.refuse(refusal);
       }

@@ -23,8 +23,8 @@ export interface Accepted {
   readonly commonName?: string | null;
   /** The failure of its requests, except for probes; null if they are served. */
   readonly clientFailure: ApiError | null;
-  /** The failure of its request for a link between peers; null if it may try. */
-  readonly peerFailure: ApiError | null;
+  /** Returns the failure of its request for a link between peers; null if it may try. */
+  readonly peerFailure: () => ApiError | null;
 }
 
 /** Runs handshakes with the present certificates. */
@@ -51,7 +51,7 @@ export class TlsServer {
     if (first[0] !== HANDSHAKE_RECORD) {
       const failure = requiresTls ? new ApiError("tls_required") : null;
       const stream = withFirstByte(raw, first[0]!);
-      return { stream, isSecure: false, clientFailure: failure, peerFailure: failure };
+      return { stream, isSecure: false, clientFailure: failure, peerFailure: () => failure };
     }
     const stream = new TlsStream(raw);
     const certificates = this.#credentials.certificates!;
@@ -77,7 +77,8 @@ export class TlsServer {
         ? lacking("a client certificate")
         : null,
       // The certificate of a client names no host, so that it cannot pose as a node.
-      peerFailure: requiresTls && !client?.hasHost ? lacking("the certificate of a node") : null,
+      peerFailure: () =>
+        requiresTls && !client?.hasHost ? lacking("the certificate of a node") : null,
     };
   }
 }

@@ -85,6 +85,8 @@ export class Tree<V> implements TreeView<V> {
 
   /** Returns the value of `key`, or undefined. */
   get(key: Key): V | undefined {
+    const found = this.#foundLeaf(key);
+    if (found !== null) return found.slots[this.#foundAt];
     const leaf = leafFor(this.#root, key);
     const at = lowerBound(leaf.keys, key);
     if (leaf.keys[at] !== key) return undefined;

@@ -44,6 +44,7 @@ export class Http2Connection implements Connection {
   readonly #waiting = new Set<Http2Stream>();
   /** The number of handlers at work. One whose client has reset its stream still counts. */
   #handling = 0;
+  #isDispatchDue = false;
   #lastId = 0;
   /** The fields of the last request, which the next one may repeat. */
   #last: { readonly fields: readonly Field[]; readonly head: RequestHead } | null = null;
@@ -312,7 +313,13 @@ export class Http2Connection implements Connection {
 
   readonly #onResponded = (): void => {
     this.#handling--;
-    if (this.#waiting.size > 0) this.#dispatch();
+    if (this.#waiting.size === 0 || this.#isDispatchDue) return;
+    // Handlers that end at once would start all the waiting ones in one turn.
+    this.#isDispatchDue = true;
+    this.#owner.host.scheduler.defer(() => {
+      this.#isDispatchDue = false;
+      this.#dispatch();
+    }, "prompt");
   };
 
   #pump(): void {
