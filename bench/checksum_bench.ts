@@ -1,5 +1,5 @@
 /**
- * The cost of a checksum of one log record: the measurement behind docs/internals/decisions.md.
+ * The cost of a checksum of one log record: the measurement behind storage/DECISIONS.md.
  *
  * Run it with `deno bench bench/checksum_bench.ts`.
  *

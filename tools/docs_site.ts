@@ -9,11 +9,13 @@
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "@std/cli/parse-args";
 import { copy } from "@std/fs/copy";
+import { cliPage } from "./docs_site/cli_page.ts";
 import { HOME } from "./docs_site/home.ts";
 import { fitIn } from "./docs_site/type_reference.ts";
 import { openApiDocument } from "../server/openapi/document.ts";
 import { referencePage } from "../server/openapi/reference_page.ts";
 import { GROUPS, pageOf, titleOf } from "./docs_site/pages.ts";
+import { anchorOf } from "./tidy/doc_links.ts";
 import { serveFolder } from "./page/static_folder.ts";
 import { systemHost } from "../server/host/system_host.ts";
 
@@ -58,7 +60,7 @@ async function build(): Promise<void> {
 /** Writes what VitePress reads. */
 async function prepare(directory: string): Promise<void> {
   const sidebar = [];
-  for (const { text, pages } of GROUPS) {
+  for (const { text, pages, generated = [] } of GROUPS) {
     const items = [];
     for (const path of pages) {
       const markdown = await Deno.readTextFile(ROOT + path);
@@ -66,18 +68,21 @@ async function prepare(directory: string): Promise<void> {
       await Deno.writeTextFile(`${directory}/${path}`, pageOf(path, markdown));
       items.push({ text: titleOf(markdown), link: `/${path.replace(/(?:index)?\.md$/, "")}` });
     }
-    sidebar.push({ text, items });
+    sidebar.push({ text, items: [...items, ...generated] });
   }
   await copy(`${ROOT}docs/images`, `${directory}/docs/images`);
   await Deno.writeTextFile(`${directory}/index.md`, HOME);
+  await Deno.writeTextFile(`${directory}/commands.md`, await cliPage());
   await Deno.mkdir(`${directory}/public`);
   const document = await openApiDocument(systemHost.scheduler);
   await Deno.writeTextFile(`${directory}/public/openapi.json`, JSON.stringify(document));
   await Deno.writeTextFile(`${directory}/public/openapi.html`, referencePage(document));
   await Deno.mkdir(`${directory}/.vitepress`);
+  // Headings get the anchors that they have in the repository, which the links use.
+  const markdown = `{ anchor: { slugify: ${anchorOf} } }`;
   await Deno.writeTextFile(
     `${directory}/.vitepress/config.mjs`,
-    `export default ${JSON.stringify(configOf(sidebar), null, 2)};\n`,
+    `export default { ...${JSON.stringify(configOf(sidebar))}, markdown: ${markdown} };\n`,
   );
   const dependencies = { vitepress: "^1.6.4", vue: "^3.5.13" };
   const manifest = { private: true, type: "module", dependencies };
@@ -93,11 +98,8 @@ function configOf(sidebar: unknown): unknown {
     themeConfig: {
       search: { provider: "local" },
       nav: [
-        { text: "Five minutes", link: "/docs/" },
-        { text: "HTTP", link: "/docs/HTTP" },
-        { text: "OpenAPI", link: "/openapi.html", target: "_self" },
-        { text: "Command line", link: "/docs/commands" },
-        { text: "TypeScript", link: "/reference/index.html", target: "_self" },
+        { text: "Get started", link: "/docs/" },
+        ...GROUPS.flatMap(({ generated = [] }) => generated),
       ],
       sidebar,
       outline: [2, 3],

@@ -19,7 +19,7 @@ const TASK = "stress mutants";
 const HELP = `deno task stress mutants [flags]
 
 --family NAME   only these bugs: ${Object.keys(FAMILIES).join(", ")}
---row ROW       only the bugs of this row of docs/internals/known-bugs.md, as in E7
+--row ROW       only the bugs of this row of tools/mutants/CHECKLIST.md, as in E7
 --tenth N       only each tenth bug, from the Nth on (0 to 9), or "today" for that of the day
 --jobs N        how many at once (2)
 --write         write the results to dist/mutants.md

@@ -1,7 +1,7 @@
 /**
  * Leader leases, which are off by default. A voter that answers a heartbeat votes for no other node
  * for an election timeout. A leader with a quorum of such answers serves reads without asking
- * again. `docs/internals/decisions.md` explains the rules and what they assume of clocks.
+ * again. `docs/architecture.md` explains the rules and what they assume of clocks.
  *
  * @module
  */

@@ -1,6 +1,6 @@
 /**
  * A connection with TLS as a stream of bytes. `node:tls` only encrypts and decrypts: the connection
- * stays one of `Deno.listen`. docs/internals/decisions.md says why.
+ * stays one of `Deno.listen`. server/DECISIONS.md says why.
  *
  * @module
  */

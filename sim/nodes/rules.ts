@@ -6,7 +6,7 @@
 
 import { HISTORY_RULES } from "@raftkv/sim/history";
 
-/** The promises, with their numbers in docs/internals/testing.md. */
+/** The promises, with their numbers in tests/README.md. */
 export const RULES = {
   oneLeader: "I1 election safety",
   acknowledged: HISTORY_RULES.acknowledged,

@@ -1,5 +1,4 @@
 import { examplesOf, walk } from "../../cli/command.ts";
-import { CLI_PAGE, cliPage } from "../../tools/docs_site/cli_page.ts";
 import { assert, assertEquals } from "@std/assert";
 import { COMMANDS } from "../../cli/commands.ts";
 import { raftkv } from "./fake_surroundings.ts";
@@ -36,11 +35,6 @@ Deno.test("every command has help with an example, under two spellings, whatever
 Deno.test("the help of a subcommand lists only its own flags", async () => {
   assert((await raftkv(["member", "add", "--help"])).stdout.includes("--learner"));
   assert(!(await raftkv(["member", "list", "--help"])).stdout.includes("--learner"));
-});
-
-Deno.test("the command reference is up to date", async () => {
-  const remedy = "Run: deno task build reference";
-  assertEquals(await Deno.readTextFile(CLI_PAGE), await cliPage(), remedy);
 });
 
 Deno.test("every example is a line the program understands", async () => {

@@ -5,6 +5,7 @@
  */
 
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { cliPage } from "../../tools/docs_site/cli_page.ts";
 import { readTree } from "../../tools/tidy/tree.ts";
 import { parseCommandLine } from "../cli/parse.ts";
 import { type Block, blocksOf, commandsOf, isFragment } from "../../tools/harness/code_blocks.ts";
@@ -47,8 +48,9 @@ const LEFT_OUT = /^Too few arguments|needs a value/;
 
 Deno.test("what a sentence says of raftkv, the program knows", async () => {
   const wrong: string[] = [];
-  for (const [path, text] of TREE) {
-    if (!path.endsWith(".md")) continue;
+  const documents = [...TREE].filter(([path]) => path.endsWith(".md"));
+  documents.push(["--help", await cliPage()]);
+  for (const [path, text] of documents) {
     for (const [, line = ""] of text.matchAll(/`(?:deno task )?(raftkv [^`]+)`/g)) {
       await parseCommandLine(line.replaceAll(/\s+/g, " ").replace(/ …$/, "")).catch(
         ({ message }) => {

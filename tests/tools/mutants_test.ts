@@ -56,7 +56,7 @@ Deno.test("every known bug that matters is tried, or excused with a reason", () 
 });
 
 Deno.test("every known bug that a mutant or a scenario names is on the list", async () => {
-  const page = await sourceOf("docs/internals/known-bugs.md");
+  const page = await sourceOf("tools/mutants/CHECKLIST.md");
   const listed = [...page.matchAll(/^- \*\*Bug ([A-Z]\d+)\.\*\*/gm)].map(([, row = ""]) => row);
   const named = ALL.flatMap(({ row }) => row.match(/\b[A-HJ-Z]\d+\b/g) ?? []);
   const scenarios = new URL("../core/raft/scenarios/", import.meta.url);

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { ruleProblems } from "../../tools/tidy/rules.ts";
 
-const RULES = "docs/internals/rules.md";
+const RULES = "core/raft/RULES.md";
 
 /** Two rules with files and tests; returns the problems once some files have other texts. */
 function problemsWith(changed: Record<string, string> = {}): string[] {

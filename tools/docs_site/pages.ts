@@ -4,85 +4,68 @@
  * @module
  */
 
+/** An entry of the sidebar, as VitePress reads it. */
+export interface Link {
+  readonly text: string;
+  readonly link: string;
+  /** Set for a page that VitePress does not make, so that the browser loads it. */
+  readonly target?: "_self";
+}
+
 /** A group of the sidebar. */
 export interface Group {
   readonly text: string;
   /** Paths of documents from the root of the repository. */
   readonly pages: readonly string[];
+  /** Pages that are generated from the source, and exist only on the site. */
+  readonly generated?: readonly Link[];
 }
 
-const INTERNALS = "docs/internals/";
-
-/** The pages for contributors, in the order of their names. */
-function internals(): string[] {
-  const folder = new URL(`../../${INTERNALS}`, import.meta.url);
-  const names = Array.from(Deno.readDirSync(folder), ({ name }) => name).sort();
-  return names.filter((name) => name.endsWith(".md")).map((name) => `${INTERNALS}${name}`);
-}
-
-/** All pages, in the order of the sidebar. */
+/** The pages of the manual, in the order of the sidebar and of the README's list. */
 export const GROUPS: readonly Group[] = [
+  { text: "Start", pages: ["docs/index.md", "docs/guarantees.md"] },
   {
-    text: "Start",
-    pages: [
-      "docs/index.md",
-      "docs/install.md",
-      "docs/playground.md",
-      "docs/platforms.md",
-      "docs/guarantees.md",
-      "docs/comparison.md",
-      "docs/guides/moving.md",
-    ],
-  },
-  {
-    text: "Guides",
+    text: "Build",
     pages: [
       "docs/guides/client.md",
-      "docs/guides/live-configuration.md",
-      "docs/guides/lock.md",
-      "docs/guides/election.md",
-      "docs/guides/services.md",
+      "docs/guides/coordination.md",
       "docs/guides/deno-kv.md",
-      "docs/guides/other-languages.md",
+      "docs/guides/etcd.md",
       "docs/guides/embedding.md",
-      "docs/guides/hono.md",
-      "docs/guides/state-machine.md",
+      "docs/guides/moving.md",
+      "docs/dashboard.md",
     ],
   },
   {
-    text: "Operation",
+    text: "Operate",
     pages: [
       "docs/deployment.md",
-      "docs/docker.md",
-      "docs/kubernetes.md",
-      "docs/access.md",
-      "docs/tls.md",
-      "docs/dashboard.md",
+      "docs/containers.md",
+      "docs/security.md",
+      "docs/sizing.md",
       "docs/monitoring.md",
-      "docs/memory.md",
-      "docs/configuration.md",
       "docs/backup.md",
-      "docs/history.md",
       "docs/operations.md",
-      "docs/troubleshooting.md",
-      "CHANGELOG.md",
     ],
   },
   {
     text: "Reference",
-    pages: [
-      "docs/HTTP.md",
-      "docs/WEBSOCKET.md",
-      "docs/deno-kv.md",
-      "docs/etcd.md",
-      "docs/command-line.md",
-      "docs/commands.md",
-      "bench/README.md",
+    pages: ["docs/HTTP.md", "docs/WEBSOCKET.md", "docs/command-line.md", "docs/configuration.md"],
+    generated: [
+      { text: "All commands", link: "/commands" },
+      { text: "All routes and errors", link: "/openapi.html", target: "_self" },
+      { text: "TypeScript API", link: "/reference/index.html", target: "_self" },
     ],
   },
   {
-    text: "Internals",
-    pages: [...internals(), "transport/PROTOCOL.md", "storage/FORMAT.md"],
+    text: "Project",
+    pages: [
+      "docs/architecture.md",
+      "bench/README.md",
+      "CONTRIBUTING.md",
+      "CHANGELOG.md",
+      "SECURITY.md",
+    ],
   },
 ];
 

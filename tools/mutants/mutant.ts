@@ -49,7 +49,7 @@ export type Killer =
 
 /** A bug to put in. */
 export interface Mutant extends Edit {
-  /** Its row in docs/internals/known-bugs.md; unique in its family with its letter. */
+  /** Its row in tools/mutants/CHECKLIST.md; unique in its family with its letter. */
   readonly row: string;
   /** Description of the bug. */
   readonly bug: string;

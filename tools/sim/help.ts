@@ -52,4 +52,4 @@ ${faultLines(SIMULATORS.machine)}
 
 Ends with 0 if every promise was kept, with 1 if one was broken or a batch of 1,000 seeds or more never
 came to something that it must come to or had too little answered, with 2 if it was asked for something it does not know.
-docs/internals/testing.md says more.`;
+tests/README.md says more.`;

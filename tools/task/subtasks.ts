@@ -28,10 +28,6 @@ export const SUBTASKS = {
     archives: ["Write an archive of the binary for each system", "run -A tools/archives.ts"],
     npm: ["Write the npm packages into dist/npm", "run -A tools/npm.ts"],
     pages: ["Build the dashboard and the playground that nodes serve", "run -A tools/page.ts"],
-    reference: [
-      "Write the command reference, docs/commands.md",
-      "run -A tools/docs_site/cli_page.ts",
-    ],
   },
   stress: {
     endurance: ["Use every interface at once under faults", "run -A tests/endurance/stress.ts"],

@@ -59,12 +59,11 @@ function startsAPath(tree: Tree, prefix: string): boolean {
   return [...tree.keys()].some((path) => path.startsWith(prefix));
 }
 
-/** The anchors a renderer gives to headings: lower case, punctuation dropped, spaces to hyphens. */
 function anchorsOf(markdown: string): Set<string> {
-  const headings = [...markdown.matchAll(/^#+ (.*)$/gm)].map((match) => match[1] ?? "");
-  return new Set(
-    headings.map((heading) =>
-      heading.toLowerCase().replaceAll(/[^\p{L}\p{N}\s_-]/gu, "").trim().replaceAll(/\s/g, "-")
-    ),
-  );
+  return new Set([...markdown.matchAll(/^#+ (.*)$/gm)].map((match) => anchorOf(match[1] ?? "")));
+}
+
+/** Returns the anchor of a heading: lower case, without punctuation, with hyphens for spaces. */
+export function anchorOf(heading: string): string {
+  return heading.toLowerCase().replaceAll(/[^\p{L}\p{N}\s_-]/gu, "").trim().replaceAll(/\s/g, "-");
 }

@@ -7,7 +7,7 @@
 import type { Problem, Tree } from "./tree.ts";
 
 /** The document with the rules. */
-export const RULES_PATH = "docs/internals/rules.md";
+export const RULES_PATH = "core/raft/RULES.md";
 
 /** A rule as the document states it. */
 export interface Rule {

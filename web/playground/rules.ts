@@ -1,5 +1,5 @@
 /**
- * The rules of docs/internals/rules.md that the playground cites. The build copies their text and
+ * The rules of core/raft/RULES.md that the playground cites. The build copies their text and
  * their code into `rules.json`, and fails if either is missing.
  *
  * @module

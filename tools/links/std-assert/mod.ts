@@ -1,5 +1,5 @@
 /**
- * `@std/assert` as a third party repackages it (docs/internals/decisions.md).
+ * `@std/assert` as a third party repackages it (tools/links/README.md).
  * That package has no types; the declarations are ours.
  *
  * @module

@@ -1,5 +1,5 @@
 /**
- * `@std/cli/parse-args` as a third party repackages it (docs/internals/decisions.md).
+ * `@std/cli/parse-args` as a third party repackages it (tools/links/README.md).
  * That package has no types; the declarations are ours.
  *
  * @module

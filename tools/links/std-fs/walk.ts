@@ -1,6 +1,6 @@
 /**
  * `@std/fs/walk` for machines that reach npm but not JSR: `deno-std` leaves `@std/fs` out
- * (docs/internals/decisions.md).
+ * (tools/links/README.md).
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * `@std/http/negotiation` as a third party repackages it (docs/internals/decisions.md).
+ * `@std/http/negotiation` as a third party repackages it (tools/links/README.md).
  * That package has no types; the declarations are ours.
  *
  * @module
