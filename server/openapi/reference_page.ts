@@ -4,8 +4,15 @@
  * @module
  */
 
+import { isSocketOperation, OPERATION_NAMES } from "@raftkv/core/api";
 import type { MediaType, OpenApiDocument, OperationObject } from "./document.ts";
 import type { Schema } from "./json_schema.ts";
+
+/** The operations that a WebSocket offers. The `op` of each is the id of its route. */
+const SOCKET_OPERATIONS: ReadonlySet<string> = new Set([
+  ...OPERATION_NAMES.filter(isSocketOperation),
+  "watch",
+]);
 
 /** Renders the page. */
 export function referencePage(document: OpenApiDocument): string {
@@ -66,9 +73,12 @@ function operationHtml({ path, method, operation }: Placed): string {
   const failures = operation["x-failures"].map((failure) =>
     `<a href="#${failure}"><code>${failure}</code></a>`
   );
+  const op = SOCKET_OPERATIONS.has(operationId)
+    ? ` WebSocket op: <code>${operationId}</code>.`
+    : "";
   return `<article id="${operationId}">
 <h3><span class="method ${method}">${method}</span> <code>${escape(path)}</code></h3>
-<p>${prose(summary)} Permission: <code>${operation["x-permission"]}</code>.</p>
+<p>${prose(summary)} Permission: <code>${operation["x-permission"]}</code>.${op}</p>
 ${rows.length === 0 ? "" : table(["Parameter", "In", "Form", "Meaning"], rows)}
 ${body}${successes.join("")}
 <p class="failures">Fails with ${failures.join(" ")}</p>

@@ -83,13 +83,13 @@ export const PROGRAMS: readonly ExpectedProgram[] = [
     isEndless: true,
   },
   {
-    document: "docs/guides/other-languages.md",
+    document: "docs/HTTP.md",
     has: "import uuid",
     prints: /^postgres\.internal\n\d+\n$/,
     leaves: "db.host",
   },
   {
-    document: "docs/guides/other-languages.md",
+    document: "docs/HTTP.md",
     has: "package main",
     prints: /^postgres\.internal <nil>\n$/,
     leaves: "db.host",

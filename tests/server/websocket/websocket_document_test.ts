@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { isSocketOperation, OPERATION_NAMES, specOf } from "@raftkv/core/api";
 import { WEBSOCKET_LIMITS } from "../../../server/websocket/limits.ts";
+import { appUnderTest } from "../app_under_test.ts";
 import { open, withNode } from "../ws_client.ts";
 
 const DOCUMENT = Deno.readTextFileSync(new URL("../../../docs/WEBSOCKET.md", import.meta.url));
@@ -48,15 +49,20 @@ Deno.test("what the document says the node answers is what it answers", async ()
   });
 });
 
-Deno.test("the document's operations and their routes are those of the table", () => {
+Deno.test("the reference has the op of each route, and the document the other operations", async () => {
   const expected = [...OPERATION_NAMES.filter(isSocketOperation), "watch" as const].map((op) => {
     const { method, path } = specOf(op);
-    return `${op} ${method} ${path.replace("{lease}", ":id").replace(/\{(\w+)\}/, ":$1")}`;
+    return `${op} ${method.toLowerCase()} ${path}`;
   });
-  const documented = tableUnder("Requests").map(([op = "", route = ""]) =>
-    (route.startsWith("`") ? `${op} ${route}` : op).replaceAll("`", "")
-  );
-  assertEquals(documented.sort(), [...expected, "cancel", "authenticate", "ping"].sort());
+  const page = await (await appUnderTest().request("/reference")).text();
+  const shown = page.split("<article ").flatMap((article) => {
+    const [, op] = /WebSocket op: <code>(\w+)/.exec(article) ?? [];
+    const [, method, path] = /">(\w+)<\/span> <code>([^<]+)/.exec(article) ?? [];
+    return op === undefined ? [] : [`${op} ${method} ${path}`];
+  });
+  assertEquals(shown.sort(), expected.sort());
+  const others = tableUnder("Operations").slice(0, 3).map(([op]) => op);
+  assertEquals(others, ["`cancel`", "`authenticate`", "`ping`"]);
 });
 
 Deno.test("the document's limits are the limits", () => {
