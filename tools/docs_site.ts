@@ -104,8 +104,8 @@ function configOf(sidebar: unknown): unknown {
       sidebar,
       outline: [2, 3],
     },
-    // The reference is put beside the pages after they are made.
-    ignoreDeadLinks: [/^\/reference\//],
+    // These lead to the reader's own node.
+    ignoreDeadLinks: "localhostLinks",
   };
 }
 
