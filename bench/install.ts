@@ -1,5 +1,5 @@
 /**
- * Measures each way of docs/install.md: `deno task bench install`.
+ * Measures each way of docs/index.md: `deno task bench install`.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * The routes of KV Connect, the protocol of `Deno.openKv(url)`. docs/deno-kv.md describes them.
+ * The routes of KV Connect, the protocol of `Deno.openKv(url)`. docs/guides/deno-kv.md describes them.
  *
  * @module
  */

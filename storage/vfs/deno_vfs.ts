@@ -1,6 +1,6 @@
 /**
  * The file system of the machine. No other file of this package uses the runtime.
- * docs/platforms.md has the sources for the differences between systems.
+ * The README.md of this folder has the sources for the differences between systems.
  *
  * @module
  */

@@ -8,7 +8,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { openKv } from "@raftkv/denokv";
 import manifest from "../../deno.json" with { type: "json" };
-import { read } from "../../tools/harness/checkout.ts";
+import { read, readBlocks } from "../../tools/harness/checkout.ts";
 import { EMBEDDED } from "../../tools/harness/install/programs.ts";
 import { packagesImportedBy, type Project } from "../../tools/harness/install/project.ts";
 import { LINUX, needs } from "../support/needs.ts";
@@ -34,6 +34,13 @@ Deno.test("an embedded node and the preload", async () => {
 });
 `;
 
+/** A program for Deno KV that knows nothing of RaftKV. Deno's own client would refuse its `enqueue`. */
+const UNCHANGED_APP = `const kv = await Deno.openKv();
+await kv.enqueue("delivered");
+await new Promise((resolve) => kv.listenQueue(resolve)).then(console.log);
+kv.close();
+`;
+
 /**
  * Checks and runs everything in a Deno project that has all packages.
  *
@@ -47,7 +54,7 @@ export async function useWithDeno(
   const site = { project, stage };
   project.write("app_test.ts", APP_TEST);
   project.write("embedded.ts", EMBEDDED);
-  const guide = SNIPPETS.find(({ document }) => document === "docs/guides/hono.md")!;
+  const guide = SNIPPETS.find(({ text }) => text.includes('from "hono"'))!;
   project.write("hono_4.ts", guide.text.replaceAll('from "hono', 'from "npm:hono@4'));
   const all = { snippets: SNIPPETS, examples: EXAMPLES };
   await t.step("deno check passes, with Hono 4 too", () => checkTypes(project, all));
@@ -55,6 +62,9 @@ export async function useWithDeno(
     await t.step(snippet.place, () => runSnippet(snippet, { ...site, command: DENO_RUN }));
   }
   for (const example of EXAMPLES) await t.step(example.path, () => runExample(example, site));
+  for (const document of ["README.md", "docs/guides/deno-kv.md"]) {
+    await t.step(`the preload of ${document} gives queues`, () => runPreloaded(document, site));
+  }
   await t.step("deno test passes, with the preload of the guide", () => runTest(site, flags));
   await needs(LINUX).step(t, "deno compile takes an embedded node", async () => {
     // Any executable replaces the runtime that Deno would download, so the result cannot run.
@@ -96,6 +106,12 @@ export function runSnippet(
     stage,
     run: (enough) => stage.launch(project.read(name), launcher, enough),
   });
+}
+
+async function runPreloaded(document: string, { project, stage }: Site): Promise<void> {
+  const command = readBlocks(document).find((text) => text.includes(" --preload ")) ?? "";
+  project.write("app.ts", UNCHANGED_APP);
+  assertEquals(await project.run(await stage.placed(command)), "delivered\n");
 }
 
 async function runTest({ project, stage }: Site, flags: string): Promise<void> {

@@ -1,4 +1,4 @@
-// Each way of docs/install.md: in an empty home with a space in its path, without a terminal.
+// Each way of docs/index.md: in an empty home with a space in its path, without a terminal.
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { V8_FLAGS } from "../../cli/program.ts";
@@ -65,7 +65,7 @@ needs("npm").test(
     await using empty = new LocalJsr();
     using home = new Home({ CHECKOUT, JSR_URL: empty.url });
     await home.run("mkdir app raftkv", 'cp -R "$CHECKOUT"/* raftkv');
-    home.write("app/deno.json", readBlocks("docs/install.md").find((it) => it.includes("scopes"))!);
+    home.write("app/deno.json", readBlocks("docs/index.md").find((it) => it.includes("scopes"))!);
     home.write("app/main.ts", EMBEDDED);
     assertEquals(await home.run("cd app", "deno run -A main.ts"), "b\n");
     home.write("app/own.ts", 'import "jsr:@std/http@1/status";');

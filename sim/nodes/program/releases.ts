@@ -1,5 +1,6 @@
 /**
- * The procedures that change the release of the program: "Upgrades" in docs/guides/state-machine.md.
+ * The procedures that change the release of the program: "Upgrade a state machine" in
+ * docs/guides/embedding.md.
  *
  * @module
  */

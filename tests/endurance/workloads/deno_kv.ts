@@ -18,7 +18,7 @@ import type { Workload } from "../workload.ts";
 
 /** The largest value that Deno's client sends. */
 const BUILT_IN_VALUE_BYTES_MAX = 65_536;
-/** Errors of Deno's client that a fault explains (`docs/deno-kv.md`). */
+/** Errors of Deno's client that a fault explains (`docs/guides/deno-kv.md`). */
 const BROKEN = /Writes are disabled|Unspecified write error|409|connection|body|stream/i;
 
 /** `Deno.openKv(url)`. */

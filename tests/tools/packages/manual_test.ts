@@ -8,7 +8,7 @@ import { readTree } from "../../../tools/tidy/tree.ts";
 
 Deno.test("the manual shows the lines that the long tests run", () => {
   for (const line of WAYS.flatMap(({ lines }) => lines)) {
-    assertStringIncludes(read("docs/install.md"), line);
+    assertStringIncludes(read("docs/index.md"), line);
   }
 });
 
@@ -24,13 +24,13 @@ Deno.test("each package has a README with a snippet, and without relative links"
 Deno.test("tasks, image and manual give nodes the same flags of V8", () => {
   const { raftkv, install, cluster } = project.tasks;
   for (
-    const text of [raftkv.command, install.command, read("Dockerfile"), read("docs/install.md")]
+    const text of [raftkv.command, install.command, read("Dockerfile"), read("docs/index.md")]
   ) {
     assertEquals(new Set(text.match(/--max-semi-space[\w=,-]+/g)), new Set([V8_FLAGS]));
   }
   // A cluster gives them to its nodes only if it may see that this variable has no others.
   for (const { command } of [raftkv, cluster]) assertStringIncludes(command, " --allow-all ");
-  assertStringIncludes(read("docs/install.md"), ",DENO_V8_FLAGS");
+  assertStringIncludes(read("docs/index.md"), ",DENO_V8_FLAGS");
 });
 
 Deno.test("npm builds the command with the version of Deno that runs it", () => {

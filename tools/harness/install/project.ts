@@ -1,6 +1,6 @@
 /**
  * A user's new project, outside of the repository. It has default compiler options, and gets RaftKV as
- * docs/install.md says.
+ * docs/index.md says.
  *
  * @module
  */

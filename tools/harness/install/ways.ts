@@ -1,5 +1,5 @@
 /**
- * The ways to install RaftKV, with the lines that docs/install.md shows.
+ * The ways to install RaftKV, with the lines that docs/index.md shows.
  *
  * @module
  */

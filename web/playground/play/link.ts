@@ -1,6 +1,6 @@
 /**
  * Links to runs. The fragment of the URL names a scenario or a seed, the moves of the reader, a frame
- * and its digest. docs/playground.md lists the fields.
+ * and its digest. web/playground/README.md lists the fields.
  *
  * @module
  */

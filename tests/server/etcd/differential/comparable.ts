@@ -1,5 +1,5 @@
 /**
- * The parts of a response that are not compared. `docs/etcd.md` lists the same differences.
+ * The parts of a response that are not compared. `docs/guides/etcd.md` lists the same differences.
  *
  * @module
  */

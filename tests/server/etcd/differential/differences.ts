@@ -1,5 +1,5 @@
 /**
- * The intended differences between the responses of RaftKV and etcd. `docs/etcd.md` lists each of these.
+ * The intended differences between the responses of RaftKV and etcd. `docs/guides/etcd.md` lists each of these.
  *
  * @module
  */

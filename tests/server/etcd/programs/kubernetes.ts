@@ -47,7 +47,7 @@ export async function requireRole(servers: Servers): Promise<void> {
     RAFTKV_CLIENT_CERT: servers.path("client.crt"),
     RAFTKV_CLIENT_KEY: servers.path("client.key"),
   };
-  const role = /^raftkv (role put kubernetes .*)$/m.exec(read("docs/etcd.md"))?.[1] ?? "";
+  const role = /^raftkv (role put kubernetes .*)$/m.exec(read("docs/guides/etcd.md"))?.[1] ?? "";
   const run = async (line: string, more = {}) => {
     const args = [...line.split(" "), "--timeout", "1m", "--json"];
     const { code, stdout, stderr } = await raftkv(args, { env: { ...env, ...more } });
