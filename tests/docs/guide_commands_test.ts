@@ -1,0 +1,203 @@
+// The commands of the guides that need more than three open nodes: other programs, TLS or tokens.
+// They stand in `text` blocks, because documents_test.ts runs every `sh` block.
+
+import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { openKv } from "@raftkv/denokv";
+import { defineStateMachine, RaftKV } from "@raftkv/raftkv";
+import { read, readBlocks } from "../../tools/harness/checkout.ts";
+import { blocksOf } from "../../tools/harness/code_blocks.ts";
+import { Program } from "../../tools/harness/program.ts";
+import { Site } from "../../tools/harness/site.ts";
+import { until } from "../../tools/harness/until.ts";
+import { readTree } from "../../tools/tidy/tree.ts";
+import { ETCD, ETCDCTL, Servers } from "../support/etcd/servers.ts";
+import { needs } from "../support/needs.ts";
+import type { Places } from "./prepare.ts";
+import { DocumentsStage } from "./stage.ts";
+
+/** A block of commands. */
+interface Commands {
+  readonly document: string;
+  /** Text that occurs in no other block of the document. */
+  readonly has: string;
+}
+
+const ETCD_GUIDE = "docs/guides/etcd.md";
+const MOVING = "docs/guides/moving.md";
+
+/** The blocks that this file runs. */
+const HERE = {
+  etcdctl: { document: ETCD_GUIDE, has: "put db/host pg" },
+  etcdUser: { document: ETCD_GUIDE, has: "token create shop-1" },
+  kubernetes: { document: ETCD_GUIDE, has: "token bind kubernetes" },
+  runningEtcd: { document: MOVING, has: "--etcd-cacert" },
+  etcdFile: { document: MOVING, has: "jq -c" },
+  redis: { document: MOVING, has: "redis-cli --csv EVAL" },
+  denoKvServer: { document: MOVING, has: "localhost:4512" },
+  machine: { document: "docs/guides/embedding.md", has: "raftkv status" },
+} satisfies Record<string, Commands>;
+
+const MOVED_PROGRAM = {
+  file: "tests/docs/deployment_test.ts",
+  says: "Move a program and its data",
+};
+const PRELOAD = { file: "tests/docs/outside_steps.ts", says: " --preload " };
+const WAYS = "tools/harness/install/ways.ts";
+
+/** The blocks that another file runs, each with a text in that file that proves it. */
+const ELSEWHERE: readonly (Commands & { readonly by: { file: string; says: string } })[] = [
+  { document: "README.md", has: " --preload ", by: PRELOAD },
+  { document: "docs/index.md", has: "task install", by: { file: WAYS, says: "deno task install" } },
+  { document: "docs/index.md", has: "npm install", by: { file: WAYS, says: "node main.mjs" } },
+  { document: "docs/guides/deno-kv.md", has: " --preload ", by: PRELOAD },
+  { document: "docs/guides/deno-kv.md", has: "cat > app.ts", by: MOVED_PROGRAM },
+  { document: "docs/guides/deno-kv.md", has: "raftkv import", by: MOVED_PROGRAM },
+  { document: "docs/guides/deno-kv.md", has: "raftkv proxy", by: MOVED_PROGRAM },
+];
+
+/** A line that starts a program, or sets a variable for one. */
+const COMMAND = /^(?:[A-Z_]+=|(?:raftkv|deno|npm|npx|node|curl|etcdctl|redis-cli|consul|jq) )/m;
+
+Deno.test("a test runs each block of commands in the README and the guides", () => {
+  const known = [...Object.values(HERE), ...ELSEWHERE];
+  const neverRun = blocksOf(readTree(new URL("../../", import.meta.url)))
+    .filter(({ document }) => /^(?:README|docs\/(?:index|dashboard|guides\/))/.test(document))
+    .filter(({ language, text }) => language === "text" && COMMAND.test(text))
+    .filter(({ document, text }) =>
+      !known.some((each) => each.document === document && text.includes(each.has))
+    );
+  assertEquals(neverRun.map(({ place }) => place), []);
+  for (const commands of known) textOf(commands);
+  for (const { by } of ELSEWHERE) assertStringIncludes(read(by.file), by.says);
+});
+
+needs("bash").test("the commands of the guides work with other programs", async (t) => {
+  await using stage = await DocumentsStage.open();
+  const etcd = needs(ETCD, ETCDCTL);
+  await etcd.step(t, "etcdctl writes, signs in, and uses a certificate", () => useEtcdctl(stage));
+  await etcd.step(t, "a running etcd is imported", () => importRunningEtcd(stage));
+  await needs(ETCD, ETCDCTL, "jq").step(t, "etcd's file is imported", () => importEtcdFile(stage));
+  await needs("redis-server", "redis-cli").step(t, "Redis is imported", () => importRedis(stage));
+  await t.step("a server of Deno KV is imported and exported to", () => moveDenoKv(stage));
+  await t.step("a state machine shows its status", () => askMachine(stage));
+});
+
+function textOf({ document, has }: Commands): string {
+  const [text, ...others] = readBlocks(document).filter((each) => each.includes(has));
+  assert(text !== undefined && others.length === 0, `${document} needs one block with: ${has}`);
+  return text;
+}
+
+/** Returns the text of a block, with the addresses and files of a test in place of the reader's. */
+function placed(commands: Commands, places: Places): string {
+  return Object.entries(places).reduce((text, [from, to]) => {
+    assertStringIncludes(text, from);
+    return text.replaceAll(from, to);
+  }, textOf(commands));
+}
+
+/** Runs lines that must all succeed, and returns their output. */
+async function run(stage: DocumentsStage, ...lines: readonly string[]): Promise<string> {
+  const etcdctl = `etcdctl() { ${ETCDCTL} --dial-timeout=60s --command-timeout=60s "$@"; }`;
+  const script = ["set -e", etcdctl, ...lines].join("\n");
+  const { code, stdout, stderr } = await stage.command(script);
+  assertEquals(code, 0, `${script}\n${stdout}${stderr}`);
+  return stdout;
+}
+
+async function useEtcdctl(stage: DocumentsStage): Promise<void> {
+  assertEquals(await run(stage, textOf(HERE.etcdctl)), "OK\n");
+
+  await using site = new Site();
+  const { url } = await site.start({ ...site.closed, ...site.tls });
+  const operator =
+    `export RAFTKV_ENDPOINTS=${url} RAFTKV_CACERT=pki/ca.crt RAFTKV_TOKEN=${site.root}`;
+  await run(stage, `ln -s "${site.files.path}" pki`, operator, "raftkv put shop/open yes");
+  const asUser = placed(HERE.etcdUser, { "https://10.0.0.1:8001": url });
+  assertStringIncludes(await run(stage, operator, asUser), "shop/open\nyes\n");
+
+  await run(stage, operator, textOf(HERE.kubernetes));
+  const certificate = "--cacert pki/ca.crt --cert pki/kubernetes.crt --key pki/kubernetes.key";
+  assertEquals(
+    await run(stage, `etcdctl --endpoints ${url} ${certificate} put /registry/a b`),
+    "OK\n",
+  );
+}
+
+async function importRunningEtcd(stage: DocumentsStage): Promise<void> {
+  await using open = await Servers.start({ isEtcd: true, size: 1 });
+  await using closed = await Servers.start({ isEtcd: true, size: 1, hasTls: true });
+  const [openUrl = "", closedUrl = ""] = [...open.urls, ...closed.urls];
+  const etcdctl =
+    `etcdctl --endpoints ${closedUrl} --cacert ca.crt --cert client.crt --key client.key`;
+  const output = await run(
+    stage,
+    `cd "${closed.path("")}"`,
+    `etcdctl --endpoints ${openUrl} put from/open yes`,
+    `${etcdctl} put from/closed yes`,
+    `${etcdctl} user add root:PASSWORD`,
+    `${etcdctl} auth enable`,
+    placed(HERE.runningEtcd, {
+      "http://10.0.0.9:2379": openUrl,
+      "https://10.0.0.9:2379": closedUrl,
+    }),
+  );
+  assertStringIncludes(output, "would store 1 key");
+  assertEquals(await stage.kv.get("from/open"), null);
+  assertEquals((await stage.kv.get("from/closed"))?.value, "yes");
+}
+
+async function importEtcdFile(stage: DocumentsStage): Promise<void> {
+  await using etcd = await Servers.start({ isEtcd: true, size: 1 });
+  const reader = `export ETCDCTL_ENDPOINTS=${etcd.urls[0]}`;
+  await run(stage, reader, "etcdctl put from/file yes", textOf(HERE.etcdFile));
+  assertEquals((await stage.kv.get("from/file"))?.value, "yes");
+}
+
+async function importRedis(stage: DocumentsStage): Promise<void> {
+  const args = ["--port", "0", "--unixsocket", "redis.sock", "--save", ""];
+  await using redis = new Program("redis-server", args, { cwd: stage.directory });
+  await until("Redis to listen", () => /ready to accept connections/i.test(redis.stdout));
+  await run(
+    stage,
+    'redis-cli() { command redis-cli -s redis.sock "$@"; }',
+    "redis-cli set from/redis yes",
+    "redis-cli set from/expiring yes EX 600",
+    textOf(HERE.redis),
+    "mv redis.csv exported.csv",
+  );
+  // The stage would replace a file named redis.csv by its sample.
+  await run(stage, "raftkv import exported.csv --format redis");
+  assertEquals((await stage.kv.get("from/redis"))?.value, "yes");
+  assertEquals(await stage.kv.get("from/expiring"), null);
+}
+
+/** A node of another store takes the place of Deno's server, whose protocol it speaks. */
+async function moveDenoKv(stage: DocumentsStage): Promise<void> {
+  await using site = new Site();
+  const { url } = await site.start(site.closed);
+  await using server = await openKv({ endpoints: [url], token: site.root });
+  await using cluster = await openKv({ endpoints: stage.env.RAFTKV_ENDPOINTS.split(",") });
+  await server.set(["imported"], "yes");
+  await cluster.set(["exported"], "yes");
+  await run(
+    stage,
+    `TOKEN=${site.root}`,
+    placed(HERE.denoKvServer, { "http://localhost:4512": url }),
+  );
+  assertEquals((await cluster.get(["imported"])).value, "yes");
+  assertEquals((await server.get(["exported"])).value, "yes");
+}
+
+async function askMachine(stage: DocumentsStage): Promise<void> {
+  const machine = defineStateMachine({
+    initial: () => 0,
+    apply: (state) => ({ state, result: null }),
+    query: (state) => state,
+  });
+  const rootToken = crypto.randomUUID();
+  await using group = await RaftKV.openMachine(machine, { listen: "127.0.0.1:0", rootToken });
+  await group.propose(null);
+  const status = placed(HERE.machine, { "http://10.0.0.1:8001": group.node.url });
+  assertMatch(await run(stage, `ROOT_TOKEN=${rootToken}`, status), /n1 .* leader/);
+}
