@@ -1,4 +1,4 @@
-# The image holds Deno and RaftKV in one file, but no shell. docs/docker.md tells how to use it.
+# The image holds Deno and RaftKV in one file, but no shell. docs/containers.md tells how to use it.
 FROM denoland/deno:distroless-2.9.6 AS deno
 
 FROM deno AS build

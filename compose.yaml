@@ -1,5 +1,5 @@
 # Three nodes for a trial on this machine: docker compose up --build. They have no TLS and no tokens;
-# deploy/compose.yaml has both. docs/docker.md tells more.
+# deploy/compose.yaml has both. docs/containers.md tells more.
 name: raftkv
 
 x-node: &node

@@ -1,5 +1,5 @@
 /**
- * Compares the peak resident memory of three nodes with the rule of docs/memory.md, on Linux:
+ * Compares the peak resident memory of three nodes with the rule of docs/sizing.md, on Linux:
  * `deno task bench memory [LOAD...]`. It fails if a node exceeds the rule.
  *
  * @module

@@ -1,4 +1,4 @@
-# Three nodes with TLS and tokens, which other machines may reach. docs/docker.md tells more.
+# Three nodes with TLS and tokens, which other machines may reach. docs/containers.md tells more.
 name: raftkv-closed
 
 x-node: &node

@@ -1,4 +1,4 @@
-# Three nodes with TLS and tokens. docs/kubernetes.md makes the namespace and the secret.
+# Three nodes with TLS and tokens. docs/containers.md makes the namespace and the secret.
 apiVersion: v1
 kind: Service
 metadata: { name: nodes, namespace: raftkv }

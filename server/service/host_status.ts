@@ -47,7 +47,7 @@ export function hostStatusOfMember(service: ClusterService, id: NodeId): HostJso
   return JSON.parse(service.reports.get(id)?.host ?? "null");
 }
 
-/** Returns the space that log and snapshots may need: the rule of docs/deployment.md, Sizing. */
+/** Returns the space that log and snapshots may need: the rule of docs/sizing.md, Disk. */
 export function diskBoundBytesOf(
   { snapshotLogBytesMin }: Pick<NodeGauges, "snapshotLogBytesMin">,
   stateBytes: number,

@@ -7,6 +7,7 @@
 
 import { assert } from "@std/assert";
 import { badRenewal } from "./drills/bad_renewal.ts";
+import { backUpByHand, monitoringToken, secureOneNode } from "./drills/everyday.ts";
 import { allVolumes, deletedByMistake } from "./drills/going_back.ts";
 import { oneVolumeTwice, twoVolumes } from "./drills/lost_volumes.ts";
 import { ManualCluster } from "./drills/manual_cluster.ts";
@@ -14,6 +15,9 @@ import { bootHosts, HOSTS, logOf, operate } from "./hosts.ts";
 import type { Installation } from "./installation.ts";
 
 const DRILLS = [
+  secureOneNode,
+  monitoringToken,
+  backUpByHand,
   badRenewal,
   oneVolumeTwice,
   twoVolumes,

@@ -1,6 +1,6 @@
 // deploy/kubernetes.yaml and its manual, with kubectl and the control plane. No worker runs the pods.
 
-import { assertEquals, assertNotMatch } from "@std/assert";
+import { assert, assertEquals, assertNotMatch } from "@std/assert";
 import { CHECKOUT, readBlocks } from "../../tools/harness/checkout.ts";
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 import { until } from "../../tools/harness/until.ts";
@@ -9,7 +9,13 @@ import { Servers } from "../support/etcd/servers.ts";
 import { needs } from "../support/needs.ts";
 import { shell } from "./namespaces.ts";
 
-const PAGE = "docs/kubernetes.md";
+const BLOCKS = readBlocks("docs/containers.md", "Kubernetes");
+
+function blockWith(text: string): string {
+  const block = BLOCKS.find((each) => each.includes(text));
+  assert(block !== undefined, `No block has ${text}`);
+  return block;
+}
 
 /** Returns the lines of a block that need no running container. */
 function withoutContainers(block: string): string {
@@ -46,14 +52,13 @@ needs("kubectl", ...PROGRAMS).test(
         return rows.length === 9 && new Map(rows.map(([, name, uid]) => [name, uid]));
       }, PATIENCE);
 
-    assertNotMatch(await run(readBlocks(PAGE, "Start").join("\n")), /warning/i);
+    assertNotMatch(await run(blockWith("kubectl apply")), /warning/i);
     const first = await objects();
     const strictest =
       "kubectl label namespace raftkv pod-security.kubernetes.io/enforce=restricted";
     assertNotMatch(await run(strictest), /warning/i);
 
-    const [oneLost = "", twoLost = ""] = readBlocks(PAGE, "Lost volumes");
-    await run(oneLost);
+    await run(blockWith("delete pvc"));
     const renewed = await until("a new pod and a new volume", async () => {
       const names = [...await objects()].filter(([name, uid]) => first.get(name) !== uid);
       return names.length >= 2 && names.map(([name]) => name);
@@ -61,7 +66,7 @@ needs("kubectl", ...PROGRAMS).test(
     assertEquals(renewed, ["raftkv-1", "data-raftkv-1"]);
 
     // Each step ends when the pods are there again.
-    for (const step of twoLost.split(/(?<=delete pod .*)\n/)) {
+    for (const step of blockWith(" recover ").split(/(?<=delete pod .*)\n/)) {
       await run(step);
       await objects();
     }

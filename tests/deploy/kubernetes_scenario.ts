@@ -1,5 +1,5 @@
 /**
- * A scenario for `deploy/kubernetes.yaml` and docs/kubernetes.md: start, lost volumes, a restore.
+ * A scenario for `deploy/kubernetes.yaml` and docs/containers.md: start, lost volumes, a restore.
  *
  * @module
  */
@@ -14,7 +14,7 @@ import type { Stage } from "./scenario.ts";
 import type { StatefulSet } from "./stateful_set.ts";
 
 const { image, services, volumes, template }: Stage & StatefulSet = JSON.parse(Deno.args[0] ?? "");
-const blocks = readBlocks("docs/kubernetes.md");
+const blocks = readBlocks("docs/containers.md", "Kubernetes");
 const [start = ""] = blocks;
 const { fsGroup } = template.securityContext;
 const engine = new Engine(image, { services, volumes });

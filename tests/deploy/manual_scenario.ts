@@ -1,11 +1,13 @@
 /**
  * A scenario for docs/deployment.md: its blocks in their order on three hosts, with clients at work.
+ * Before the upgrade, the operator changes all credentials as docs/security.md says.
  *
  * @module
  */
 
 import { assert, assertEquals, assertMatch, assertNotMatch, assertRejects } from "@std/assert";
 import { connect } from "@raftkv/client";
+import { readBlocks } from "../../tools/harness/checkout.ts";
 import { until } from "../../tools/harness/until.ts";
 import { type Answer, ask, type Question } from "./ask.ts";
 import { bootHosts, HOSTS, logOf, operate } from "./hosts.ts";
@@ -28,6 +30,7 @@ try {
   assertMatch(await followThrough("token create"), /"value":"yes"/);
   await checkRefusalsTellNothing();
   await operate("cp -r pki old");
+  blocks.unshift(...readBlocks("docs/security.md", "Change the CA or the cluster secret"));
   await changeCredentials();
   await upgrade();
   assertEquals(blocks, []);

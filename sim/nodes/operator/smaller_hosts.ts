@@ -1,5 +1,5 @@
 /**
- * "A host that is too small" in docs/memory.md. It ends a run, since it leaves a store that is larger than
+ * "A host that is too small" in docs/sizing.md. It ends a run, since it leaves a store that is larger than
  * the other procedures expect.
  *
  * @module

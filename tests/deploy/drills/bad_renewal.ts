@@ -1,5 +1,5 @@
 /**
- * The drill of docs/tls.md for the renewal of a certificate.
+ * The drill of docs/security.md for the renewal of a certificate.
  *
  * @module
  */
@@ -13,7 +13,11 @@ import type { ManualCluster } from "./manual_cluster.ts";
 export async function badRenewal(cluster: ManualCluster): Promise<void> {
   const renew = async (address: string, outcome: string) => {
     const from = logOf(HOSTS[0]).length;
-    await cluster.follow("docs/tls.md", "--renew", (lines) => lines.replace(HOSTS[0], address));
+    await cluster.follow(
+      "docs/security.md",
+      "--renew",
+      (lines) => lines.replace(HOSTS[0], address),
+    );
     await until(outcome, () => logOf(HOSTS[0]).includes(outcome, from));
   };
   // Members exchange their warnings once a second.

@@ -1,5 +1,5 @@
 /**
- * The drills of docs/history.md and docs/backup.md: a deletion by mistake, and the loss of everything.
+ * The drills of docs/backup.md: a deletion by mistake, and the loss of everything.
  *
  * @module
  */
@@ -27,14 +27,11 @@ export async function deletedByMistake(cluster: ManualCluster): Promise<void> {
   const load = await cluster.underLoad(async () => {
     const time = new Date().toISOString();
     assertStringIncludes(await operate("raftkv del --prefix shop/"), `deleted ${KEYS} keys`);
-    const startMs = performance.now();
     const output = await cluster.follow(
-      "docs/history.md",
+      "docs/backup.md",
       "--to 10m --yes",
       (lines) => lines.replaceAll("10m", time),
     );
-    const seconds = ((performance.now() - startMs) / 1_000).toFixed(1);
-    console.log(`The dry run and the rollback of ${KEYS} keys took ${seconds} s`);
     assert(output.includes(`rolled back ${KEYS} keys and skipped 0`), output.slice(-500));
   });
   assertEquals([await digest(), load.failures], [before, []]);
@@ -52,7 +49,7 @@ async function fromScheduledBackups(cluster: ManualCluster): Promise<void> {
   await backUpFirstHost(revision);
   await kv.compact((await kv.delete("shop/open")).revision);
   const edit = (lines: string) => lines.replace("5h", `${revision} --yes`);
-  await cluster.follow("docs/history.md", "--to 5h", edit);
+  await cluster.follow("docs/backup.md", "--to 5h", edit);
   assertEquals((await kv.get("shop/open"))?.value, true);
 }
 

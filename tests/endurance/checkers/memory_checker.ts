@@ -1,5 +1,5 @@
 /**
- * The checker of memory: a node stays within the rule of `docs/memory.md`.
+ * The checker of memory: a node stays within the rule of `docs/sizing.md`.
  *
  * @module
  */

@@ -11,7 +11,7 @@ import { OpenSsl } from "./openssl.ts";
 needs("openssl").test(
   "the manual's commands pass sound certificates, and find refused ones",
   async () => {
-    const manual = Deno.readTextFileSync(new URL("../../../../docs/tls.md", import.meta.url));
+    const manual = Deno.readTextFileSync(new URL("../../../../docs/security.md", import.meta.url));
     const script = manual.split("### Test a certificate beforehand")[1]!.split("```")[1]!.slice(4);
     await using site = new Site();
     await raftkv(["certs", site.path("pki"), "n1=10.0.0.1", "--client", "shop"]);
