@@ -28,11 +28,15 @@ const times = (count: number, make: (stream: number) => number[]) =>
   Array.from({ length: count }, (_, at) => make(2 * at + 1)).flat();
 const echo: HttpHandler = ({ body, failure }) => ok(failure?.code ?? body.join());
 
-/** Returns the frames that a connection sends after its greeting, when it reads these parts in a turn each. */
-async function answersTo(parts: number[][], handle = echo): Promise<string[]> {
+/**
+ * Returns the frames that a connection sends after its greeting, when it reads these parts in a turn each.
+ * The client then leaves as soon as `isDone` says so.
+ */
+async function answersTo(parts: number[][], handle = echo, isDone = () => true): Promise<string[]> {
   const writes: Uint8Array[] = [];
   const socket = {
     read: async (space: Uint8Array) => {
+      while (parts.length === 0 && !isDone()) await setImmediate();
       await setImmediate();
       const part = parts.shift();
       if (part === undefined) return null;
@@ -141,7 +145,17 @@ Deno.test("a client that resets its streams does not get more handlers for it", 
   ).flat();
   await answersTo(parts, () => new Promise(() => handled++));
   assertEquals(handled, 128);
-  assertEquals((await answersTo([times(300, get)])).length, 600);
+});
+
+Deno.test("all requests of a burst get their responses, but not in one turn", async () => {
+  let handled = 0;
+  const inFirstTurn = Promise.withResolvers<number>();
+  const counting: HttpHandler = (request) => {
+    if (handled++ === 0) systemHost.scheduler.afterAllReads(() => inFirstTurn.resolve(handled));
+    return echo(request);
+  };
+  assertEquals((await answersTo([times(300, get)], counting, () => handled === 300)).length, 600);
+  assertEquals(await inFirstTurn.promise, 128);
 });
 
 Deno.test("four large responses are made at a time, and the next when one has left", async () => {
