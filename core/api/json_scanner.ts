@@ -68,10 +68,15 @@ export function endOfString(text: string, at: number): number {
 
 /** Returns the position of the first character from `at` on that is not white space. */
 export function skipSpace(text: string, at: number): number {
-  return search(/\S/g, text, at);
+  const code = text.charCodeAt(at);
+  return code > SPACE && code < DELETE ? at : search(/\S/g, text, at);
 }
 
 function search(character: RegExp, text: string, at: number): number {
   character.lastIndex = at;
   return character.test(text) ? character.lastIndex - 1 : text.length;
 }
+
+/** The characters between these two are visible ones of ASCII. */
+const SPACE = 0x20;
+const DELETE = 0x7f;

@@ -150,7 +150,7 @@ Deno.test("an import sends no further transaction while it looks for a refused p
     if (batch[0]!.key !== "k1") return;
     await turns(9_000);
     throw new Error("No luck");
-  }, { pairs: pairs(2_000) });
+  }, { pairs: pairs(4 * IMPORT_CONCURRENCY * BATCH_PAIRS_MAX) });
   assertEquals(stored, (IMPORT_CONCURRENCY - 1) * BATCH_PAIRS_MAX);
 });
 

@@ -12,7 +12,7 @@ import type { PlacedPair } from "./input.ts";
 import type { Pair } from "./pair.ts";
 
 /** The transactions in flight: enough to hide round trips, few enough to leave room for others. */
-export const IMPORT_CONCURRENCY: number = 4;
+export const IMPORT_CONCURRENCY: number = 16;
 /** The total size of their pairs: with more, the leader's heartbeats would be late. */
 export const IMPORT_BYTES: number = 2_097_152;
 
