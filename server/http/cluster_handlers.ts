@@ -14,7 +14,7 @@ import { reply, replyBytes } from "./response.ts";
 import { metricsText } from "../service/metrics.ts";
 import { auditLog, TO_AUDIT } from "../operations/auth.ts";
 import { readCall } from "../operations/read.ts";
-import { type ClusterCall, execute } from "../operations/service_call.ts";
+import { type ClusterCall, execute } from "../service/service_call.ts";
 import type { ClusterService } from "../service/kv_service.ts";
 import { beginBackup } from "../operations/backup.ts";
 import { healthHandler, livezHandler, readyzHandler } from "./probes.ts";

@@ -13,7 +13,7 @@ import { bearerIn, requestIdOf } from "../auth/tokens.ts";
 import { bodyBytesMaxOf } from "../listener/message.ts";
 import { targetFailure } from "../listener/request_target.ts";
 import type { RouteMonitor } from "../monitor/route_monitor.ts";
-import { authenticationOf, execute } from "../operations/service_call.ts";
+import { authenticationOf, execute } from "../service/service_call.ts";
 import {
   HOLD_WAIT_MS_MAX,
   type Reservation,

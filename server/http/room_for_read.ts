@@ -5,7 +5,7 @@
  */
 
 import { ApiError } from "@raftkv/core/api";
-import { execute, type Executed, type ReadCall } from "../operations/service_call.ts";
+import { execute, type Executed, type ReadCall } from "../service/service_call.ts";
 import type { Room, RoomRequest } from "../service/response_room.ts";
 import { messageOf } from "./adapter.ts";
 import type { ApiContext } from "./context.ts";

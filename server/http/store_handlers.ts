@@ -13,7 +13,7 @@ import type { ApiContext, RouteHandler } from "./context.ts";
 import { refuseCondition, requestFields } from "./request_fields.ts";
 import { finishSteps, runSteps } from "../steps.ts";
 import { ndjsonOf } from "../operations/ndjson.ts";
-import { execute, type Executed, type ServiceResponse } from "../operations/service_call.ts";
+import { execute, type Executed, type ServiceResponse } from "../service/service_call.ts";
 import {
   findCall,
   type FoundKey,

@@ -12,7 +12,7 @@ import type { Caller } from "@raftkv/core/kv";
 import type { KvService } from "../service/kv_service.ts";
 import { WatchSession } from "../service/range_watch.ts";
 import type { RangeWatch } from "../service/revision_feed.ts";
-import { execute } from "../operations/service_call.ts";
+import { execute } from "../service/service_call.ts";
 import { watch as watchSchema, watchCall } from "../operations/watch.ts";
 import type { RouteHandler } from "./context.ts";
 import { requestFields } from "./request_fields.ts";

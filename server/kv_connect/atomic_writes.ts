@@ -25,7 +25,7 @@ import {
 } from "@raftkv/core/kv";
 import { type AtomicWriteOutput, STATUS } from "@raftkv/core/kv-connect";
 import { Semaphore } from "../listener/semaphore.ts";
-import { execute } from "../operations/service_call.ts";
+import { execute } from "../service/service_call.ts";
 import { type DatabaseCall, type DatabaseNode, read } from "./call.ts";
 import { versionstampOf } from "./entries.ts";
 import { SessionPool } from "./session_pool.ts";

@@ -6,7 +6,8 @@
 
 import { LIMITS } from "@raftkv/core";
 import { type ApiError, FAILURES } from "@raftkv/core/api";
-import { failureBody, ReplayedFailure } from "../operations/error_response.ts";
+import { failureBody } from "../operations/error_response.ts";
+import { ReplayedFailure } from "../service/refusals.ts";
 
 /** The client of a request, as its connection shows it. */
 export interface Client {

@@ -35,7 +35,7 @@ import {
   execute,
   type ProposeCall,
   type ServiceResponse,
-} from "./service_call.ts";
+} from "../service/service_call.ts";
 import { joined, startText, type TextChunks } from "../json/chunked_text.ts";
 
 const TO_MANAGE: Permission = { kind: "right", right: "tokens" };

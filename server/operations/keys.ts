@@ -23,13 +23,13 @@ import {
 } from "@raftkv/core/kv";
 import * as z from "zod";
 import { keyJson } from "../json/kv_json.ts";
-import { ReplayedFailure } from "./error_response.ts";
+import { ReplayedFailure } from "../service/refusals.ts";
 import {
   type Accepted,
   type ProposeCall,
   type ServiceResponse,
   unexpected,
-} from "./service_call.ts";
+} from "../service/service_call.ts";
 import { bound, type CallFields, callOf, refuse, rule } from "./fields.ts";
 import { requestKeyOf } from "./idempotency_key.ts";
 import type { Parsed } from "./operation.ts";

@@ -14,7 +14,7 @@ import {
   type ProposeCall,
   type ServiceResponse,
   unexpected,
-} from "./service_call.ts";
+} from "../service/service_call.ts";
 import { CALL, type CallFields, callOf, integer, leaseId, refuse, ttlSeconds } from "./fields.ts";
 import { idempotencyKey, requestKeyOf, writeResponse } from "./idempotency_key.ts";
 import { operation } from "./operation.ts";

@@ -31,7 +31,7 @@ import {
   TIMEOUT_MS_DEFAULT,
 } from "./fields.ts";
 import { clusterOperation, type Parsed } from "./operation.ts";
-import type { ClusterCall } from "./service_call.ts";
+import type { ClusterCall } from "../service/service_call.ts";
 import { waitOf } from "../service/learner_waits.ts";
 import type { Host } from "../host/host.ts";
 import { seededRandom } from "../host/random.ts";

@@ -15,7 +15,7 @@ import {
   type RequestOf,
 } from "@raftkv/core/api";
 import * as z from "zod";
-import type { ClusterCall, ServiceCall } from "./service_call.ts";
+import type { ClusterCall, ServiceCall } from "../service/service_call.ts";
 import type { Host } from "../host/host.ts";
 
 /** Fields by name. */

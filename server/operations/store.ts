@@ -6,7 +6,7 @@
 
 import type { SessionAnswer } from "@raftkv/core/api";
 import { RAISED_REVISION_MAX } from "@raftkv/core/kv";
-import { type Accepted, unexpected } from "./service_call.ts";
+import { type Accepted, unexpected } from "../service/service_call.ts";
 import { CALL, callOf, integer, timeout, TIMEOUT_MS_DEFAULT } from "./fields.ts";
 import { idempotencyKey, requestKeyOf, writeResponse } from "./idempotency_key.ts";
 import { operation } from "./operation.ts";

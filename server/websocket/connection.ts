@@ -8,7 +8,8 @@
 
 import { Buffer } from "node:buffer";
 import { ApiError, LIMITS } from "@raftkv/core";
-import { failureBody, failureOf, ReplayedFailure } from "../operations/error_response.ts";
+import { failureBody, failureOf } from "../operations/error_response.ts";
+import { ReplayedFailure } from "../service/refusals.ts";
 import { fieldsOf, type JsonFields } from "../json/json_input.ts";
 import type { KvService } from "../service/kv_service.ts";
 import { type ResponseInfo, servedField } from "../service/response_info.ts";
@@ -18,7 +19,7 @@ import {
   type ReadCall,
   type ServiceResponse,
   start,
-} from "../operations/service_call.ts";
+} from "../service/service_call.ts";
 import type { Implementation } from "../operations/operation.ts";
 import type { ClientSocket } from "../listener/client_socket.ts";
 import { budgetBytesOf, type Frame, Incoming } from "./incoming.ts";

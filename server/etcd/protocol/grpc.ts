@@ -8,7 +8,7 @@ import type { Caller } from "@raftkv/core/kv";
 import { type GrpcHandler, type GrpcStream, refuseCall } from "../../listener/grpc.ts";
 import { Semaphore } from "../../listener/semaphore.ts";
 import type { Observation, RouteMonitor } from "../../monitor/route_monitor.ts";
-import { authenticationOf, execute } from "../../operations/service_call.ts";
+import { authenticationOf, execute } from "../../service/service_call.ts";
 import { SMALL_REQUEST_BYTES } from "../../service/byte_budget.ts";
 import type { Room } from "../../service/response_room.ts";
 import {

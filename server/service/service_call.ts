@@ -1,6 +1,6 @@
 /**
- * The calls that HTTP requests and WebSocket messages become: what the node is to do, and how its result
- * becomes the response. Both interfaces share them, and differ only in how they read requests and write
+ * The calls that the requests of HTTP, WebSockets, Deno KV and etcd's API become: what the node is to do,
+ * and how its result becomes the response. The interfaces differ only in how they read requests and write
  * responses.
  *
  * @module
@@ -16,7 +16,7 @@ import {
   permissionsOf,
   type Refused,
 } from "@raftkv/core/kv";
-import { ReplayedFailure } from "./error_response.ts";
+import { ReplayedFailure } from "./refusals.ts";
 import type {
   Callbacks,
   CallOptions,
@@ -24,12 +24,11 @@ import type {
   KvService,
   Pipeline,
   ReadConsistency,
-} from "../service/kv_service.ts";
-import type { ResponseInfo } from "../service/response_info.ts";
+} from "./kv_service.ts";
+import type { ResponseInfo } from "./response_info.ts";
 import type { ChunkedText } from "../json/chunked_text.ts";
 import type { Action } from "../auth/audit_log.ts";
 import type { Guard } from "../auth/guard.ts";
-import { TIMEOUT_MS_DEFAULT } from "./fields.ts";
 
 /** A response, the same over HTTP and WebSocket. */
 export interface ServiceResponse {
@@ -156,8 +155,11 @@ export function authenticationOf(
 ): NodeCall<void, ClusterService> | null {
   const needs = { kind: "token" } as const;
   if (guard.check(caller, [needs]) === null) return null;
-  return { kind: "node", needs, confirmMs: TIMEOUT_MS_DEFAULT, respond: () => {} };
+  return { kind: "node", needs, confirmMs: AUTHENTICATION_MS, respond: () => {} };
 }
+
+/** The time limit of the read that confirms a token before a large request. */
+const AUTHENTICATION_MS = 5_000;
 
 /** The time limit of the read that confirms the tokens, for calls that have none. */
 const CONFIRM_MS = 1_000;
