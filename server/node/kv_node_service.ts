@@ -5,18 +5,13 @@
  */
 
 import type { Hono } from "hono";
-import { invariant } from "@raftkv/core";
-import { lacksMemory, writeCostOf } from "@raftkv/core/internal";
+import { lacksMemory } from "@raftkv/core/internal";
 import {
-  ANONYMOUS,
   type Command,
   type CommandResult,
-  encodeCommand,
   type KvReader,
   type KvStateMachine,
   memoryJsonOf,
-  versionOf,
-  withCaller,
 } from "@raftkv/core/kv";
 import type { NodeId, SnapshotMeta } from "@raftkv/core/raft";
 import { createApp } from "../http/app.ts";
@@ -30,11 +25,12 @@ import type {
   ReadConsistency,
   TimeLimit,
 } from "../service/kv_service.ts";
-import { NodeService, type NodeServiceOptions, type ReplicaRequest } from "./node_service.ts";
-import { writeSpans } from "../service/response_info.ts";
+import type { NodePart } from "./node_parts.ts";
+import { NodeService, type NodeServiceOptions } from "./node_service.ts";
+import { Proposer } from "../service/proposer.ts";
 import { MachineFeed } from "../service/revision_feed.ts";
 import { WebSocketConnections } from "../websocket/websocket_connections.ts";
-import { ClusterVersion } from "./cluster_version.ts";
+import { ClusterVersion } from "../service/cluster_version.ts";
 import { AuditLog } from "../auth/audit_log.ts";
 import { AuthTasks } from "./auth_tasks.ts";
 import { OwnQuota } from "./own_quota.ts";
@@ -42,7 +38,6 @@ import { Guard } from "../auth/guard.ts";
 import { majorityDateMs } from "../auth/majority_date.ts";
 import { callerOf } from "../http/middleware.ts";
 import { logRequests } from "./request_log.ts";
-import type { DenoKvOptions } from "../http/deno_kv_routes.ts";
 import { AtomicWrites } from "../kv_connect/atomic_writes.ts";
 import { Dispatcher } from "../etcd/protocol/dispatcher.ts";
 import { loadGrpc } from "../etcd/protocol/load_grpc.ts";
@@ -50,7 +45,7 @@ import { createEtcdService } from "../etcd/service.ts";
 import type { GrpcHandler, GrpcStream } from "../listener/grpc.ts";
 import { MemoryObserver } from "../monitor/memory_level.ts";
 import type { MemoryJson } from "@raftkv/core/api";
-import { type QueuedWrite, WINDOW_COST, WriteQueue } from "../service/write_queue.ts";
+import { WriteQueue } from "../service/write_queue.ts";
 import { LARGE_READS_MAX } from "../steps.ts";
 import { Semaphore } from "../listener/semaphore.ts";
 
@@ -72,7 +67,8 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
   readonly #version: ClusterVersion;
   readonly #reads: ConsistentReads;
   readonly #writes: WriteQueue;
-  readonly #kvConnect: DenoKvOptions;
+  readonly #proposer: Proposer;
+  readonly #atomicWrites: AtomicWrites;
   readonly #etcd: Dispatcher;
   readonly #sockets: WebSocketConnections;
   readonly #memoryObserver = new MemoryObserver(() =>
@@ -83,6 +79,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
   constructor(options: KvNodeServiceOptions) {
     super(options);
     const { host, config, machine, onInternalError: onError } = options;
+    const { requests, monitor } = this;
     this.#options = options;
     this.#version = new ClusterVersion(this, options);
     this.events = new MachineFeed(machine, host, { largeReads: new Semaphore(LARGE_BUILDS_MAX) });
@@ -94,15 +91,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
       hasState: () => this.hasState,
       awaitState: (limit) => this.awaitState(limit),
       host,
-      readIndex: (mode, limit, { resolve, reject }) =>
-        this.request(limit, {
-          inputOf: (requestId, deadlineMs) => ({ kind: "read", requestId, deadlineMs, mode }),
-          resolve: (reply) => {
-            invariant(reply.kind === "readable", "a read ends in a moment to read at");
-            resolve(reply.round);
-          },
-          reject,
-        }),
+      readIndex: (mode, limit, callbacks) => requests.readIndex(mode, limit, callbacks),
     });
     this.#writes = new WriteQueue({
       ...options,
@@ -113,10 +102,19 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     this.guard = new Guard(machine, options.credentials, {
       dateMs: () => majorityDateMs(options.replica, host.clock),
     });
+    this.#proposer = new Proposer({
+      host,
+      machine,
+      monitor,
+      guard: this.guard,
+      version: this.#version,
+      queue: this.#writes,
+      requests,
+    });
     this.auditLog = directory === null ? null : new AuditLog({ host, directory, onError });
     machine.onAudited = (applied) => this.auditLog?.addCommand(applied);
     this.#authTasks = new AuthTasks(this, options);
-    this.monitor.quota = this.#quota = new OwnQuota(this, options);
+    monitor.quota = this.#quota = new OwnQuota(this, options);
     this.#feedMonitor(machine);
     if (config.logLevel === "debug") logRequests(this, machine, options.onEvent);
     const databases = {
@@ -127,10 +125,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
       largeReads: new Semaphore(LARGE_READS_MAX),
       onInternalError: onError,
     };
-    this.#kvConnect = {
-      node: databases,
-      writes: new AtomicWrites(databases),
-    };
+    this.#atomicWrites = new AtomicWrites(databases);
     this.#etcd = new Dispatcher({
       service: this,
       methods: createEtcdService(databases, config),
@@ -142,10 +137,33 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     this.app = createApp(this, {
       onInternalError: onError,
       origins: options.origins,
-      denoKv: this.#kvConnect,
+      denoKv: { node: databases, writes: this.#atomicWrites },
       etcd: this.#etcd,
       sockets: this.#sockets,
     });
+  }
+
+  override parts(): readonly NodePart[] {
+    const { replica } = this.#options;
+    return [
+      ...super.parts(),
+      { onTurn: (nowMs) => this.#reportMemory(nowMs) },
+      { onTurn: () => this.#authTasks.onTurn(this.#version.outdatedMembers) },
+      { onTurn: () => this.#quota.onTurn() },
+      { drain: () => this.#atomicWrites.drain() },
+      { onTurn: () => this.#etcd.onTurn(replica.leaderId), stop: () => this.#etcd.stop() },
+      { onTurn: () => this.#version.onTurn(), stop: () => this.#version.stop() },
+      { onTurn: () => this.#writes.advance(), stop: () => this.#writes.stop() },
+      { onTurn: () => this.events.onTurn(), stop: () => this.events.stop() },
+      // A socket closes after the pending requests have failed, so that its client gets those failures.
+      { onTurn: () => this.#sockets.onTurn(), close: () => this.#sockets.close() },
+      { onTurn: (nowMs) => this.monitor.sampler.onTime(nowMs, this.events.revision) },
+    ];
+  }
+
+  #reportMemory(nowMs: number): void {
+    const event = this.#memoryObserver.observe(this.memory, nowMs);
+    if (event !== null) this.#options.onEvent(event);
   }
 
   #feedMonitor(machine: KvStateMachine): void {
@@ -192,92 +210,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
   }
 
   proposeThen(command: Command, options: CallOptions, callbacks: Callbacks<CommandResult>): void {
-    const version = versionOf(command);
-    if (version > this.clusterVersion && !this.isStopping) {
-      return this.#version.await(version, options, {
-        resolve: (limit) => this.proposeThen(command, { ...options, ...limit }, callbacks),
-        reject: callbacks.reject,
-      });
-    }
-    const isAuth = command.kind === "auth";
-    const failure = isAuth || command.kind === "atomic_write"
-      ? this.#version.outdatedFailure()
-      : null;
-    if (failure !== null) return callbacks.reject(failure);
-    this.#propose(command, options, callbacks, isAuth || this.guard.auth.isUsed);
-  }
-
-  /** Proposes a command, after its caller if all members read that. */
-  #propose(
-    command: Command,
-    options: CallOptions,
-    callbacks: Callbacks<CommandResult>,
-    namesCaller: boolean,
-  ): void {
-    const { resolve, reject } = callbacks;
-    const encoded = encodeCommand(command);
-    const payload = namesCaller
-      ? withCaller(encoded, this.guard.vouchFor(options.caller ?? ANONYMOUS))
-      : encoded;
-    const { clock } = this.host;
-    const explains = options.explain === true;
-    const startMs = explains ? clock.nowMs() : 0;
-    const request: ReplicaRequest<CommandResult> = {
-      inputOf: (requestId, deadlineMs) => ({
-        kind: "propose",
-        requestId,
-        payload,
-        deadlineMs,
-        isTraced: explains,
-      }),
-      resolve: (reply) => {
-        invariant(reply.kind === "applied", "a proposal ends in a result");
-        const { result, trace } = reply;
-        if (!namesCaller && result.kind === "refused" && result.reason === "unauthenticated") {
-          // The cluster has begun to require tokens, and this node had not applied that yet.
-          return this.#propose(command, options, callbacks, true);
-        }
-        if (trace === undefined) return resolve(result);
-        resolve(result, { spans: writeSpans(trace, { startMs, endMs: clock.nowMs() }) });
-      },
-      reject: (thrown) => {
-        this.monitor.failedProposals++;
-        reject(thrown);
-      },
-    };
-    const { client, timeoutMs } = options;
-    const cost = writeCostOf(this.#options.machine, command, { sizeBytes: payload.length });
-    if (this.isStopping || this.#writes.passes(cost, client)) return this.request(options, request);
-    this.#enqueue(request, { payload, cost, client, deadlineMs: clock.nowMs() + timeoutMs });
-  }
-
-  #enqueue(
-    { inputOf, resolve, reject }: ReplicaRequest<CommandResult>,
-    write: Omit<QueuedWrite, "propose" | "reject">,
-  ): void {
-    const { clock } = this.host;
-    const propose = (onEnd: () => void) => {
-      const startMs = clock.nowMs();
-      this.request({ timeoutMs: write.deadlineMs - startMs }, {
-        inputOf,
-        resolve: (reply) => {
-          const respond = () => {
-            resolve(reply);
-            if (write.cost < 2 * WINDOW_COST || this.isStopping) onEnd();
-            // The other nodes apply it only now. Without a rest, a cheap write would meet two such entries.
-            else clock.setTimer(Math.min(clock.nowMs() - startMs, REST_MS_MAX), onEnd);
-          };
-          if (write.cost < WINDOW_COST || this.isStopping) respond();
-          // The response may be as much work as the entry that this turn has applied.
-          else this.host.scheduler.defer(respond, "prompt");
-        },
-        reject: (thrown) => {
-          reject(thrown);
-          onEnd();
-        },
-      });
-    };
-    this.#writes.add({ ...write, propose, reject });
+    this.#proposer.propose(command, options, callbacks);
   }
 
   readThen(
@@ -306,49 +239,10 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     }
     return await super.takeSnapshot({ timeoutMs: endMs - clock.nowMs() });
   }
-
-  override onTurn(): void {
-    super.onTurn();
-    const nowMs = this.host.clock.nowMs();
-    const memoryEvent = this.#memoryObserver.observe(this.memory, nowMs);
-    if (memoryEvent !== null) this.#options.onEvent(memoryEvent);
-    this.#authTasks.onTurn(this.#version.outdatedMembers);
-    this.#quota.onTurn();
-    this.#version.onTurn();
-    this.#etcd.onTurn(this.#options.replica.leaderId);
-    this.#writes.advance();
-    this.events.onTurn();
-    this.#sockets.onTurn();
-    this.monitor.sampler.onTime(nowMs, this.events.revision);
-  }
-
-  override drain(): boolean {
-    return this.#kvConnect.writes.drain();
-  }
-
-  override beginStop(stop: { readonly isRemoved: boolean }): void {
-    super.beginStop(stop);
-    this.#etcd.stop();
-    this.#version.stop();
-    this.#writes.stop();
-    this.events.stop();
-  }
-
-  override close(): void {
-    this.events.stop();
-    this.#writes.stop();
-    super.close();
-    this.#etcd.stop();
-    this.#version.stop();
-    this.#sockets.close();
-  }
 }
 
 /** The number of large revisions whose messages a node builds for its watches at a time. */
 const LARGE_BUILDS_MAX = 2;
-
-/** The longest rest after one of the costliest writes. */
-const REST_MS_MAX = 50;
 
 /** Also accepted on a full disk. */
 const NO_EFFECT: Command = { kind: "maintain", compactRevision: 0 };

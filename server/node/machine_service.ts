@@ -50,7 +50,7 @@ export class MachineService<Result> extends NodeService<Result> {
       throw new ApiError("body_too_large", `The command is larger than ${bytesMax} bytes.`);
     }
     try {
-      const reply = await this.replyTo(
+      const reply = await this.requests.replyTo(
         limit,
         (requestId, deadlineMs) => ({ kind: "propose", requestId, payload, deadlineMs }),
       );
@@ -68,13 +68,7 @@ export class MachineService<Result> extends NodeService<Result> {
     { resolve, reject }: Callbacks<unknown>,
   ): void {
     if (consistency !== "stale") {
-      return this.request(options, {
-        inputOf: (requestId, deadlineMs) => ({
-          kind: "read",
-          mode: "linearizable",
-          requestId,
-          deadlineMs,
-        }),
+      return this.requests.readIndex("linearizable", options, {
         resolve: () => resolve(undefined),
         reject,
       });

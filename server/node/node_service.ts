@@ -6,7 +6,7 @@
  */
 
 import type { Hono } from "hono";
-import { ApiError, FAILURES, invariant, PendingMap, type Storage, unreachable } from "@raftkv/core";
+import { ApiError, invariant, type Storage } from "@raftkv/core";
 import { appliedVersionOf, peerVersionOf, VERSIONS } from "@raftkv/core/internal";
 import type { Member, NodeId, NodeStatus, SnapshotMeta } from "@raftkv/core/raft";
 import type {
@@ -14,9 +14,6 @@ import type {
   MemberStatus,
   ReceivedReport,
   Replica,
-  Reply,
-  RequestFailure,
-  RequestId,
   StateMachine,
 } from "@raftkv/core/replica";
 import { GrpcError, type GrpcStream, refuseCall, STATUS } from "../listener/grpc.ts";
@@ -55,6 +52,8 @@ import type { Monitor } from "../monitor/monitor.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import type { ByteBudget } from "../service/byte_budget.ts";
 import type { Host } from "../host/host.ts";
+import { ReplicaRequests } from "../service/replica_requests.ts";
+import type { NodePart } from "./node_parts.ts";
 
 /** Dependencies of the service of a node. */
 export interface NodeServiceOptions<Result> {
@@ -82,33 +81,26 @@ export interface NodeServiceOptions<Result> {
   readonly onEvent: (event: NodeEvent) => void;
 }
 
-/** Any reply but a failure. */
-export type Success<Result> = Exclude<Reply<Result>, { kind: "failed" }>;
-
-/** A request for the replica, and the callbacks for its end. */
-export interface ReplicaRequest<Result> extends Callbacks<Success<Result>> {
-  readonly inputOf: (requestId: RequestId, deadlineMs: number) => Input;
-}
-
 /** The calls that every node answers. What it replicates decides what it serves over the network. */
 export abstract class NodeService<Result> implements ClusterService {
   readonly host: Host;
   readonly budget: ByteBudget;
   readonly monitor: Monitor;
+  /** The requests that wait for a reply of the replica. */
+  readonly requests: ReplicaRequests<Result>;
+  /** The node sets it when it learns that it is no member. */
+  isRemoved = false;
   readonly #options: NodeServiceOptions<Result>;
   readonly #backups: ScheduledBackups | null;
-  readonly #pending = new PendingMap<RequestId, Callbacks<Success<Result>>>();
   readonly #closed = new AbortController();
-  #requests = 0;
   #reportedVersion = VERSIONS.first.state;
-  #isStopping = false;
-  #isRemoved = false;
 
   constructor(options: NodeServiceOptions<Result>) {
     this.#options = options;
     this.host = options.host;
     this.budget = options.budget;
     this.monitor = options.monitor;
+    this.requests = new ReplicaRequests(options.push, options.host.clock);
     this.monitor.hostReport = () => JSON.stringify(hostStatusOf(this));
     this.#backups = startBackups(this, options);
   }
@@ -152,8 +144,17 @@ export abstract class NodeService<Result> implements ClusterService {
   /** Saves what the next start needs beside the log. The replica has stopped cleanly. */
   async saveAtStop(): Promise<void> {}
 
-  /** Follows the state machine: the replica has taken its inputs and may have applied entries. */
-  onTurn(): void {
+  /** Returns the first parts of the node's list. A subclass appends its own. */
+  parts(): readonly NodePart[] {
+    return [
+      { close: () => this.#closed.abort(new ApiError("stopping")) },
+      // First to stop, so that the work which later parts end cannot send a new request.
+      { stop: () => this.requests.stop(), close: () => this.requests.close() },
+      { onTurn: () => this.#reportVersion() },
+    ];
+  }
+
+  #reportVersion(): void {
     if (this.clusterVersion <= this.#reportedVersion) return;
     this.#reportedVersion = this.clusterVersion;
     this.#options.onEvent({ kind: "cluster_version", version: this.clusterVersion });
@@ -168,11 +169,7 @@ export abstract class NodeService<Result> implements ClusterService {
   }
 
   get isStopping(): boolean {
-    return this.#isStopping;
-  }
-
-  get isRemoved(): boolean {
-    return this.#isRemoved;
+    return this.requests.isStopping;
   }
 
   get isStateLost(): boolean {
@@ -193,7 +190,7 @@ export abstract class NodeService<Result> implements ClusterService {
     if (this.hasState) return;
     if (this.isStateLost) throw stateLostFailure();
     try {
-      await this.replyTo(
+      await this.requests.replyTo(
         limit,
         (requestId, deadlineMs) => ({ kind: "await_state", requestId, deadlineMs }),
       );
@@ -246,9 +243,12 @@ export abstract class NodeService<Result> implements ClusterService {
       const message = "The only member keeps its data in memory and cannot add others.";
       throw new ApiError("change_in_progress", message);
     }
-    const reply = await this.replyTo(limit, (requestId, deadlineMs) => ({
+    const reply = await this.requests.replyTo(limit, (requestId, deadlineMs) => ({
       kind: "change_membership",
-      ...{ requestId, change, expectedIndex, deadlineMs },
+      requestId,
+      change,
+      expectedIndex,
+      deadlineMs,
     }));
     if (reply.kind === "membership_refused") throw membershipFailureOf(reply.reason);
     invariant(reply.kind === "membership_changed", "a change ends in a configuration");
@@ -257,7 +257,7 @@ export abstract class NodeService<Result> implements ClusterService {
   }
 
   async transferLeadership(target: NodeId | null, limit: TimeLimit): Promise<NewLeader> {
-    const reply = await this.replyTo(limit, (requestId, deadlineMs) => ({
+    const reply = await this.requests.replyTo(limit, (requestId, deadlineMs) => ({
       kind: "transfer_leadership",
       target,
       answer: { requestId, deadlineMs },
@@ -290,89 +290,25 @@ export abstract class NodeService<Result> implements ClusterService {
   }
 
   async takeSnapshot(limit: TimeLimit): Promise<SnapshotMeta> {
-    const reply = await this.replyTo(limit, (requestId, deadlineMs) => ({
+    const reply = await this.requests.replyTo(limit, (requestId, deadlineMs) => ({
       kind: "take_snapshot",
-      ...{ requestId, deadlineMs },
+      requestId,
+      deadlineMs,
     }));
     invariant(reply.kind === "snapshot_taken", "a request for a snapshot ends in one");
     return reply.meta;
   }
 
   async clusterStatus(limit: TimeLimit): Promise<readonly MemberStatus[]> {
-    const reply = await this.replyTo(limit, (requestId, deadlineMs) => ({
+    const reply = await this.requests.replyTo(limit, (requestId, deadlineMs) => ({
       kind: "cluster_status",
-      ...{ requestId, deadlineMs },
+      requestId,
+      deadlineMs,
     }));
     invariant(
       reply.kind === "cluster_status",
       "a status request ends in the status of all members",
     );
     return reply.nodes;
-  }
-
-  /** Ends the request that a reply of the replica belongs to. */
-  onReply(reply: Reply<Result>): void {
-    const request = this.#pending.take(reply.requestId);
-    if (reply.kind === "failed") request?.reject(failureOf(reply.reason));
-    else request?.resolve(reply);
-  }
-
-  /** Refuses further requests that take several calls of the replica. Returns whether none is left. */
-  drain(): boolean {
-    return true;
-  }
-
-  /** Refuses new requests: the node begins to stop. */
-  beginStop({ isRemoved }: { readonly isRemoved: boolean }): void {
-    this.#isStopping = true;
-    this.#isRemoved = isRemoved;
-  }
-
-  /** Fails all pending requests: the replica has stopped and sends no more replies. */
-  close(): void {
-    this.#isStopping = true;
-    this.#closed.abort(new ApiError("stopping"));
-    for (const [requestId, { reject }] of this.#pending.entries()) {
-      this.#pending.take(requestId);
-      reject(new ApiError("leadership_lost"));
-    }
-  }
-
-  /** Sends a request to the replica and calls back when it ends. */
-  protected request(limit: TimeLimit, request: ReplicaRequest<Result>): void {
-    if (this.#isStopping) return request.reject(new ApiError("stopping"));
-    const requestId = ++this.#requests;
-    this.#pending.set(requestId, request);
-    this.#options.push(request.inputOf(requestId, this.host.clock.nowMs() + limit.timeoutMs));
-  }
-
-  /** Sends a request to the replica and resolves to the reply. */
-  protected replyTo(
-    limit: TimeLimit,
-    inputOf: ReplicaRequest<Result>["inputOf"],
-  ): Promise<Success<Result>> {
-    return new Promise((resolve, reject) => this.request(limit, { inputOf, resolve, reject }));
-  }
-}
-
-/** Returns the API error for a request that the replica failed. */
-function failureOf(reason: RequestFailure): ApiError {
-  switch (reason) {
-    case "no_leader":
-    case "overloaded":
-    case "storage_full":
-    case "quota_exceeded":
-    case "stopping":
-    case "timeout":
-      return new ApiError(reason);
-    case "snapshot_unloadable":
-      return new ApiError("internal", "The snapshot would not load. The node keeps its log.");
-    case "unknown":
-      return new ApiError("leadership_lost");
-    case "lost":
-      // Another entry was committed at its index, so the command was certainly not applied.
-      return new ApiError("leadership_lost", FAILURES.leadership_lost.meaning, "not_applied");
-    default:
-      return unreachable(reason);
   }
 }

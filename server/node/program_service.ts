@@ -14,6 +14,7 @@ import type { MachineResult } from "../machine/definition.ts";
 import type { AnyProgramMachine } from "../machine/program_machine.ts";
 import type { TimeLimit } from "../service/kv_service.ts";
 import { MachineService } from "./machine_service.ts";
+import type { NodePart } from "./node_parts.ts";
 import type { NodeServiceOptions } from "./node_service.ts";
 
 type Result = MachineResult<unknown>;
@@ -136,13 +137,13 @@ export class ProgramService extends MachineService<Result> {
     }
   }
 
-  override onTurn(): void {
-    super.onTurn();
-    if (this.#machine.revision !== this.#trial.revision) this.#maybeTrySnapshot();
+  override parts(): readonly NodePart[] {
+    return [...super.parts(), { onTurn: () => this.#maybeTrySnapshot() }];
   }
 
   /** Reports a state that the default snapshot cannot keep, long before a snapshot is due. */
   #maybeTrySnapshot(): void {
+    if (this.#machine.revision === this.#trial.revision) return;
     const { clock } = this.host;
     const startMs = clock.nowMs();
     if (startMs < this.#trial.nextMs || this.stateBytes > TRIAL_BYTES_MAX) return;

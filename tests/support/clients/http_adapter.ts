@@ -8,6 +8,7 @@ import type { CommandResult, KvStateMachine } from "@raftkv/core/kv";
 import type { Input } from "@raftkv/core/replica";
 import type { Cluster, RequestEnd, SimulatedNode } from "@raftkv/sim";
 import { KvNodeService } from "../../../server/node/kv_node_service.ts";
+import { NodeParts } from "../../../server/node/node_parts.ts";
 import { hostWithClock } from "../host.ts";
 import { MemoryStore } from "@raftkv/storage/memory";
 import { Credentials } from "../../../server/auth/credentials.ts";
@@ -26,6 +27,7 @@ const CONFIG = loadNodeConfig({ flags: { data: ":memory:" }, env: {}, file: null
 /** The interface of one run of a node. */
 export class HttpAdapter {
   readonly #service: KvNodeService;
+  readonly #parts: NodeParts;
 
   /** Serves a running node. */
   constructor(world: World, node: SimulatedNode<CommandResult>) {
@@ -49,7 +51,7 @@ export class HttpAdapter {
       push: (input) =>
         carry(world, node, input, (end) => {
           // The client sees the connection break instead.
-          if (end.kind !== "disconnected") service.onReply(end);
+          if (end.kind !== "disconnected") service.requests.onReply(end);
           world.queue.owesTurn = true;
         }),
       onInternalError: (thrown) => {
@@ -57,6 +59,7 @@ export class HttpAdapter {
       },
     });
     this.#service = service;
+    this.#parts = new NodeParts(service.parts());
   }
 
   /** Answers a request. */
@@ -66,7 +69,7 @@ export class HttpAdapter {
 
   /** Called when the node may have applied entries. */
   onTurn(): void {
-    this.#service.onTurn();
+    this.#parts.onTurn(this.#service.host.clock.nowMs());
   }
 }
 

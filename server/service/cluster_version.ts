@@ -6,14 +6,17 @@
 
 import { ApiError, FAILURES } from "@raftkv/core";
 import { type KvStateMachine, STATE_VERSIONS } from "@raftkv/core/kv";
+import type { NodeId } from "@raftkv/core/raft";
 import { VERSION_EXTENDED, VERSION_REPORTS } from "@raftkv/transport";
-import type { Callbacks, KvService, TimeLimit } from "../service/kv_service.ts";
-import type { NodeServiceOptions } from "./node_service.ts";
+import type { Host } from "../host/host.ts";
+import type { Callbacks, KvService, TimeLimit } from "./kv_service.ts";
 
 /** The parts of a node that know versions. */
-export interface ClusterVersionOptions
-  extends Pick<NodeServiceOptions<unknown>, "host" | "versionOf"> {
+export interface ClusterVersionOptions {
+  readonly host: Host;
   readonly machine: KvStateMachine;
+  /** Returns the protocol version of the link to a peer; 0 if it is not open. */
+  readonly versionOf: (peer: NodeId) => number;
 }
 
 /** A write that waits for a version. */
