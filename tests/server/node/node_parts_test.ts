@@ -1,0 +1,54 @@
+import { assertEquals, assertRejects } from "@std/assert";
+import { type CommandResult, KvStateMachine } from "@raftkv/core/kv";
+import { loadNodeConfig } from "@raftkv/server";
+import { systemHost } from "../../../server/host/system_host.ts";
+import { KvNodeService } from "../../../server/node/kv_node_service.ts";
+import { NodeParts } from "../../../server/node/node_parts.ts";
+import { startReplicated } from "../../../server/node/start_node.ts";
+import { until } from "../../../tools/harness/until.ts";
+import { connect } from "../ws_client.ts";
+
+Deno.test("all parts stop before the first closes, and each closes after the one before", async () => {
+  const calls: string[] = [];
+  const note = (call: string) => () => void calls.push(call);
+  const slow = Promise.withResolvers<void>();
+  const closing = new NodeParts([
+    { stop: note("stop a"), close: note("close a") },
+    { close: note("close b") },
+    { close: () => slow.promise.then(note("close c")) },
+    { stop: note("stop d"), close: note("close d") },
+  ]).close();
+  assertEquals(calls.splice(0), ["stop a", "stop d", "close a", "close b"]);
+  slow.resolve();
+  await closing;
+  assertEquals(calls, ["close c", "close d"]);
+});
+
+Deno.test("a part drains while an earlier one still has work", () => {
+  let [isIdle, drains] = [false, 0];
+  const parts = new NodeParts([{ drain: () => isIdle }, {}, { drain: () => ++drains > 0 }]);
+  assertEquals([parts.drain(), drains], [false, 1]);
+  isIdle = true;
+  assertEquals(parts.drain(), true);
+});
+
+Deno.test("a node that fails answers the requests of a socket before it closes that", async () => {
+  const machine = new KvStateMachine();
+  const flags = { listen: "127.0.0.1:0", data: ":memory:" };
+  const node = await startReplicated<CommandResult, KvNodeService>(
+    { machine, createService: (given) => new KvNodeService({ ...given, machine }) },
+    loadNodeConfig({ flags, env: {}, file: null }),
+    { host: systemHost },
+  );
+  await using _closing = { [Symbol.asyncDispose]: () => node.close() };
+  await until("the id, which is the leader's last own command", () => machine.storeId);
+  await using client = await connect(node.url);
+  machine.onApplied = ({ command }) => {
+    if (command.kind === "commit") throw new Error("A broken machine");
+  };
+  client.send({ id: 1, op: "put", key: "a", value: 1, timeout: "60s" });
+  const { id, error } = await client.next();
+  assertEquals([id, error.code, error.outcome], [1, "leadership_lost", "unknown"]);
+  assertEquals((await client.closed).code, 1012);
+  await assertRejects(() => node.finished, Error, "A broken machine");
+});
