@@ -19,7 +19,7 @@ import {
   WATCH,
 } from "@raftkv/core/kv-connect";
 import type * as z from "zod";
-import { failureOf } from "../operations/error_response.ts";
+import { failureOf } from "../service/error_response.ts";
 import { failureResponse } from "../listener/message.ts";
 import { duration } from "../operations/fields.ts";
 import { idempotencyKey } from "../operations/idempotency_key.ts";

@@ -23,7 +23,7 @@ import {
 } from "@raftkv/core/kv";
 import * as z from "zod";
 import { keyJson } from "../json/kv_json.ts";
-import { ReplayedFailure } from "../service/refusals.ts";
+import { ReplayedFailure } from "../service/error_response.ts";
 import {
   type Accepted,
   type ProposeCall,

@@ -7,14 +7,6 @@
 import { ApiError, unreachable } from "@raftkv/core";
 import type { MembershipRefusal, TransferRefusal } from "@raftkv/core/raft";
 
-/** A failure that was the response to an earlier attempt of the same write. */
-export class ReplayedFailure extends ApiError {
-  /** Creates it from the first failure. */
-  constructor({ code, message, outcome }: ApiError) {
-    super(code, message, outcome);
-  }
-}
-
 /** Returns the API error for a change of members that the leader refused. */
 export function membershipFailureOf(reason: MembershipRefusal): ApiError {
   return new ApiError(reason === "unknown_member" ? "member_not_found" : reason);

@@ -16,7 +16,7 @@ import {
   permissionsOf,
   type Refused,
 } from "@raftkv/core/kv";
-import { ReplayedFailure } from "./refusals.ts";
+import { ReplayedFailure } from "./error_response.ts";
 import type {
   Callbacks,
   CallOptions,

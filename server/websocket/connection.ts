@@ -8,8 +8,7 @@
 
 import { Buffer } from "node:buffer";
 import { ApiError, LIMITS } from "@raftkv/core";
-import { failureBody, failureOf } from "../operations/error_response.ts";
-import { ReplayedFailure } from "../service/refusals.ts";
+import { failureBody, failureOf, ReplayedFailure } from "../service/error_response.ts";
 import { fieldsOf, type JsonFields } from "../json/json_input.ts";
 import type { KvService } from "../service/kv_service.ts";
 import { type ResponseInfo, servedField } from "../service/response_info.ts";

@@ -6,7 +6,7 @@
 
 import { FAILURES } from "@raftkv/core/api";
 import type { Caller } from "@raftkv/core/kv";
-import { failureOf } from "../operations/error_response.ts";
+import { failureOf } from "../service/error_response.ts";
 import type { Observation, RouteMonitor } from "../monitor/route_monitor.ts";
 import type { PendingCall, ServiceResponse } from "../service/service_call.ts";
 import type { ResponseInfo } from "../service/response_info.ts";

@@ -8,7 +8,7 @@ import { LIMITS } from "@raftkv/core";
 import type { Caller } from "@raftkv/core/kv";
 import { bearerIn, requestIdOf } from "../../auth/tokens.ts";
 import type { Client } from "../../listener/message.ts";
-import { failureOf } from "../../operations/error_response.ts";
+import { failureOf } from "../../service/error_response.ts";
 import type { KvService } from "../../service/kv_service.ts";
 import type { Message } from "./message_type.ts";
 import { type MethodName, METHODS, unimplementedMessage } from "./methods.ts";

@@ -7,7 +7,7 @@
 import { type FailureCode, FAILURES } from "@raftkv/core/api";
 import { type Caller, commonNameOf } from "@raftkv/core/kv";
 import { GrpcError, STATUS, type StatusCode } from "../../listener/grpc.ts";
-import { failureOf } from "../../operations/error_response.ts";
+import { failureOf } from "../../service/error_response.ts";
 
 export { GrpcError, STATUS, type StatusCode };
 

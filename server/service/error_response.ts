@@ -6,6 +6,14 @@
 
 import { ApiError, CompactedFailure, type FailureBody } from "@raftkv/core/api";
 
+/** A failure that was the response to an earlier attempt of the same write. */
+export class ReplayedFailure extends ApiError {
+  /** Creates it from the first failure. */
+  constructor({ code, message, outcome }: ApiError) {
+    super(code, message, outcome);
+  }
+}
+
 /** Returns the failure for an error. Clients learn nothing about unexpected errors. */
 export function failureOf(thrown: unknown): ApiError {
   return thrown instanceof ApiError ? thrown : new ApiError("internal");
