@@ -1,0 +1,253 @@
+// The tag and the fields of each message between nodes, in the order of their bytes.
+
+import type { Member } from "../raft/configuration.ts";
+import type { LogIndex, NodeId, ReadRound, Term } from "../raft/ids.ts";
+import type { NewMember } from "../raft/membership.ts";
+import type {
+  AdminRequest,
+  AdminResult,
+  ForwardResult,
+  Message,
+  NodeStatus,
+  ProposalFailure,
+  ReadIndex,
+  WriteTimes,
+} from "../raft/message.ts";
+import { APPEND_REQUEST } from "./append_layout.ts";
+import { readConfiguration, writeConfiguration } from "./configuration_codec.ts";
+import { ENTRY_BYTES_MIN, readEntry, writeEntry } from "./entry_codec.ts";
+import {
+  readLogIndex,
+  readLogPosition,
+  readNodeId,
+  readNodeIdOrNull,
+  readRound,
+  readTerm,
+  writeLogPosition,
+  writeNodeIdOrNull,
+} from "./ids_codec.ts";
+import {
+  bytes,
+  constant,
+  flag,
+  type Layout,
+  list,
+  nullable,
+  oneOf,
+  struct,
+  text,
+  union,
+  varint,
+} from "./layout.ts";
+import { readSnapshotChunk, writeSnapshotChunk } from "./snapshot_codec.ts";
+
+const POSITION_BYTES_MIN = 2;
+const PEER_TIME_BYTES_MIN = 3;
+
+/** The first byte of an applied command's result. Any other is the tag of a failure. */
+const APPLIED = 0;
+
+/** The only byte of a refused read index. Any other is the tag of a proof. */
+const NOT_GRANTED = 0;
+
+const term: Layout<Term> = { write: varint.write, read: readTerm };
+const index: Layout<LogIndex> = { write: varint.write, read: readLogIndex };
+const round: Layout<ReadRound> = { write: varint.write, read: readRound };
+const id: Layout<NodeId> = { write: text.write, read: readNodeId };
+const idOrNull = { write: writeNodeIdOrNull, read: readNodeIdOrNull };
+const position = { write: writeLogPosition, read: readLogPosition };
+const configuration = { write: writeConfiguration, read: readConfiguration };
+const chunk = { write: writeSnapshotChunk, read: readSnapshotChunk };
+const entries = list({ write: writeEntry, read: readEntry }, ENTRY_BYTES_MIN);
+
+/** Milliseconds, sent as whole microseconds. */
+const duration: Layout<number> = {
+  write: (writer, ms) => writer.varint(Math.round(ms * 1_000)),
+  read: (reader) => reader.varint() / 1_000,
+};
+
+const writeTimes = nullable(struct<WriteTimes>({
+  queueMs: duration,
+  quorumMs: duration,
+  fsyncMs: nullable(duration),
+  peers: list(struct({ id, ackMs: duration }), PEER_TIME_BYTES_MIN),
+}));
+
+const proposalFailure = oneOf<ProposalFailure>("Reason is unknown", {
+  not_leader: 1,
+  no_leader: 2,
+  overloaded: 3,
+  stopping: 4,
+  lost: 5,
+  unknown: 6,
+  storage_full: 7,
+  quota_exceeded: 8,
+});
+
+const appliedResult = struct<Extract<ForwardResult, { kind: "applied" }>>({
+  kind: constant("applied"),
+  index,
+  result: bytes,
+  times: writeTimes,
+});
+
+const forwardResult: Layout<ForwardResult> = {
+  write(writer, result) {
+    if (result.kind === "failed") return proposalFailure.write(writer, result.reason);
+    writer.u8(APPLIED);
+    appliedResult.write(writer, result);
+  },
+  read: (reader) =>
+    reader.skip(APPLIED)
+      ? appliedResult.read(reader)
+      : { kind: "failed", reason: proposalFailure.read(reader) },
+};
+
+const readIndex = struct<ReadIndex>({
+  proof: oneOf("Proof is unknown", { quorum: 1, lease: 2 }),
+  index,
+});
+
+const readIndexOrNull: Layout<ReadIndex | null> = {
+  write: (writer, value) =>
+    value === null ? writer.u8(NOT_GRANTED) : readIndex.write(writer, value),
+  read: (reader) => reader.skip(NOT_GRANTED) ? null : readIndex.read(reader),
+};
+
+/** A request names no incarnation: the leader learns it from the member's connection. */
+type Requested<M extends Member> = Omit<M, "incarnation">;
+
+const adminRequest = union<AdminRequest, "kind">({
+  key: "kind",
+  unknownTag: "Admin request is unknown",
+}, {
+  change_membership: {
+    tag: 1,
+    fields: {
+      change: struct({
+        add: list(struct<Requested<NewMember>>({ id, url: text, votes: flag, replaces: idOrNull })),
+        remove: list(id),
+        promote: list(id),
+        move: list(struct<Requested<Member>>({ id, url: text })),
+      }),
+      expectedIndex: nullable(varint),
+    },
+  },
+  transfer_leadership: { tag: 2, fields: { target: idOrNull } },
+});
+
+const adminResult = union<AdminResult, "kind">({
+  key: "kind",
+  unknownTag: "Admin result is unknown",
+}, {
+  membership_changed: { tag: 1, fields: { index, configuration } },
+  membership_refused: {
+    tag: 2,
+    fields: {
+      reason: oneOf("Reason is unknown", {
+        change_in_progress: 1,
+        configuration_changed: 2,
+        already_member: 3,
+        unknown_member: 4,
+        not_a_learner: 5,
+        not_caught_up: 6,
+        no_voter_left: 7,
+        nothing_to_change: 8,
+        voters_unreachable: 9,
+      }),
+    },
+  },
+  leadership_transferred: { tag: 3, fields: { leaderId: id, term } },
+  transfer_refused: {
+    tag: 4,
+    fields: {
+      reason: oneOf("Reason is unknown", {
+        unknown_member: 1,
+        not_a_voter: 2,
+        no_heir: 3,
+        not_taken_over: 4,
+      }),
+    },
+  },
+  failed: { tag: 5, fields: { reason: proposalFailure } },
+});
+
+const status = struct<NodeStatus>({
+  id,
+  role: oneOf("Role is unknown", {
+    follower: 1,
+    pre_candidate: 2,
+    candidate: 3,
+    leader: 4,
+    learner: 5,
+  }),
+  term,
+  leaderId: idOrNull,
+  lastIndex: index,
+  commitIndex: index,
+  appliedIndex: index,
+  snapshotIndex: index,
+  revision: varint,
+});
+
+/** The layout of a message, without the version in front of it. */
+export const MESSAGE: Layout<Message> = union<Message, "type">({
+  key: "type",
+  unknownTag: "Message is of an unknown type",
+}, {
+  pre_vote_request: { tag: 1, fields: { term, last: position } },
+  pre_vote_response: { tag: 2, fields: { term, granted: flag } },
+  vote_request: { tag: 3, fields: { term, last: position, transfer: flag } },
+  vote_response: { tag: 4, fields: { term, granted: flag } },
+  append_request: { tag: 5, layout: APPEND_REQUEST },
+  append_accepted: { tag: 6, fields: { term, matchIndex: index } },
+  append_rejected: {
+    tag: 7,
+    fields: { term, rejectedIndex: index, hint: position, isDamaged: flag },
+  },
+  heartbeat_request: { tag: 8, fields: { term, commitIndex: index, round, sentAtMs: varint } },
+  heartbeat_response: { tag: 9, fields: { term, round, sentAtMs: varint, withheldMs: varint } },
+  snapshot_request: { tag: 10, fields: { term, chunk } },
+  snapshot_response: { tag: 11, fields: { term, index, nextOffsetBytes: varint, installed: flag } },
+  timeout_now: { tag: 12, fields: { term } },
+
+  forward_request: {
+    tag: 32,
+    fields: { requestId: varint, sender: varint, term, isTraced: flag, payload: bytes },
+  },
+  forward_response: { tag: 33, fields: { requestId: varint, sender: varint, end: forwardResult } },
+  read_index_request: { tag: 34, fields: { requestId: varint, lease: flag } },
+  read_index_response: { tag: 35, fields: { requestId: varint, granted: readIndexOrNull } },
+  status_request: { tag: 36, fields: { requestId: varint } },
+  status_response: { tag: 37, fields: { requestId: varint, status } },
+  state_hash: { tag: 38, fields: { index, hash: text, asks: flag } },
+  order_request: {
+    tag: 39,
+    fields: { requestId: varint, sender: varint, term, order: adminRequest },
+  },
+  order_response: { tag: 40, fields: { requestId: varint, sender: varint, end: adminResult } },
+  entries_request: {
+    tag: 41,
+    fields: {
+      positions: list(position, POSITION_BYTES_MIN),
+      snapshot: nullable(struct({ index, offsetBytes: varint })),
+    },
+  },
+  entries_response: { tag: 42, fields: { entries } },
+  snapshot_supply: { tag: 43, fields: { chunk } },
+  report_request: { tag: 44, fields: { requestId: varint } },
+  report_response: {
+    tag: 45,
+    fields: { requestId: varint, stateVersion: varint, timeMs: varint, quotaBytes: varint },
+  },
+  backup_report: {
+    tag: 48,
+    fields: {
+      intervalMs: varint,
+      last: nullable(struct({ ageMs: varint, revision: varint })),
+      failure: nullable(text),
+    },
+  },
+  host_report: { tag: 49, fields: { host: text } },
+  machine_report: { tag: 50, fields: { versionMax: varint } },
+});
