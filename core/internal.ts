@@ -10,7 +10,7 @@ export {
   APPLIED_VERSION,
   appliedVersionOf,
   LATEST_VERSION,
-  peerVersionOf,
+  oldestPeerProtocolFor,
   VERSIONS,
 } from "./versions.ts";
 export { writeCostOf } from "./kv/commands/command_traits.ts";

@@ -140,6 +140,8 @@ export {
   entrySizeBytes,
   type Envelope,
   type FlowControlOptions,
+  type ForwardAdminRequest,
+  type ForwardAdminResponse,
   type ForwardRequest,
   type ForwardResponse,
   type ForwardResult,
@@ -177,8 +179,6 @@ export {
   type NewMember,
   type NodeId,
   type NodeStatus,
-  type OrderRequest,
-  type OrderResponse,
   type PendingVoter,
   type PersistBatch,
   POSITION_ZERO,
@@ -255,6 +255,10 @@ export {
   type Order,
   /** @deprecated Renamed to {@linkcode AdminResult}. */
   type OrderEnd,
+  /** @deprecated Renamed to {@linkcode ForwardAdminRequest}. */
+  type OrderRequest,
+  /** @deprecated Renamed to {@linkcode ForwardAdminResponse}. */
+  type OrderResponse,
   /** @deprecated Renamed to {@linkcode Ready}. */
   type RaftOutbox,
   /** @deprecated Renamed to {@linkcode FlowControlOptions}. */

@@ -54,7 +54,7 @@ export const LATEST_VERSION: Version = Object.values(VERSIONS).at(-1)!;
  *
  * @throws {InvariantViolation} if this release does not know the version
  */
-export function peerVersionOf(stateVersion: number): number {
+export function oldestPeerProtocolFor(stateVersion: number): number {
   const version = Object.values(VERSIONS).find(({ state }) => state === stateVersion);
   invariant(version !== undefined, "The version of the state is known");
   return version.peer;

@@ -29,7 +29,7 @@ export {
   growthBytesOf,
   isLeaderCommand,
   permissionsOf,
-  versionOf,
+  requiredStateVersion,
 } from "./commands/command_traits.ts";
 export { versionSetBy } from "./commands/version_set_by.ts";
 export {
@@ -201,6 +201,10 @@ export {
   /** @deprecated Renamed to {@linkcode TxnCommand}. */
   type TxnCommand as CommitCommand,
 } from "./commands/command.ts";
+export {
+  /** @deprecated Renamed to {@linkcode requiredStateVersion}. */
+  requiredStateVersion as versionOf,
+} from "./commands/command_traits.ts";
 export {
   /** @deprecated Renamed to {@linkcode NestedTxn}. */
   type NestedTxn as NestedCommit,

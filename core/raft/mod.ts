@@ -53,6 +53,8 @@ export {
   type AppendRejected,
   type AppendRequest,
   type Envelope,
+  type ForwardAdminRequest,
+  type ForwardAdminResponse,
   type ForwardRequest,
   type ForwardResponse,
   type ForwardResult,
@@ -61,8 +63,6 @@ export {
   isReplicaMessage,
   type Message,
   type NodeStatus,
-  type OrderRequest,
-  type OrderResponse,
   type PreVoteRequest,
   type PreVoteResponse,
   type ProposalFailure,
@@ -142,6 +142,10 @@ export {
   type AdminRequest as Order,
   /** @deprecated Renamed to {@linkcode AdminResult}. */
   type AdminResult as OrderEnd,
+  /** @deprecated Renamed to {@linkcode ForwardAdminRequest}. */
+  type ForwardAdminRequest as OrderRequest,
+  /** @deprecated Renamed to {@linkcode ForwardAdminResponse}. */
+  type ForwardAdminResponse as OrderResponse,
   /** @deprecated Renamed to {@linkcode ForwardResult}. */
   type ForwardResult as ForwardEnd,
 } from "./message.ts";

@@ -10,7 +10,12 @@ import { unreachable } from "../assert.ts";
 import { isJoint, isVoter } from "../raft/configuration.ts";
 import type { Entry, ProposalId } from "../raft/entry.ts";
 import type { LogIndex, LogPosition, NodeId, Term } from "../raft/ids.ts";
-import type { AdminRequest, AdminResult, OrderRequest, OrderResponse } from "../raft/message.ts";
+import type {
+  AdminRequest,
+  AdminResult,
+  ForwardAdminRequest,
+  ForwardAdminResponse,
+} from "../raft/message.ts";
 import type { RaftNode } from "../raft/node.ts";
 import type { ForwardedRequest } from "./forwarded_requests.ts";
 import { type ForwardingOptions, ForwardingQueue } from "./forwarding_queue.ts";
@@ -66,7 +71,7 @@ export class AdminRequests {
   }
 
   /** Adds a request that a peer forwards for its client. */
-  addForwarded(from: NodeId, request: OrderRequest, nowMs: number): void {
+  addForwarded(from: NodeId, request: ForwardAdminRequest, nowMs: number): void {
     const { sender, requestId, term, order } = request;
     const named = { kind: "peer", from, sender, requestId, term } as const;
     const deadlineMs = nowMs + PEER_TIMEOUT_MS;
@@ -91,7 +96,7 @@ export class AdminRequests {
 
   /** Handles the leader's response to a forwarded request. */
   onResponse(
-    response: OrderResponse,
+    response: ForwardAdminResponse,
     timing: { readonly nowMs: number; readonly backoffMs: number },
   ): void {
     const request = this.#queue.onResponse(response, timing);

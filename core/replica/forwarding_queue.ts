@@ -8,7 +8,12 @@
 import { invariant, unreachable } from "../assert.ts";
 import type { Entry } from "../raft/entry.ts";
 import type { NodeId, Term } from "../raft/ids.ts";
-import type { ForwardResponse, Message, OrderResponse, ProposalFailure } from "../raft/message.ts";
+import type {
+  ForwardAdminResponse,
+  ForwardResponse,
+  Message,
+  ProposalFailure,
+} from "../raft/message.ts";
 import type { RaftNode } from "../raft/node.ts";
 import { type ForwardedRequest, ForwardedRequests } from "./forwarded_requests.ts";
 import { NotLeaderBackoff } from "./not_leader_backoff.ts";
@@ -34,7 +39,7 @@ interface QueueOptions<Body> extends Omit<ForwardingOptions<unknown>, "ids"> {
     header: { readonly sender: number; readonly requestId: number; readonly term: Term },
     request: ForwardedRequest<Body>,
   ) => Message;
-  readonly responseType: (ForwardResponse | OrderResponse)["type"];
+  readonly responseType: (ForwardResponse | ForwardAdminResponse)["type"];
 }
 
 /** Maximum number of requests in a queue. */
@@ -163,7 +168,7 @@ export class ForwardingQueue<Body> {
    * @returns The request if it has a result, else null.
    */
   onResponse(
-    { sender, requestId, end }: ForwardResponse | OrderResponse,
+    { sender, requestId, end }: ForwardResponse | ForwardAdminResponse,
     { nowMs, backoffMs }: { readonly nowMs: number; readonly backoffMs: number },
   ): ForwardedRequest<Body> | null {
     const request = this.#forwarded.get(requestId);

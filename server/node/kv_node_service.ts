@@ -15,7 +15,7 @@ import {
   type KvReader,
   type KvStateMachine,
   memoryJsonOf,
-  versionOf,
+  requiredStateVersion,
   withCaller,
 } from "@raftkv/core/kv";
 import type { NodeId, SnapshotMeta } from "@raftkv/core/raft";
@@ -192,7 +192,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
   }
 
   proposeThen(command: Command, options: CallOptions, callbacks: Callbacks<CommandResult>): void {
-    const version = versionOf(command);
+    const version = requiredStateVersion(command);
     if (version > this.clusterVersion && !this.isStopping) {
       return this.#version.await(version, options, {
         resolve: (limit) => this.proposeThen(command, { ...options, ...limit }, callbacks),

@@ -7,7 +7,7 @@
 
 import type { Hono } from "hono";
 import { ApiError, FAILURES, invariant, PendingMap, type Storage, unreachable } from "@raftkv/core";
-import { appliedVersionOf, peerVersionOf, VERSIONS } from "@raftkv/core/internal";
+import { appliedVersionOf, oldestPeerProtocolFor, VERSIONS } from "@raftkv/core/internal";
 import type { Member, NodeId, NodeStatus, SnapshotMeta } from "@raftkv/core/raft";
 import type {
   Input,
@@ -136,7 +136,7 @@ export abstract class NodeService<Result> implements ClusterService {
 
   /** The oldest version of the peer protocol whose nodes can read the state. */
   get peerVersionMin(): number {
-    return peerVersionOf(this.clusterVersion);
+    return oldestPeerProtocolFor(this.clusterVersion);
   }
 
   get clusterVersion(): number {

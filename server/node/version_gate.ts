@@ -5,7 +5,11 @@
  */
 
 import type { Storage } from "@raftkv/core";
-import { appliedVersionOf, clusterVersionSetBy, peerVersionOf } from "@raftkv/core/internal";
+import {
+  appliedVersionOf,
+  clusterVersionSetBy,
+  oldestPeerProtocolFor,
+} from "@raftkv/core/internal";
 import { KvStateMachine, STATE_VERSIONS, versionSetBy } from "@raftkv/core/kv";
 import type { Entry } from "@raftkv/core/raft";
 import type { ReplicaReady, StateMachine } from "@raftkv/core/replica";
@@ -44,7 +48,7 @@ export class VersionGate {
 
   /** The oldest version of the peer protocol whose nodes can read the log. */
   get peerVersionMin(): number {
-    return this.#version >= STATE_VERSIONS.deadlines ? peerVersionOf(this.#version) : 0;
+    return this.#version >= STATE_VERSIONS.deadlines ? oldestPeerProtocolFor(this.#version) : 0;
   }
 
   /** Reads the output of a turn before any of it is sent or written. */

@@ -2,7 +2,12 @@
 
 import { assertEquals, assertGreater, assertThrows } from "@std/assert";
 import { InvariantViolation } from "@raftkv/core";
-import { appliedVersionOf, LATEST_VERSION, peerVersionOf, VERSIONS } from "@raftkv/core/internal";
+import {
+  appliedVersionOf,
+  LATEST_VERSION,
+  oldestPeerProtocolFor,
+  VERSIONS,
+} from "@raftkv/core/internal";
 import { encodeCommand, KvStateMachine } from "@raftkv/core/kv";
 import { entryOf } from "../../storage/testing/fixtures.ts";
 
@@ -15,12 +20,12 @@ Deno.test("each version of the state follows the last one, and raises the peer p
 });
 
 Deno.test("the versions of earlier releases keep their peer protocols", () => {
-  assertEquals([1, 2, 3, 4].map(peerVersionOf), [2, 3, 4, 5]);
+  assertEquals([1, 2, 3, 4].map(oldestPeerProtocolFor), [2, 3, 4, 5]);
 });
 
 Deno.test("no peer protocol reads an unknown version of the state", () => {
   for (const unknown of [0, LATEST_VERSION.state + 1]) {
-    assertThrows(() => peerVersionOf(unknown), InvariantViolation);
+    assertThrows(() => oldestPeerProtocolFor(unknown), InvariantViolation);
   }
 });
 

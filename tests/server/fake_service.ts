@@ -7,7 +7,7 @@ import {
   encodeCommand,
   type KvReader,
   KvStateMachine,
-  versionOf,
+  requiredStateVersion,
 } from "@raftkv/core/kv";
 import {
   type Configuration,
@@ -104,7 +104,7 @@ export class FakeService implements KvService {
     this.proposals.push({ command, timeoutMs });
     if (this.result !== null) return this.result;
     if (command.kind === "raise_revision") {
-      this.#apply({ kind: "set_version", version: versionOf(command) });
+      this.#apply({ kind: "set_version", version: requiredStateVersion(command) });
     }
     const result = this.#apply(command);
     this.events.onTurn();

@@ -9,7 +9,7 @@ import { DecodeError } from "../../codec/decode_error.ts";
 import { type Caller, splitCaller } from "../auth/caller.ts";
 import { type Command, requestKeyOf } from "../commands/command.ts";
 import { decodeCommand } from "../commands/command_codec.ts";
-import { awaitedVersionOf, rowOf } from "../commands/command_traits.ts";
+import { rowOf, versionToAwait } from "../commands/command_traits.ts";
 import { type CommandResult, isCacheable, type RefusalReason } from "../commands/result.ts";
 import { requestDigestOf } from "../sessions/cached_reply.ts";
 import type { KvState } from "../state.ts";
@@ -83,7 +83,7 @@ export function executeOnce(
 function execute(state: KvState, command: Command): CommandResult {
   const row = rowOf(command);
   // The releases that do not know the kind refuse it too.
-  if (state.version < awaitedVersionOf(row.firstVersion)) return refused("malformed");
+  if (state.version < versionToAwait(row.firstVersion)) return refused("malformed");
   const outcome = row.apply(state, command);
   return typeof outcome === "string" ? refused(outcome) : outcome;
 }

@@ -26,16 +26,16 @@ export function rowWithTag(tag: number): CommandRow<Command> | undefined {
 }
 
 /** Returns the version of the state that a command needs before a node may propose it. */
-export function versionOf(command: Command): number {
+export function requiredStateVersion(command: Command): number {
   const { firstVersion, partsVersion } = rowOf(command);
-  return awaitedVersionOf(Math.max(firstVersion, partsVersion?.(command) ?? firstVersion));
+  return versionToAwait(Math.max(firstVersion, partsVersion?.(command) ?? firstVersion));
 }
 
 /**
  * Returns the version that the state must have before a command of `version`. No `set_version` begins
  * version 2: its first command does, once the node has seen that the links to all members allow it.
  */
-export function awaitedVersionOf(version: number): number {
+export function versionToAwait(version: number): number {
   return version === STATE_VERSIONS.extended ? STATE_VERSIONS.first : version;
 }
 

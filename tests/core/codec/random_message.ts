@@ -114,7 +114,7 @@ export class Draw {
     return { meta, offsetBytes: data.length === 0 ? 0 : offsetBytes, data };
   }
 
-  order(): AdminRequest {
+  adminRequest(): AdminRequest {
     if (this.flag()) {
       return { kind: "transfer_leadership", target: this.flag() ? this.id() : null };
     }
@@ -134,7 +134,7 @@ export class Draw {
     return { kind: "change_membership", change, expectedIndex };
   }
 
-  orderEnd(): AdminResult {
+  adminResult(): AdminResult {
     return this.oneOf<() => AdminResult>([
       () => ({
         kind: "membership_changed",
@@ -280,13 +280,13 @@ export const MAKERS: {
     sender: draw.integer(),
     requestId: draw.integer(),
     term: draw.term(),
-    order: draw.order(),
+    order: draw.adminRequest(),
   }),
   order_response: (draw) => ({
     type: "order_response",
     sender: draw.integer(),
     requestId: draw.integer(),
-    end: draw.orderEnd(),
+    end: draw.adminResult(),
   }),
   read_index_request: (draw) => ({
     type: "read_index_request",

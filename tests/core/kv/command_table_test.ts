@@ -6,7 +6,7 @@ import {
   type Command,
   encodeCommand,
   KvStateMachine,
-  versionOf,
+  requiredStateVersion,
 } from "@raftkv/core/kv";
 import { COMMANDS } from "../../../core/kv/commands/command_table.ts";
 import { PART_VERSIONS } from "../../../core/kv/commands/part_versions.ts";
@@ -51,15 +51,15 @@ Deno.test("each kind of command has a tag of its own", () => {
 
 Deno.test("a command waits for the version of its newest part, however deep that is", () => {
   const token = { name: "t", hash: certificateCredential("t")!, roles: [], expiresMs: 0 };
-  assertEquals(versionOf({ kind: "auth", change: { kind: "create_token", token } }), 4);
+  assertEquals(requiredStateVersion({ kind: "auth", change: { kind: "create_token", token } }), 4);
 
   const inner = { kind: "commit", operations: [{ kind: "get", key: "k" }] } as const;
   const nested = { kind: "commit", operations: [], otherwise: [inner] } as unknown as Command;
-  assertEquals(versionOf(nested), 1);
+  assertEquals(requiredStateVersion(nested), 1);
   const operations: Record<string, number> = PART_VERSIONS["operation"]!;
   operations["get"] = 5;
   try {
-    assertEquals(versionOf(nested), 5);
+    assertEquals(requiredStateVersion(nested), 5);
   } finally {
     operations["get"] = 1;
   }
@@ -78,7 +78,7 @@ Deno.test("the store refuses a command before its version, as the releases that 
       machine.apply({ ...entryOf(1, 1), payload: encodeCommand({ kind: "set_version", version }) });
       return machine.apply({ ...entryOf(2, 1), payload: encodeCommand(command) }).kind;
     };
-    const version = versionOf(command);
+    const version = requiredStateVersion(command);
     assertEquals([kindAt(version - 1) === "refused", kindAt(version) === "refused"], [true, false]);
   }
 });

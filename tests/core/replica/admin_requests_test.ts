@@ -7,10 +7,10 @@
 import { assert, assertEquals } from "@std/assert";
 import {
   configurationOf,
+  type ForwardAdminRequest,
   type LogIndex,
   type MembershipChange,
   type NodeId,
-  type OrderRequest,
   type Term,
 } from "@raftkv/core/raft";
 import {
@@ -57,7 +57,7 @@ Deno.test("a refused membership change has a reason", () => {
 });
 
 /** The request that a follower sent to its leader. */
-function forwarded(harness: ReplicaHarness): OrderRequest {
+function forwarded(harness: ReplicaHarness): ForwardAdminRequest {
   const [request] = harness.take("order_request");
   assert(request !== undefined, "an order was sent to the leader");
   return request;
@@ -126,7 +126,7 @@ Deno.test("an administrative request is sent again under its id if the connectio
 });
 
 /** A peer's order, as it arrives. */
-function orderOf(n: number, content: Partial<OrderRequest> = {}): OrderRequest {
+function orderOf(n: number, content: Partial<ForwardAdminRequest> = {}): ForwardAdminRequest {
   const change = { add: [], remove: [n3], promote: [], move: [] };
   const order = { kind: "change_membership", change, expectedIndex: null } as const;
   return {
