@@ -6,7 +6,7 @@
  * @module
  */
 
-import { invariant, LIMITS, type Random } from "@raftkv/core";
+import { invariant, LIMITS, type Random, unreachable } from "@raftkv/core";
 import {
   type Caller,
   type Command,
@@ -284,8 +284,30 @@ function mayGrow(command: Command | Operation | EtcdOperation): boolean {
       return [...command.operations, ...command.otherwise ?? []].some(mayGrow);
     case "atomic_write":
       return command.mutations.some(({ kind }) => !kind.startsWith("delete"));
+    case "put":
+    case "increment":
+    case "lease_grant":
+    case "etcd_lease_grant":
+    case "auth":
+      return true;
+    case "get":
+    case "range":
+    case "delete":
+    case "delete_range":
+    case "open_session":
+    case "compact":
+    case "etcd_compact":
+    case "raise_revision":
+    case "lease_keep_alive":
+    case "lease_revoke":
+    case "maintain":
+    case "set_version":
+    case "set_time":
+    case "set_quotas":
+    case "set_store_id":
+      return false;
     default:
-      return ["put", "increment", "lease_grant", "etcd_lease_grant", "auth"].includes(command.kind);
+      return unreachable(command);
   }
 }
 

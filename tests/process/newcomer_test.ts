@@ -6,6 +6,7 @@
  */
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
+import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { Cluster } from "../../tools/harness/cluster.ts";
 import { curl, wordsOf } from "./prompt.ts";
 import { raftkv } from "./raftkv.ts";
@@ -18,8 +19,8 @@ const REVISIONS = String.raw`"createRevision":\d+,"modRevision":\d+,"version":1`
 const NODE = String
   .raw`\{"id":"n\d","url":"http://[\d.:]+","reachable":true,"role":"(leader|follower)",` +
   String.raw`"term":\d+,"leaderId":"n\d","lastIndex":\d+,"commitIndex":\d+,"appliedIndex":\d+,` +
-  String
-    .raw`"snapshotIndex":0,"revision":\d+(,"clusterVersionMax":7,"clockSkewMs":-?\d+,"quotaBytes":\d+)?` +
+  String.raw`"snapshotIndex":0,"revision":\d+(,"clusterVersionMax":${STATE_VERSIONS.latest},` +
+  String.raw`"clockSkewMs":-?\d+,"quotaBytes":\d+)?` +
   String.raw`(,"host":\{(?:[^{}]|\{[^{}]*\})*\})?\}`;
 
 const CURL_LINES: Lines = [

@@ -226,7 +226,10 @@ Deno.test("a stranger receives the reason of its refusal, and the host gets no r
     [{ from: "d" }, "refuse not_a_member"],
     [{ from: B }, "refuse not_a_member"],
     [{ from: C }, "refuse wrong_direction"],
-    [{ versionMin: PROTOCOL_VERSIONS.max + 1, versionMax: 9 }, "refuse protocol_unsupported"],
+    [
+      { versionMin: PROTOCOL_VERSIONS.max + 1, versionMax: PROTOCOL_VERSIONS.max + 1 },
+      "refuse protocol_unsupported",
+    ],
     // Before the answers to questions for a read index named what they rest on.
     [{ versionMin: 1, versionMax: 1 }, "refuse protocol_unsupported"],
   ];

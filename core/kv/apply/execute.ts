@@ -13,6 +13,7 @@ import { rowOf, versionToAwait } from "../commands/command_traits.ts";
 import { type CommandResult, isCacheable, type RefusalReason } from "../commands/result.ts";
 import { requestDigestOf } from "../sessions/cached_reply.ts";
 import type { KvState } from "../state.ts";
+import { STATE_VERSIONS } from "../state_version.ts";
 import { budgetOf } from "./store_commands.ts";
 
 /** The content of an entry. */
@@ -83,7 +84,7 @@ export function executeOnce(
 function execute(state: KvState, command: Command): CommandResult {
   const row = rowOf(command);
   // The releases that do not know the kind refuse it too.
-  if (state.version < versionToAwait(row.firstVersion)) return refused("malformed");
+  if (state.version < versionToAwait(STATE_VERSIONS[row.firstVersion])) return refused("malformed");
   const outcome = row.apply(state, command);
   return typeof outcome === "string" ? refused(outcome) : outcome;
 }

@@ -2,21 +2,7 @@
  * The encoding of commands in the log. The row of a kind in `command_table.ts` writes and reads its fields.
  *
  * ```text
- * version u8 = 1, kind u8, request key (request_key.ts), then
- *   1 commit           branches (operation.ts)
- *   2 open_session
- *   3 compact          revision varint
- *   4 maintain         revision varint
- *   5 lease_grant      lease varint or 0, ttlMs varint
- *   6 lease_keep_alive lease varint
- *   7 lease_revoke     lease varint
- *   8 auth             change (auth_change.ts)
- *   9 atomic_write     checks and mutations (atomic_write.ts)
- *  10 set_version      version u8
- *  11 set_time         timeMs varint, revision varint
- *  12 set_quotas       quotas (member_quotas.ts)
- *  13 etcd_txn, 14 etcd_lease_grant, 15 etcd_compact, 16 raise_revision (etcd/commands.ts)
- *  17 set_store_id     id (store_id.ts)
+ * version u8 = 1, tag of the kind u8, request key (request_key.ts), fields of that kind
  * ```
  *
  * @module

@@ -6,6 +6,7 @@
 
 import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";
+import type { VersionName } from "../../versions.ts";
 import type { Permission } from "../auth/authorize.ts";
 import type { KvReader } from "../mvcc/range.ts";
 import type { KvState } from "../state.ts";
@@ -16,8 +17,8 @@ import type { CommandResult, RefusalReason } from "./result.ts";
 export interface CommandRow<C extends Command> {
   /** The byte of the kind in the log. */
   readonly tag: number;
-  /** The first version of the state that has the kind. */
-  readonly firstVersion: number;
+  /** The first version of the state that has the kind. It is a name, so that it cannot be `latest`. */
+  readonly firstVersion: VersionName;
   /** The proposer. The store checks no token for a command of the leader. */
   readonly sender: C extends LeaderCommand ? "leader" : "client";
   /** Whether it may have a request key. */

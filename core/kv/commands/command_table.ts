@@ -47,15 +47,13 @@ import {
 import { validateEtcdTxn } from "./validate_txn.ts";
 import { atomicWriteCost, AUTH_TIMES, txnCost } from "./write_cost.ts";
 
-const { first, extended, deadlines, etcd, storeId, latest } = STATE_VERSIONS;
-
 const COMPACTION: Permission = { kind: "right", right: "compaction" };
 
 /** The row of each kind of command. */
 export const COMMANDS: CommandRows<Command> = {
   commit: {
     tag: 1,
-    firstVersion: first,
+    firstVersion: "first",
     partsVersion: txnVersionOf,
     sender: "client",
     takesRequestKey: true,
@@ -72,7 +70,7 @@ export const COMMANDS: CommandRows<Command> = {
   },
   open_session: {
     tag: 2,
-    firstVersion: first,
+    firstVersion: "first",
     partsVersion: null,
     sender: "client",
     takesRequestKey: false,
@@ -86,7 +84,7 @@ export const COMMANDS: CommandRows<Command> = {
   },
   compact: {
     tag: 3,
-    firstVersion: first,
+    firstVersion: "first",
     partsVersion: null,
     sender: "client",
     takesRequestKey: true,
@@ -100,7 +98,7 @@ export const COMMANDS: CommandRows<Command> = {
   },
   maintain: {
     tag: 4,
-    firstVersion: first,
+    firstVersion: "first",
     partsVersion: null,
     sender: "leader",
     takesRequestKey: false,
@@ -114,7 +112,7 @@ export const COMMANDS: CommandRows<Command> = {
   },
   lease_grant: {
     tag: 5,
-    firstVersion: first,
+    firstVersion: "first",
     partsVersion: null,
     sender: "client",
     takesRequestKey: true,
@@ -132,7 +130,7 @@ export const COMMANDS: CommandRows<Command> = {
   },
   lease_keep_alive: {
     tag: 6,
-    firstVersion: first,
+    firstVersion: "first",
     partsVersion: null,
     sender: "client",
     takesRequestKey: true,
@@ -150,7 +148,7 @@ export const COMMANDS: CommandRows<Command> = {
   },
   lease_revoke: {
     tag: 7,
-    firstVersion: first,
+    firstVersion: "first",
     partsVersion: null,
     sender: "client",
     takesRequestKey: true,
@@ -164,7 +162,7 @@ export const COMMANDS: CommandRows<Command> = {
   },
   auth: {
     tag: 8,
-    firstVersion: extended,
+    firstVersion: "extended",
     partsVersion: ({ change }) => authChangeVersionOf(change),
     sender: "client",
     takesRequestKey: false,
@@ -178,7 +176,7 @@ export const COMMANDS: CommandRows<Command> = {
   },
   atomic_write: {
     tag: 9,
-    firstVersion: extended,
+    firstVersion: "extended",
     partsVersion: atomicWriteVersionOf,
     sender: "client",
     takesRequestKey: true,
@@ -193,21 +191,21 @@ export const COMMANDS: CommandRows<Command> = {
     cost: (command, { store, copyCost }) => copyCost + atomicWriteCost(store, command),
     isQuick: () => true,
     apply: (state, command) => {
-      raiseVersion(state, extended);
+      raiseVersion(state, STATE_VERSIONS.extended);
       return executeAtomicWrite(state, command);
     },
   },
   set_version: {
     tag: 10,
     // It begins the later versions. A node refuses older releases before it writes or sends it.
-    firstVersion: first,
+    firstVersion: "first",
     partsVersion: null,
     sender: "leader",
     takesRequestKey: false,
     write: (writer, { version }) => writer.u8(version),
     read: (reader) => {
       const version = reader.u8();
-      return version <= latest
+      return version <= STATE_VERSIONS.latest
         ? { kind: "set_version", version }
         : reader.fail("State version is unknown");
     },
@@ -222,7 +220,7 @@ export const COMMANDS: CommandRows<Command> = {
   },
   set_time: {
     tag: 11,
-    firstVersion: deadlines,
+    firstVersion: "deadlines",
     partsVersion: null,
     sender: "leader",
     takesRequestKey: false,
@@ -239,7 +237,7 @@ export const COMMANDS: CommandRows<Command> = {
   },
   set_quotas: {
     tag: 12,
-    firstVersion: deadlines,
+    firstVersion: "deadlines",
     partsVersion: null,
     sender: "leader",
     takesRequestKey: false,
@@ -253,7 +251,7 @@ export const COMMANDS: CommandRows<Command> = {
   },
   etcd_txn: {
     tag: 13,
-    firstVersion: etcd,
+    firstVersion: "etcd",
     partsVersion: etcdTxnVersionOf,
     sender: "client",
     takesRequestKey: false,
@@ -272,7 +270,7 @@ export const COMMANDS: CommandRows<Command> = {
   },
   etcd_lease_grant: {
     tag: 14,
-    firstVersion: etcd,
+    firstVersion: "etcd",
     partsVersion: null,
     sender: "client",
     takesRequestKey: false,
@@ -294,7 +292,7 @@ export const COMMANDS: CommandRows<Command> = {
   },
   etcd_compact: {
     tag: 15,
-    firstVersion: etcd,
+    firstVersion: "etcd",
     partsVersion: null,
     sender: "client",
     takesRequestKey: false,
@@ -308,7 +306,7 @@ export const COMMANDS: CommandRows<Command> = {
   },
   raise_revision: {
     tag: 16,
-    firstVersion: etcd,
+    firstVersion: "etcd",
     partsVersion: null,
     sender: "client",
     takesRequestKey: false,
@@ -327,7 +325,7 @@ export const COMMANDS: CommandRows<Command> = {
   },
   set_store_id: {
     tag: 17,
-    firstVersion: storeId,
+    firstVersion: "storeId",
     partsVersion: null,
     sender: "leader",
     takesRequestKey: false,

@@ -28,7 +28,7 @@ export function rowWithTag(tag: number): CommandRow<Command> | undefined {
 /** Returns the version of the state that a command needs before a node may propose it. */
 export function requiredStateVersion(command: Command): number {
   const { firstVersion, partsVersion } = rowOf(command);
-  return versionToAwait(Math.max(firstVersion, partsVersion?.(command) ?? firstVersion));
+  return versionToAwait(Math.max(STATE_VERSIONS[firstVersion], partsVersion?.(command) ?? 0));
 }
 
 /**

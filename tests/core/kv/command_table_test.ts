@@ -7,10 +7,12 @@ import {
   encodeCommand,
   KvStateMachine,
   requiredStateVersion,
+  STATE_VERSIONS,
 } from "@raftkv/core/kv";
 import { COMMANDS } from "../../../core/kv/commands/command_table.ts";
 import { PART_VERSIONS } from "../../../core/kv/commands/part_versions.ts";
 import { entryOf } from "../../../storage/testing/fixtures.ts";
+import { RELEASES, THIRD_RELEASE } from "../../compat/release.ts";
 
 /** The kinds of each released version. These lists never change: a new kind needs a new version. */
 const RELEASED: readonly Readonly<Record<string, string>>[] = [
@@ -34,8 +36,11 @@ const RELEASED: readonly Readonly<Record<string, string>>[] = [
 ];
 
 Deno.test("a released version has the kinds of commands and parts that it had, and no others", () => {
+  assertEquals(RELEASES.at(-1), THIRD_RELEASE, "Add the versions of the new release to RELEASED");
   const rows = Object.entries(COMMANDS);
-  const command = Object.fromEntries(rows.map(([kind, row]) => [kind, row.firstVersion]));
+  const command = Object.fromEntries(
+    rows.map(([kind, row]) => [kind, STATE_VERSIONS[row.firstVersion]]),
+  );
   for (const [at, released] of RELEASED.entries()) {
     for (const [table, versions] of Object.entries({ command, ...PART_VERSIONS })) {
       const kinds = Object.keys(versions).filter((kind) => versions[kind] === at + 1);
@@ -43,6 +48,9 @@ Deno.test("a released version has the kinds of commands and parts that it had, a
     }
   }
 });
+
+// @ts-expect-error The next version would change it, and a node would refuse its own old entries.
+"latest" satisfies typeof COMMANDS.commit.firstVersion;
 
 Deno.test("each kind of command has a tag of its own", () => {
   const tags = Object.values(COMMANDS).map(({ tag }) => tag);

@@ -1,0 +1,21 @@
+// The documents name every version of the state and of the peer protocol.
+
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { VERSIONS } from "@raftkv/core/internal";
+import { PROTOCOL_VERSIONS } from "@raftkv/transport/links";
+import { rowsOf } from "./tables.ts";
+
+function read(path: string): string {
+  return Deno.readTextFileSync(new URL(`../../${path}`, import.meta.url));
+}
+
+Deno.test("the manual has a row for each cluster version", () => {
+  const table = read("docs/deployment.md").split("\n\n").find((text) => /^\| Version /.test(text));
+  const listed = new Set(rowsOf(table ?? "").map(([version]) => Number(version)));
+  assertEquals([...listed], Object.values(VERSIONS).map(({ state }) => state));
+});
+
+Deno.test("PROTOCOL.md names the versions that a node speaks", () => {
+  const { min, max } = PROTOCOL_VERSIONS;
+  assertStringIncludes(read("transport/PROTOCOL.md"), `speaks versions ${min} to ${max}`);
+});
