@@ -13,7 +13,7 @@ import {
   type CommandResult,
   encodeCommand,
   type KvStateMachine,
-  versionOf,
+  requiredStateVersion,
   withCaller,
 } from "@raftkv/core/kv";
 import type { Guard } from "../auth/guard.ts";
@@ -47,7 +47,7 @@ export class Proposer {
   /** Proposes a command now or later, and calls back with its result. */
   propose(command: Command, options: CallOptions, callbacks: Callbacks<CommandResult>): void {
     const { machine, guard, version, requests } = this.#options;
-    const required = versionOf(command);
+    const required = requiredStateVersion(command);
     if (required > appliedVersionOf(machine) && !requests.isStopping) {
       return version.await(required, options, {
         resolve: (limit) => this.propose(command, { ...options, ...limit }, callbacks),

@@ -9,10 +9,11 @@ import { DecodeError } from "../../codec/decode_error.ts";
 import { type Caller, splitCaller } from "../auth/caller.ts";
 import { type Command, requestKeyOf } from "../commands/command.ts";
 import { decodeCommand } from "../commands/command_codec.ts";
-import { awaitedVersionOf, rowOf } from "../commands/command_traits.ts";
+import { rowOf, versionToAwait } from "../commands/command_traits.ts";
 import { type CommandResult, isCacheable, type RefusalReason } from "../commands/result.ts";
 import { requestDigestOf } from "../sessions/cached_reply.ts";
 import type { KvState } from "../state.ts";
+import { STATE_VERSIONS } from "../state_version.ts";
 import { budgetOf } from "./store_commands.ts";
 
 /** The content of an entry. */
@@ -83,7 +84,7 @@ export function executeOnce(
 function execute(state: KvState, command: Command): CommandResult {
   const row = rowOf(command);
   // The releases that do not know the kind refuse it too.
-  if (state.version < awaitedVersionOf(row.firstVersion)) return refused("malformed");
+  if (state.version < versionToAwait(STATE_VERSIONS[row.firstVersion])) return refused("malformed");
   const outcome = row.apply(state, command);
   return typeof outcome === "string" ? refused(outcome) : outcome;
 }

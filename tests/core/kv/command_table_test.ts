@@ -6,11 +6,13 @@ import {
   type Command,
   encodeCommand,
   KvStateMachine,
-  versionOf,
+  requiredStateVersion,
+  STATE_VERSIONS,
 } from "@raftkv/core/kv";
 import { COMMANDS } from "../../../core/kv/commands/command_table.ts";
 import { PART_VERSIONS } from "../../../core/kv/commands/part_versions.ts";
 import { entryOf } from "../../../storage/testing/fixtures.ts";
+import { RELEASES, THIRD_RELEASE } from "../../compat/release.ts";
 
 /** The kinds of each released version. These lists never change: a new kind needs a new version. */
 const RELEASED: readonly Readonly<Record<string, string>>[] = [
@@ -34,8 +36,11 @@ const RELEASED: readonly Readonly<Record<string, string>>[] = [
 ];
 
 Deno.test("a released version has the kinds of commands and parts that it had, and no others", () => {
+  assertEquals(RELEASES.at(-1), THIRD_RELEASE, "Add the versions of the new release to RELEASED");
   const rows = Object.entries(COMMANDS);
-  const command = Object.fromEntries(rows.map(([kind, row]) => [kind, row.firstVersion]));
+  const command = Object.fromEntries(
+    rows.map(([kind, row]) => [kind, STATE_VERSIONS[row.firstVersion]]),
+  );
   for (const [at, released] of RELEASED.entries()) {
     for (const [table, versions] of Object.entries({ command, ...PART_VERSIONS })) {
       const kinds = Object.keys(versions).filter((kind) => versions[kind] === at + 1);
@@ -44,6 +49,9 @@ Deno.test("a released version has the kinds of commands and parts that it had, a
   }
 });
 
+// @ts-expect-error The next version would change it, and a node would refuse its own old entries.
+"latest" satisfies typeof COMMANDS.commit.firstVersion;
+
 Deno.test("each kind of command has a tag of its own", () => {
   const tags = Object.values(COMMANDS).map(({ tag }) => tag);
   assertEquals(tags, tags.map((_, at) => at + 1));
@@ -51,15 +59,15 @@ Deno.test("each kind of command has a tag of its own", () => {
 
 Deno.test("a command waits for the version of its newest part, however deep that is", () => {
   const token = { name: "t", hash: certificateCredential("t")!, roles: [], expiresMs: 0 };
-  assertEquals(versionOf({ kind: "auth", change: { kind: "create_token", token } }), 4);
+  assertEquals(requiredStateVersion({ kind: "auth", change: { kind: "create_token", token } }), 4);
 
   const inner = { kind: "commit", operations: [{ kind: "get", key: "k" }] } as const;
   const nested = { kind: "commit", operations: [], otherwise: [inner] } as unknown as Command;
-  assertEquals(versionOf(nested), 1);
+  assertEquals(requiredStateVersion(nested), 1);
   const operations: Record<string, number> = PART_VERSIONS["operation"]!;
   operations["get"] = 5;
   try {
-    assertEquals(versionOf(nested), 5);
+    assertEquals(requiredStateVersion(nested), 5);
   } finally {
     operations["get"] = 1;
   }
@@ -78,7 +86,7 @@ Deno.test("the store refuses a command before its version, as the releases that 
       machine.apply({ ...entryOf(1, 1), payload: encodeCommand({ kind: "set_version", version }) });
       return machine.apply({ ...entryOf(2, 1), payload: encodeCommand(command) }).kind;
     };
-    const version = versionOf(command);
+    const version = requiredStateVersion(command);
     assertEquals([kindAt(version - 1) === "refused", kindAt(version) === "refused"], [true, false]);
   }
 });
