@@ -152,10 +152,10 @@ const put = z.strictObject({
   lease: leaseId.optional(),
   ttl: ttlSeconds.optional(),
 }, OBJECT).transform((fields, context): Operation => {
-  const stored = storedOf(fields, context);
+  const { value, encoding } = storedOf(fields, context);
   const lease = leaseOptionOf(fields) ??
     refuse(context, "cannot be combined with lease", { path: ["ttl"] });
-  return { kind: "put", key: fields.key, ...stored, ...prevKvOf(fields), ...lease };
+  return { kind: "put", key: fields.key, value, encoding, ...prevKvOf(fields), ...lease };
 });
 
 const remove = z.strictObject({ ...RANGE, prevKv }, OBJECT).transform(
@@ -186,13 +186,28 @@ const increment = z.strictObject(INCREMENT, OBJECT).transform((fields, context):
   incrementOf(fields) ?? refuse(context, "must not be greater than max", { path: ["min"] })
 );
 
-const nested: z.ZodType<TxnRequest> = z.lazy(() =>
-  z.strictObject(TXN, OBJECT).transform(({ compare = [], success = [], failure = [] }) => ({
-    compares: compare,
-    operations: success,
-    otherwise: failure,
-  }))
-).meta({ id: "Transaction", description: "A transaction within a transaction." });
+/** A nested transaction is parsed by a call of its own: zod compiles no schema that contains itself. */
+const nested: z.ZodType<TxnRequest> = z.unknown().transform((given, context): TxnRequest => {
+  const { data, error } = wholeTxn.safeParse(given);
+  if (data === undefined) {
+    context.issues.push(...error.issues as z.core.$ZodRawIssue[]);
+    return z.NEVER;
+  }
+  const { compare = [], success = [], failure = [] } = data;
+  return { compares: compare, operations: success, otherwise: failure };
+}).meta({
+  id: "Transaction",
+  description: "A transaction within a transaction.",
+  override: {
+    type: "object",
+    properties: {
+      compare: { type: "array", items: { $ref: "#/$defs/Compare" } },
+      success: { $ref: "#/$defs/Operations" },
+      failure: { $ref: "#/$defs/Operations" },
+    },
+    additionalProperties: false,
+  },
+});
 
 const ONE_OF = "must have exactly one of the fields get, put, delete, range, increment, txn";
 
@@ -206,10 +221,8 @@ const operation: z.ZodType<Operation> = z.strictObject({
 }, OBJECT).transform((fields, context): Operation => {
   const { get, put, delete: removed, range, increment, txn } = fields;
   const commit: Operation | undefined = txn && { kind: "commit", ...txn };
-  const [only, ...others] = [get, put, removed, range, increment, commit].filter((each) =>
-    each !== undefined
-  );
-  return only !== undefined && others.length === 0 ? only : refuse(context, ONE_OF);
+  const given = [get, put, removed, range, increment, commit].filter((each) => each !== undefined);
+  return given.length === 1 ? given[0]! : refuse(context, ONE_OF);
 }).meta({
   id: "Operation",
   description: "One operation of a transaction, under its name.",
@@ -259,6 +272,8 @@ export const TXN: {
   success: operations.optional(),
   failure: operations.optional(),
 };
+
+const wholeTxn = z.strictObject(TXN, OBJECT);
 
 /** Returns the field of an operation that requests the previous value. */
 export function prevKvOf(
