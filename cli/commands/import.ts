@@ -49,7 +49,7 @@ export const importCommand: Command = {
     "revisions of the cluster then continue above those of etcd, and its history is compacted.",
     `If the format is not detected, specify it with --format: ${FORMAT_NAMES.join(", ")}.`,
     "A file is written in transactions of up to 128 keys. The import stops at the first key that " +
-    "cannot be stored, and at Ctrl-C. All keys before it are stored, and up to 511 after it " +
+    "cannot be stored, and at Ctrl-C. All keys before it are stored, and up to 2,047 after it " +
     "may be. Continue with --skip, or run the whole import again.",
     "Keys of a file that had a lease are not imported, because nothing would delete them. " +
     "The same is true of the holders of locks and elections.",

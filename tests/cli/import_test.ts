@@ -5,6 +5,7 @@
  */
 
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { importCommand } from "../../cli/commands/import.ts";
 import { KvError, rawJson } from "@raftkv/client";
 import { BadLine } from "../../cli/failures.ts";
 import { BATCH_PAIRS_MAX, type PairWriter } from "../../cli/commands/import/batch.ts";
@@ -152,6 +153,11 @@ Deno.test("an import sends no further transaction while it looks for a refused p
     throw new Error("No luck");
   }, { pairs: pairs(4 * IMPORT_CONCURRENCY * BATCH_PAIRS_MAX) });
   assertEquals(stored, (IMPORT_CONCURRENCY - 1) * BATCH_PAIRS_MAX);
+});
+
+Deno.test("the help says how many keys after a refused one may be stored", () => {
+  const most = (IMPORT_CONCURRENCY * BATCH_PAIRS_MAX - 1).toLocaleString("en-US");
+  assert(importCommand.details!.some((text) => text.includes(`up to ${most} after it`)));
 });
 
 Deno.test("a value that nests too deep is named by its line, however deep it is", () =>
