@@ -48,8 +48,8 @@ const probePorts: number[] = [];
 await using cluster = await Cluster.start(["--memory-bytes", `${memoryBytes}`], {
   runtimeFlagsOf: (port) => {
     probePorts.push(port);
-    const probe = import.meta.resolve(`./isolation/turn_probe.ts?port=${port}`);
-    return ["--allow-all", `--preload=${probe}`];
+    const probe = new URL("./isolation/turn_probe.ts", import.meta.url);
+    return ["--allow-all", `--preload=${probe}?port=${port}`];
   },
 });
 const store = new Store((await cluster.leader()).url);

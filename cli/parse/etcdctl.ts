@@ -6,7 +6,8 @@
  */
 
 import { UsageError } from "../failures.ts";
-import { COMMON_FLAGS, parseSwitch } from "./arguments.ts";
+import { parseSwitch } from "./arguments.ts";
+import { COMMON_FLAGS } from "./common_flags.ts";
 import { type Habit, HABITS, PREFIX_ONLY, SHORT_FLAGS } from "./etcdctl_habits.ts";
 
 /** Commands on which a flag such as `--cert` would be meant for a server, not for our client. */

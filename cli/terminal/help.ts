@@ -4,7 +4,7 @@
  * @module
  */
 
-import { COMMON_FLAGS } from "../parse/arguments.ts";
+import { COMMON_FLAGS } from "../parse/common_flags.ts";
 import {
   type Command,
   examplesOf,

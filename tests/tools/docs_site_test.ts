@@ -1,7 +1,7 @@
 import { readdirSync } from "node:fs";
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { walk } from "../../cli/command.ts";
-import { COMMANDS } from "../../cli/commands.ts";
+import { loadCommands } from "../../cli/commands.ts";
 import { cliPage } from "../../tools/docs_site/cli_page.ts";
 import { GROUPS, pageOf, titleOf } from "../../tools/docs_site/pages.ts";
 import { read } from "../../tools/harness/checkout.ts";
@@ -27,7 +27,7 @@ Deno.test("the README lists the pages of the site, in their order", () => {
 
 Deno.test("the site has the help of every command", async () => {
   const page = await cliPage();
-  for (const { path } of walk(COMMANDS)) {
+  for (const { path } of walk(await loadCommands())) {
     assertStringIncludes(page, `## ${path}\n`);
     assertStringIncludes(page, `Usage: raftkv ${path} `);
   }

@@ -6,7 +6,7 @@
  */
 
 import { type Command, type Flag, flagsOf, walk } from "../../command.ts";
-import { COMMON_FLAGS } from "../../parse/arguments.ts";
+import { COMMON_FLAGS } from "../../parse/common_flags.ts";
 
 /** A place in the tree, and the words that may follow. */
 export interface Place {

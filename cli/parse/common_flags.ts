@@ -1,0 +1,33 @@
+/**
+ * The flags that may stand anywhere in a command line.
+ *
+ * @module
+ */
+
+import type { Flag } from "../command.ts";
+
+/** Flags that every command understands. */
+export const COMMON_FLAGS: readonly Flag[] = [
+  {
+    name: "endpoints",
+    value: "URLS",
+    summary: "URLs of nodes, separated by commas (default: RAFTKV_ENDPOINTS, then localhost, " +
+      "ports 8001 to 8003)",
+  },
+  { name: "node", value: "URL", summary: "URL of a single node" },
+  { name: "timeout", value: "TIME", summary: "time limit, such as 500ms or 2m (default 5s)" },
+  {
+    name: "token-file",
+    value: "FILE",
+    summary: "file with the token (default: RAFTKV_TOKEN, RAFTKV_TOKEN_FILE)",
+  },
+  { name: "cacert", value: "FILE", summary: "CA certificate for https (default: RAFTKV_CACERT)" },
+  {
+    name: "client-cert",
+    value: "FILE",
+    summary: "client certificate (default: RAFTKV_CLIENT_CERT)",
+  },
+  { name: "client-key", value: "FILE", summary: "its private key (default: RAFTKV_CLIENT_KEY)" },
+  { name: "json", summary: "print JSON, also for errors" },
+  { name: "help", summary: "show this help" },
+];
