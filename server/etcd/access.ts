@@ -6,12 +6,12 @@
  */
 
 import { ANONYMOUS, VOUCHED } from "@raftkv/core/kv";
-import { TIMEOUT_MS_DEFAULT } from "../operations/fields.ts";
 import { healthOf } from "../service/health.ts";
 import type { KvService } from "../service/kv_service.ts";
 import { type ResponseHeader, ServingStatus } from "./protocol/messages.ts";
 import type { Call, EtcdService } from "./protocol/service.ts";
 import { ETCD_ERRORS, GrpcError, STATUS } from "./protocol/status.ts";
+import { TIMEOUT_MS_DEFAULT } from "../service/timeout.ts";
 
 /** Returns the methods. */
 export function accessMethods(

@@ -9,7 +9,6 @@ import type { OperationName } from "@raftkv/core/api";
 import type { RouteHandler } from "./context.ts";
 import { refuseCondition, requestFields } from "./request_fields.ts";
 import { snapshot } from "../operations/cluster.ts";
-import { TIMEOUT_MS_DEFAULT } from "../operations/fields.ts";
 import { reply, replyBytes } from "./response.ts";
 import { metricsText } from "../service/metrics.ts";
 import { auditLog, TO_AUDIT } from "../operations/auth.ts";
@@ -19,6 +18,7 @@ import type { ClusterService } from "../service/kv_service.ts";
 import { beginBackup } from "../operations/backup.ts";
 import { healthHandler, livezHandler, readyzHandler } from "./probes.ts";
 import { pacedStream } from "./paced_stream.ts";
+import { TIMEOUT_MS_DEFAULT } from "../service/timeout.ts";
 
 type ClusterHandler = RouteHandler<ClusterService, unknown>;
 

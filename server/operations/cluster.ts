@@ -16,8 +16,9 @@ import { hostStatusOfMember } from "../service/host_status.ts";
 import { clusterBackups } from "../service/cluster_backups.ts";
 import type { ClusterService } from "../service/kv_service.ts";
 import { waitOf } from "../service/learner_waits.ts";
-import { choice, timeout, TIMEOUT_MS_DEFAULT } from "./fields.ts";
+import { choice, timeout } from "./fields.ts";
 import { clusterOperation, requestSchema } from "./operation.ts";
+import { TIMEOUT_MS_DEFAULT } from "../service/timeout.ts";
 
 /** Shorter than for a write: a person waits for the response, also if a member is down. */
 const STATUS_TIMEOUT_MS_DEFAULT = 1_000;

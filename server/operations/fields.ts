@@ -14,9 +14,7 @@ import * as z from "zod";
 import { ExactNumber } from "../json/raw_json.ts";
 import type { CallOptions } from "../service/kv_service.ts";
 import type { Consistency } from "../service/response_info.ts";
-
-/** The default timeout of a request, in milliseconds. */
-export const TIMEOUT_MS_DEFAULT = 5_000;
+import { TIMEOUT_MS_DEFAULT } from "../service/timeout.ts";
 
 /** The longest timeout of a request, in milliseconds. */
 export const TIMEOUT_MS_MAX = 60_000;

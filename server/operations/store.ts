@@ -7,9 +7,10 @@
 import type { SessionAnswer } from "@raftkv/core/api";
 import { RAISED_REVISION_MAX } from "@raftkv/core/kv";
 import { type Accepted, unexpected } from "../service/service_call.ts";
-import { CALL, callOf, integer, timeout, TIMEOUT_MS_DEFAULT } from "./fields.ts";
+import { CALL, callOf, integer, timeout } from "./fields.ts";
 import { idempotencyKey, requestKeyOf, writeResponse } from "./idempotency_key.ts";
 import { operation } from "./operation.ts";
+import { TIMEOUT_MS_DEFAULT } from "../service/timeout.ts";
 
 /** Compacts the history before a revision. */
 export const compact = operation("compact", {

@@ -29,6 +29,7 @@ import type { ResponseInfo } from "./response_info.ts";
 import type { ChunkedText } from "../json/chunked_text.ts";
 import type { Action } from "../auth/audit_log.ts";
 import type { Guard } from "../auth/guard.ts";
+import { TIMEOUT_MS_DEFAULT } from "./timeout.ts";
 
 /** A response, the same over HTTP and WebSocket. */
 export interface ServiceResponse {
@@ -155,11 +156,8 @@ export function authenticationOf(
 ): NodeCall<void, ClusterService> | null {
   const needs = { kind: "token" } as const;
   if (guard.check(caller, [needs]) === null) return null;
-  return { kind: "node", needs, confirmMs: AUTHENTICATION_MS, respond: () => {} };
+  return { kind: "node", needs, confirmMs: TIMEOUT_MS_DEFAULT, respond: () => {} };
 }
-
-/** The time limit of the read that confirms a token before a large request. */
-const AUTHENTICATION_MS = 5_000;
 
 /** The time limit of the read that confirms the tokens, for calls that have none. */
 const CONFIRM_MS = 1_000;
