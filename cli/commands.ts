@@ -6,6 +6,12 @@
 
 import type { Command } from "./command.ts";
 
+/** The commands under one heading in the help. */
+export interface CommandGroup {
+  readonly title: string;
+  readonly commands: readonly Command[];
+}
+
 type LoadCommand = () => Promise<Command>;
 
 /** The commands by their names, under their headings in the help. */
@@ -72,10 +78,6 @@ const LOADERS: ReadonlyMap<string, LoadCommand> = new Map(
 /** The names of the commands. */
 export const COMMAND_NAMES: readonly string[] = [...LOADERS.keys()];
 
-/** The names of the commands under each heading in the help. */
-export const COMMAND_GROUPS: readonly (readonly [title: string, names: readonly string[]])[] =
-  Object.entries(GROUPS).map(([title, group]) => [title, Object.keys(group)]);
-
 /** Loads a command. Returns undefined if there is none of that name. */
 export async function loadCommand(name: string): Promise<Command | undefined> {
   return await LOADERS.get(name)?.();
@@ -84,4 +86,14 @@ export async function loadCommand(name: string): Promise<Command | undefined> {
 /** Loads all commands. */
 export function loadCommands(): Promise<readonly Command[]> {
   return Promise.all(LOADERS.values().map((load) => load()));
+}
+
+/** Loads all commands, under their headings in the help. */
+export function loadCommandGroups(): Promise<readonly CommandGroup[]> {
+  return Promise.all(
+    Object.entries(GROUPS).map(async ([title, loaders]) => ({
+      title,
+      commands: await Promise.all(Object.values(loaders).map((load) => load())),
+    })),
+  );
 }

@@ -13,7 +13,7 @@ import {
   type NamedCommand,
   usageOf,
 } from "../command.ts";
-import { COMMAND_GROUPS, loadCommands } from "../commands.ts";
+import { loadCommandGroups } from "../commands.ts";
 import type { Sink } from "../context.ts";
 
 /** Returns the width of help texts: 80 characters, or that of a narrower terminal. */
@@ -23,15 +23,13 @@ export function helpWidthOf({ isTerminal, columns }: Sink): number {
 
 /** Returns the text of `raftkv --help`. */
 export async function describeProgram(width: number = COLUMNS): Promise<string> {
-  const commands = await loadCommands();
+  const groups = await loadCommandGroups();
   return [
     ...wrapped("RaftKV: a strongly consistent, replicated key-value store", width),
     "",
     ...wrapped("Usage: raftkv COMMAND [ARGUMENTS] [FLAGS]", width),
     "",
-    ...COMMAND_GROUPS.flatMap(([title, names]) =>
-      section(title, commandLines(commands.filter(({ name }) => names.includes(name)), width))
-    ),
+    ...groups.flatMap(({ title, commands }) => section(title, commandLines(commands, width))),
     ...section("Global flags", flagLines(COMMON_FLAGS, width)),
     "Exit codes:",
     ...columns(EXIT_CODES.map((meaning, code) => [`${code}`, meaning]), width),

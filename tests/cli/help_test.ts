@@ -1,6 +1,6 @@
 import { examplesOf, walk } from "../../cli/command.ts";
 import { assert, assertEquals } from "@std/assert";
-import { loadCommands } from "../../cli/commands.ts";
+import { COMMAND_NAMES, loadCommands } from "../../cli/commands.ts";
 import { raftkv } from "./fake_surroundings.ts";
 import { parseCommandLine } from "./parse.ts";
 
@@ -101,4 +101,8 @@ Deno.test("the help has groups and fits a terminal of 60 columns", async () => {
       assert(line.length <= 60 || examples.some((example) => line.includes(example.line)), line);
     }
   }
+});
+
+Deno.test("each command is listed under its own name", () => {
+  assertEquals(COMMANDS.map(({ name }) => name), COMMAND_NAMES);
 });
