@@ -99,6 +99,7 @@ export const ETCD_CASES: EtcdCases = {
         revision: await store.earlyRevision(),
       }),
     },
+    { name: "burst", request: () => ({ ...MANY_KEYS, limit: 500 }), copies: COPIES },
     { name: "large values", request: () => ({ key: "large/", rangeEnd: "large0" }), copies: 8 },
   ],
   put: [

@@ -302,9 +302,26 @@ export class Http2Connection implements Connection {
     return this.#streams.get(id);
   }
 
+  /** Starts the handlers of the waiting requests: at once, or in slices if they are a burst. */
   #dispatch(): void {
+    if (this.#waiting.size > BURST_REQUESTS) this.#dispatchInSlices();
+    else this.#startHandlers();
+  }
+
+  #dispatchInSlices(): void {
+    if (this.#waiting.size === 0 || this.#handling >= HANDLERS_MAX || this.#isDispatchDue) return;
+    this.#isDispatchDue = true;
+    this.#owner.host.scheduler.defer(() => {
+      this.#isDispatchDue = false;
+      this.#startHandlers();
+      this.#dispatchInSlices();
+    }, "prompt");
+  }
+
+  #startHandlers(): void {
+    const handlersMax = Math.min(HANDLERS_MAX, this.#handling + BURST_REQUESTS);
     for (const stream of this.#waiting) {
-      if (this.#handling >= HANDLERS_MAX) return;
+      if (this.#handling >= handlersMax) return;
       this.#waiting.delete(stream);
       this.#handling++;
       stream.respond().then(this.#onResponded);
@@ -313,13 +330,8 @@ export class Http2Connection implements Connection {
 
   readonly #onResponded = (): void => {
     this.#handling--;
-    if (this.#waiting.size === 0 || this.#isDispatchDue) return;
     // Handlers that end at once would start all the waiting ones in one turn.
-    this.#isDispatchDue = true;
-    this.#owner.host.scheduler.defer(() => {
-      this.#isDispatchDue = false;
-      this.#dispatch();
-    }, "prompt");
+    this.#dispatchInSlices();
   };
 
   #pump(): void {
@@ -369,6 +381,8 @@ const WINDOW_BYTES_MIN = 131_072;
 const ADMITTED_BYTES_MAX = 6_291_456;
 /** Most requests that are handled, or whose response is unsent, at a time. Further ones wait. */
 const HANDLERS_MAX = 128;
+/** Most handlers that start together. */
+const BURST_REQUESTS = 64;
 const LARGE_RESPONSES_MAX = 4;
 /** At most a quarter of a window, since clients renew it when half is used. */
 const RESERVED_BYTES = 1_048_576;

@@ -155,7 +155,7 @@ Deno.test("all requests of a burst get their responses, but not in one turn", as
     return echo(request);
   };
   assertEquals((await answersTo([times(300, get)], counting, () => handled === 300)).length, 600);
-  assertEquals(await inFirstTurn.promise, 128);
+  assertEquals(await inFirstTurn.promise, 64);
 });
 
 Deno.test("four large responses are made at a time, and the next when one has left", async () => {
