@@ -1,7 +1,8 @@
 /**
  * The store as its documents describe it, without any of what makes the real one fast: a map of
  * records, and lists of what each revision changed. It shares no code with the real one but the
- * names of things, so that the two can be held against each other.
+ * names of things, so that the two can be held against each other. The simulator, the tests of the
+ * state machine and those of the HTTP API all compare with it.
  *
  * It knows the limits of one command and of one lease. It does not know those of the tables of kept
  * replies, roles and tokens: histories that fill them are not for it.
@@ -48,6 +49,11 @@ import { isRelated } from "./key_model.ts";
 
 /** The number of expired leases and keys after which an entry leaves the rest to the next. */
 const EXPIRED_MAX = 1_024;
+
+/** An entry of the log. Its result, if known, tells which sessions a full store has dropped. */
+type ModelEntry =
+  & Pick<JournalEntry, "index" | "term" | "timeMs" | "caller" | "command">
+  & Partial<Pick<JournalEntry, "result">>;
 
 /** The store, entry by entry. */
 export class ModelStore {
@@ -102,7 +108,7 @@ export class ModelStore {
   }
 
   /** Carries out an entry. */
-  apply(entry: JournalEntry): CommandResult {
+  apply(entry: ModelEntry): CommandResult {
     const { index, term, timeMs, command, caller = ANONYMOUS } = entry;
     const { auth, revision: first } = this;
     const wasAudited = auth.isAudited;
@@ -117,6 +123,11 @@ export class ModelStore {
     this.audit = wasAudited || auth.isAudited ? this.#record(author, { first, expired }) : null;
     if (!auth.isAudited) this.authors.clear();
     return result;
+  }
+
+  /** Carries out a command as the next entry of a log with one term, `passedMs` after the last. */
+  applyNext(command: Command, passedMs = 0): CommandResult {
+    return this.apply({ index: this.index + 1, term: 1, timeMs: this.nowMs + passedMs, command });
   }
 
   /** Returns the keys of a lease. */
@@ -192,12 +203,12 @@ export class ModelStore {
     return { author, changed };
   }
 
-  #executeOnce({ command, result }: JournalEntry, credential: string): CommandResult {
+  #executeOnce({ command, result }: ModelEntry, credential: string): CommandResult {
     const once = "once" in command ? command.once : undefined;
     if (once === undefined) return this.#execute(command);
     const request = { command, owner: this.auth.isEnabled ? credential : null, atMs: this.nowMs };
     const earlier = this.#memory.recall(once, request);
-    const isDropped = result.kind === "refused" && result.reason === "session_expired";
+    const isDropped = result?.kind === "refused" && result.reason === "session_expired";
     if (isDropped && "session" in once && this.#memory.mayHaveDropped) return result;
     if (earlier !== null) return earlier;
     const answer = this.#execute(command);

@@ -3,9 +3,9 @@ import { InvariantViolation } from "@raftkv/core";
 import { encodeCommand, type Key, KEY_FIRST, KvStateMachine } from "@raftkv/core/kv";
 import type { DeleteOperation, PutOperation, RangeRequest } from "@raftkv/core/kv";
 import fc from "fast-check";
+import { ModelStore } from "../../../sim/history/model_store.ts";
 import { someBound, someWrite } from "./arbitrary_commit.ts";
 import { bytesOfText, del, keyOf, Log, put, restored, snapshotBytes } from "./apply.ts";
-import { ReferenceModel } from "./reference_model.ts";
 
 type Write = PutOperation | DeleteOperation;
 
@@ -37,42 +37,38 @@ const someQuestion: fc.Arbitrary<Question> = fc.record({
 Deno.test("every readable revision is what it was, in pages of any size and either direction", () => {
   fc.assert(
     fc.property(fc.array(someStep, { maxLength: 60 }), someQuestion, (steps, question) => {
-      const model = new ReferenceModel();
+      const model = new ModelStore();
       const machine = run(steps, model);
       assertEquals(machine.revision, model.revision);
       assertEquals(machine.compactRevision, model.compactRevision);
       for (let at = Math.max(1, model.compactRevision); at <= model.revision; at++) {
-        const expected = model.range(at, question);
+        const expected = model.range(question, at);
         if (question.descending) expected.reverse();
         assertEquals(pagesOf(machine, { ...question, revision: at, bytesMax: 1e9 }), expected);
-        for (const [key, record] of model.at(at)) assertEquals(machine.get(key, at), record);
+        for (const record of model.range(EVERYTHING, at)) {
+          assertEquals(machine.get(record.key, at), record);
+        }
       }
-      assertEquals(machine.count(question), model.range(model.revision, question).length);
+      assertEquals(machine.count(question), model.range(question).length);
     }),
     { numRuns: 300 },
   );
 });
 
 /** Applies the steps to both, and returns the machine, which may have been restored on the way. */
-function run(
-  steps: readonly (Write[] | { back: number } | "restart")[],
-  model: ReferenceModel,
-) {
+function run(steps: readonly (Write[] | { back: number } | "restart")[], model: ModelStore) {
   let machine = new KvStateMachine();
   const log = new Log();
   for (const step of steps) {
     if (step === "restart") {
       machine = restored(snapshotBytes(machine));
     } else if (Array.isArray(step)) {
-      const { results, revision } = log.commit(machine, ...step);
-      assertEquals({ succeeded: true, results }, model.commit({ operations: step }));
-      assertEquals(revision, model.revision);
+      const expected = model.applyNext({ kind: "commit", operations: step });
+      assertEquals(log.commit(machine, ...step), expected);
     } else {
-      const revision = model.revision - step.back;
-      const isGood = revision > model.compactRevision;
-      const result = log.apply(machine, { kind: "compact", revision: Math.max(0, revision) });
-      assertEquals(result.kind, isGood ? "compacted" : "refused");
-      if (isGood) model.compactRevision = revision;
+      const revision = Math.max(0, model.revision - step.back);
+      const command = { kind: "compact", revision } as const;
+      assertEquals(log.apply(machine, command), model.applyNext(command));
     }
   }
   return machine;

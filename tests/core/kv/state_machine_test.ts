@@ -7,12 +7,12 @@ import {
   KEY_FIRST,
   KvStateMachine,
   type Operation,
-  type OperationResult,
   type PutOperation,
   type RangeRequest,
 } from "@raftkv/core/kv";
 import type { KvReader, KvRecord } from "@raftkv/core/kv";
 import { pcg32 } from "../../../core/random.ts";
+import { ModelStore } from "../../../sim/history/model_store.ts";
 import { Draw } from "../codec/random_message.ts";
 import { bytesOfText, del, keyOf, Log, put } from "./apply.ts";
 
@@ -53,16 +53,15 @@ Deno.test("the store does what a plain map does, over random commits", () => {
   const draw = new Draw(pcg32(31));
   const machine = new KvStateMachine();
   const log = new Log();
-  const twin = new Map<Key, KvRecord>();
+  const model = new ModelStore();
   for (let i = 0; i < 5_000; i++) {
     const operations = drawOperations(draw);
-    const { revision, results } = log.commit(machine, ...operations);
-    assertEquals(revision, i + 2);
-    assertEquals(results, operations.map((operation) => onTwin(twin, operation, revision)));
+    const result = log.commit(machine, ...operations);
+    assertEquals(result.revision, i + 2);
+    assertEquals(result, model.applyNext({ kind: "commit", operations }));
     if (i % 250 === 0) {
-      const records = [...twin.values()].sort((a, b) => a.key < b.key ? -1 : 1);
-      assertEquals(machine.range(EVERYTHING), { records, next: null });
-      assertEquals(machine.size, twin.size);
+      assertEquals(machine.range(EVERYTHING), { records: model.range(EVERYTHING), next: null });
+      assertEquals(machine.size, model.records.size);
     }
   }
 });
@@ -182,20 +181,4 @@ function drawOperations(draw: Draw): (PutOperation | DeleteOperation)[] {
     const encoding = draw.oneOf(["text", "json", "bytes"] as const);
     return { kind: "put", key, value: draw.bytes(20), encoding };
   });
-}
-
-function onTwin(
-  twin: Map<Key, KvRecord>,
-  operation: PutOperation | DeleteOperation,
-  revision: number,
-): OperationResult {
-  if (operation.kind === "delete") {
-    return { kind: "delete", deleted: twin.delete(operation.key) ? 1 : 0 };
-  }
-  const { key, value, encoding } = operation;
-  const before = twin.get(key);
-  const createRevision = before === undefined ? revision : before.createRevision;
-  const version = before === undefined ? 1 : before.version + 1;
-  twin.set(key, { key, value, encoding, createRevision, modRevision: revision, version });
-  return { kind: "put", createRevision, modRevision: revision, version };
 }

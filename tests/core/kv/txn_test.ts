@@ -15,9 +15,9 @@ import {
 import fc from "fast-check";
 import { executeTxn } from "../../../core/kv/apply/txn.ts";
 import { emptyState } from "../../../core/kv/state.ts";
+import { ModelStore } from "../../../sim/history/model_store.ts";
 import { bytesOfText, del, keyOf, Log, put, restored, snapshotBytes } from "./apply.ts";
 import { someBranches } from "./arbitrary_commit.ts";
-import { ReferenceModel } from "./reference_model.ts";
 
 const EVERYTHING = { start: KEY_FIRST, end: null };
 
@@ -36,7 +36,7 @@ function apply(machine: KvStateMachine, log: Log, branches: TxnRequest) {
 Deno.test("any commit does what it does to a plain map, or leaves no trace", () => {
   fc.assert(
     fc.property(fc.array(someBranches, { minLength: 1, maxLength: 25 }), (commits) => {
-      const model = new ReferenceModel();
+      const model = new ModelStore();
       const machine = new KvStateMachine();
       const log = new Log();
       for (const branches of commits) {
@@ -45,18 +45,13 @@ Deno.test("any commit does what it does to a plain map, or leaves no trace", () 
           assertEquals(result, { kind: "refused", reason: "malformed" });
           continue;
         }
-        const expected = model.commit(branches);
-        if (typeof expected === "string") {
-          assertEquals(result, { kind: "refused", reason: expected });
-        } else {
-          assertEquals(result, { kind: "committed", revision: model.revision, ...expected });
-        }
+        assertEquals(result, model.applyNext({ kind: "commit", ...branches }));
         assertEquals(decodeResult(encodeResult(result)), result);
         assertEquals(machine.revision, model.revision);
       }
       for (let at = 1; at <= model.revision; at++) {
         const page = machine.range({ ...EVERYTHING, revision: at, limit: 1_000, bytesMax: 1e9 });
-        assertEquals(page.records, model.range(at, EVERYTHING));
+        assertEquals(page.records, model.range(EVERYTHING, at));
       }
       const bytes = snapshotBytes(machine);
       assertEquals(snapshotBytes(restored(bytes)), bytes);

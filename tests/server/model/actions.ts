@@ -1,6 +1,5 @@
 // What may be asked of the interface, as a request and not yet as HTTP.
 
-import type { Compare, Operation, Txn } from "./store.ts";
 import type { Range, Value } from "./values.ts";
 
 /** Through which route a key is reached. */
@@ -14,6 +13,50 @@ export type Once = string | { readonly session: number; readonly sequence: numbe
 
 /** A place in the past, counted back from the present; null if none is asked for. */
 export type Back = number | null;
+
+/** A condition of a transaction. */
+export interface Compare {
+  readonly range: Range;
+  readonly target: "value" | "version" | "create" | "mod" | "lease" | "count";
+  readonly result: "=" | "!=" | "<" | ">";
+  readonly operand: Value | number;
+}
+
+/** A step of a transaction. */
+export type Operation =
+  | { readonly do: "get"; readonly key: string }
+  | {
+    readonly do: "put";
+    readonly key: string;
+    readonly value: Value;
+    readonly prevKv: boolean;
+    readonly lease?: number;
+    readonly ttl?: number;
+  }
+  | { readonly do: "delete"; readonly range: Range; readonly prevKv: boolean }
+  | {
+    readonly do: "range";
+    readonly range: Range;
+    readonly limit: number;
+    readonly order: "asc" | "desc";
+    readonly keysOnly: boolean;
+    readonly countOnly: boolean;
+  }
+  | {
+    readonly do: "increment";
+    readonly key: string;
+    readonly delta: bigint;
+    readonly min?: bigint;
+    readonly max?: bigint;
+  }
+  | { readonly do: "txn"; readonly txn: Txn };
+
+/** Conditions, and the operations for either outcome. */
+export interface Txn {
+  readonly compare: readonly Compare[];
+  readonly success: readonly Operation[];
+  readonly failure: readonly Operation[];
+}
 
 /** One request. */
 export type Action =

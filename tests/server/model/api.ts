@@ -1,18 +1,21 @@
-// What the interface answers to a request, worked out with the naive store.
+// What the interface answers to a request, worked out with the model of the store.
 
-import type { Action, Once, Tag } from "./actions.ts";
-import {
-  type Compare,
-  Failure,
-  type Lease,
-  ModelStore,
-  type Operation,
-  type Result,
-  type Txn,
-  type Version,
-  writesTwice,
-} from "./store.ts";
-import { boundsOf, isIn } from "./values.ts";
+import { assert } from "@std/assert";
+import type {
+  Command,
+  CommandResult,
+  DeleteResult,
+  IncrementResult,
+  KvRecord,
+  OperationResult,
+  PutResult,
+  RequestKey,
+} from "@raftkv/core/kv";
+import { isWithin } from "@raftkv/sim/history";
+import { ModelStore } from "../../../sim/history/model_store.ts";
+import type { Action, Once } from "./actions.ts";
+import { txnOf, txnRequestOf, type Write, writesTwice } from "./transactions.ts";
+import { boundsOf, keyJson, type Range, valueJson } from "./values.ts";
 
 /** The response that a request must get. */
 export interface Expected {
@@ -26,21 +29,34 @@ export interface Expected {
   readonly isReplayed?: boolean;
 }
 
-/** The first request under an idempotency key, and its outcome. */
-type Remembered<Outcome> =
-  | { readonly asked: string; readonly outcome: Outcome; readonly revision: number }
-  | { readonly asked: string; readonly refused: Failure };
+/** A request that fails for a reason of the failure table. */
+export class Failure extends Error {
+  constructor(
+    readonly code: string,
+    readonly compactRevision?: number,
+    readonly isReplayed = false,
+  ) {
+    super(code);
+  }
+}
 
 /** Actions that are one request with one answer. */
 export type Single = Exclude<Action, { readonly do: "list" | "watch" | "wait" }>;
 
-type Write = Extract<Single, { do: "put" | "delete" | "deleteRange" | "txn" | "increment" }>;
+type LeaseAction = Extract<
+  Single,
+  { do: "grant" | "keepAlive" | "revoke" | "timeToLive" | "leases" }
+>;
+
+/** The id of a session that nobody has opened. */
+const NO_SESSION = 999_999_999;
 
 export class ModelApi {
   readonly store = new ModelStore();
-  /** The sessions, by their ids. */
+  /** The ids that the interface gave to its sessions. */
   readonly sessions: string[] = [];
-  readonly #memory = new Map<string, Remembered<unknown>>();
+  /** The ids of the same sessions in the model. */
+  readonly #modelSessions: number[] = [];
 
   /** The answer, or the failure. */
   answer(action: Single): Expected | Failure {
@@ -52,40 +68,32 @@ export class ModelApi {
     }
   }
 
+  /** Lets time pass, which ends the leases that are due. */
+  advance(ms: number): void {
+    this.store.applyNext({ kind: "maintain", compactRevision: 0 }, ms);
+  }
+
   /** The header that names a write. */
   nameOf(once: Exclude<Once, null>): string {
     if (typeof once === "string") return once;
-    return `${this.sessions[once.session] ?? "999999999"}/${once.sequence}`;
+    return `${this.sessions[once.session] ?? NO_SESSION}/${once.sequence}`;
   }
 
-  /** Does something, unless that was done under the same name before. */
-  #once<Outcome>(once: Once, asked: string, act: () => Outcome): Done<Outcome> {
-    const fresh = () => {
-      const outcome = act();
-      return { outcome, revision: this.store.revision };
-    };
-    if (once === null) return fresh();
-    const name = this.nameOf(once);
-    const isOfSession = typeof once !== "string";
-    if (isOfSession && !this.sessions.includes(name.split("/")[0]!)) {
-      throw new Failure("session_expired");
-    }
-    const known = this.#memory.get(name) as Remembered<Outcome> | undefined;
-    if (known !== undefined) {
-      if (known.asked !== asked) throw new Failure("idempotency_key_reused");
-      if ("refused" in known) throw new Failure(known.refused.code, undefined, true);
-      return { outcome: known.outcome, revision: known.revision, isReplayed: true };
-    }
-    try {
-      const done = fresh();
-      this.#memory.set(name, { asked, ...done });
-      return done;
-    } catch (thrown) {
-      // The past does not come back: what is gone is refused anew.
-      const isLasting = thrown instanceof Failure && thrown.code !== "compacted";
-      if (isLasting) this.#memory.set(name, { asked, refused: thrown });
-      throw thrown;
-    }
+  /** Counted back from the present; from the first on. */
+  revisionOf(back: number | null): number | null {
+    return back === null ? null : Math.max(1, this.store.revision - back);
+  }
+
+  /**
+   * Returns the records of a range at a revision, in the order of the keys.
+   *
+   * @throws {Failure} if the revision cannot be read
+   */
+  list(range: Range, revision: number): KvRecord[] {
+    const { store } = this;
+    if (revision > store.revision) throw new Failure("future_revision");
+    if (revision < store.compactRevision) throw new Failure("compacted", store.compactRevision);
+    return store.range(boundsOf(range), revision);
   }
 
   #carryOut(action: Single): Expected {
@@ -95,7 +103,7 @@ export class ModelApi {
         return this.#get(action);
       case "count": {
         const revision = this.revisionOf(action.back) ?? store.revision;
-        return answerAt(`{"count":${store.list(action.range, revision).length}`, { revision });
+        return answerAt(`{"count":${this.list(action.range, revision).length}`, { revision });
       }
       case "put":
       case "delete":
@@ -104,182 +112,133 @@ export class ModelApi {
       case "txn":
         return this.#write(action);
       case "compact": {
-        const target = Math.max(1, store.revision - action.back);
-        const done = this.#once(action.once, `compact ${target}`, () => store.compact(target));
-        return answerAt(`{"compactRevision":${target}`, done);
+        const revision = Math.max(1, store.revision - action.back);
+        const done = this.#apply({ kind: "compact", revision, ...this.#onceOf(action) });
+        return answerAt(`{"compactRevision":${revision}`, done);
+      }
+      case "openSession": {
+        const done = this.#apply({ kind: "open_session" });
+        assert(done.kind === "session_opened");
+        this.#modelSessions.push(done.session);
+        // Its id is the store's to choose.
+        return answerAt(`{"session":"?"`, done);
       }
       default:
         return this.#lease(action);
     }
   }
 
+  /** @throws {Failure} if the store refuses the command */
+  #apply(command: Command): Exclude<CommandResult, { kind: "refused" }> {
+    const result = this.store.applyNext(command);
+    if (result.kind !== "refused") return result;
+    const { reason, revision, replayed } = result;
+    throw new Failure(reason, reason === "compacted" ? revision : undefined, replayed);
+  }
+
+  /** Returns the field by which the command of an action takes effect only once. */
+  #onceOf({ once }: { readonly once: Once }): { readonly once?: RequestKey } {
+    if (once === null) return {};
+    if (typeof once === "string") return { once: { idempotencyKey: once } };
+    return { once: { ...once, session: this.#modelSessions[once.session] ?? NO_SESSION } };
+  }
+
   #write(action: Write): Expected {
     const txn = txnOf(action);
     // What breaks a rule by itself never comes to the store.
     if (writesTwice(txn)) throw new Failure("duplicate_key");
-    const done = this.#once(action.once, canonical(txn), () => this.store.commit(txn));
-    const { succeeded, results } = done.outcome;
+    const done = this.#apply({ kind: "commit", ...txnRequestOf(txn), ...this.#onceOf(action) });
+    assert(done.kind === "committed");
+    const { succeeded, results } = done;
     if (action.do === "txn") {
       return answerAt(`{"succeeded":${succeeded},"responses":${responsesJson(results)}`, done);
     }
-    if (!succeeded) throw new Failure("precondition_failed", undefined, done.isReplayed);
+    if (!succeeded) throw new Failure("precondition_failed", undefined, done.replayed);
     const [result] = results;
-    switch (result?.do) {
+    switch (action.do) {
       case "put": {
-        const { key, mod } = result.written;
-        const json = `{"key":${JSON.stringify(key)},${writtenJson(result.written)}`;
-        return { ...answerAt(`${json}${prevKvJson(result)}`, done), etag: mod };
+        assert(result?.kind === "put");
+        const json = `{"key":${JSON.stringify(action.key)},${putJson(result)}`;
+        return { ...answerAt(json, done), etag: result.modRevision };
       }
       case "delete": {
-        if (action.do !== "delete") return answerAt(`{${deletedJson(result)}`, done);
-        const was = action.prevKv ? `,"prevKv":${itemOrNull(result.gone[0] ?? null)}` : "";
-        const { length } = result.gone;
-        return answerAt(`{"key":${JSON.stringify(action.key)},"deleted":${length}${was}`, done);
+        assert(result?.kind === "delete");
+        const { deleted, prevKvs } = result;
+        const was = action.prevKv ? `,"prevKv":${itemOrNull(prevKvs![0] ?? null)}` : "";
+        return answerAt(`{"key":${JSON.stringify(action.key)},"deleted":${deleted}${was}`, done);
       }
+      case "deleteRange":
+        assert(result?.kind === "delete");
+        return answerAt(`{${deletedJson(result)}`, done);
       case "increment": {
-        const { key } = result.written;
+        assert(result?.kind === "increment");
+        const { key } = action.operation;
         return answerAt(`{"key":${JSON.stringify(key)},${incrementedJson(result)}`, done);
       }
-      default:
-        throw new TypeError("No such write is made");
     }
   }
 
-  #lease(
-    action: Extract<
-      Single,
-      { do: "grant" | "keepAlive" | "revoke" | "timeToLive" | "leases" | "openSession" }
-    >,
-  ): Expected {
+  #lease(action: LeaseAction): Expected {
     const { store } = this;
-    const granted = (done: Done<Omit<Lease, "endsMs">>) =>
-      answerAt(`{"lease":"${done.outcome.id}","ttl":${done.outcome.ttlMs / 1_000}`, done);
     const now = { revision: store.revision };
     switch (action.do) {
       case "grant": {
-        const { ttl, lease, once } = action;
-        return granted(
-          this.#once(once, `grant ${lease} ${ttl}`, () => store.grant(ttl * 1_000, lease)),
+        const [lease, ttlMs] = [action.lease ?? 0, action.ttl * 1_000];
+        return leaseAnswer(
+          this.#apply({ kind: "lease_grant", lease, ttlMs, ...this.#onceOf(action) }),
         );
       }
       case "keepAlive":
-        return granted(
-          this.#once(action.once, `keepAlive ${action.lease}`, () => {
-            const lease = store.lease(action.lease);
-            lease.endsMs = store.timeMs + lease.ttlMs;
-            return lease;
-          }),
-        );
       case "revoke": {
-        const done = this.#once(
-          action.once,
-          `revoke ${action.lease}`,
-          () => store.end(action.lease),
-        );
-        return answerAt(`{"lease":"${action.lease}","deleted":${done.outcome}`, done);
+        const kind = action.do === "revoke" ? "lease_revoke" : "lease_keep_alive";
+        return leaseAnswer(this.#apply({ kind, lease: action.lease, ...this.#onceOf(action) }));
       }
       case "timeToLive": {
-        const { id, ttlMs, endsMs } = store.lease(action.lease);
-        const left = (endsMs - store.timeMs) / 1_000;
-        const keys = store.keysOf(id).map((key) => JSON.stringify(key));
-        const json = `{"lease":"${id}","ttl":${left},"grantedTtl":${
-          ttlMs / 1_000
-        },"keys":[${keys}]`;
+        const lease = store.leases.get(action.lease);
+        if (lease === undefined) throw new Failure("lease_not_found");
+        const [left, granted] = [(lease.expiresMs - store.nowMs) / 1_000, lease.ttlMs / 1_000];
+        const keys = store.keysOf(lease.id).sort().map(keyJson);
+        const json =
+          `{"lease":"${lease.id}","ttl":${left},"grantedTtl":${granted},"keys":[${keys}]`;
         return answerAt(json, now);
       }
       case "leases": {
-        const ids = store.leases.map(({ id }) => id).filter((id) => id > action.after)
-          .sort((a, b) => a - b);
+        const ids = [...store.leases.keys()].filter((id) => id > action.after).sort((a, b) =>
+          a - b
+        );
         const shown = ids.slice(0, action.limit).map((id) => `"${id}"`);
         return answerAt(`{"leases":[${shown}],"more":${ids.length > action.limit}`, now);
       }
-      case "openSession":
-        // Its id is the store's to choose.
-        return answerAt(`{"session":"?"`, now);
     }
   }
 
   #get(action: Single & { do: "get" }): Expected {
-    const { store } = this;
-    const revision = this.revisionOf(action.back) ?? store.revision;
-    const found = store.at(revision).get(action.key);
+    const revision = this.revisionOf(action.back) ?? this.store.revision;
+    const [found] = this.list({ key: action.key }, revision);
     if (found === undefined) throw new Failure("key_not_found");
-    const common = { revision, etag: found.mod };
+    const common = { revision, etag: found.modRevision };
     if (action.holds) return { ...common, status: 304, body: null };
     if (action.head) return { ...common, status: 200, body: null };
-    if (action.raw) return { ...common, status: 200, body: found.value.bytes };
+    if (action.raw) return { ...common, status: 200, body: found.value };
     const body = `${itemJson(found).slice(0, -1)},"revision":${revision}}`;
     return { ...common, status: 200, body };
   }
-
-  /** Counted back from the present; from the first on. */
-  revisionOf(back: number | null): number | null {
-    return back === null ? null : Math.max(1, this.store.revision - back);
-  }
 }
 
-/** An outcome, and the revision at which it was reached. */
-interface Done<Outcome> {
-  readonly outcome: Outcome;
-  readonly revision: number;
-  readonly isReplayed?: boolean;
-}
-
-function answerAt(json: string, done: Pick<Done<unknown>, "revision" | "isReplayed">): Expected {
-  const { revision, isReplayed = false } = done;
+function answerAt(
+  json: string,
+  { revision, replayed }: { readonly revision: number; readonly replayed?: true },
+): Expected {
+  const isReplayed = replayed === true;
   return { status: 200, body: `${json},"revision":${revision}}`, revision, isReplayed };
 }
 
-/** A write as the one transaction that it is. */
-function txnOf(action: Write): Txn {
-  const only = (operation: Operation): Txn => ({
-    compare: [],
-    success: [operation],
-    failure: [],
-  });
-  switch (action.do) {
-    case "txn":
-      return action.txn;
-    case "increment":
-      return only(action.operation);
-    case "deleteRange":
-      return only({ do: "delete", range: action.range, prevKv: action.prevKv });
-    case "put": {
-      const { key, value, prevKv, end } = action;
-      return conditional(action, { do: "put", key, value, prevKv, ...end });
-    }
-    case "delete":
-      return conditional(action, {
-        do: "delete",
-        range: { key: action.key },
-        prevKv: action.prevKv,
-      });
+function leaseAnswer(done: CommandResult): Expected {
+  if (done.kind === "lease_revoked") {
+    return answerAt(`{"lease":"${done.lease}","deleted":${done.deleted}`, done);
   }
-}
-
-function conditional(
-  { key, ifMatch, ifNoneMatch }: Extract<Write, { do: "put" | "delete" }>,
-  operation: Operation,
-): Txn {
-  const compare: Compare[] = [];
-  const demand = (tag: Tag | null, [ofAny, ofOne]: readonly Compare["result"][]) => {
-    if (tag === null) return;
-    const [target, result, operand] = tag === "*" ? ["version", ofAny!, 0] : ["mod", ofOne!, tag];
-    compare.push({ range: { key }, target, result, operand } as Compare);
-  };
-  demand(ifMatch, [">", "="]);
-  demand(ifNoneMatch, ["=", "!="]);
-  const failure: Operation[] = compare.length === 0 ? [] : [{ do: "get", key }];
-  return { compare, success: [operation], failure };
-}
-
-/** The same for two transactions that ask the same of the store. */
-function canonical(txn: Txn): string {
-  return JSON.stringify(txn, (name, each) => {
-    if (name === "range") return boundsOf(each);
-    if (typeof each === "bigint") return `${each}`;
-    return typeof each === "object" && each !== null && "shown" in each ? each.shown : each;
-  });
+  assert(done.kind === "lease_granted" || done.kind === "lease_renewed");
+  return answerAt(`{"lease":"${done.lease}","ttl":${done.ttlMs / 1_000}`, done);
 }
 
 /** The events of a revision of a watch, as it tells them; null if there are none. */
@@ -288,73 +247,74 @@ export function eventsJson(
   watch: Pick<Action & { do: "watch" }, "range" | "prevKv" | "only">,
   revision: number,
 ): string | null {
-  const events = store.changes(revision).filter(({ key, after }) =>
-    isIn(watch.range, key) && (watch.only === null || watch.only === (after ? "put" : "delete"))
-  ).map(({ key, before, after }) => {
+  const bounds = boundsOf(watch.range);
+  const events = (store.changes.get(revision) ?? []).filter(({ key, record }) =>
+    isWithin(bounds, key) && (watch.only === null || watch.only === (record ? "put" : "delete"))
+  ).map(({ key, before, record }) => {
     const was = watch.prevKv ? `,"prevKv":${itemOrNull(before)}` : "";
-    return after === null
-      ? `{"type":"delete","key":${JSON.stringify(key)}${was}}`
-      : `{"type":"put","kv":${itemJson(after)}${was}}`;
+    return record === null
+      ? `{"type":"delete","key":${keyJson(key)}${was}}`
+      : `{"type":"put","kv":${itemJson(record)}${was}}`;
   });
   if (events.length === 0) return null;
   return `{"type":"events","revision":${revision},"events":[${events.join(",")}]}`;
 }
 
 /** A key with its value, as lists show it. */
-export function itemJson(
-  { key, value, create, mod, version, lease }: Version,
-  { keysOnly = false } = {},
+export function itemJson(record: KvRecord, { keysOnly = false } = {}): string {
+  const value = keysOnly ? "" : `${valueJson(record)},`;
+  return `{"key":${keyJson(record.key)},${value}${revisionsJson(record)}${leaseJson(record)}}`;
+}
+
+function itemOrNull(record: KvRecord | null): string {
+  return record === null ? "null" : itemJson(record);
+}
+
+function leaseJson({ lease }: { readonly lease?: number }): string {
+  return lease === undefined ? "" : `,"lease":"${lease}"`;
+}
+
+function revisionsJson(
+  { createRevision, modRevision, version }: KvRecord | PutResult | IncrementResult,
 ): string {
-  return `{"key":${JSON.stringify(key)},${keysOnly ? "" : `${value.shown},`}` +
-    `"createRevision":${create},"modRevision":${mod},"version":${version}${leaseJson(lease)}}`;
+  return `"createRevision":${createRevision},"modRevision":${modRevision},"version":${version}`;
 }
 
-function itemOrNull(version: Version | null): string {
-  return version === null ? "null" : itemJson(version);
+function putJson(result: PutResult): string {
+  const was = result.prevKv === undefined ? "" : `,"prevKv":${itemOrNull(result.prevKv)}`;
+  return `${revisionsJson(result)}${leaseJson(result)}${was}`;
 }
 
-function leaseJson(lease: number | null): string {
-  return lease === null ? "" : `,"lease":"${lease}"`;
+function deletedJson({ deleted, prevKvs }: DeleteResult): string {
+  const was = prevKvs === undefined ? "" : `,"prevKvs":[${prevKvs.map((each) => itemJson(each))}]`;
+  return `"deleted":${deleted}${was}`;
 }
 
-function writtenJson({ create, mod, version, lease }: Version): string {
-  return `"createRevision":${create},"modRevision":${mod},"version":${version}${leaseJson(lease)}`;
+function incrementedJson(result: IncrementResult): string {
+  return `"value":"${result.value}",${revisionsJson(result)}`;
 }
 
-function prevKvJson({ prevKv }: { readonly prevKv?: Version | null }): string {
-  return prevKv === undefined ? "" : `,"prevKv":${itemOrNull(prevKv)}`;
-}
-
-function deletedJson({ gone, prevKv }: Result & { do: "delete" }): string {
-  const was = prevKv ? `,"prevKvs":[${gone.map((each) => itemJson(each)).join(",")}]` : "";
-  return `"deleted":${gone.length}${was}`;
-}
-
-function incrementedJson({ written }: Result & { do: "increment" }): string {
-  return `"value":"${written.value.integer}",${writtenJson({ ...written, lease: null })}`;
-}
-
-function responsesJson(results: readonly Result[]): string {
+function responsesJson(results: readonly OperationResult[]): string {
   return `[${results.map(responseJson).join(",")}]`;
 }
 
-function responseJson(result: Result): string {
-  switch (result.do) {
+function responseJson(result: OperationResult): string {
+  switch (result.kind) {
     case "get":
-      return `{"get":{"kv":${itemOrNull(result.found)}}}`;
+      return `{"get":{"kv":${itemOrNull(result.record)}}}`;
     case "put":
-      return `{"put":{${writtenJson(result.written)}${prevKvJson(result)}}}`;
+      return `{"put":{${putJson(result)}}}`;
     case "delete":
       return `{"delete":{${deletedJson(result)}}}`;
     case "range": {
-      const { items, count, more, keysOnly } = result;
-      const shown = items.map((item) => itemJson(item, { keysOnly })).join(",");
+      const { records, count, more, keysOnly } = result;
+      const shown = records.map((record) => itemJson(record, { keysOnly })).join(",");
       return `{"range":{"items":[${shown}],"count":${count},"more":${more}}}`;
     }
     case "increment":
       return `{"increment":{${incrementedJson(result)}}}`;
-    case "txn": {
-      const { succeeded, results } = result.outcome;
+    case "commit": {
+      const { succeeded, results } = result;
       return `{"txn":{"succeeded":${succeeded},"responses":${responsesJson(results)}}}`;
     }
   }

@@ -9,7 +9,7 @@ import {
   txnJson,
 } from "./actions.ts";
 import type { ModelApi } from "./api.ts";
-import type { Range } from "./values.ts";
+import { keyOf, type Range } from "./values.ts";
 
 type Query = Call["query"];
 
@@ -19,7 +19,7 @@ export function callOf(action: Exclude<Action, { readonly do: "wait" }>, api: Mo
   switch (action.do) {
     case "get": {
       const held = `W/"7", "${
-        api.store.pictures[at(action.back, api)]?.get(action.key)?.mod ?? 0
+        api.store.get(keyOf(action.key), at(action.back, api))?.modRevision ?? 0
       }"`;
       return {
         ...keyCall(action.route, action.key),

@@ -1,8 +1,7 @@
 // Random requests over few keys, leases and names, so that they meet.
 
 import fc from "fast-check";
-import type { Action, Back, Once, RouteKind, Tag } from "./actions.ts";
-import type { Compare, Operation, Txn } from "./store.ts";
+import type { Action, Back, Compare, Once, Operation, RouteKind, Tag, Txn } from "./actions.ts";
 import { bytesValue, jsonValue, type Range, textValue, type Value } from "./values.ts";
 
 /** Keys whose order, spelling or place in a path may be got wrong. */

@@ -2,13 +2,13 @@
 
 import { assert, assertEquals } from "@std/assert";
 import { FAILURES } from "@raftkv/core/api";
+import type { KvRecord } from "@raftkv/core/kv";
 import { appUnderTest } from "../app_under_test.ts";
 import { isFailureCode } from "../http/failure_codes.ts";
-import { eventsJson, type Expected, itemJson, ModelApi, type Single } from "./api.ts";
+import { eventsJson, type Expected, Failure, itemJson, ModelApi, type Single } from "./api.ts";
 import type { Action, Call } from "./actions.ts";
 import type { Fault } from "./faults.ts";
 import { callOf, targetOf } from "./http.ts";
-import { Failure, type Version } from "./store.ts";
 import { jsonValue } from "./values.ts";
 
 export class Subject {
@@ -23,7 +23,7 @@ export class Subject {
     switch (action.do) {
       case "wait":
         this.app.service.advance(action.ms);
-        return this.model.store.advance(action.ms);
+        return this.model.advance(action.ms);
       case "list":
         return action.route === "lines" ? await this.#lines(action) : await this.#pages(action);
       case "watch":
@@ -60,7 +60,7 @@ export class Subject {
       await this.perform({ ...whole, back, keysOnly: false, between: null });
     }
     await this.perform({ do: "leases", after: 0, limit: 100 });
-    for (const { id } of store.leases) await this.perform({ do: "timeToLive", lease: id });
+    for (const id of store.leases.keys()) await this.perform({ do: "timeToLive", lease: id });
     assertEquals(this.app.internalErrors, []);
   }
 
@@ -130,14 +130,14 @@ export class Subject {
     const { store } = this.model;
     const call = callOf(action, this.model);
     const revision = this.model.revisionOf(action.back) ?? store.revision;
-    let remaining: Version[] = [];
+    let remaining: KvRecord[] = [];
     for (let cursor: string | null | undefined = undefined; cursor !== null;) {
       const query = cursor === undefined
         ? call.query
         : [...call.query, ["cursor", cursor] as const];
       try {
-        if (cursor === undefined) remaining = this.#listed(action, revision);
-        else store.at(revision);
+        const listed = this.#listed(action, revision);
+        if (cursor === undefined) remaining = listed;
       } catch (thrown) {
         assert(thrown instanceof Failure);
         return await this.#isFailure(await this.send({ ...call, query }), thrown);
@@ -158,8 +158,8 @@ export class Subject {
     }
   }
 
-  #listed(action: Action & { do: "list" }, revision: number): Version[] {
-    const found = this.model.store.list(action.range, revision);
+  #listed(action: Action & { do: "list" }, revision: number): KvRecord[] {
+    const found = this.model.list(action.range, revision);
     return action.order === "desc" ? found.reverse() : found;
   }
 
@@ -180,7 +180,7 @@ export class Subject {
     const call = callOf(action, this.model);
     const revision = this.model.revisionOf(action.back) ?? store.revision;
     const answer = await this.send(call);
-    let items: Version[];
+    let items: KvRecord[];
     try {
       items = this.#listed(action, revision);
     } catch (thrown) {
