@@ -36,11 +36,19 @@ export interface ScriptOptions {
   readonly limits?: string;
 }
 
-/** Runs JavaScript in a process of its own, and returns the JSON that it prints. */
-export async function resultOfScript(
+/** The exit status and the output of a script. */
+export interface ScriptEnd {
+  readonly code: number;
+  readonly signal: Deno.Signal | null;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+/** Runs JavaScript in a process of its own, which may crash. */
+export async function runScript(
   script: string,
   { flags = [], env = {}, limits }: ScriptOptions = {},
-): Promise<unknown> {
+): Promise<ScriptEnd> {
   using files = new TemporaryDirectory();
   const args = ["run", "--no-config", "--no-prompt", ...flags, files.write("script.js", script)];
   const options = {
@@ -50,8 +58,15 @@ export async function resultOfScript(
   await using program = limits === undefined
     ? new Program(Deno.execPath(), args, options)
     : new Program("sh", ["-c", `${limits}; exec "$0" "$@"`, Deno.execPath(), ...args], options);
-  assert((await program.ended).code === 0, program.stderr);
-  return JSON.parse(program.stdout);
+  const { code, signal } = await program.ended;
+  return { code, signal, stdout: program.stdout, stderr: program.stderr };
+}
+
+/** Runs JavaScript in a process of its own, and returns the JSON that it prints. */
+export async function resultOfScript(script: string, options?: ScriptOptions): Promise<unknown> {
+  const { code, stdout, stderr } = await runScript(script, options);
+  assert(code === 0, stderr);
+  return JSON.parse(stdout);
 }
 
 /** Returns options that note the name of each option that the runtime looks for. */

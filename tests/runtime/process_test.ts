@@ -1,7 +1,7 @@
-// Faults of Deno's permissions, files, workers and telemetry.
+// Faults of Deno's permissions, files, workers, values and telemetry.
 
 import { serialize } from "node:v8";
-import { assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 import { LINUX, needs } from "../support/needs.ts";
 import { assertFault, LOOPBACK, resultOfScript } from "./fault.ts";
@@ -74,6 +74,13 @@ Deno.test("node:v8 serializes a Blob and a CryptoKey as an empty object", async 
   const isLost = (value: object) => serialize(value).equals(serialize({}));
   assertFault(isLost(new Blob(["text"])) && isLost(key), {
     "client/denokv/serializer.ts": "node:v8 may take the place of Deno's internal serializer",
+  });
+});
+
+Deno.test("the error of JSON.parse quotes the input, and has no position", () => {
+  const { message } = assertThrows(() => JSON.parse('{"a":secret}'), SyntaxError);
+  assertFault(message.includes("secret") && !/\d/.test(message), {
+    "cli/parse/json_check.ts": "one reason less for the package jsonc-parser",
   });
 });
 

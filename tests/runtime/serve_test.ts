@@ -1,11 +1,16 @@
-// Faults of `Deno.serve` and of its WebSockets.
+// Faults of Deno's servers and WebSockets.
 
 import { assert, assertEquals } from "@std/assert";
-import { rawConnect } from "../../tools/harness/raw_http.ts";
+import { rawConnect, writeAll } from "../../tools/harness/raw_http.ts";
 import { LINUX, needs } from "../support/needs.ts";
-import { assertFault, LOOPBACK, notingNames, resultOfScript, throws } from "./fault.ts";
+import { assertFault, LOOPBACK, notingNames, resultOfScript, runScript, throws } from "./fault.ts";
 
 const QUIET = { ...LOOPBACK, onListen() {} };
+
+const UPGRADE = new TextEncoder().encode(
+  "GET / HTTP/1.1\r\nhost: localhost\r\nconnection: upgrade\r\nupgrade: websocket\r\n" +
+    "sec-websocket-version: 13\r\nsec-websocket-key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n",
+);
 
 const OWN_LISTENER = {
   "server/listener/http1": "one reason less for our own HTTP/1.1",
@@ -40,6 +45,30 @@ needs(LINUX).test("Deno.serve ends when it has no file descriptor for a client",
   assertFault(outcome === "ended", OWN_LISTENER);
 });
 
+needs(LINUX).test("a server of node:http2 uses freed memory at a client's GOAWAY", async () => {
+  const { code, signal, stdout, stderr } = await runScript(
+    `import { once } from "node:events";
+    import { connect, createServer } from "node:http2";
+    const server = createServer((_request, response) => response.end());
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const client = connect("http://127.0.0.1:" + server.address().port);
+    const [session] = await once(server, "session");
+    await once(client.request().resume(), "close");
+    console.log("answered");
+    client.goaway();
+    await once(session, "close");
+    Deno.exit();`,
+    {
+      flags: ["--allow-net=127.0.0.1"],
+      // glibc overwrites all freed memory, so that the first use of it crashes.
+      env: { GLIBC_TUNABLES: "glibc.malloc.perturb=165:glibc.malloc.tcache_count=0" },
+      limits: "ulimit -c 0",
+    },
+  );
+  assert(stdout === "answered\n" && (code === 0 || signal !== null), stderr);
+  assertFault(signal !== null, { "server/listener/http2": "one reason less for our own HTTP/2" });
+});
+
 Deno.test("Deno.upgradeWebSocket neither refuses nor upgrades the copy of a request", async () => {
   let isIgnored = false;
   await using server = Deno.serve(QUIET, (request) => {
@@ -68,6 +97,54 @@ Deno.test("an upgraded WebSocket ignores a close before it is open", async () =>
   const client = new WebSocket(`ws://127.0.0.1:${server.addr.port}`);
   const { code } = await new Promise<CloseEvent>((resolve) => client.onclose = resolve);
   assertFault(code === 4_001, { "transport/peer_socket.ts": "#closesOnOpen can go" });
+});
+
+Deno.test("an upgraded WebSocket reports its end twice if it is closed after a reset", async () => {
+  let ends = 0;
+  const ended = Promise.withResolvers<void>();
+  const server = Deno.serve(QUIET, (request) => {
+    const { socket, response } = Deno.upgradeWebSocket(request);
+    socket.onopen = () => {
+      // The client has not read the response, so its close is a reset.
+      client.close();
+      socket.close();
+    };
+    socket.onclose = () => {
+      ends++;
+      ended.resolve();
+    };
+    return response;
+  });
+  const client = await rawConnect(server.addr.port);
+  await writeAll(client, UPGRADE);
+  await ended.promise;
+  await server.shutdown();
+  assertFault(ends > 1, { "transport/peer_socket.ts": "#onClose need not drop the handlers" });
+});
+
+needs(LINUX).test("the client of a WebSocket has no TCP_NODELAY", async () => {
+  await using server = Deno.serve(QUIET, (request) => Deno.upgradeWebSocket(request).response);
+  const { webSocket, both } = await resultOfScript(
+    `const { getsockopt } = Deno.dlopen("libc.so.6", {
+      getsockopt: { parameters: ["i32", "i32", "i32", "buffer", "buffer"], result: "i32" },
+    }).symbols;
+    const [IPPROTO_TCP, TCP_NODELAY] = [6, 1];
+    // The option of each TCP socket of this process.
+    const options = () => [...Array(256).keys()].flatMap((descriptor) => {
+      const value = new Int32Array(1);
+      const status = getsockopt(descriptor, IPPROTO_TCP, TCP_NODELAY, value, Uint32Array.of(4));
+      return status === 0 ? [value[0]] : [];
+    });
+    const socket = new WebSocket("ws://127.0.0.1:${server.addr.port}");
+    await new Promise((resolve, reject) => Object.assign(socket, { onopen: resolve, onerror: reject }));
+    const webSocket = options();
+    (await Deno.connect({ hostname: "127.0.0.1", port: ${server.addr.port} })).setNoDelay(true);
+    console.log(JSON.stringify({ webSocket, both: options() }));
+    Deno.exit();`,
+    { flags: ["--allow-ffi", "--allow-net=127.0.0.1"], env: { NO_PROXY: "127.0.0.1" } },
+  ) as { webSocket: number[]; both: number[] };
+  assert(webSocket.length === 1 && both.includes(1), "the test sees the option of each socket");
+  assertFault(webSocket[0] === 0, { "transport/open_mesh.ts": "one reason less to dial with ws" });
 });
 
 Deno.test("a connection throws when it is closed twice", async () => {

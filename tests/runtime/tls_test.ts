@@ -1,25 +1,31 @@
 // Faults of Deno's TLS and of its `node:crypto`.
 
 import { Buffer } from "node:buffer";
-import { createPublicKey, verify } from "node:crypto";
+import { createPublicKey, verify, X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
+import { duplexPair } from "node:stream";
+import { setImmediate } from "node:timers/promises";
 import {
   connect,
   type ConnectionOptions,
+  createSecureContext,
   createServer,
   type TlsOptions,
-  type TLSSocket,
+  TLSSocket,
 } from "node:tls";
-import { assert } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
 import { p521 } from "@noble/curves/nist.js";
 import { sha256, sha512 } from "@noble/hashes/sha2.js";
+import { tagged, utf8 } from "../../cli/commands/certs/der.ts";
 import { createAuthority, issue } from "../../cli/commands/certs/x509.ts";
 import { rawConnect } from "../../tools/harness/raw_http.ts";
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 import { until } from "../../tools/harness/until.ts";
+import { peerChainOf } from "../../transport/tls/peer_chain.ts";
 import { type ChainSpec, OpenSsl } from "../server/auth/matrix/openssl.ts";
 import { needs } from "../support/needs.ts";
+import { asVersion1, crossCertificate, withCommonName } from "./certificates.ts";
 import { assertFault, LOOPBACK, notingNames, resultOfScript, throws } from "./fault.ts";
 
 const AUTHORITY = createAuthority();
@@ -111,6 +117,35 @@ Deno.test("a paused socket of node:tls goes on reading into memory", async () =>
   assertFault(isRead, OWN_STREAM);
 });
 
+Deno.test("a socket of node:tls without a server reports a damaged record only as _tlsError", async () => {
+  const [clientWire, serverWire] = duplexPair();
+  const secureContext = createSecureContext(SERVER);
+  const accepted = new TLSSocket(serverWire, { isServer: true, secureContext }).resume();
+  const client = connect({ socket: clientWire, host: "127.0.0.1", ca: AUTHORITY.cert });
+  using sockets = new DisposableStack();
+  for (const socket of [client, accepted]) sockets.defer(() => void socket.destroy());
+  client.on("error", () => {});
+  await once(accepted, "secure");
+  const events: string[] = [];
+  for (const name of ["_tlsError", "error", "close"]) accepted.on(name, () => events.push(name));
+  // A record of application data, of 32 bytes that are not encrypted.
+  clientWire.write(Uint8Array.of(23, 3, 3, 0, 32, ...new Uint8Array(32)));
+  await until("an event", () => events.length > 0);
+  await setImmediate();
+  assertFault(events.every((name) => name === "_tlsError"), {
+    "server/listener/tls_stream.ts": "the listener of _tlsError can go",
+  });
+});
+
+Deno.test("a server of node:tls sends the CAs of its clients after its own chain", async () => {
+  await using server = new Server({ ca: createAuthority().cert });
+  const { client } = await server.connect({ rejectUnauthorized: false });
+  assertFault(peerChainOf(client).length > 1, {
+    "server/config/credential_files.ts": "PEM_CHARACTERS_MAX need not count the CAs",
+    "server/config/certificate_check.ts": "#sent must not have the CAs",
+  });
+});
+
 Deno.test("node:tls authorizes the resumed session of a client that it has not authorized", async () => {
   const stranger = issue(createAuthority().key, { name: "stranger", hosts: [], days: 1 });
   await using server = new Server();
@@ -139,6 +174,50 @@ needs("openssl").test(
   },
 );
 
+Deno.test("node:tls asks a server of version 1 for no proof of its key", async () => {
+  const { key } = createAuthority();
+  const authorizesWithOtherKey = async (cert: string) => {
+    await using server = new Server({ cert, key });
+    const { client } = await server.connect({ checkServerIdentity: () => undefined });
+    return client.authorized;
+  };
+  assert(!await authorizesWithOtherKey(SERVER.cert).catch(() => false));
+  assertFault(await authorizesWithOtherKey(asVersion1(SERVER.cert, AUTHORITY)).catch(() => false), {
+    ...OWN_CHECK,
+    "transport/tls/der.ts": "one reason less to read only strict DER",
+    "transport/tls/path_rules.ts": "one reason less for faultOfForm",
+  });
+});
+
+Deno.test("getPeerCertificate never returns if two CAs certify each other", async () => {
+  const other = createAuthority();
+  const ca = crossCertificate(AUTHORITY, other) + crossCertificate(other, AUTHORITY);
+  const outcome = await resultOfScript(
+    `import { X509Certificate } from "node:crypto";
+    import { once } from "node:events";
+    import { connect, createServer } from "node:tls";
+    const end = (outcome) => (console.log(JSON.stringify(outcome)), Deno.exit());
+    // Each step of the loop reads a parsed CA, so the test counts instead of waiting.
+    let reads = 0;
+    const get = (parsed, name) => ++reads > 10_000 ? end("loops") : parsed[name];
+    const { toLegacyObject } = X509Certificate.prototype;
+    X509Certificate.prototype.toLegacyObject = function () {
+      return new Proxy(toLegacyObject.call(this), { get });
+    };
+    const server = createServer(${JSON.stringify(SERVER)});
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const { port } = server.address();
+    const client = connect({ host: "127.0.0.1", port, ca: ${JSON.stringify(ca)} });
+    await once(client, "secureConnect");
+    client.getPeerCertificate(true);
+    end("returns");`,
+    { flags: ["--allow-net=127.0.0.1", "--allow-env"], limits: "ulimit -c 0; ulimit -t 60" },
+  );
+  assertFault(outcome === "loops", {
+    "transport/tls/peer_chain.ts": "one reason less for the private handle",
+  });
+});
+
 Deno.test("getPeerCertificate throws if the peer sends a malformed extra certificate", async () => {
   const { cert, key } = issue(AUTHORITY.key, { name: "client", hosts: [], days: 1 });
   const extra = "-----BEGIN CERTIFICATE-----\nMAA=\n-----END CERTIFICATE-----\n";
@@ -164,6 +243,19 @@ Deno.test("node:tls does not list the CAs of DENO_CERT", async () => {
     pem.replaceAll(/\s/g, "") === AUTHORITY.cert.replaceAll(/\s/g, "");
   assertFault(!listed.some(isOurs), {
     "transport/tls/connect.ts": "one reason less for connectByRuntime",
+  });
+});
+
+Deno.test("node:crypto reads the name in a certificate only if it is in UTF-8", () => {
+  const reads = (name: Uint8Array) => {
+    const certificate = new X509Certificate(withCommonName(SERVER.cert, name, AUTHORITY));
+    return !throws(() => assertEquals(certificate.subject, "CN=né"));
+  };
+  assert(reads(tagged(0x0c, utf8("né"))));
+  const bmpString = tagged(0x1e, [0, 0x6e, 0, 0xe9]);
+  const teletexString = tagged(0x14, [0x6e, 0xe9]);
+  assertFault(!reads(bmpString) || !reads(teletexString), {
+    "transport/tls/distinguished_name.ts": "X509Certificate can take the place of stringOf",
   });
 });
 
