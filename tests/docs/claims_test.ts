@@ -3,6 +3,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { FAILURES } from "@raftkv/core";
 import { readTree } from "../../tools/tidy/tree.ts";
+import { RULES } from "../server/monitor/deployed.ts";
 import { rowsOf } from "./tables.ts";
 
 const TREE = readTree(new URL("../../", import.meta.url));
@@ -68,4 +69,9 @@ Deno.test("the failures of the troubleshooting have the status that nodes answer
   const known = Object.entries(FAILURES).map(([code, { status }]) => `${status} \`${code}\``);
   assert(codes.length > 5);
   assertEquals(codes.filter((code) => !known.includes(code)), []);
+});
+
+Deno.test("the manual names each alert of alerts.yml", () => {
+  const named = textOf("docs/monitoring.md").match(/\bRaftKV[A-Z]\w+/g) ?? [];
+  assertEquals(named.toSorted(), RULES.map(({ alert }) => alert).sort());
 });

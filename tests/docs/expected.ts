@@ -29,6 +29,8 @@ export const PROGRAMS: readonly ExpectedProgram[] = [
     has: "users/ada",
     prints: /^\{ name: ["']Ada["'] \}\nnull\n$/,
   },
+  { document: "docs/guides/client.md", has: '"stale"', prints: /^Welcome\n$/ },
+  { document: "docs/guides/embedding.md", has: "store.node.url", prints: /^Ada\n$/ },
   { document: "docs/guides/client.md", has: "kv.update(", leaves: "pool" },
   { document: "docs/guides/client.md", has: "ifUnchanged", prints: /^mine\n$/ },
   {
