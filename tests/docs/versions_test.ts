@@ -19,3 +19,11 @@ Deno.test("PROTOCOL.md names the versions that a node speaks", () => {
   const { min, max } = PROTOCOL_VERSIONS;
   assertStringIncludes(read("transport/PROTOCOL.md"), `speaks versions ${min} to ${max}`);
 });
+
+Deno.test("PROTOCOL.md pairs each version with the cluster version that it reads", () => {
+  const table = read("transport/PROTOCOL.md").split("\n\n").find((it) => /^\| Version /.test(it));
+  assertEquals(
+    rowsOf(table ?? "").map(([peer, state]) => ({ state: Number(state), peer: Number(peer) })),
+    Object.values(VERSIONS),
+  );
+});
