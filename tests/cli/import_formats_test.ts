@@ -209,8 +209,8 @@ Deno.test("etcdctl's plain lines are read only if none can be part of a longer v
 });
 
 Deno.test("YAML, and text that is nothing that is known, are refused with the way", async () => {
-  await refuses("# settings # all\ndb:\n  host: a\n", 1, "yq -o=json");
-  await refuses("---\na: 1\n", 1, "yq -o=json");
+  await refuses("# settings # all\ndb:\n  host: a\n", 1, "yq -r tojson");
+  await refuses("---\na: 1\n", 1, "yq -r tojson");
   await refuses("rubbish", 1, "--format");
 });
 

@@ -1,11 +1,12 @@
 // The commands of the guides that need more than three open nodes: other programs, TLS or tokens.
-// They stand in `text` blocks, because documents_test.ts runs every `sh` block.
+// They stand in `text` blocks or in sentences, because documents_test.ts runs every `sh` block.
 
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { openKv } from "@raftkv/denokv";
 import { defineStateMachine, RaftKV } from "@raftkv/raftkv";
 import { read, readBlocks } from "../../tools/harness/checkout.ts";
 import { blocksOf } from "../../tools/harness/code_blocks.ts";
+import { Ports } from "../../tools/harness/ports.ts";
 import { Program } from "../../tools/harness/program.ts";
 import { Site } from "../../tools/harness/site.ts";
 import { until } from "../../tools/harness/until.ts";
@@ -78,6 +79,11 @@ needs("bash").test("the commands of the guides work with other programs", async 
   await etcd.step(t, "a running etcd is imported", () => importRunningEtcd(stage));
   await needs(ETCD, ETCDCTL, "jq").step(t, "etcd's file is imported", () => importEtcdFile(stage));
   await needs("redis-server", "redis-cli").step(t, "Redis is imported", () => importRedis(stage));
+  await needs("consul").step(t, "Consul is imported", () => importConsul(stage));
+  await needs("iconv").step(t, "another encoding is imported", () => importEncoded(stage));
+  await needs("yq").step(t, "YAML is imported", () => importYaml(stage));
+  await t.step("Deno's own file is found and imported", () => importOriginStorage(stage));
+  await t.step("the playground is written to a folder", () => writePlayground(stage));
   await t.step("a server of Deno KV is imported and exported to", () => moveDenoKv(stage));
   await t.step("a state machine shows its status", () => askMachine(stage));
 });
@@ -85,6 +91,15 @@ needs("bash").test("the commands of the guides work with other programs", async 
 function textOf({ document, has }: Commands): string {
   const [text, ...others] = readBlocks(document).filter((each) => each.includes(has));
   assert(text !== undefined && others.length === 0, `${document} needs one block with: ${has}`);
+  return text;
+}
+
+/** Returns the only command in a sentence or table of a document that has this text. */
+function inlineOf({ document, has }: Commands): string {
+  const prose = read(document).replaceAll(/```[^`]*```/g, "");
+  const quoted = new Set(prose.split("`").filter((_, at) => at % 2 === 1));
+  const [text, ...others] = [...quoted].filter((each) => `${each}\n`.includes(has));
+  assert(text !== undefined && others.length === 0, `${document} needs one command with: ${has}`);
   return text;
 }
 
@@ -152,6 +167,15 @@ async function importEtcdFile(stage: DocumentsStage): Promise<void> {
   const reader = `export ETCDCTL_ENDPOINTS=${etcd.urls[0]}`;
   await run(stage, reader, "etcdctl put from/file yes", textOf(HERE.etcdFile));
   assertEquals((await stage.kv.get("from/file"))?.value, "yes");
+
+  const plainText = inlineOf({ document: MOVING, has: "--prefix\n" });
+  await run(
+    stage,
+    reader,
+    "etcdctl put from/text yes",
+    `${plainText} | raftkv import - --format etcd-simple`,
+  );
+  assertEquals((await stage.kv.get("from/text"))?.value, "yes");
 }
 
 async function importRedis(stage: DocumentsStage): Promise<void> {
@@ -165,11 +189,80 @@ async function importRedis(stage: DocumentsStage): Promise<void> {
     "redis-cli set from/expiring yes EX 600",
     textOf(HERE.redis),
     "mv redis.csv exported.csv",
+    "redis-cli hset config from/hash yes",
+    `${inlineOf({ document: MOVING, has: "HGETALL" })} > hash.csv`,
   );
   // The stage would replace a file named redis.csv by its sample.
   await run(stage, "raftkv import exported.csv --format redis");
   assertEquals((await stage.kv.get("from/redis"))?.value, "yes");
   assertEquals(await stage.kv.get("from/expiring"), null);
+  await run(stage, "raftkv import hash.csv --format redis");
+  assertEquals((await stage.kv.get("from/hash"))?.value, "yes");
+}
+
+async function importConsul(stage: DocumentsStage): Promise<void> {
+  using ports = new Ports();
+  const [http, server, serfLan] = ports.numbers;
+  const settings = {
+    "bind_addr": "127.0.0.1",
+    "disable_update_check": true,
+    "ports": {
+      "http": http,
+      "server": server,
+      "serf_lan": serfLan,
+      "serf_wan": -1,
+      "dns": -1,
+      "grpc": -1,
+    },
+  };
+  const file = `${stage.directory}/agent.json`;
+  await Deno.writeTextFile(file, JSON.stringify(settings));
+  await using consul = new Program("consul", ["agent", "-dev", "-config-file", file]);
+  await until("Consul to lead", () => consul.hasEnded || /Synced node info/.test(consul.stdout));
+  assert(!consul.hasEnded, consul.stderr);
+  await run(
+    stage,
+    `export CONSUL_HTTP_ADDR=127.0.0.1:${http}`,
+    "consul kv put from/consul yes",
+    `${inlineOf({ document: MOVING, has: "consul kv" })} | raftkv import -`,
+  );
+  assertEquals((await stage.kv.get("from/consul"))?.value, "yes");
+}
+
+async function importEncoded(stage: DocumentsStage): Promise<void> {
+  const convert = inlineOf({ document: MOVING, has: "iconv " });
+  await run(stage, `printf 'key,value\\nfrom/encoded,caf\\351\\n' | ${convert} | raftkv import -`);
+  assertEquals((await stage.kv.get("from/encoded"))?.value, "café");
+}
+
+async function importYaml(stage: DocumentsStage): Promise<void> {
+  const convert = inlineOf({ document: MOVING, has: "config.yaml" });
+  await run(stage, "echo 'from/yaml: found' > config.yaml", `${convert} | raftkv import -`);
+  assertEquals((await stage.kv.get("from/yaml"))?.value, "found");
+}
+
+async function importOriginStorage(stage: DocumentsStage): Promise<void> {
+  await Deno.writeTextFile(
+    `${stage.directory}/local.js`,
+    'using kv = await Deno.openKv(); await kv.set(["local"], "yes");',
+  );
+  const deno = `DENO_DIR="$PWD/deno_dir" "${Deno.execPath()}"`;
+  const info = inlineOf({ document: MOVING, has: "deno info" }).replace("deno", deno);
+  await run(
+    stage,
+    `${deno} run --unstable-kv local.js`,
+    `storage=$(${info} | sed -n 's/^Origin storage: //p')`,
+    'raftkv import "$storage"/*/kv.sqlite3',
+  );
+  await using cluster = await openKv({ endpoints: stage.env.RAFTKV_ENDPOINTS.split(",") });
+  assertEquals((await cluster.get(["local"])).value, "yes");
+}
+
+async function writePlayground(stage: DocumentsStage): Promise<void> {
+  const folder = `${stage.directory}/playground`;
+  const command = inlineOf({ document: "docs/dashboard.md", has: "--out FOLDER" });
+  await run(stage, command.replace("FOLDER", `"${folder}"`));
+  assertStringIncludes(await Deno.readTextFile(`${folder}/index.html`), "<script");
 }
 
 /** A node of another store takes the place of Deno's server, whose protocol it speaks. */

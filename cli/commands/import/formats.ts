@@ -54,7 +54,7 @@ function formatOf(text: string): Format {
   if (isLikeEnv(text)) return "env";
   if (hasCsvHeader(text)) return "csv";
   if (YAML.test(text)) {
-    throw new BadLine(1, "YAML is not supported: convert it to JSON with yq -o=json");
+    throw new BadLine(1, "YAML is not supported: convert it to JSON with yq -r tojson");
   }
   if (isLikeCsv(text)) return "csv";
   const [start] = text.trimStart().slice(0, 12).split(/[\r\n]/);
