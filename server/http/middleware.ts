@@ -13,7 +13,7 @@ import { bearerIn, requestIdOf } from "../auth/tokens.ts";
 import { bodyBytesMaxOf } from "../listener/message.ts";
 import { targetFailure } from "../listener/request_target.ts";
 import type { RouteMonitor } from "../monitor/route_monitor.ts";
-import { authenticationOf, execute } from "../service/service_call.ts";
+import { requireToken } from "../service/service_call.ts";
 import {
   HOLD_WAIT_MS_MAX,
   type Reservation,
@@ -22,7 +22,7 @@ import {
 } from "../service/byte_budget.ts";
 import type { ClusterService } from "../service/kv_service.ts";
 import { messageOf, rawTargetOf } from "./adapter.ts";
-import type { ApiEnv, ApiErrorHandler, ApiHandler, ApiRequest, ClusterContext } from "./context.ts";
+import type { ApiEnv, ApiErrorHandler, ApiHandler, ClusterContext } from "./context.ts";
 import { baseOf } from "./mounting.ts";
 import { replyEmpty, replyFailure } from "./response.ts";
 
@@ -121,7 +121,7 @@ export function withBody<Service extends ClusterService>(
     request.body = body;
     if (body.length <= SMALL_REQUEST_BYTES) return handler(c);
     return request.service.budget.hold(body.length, async () => {
-      await requireToken(request);
+      await requireToken(request.service, request.caller);
       await request.service.host.scheduler.pause();
       return handler(c);
     });
@@ -152,7 +152,9 @@ async function receiveStream(
         throw new ApiError("body_too_large");
       }
       body.raw(chunk);
-      if (wasSmall && body.sizeBytes > SMALL_REQUEST_BYTES) await requireToken(request);
+      if (wasSmall && body.sizeBytes > SMALL_REQUEST_BYTES) {
+        await requireToken(request.service, request.caller);
+      }
       if (body.sizeBytes <= UNRESERVED_BYTES) continue;
       if (reservation === null) {
         reservation = budget.reserve();
@@ -187,11 +189,6 @@ async function* chunksOf(c: ClusterContext): AsyncGenerator<Uint8Array> {
   } catch {
     throw new ApiError("invalid_body", "The body ended early.");
   }
-}
-
-async function requireToken({ service, caller }: ApiRequest<ClusterService>): Promise<void> {
-  const authentication = authenticationOf(service, caller);
-  if (authentication !== null) await execute(service, authentication, caller);
 }
 
 /** Ends the routes of a path: it lists their methods in response to OPTIONS, and with a 405 to others. */

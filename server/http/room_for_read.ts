@@ -5,7 +5,7 @@
  */
 
 import { ApiError } from "@raftkv/core/api";
-import { execute, type Executed, type ReadCall } from "../service/service_call.ts";
+import { type Executed, type ReadCall, repeatRead } from "../service/service_call.ts";
 import type { Room, RoomRequest } from "../service/response_room.ts";
 import { messageOf } from "./adapter.ts";
 import type { ApiContext } from "./context.ts";
@@ -36,7 +36,7 @@ async function readAgain<Result>(
 ): Promise<Response> {
   const { service, caller } = c.get("raftkv");
   const room = await awaitRoom(c, { sizeBytes, waitMsMax: call.timeoutMs });
-  return replyInRoom(c, room, async () => respond(c, await execute(service, call, caller)));
+  return replyInRoom(c, room, async () => respond(c, await repeatRead(service, call, caller)));
 }
 
 /**

@@ -30,12 +30,7 @@ import {
 } from "./fields.ts";
 import { messageSchema, operation, requestSchema } from "./operation.ts";
 import { readCall } from "./read.ts";
-import {
-  type CallContext,
-  execute,
-  type ProposeCall,
-  type ServiceResponse,
-} from "../service/service_call.ts";
+import type { CallContext, ProposeCall, ServiceResponse } from "../service/service_call.ts";
 import { joined, startText, type TextChunks } from "../json/chunked_text.ts";
 
 const TO_MANAGE: Permission = { kind: "right", right: "tokens" };
@@ -80,10 +75,9 @@ export const configureAuth = operation("configureAuth", {
   },
   failures: ["members_outdated"],
   call: ({ enabled = null, audit = null, ...request }) => ({
-    kind: "node",
-    needs: TO_MANAGE,
+    ...changeCall({ kind: "settings", enabled, audit }, request),
     confirmMs: callOf(request).timeoutMs,
-    respond: async (service, caller) => {
+    precheck: ({ service, caller }) => {
       const { guard } = service;
       if (enabled === true && guard.checkAsIfEnforced(caller, [TO_MANAGE]) !== null) {
         const reason =
@@ -97,14 +91,8 @@ export const configureAuth = operation("configureAuth", {
         );
       }
       // A cluster that has never used either keeps its format.
-      if (!guard.auth.isUsed && !enabled && !audit) {
-        return jsonResponse({ revision: service.events.revision });
-      }
-      return (await execute(
-        service,
-        changeCall({ kind: "settings", enabled, audit }, request),
-        caller,
-      )).result;
+      const isNeedless = !guard.auth.isUsed && !enabled && !audit;
+      return isNeedless ? jsonResponse({ revision: service.events.revision }) : null;
     },
   }),
 });

@@ -64,6 +64,13 @@ export interface ProposeCall<Result = ServiceResponse> extends CallOptions {
   readonly command: Command;
   /** Creates the response once the command is applied. */
   readonly respond: (accepted: Accepted) => Result;
+  /** The time limit of a linearizable read before the call, so that the latest state decides. */
+  readonly confirmMs?: number;
+  /**
+   * Runs before the proposal, if the caller may make it. It throws to refuse the command. It returns a
+   * response if the command is needless, and else null.
+   */
+  readonly precheck?: (context: CallContext) => Result | null;
   /** Returns the call to make instead, if its command depends on the date. */
   readonly atDate?: (dateMs: number) => ProposeCall<Result>;
 }
@@ -75,6 +82,8 @@ export interface ReadCall<Result = ServiceResponse, Service = KvService, Reader 
   readonly kind: "read";
   /** The permissions that the caller needs. */
   readonly needs: Permission | readonly Permission[];
+  /** A read needs no other read before it. */
+  readonly confirmMs?: never;
   /** The consistency of the read. */
   readonly freshness: ReadConsistency;
   /** Creates the response. It must read the store before it returns, not later. */
@@ -105,7 +114,7 @@ export interface CallContext<Service = KvService> {
 export interface PendingCall<Result> extends Callbacks<Result> {
   readonly caller: Caller;
   /** The connection whose writes keep their order. */
-  readonly client?: Pipeline;
+  readonly client?: Pipeline | undefined;
 }
 
 /** The result of a command that was not refused. */
@@ -113,28 +122,70 @@ export type Accepted = Exclude<CommandResult, Refused>;
 
 /**
  * Executes a call if its caller may, with callbacks, which cost less than a promise for each of many
- * messages. Every request of every interface passes here.
+ * messages. Every call of every interface passes here once.
  */
 export function start<Result>(
   service: KvService,
   call: ServiceCall<Result>,
   pending: PendingCall<Result>,
 ): void {
+  const denial = denialOf(service.guard, call, pending.caller);
+  if (denial === null && call.confirmMs === undefined) return run(service, call, pending);
+  const timeoutMs = call.confirmMs ?? (call.kind === "node" ? CONFIRM_MS : call.timeoutMs);
+  confirmPermissions(service, { needs: needsOf(call), denial, timeoutMs }, {
+    caller: pending.caller,
+    client: pending.client,
+    resolve: () => run(service, call, pending),
+    reject: (thrown) => pending.reject(thrown),
+  });
+}
+
+/**
+ * Calls back if the caller has a valid token or needs none. An interface asks this before it reads a large
+ * request, whose call it does not know yet.
+ */
+export function requireTokenThen(service: ClusterService, pending: PendingCall<void>): void {
+  const denial = service.guard.check(pending.caller, ANY_TOKEN);
+  if (denial === null) return pending.resolve();
+  confirmPermissions(service, { needs: ANY_TOKEN, denial, timeoutMs: TIMEOUT_MS_DEFAULT }, pending);
+}
+
+/**
+ * Resolves if the caller has a valid token or needs none.
+ *
+ * @throws {ApiError} if it lacks one, or the node cannot tell
+ */
+export function requireToken(service: ClusterService, caller: Caller): Promise<void> {
+  return new Promise((resolve, reject) => requireTokenThen(service, { caller, resolve, reject }));
+}
+
+const ANY_TOKEN: readonly Permission[] = [{ kind: "token" }];
+
+/** The time limit of the read that confirms the tokens, for calls that have none. */
+const CONFIRM_MS = 1_000;
+
+/** A check of permissions that waits for the latest tokens and roles. */
+interface Confirmation {
+  readonly needs: readonly Permission[];
+  /** The result of the check by the node's present state. */
+  readonly denial: ApiError | null;
+  readonly timeoutMs: number;
+}
+
+/** Checks again after a linearizable read: the node may not have applied the latest tokens and roles. */
+function confirmPermissions(
+  service: ClusterService,
+  { needs, denial, timeoutMs }: Confirmation,
+  pending: PendingCall<void>,
+): void {
   const { guard } = service;
-  const { caller } = pending;
-  const denial = denialOf(guard, call, caller);
-  const timeoutMs = call.kind === "node" ? call.confirmMs : call.timeoutMs;
-  if (denial === null && (call.kind !== "node" || timeoutMs === undefined)) {
-    return run(service, call, pending);
-  }
+  const { caller, client } = pending;
   if (denial !== null && caller.credential === "" && !guard.isBehind) return pending.reject(denial);
-  // This node may not have applied the latest change of tokens and roles yet.
-  const options = { timeoutMs: timeoutMs ?? CONFIRM_MS, client: pending.client };
-  service.readThen({ consistency: "linearizable" }, options, {
+  service.readThen({ consistency: "linearizable" }, { timeoutMs, client }, {
     resolve: () => {
       guard.logged = null;
-      const latest = denialOf(guard, call, caller);
-      if (latest === null) run(service, call, pending);
+      const latest = guard.check(caller, needs);
+      if (latest === null) pending.resolve();
       else pending.reject(latest);
     },
     reject: (thrown) =>
@@ -146,26 +197,13 @@ export function start<Result>(
   });
 }
 
-/**
- * Returns the call that must succeed before the node works on a large request; null if the caller has a
- * valid token or needs none.
- */
-export function authenticationOf(
-  { guard }: ClusterService,
-  caller: Caller,
-): NodeCall<void, ClusterService> | null {
-  const needs = { kind: "token" } as const;
-  if (guard.check(caller, [needs]) === null) return null;
-  return { kind: "node", needs, confirmMs: TIMEOUT_MS_DEFAULT, respond: () => {} };
+function denialOf(guard: Guard, call: ServiceCall<unknown>, caller: Caller): ApiError | null {
+  return guard.isEnforced ? guard.check(caller, needsOf(call)) : null;
 }
 
-/** The time limit of the read that confirms the tokens, for calls that have none. */
-const CONFIRM_MS = 1_000;
-
-function denialOf(guard: Guard, call: ServiceCall<unknown>, caller: Caller): ApiError | null {
-  if (!guard.isEnforced) return null;
+function needsOf(call: ServiceCall<unknown>): readonly Permission[] {
   const needs = call.kind === "propose" ? permissionsOf(call.command) : call.needs;
-  return guard.check(caller, "kind" in needs ? [needs] : needs);
+  return "kind" in needs ? [needs] : needs;
 }
 
 /** Executes a call. The store checks a command again where it applies it, and this a read where it reads. */
@@ -178,6 +216,7 @@ function run<Result>(
   const reject = (thrown: unknown) => pending.reject(thrown);
   switch (call.kind) {
     case "propose": {
+      if (call.precheck !== undefined && maybeEndEarly(service, call.precheck, pending)) return;
       const { command, respond, timeoutMs, explain = false } =
         call.atDate?.(service.guard.dateMs()) ?? call;
       return service.proposeThen(command, { timeoutMs, explain, caller, client: pending.client }, {
@@ -198,6 +237,23 @@ function run<Result>(
       if (call.audited !== undefined) audit({ service, caller }, call.audited);
       return finish(pending, () => call.respond(service, caller));
   }
+}
+
+/** Ends a call whose precheck throws or has a response. Returns whether it did. */
+function maybeEndEarly<Result>(
+  service: KvService,
+  precheck: (context: CallContext) => Result | null,
+  pending: PendingCall<Result>,
+): boolean {
+  let response: Result | null;
+  try {
+    response = precheck({ service, caller: pending.caller });
+  } catch (thrown) {
+    pending.reject(thrown);
+    return true;
+  }
+  if (response !== null) pending.resolve(response);
+  return response !== null;
 }
 
 function audit({ service: { guard, auditLog }, caller }: CallContext, action: Action): void {
@@ -235,6 +291,26 @@ export function execute<Result>(
   return new Promise((resolve, reject) =>
     // The overloads give a call that uses the store only to a service that has one.
     start(service as KvService, call, {
+      caller,
+      resolve: (result, served = {}) => resolve({ result, served }),
+      reject,
+    })
+  );
+}
+
+/**
+ * Repeats a read that was executed, and whose result the node has dropped. The caller must still have its
+ * permissions when the node reads.
+ *
+ * @throws {ApiError} if it is refused or times out
+ */
+export function repeatRead<Result>(
+  service: KvService,
+  call: ReadCall<Result>,
+  caller: Caller,
+): Promise<Executed<Result>> {
+  return new Promise((resolve, reject) =>
+    run(service, call, {
       caller,
       resolve: (result, served = {}) => resolve({ result, served }),
       reject,

@@ -14,7 +14,7 @@ import type { KvService } from "../service/kv_service.ts";
 import { type ResponseInfo, servedField } from "../service/response_info.ts";
 import { finishSteps, runSteps } from "../steps.ts";
 import {
-  authenticationOf,
+  requireTokenThen,
   type ReadCall,
   type ServiceResponse,
   start,
@@ -212,9 +212,8 @@ export class Connection {
         reject(thrown);
       }
     };
-    const authentication = frame.isLarge ? authenticationOf(service, caller) : null;
-    if (authentication === null) resolve();
-    else start(service, authentication, { caller, client: this, resolve, reject });
+    if (frame.isLarge) requireTokenThen(service, { caller, client: this, resolve, reject });
+    else resolve();
   }
 
   /**

@@ -8,7 +8,7 @@ import type { Caller } from "@raftkv/core/kv";
 import { type GrpcHandler, type GrpcStream, refuseCall } from "../../listener/grpc.ts";
 import { Semaphore } from "../../listener/semaphore.ts";
 import type { Observation, RouteMonitor } from "../../monitor/route_monitor.ts";
-import { authenticationOf, execute } from "../../service/service_call.ts";
+import { requireToken } from "../../service/service_call.ts";
 import { SMALL_REQUEST_BYTES } from "../../service/byte_budget.ts";
 import type { Room } from "../../service/response_room.ts";
 import {
@@ -162,9 +162,7 @@ class Exchange {
   /** A large message is read only from a caller with a valid token. */
   readonly #admit = async (sizeBytes: number): Promise<void> => {
     this.#dispatcher.checkSize(sizeBytes);
-    const { service } = this.#dispatcher;
-    const authentication = authenticationOf(service, this.#caller);
-    if (authentication !== null) await execute(service, authentication, this.#caller);
+    await requireToken(this.#dispatcher.service, this.#caller);
   };
 
   /**
