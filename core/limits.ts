@@ -125,12 +125,12 @@ invariant(
 );
 invariant(
   LIMITS.commitAnswerBytesMax + LIMITS.valueBytesMax < LIMITS.messageBytesMax,
-  "any answer fits in one message",
+  "any response fits in one message",
 );
 invariant(
   LIMITS.idempotencyKeyBytesMax + LIMITS.commitAnswerBytesMax + LIMITS.valueBytesMax <
     LIMITS.idempotencyBytesMax,
-  "the answer just given is always remembered",
+  "the latest response is always remembered",
 );
 invariant(LIMITS.commandBytesMax < LIMITS.reserveBytes, "the reserve takes any command");
 invariant(

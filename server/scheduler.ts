@@ -4,7 +4,7 @@
  * scheduler rests until the runtime has polled the sockets.
  *
  * Only a timer gives that rest. Deno polls once in about 60 turns of `setImmediate`, while its timers
- * go on: a leader that yields that way misses the answers to its heartbeats.
+ * go on: a leader that yields that way misses the responses to its heartbeats.
  *
  * @module
  */

@@ -67,7 +67,7 @@ async function del(invocation: Invocation): Promise<ExitCode> {
   await checkIsNoRange(invocation, client, keys);
   const response = isOne
     ? await client.delete(key)
-    : await commit(client, keys.map((key) => remove(key)));
+    : await deleteInTxn(client, keys.map((key) => remove(key)));
   if (response.deleted === 0) throw await nothingAt(invocation, key);
   const what = isOne ? printableKey(key) : counted(response.deleted, "key");
   await output.result({ json: response, text: `deleted ${what} at revision ${response.revision}` });
@@ -129,7 +129,7 @@ async function countBelow(client: Client, prefixes: readonly string[]): Promise<
   return counts.reduce((sum, count) => sum + count, 0);
 }
 
-async function commit(client: Client, operations: ReturnType<typeof remove>[]): Promise<Deleted> {
+async function deleteInTxn(client: Client, operations: ReturnType<typeof remove>[]): Promise<Deleted> {
   const { results, revision } = await client.txn().then(...operations).commit();
   return { deleted: results.reduce((sum, { deleted }) => sum + deleted, 0), revision };
 }

@@ -109,7 +109,7 @@ async function importFile(invocation: Invocation): Promise<ExitCode> {
   try {
     input = await openInput(content, { format, sizeBytes });
   } catch (error) {
-    throw failureOf({ before: 0, pair: undefined, error }, { signal });
+    throw explainFailure({ before: 0, pair: undefined, error }, { signal });
   }
   for (const note of input.notes ?? []) await invocation.output.note(note);
   const reopen = async () => await openInput((await openFile(invocation, path)).stream, { format });
@@ -194,7 +194,7 @@ async function store(invocation: Invocation, source: Source): Promise<ExitCode> 
     },
   });
   await painter.clear();
-  if (failure !== null) throw failureOf(failure, { stored, signal });
+  if (failure !== null) throw explainFailure(failure, { stored, signal });
   const elapsedMs = Math.round(performance.now() - startedMs);
   const outcome = stored === 0 ? {} : await check.conclude();
   const text = `stored ${counted(stored, "pair")} in ${describeSeconds(elapsedMs)}`;
@@ -225,7 +225,7 @@ async function show(
       }
     }
   } catch (error) {
-    throw failureOf({ before: 0, pair: undefined, error }, { signal });
+    throw explainFailure({ before: 0, pair: undefined, error }, { signal });
   }
   if (count > KEYS_SHOWN) first.push("…");
   const text = `would store ${counted(count, "pair")}, read as ${format}${skipped(leased)}`;
@@ -260,7 +260,7 @@ async function openFile({ context }: Invocation, path: string) {
 }
 
 /** Returns a failure that names the place in the input and how to continue. */
-function failureOf(
+function explainFailure(
   { before, pair, error }: ImportFailure,
   { stored = 0, signal }: { readonly stored?: number; readonly signal: AbortSignal },
 ): CommandFailure {

@@ -130,7 +130,7 @@ async function serve(invocation: Invocation): Promise<ExitCode> {
     await runNode(invocation, { stopped: stop.promise, log });
     return EXIT.ok;
   } catch (error) {
-    const failure = await failureOf(error);
+    const failure = await exitFailureOf(error);
     const exitCode = failure instanceof UsageError ? EXIT.usage : failure.exitCode;
     if (isSupervised) {
       log.print({ event: "failed", message: failure.message });
@@ -214,7 +214,7 @@ async function inputEnd({ context }: Invocation): Promise<void> {
 }
 
 /** Returns a wrong configuration as an error of usage, anything else as a failure of the node. */
-async function failureOf(error: unknown): Promise<UsageError | CommandFailure> {
+async function exitFailureOf(error: unknown): Promise<UsageError | CommandFailure> {
   const {
     ConfigError,
     CorruptLogError,

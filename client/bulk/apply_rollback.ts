@@ -51,7 +51,7 @@ async function writeBatches(
   let [restored, revision] = [0, plan.revision];
   /** Writes a batch. If one of its keys stands in the way, halves it until that key is alone. */
   const work = async (batch: readonly RollbackChange[]): Promise<void> => {
-    const outcome = await commit(send, batch);
+    const outcome = await applyBatch(send, batch);
     if (typeof outcome === "number") {
       restored += batch.length;
       revision = Math.max(revision, outcome);
@@ -82,7 +82,7 @@ function* batchesOf(changes: readonly RollbackChange[]): Generator<RollbackChang
 }
 
 /** Writes all changes or none. Returns their revision, or the reason for none. */
-async function commit(send: Send, batch: readonly RollbackChange[]): Promise<number | SkipReason> {
+async function applyBatch(send: Send, batch: readonly RollbackChange[]): Promise<number | SkipReason> {
   const compare = batch.map(({ key, modRevision }) => when(key).modRevision("=", modRevision).json);
   const success = batch.map(({ key, past }) =>
     (past === null ? remove(key) : put(key, past.raw, past.lease ? { lease: past.lease } : {})).json

@@ -138,7 +138,7 @@ function becomePreCandidate<Token>(state: NodeState<Token>): void {
   };
   state.role = role;
   state.leaderId = null;
-  // A pre-vote changes nothing, so one without an answer is repeated soon.
+  // A pre-vote changes nothing, so one without a response is repeated soon.
   const { heartbeatMs } = state.timing;
   state.electionDeadlineMs = state.nowMs +
     randomMs(state, { min: 2 * heartbeatMs, max: 4 * heartbeatMs });

@@ -1,6 +1,6 @@
 /**
  * Leader leases, which are off by default. A voter that answers a heartbeat votes for no other node
- * for an election timeout. A leader with a quorum of such answers serves reads without asking
+ * for an election timeout. A leader with a quorum of such responses serves reads without asking
  * again. `docs/architecture.md` explains the rules and what they assume of clocks.
  *
  * @module
@@ -47,16 +47,16 @@ export function sendingTimeOf(state: NodeState<unknown>, lease: LeaseState): num
   return state.timing.leaseDriftMs === undefined ? 0 : Math.floor(state.nowMs - lease.beganMs);
 }
 
-/** Renews a voter's lease from its answer to a heartbeat. It starts when the heartbeat was sent. */
+/** Renews a voter's lease from its response to a heartbeat. It starts when the heartbeat was sent. */
 export function renewLease(
   state: NodeState<unknown>,
-  answered: {
+  heartbeat: {
     readonly lease: LeaseState;
     readonly progress: Progress;
     readonly response: HeartbeatResponse;
   },
 ): void {
-  const { lease, progress, response } = answered;
+  const { lease, progress, response } = heartbeat;
   const { leaseDriftMs, electionTimeoutMsMin } = state.timing;
   const sentAtMs = lease.beganMs + response.sentAtMs;
   if (leaseDriftMs === undefined || response.withheldMs === 0 || sentAtMs < lease.fromMs) return;

@@ -40,7 +40,7 @@ export class PendingReads<Token> {
     return this.#current !== null;
   }
 
-  /** Adds a read to the next round: answers to the current one may be older than the read. */
+  /** Adds a read to the next round: responses to the current one may be older than the read. */
   add(token: Token): void {
     this.#waiting.push(token);
   }

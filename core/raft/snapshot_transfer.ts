@@ -14,7 +14,7 @@ import { becomeFollower, onLeaderContact } from "./roles.ts";
 import type { SnapshotChunk, SnapshotMeta } from "./snapshot.ts";
 import { applyConfigurationEntry, type NodeState, restoreCommit } from "./state.ts";
 
-/** Most times that the wait for the answer to a chunk doubles. */
+/** Most times that the wait for the response to a chunk doubles. */
 const CHUNK_DOUBLINGS_MAX = 2;
 
 /**
@@ -84,8 +84,8 @@ export function onSnapshotResponse(
     progress.becomeProbe(indexAfter(index));
     return;
   }
-  // A repeated answer, or one of a follower that lost its chunks, must not send a chunk at once:
-  // each chunk would cause another answer, and each answer another chunk.
+  // A repeated response, or one of a follower that lost its chunks, must not send a chunk at once:
+  // each chunk would cause another response, and each response another chunk.
   if (nextOffsetBytes > sending.offsetBytes) {
     sending.awaitingSinceMs = null;
     sending.attempts = 0;

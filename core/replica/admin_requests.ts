@@ -72,10 +72,10 @@ export class AdminRequests {
 
   /** Adds a request that a peer forwards for its client. */
   addForwarded(from: NodeId, request: ForwardAdminRequest, nowMs: number): void {
-    const { sender, requestId, term, order } = request;
+    const { sender, requestId, term } = request;
     const named = { kind: "peer", from, sender, requestId, term } as const;
     const deadlineMs = nowMs + PEER_TIMEOUT_MS;
-    this.#queue.addForwarded({ ...named, deadlineMs, tracedFromMs: null }, order);
+    this.#queue.addForwarded({ ...named, deadlineMs, tracedFromMs: null }, request.order);
   }
 
   /** Starts the waiting requests, or forwards them to the leader. */

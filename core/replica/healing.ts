@@ -19,7 +19,7 @@ export interface EmptyNode extends Member {
   readonly clusterId: string;
 }
 
-/** The answer of another listed member to an empty node. */
+/** The response of another listed member to an empty node. */
 export interface Survey {
   /** The member in the list. */
   readonly member: Member;
@@ -36,7 +36,7 @@ export type HealingStep =
   /** This member is silent or in another cluster, and may have the data. The node asks again. */
   | { readonly kind: "wait"; readonly member: Member };
 
-/** Returns the next step of an empty node, by the answers of all other listed members. */
+/** Returns the next step of an empty node, by the responses of all other listed members. */
 export function nextHealingStep(node: EmptyNode, surveys: readonly Survey[]): HealingStep {
   const witnesses: Member[] = [];
   let unknown: Member | undefined;

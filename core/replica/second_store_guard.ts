@@ -24,7 +24,7 @@ export interface Fence {
   readonly witness: NodeId;
 }
 
-/** The answer of a member to an empty node. */
+/** The response of a member to an empty node. */
 export interface RosterAnswer extends Roster {
   /** The log index of the member's configuration; 0 if it is empty, too. */
   readonly index: number;
@@ -86,7 +86,7 @@ export class SecondStoreGuard {
     else this.#options.push(input);
   }
 
-  /** Takes the answer from the URL of a member that was asked; null if there was none. */
+  /** Takes the response from the URL of a member that was asked; null if there was none. */
   onAnswer(member: NodeId, answer: RosterAnswer | null): void {
     const kind = answer === null ? null : objectionIn(answer, { member, own: this.roster });
     if (kind !== null) return this.#fence({ kind, witness: member });
@@ -94,7 +94,7 @@ export class SecondStoreGuard {
     if (this.#awaited.size === 0) this.onWaitOver();
   }
 
-  /** Stops waiting for answers. The host calls it after the shortest election timeout. */
+  /** Stops waiting for responses. The host calls it after the shortest election timeout. */
   onWaitOver(): void {
     this.#awaited.clear();
     for (const input of this.#held.splice(0)) this.onMessage(input);
@@ -117,7 +117,7 @@ export class SecondStoreGuard {
   }
 }
 
-/** Returns the objection in the answer from the URL of `member` to an empty node, or null. */
+/** Returns the objection in the response from the URL of `member` to an empty node, or null. */
 function objectionIn(
   answer: RosterAnswer,
   { member, own }: { readonly member: NodeId; readonly own: Roster },

@@ -68,7 +68,7 @@ export class Origins {
   }
 
   /** Returns the failure of an HTTP request that its page must not send, or null. */
-  failureOf({ method, origin, host }: {
+  denialOf({ method, origin, host }: {
     readonly method: string;
     readonly origin: string | undefined;
     readonly host: string | null;

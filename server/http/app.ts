@@ -9,7 +9,7 @@ import { ApiError, type OperationName } from "@raftkv/core/api";
 import { Origins } from "../config/origins.ts";
 import type { Dispatcher } from "../etcd/protocol/dispatcher.ts";
 import { failureResponse } from "../listener/message.ts";
-import { failureOf } from "../service/error_response.ts";
+import { apiErrorOf } from "../service/error_response.ts";
 import { type Route, ROUTES } from "../operations/routes.ts";
 import type { ClusterService, KvService } from "../service/kv_service.ts";
 import type { WebSocketConnections } from "../websocket/websocket_connections.ts";
@@ -87,7 +87,7 @@ export function errorHandler(
   onInternalError: AppOptions["onInternalError"],
 ): ApiErrorHandler<ClusterService> {
   return (thrown, c) => {
-    const failure = failureOf(thrown);
+    const failure = apiErrorOf(thrown);
     if (failure.code === "internal") onInternalError(thrown);
     return replyFailure(c, failure);
   };
@@ -116,6 +116,6 @@ export function createProbeApp(
     const response = failureResponse(new ApiError("no_leader"));
     return newResponse(c, { ...response, headers: { ...response.headers, ...headers } });
   });
-  app.onError((error, c) => newResponse(c, failureResponse(failureOf(error))));
+  app.onError((error, c) => newResponse(c, failureResponse(apiErrorOf(error))));
   return app;
 }

@@ -16,7 +16,7 @@ export function cors(origins: Origins): MiddlewareHandler {
     if (c.env?.isOriginChecked) return await next();
     const origin = c.req.header("origin");
     const host = hostOf(c);
-    const failure = origins.failureOf({ method: c.req.method, origin, host });
+    const failure = origins.denialOf({ method: c.req.method, origin, host });
     if (failure !== null) return newResponse(c, failureResponse(failure));
     await next();
     if (origins.isEmpty || c.res.status === 101) return;

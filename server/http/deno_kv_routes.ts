@@ -19,7 +19,7 @@ import {
   WATCH,
 } from "@raftkv/core/kv-connect";
 import type * as z from "zod";
-import { failureOf } from "../service/error_response.ts";
+import { apiErrorOf } from "../service/error_response.ts";
 import { failureResponse } from "../listener/message.ts";
 import { duration } from "../operations/fields.ts";
 import { idempotencyKey } from "../operations/idempotency_key.ts";
@@ -184,13 +184,13 @@ async function atomicWrite(
     if (!isHeadSent) throw thrown;
     // The client gets the body alone; the status is for the metrics.
     const { status } = replyError(c, thrown, call.node);
-    return replyBytes(c, lateFailureOf(failureOf(thrown).outcome), { status });
+    return replyBytes(c, lateFailureOf(apiErrorOf(thrown).outcome), { status });
   }
 }
 
 /** Responds with a failure as text. Clients repeat a request after any 5xx, without end. */
 function replyError(c: ApiContext, thrown: unknown, node: DatabaseNode): Response {
-  const failure = failureOf(thrown);
+  const failure = apiErrorOf(thrown);
   const { code, message, outcome } = failure;
   if (code === "internal") node.onInternalError(thrown);
   if (acceptsType(c, "application/json", { usual: "text/plain" })) return replyFailure(c, failure);

@@ -8,7 +8,7 @@
 import { type Context, Hono } from "hono";
 import { isIncomingVoter } from "@raftkv/core/internal";
 import { type Configuration, isVoter, type NodeId } from "@raftkv/core/raft";
-import { failureOf } from "../service/error_response.ts";
+import { apiErrorOf } from "../service/error_response.ts";
 import { healthOf, type HealthSource } from "../service/health.ts";
 import type { ClusterService } from "../service/kv_service.ts";
 import { newResponse } from "./adapter.ts";
@@ -108,7 +108,7 @@ function readFailureOf(
     // Kubernetes waits for a second.
     node.readThen({ consistency }, { timeoutMs: 800 }, {
       resolve: () => resolve(undefined),
-      reject: (thrown) => resolve(failureOf(thrown).code),
+      reject: (thrown) => resolve(apiErrorOf(thrown).code),
     })
   );
 }

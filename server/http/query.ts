@@ -1,6 +1,6 @@
 /**
  * Parses query parameters. An unknown or repeated one is refused: to ignore a misspelt
- * `?consistency=` would give a wrong answer.
+ * `?consistency=` would give a wrong response.
  *
  * @module
  */

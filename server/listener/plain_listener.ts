@@ -45,7 +45,7 @@ export function listenPlain(address: ListenAddress, handle: HttpHandler): Listen
     handle: (request) => {
       const { method, headers } = request;
       const host = headers.get("host") ?? null;
-      const failure = origins.failureOf({ method, origin: headers.get("origin"), host });
+      const failure = origins.denialOf({ method, origin: headers.get("origin"), host });
       return failure === null ? handle(request) : failureResponse(failure);
     },
     onPeerSocket: (socket) => socket.terminate(),

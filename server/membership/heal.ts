@@ -80,8 +80,8 @@ async function rejoin(
   const { id: name, url: own } = request.node;
   const led = witnesses.flatMap((member) => {
     const result = results.get(member);
-    const knowsLeader = result?.kind === "answered" && result.answer.leaderId !== null;
-    return knowsLeader ? [{ url: member.url, members: result.answer.members }] : [];
+    const knowsLeader = result?.kind === "responded" && result.response.leaderId !== null;
+    return knowsLeader ? [{ url: member.url, members: result.response.members }] : [];
   });
   const asked = led[round % led.length];
   if (asked === undefined) return { url: witnesses[0]!.url, problem: NO_QUORUM };
@@ -91,8 +91,8 @@ async function rejoin(
   if (!members.some(isOwn) && !isListedUrl(request.config, name)) {
     // A follower may not have heard of the move yet.
     const latest = await askMembers(url, { ...request, timeoutMs: REQUEST_MS });
-    if (latest.kind !== "answered") return { url, problem: NO_QUORUM };
-    if (!latest.answer.members.some(isOwn)) checkListedUrl(request.config, name);
+    if (latest.kind !== "responded") return { url, problem: NO_QUORUM };
+    if (!latest.response.members.some(isOwn)) checkListedUrl(request.config, name);
   }
   const joined = await askToHeal(url, { ...request, name, url: own });
   return typeof joined === "string" ? { url, problem: joined } : joined;
@@ -107,15 +107,15 @@ function checkNoOtherLeader(
   results: ReadonlyMap<Member, MembersResult>,
 ): void {
   for (const [{ url }, result] of results) {
-    if (result.kind !== "answered" || result.answer.clusterId === clusterId) continue;
-    if (result.from === null || result.answer.leaderId !== result.from) continue;
+    if (result.kind !== "responded" || result.response.clusterId === clusterId) continue;
+    if (result.from === null || result.response.leaderId !== result.from) continue;
     throw new JoinRefusedError(`${url}: ${whyWaiting(result)}`);
   }
 }
 
 function whyWaiting(result: MembersResult): string {
-  if (result.kind === "answered") {
-    return `It belongs to cluster ${result.answer.clusterId}, which does not know this node. ` +
+  if (result.kind === "responded") {
+    return `It belongs to cluster ${result.response.clusterId}, which does not know this node. ` +
       "To add the node to that cluster, start it with --join in place of --id and --cluster. If " +
       "not, compare --cluster of both";
   }

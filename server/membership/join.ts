@@ -47,7 +47,7 @@ export interface JoinRequest extends MembersClientOptions {
   readonly onEvent: (event: NodeEvent) => void;
 }
 
-/** The cluster's answer to a node that it has added. */
+/** The cluster's response to a node that it has added. */
 export interface Joined {
   readonly clusterId: string;
   readonly nodeId: NodeId;
@@ -65,18 +65,18 @@ export async function joinCluster(request: JoinRequest): Promise<Joined> {
   const { replaces, url: own } = request;
   return await retry(request, async (url) => {
     const result = await askMembers(url, { ...request, timeoutMs: REQUEST_MS });
-    if (result.kind !== "answered") return problemOf(result);
-    const { answer } = result;
-    const hidden = answer.members.find((member) => !isDialable(member.url));
+    if (result.kind !== "responded") return problemOf(result);
+    const { response } = result;
+    const hidden = response.members.find((member) => !isDialable(member.url));
     if (hidden !== undefined) return hiddenProblem(hidden);
-    const isLost = answer.members.some((member) =>
+    const isLost = response.members.some((member) =>
       member.url === own && member.incarnation !== undefined && member.id !== replaces
     );
     if (isLost && request.heals === true) return await askToHeal(url, request);
-    const member = ownMember(request, answer);
+    const member = ownMember(request, response);
     if (member !== null) {
       // An uncommitted change can still be undone, and with it the node's id.
-      return answer.committed ? joinedAs(member, answer) : "Another change is not finished";
+      return response.committed ? joinedAs(member, response) : "Another change is not finished";
     }
     const body = replaces === null
       ? { add: [{ url: own }] }
@@ -87,9 +87,9 @@ export async function joinCluster(request: JoinRequest): Promise<Joined> {
         `There is no member ${replaces} to replace: correct --replaces, or leave it out to add this node`,
       );
     }
-    if (change.kind !== "answered") return problemOf(change);
-    const added = ownMember(request, change.answer);
-    return added === null ? REMOVED_AGAIN : joinedAs(added, change.answer);
+    if (change.kind !== "responded") return problemOf(change);
+    const added = ownMember(request, change.response);
+    return added === null ? REMOVED_AGAIN : joinedAs(added, change.response);
   });
 }
 
@@ -117,9 +117,9 @@ export async function askToHeal(
   if (result.kind === "refused" && result.error.code === "voters_unreachable") {
     return result.error.message;
   }
-  if (result.kind !== "answered") return problemOf(result);
-  const added = unusedMemberAt(url, result.answer);
-  return added === undefined ? REMOVED_AGAIN : joinedAs(added, result.answer);
+  if (result.kind !== "responded") return problemOf(result);
+  const added = unusedMemberAt(url, result.response);
+  return added === undefined ? REMOVED_AGAIN : joinedAs(added, result.response);
 }
 
 /**
@@ -138,18 +138,18 @@ export async function findMembers(
     return { url, result: await askMembers(url, { ...request, timeoutMs: FIND_MS }) };
   }));
   for (const { url, result } of results) {
-    if (result.kind !== "answered") {
+    if (result.kind !== "responded") {
       onEvent({ kind: "joining", url, problem: problemOf(result) });
       continue;
     }
-    const { answer } = result;
-    if (answer.clusterId !== clusterId) {
+    const { response } = result;
+    if (response.clusterId !== clusterId) {
       throw new JoinRefusedError(
-        `The data directory belongs to cluster ${clusterId}, and ${url} to ${answer.clusterId}`,
+        `The data directory belongs to cluster ${clusterId}, and ${url} to ${response.clusterId}`,
       );
     }
-    if (!answer.members.some(({ id }) => id === nodeId)) throw removedError(nodeId);
-    return membersIn(answer);
+    if (!response.members.some(({ id }) => id === nodeId)) throw removedError(nodeId);
+    return membersIn(response);
   }
   return [];
 }
@@ -193,11 +193,11 @@ function hiddenProblem({ id, url }: MemberJson): string {
  */
 function ownMember(
   { url, replaces }: JoinRequest,
-  answer: MembersAnswer,
+  response: MembersAnswer,
 ): MemberJson | null {
-  const unused = unusedMemberAt(url, answer);
+  const unused = unusedMemberAt(url, response);
   if (unused !== undefined) return unused;
-  const other = answer.members.find((member) => member.url === url && member.id !== replaces);
+  const other = response.members.find((member) => member.url === url && member.id !== replaces);
   if (other === undefined) return null;
   throw new JoinRefusedError(
     `${url} is the URL of member ${other.id}, whose data is not in this directory: start it on its ` +
@@ -212,8 +212,8 @@ function unusedMemberAt(url: string, { members }: MembersAnswer): MemberJson | u
   );
 }
 
-function joinedAs({ id }: MemberJson, answer: MembersAnswer): Joined {
-  return { clusterId: answer.clusterId, nodeId: id as NodeId, members: membersIn(answer) };
+function joinedAs({ id }: MemberJson, response: MembersAnswer): Joined {
+  return { clusterId: response.clusterId, nodeId: id as NodeId, members: membersIn(response) };
 }
 
 /**
@@ -221,7 +221,7 @@ function joinedAs({ id }: MemberJson, answer: MembersAnswer): Joined {
  *
  * @throws {JoinRefusedError} if it is not
  */
-function problemOf(result: Exclude<MembersResult, { kind: "answered" }>): string {
+function problemOf(result: Exclude<MembersResult, { kind: "responded" }>): string {
   if (result.kind !== "refused") return result.reason;
   const { code, message, retryable } = result.error;
   // An earlier attempt of this node may have been added: the next request shows that.

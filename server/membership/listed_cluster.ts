@@ -63,8 +63,8 @@ export interface KnownCluster {
 
 /**
  * Asks the members for the id of their cluster if the list is not the one that the cluster began with.
- * It waits 1.5 s for their answers. A restored or recovered cluster differs on purpose.
- * Empty members do not stop the node: only its answers keep them from founding a store.
+ * It waits 1.5 s for their responses. A restored or recovered cluster differs on purpose.
+ * Empty members do not stop the node: only its responses keep them from founding a store.
  *
  * @returns Whether the check is complete: a member answered, or the list is the first one
  * @throws {ConfigError} if members with data name another cluster, and none names this one
@@ -83,18 +83,22 @@ export async function checkCluster(
       timeoutMs: REQUEST_MS,
       isStale: true,
     });
-    if (result.kind !== "answered") return [];
-    const { answer } = result;
-    if (answer.index === 0 && answer.clusterId !== clusterId) return [];
-    const roster = { clusterId: answer.clusterId, nodeId: member.id, members: membersIn(answer) };
+    if (result.kind !== "responded") return [];
+    const { response } = result;
+    if (response.index === 0 && response.clusterId !== clusterId) return [];
+    const roster = {
+      clusterId: response.clusterId,
+      nodeId: member.id,
+      members: membersIn(response),
+    };
     // Such a member lost its directory. It ends at its first handshake with this node.
     if (provesLoss({ clusterId, nodeId, members: known }, roster)) return [];
-    return [{ member, clusterId: answer.clusterId }];
+    return [{ member, clusterId: response.clusterId }];
   }));
-  const answers = results.flat();
-  const [other] = answers;
+  const responses = results.flat();
+  const [other] = responses;
   if (other === undefined) return false;
-  if (answers.some((answer) => answer.clusterId === clusterId)) return true;
+  if (responses.some((response) => response.clusterId === clusterId)) return true;
   const { member, clusterId: theirs } = other;
   throw new ConfigError(
     "--cluster",

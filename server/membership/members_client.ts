@@ -18,7 +18,7 @@ import type { RunAtUrl } from "../service/kv_service.ts";
 
 /** The result of a request; `from` is the id of the node that answered, if it sent one. */
 export type MembersResult =
-  | { readonly kind: "answered"; readonly answer: MembersAnswer; readonly from: NodeId | null }
+  | { readonly kind: "responded"; readonly response: MembersAnswer; readonly from: NodeId | null }
   | {
     readonly kind: "refused";
     readonly error: FailureBody["error"];
@@ -113,18 +113,18 @@ export async function isNodeAt(
   client: MembersClientOptions & { readonly timeoutMs: number },
 ): Promise<boolean> {
   const result = await askMembers(url, { ...client, isStale: true });
-  return result.kind === "answered" && result.from === nodeId &&
-    result.answer.clusterId === clusterId;
+  return result.kind === "responded" && result.from === nodeId &&
+    result.response.clusterId === clusterId;
 }
 
 /** Returns the roster in a result; null if the node did not send one. */
 export function rosterIn(result: MembersResult): RosterAnswer | null {
-  if (result.kind !== "answered" || result.from === null) return null;
-  const { clusterId, index } = result.answer;
-  return { clusterId, nodeId: result.from, index, members: membersIn(result.answer) };
+  if (result.kind !== "responded" || result.from === null) return null;
+  const { clusterId, index } = result.response;
+  return { clusterId, nodeId: result.from, index, members: membersIn(result.response) };
 }
 
-/** Converts the members of an answer to those of a configuration. */
+/** Converts the members of a response to those of a configuration. */
 export function membersIn({ members }: MembersAnswer): readonly Member[] {
   return members.map(({ id, url, incarnation }) => ({
     id: id as NodeId,
@@ -133,13 +133,13 @@ export function membersIn({ members }: MembersAnswer): readonly Member[] {
   }));
 }
 
-/** Added to the timeout of the request, for the answer to arrive. */
+/** Added to the timeout of the request, for the response to arrive. */
 const TRANSFER_MS = 1_000;
 
 function parseResult(text: string, from: NodeId | null): MembersResult {
   const json = parseJson(text);
-  const answer = MEMBERS.safeParse(json);
-  if (answer.success) return { kind: "answered", answer: answer.data as MembersAnswer, from };
+  const parsed = MEMBERS.safeParse(json);
+  if (parsed.success) return { kind: "responded", response: parsed.data as MembersAnswer, from };
   const failure = FAILURE.safeParse(json);
   return failure.success
     ? { kind: "refused", error: failure.data.error as FailureBody["error"], from }

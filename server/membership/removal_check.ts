@@ -43,7 +43,7 @@ export interface RemovalCheckOptions extends MembersClientOptions {
 
 /**
  * Reports a removal that is in the node's own log. A node that has known no leader for a while asks the
- * members over HTTP. Their answer is linearizable, and ids are never reused: a node that is not in it
+ * members over HTTP. Their response is linearizable, and ids are never reused: a node that is not in it
  * was removed for good.
  */
 export class RemovalCheck {
@@ -79,9 +79,9 @@ export class RemovalCheck {
       for (const url of this.#urls()) {
         const result = await askMembers(url, { ...this.#options, timeoutMs: REQUEST_MS, signal });
         signal.throwIfAborted();
-        if (result.kind === "answered" && this.#isCurrent(result.answer)) {
-          if (!this.#isMember(result.answer)) return;
-          await this.#updateUrl(url, result.answer);
+        if (result.kind === "responded" && this.#isCurrent(result.response)) {
+          if (!this.#isMember(result.response)) return;
+          await this.#updateUrl(url, result.response);
           break;
         }
         const from = "from" in result ? result.from : null;
@@ -97,27 +97,27 @@ export class RemovalCheck {
     return [...all];
   }
 
-  /** Whether the answer is final: another cluster may have taken over the address. */
+  /** Whether the response is final: another cluster may have taken over the address. */
   #isCurrent({ clusterId, committed }: MembersAnswer): boolean {
     return clusterId === this.#options.clusterId && committed;
   }
 
   /** Returns whether this node, with this data directory, is a member, and reports the result. */
-  #isMember(answer: MembersAnswer): boolean {
+  #isMember(response: MembersAnswer): boolean {
     const { replica: { id }, incarnation, url, onMembers, onRemoved } = this.#options;
-    const own = answer.members.find((member) => member.id === id);
+    const own = response.members.find((member) => member.id === id);
     const isOther = own?.incarnation !== undefined && own.incarnation !== incarnation;
     const isMember = own !== undefined && !isOther;
-    if (!isMember && this.#isOtherStore(answer)) onRemoved(otherStoreError(id));
+    if (!isMember && this.#isOtherStore(response)) onRemoved(otherStoreError(id));
     else if (own === undefined) onRemoved(removedError(id));
     else if (isOther) onRemoved(otherDirectoryError(id, url));
-    else onMembers(membersIn(answer));
+    else onMembers(membersIn(response));
     return isMember;
   }
 
-  /** Whether the answer names other directories of the node's peers than its log. */
-  #isOtherStore(answer: MembersAnswer): boolean {
-    return namesOtherDirectories(this.#options.replica.peers, membersIn(answer));
+  /** Whether the response names other directories of the node's peers than its log. */
+  #isOtherStore(response: MembersAnswer): boolean {
+    return namesOtherDirectories(this.#options.replica.peers, membersIn(response));
   }
 
   /**

@@ -30,14 +30,15 @@ export interface ReplicaSources<Result> {
   readonly random: Random;
   readonly monitor: Monitor;
   /** Returns the protocol version of the link to a peer; 0 if it is not open. */
-  readonly versionOf: (peer: NodeId) => number;
+  readonly protocolVersionWith: (peer: NodeId) => number;
 }
 
 /** Creates a replica that continues from the store. */
 export function createReplica<Result>(parts: ReplicaSources<Result>): Replica<Result> {
-  const { config, incarnation, machine, store, monitor, versionOf } = parts;
+  const { config, incarnation, machine, store, monitor, protocolVersionWith } = parts;
   const isOfProgram = machine instanceof ProgramMachine;
-  const isUnderstoodBy = (peer: NodeId) => versionOf(peer) >= VERSIONS.machineVersions.peer;
+  const isUnderstoodBy = (peer: NodeId) =>
+    protocolVersionWith(peer) >= VERSIONS.machineVersions.peer;
   return new Replica({
     id: parts.nodeId,
     ...incarnation === undefined ? {} : { incarnation },
@@ -51,13 +52,13 @@ export function createReplica<Result>(parts: ReplicaSources<Result>): Replica<Re
     recovered: store.recovered,
     lastApplied: store.lastApplied ?? null,
     snapshotLogBytesMin: config.snapshotLogBytesMin,
-    readsProposalIds: (peer) => versionOf(peer) >= VERSIONS.proposalIds.peer,
+    readsProposalIds: (peer) => protocolVersionWith(peer) >= VERSIONS.proposalIds.peer,
     reporting: {
       stateVersion: config.clusterVersionMax ?? STATE_VERSIONS.latest,
       get quotaBytes() {
         return monitor.quota?.bytes ?? config.quotaBytes ?? 0;
       },
-      isUnderstoodBy: (peer) => versionOf(peer) >= VERSIONS.deadlines.peer,
+      isUnderstoodBy: (peer) => protocolVersionWith(peer) >= VERSIONS.deadlines.peer,
       backupsFor: (version) => version < STATE_VERSIONS.etcd ? null : monitor.backups?.() ?? null,
       hostFor: (version) => version < STATE_VERSIONS.etcd ? null : monitor.hostReport?.() ?? null,
       ...isOfProgram ? { machine: { versionMax: machine.versionMax, isUnderstoodBy } } : {},

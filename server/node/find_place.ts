@@ -44,7 +44,7 @@ export interface Place {
   readonly joinUrls: readonly string[] | null;
   /** URLs of nodes that may know the members. */
   readonly urls: readonly string[];
-  /** The cluster's answer, if it has just added the node. */
+  /** The cluster's response, if it has just added the node. */
   readonly joined: Joined | null;
   /** The port, if the node had to open it: a member that cannot serve must not count. */
   readonly listener: Listener | null;

@@ -77,7 +77,7 @@ export interface NodeServiceOptions<Result> {
   readonly budget: ByteBudget;
   readonly monitor: Monitor;
   /** Returns the protocol version of the link to a peer; 0 if it is not open. */
-  readonly versionOf: (peer: NodeId) => number;
+  readonly protocolVersionWith: (peer: NodeId) => number;
   readonly onEvent: (event: NodeEvent) => void;
 }
 

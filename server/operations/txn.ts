@@ -220,8 +220,8 @@ const operation: z.ZodType<Operation> = z.strictObject({
   txn: nested.optional(),
 }, OBJECT).transform((fields, context): Operation => {
   const { get, put, delete: removed, range, increment, txn } = fields;
-  const commit: Operation | undefined = txn && { kind: "commit", ...txn };
-  const given = [get, put, removed, range, increment, commit].filter((each) => each !== undefined);
+  const nested: Operation | undefined = txn && { kind: "commit", ...txn };
+  const given = [get, put, removed, range, increment, nested].filter((each) => each !== undefined);
   return given.length === 1 ? given[0]! : refuse(context, ONE_OF);
 }).meta({
   id: "Operation",

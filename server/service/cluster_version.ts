@@ -16,7 +16,7 @@ export interface ClusterVersionOptions {
   readonly host: Host;
   readonly machine: KvStateMachine;
   /** Returns the protocol version of the link to a peer; 0 if it is not open. */
-  readonly versionOf: (peer: NodeId) => number;
+  readonly protocolVersionWith: (peer: NodeId) => number;
 }
 
 /** A write that waits for a version. */
@@ -45,27 +45,27 @@ export class ClusterVersion {
 
   /** Returns the members that have not said that they read version 2: they are away, or run an older release. */
   readonly outdatedMembers = (): readonly string[] => {
-    const { machine, versionOf } = this.#options;
+    const { machine, protocolVersionWith } = this.#options;
     if (machine.isExtended) return [];
     return this.#service.members().map(({ id }) => id).filter((id) =>
-      id !== this.#service.nodeId && versionOf(id) < VERSION_EXTENDED
+      id !== this.#service.nodeId && protocolVersionWith(id) < VERSION_EXTENDED
     );
   };
 
   /** Returns the failure of a command of version 2, or null if every member reads it. */
   readonly outdatedFailure = (): ApiError | null => {
     const outdated = this.outdatedMembers();
-    return outdated.length === 0 ? null : failureOf(outdated);
+    return outdated.length === 0 ? null : membersOutdatedError(outdated);
   };
 
   /** Whether the cluster lacks the version of deadlines, although no member stands in its way. */
   readonly isUpgrading = (): boolean => {
-    const { machine, versionOf } = this.#options;
+    const { machine, protocolVersionWith } = this.#options;
     const { nodeId, reports } = this.#service;
     const { deadlines } = STATE_VERSIONS;
     return machine.version < deadlines &&
       this.#service.members().every(({ id }) =>
-        (id === nodeId || versionOf(id) >= VERSION_REPORTS) &&
+        (id === nodeId || protocolVersionWith(id) >= VERSION_REPORTS) &&
         (reports.get(id)?.stateVersion ?? deadlines) >= deadlines
       );
   };
@@ -108,11 +108,13 @@ export class ClusterVersion {
     const outdated = this.#service.members().map(({ id }) => id)
       .filter((id) => (this.#service.reports.get(id)?.stateVersion ?? 0) < version);
     const hasLeader = this.#service.status().leaderId !== null;
-    return hasLeader && outdated.length > 0 ? failureOf(outdated) : new ApiError("no_leader");
+    return hasLeader && outdated.length > 0
+      ? membersOutdatedError(outdated)
+      : new ApiError("no_leader");
   }
 }
 
-function failureOf(outdated: readonly string[]): ApiError {
+function membersOutdatedError(outdated: readonly string[]): ApiError {
   return new ApiError(
     "members_outdated",
     `${FAILURES.members_outdated.meaning} Not so: ${outdated.join(", ")}.`,

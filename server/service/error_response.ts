@@ -14,8 +14,8 @@ export class ReplayedFailure extends ApiError {
   }
 }
 
-/** Returns the failure for an error. Clients learn nothing about unexpected errors. */
-export function failureOf(thrown: unknown): ApiError {
+/** Returns the error that a client gets. Clients learn nothing about unexpected errors. */
+export function apiErrorOf(thrown: unknown): ApiError {
   return thrown instanceof ApiError ? thrown : new ApiError("internal");
 }
 

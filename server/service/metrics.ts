@@ -17,7 +17,7 @@ export async function metricsText(service: ClusterService): Promise<string> {
   const { host, monitor } = service;
   const [node, store] = [monitor.node?.(), monitor.store?.()];
   const peers = await peerMetrics(service);
-  // One answer of the peers ends all scrapes that wait, and each writes thousands of lines.
+  // One response of the peers ends all scrapes that wait, and each writes thousands of lines.
   await host.scheduler.pause();
   return [
     ...consensusMetrics(service),

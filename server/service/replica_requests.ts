@@ -71,7 +71,7 @@ export class ReplicaRequests<Result> {
   /** Ends the request that a reply of the replica belongs to. */
   onReply(reply: Reply<Result>): void {
     const request = this.#pending.take(reply.requestId);
-    if (reply.kind === "failed") request?.reject(failureOf(reply.reason));
+    if (reply.kind === "failed") request?.reject(requestFailureOf(reply.reason));
     else request?.resolve(reply);
   }
 
@@ -90,7 +90,7 @@ export class ReplicaRequests<Result> {
 }
 
 /** Returns the API error for a request that the replica failed. */
-function failureOf(reason: RequestFailure): ApiError {
+function requestFailureOf(reason: RequestFailure): ApiError {
   switch (reason) {
     case "no_leader":
     case "overloaded":

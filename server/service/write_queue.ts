@@ -101,7 +101,7 @@ export class WriteQueue {
     const { term } = this.#options.replica;
     const nowMs = this.#options.host.clock.nowMs();
     if (term !== this.#term) {
-      // What an earlier leader has got may stay without an answer until its deadline.
+      // What an earlier leader has got may stay without a response until its deadline.
       this.#term = term;
       this.#proposed.clear();
       this.#proposedCost = 0;

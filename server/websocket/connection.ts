@@ -8,14 +8,14 @@
 
 import { Buffer } from "node:buffer";
 import { ApiError, LIMITS } from "@raftkv/core";
-import { failureBody, failureOf, ReplayedFailure } from "../service/error_response.ts";
+import { apiErrorOf, failureBody, ReplayedFailure } from "../service/error_response.ts";
 import { fieldsOf, type JsonFields } from "../json/json_input.ts";
 import type { KvService } from "../service/kv_service.ts";
 import { type ResponseInfo, servedField } from "../service/response_info.ts";
 import { finishSteps, runSteps } from "../steps.ts";
 import {
-  requireTokenThen,
   type ReadCall,
+  requireTokenThen,
   type ServiceResponse,
   start,
 } from "../service/service_call.ts";
@@ -334,7 +334,7 @@ export class Connection {
   }
 
   #fail(id: number | null, thrown: unknown): void {
-    const failure = failureOf(thrown);
+    const failure = apiErrorOf(thrown);
     if (failure.code === "internal") this.#options.onInternalError(thrown);
     const mark = failure instanceof ReplayedFailure ? ',"replayed":true' : "";
     this.#outgoing.send(

@@ -6,7 +6,7 @@
 
 import { FAILURES } from "@raftkv/core/api";
 import type { Caller } from "@raftkv/core/kv";
-import { failureOf } from "../service/error_response.ts";
+import { apiErrorOf } from "../service/error_response.ts";
 import type { Observation, RouteMonitor } from "../monitor/route_monitor.ts";
 import type { PendingCall, ServiceResponse } from "../service/service_call.ts";
 import type { ResponseInfo } from "../service/response_info.ts";
@@ -46,7 +46,7 @@ export class PendingRequest implements PendingCall<ServiceResponse> {
   }
 
   reject(thrown: unknown): void {
-    this.#route.end(this.#observation, FAILURES[failureOf(thrown).code].status);
+    this.#route.end(this.#observation, FAILURES[apiErrorOf(thrown).code].status);
     this.client.onFailure(this, thrown);
   }
 }

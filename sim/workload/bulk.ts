@@ -35,7 +35,7 @@ export function wideTransaction(client: KvClient): void {
   });
   let txn: TxnRequest = { compares, operations };
   for (let level = 1; level < depth; level++) txn = { operations: [{ kind: "commit", ...txn }] };
-  client.commit(txn);
+  client.txn(txn);
 }
 
 /** Commits a transaction with a reply of any size: it writes a key and reads it many times. */
@@ -45,7 +45,7 @@ export function longReply(client: KvClient): void {
   const recordBytes = Math.ceil(client.sizes.around(LIMITS.commitAnswerBytesMax, 500) / length);
   const value = client.filledValue(Math.max(0, recordBytes - key.length));
   const gets = Array.from({ length }, (): Operation => ({ kind: "get", key }));
-  client.commit({ operations: [{ kind: "put", key, value, encoding: "bytes" }, ...gets] });
+  client.txn({ operations: [{ kind: "put", key, value, encoding: "bytes" }, ...gets] });
 }
 
 /** Fills a new range, often to a limit and with one lease, and then uses all of its keys at once. */
@@ -73,7 +73,7 @@ function fill(client: KvClient, lease: number | null): void {
   }));
   const putNext = () => {
     const operations = left.splice(0, LIMITS.commitOperationsMax);
-    client.commit({ operations }, (committed) => {
+    client.txn({ operations }, (committed) => {
       if (committed !== null && left.length > 0) putNext();
       else use(client, under(prefix));
     });
@@ -96,11 +96,11 @@ function use(client: KvClient, range: KeyRange): void {
   const compares: Compare[] = [{ ...range, target: "value", relation: "!=", operand }];
   const deletion = { kind: "delete_range", ...range } as const;
   const mutations = [{ kind: "delete_prefix", key: range.start }] as const;
-  client.commit(
+  client.txn(
     { compares, operations: pages },
     client.oneOf([
-      () => client.commit({ operations: [deletion] }),
-      () => client.commit({ operations: [{ ...deletion, prevKv: true }] }),
+      () => client.txn({ operations: [deletion] }),
+      () => client.txn({ operations: [{ ...deletion, prevKv: true }] }),
       () => client.write({ checks: [], mutations }),
     ]),
   );

@@ -43,7 +43,7 @@ export const ACTIONS: Readonly<
     { weight: 4, happen: readPast },
   ],
   commit: [
-    { weight: 20, happen: (client) => client.commit({ operations: [put(client)] }) },
+    { weight: 20, happen: (client) => client.txn({ operations: [put(client)] }) },
     { weight: 3, happen: putLongKey },
     { weight: 5, happen: deleteOne },
     { weight: 1, happen: deleteMany },
@@ -82,7 +82,7 @@ export const HOARDING: Action = {
   happen(client) {
     const key = keyOf(`cold/${client.uniqueName()}`);
     const value = client.filledValue(client.sizes.upTo(16_000));
-    client.commit({ operations: [{ kind: "put", key, value, encoding: "bytes" }] });
+    client.txn({ operations: [{ kind: "put", key, value, encoding: "bytes" }] });
   },
 };
 
@@ -147,17 +147,17 @@ function put(client: KvClient, key: Key = anyKey(client.random)): Operation {
 
 function putLongKey(client: KvClient): void {
   const key = keyOf(client.sizes.padded("cold/1", LIMITS.keyBytesMax));
-  client.commit({ operations: [put(client, key)] });
+  client.txn({ operations: [put(client, key)] });
 }
 
 function deleteOne(client: KvClient): void {
   const key = client.oneOf([anyKey, leasedKey])(client.random);
-  client.commit({ operations: [{ kind: "delete", key, prevKv: true }] });
+  client.txn({ operations: [{ kind: "delete", key, prevKv: true }] });
 }
 
 function deleteMany(client: KvClient): void {
   const range = client.oneOf([under("hot/"), under("cold/1"), under("leased/")]);
-  client.commit({ operations: [{ kind: "delete_range", ...range }] });
+  client.txn({ operations: [{ kind: "delete_range", ...range }] });
 }
 
 /** Only if the key is as the client last saw it. */
@@ -165,7 +165,7 @@ function compareAndSet(client: KvClient): void {
   const key = anyKey(client.random);
   const operand = client.seen.get(key) ?? 0;
   const isUnchanged: Compare = { ...only(key), target: "mod", relation: "=", operand };
-  client.commit({
+  client.txn({
     compares: [isUnchanged],
     operations: [put(client, key)],
     otherwise: [{ kind: "get", key }],
@@ -191,7 +191,7 @@ function transaction(client: KvClient): void {
     otherwise: [put(client, second)],
   };
   const page = { limit: 5, descending: random() < 0.5, keysOnly: false, countOnly: false };
-  client.commit({
+  client.txn({
     compares: random() < 0.5 ? [isYoung] : [isYoung, exists],
     operations: [put(client, first), nested, { kind: "range", ...under("hot/"), ...page }],
     otherwise: [{ kind: "delete", key: first }, ...rest.map((key) => put(client, key))],
@@ -200,7 +200,7 @@ function transaction(client: KvClient): void {
 
 function count(client: KvClient): void {
   const key = counterKey(client.random);
-  client.commit({ operations: [{ kind: "increment", key, delta: 1n }] });
+  client.txn({ operations: [{ kind: "increment", key, delta: 1n }] });
 }
 
 /** Moves an amount, unless an account would leave its bounds: then neither changes. */
@@ -210,7 +210,7 @@ function transfer(client: KvClient): void {
   if (from === to) return;
   const delta = BigInt(1 + Math.floor(random() * 9));
   const [min, max] = [-20n, 20n];
-  client.commit({
+  client.txn({
     operations: [
       { kind: "increment", key: from, delta: -delta, min },
       { kind: "increment", key: to, delta, max },
@@ -237,7 +237,7 @@ function putLeased(client: KvClient): void {
   const key = leasedKey(client.random);
   const put = { kind: "put", key, value: client.value(), encoding: "text" } as const;
   const life = client.random() < 0.4 ? { ttlMs: client.ttlMs() } : { lease: anyLease(client) };
-  client.commit({ operations: [{ ...put, ...life }] });
+  client.txn({ operations: [{ ...put, ...life }] });
 }
 
 /** Returns a recent lease, or the id after it, which the store may have given to a single key. */

@@ -159,8 +159,8 @@ export class KvClient {
     });
   }
 
-  /** Proposes a commit, mostly under a name so that it may be sent again. */
-  commit(
+  /** Proposes a transaction, mostly under a name so that it may be sent again. */
+  txn(
     branches: TxnRequest,
     onEnd: (committed: TxnResponse | null, operation: number) => void = () => {},
   ): void {

@@ -24,8 +24,8 @@ export interface LockClient {
   readonly marks: Marks;
   /** A value that no other write has. */
   value(): Uint8Array;
-  /** Proposes a commit; null if it was refused or its end is not known. */
-  commit(
+  /** Proposes a transaction; null if it was refused or its end is not known. */
+  txn(
     branches: TxnRequest,
     onEnd?: (committed: TxnResponse | null, operation: number) => void,
   ): void;
@@ -73,7 +73,7 @@ export class LockUser {
   #takeWith(lock: Key, lease: number): void {
     const client = this.#client;
     const isFree = { ...only(lock), target: "create", relation: "=", operand: 0 } as const;
-    client.commit({
+    client.txn({
       compares: [isFree],
       operations: [{ kind: "put", key: lock, value: client.value(), encoding: "text", lease }],
       otherwise: [{ kind: "get", key: lock }],
@@ -92,7 +92,7 @@ export class LockUser {
     const { lock, token } = held;
     const client = this.#client;
     const value = client.value();
-    client.commit({
+    client.txn({
       compares: [stillHeld(held)],
       operations: [{ kind: "put", key: guardedKey(lock), value, encoding: "text" }],
     }, (committed, operation) => {
@@ -107,7 +107,7 @@ export class LockUser {
     const held = this.#held!;
     this.#held = null;
     const { lock } = held;
-    this.#client.commit({
+    this.#client.txn({
       compares: [stillHeld(held)],
       operations: [{ kind: "delete", key: lock }],
     });

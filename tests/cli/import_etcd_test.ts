@@ -7,7 +7,7 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { run } from "@raftkv/cli";
 import { moveFailure } from "../../cli/commands/deno_kv/copy.ts";
-import { failureOf } from "../../cli/commands/etcd/target.ts";
+import { commandFailureOf } from "../../cli/commands/etcd/target.ts";
 import type { CommandFailure } from "../../cli/failures.ts";
 import { Ports } from "../../tools/harness/ports.ts";
 import { Program } from "../../tools/harness/program.ts";
@@ -148,7 +148,7 @@ Deno.test("an import that cannot go on says why, and what it has stored", async 
 
 Deno.test("a write that gets no response ends an import with the exit code for an unknown outcome", () => {
   const exitCodeAfter = (status: number) => {
-    const failure = failureOf(Object.assign(new Error("Failed"), { code: status }));
+    const failure = commandFailureOf(Object.assign(new Error("Failed"), { code: status }));
     return (moveFailure(failure, "0 keys stored") as CommandFailure).exitCode;
   };
   const [unavailable, failedPrecondition] = [14, 9];

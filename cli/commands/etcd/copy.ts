@@ -6,7 +6,7 @@
 
 import type { EtcdPair } from "@raftkv/server/etcd-client";
 import { type EtcdSource, sizeOf } from "./source.ts";
-import { describeKey, type EtcdTarget, failureOf } from "./target.ts";
+import { describeKey, type EtcdTarget, commandFailureOf } from "./target.ts";
 
 /** The limits of a transaction. */
 const BATCH = { keysMax: 128, bytesMax: 1_048_576, keyBytesMax: 2_048 };
@@ -79,7 +79,7 @@ export class EtcdCopy {
   async #store(batch: readonly EtcdPair[]): Promise<void> {
     const isStored = await this.#target.put(batch).catch((error) => {
       const others = batch.length > 1 ? ` and the next ${batch.length - 1}` : "";
-      throw failureOf(error, `Cannot store ${describeKey(batch[0]!)}${others}: `);
+      throw commandFailureOf(error, `Cannot store ${describeKey(batch[0]!)}${others}: `);
     });
     if (isStored) this.stored += batch.length;
     else this.expired += batch.length;

@@ -40,7 +40,7 @@ export class EtcdTarget implements Disposable {
       return true;
     } catch (error) {
       if (hasStatus(error, "notFound")) return false;
-      throw failureOf(error);
+      throw commandFailureOf(error);
     }
   }
 
@@ -54,7 +54,7 @@ export class EtcdTarget implements Disposable {
         })
       );
     } catch (error) {
-      throw failureOf(error, `Cannot grant lease ${id.toString(16)}: `);
+      throw commandFailureOf(error, `Cannot grant lease ${id.toString(16)}: `);
     }
   }
 
@@ -89,7 +89,7 @@ export function describeKey({ key }: EtcdPair): string {
 }
 
 /** Returns the failure of the command, with what was tried before the reason. */
-export function failureOf(error: unknown, what = ""): unknown {
+export function commandFailureOf(error: unknown, what = ""): unknown {
   if (error instanceof DOMException) return error;
   // A call that got no response has the same status as one that the cluster could not finish.
   const mayBeApplied = isInDoubt(error) || hasStatus(error, "unavailable");

@@ -32,9 +32,9 @@ export async function add(invocation: Invocation, address: string): Promise<Exit
     throw new UsageError("Cannot use --wait with --learner: A learner does not vote");
   }
   const becomes = voter ? "vote" : "learn";
-  const order = { add: [{ url, voter }] };
+  const request = { add: [{ url, voter }] };
   const isThere = (member: MemberJson) => (member.role === "learner") !== voter;
-  return await takeIn(invocation, { order, url, becomes, isThere });
+  return await takeIn(invocation, { request, url, becomes, isThere });
 }
 
 /** Replaces a member with a new node. */
@@ -43,11 +43,11 @@ export async function replace(
 ): Promise<ExitCode> {
   const [id = "", address = ""] = invocation.positionals;
   const url = await parseUrl(invocation, address);
-  const order = { replace: [{ id, url }] };
+  const request = { replace: [{ id, url }] };
   const isThere = (member: MemberJson, { members }: MembersAnswer) =>
     member.replaces === id ||
     (member.id !== id && member.role === "voter" && !members.some((each) => each.id === id));
-  return await takeIn(invocation, { order, url, becomes: "vote", isThere });
+  return await takeIn(invocation, { request, url, becomes: "vote", isThere });
 }
 
 /** Removes a member. */
@@ -62,7 +62,10 @@ export async function remove(invocation: Invocation, id: string): Promise<ExitCo
 /** Makes a learner a voter. */
 export async function promote(invocation: Invocation, id: string): Promise<ExitCode> {
   const response = invocation.flags.has("wait")
-    ? await waitForPromotion(invocation, { id, order: orderOf(invocation, { promote: [id] }) })
+    ? await waitForPromotion(invocation, {
+      id,
+      request: withExpectedIndex(invocation, { promote: [id] }),
+    })
     : await change(invocation, { promote: [id] });
   await invocation.output.result({
     json: response,
@@ -75,19 +78,19 @@ export async function promote(invocation: Invocation, id: string): Promise<ExitC
 export async function move(invocation: Invocation): Promise<ExitCode> {
   const [id = "", address = ""] = invocation.positionals;
   const url = await parseUrl(invocation, address);
-  const order = { move: [{ id, url }] };
+  const request = { move: [{ id, url }] };
   const isThere = ({ members }: MembersAnswer) =>
     members.some((member) => member.id === id && member.url === new URL(url).origin);
   // The node itself may have announced its URL already.
-  const { response } = await changeUnless(invocation, { order, isThere });
+  const { response } = await changeUnless(invocation, { request, isThere });
   await invocation.output.result({ json: response, text: `${id} is now at ${url}` });
   return EXIT.ok;
 }
 
 async function change(invocation: Invocation, body: MembersBody): Promise<MembersAnswer> {
-  const order = orderOf(invocation, body);
+  const request = withExpectedIndex(invocation, body);
   await using client = connectFor(invocation);
-  return await invocation.output.track(client.changeMembers(order));
+  return await invocation.output.track(client.changeMembers(request));
 }
 
 /**
@@ -97,13 +100,13 @@ async function change(invocation: Invocation, body: MembersBody): Promise<Member
  */
 async function changeUnless(
   invocation: Invocation,
-  { order, isThere }: {
-    readonly order: MembersBody;
+  { request, isThere }: {
+    readonly request: MembersBody;
     readonly isThere: (response: MembersAnswer) => boolean;
   },
 ): Promise<{ readonly response: MembersAnswer; readonly isNew: boolean }> {
   try {
-    return { response: await change(invocation, order), isNew: true };
+    return { response: await change(invocation, request), isNew: true };
   } catch (error) {
     const mayBeDone = error instanceof KvError && DONE.has(error.code) &&
       invocation.flags.get("expected-index") === undefined;
@@ -123,15 +126,15 @@ const DONE: ReadonlySet<string> = new Set([
 ]);
 
 /** Adds the expected index of the flags to a change. */
-function orderOf(invocation: Invocation, body: MembersBody): MembersBody {
+function withExpectedIndex(invocation: Invocation, body: MembersBody): MembersBody {
   const expectedIndex = countIn(invocation.flags, "expected-index");
   return { ...body, ...expectedIndex === undefined ? {} : { expectedIndex } };
 }
 
 async function takeIn(
   invocation: Invocation,
-  { order, url, becomes, isThere }: {
-    readonly order: MembersBody;
+  { request, url, becomes, isThere }: {
+    readonly request: MembersBody;
     readonly url: string;
     readonly becomes: "vote" | "learn";
     /** Whether the member at the URL is as requested. */
@@ -140,7 +143,7 @@ async function takeIn(
 ): Promise<ExitCode> {
   const { output, flags } = invocation;
   const { response, isNew } = await changeUnless(invocation, {
-    order,
+    request,
     isThere: (response) => {
       const found = memberAt(url, response);
       return found !== undefined && isThere(found, response);
@@ -152,7 +155,7 @@ async function takeIn(
   }
   const { id, incarnation } = found;
   if (flags.has("wait") && becomes === "vote") {
-    const after = await waitForPromotion(invocation, { id, order: null });
+    const after = await waitForPromotion(invocation, { id, request: null });
     await output.result({ json: { id, ...after }, text: `${id} votes; ${count(after)} in all` });
     return EXIT.ok;
   }

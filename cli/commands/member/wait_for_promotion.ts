@@ -14,12 +14,12 @@ import { CommandFailure } from "../../failures.ts";
 /**
  * Resolves to the members when `id` is a voter.
  *
- * @param options `order`: the change that promotes it; null if the cluster promotes it by itself.
+ * @param options `request`: the change that promotes it; null if the cluster promotes it by itself.
  * @throws {CommandFailure} if it is no longer a member, or `--timeout` is over
  */
 export async function waitForPromotion(
   invocation: Invocation,
-  { id, order }: { readonly id: string; readonly order: MembersBody | null },
+  { id, request }: { readonly id: string; readonly request: MembersBody | null },
 ): Promise<MembersAnswer> {
   const { flags, context: { stderr } } = invocation;
   const limitMs = flags.get("timeout") === undefined ? Infinity : timeoutMsOf(invocation);
@@ -31,7 +31,7 @@ export async function waitForPromotion(
     shown = line;
   };
   for (;;) {
-    const response = order === null ? await client.members() : await promoted(client, order);
+    const response = request === null ? await client.members() : await promoted(client, request);
     const role = response.members.find((member) => member.id === id)?.role;
     // A joint configuration still needs a majority of the old voters.
     if (role === "voter" && !response.joint) {
@@ -56,9 +56,9 @@ export async function waitForPromotion(
   }
 }
 
-async function promoted(client: Kv, order: MembersBody): Promise<MembersAnswer> {
+async function promoted(client: Kv, request: MembersBody): Promise<MembersAnswer> {
   try {
-    return await client.changeMembers(order);
+    return await client.changeMembers(request);
   } catch (error) {
     const isEarly = error instanceof KvError &&
       (error.code === "not_caught_up" || error.code === "timeout");

@@ -59,7 +59,7 @@ export class Forwarder {
     try {
       return await response;
     } catch (error) {
-      const failure = this.#failureOf(error, "not_applied");
+      const failure = this.#failureToSend(error, "not_applied");
       if (failure.code === "timeout") this.#onUnavailable(failure.message);
       return failureResponse(failure);
     } finally {
@@ -124,7 +124,7 @@ export class Forwarder {
     try {
       return success("x-protobuf", await client.write(database, message));
     } catch (error) {
-      const failure = this.#failureOf(error, "unknown");
+      const failure = this.#failureToSend(error, "unknown");
       if (isHeadFirst || failure.code === "timeout") this.#onUnavailable(failure.message);
       return isHeadFirst
         ? success("x-protobuf", lateFailureOf(failure.outcome))
@@ -168,7 +168,7 @@ export class Forwarder {
   }
 
   /** Returns the failure for an error. `outcome` is that of a request that was interrupted. */
-  #failureOf(error: unknown, outcome: Outcome): Failure {
+  #failureToSend(error: unknown, outcome: Outcome): Failure {
     if (error instanceof KvError || error instanceof ApiError) return error;
     return this.#isClosing
       ? new ApiError("stopping", STOPPING, outcome)

@@ -57,8 +57,8 @@ export function executeOnce(
     ? state.idempotency.lookup(requestKey.idempotencyKey, request)
     : state.sessions.lookup(requestKey, request);
   switch (cached.kind) {
-    case "answered":
-      return { ...cached.answer, replayed: true };
+    case "cached":
+      return { ...cached.result, replayed: true };
     case "expired":
       return refused("session_expired");
     case "reused":
@@ -66,7 +66,7 @@ export function executeOnce(
     case "fresh": {
       const result = execute(state, command);
       if (!isCacheable(result)) return result;
-      const reply = { digest: request.digest, owner, answer: result };
+      const reply = { digest: request.digest, owner, result };
       const budget = budgetOf(state);
       if ("idempotencyKey" in requestKey) {
         state.idempotency.record(requestKey.idempotencyKey, reply, {

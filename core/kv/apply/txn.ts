@@ -227,7 +227,7 @@ class TxnExecution {
     if (!prevKv) return { kind: "delete", deleted };
     const prevKvs: KvRecord[] = [];
     for (const record of found) {
-      // Such a commit is refused: what is left, gigabytes perhaps, is not even copied.
+      // Such a transaction is refused: what is left, gigabytes perhaps, is not even copied.
       if (this.#isResultTooLarge) break;
       prevKvs.push(this.#toRecord(record));
     }

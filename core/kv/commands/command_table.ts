@@ -260,7 +260,7 @@ export const COMMANDS: CommandRows<Command> = {
       const { compares, operations, otherwise } = readEtcdTxn(reader);
       const command = { kind: "etcd_txn", compares, operations, otherwise } as const;
       const fault = validateEtcdTxn(command);
-      return fault === null ? command : reader.fail(`Commit breaks the rule ${fault}`);
+      return fault === null ? command : reader.fail(`Transaction breaks the rule ${fault}`);
     },
     permissions: txnPermissionsOf,
     growthBytes: txnBytesOf,

@@ -51,7 +51,7 @@ export function readValidTxn(reader: ByteReader): TxnRequest {
 
 /** Reads a transaction. Its values are views of the reader's bytes. */
 export function readTxn(reader: ByteReader, depth = 1): TxnRequest {
-  if (depth > LIMITS.commitDepthMax) reader.fail("Commit is nested too deep");
+  if (depth > LIMITS.commitDepthMax) reader.fail("Transaction is nested too deep");
   const compares: Compare[] = [];
   for (let left = reader.count(5); left > 0; left--) compares.push(readCompare(reader));
   const operations = readOperations(reader, depth);
@@ -242,9 +242,9 @@ export const RELATIONS: EnumCodec<Relation> = new EnumCodec<Relation>({
 });
 
 const FAULTS: Readonly<Record<TxnFault, string>> = {
-  too_many_operations: "Commit has too many operations",
-  nested_too_deep: "Commit is nested too deep",
-  duplicate_key: "Commit names a key twice",
+  too_many_operations: "Transaction has too many operations",
+  nested_too_deep: "Transaction is nested too deep",
+  duplicate_key: "Transaction names a key twice",
 };
 
 /** No optional fields. */

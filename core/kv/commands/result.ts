@@ -6,7 +6,7 @@
  * version u8 = 1, kind u8
  *   1 committed                           revision varint, succeeded flag,
  *                                         results (operation_result.ts)
- *   2 replayed                            the answer given before, from its kind on
+ *   2 replayed                            the first result, from its kind on
  *   3 session_opened                      session varint, revision varint
  *   4 refused                             reason u8, revision varint or 0
  *   5 compacted                           compactRevision varint, revision varint
@@ -291,9 +291,9 @@ function readCommitted(reader: ByteReader): TxnResponse {
 export function readResult(reader: ByteReader): CommandResult {
   const kind = reader.u8();
   if (kind !== REPLAYED) return readResultOf(reader, kind);
-  const answer = readResultOf(reader, reader.u8());
-  if (!isCacheable(answer)) return reader.fail("Result cannot be a replay");
-  return { ...answer, replayed: true };
+  const first = readResultOf(reader, reader.u8());
+  if (!isCacheable(first)) return reader.fail("Result cannot be a replay");
+  return { ...first, replayed: true };
 }
 
 function readResultOf(reader: ByteReader, kind: number): CommandResult {

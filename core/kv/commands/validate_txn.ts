@@ -53,13 +53,13 @@ function isSingle({ compares, operations, otherwise }: TxnRequest): boolean {
     compares === undefined && otherwise === undefined;
 }
 
-interface CommitSize {
+interface TxnSize {
   readonly operations: number;
   readonly compares: number;
   readonly depth: number;
 }
 
-function sizeOf({ compares = [], operations, otherwise = [] }: TxnRequest | EtcdTxn): CommitSize {
+function sizeOf({ compares = [], operations, otherwise = [] }: TxnRequest | EtcdTxn): TxnSize {
   const size = { operations: 0, compares: compares.length, depth: 1 };
   for (const branch of [operations, otherwise]) {
     size.operations += branch.length;

@@ -43,7 +43,7 @@ export function writeEtcdTxn(writer: ByteWriter, txn: EtcdTxn): void {
 
 /** Reads a transaction. Its values are views of the reader's bytes. */
 export function readEtcdTxn(reader: ByteReader, depth = 1): EtcdTxn {
-  if (depth > ETCD_LIMITS.depthMax) reader.fail("Commit is nested too deep");
+  if (depth > ETCD_LIMITS.depthMax) reader.fail("Transaction is nested too deep");
   const compares: EtcdCompare[] = [];
   for (let left = reader.count(5); left > 0; left--) compares.push(readCompare(reader));
   return { compares, operations: readBranch(reader, depth), otherwise: readBranch(reader, depth) };

@@ -24,7 +24,7 @@ export interface CachedReply {
    */
   readonly owner?: string | undefined;
   /** The result of the first execution. */
-  readonly answer: CacheableResult;
+  readonly result: CacheableResult;
 }
 
 /**
@@ -61,7 +61,7 @@ export interface IncomingRequest {
 /** The result of looking up a request key. */
 export type ReplyLookup =
   /** The request was executed before. */
-  | { readonly kind: "answered"; readonly answer: CacheableResult }
+  | { readonly kind: "cached"; readonly result: CacheableResult }
   /** The request was not executed, as far as the table knows. */
   | { readonly kind: "fresh" }
   /** The table has dropped the result, if there was one. */
@@ -79,12 +79,12 @@ export function lookupReply(
   );
   const isForeign = kept.owner !== undefined && owner !== undefined && kept.owner !== owner;
   if (isForeign || !kept.digest.equals(digest)) return { kind: "reused" };
-  return { kind: "answered", answer: kept.answer };
+  return { kind: "cached", result: kept.result };
 }
 
 /** Returns the size of the keys and values in a reply. It decides evictions before version 3. */
-export function contentBytesOf({ answer }: CachedReply): number {
-  return answer.kind === "committed" ? resultsSizeBytes(answer.results) : 0;
+export function contentBytesOf({ result }: CachedReply): number {
+  return result.kind === "committed" ? resultsSizeBytes(result.results) : 0;
 }
 
 /** Returns the memory of a reply. */
@@ -94,14 +94,14 @@ export function memoryBytesOf(encoded: EncodedReply): number {
 }
 
 /** Encodes a reply into memory of its own. */
-export function encodeReply({ digest, owner, answer }: CachedReply): EncodedReply {
+export function encodeReply({ digest, owner, result }: CachedReply): EncodedReply {
   scratch.clear();
   digest.writeTo(scratch);
   if (owner !== undefined) {
     scratch.u8(OWNER);
     scratch.byteString(owner);
   }
-  writeResult(scratch, answer);
+  writeResult(scratch, result);
   const bytes = scratch.peek(0);
   return bytes.length <= STRING_BYTES_MAX ? toBinaryString(bytes) : bytes.slice();
 }
@@ -120,10 +120,10 @@ export function writeCachedReply(writer: ByteWriter, encoded: EncodedReply): voi
 export function readCachedReply(reader: ByteReader): CachedReply {
   const digest = RollingHash.readFrom(reader);
   const owner = reader.skip(OWNER) ? reader.byteString(FIELD_BYTES_MAX) : undefined;
-  const answer = readResult(reader);
-  if (!isCacheable(answer)) return reader.fail("Result is of a kind that is not remembered");
-  if (answer.replayed !== undefined) return reader.fail("Cached result is a replay");
-  return { digest, owner, answer };
+  const result = readResult(reader);
+  if (!isCacheable(result)) return reader.fail("Result is of a kind that is not remembered");
+  if (result.replayed !== undefined) return reader.fail("Cached result is a replay");
+  return { digest, owner, result };
 }
 
 /** Comes before an owner. No result begins with it. */

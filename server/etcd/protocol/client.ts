@@ -161,7 +161,7 @@ export class EtcdClient implements Disposable {
     });
     stream.on("close", () => {
       if (headers["grpc-status"] === "0") resolve(concatBytes(chunks));
-      else reject(failureOf(headers));
+      else reject(grpcErrorIn(headers));
     });
     const abort = () => reject(signal.reason);
     signal.addEventListener("abort", abort);
@@ -204,7 +204,7 @@ export class EtcdClient implements Disposable {
   }
 }
 
-function failureOf(headers: IncomingHttpHeaders): GrpcError {
+function grpcErrorIn(headers: IncomingHttpHeaders): GrpcError {
   const { ":status": http, "grpc-status": status, "grpc-message": message = "" } = headers;
   if (status !== undefined) {
     return new GrpcError(Number(status) as StatusCode, unescape(`${message}`));

@@ -8,7 +8,7 @@ import { LIMITS } from "@raftkv/core";
 import type { Caller } from "@raftkv/core/kv";
 import { bearerIn, requestIdOf } from "../../auth/tokens.ts";
 import type { Client } from "../../listener/message.ts";
-import { failureOf } from "../../service/error_response.ts";
+import { apiErrorOf } from "../../service/error_response.ts";
 import type { KvService } from "../../service/kv_service.ts";
 import type { Message } from "./message_type.ts";
 import { type MethodName, METHODS, unimplementedMessage } from "./methods.ts";
@@ -111,7 +111,7 @@ export class Dispatcher {
 
   /** Returns the error that a caller gets, and reports an unexpected one. */
   errorOf(thrown: unknown, caller: Caller): GrpcError {
-    if (!(thrown instanceof GrpcError) && failureOf(thrown).code === "internal") {
+    if (!(thrown instanceof GrpcError) && apiErrorOf(thrown).code === "internal") {
       this.#options.onInternalError(thrown);
     }
     return grpcErrorOf(thrown, caller);

@@ -7,7 +7,7 @@
 import { type FailureCode, FAILURES } from "@raftkv/core/api";
 import { type Caller, commonNameOf } from "@raftkv/core/kv";
 import { GrpcError, STATUS, type StatusCode } from "../../listener/grpc.ts";
-import { failureOf } from "../../service/error_response.ts";
+import { apiErrorOf } from "../../service/error_response.ts";
 
 export { GrpcError, STATUS, type StatusCode };
 
@@ -108,7 +108,7 @@ const BY_FAILURE: Partial<Record<FailureCode, GrpcError>> = {
 /** Returns the error that a caller gets. A failure that etcd does not have keeps its own text. */
 export function grpcErrorOf(thrown: unknown, { credential }: Caller): GrpcError {
   if (thrown instanceof GrpcError) return thrown;
-  const { code, message, retryable } = failureOf(thrown);
+  const { code, message, retryable } = apiErrorOf(thrown);
   if (code === "unauthenticated") {
     if (credential === "") return ETCD_ERRORS.userEmpty;
     return ETCD_ERRORS[commonNameOf(credential) === null ? "invalidToken" : "permissionDenied"];

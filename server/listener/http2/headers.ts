@@ -45,10 +45,10 @@ export function requestHeadOf(fields: readonly Field[], sizeBytesMax: number): R
   if (!isWhole || !/^\d+$/.test(length)) return null;
   const host = headers.get(":authority") ?? headers.get("host");
   if (host !== undefined) headers.set("host", host);
-  return { headers, sizeBytes, failure: failureOf(headers, Number(length)) };
+  return { headers, sizeBytes, failure: headFailureOf(headers, Number(length)) };
 }
 
-function failureOf(headers: RequestHead["headers"], bodyBytes: number): ApiError | null {
+function headFailureOf(headers: RequestHead["headers"], bodyBytes: number): ApiError | null {
   if (bodyBytes > bodyBytesMaxOf(headers.get(":path")!)) return new ApiError("body_too_large");
   const host = headers.get("host");
   if (host === undefined) return malformed("The Host header is missing.");

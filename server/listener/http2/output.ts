@@ -108,7 +108,7 @@ export class Http2Output {
     this.#unpinged = [];
   }
 
-  /** Takes the answer to the oldest ping. */
+  /** Takes the response to the oldest ping. */
   onPong(): void {
     for (const onRead of this.#pinged.shift() ?? []) onRead();
   }

@@ -153,7 +153,7 @@ export class EtcdClient implements StoreClient {
         yield decodeProtobuf(protobufTypeOf(method.response), bytes) as unknown as EtcdResponse;
       }
     } catch (error) {
-      throw error instanceof GrpcFailure ? failureOf(error.message) : noResponse(error);
+      throw error instanceof GrpcFailure ? failureOfMessage(error.message) : noResponse(error);
     }
   }
 }
@@ -172,7 +172,7 @@ const FAILURES: readonly (readonly [words: string, code: string, outcome: Outcom
   ["session is expired", "lease_not_found", "not_applied"],
 ];
 
-function failureOf(message: string): Failure {
+function failureOfMessage(message: string): Failure {
   const [, code = "internal", outcome = "unknown"] =
     FAILURES.find(([words]) => message.includes(words)) ?? [];
   return new Failure({ code, outcome, message });

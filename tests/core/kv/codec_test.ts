@@ -82,7 +82,7 @@ Deno.test("a commit that names a key twice is refused", () => {
     const bytes = encodeCommand({ kind: "commit", operations });
     assertEquals(
       assertThrows(() => decodeCommand(bytes), DecodeError).reason,
-      "Commit names a key twice",
+      "Transaction names a key twice",
     );
   }
 });

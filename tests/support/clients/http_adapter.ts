@@ -46,7 +46,7 @@ export class HttpAdapter {
       budget: new ByteBudget(BUDGET_BYTES_MAX, host.clock),
       monitor: new Monitor(host),
       store: new MemoryStore(),
-      versionOf: () => Infinity,
+      protocolVersionWith: () => Infinity,
       onEvent: () => {},
       push: (input) =>
         carry(world, node, input, (end) => {

@@ -19,7 +19,7 @@ export const KV: readonly Mutant[] = [
     row: "K1",
     bug: "a retried request is not compared with what was remembered, and counts again",
     file: "core/kv/apply/execute.ts",
-    anchor: "      return { ...cached.answer, replayed: true };",
+    anchor: "      return { ...cached.result, replayed: true };",
     replacement: "      return execute(state, command);",
     killer: { harness: "sim", seeds: 40, rules: ["I22"] },
   },

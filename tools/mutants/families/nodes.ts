@@ -81,8 +81,8 @@ export const NODES: readonly Mutant[] = [
     row: "own 206",
     bug: "a change of leader fails the writes that a follower has forwarded",
     file: "server/node/create_replica.ts",
-    anchor: "versionOf(peer) >= VERSIONS.proposalIds.peer",
-    replacement: "versionOf(peer) < 0",
+    anchor: "protocolVersionWith(peer) >= VERSIONS.proposalIds.peer",
+    replacement: "protocolVersionWith(peer) < 0",
     killer: seeds("I58"),
   },
   {

@@ -141,7 +141,7 @@ export const PROPOSAL_BUGS: readonly Mutant[] = [
     row: "P-12",
     bug: "a running node sends its peers no ids",
     file: "server/node/create_replica.ts",
-    anchor: "versionOf(peer) >= VERSIONS.proposalIds.peer",
+    anchor: "protocolVersionWith(peer) >= VERSIONS.proposalIds.peer",
     replacement: "false",
     killer: { harness: "test", file: "server/node/leader_change_test.ts", name: "never reached" },
   },
