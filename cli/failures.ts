@@ -9,7 +9,6 @@ import { EXIT, type ExitCode } from "./exit_code.ts";
 
 /** A wrong command line: exit code 2, and a hint at the help. */
 export class UsageError extends Error {
-  /** Always `UsageError`. */
   override readonly name = "UsageError";
 }
 
@@ -24,11 +23,9 @@ export function asUsage<T>(work: () => T): T {
 
 /** A command that failed for a reason of its own. */
 export class CommandFailure extends Error {
-  /** Always `CommandFailure`. */
   override readonly name = "CommandFailure";
   /** The stable name of the failure, for `--json`. */
   readonly code: string;
-  /** The exit code of the program. */
   readonly exitCode: ExitCode;
 
   /** Creates the failure with a message of one line. */
@@ -44,7 +41,6 @@ export class CommandFailure extends Error {
 
 /** An input that cannot be read, with the number of the wrong line. */
 export class BadLine extends Error {
-  /** Always `BadLine`. */
   override readonly name = "BadLine";
   /** Counted from 1. */
   readonly line: number;

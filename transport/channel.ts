@@ -12,7 +12,6 @@ import type { Timers } from "./timers.ts";
 
 /** The events of a channel. */
 export interface ChannelEvents {
-  /** Receives a message. */
   readonly onMessage: (message: Uint8Array) => void;
   /** Reports once that the channel has been open for a while, which resets the backoff. */
   readonly onStable: () => void;
@@ -24,7 +23,6 @@ export interface ChannelEvents {
 
 /** The options of a channel. */
 export interface ChannelContext {
-  /** Source of timers. */
   readonly timers: Timers;
   /** Timeouts and limits. */
   readonly limits: MeshLimits;

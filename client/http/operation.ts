@@ -24,7 +24,6 @@ export type OperationFields = Readonly<Record<string, unknown>>;
 export interface OperationRequest {
   /** The name of the operation. */
   readonly op: OperationName;
-  /** Its fields. */
   readonly fields: OperationFields;
   /** The encoded request of an operation of KV Connect. */
   readonly message?: Uint8Array;

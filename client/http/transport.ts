@@ -18,7 +18,6 @@ export interface Transport extends Fetches {
   readonly close: () => void;
 }
 
-/** The transport of a runtime. */
 type RuntimeTransport = Omit<Transport, "fetchOnce">;
 
 /**

@@ -136,7 +136,6 @@ export class Socket {
     this.#watches.delete(id);
   }
 
-  /** Closes the connection. */
   close(): void {
     this.#end();
     this.#socket.close(1000);

@@ -13,9 +13,7 @@ import type { WatchMessage } from "./watch_event.ts";
 
 /** The end of a watch by a failure. */
 export class WatchBroken extends Error {
-  /** Always `WatchBroken`. */
   override readonly name = "WatchBroken";
-  /** The failure. */
   readonly failure: AttemptFailure;
 
   constructor(failure: AttemptFailure) {

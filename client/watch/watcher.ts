@@ -154,7 +154,6 @@ async function listed(context: WatcherContext, options: WatchOptions): Promise<L
   }
 }
 
-/** The position of a watch. */
 interface WatchPosition {
   /** The next revision; undefined until a node has accepted the watch. */
   next: number | undefined;

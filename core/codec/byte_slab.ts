@@ -5,7 +5,6 @@
  * @module
  */
 
-/** Size of a slab in bytes. */
 const SLAB_BYTES = 65_536;
 
 /** Largest array in a slab. A larger one has a buffer of its own. */

@@ -14,7 +14,6 @@ import type { SnapshotPoint } from "./snapshot.ts";
 export interface PlacedConfiguration {
   /** The entry's index; that of the snapshot if the snapshot does not record it; 0 without either. */
   readonly index: LogIndex;
-  /** The configuration. */
   readonly configuration: Configuration;
 }
 

@@ -86,7 +86,6 @@ export class EntryList {
     return Array.from({ length: count }, (_, at) => this.at(start + at) as StoredEntry);
   }
 
-  /** Appends an entry. */
   push(entry: StoredEntry): void {
     this.#recent.push(isCorrupt(entry) ? entry : trimmed(entry));
     if (this.#recent.length < RECENT_ENTRIES + BLOCK_ENTRIES) return;

@@ -89,7 +89,6 @@ export class RaftLog {
     return entry;
   }
 
-  /** Appends one entry. */
   append(entry: StoredEntry): void {
     const last = this.last;
     invariant(entry.index === last.index + 1, "the log has no gap", () => ({ last, entry }));

@@ -46,7 +46,6 @@ export class ForwardedRequests<Body> {
     this.#sizeOf = sizeOf;
   }
 
-  /** The number of requests. */
   get count(): number {
     return this.#requests.size;
   }

@@ -70,7 +70,6 @@ export class ForwardingQueue<Body> {
   #isHolding = false;
   #isStopping = false;
 
-  /** Creates an empty queue. */
   constructor(options: QueueOptions<Body>) {
     this.#options = options;
     this.#forwarded = new ForwardedRequests(options.sizeOf);

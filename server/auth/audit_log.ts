@@ -19,7 +19,6 @@ export interface Action {
 /** Options of the log. */
 export interface AuditLogOptions {
   readonly host: Host;
-  /** The data directory. */
   readonly directory: string;
   /** Receives the first of consecutive errors. The node goes on without these lines. */
   readonly onError: (error: unknown) => void;

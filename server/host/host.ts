@@ -79,7 +79,6 @@ export interface Disk {
 
 /** The size and age of a file. */
 export interface FileStatus {
-  /** Its size. */
   readonly sizeBytes: number;
   /** The system's time of its last change; null if the file system keeps none. */
   readonly modifiedMs: number | null;
@@ -193,7 +192,6 @@ export interface MemoryLimits {
 
 /** The memory and CPU time that a process uses. */
 export interface ProcessUsage {
-  /** Its resident memory. */
   readonly residentBytes: number;
   /** The used part of V8's heap. */
   readonly heapUsedBytes: number;

@@ -37,7 +37,6 @@ export const clusterOperationHandler: RouteHandler<ClusterService, ClusterCall> 
   return reply(c, result.json, { served });
 };
 
-/** Sends the metrics. */
 const metricsHandler: ClusterHandler = async (c, route) => {
   const { service, caller } = c.get("raftkv");
   await requestFields(c, route);

@@ -15,7 +15,6 @@ import { ExactNumber, RawJson } from "./raw_json.ts";
 export interface StoredValue {
   /** Its bytes. */
   readonly value: Uint8Array;
-  /** The encoding of the bytes. */
   readonly encoding: ValueEncoding;
 }
 

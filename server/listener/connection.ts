@@ -106,7 +106,6 @@ export class Connections implements CoarseClock {
     return this.#connections.size;
   }
 
-  /** Adds a connection. */
   add(connection: Connection): void {
     this.#connections.add(connection);
   }

@@ -48,7 +48,6 @@ export interface MembersClientOptions {
   readonly signal: AbortSignal;
 }
 
-/** A request for the members. */
 interface MembersRequest extends MembersClientOptions {
   readonly timeoutMs: number;
   /** Whether the node may answer from its own state, without a leader. */

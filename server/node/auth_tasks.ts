@@ -9,7 +9,6 @@ import { isLoopback } from "../config/listen_address.ts";
 import type { KvService } from "../service/kv_service.ts";
 import type { NodeServiceOptions } from "./node_service.ts";
 
-/** Dependencies of the tasks. */
 type AuthTaskOptions = Pick<NodeServiceOptions<unknown>, "config" | "store" | "onEvent">;
 
 /** Holds the guard back after a restart, warns of an open node, and closes the cluster of a root token. */

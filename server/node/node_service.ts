@@ -58,11 +58,9 @@ import type { NodePart } from "./node_parts.ts";
 /** Dependencies of the service of a node. */
 export interface NodeServiceOptions<Result> {
   readonly host: Host;
-  /** The id of the cluster. */
   readonly clusterId: string;
   /** The state machine that the replica applies entries to. */
   readonly machine: StateMachine<Result>;
-  /** The replica of the node. */
   readonly replica: Replica<Result>;
   /** Its log and snapshots. What it has recovered is valid only until the node runs. */
   readonly store: Storage;

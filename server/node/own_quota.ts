@@ -13,7 +13,6 @@ import type { KvStateMachine } from "@raftkv/core/kv";
 import type { KvService } from "../service/kv_service.ts";
 import type { NodeServiceOptions } from "./node_service.ts";
 
-/** Dependencies of the quota. */
 interface OwnQuotaOptions extends Pick<NodeServiceOptions<unknown>, "config" | "store"> {
   readonly machine: KvStateMachine;
 }

@@ -15,7 +15,6 @@ import { STEP_WORK, type Steps } from "../steps.ts";
 export interface RangeView {
   /** The view, which does not change. */
   readonly view: KvReader;
-  /** The range. */
   readonly range: RangeRequest & { readonly revision: number };
 }
 

@@ -36,7 +36,6 @@ export interface RequestSchema<Request = unknown> {
   readonly headers: readonly (readonly [name: string, header: string])[];
   /** Its fields in the query that are `true` or `false`. */
   readonly flags: ReadonlySet<string>;
-  /** Whether the request has a body. */
   readonly hasBody: boolean;
   /** Whether the body may be the bytes of the field `value` instead of JSON. */
   readonly takesBytes: boolean;

@@ -112,9 +112,7 @@ export type RunAtUrl = { readonly run: string | null } | { readonly reason: stri
 export interface ClusterService {
   /** The source of its time, randomness and files. */
   readonly host: Host;
-  /** The id of the node. */
   readonly nodeId: string;
-  /** The id of its cluster. */
   readonly clusterId: string;
   /** Whether the node has begun to shut down. */
   readonly isStopping: boolean;

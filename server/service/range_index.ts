@@ -38,7 +38,6 @@ export class RangeIndex<Item> {
     return this.#nodes.size;
   }
 
-  /** Returns all items. */
   items(): IteratorObject<Item> {
     return this.#nodes.keys();
   }

@@ -63,7 +63,6 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
     node.events.sessions.add(this);
   }
 
-  /** Whether the session is closed. */
   get isClosed(): boolean {
     return !this.#node.events.sessions.has(this);
   }

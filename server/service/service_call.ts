@@ -58,9 +58,7 @@ export type ClusterCall<Result = ServiceResponse> =
 
 /** Appends a command to the log. */
 export interface ProposeCall<Result = ServiceResponse> extends CallOptions {
-  /** Distinguishes it from other calls. */
   readonly kind: "propose";
-  /** The command. */
   readonly command: Command;
   /** Creates the response once the command is applied. */
   readonly respond: (accepted: Accepted) => Result;
@@ -78,7 +76,6 @@ export interface ProposeCall<Result = ServiceResponse> extends CallOptions {
 /** Reads the store. */
 export interface ReadCall<Result = ServiceResponse, Service = KvService, Reader = KvReader>
   extends CallOptions {
-  /** Distinguishes it from other calls. */
   readonly kind: "read";
   /** The permissions that the caller needs. */
   readonly needs: Permission | readonly Permission[];
@@ -92,7 +89,6 @@ export interface ReadCall<Result = ServiceResponse, Service = KvService, Reader 
 
 /** Asks the node about itself or its cluster. */
 export interface NodeCall<Result = ServiceResponse, Service = KvService> {
-  /** Distinguishes it from other calls. */
   readonly kind: "node";
   /** The permission that the caller needs. */
   readonly needs: Permission;

@@ -36,7 +36,6 @@ export class ConnectionWatches {
     this.#session = new WatchSession(service, caller, FORMAT);
   }
 
-  /** The number of watches. */
   get size(): number {
     return this.#session.watches.size + this.#starting.size;
   }

@@ -23,7 +23,6 @@ export type EventKind = typeof KINDS[number];
 export interface Event {
   /** Node at which it happens: 0, 1 or 2. */
   readonly node: number;
-  /** Kind of event. */
   readonly kind: EventKind;
   /**
    * The message, the command, or how much is known to be committed when a read begins; 1 for a

@@ -50,7 +50,6 @@ function hashInto(lanes: Uint32Array, at: number, text: string): void {
 
 /** A content, and the clock to which its times are relative. */
 export interface Content {
-  /** The content. */
   readonly value: unknown;
   /** The clock; 0 where there are no moments. */
   readonly nowMs: number;

@@ -22,7 +22,6 @@ export interface Message {
 export class Messages {
   readonly #known = new Interner<Message>();
 
-  /** Number of messages. */
   get count(): number {
     return this.#known.kept.length;
   }

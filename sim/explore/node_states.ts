@@ -81,7 +81,6 @@ export class NodeStates {
     this.#termMax = termMax;
   }
 
-  /** Number of states. */
   get count(): number {
     return this.#states.kept.length;
   }

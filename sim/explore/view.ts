@@ -12,7 +12,6 @@ import type { ModelNode } from "./model_node.ts";
 export interface View {
   /** The node. */
   readonly id: NodeId;
-  /** Its role in its term. */
   readonly role: Role;
   /** The term it is in. */
   readonly term: Term;

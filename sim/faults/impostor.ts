@@ -31,7 +31,6 @@ import {
 
 /** Node to which an impostor connects. */
 export interface TargetNode {
-  /** Its id. */
   readonly id: NodeId;
   /** Names the life of its directory. */
   readonly incarnation: string;

@@ -20,7 +20,6 @@ export function inForce(world: World): InForce | null {
 
 /** A leader, and the members as it knows them. */
 export interface InForce {
-  /** The leader. */
   readonly leader: NodeId;
   /** Members of the cluster. */
   readonly members: Configuration;

@@ -10,7 +10,6 @@ import type { Configuration, Entry, LogIndex, NodeId, Term } from "@raftkv/core/
 
 /** An entry that some disk has held. */
 export interface WrittenEntry {
-  /** The entry. */
   readonly entry: Entry;
   /** The term of the entry before it, on the first disk that held it; null if that has none. */
   readonly previousTerm: Term | null;

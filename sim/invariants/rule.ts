@@ -20,7 +20,6 @@ export interface NodeView {
 
 /** A step of a node that has changed something. */
 export interface Step {
-  /** Node. */
   readonly node: ObservableNode;
   /** State now. */
   readonly now: NodeView;

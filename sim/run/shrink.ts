@@ -45,7 +45,6 @@ export interface Shrinkable {
     seed: number,
     limits: PlanLimits,
   ): { readonly faults: readonly string[]; readonly stormMs: number };
-  /** Runs a seed. */
   runSeed(seed: number, limits: PlanLimits): Promise<SeedReport>;
 }
 

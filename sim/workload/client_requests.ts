@@ -39,7 +39,6 @@ import type { LogRecorder } from "./log_recorder.ts";
 
 /** Request of a client. */
 export interface ClientRequest {
-  /** Client. */
   readonly client: string;
   /** The node it goes to first; null for any. */
   readonly node: string | null;
@@ -88,7 +87,6 @@ interface PendingRequest extends ClientRequest {
 export class ClientRequests {
   /** Number of requests without an end. */
   openCount = 0;
-  /** Number of answered requests. */
   answeredCount = 0;
   readonly #options: ClientRequestsOptions;
   #isSettling = false;

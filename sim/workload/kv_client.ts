@@ -41,7 +41,6 @@ export interface SharedState {
 
 /** Options of a client. */
 export interface KvClientOptions {
-  /** Its name. */
   readonly name: string;
   /** The node it likes best. */
   readonly home: string;
@@ -63,7 +62,6 @@ export interface KvClientOptions {
 
 /** A client with its session, its locks and what it has seen of keys. */
 export class KvClient {
-  /** Its name. */
   readonly name: string;
   /** Source of chance. */
   readonly random: Random;
@@ -73,7 +71,6 @@ export class KvClient {
   readonly hearsay: SharedState;
   /** Draws its sizes. */
   readonly sizes: Sizes;
-  /** Its locks. */
   readonly locks: LockUser;
   /** The revision at which it last saw each key change. */
   readonly seen: Map<Key, number> = new Map();

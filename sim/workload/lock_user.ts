@@ -16,7 +16,6 @@ export type Taken = Omit<LockHolding, "invoked" | "ended">;
 
 /** The client that uses locks. */
 export interface LockClient {
-  /** Its name. */
   readonly name: string;
   /** Source of chance. */
   readonly random: Random;

@@ -33,7 +33,6 @@ export interface WatcherOptions {
 
 /** Range and first revision. */
 export interface WatcherPlan extends WatchScope {
-  /** Names it. */
   readonly name: string;
   /** The first requested revision. */
   readonly revision: number;

@@ -59,7 +59,6 @@ export class AppliedRecord {
     });
   }
 
-  /** Closes the file. */
   close(): void {
     this.#file?.close();
     this.#file = null;

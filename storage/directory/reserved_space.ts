@@ -22,7 +22,6 @@ export interface ReserveOptions {
   readonly sizeBytes: number;
   /** Pauses between two writes. */
   readonly pause: () => Promise<void>;
-  /** Returns random bytes. */
   readonly randomBytes: (count: number) => Uint8Array;
 }
 

@@ -20,7 +20,6 @@ export interface FoundSnapshot {
   readonly name: string;
   /** Index in its name. */
   readonly index: LogIndex;
-  /** Its header. */
   readonly header: ParsedHeader<SnapshotHeader>;
   /** Whether size and digest match; unchecked if a newer snapshot is sound, unless all are read. */
   readonly content: "sound" | "damaged" | "unchecked";

@@ -66,7 +66,6 @@ export class SnapshotReceiver {
     return received.writer;
   }
 
-  /** Closes the file. */
   close(): void {
     this.#received?.writer.close();
     this.#received = null;

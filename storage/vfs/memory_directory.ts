@@ -20,7 +20,6 @@ export type NameChange =
 
 /** The names of one directory, with the changes since its last sync. */
 export class MemoryDirectory {
-  /** Its path. */
   readonly path: string;
   #names = new Map<string, MemoryInode>();
   #durable = new Map<string, MemoryInode>();

@@ -24,7 +24,6 @@ export class MemoryInode {
   /** Offset from which a failed sync makes later syncs useless. */
   #unsyncableFrom = Number.POSITIVE_INFINITY;
 
-  /** Current size. */
   get sizeBytes(): number {
     return this.#content.sizeBytes;
   }

@@ -22,7 +22,6 @@ import { type Commit, COMMIT_BODY_BYTES, COMMIT_FRAME_BYTES, decodeRecord } from
 
 /** A position in a segment. */
 export interface SegmentPosition {
-  /** Its offset. */
   readonly offsetBytes: number;
   /** Checksum of the segment's header. */
   readonly salt: number;

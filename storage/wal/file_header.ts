@@ -28,7 +28,6 @@ export type ParsedHeader<Fields> =
   | {
     readonly kind: "header";
     readonly fields: Fields;
-    /** Size of the header. */
     readonly sizeBytes: number;
     readonly checksum: number;
   }

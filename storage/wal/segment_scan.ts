@@ -64,7 +64,6 @@ export interface LastBatch {
 /** A segment with a readable header and first batch. */
 export interface SegmentScan {
   readonly kind: "scanned";
-  /** Its header. */
   readonly header: SegmentHeader;
   /** Checksum of the header. */
   readonly salt: number;

@@ -62,7 +62,6 @@ export async function backupSource(
   throw new CommandFailure(message, { code: "compacted" });
 }
 
-/** The ids of a store. */
 type StoreIds = Pick<ScheduledBackup, "clusterId" | "storeId">;
 
 /** Whether a backup is of a store, or of its cluster from a time without the id of a store. */

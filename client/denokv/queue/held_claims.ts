@@ -40,7 +40,6 @@ export class HeldClaims {
     return this.#claims.has(key);
   }
 
-  /** Returns the claims. */
   all(): readonly HeldClaim[] {
     return [...this.#claims.values()];
   }

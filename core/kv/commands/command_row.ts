@@ -25,7 +25,6 @@ export interface CommandRow<C extends Command> {
   readonly takesRequestKey: C extends unknown ? "once" extends keyof C ? true : false : never;
   /** Returns the first version that has all its parts, such as operations. Null if it has no parts. */
   readonly partsVersion: ((command: C) => number) | null;
-  /** Writes its fields. */
   write(writer: ByteWriter, command: C): void;
   /** Reads its fields. It fails the reader if they are malformed, or exceed a limit. */
   read(reader: ByteReader, requestKey: Idempotent): C;

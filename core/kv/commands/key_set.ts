@@ -17,12 +17,10 @@ export class KeySet {
   #slots: (Key | undefined)[] = emptySlots(SLOTS_MIN);
   #size = 0;
 
-  /** Whether the set contains the key. */
   has(key: Key): boolean {
     return this.#slots[this.#placeOf(key)] !== undefined;
   }
 
-  /** Adds a key. */
   add(key: Key): void {
     const at = this.#placeOf(key);
     if (this.#slots[at] !== undefined) return;

@@ -57,7 +57,6 @@ export class EventHistory {
     this.#readers = readers;
   }
 
-  /** The number of views. */
   get viewCount(): number {
     return this.#views.length;
   }

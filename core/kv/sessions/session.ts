@@ -65,7 +65,6 @@ export class SessionTable {
   #contentBytes = 0;
   #memoryBytes = 0;
 
-  /** The number of sessions. */
   get size(): number {
     return this.#sessions.size;
   }

@@ -19,7 +19,6 @@ import {
   withDeadline,
 } from "./store_client.ts";
 
-/** A line of a watch. */
 interface WatchLine {
   readonly type: string;
   readonly revision: number;
