@@ -147,7 +147,8 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
     this.#updater = new Updater({ store: this, timers, random, timeoutMs, closed });
     this.auth = authCalls(this.#requester);
     this.#leases = new Leases({ requester: this.#requester, timers, closed });
-    const [leases, hasSockets] = [this.#leases, pool !== null];
+    const leases = this.#leases;
+    const hasSockets = pool !== null;
     this.#claims = new ClaimStore({ kv: this, leases, places, timers, random, hasSockets });
   }
 

@@ -57,7 +57,8 @@ function withoutIsoMarks(text: string): string {
 /** Returns NaN unless the text consists of amounts with ever smaller units. */
 function sumOfParts(text: string): number {
   const part = /(\d{1,15}(?:\.\d{1,3})?|\.\d{1,3}|an? ) ?([a-z]{1,12})(?:,? and |, ?| )?/iy;
-  let [sumMs, lastUnitMs] = [0, Infinity];
+  let sumMs = 0;
+  let lastUnitMs = Infinity;
   do {
     const [, amount = "", name = ""] = part.exec(text) ?? [];
     // To systemd and Grafana, a capital M is a month.

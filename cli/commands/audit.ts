@@ -75,7 +75,8 @@ async function* linesSince(point: Point, log: AsyncIterable<Uint8Array>): AsyncG
       ? Number(/"revision":(\d{1,16})/.exec(line)?.[1]) >= point.revision
       : Date.parse(/^\{"time":"([^"]+)"/.exec(line)?.[1] ?? "") >= point.timeMs;
   const decoder = new TextDecoder();
-  let [rest, hasBegun] = ["", false];
+  let rest = "";
+  let hasBegun = false;
   for await (const bytes of log) {
     const lines = (rest + decoder.decode(bytes, { stream: true })).split("\n");
     rest = lines.pop() ?? "";

@@ -129,7 +129,10 @@ async function countBelow(client: Client, prefixes: readonly string[]): Promise<
   return counts.reduce((sum, count) => sum + count, 0);
 }
 
-async function deleteInTxn(client: Client, operations: ReturnType<typeof remove>[]): Promise<Deleted> {
+async function deleteInTxn(
+  client: Client,
+  operations: ReturnType<typeof remove>[],
+): Promise<Deleted> {
   const { results, revision } = await client.txn().then(...operations).commit();
   return { deleted: results.reduce((sum, { deleted }) => sum + deleted, 0), revision };
 }
@@ -213,7 +216,8 @@ async function deleteInBatches(
     `${total} keys are too many for one transaction: deleting them in batches, not atomically`,
   );
   using stop = stopSignal(context);
-  let [deleted, revision] = [0, 0];
+  let deleted = 0;
+  let revision = 0;
   const rollbacks: RollbackLine[] = [];
   const advice = `run it again${mayUndo ? ", or undo it with raftkv rollback" : ""}`;
   for (const prefix of prefixes) {

@@ -44,7 +44,8 @@ async function diff(
   second = "now",
   argument = "",
 ): Promise<ExitCode> {
-  const [from, to] = [parseMoment(first, "WHEN1"), parseMoment(second, "WHEN2")];
+  const from = parseMoment(first, "WHEN1");
+  const to = parseMoment(second, "WHEN2");
   await using client = connectFor(invocation, { isLong: true });
   const revisions = [await revisionToRead(client, from), await revisionToRead(client, to)] as const;
   const prefix = await prefixIn(client, argument);
@@ -79,7 +80,8 @@ type Difference = readonly [before: StoredEntry | undefined, after: StoredEntry 
 /** Compares the lists of a small range. In a large one, reads only the keys that a node names. */
 async function* differences(client: Client, comparison: Comparison): AsyncGenerator<Difference> {
   const { prefix, revisions } = comparison;
-  const [from, revision] = [Math.min(...revisions), Math.max(...revisions)];
+  const from = Math.min(...revisions);
+  const revision = Math.max(...revisions);
   const { cursor } = await client.listPage({ prefix, revision, limit: PAGE_KEYS });
   if (cursor === null) return yield* compareLists(client, comparison);
   const found = await client.diff({ prefix, from, revision, limit: PAGE_KEYS }).catch((error) => {
@@ -110,7 +112,8 @@ async function* compareLists(
   ) as [AsyncGenerator<StoredEntry>, AsyncGenerator<StoredEntry>];
   const next = async (side: AsyncGenerator<StoredEntry>) =>
     (await side.next()).value as StoredEntry | undefined;
-  let [left, right] = [await next(before), await next(after)];
+  let left = await next(before);
+  let right = await next(after);
   while (left !== undefined || right !== undefined) {
     const order = compareKeys(left, right);
     if (order !== 0 || left?.modRevision !== right?.modRevision) {

@@ -215,7 +215,8 @@ async function show(
   },
 ): Promise<ExitCode> {
   const first: string[] = [];
-  let [count, leased] = [0, 0];
+  let count = 0;
+  let leased = 0;
   try {
     for await (const { pair } of pairs) {
       if (pair.isLeased === true) leased += 1;

@@ -79,7 +79,8 @@ async function put(invocation: Invocation, argument: string): Promise<ExitCode> 
 }
 
 async function optionsOf({ flags }: Invocation): Promise<PutOptions> {
-  const [ttl, lease] = [secondsIn(flags, "ttl"), flags.get("lease")];
+  const ttl = secondsIn(flags, "ttl");
+  const lease = flags.get("lease");
   const revision = countIn(flags, "if-revision");
   return {
     ...ttl === undefined ? {} : { ttl },

@@ -107,7 +107,8 @@ function runHeld(invocation: Invocation, { claim, stop, holding }: Held): Promis
 }
 
 function claimOptions({ flags }: Invocation): ClaimOptions {
-  const [ttl, timeoutMs] = [secondsIn(flags, "ttl"), durationMsIn(flags, "wait")];
+  const ttl = secondsIn(flags, "ttl");
+  const timeoutMs = durationMsIn(flags, "wait");
   return {
     ...ttl === undefined ? {} : { ttl },
     ...timeoutMs === undefined ? {} : { timeoutMs },

@@ -74,7 +74,8 @@ function firstWrongByte(bytes: Uint8Array): number {
       return false;
     }
   };
-  let [sound, wrong] = [0, bytes.length + 1];
+  let sound = 0;
+  let wrong = bytes.length + 1;
   while (wrong - sound > 1) {
     const middle = Math.floor((sound + wrong) / 2);
     if (isSound(middle, true)) sound = middle;

@@ -48,7 +48,8 @@ async function writeBatches(
   { signal, onProgress }: BulkOptions,
 ): Promise<RollbackResult> {
   const skipped = [...plan.skipped];
-  let [restored, revision] = [0, plan.revision];
+  let restored = 0;
+  let revision = plan.revision;
   /** Writes a batch. If one of its keys stands in the way, halves it until that key is alone. */
   const work = async (batch: readonly RollbackChange[]): Promise<void> => {
     const outcome = await applyBatch(send, batch);
@@ -73,7 +74,8 @@ function* batchesOf(changes: readonly RollbackChange[]): Generator<RollbackChang
     const own = 2 * change.key.length + (change.past?.raw.json.length ?? 0);
     if (batch.length === BATCH_KEYS || (batch.length > 0 && length + own > BATCH_LENGTH)) {
       yield batch;
-      [batch, length] = [[], 0];
+      batch = [];
+      length = 0;
     }
     batch.push(change);
     length += own;
@@ -82,7 +84,10 @@ function* batchesOf(changes: readonly RollbackChange[]): Generator<RollbackChang
 }
 
 /** Writes all changes or none. Returns their revision, or the reason for none. */
-async function applyBatch(send: Send, batch: readonly RollbackChange[]): Promise<number | SkipReason> {
+async function applyBatch(
+  send: Send,
+  batch: readonly RollbackChange[],
+): Promise<number | SkipReason> {
   const compare = batch.map(({ key, modRevision }) => when(key).modRevision("=", modRevision).json);
   const success = batch.map(({ key, past }) =>
     (past === null ? remove(key) : put(key, past.raw, past.lease ? { lease: past.lease } : {})).json

@@ -41,7 +41,10 @@ async function deleteInBatches(
   { signal, onProgress }: BulkOptions,
 ): Promise<PrefixDeleted> {
   const all = under(prefix);
-  let [deleted, batches, firstRevision, limit] = [0, 0, Infinity, PAGE_KEYS];
+  let deleted = 0;
+  let batches = 0;
+  let firstRevision = Infinity;
+  let limit = PAGE_KEYS;
   for (let isFirst = true;; isFirst = false) {
     signal?.throwIfAborted();
     const end = isFirst ? null : await boundAfter(send, { prefix, limit });

@@ -108,7 +108,8 @@ export class AtomicBuilder implements AtomicOperation {
       const { queueWriter } = this.#database;
       const nowMs = connection.dateMs();
       const checks = limited(this.#checks, "checks").map(encodeCheck);
-      const [changes, messages] = [[...this.#changes], [...this.#messages]];
+      const changes = [...this.#changes];
+      const messages = [...this.#messages];
       const mutations: Mutation[] = [];
       for (const change of limited(changes, "mutations")) {
         const value = change.value instanceof Promise ? await change.value : change.value;

@@ -197,7 +197,8 @@ export function numbersIn(json: string): ReadonlyMap<unknown, string> {
 /** Parses JSON, and replaces each member named `value` with the result of `take`. */
 function read(text: string, take: (raw: RawValue, holder: object) => unknown): unknown {
   const values: string[] = [];
-  let [rest, done] = ["", 0];
+  let rest = "";
+  let done = 0;
   for (let at = text.indexOf('"'); at >= 0; at = text.indexOf('"', at)) {
     const end = endOfString(text, at);
     const name = text.slice(at, end);

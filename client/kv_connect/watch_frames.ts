@@ -24,7 +24,8 @@ export async function* framesOf(
   options: FrameOptions,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const length = new Uint8Array(LENGTH_BYTES);
-  let [target, filled] = [length, 0];
+  let target = length;
+  let filled = 0;
   for await (let chunk of chunksOf(stream, options)) {
     for (;;) {
       const part = chunk.subarray(0, target.length - filled);

@@ -78,7 +78,8 @@ export function watch(
   const begun = new Promise<void>((resolve) => onBegin = resolve);
   const latest: { revision: number | undefined } = { revision: undefined };
   const events = follow({ ...context, left: left.signal, onBegin, latest }, options);
-  const [next, end] = [events.next.bind(events), events.return.bind(events)];
+  const next = events.next.bind(events);
+  const end = events.return.bind(events);
   let first: ReturnType<typeof next> | null = null;
   if (initial !== true && (revision ?? after ?? null) === null) {
     first = next();
@@ -105,7 +106,8 @@ export async function* follow(
   const { endpoints, timers, random, closed, left } = context;
   const scope = new RequestScope(timers, Infinity, [closed, left, options.signal]);
   const position = positionOf(options);
-  let [attempts, endpoint]: [number, string | undefined] = [0, undefined];
+  let attempts = 0;
+  let endpoint: string | undefined;
   try {
     for (;;) {
       if (position.isBehind) {
@@ -115,7 +117,8 @@ export async function* follow(
           continue;
         }
         const { revision, entries } = state;
-        [position.next, position.isBehind] = [revision + 1, false];
+        position.next = revision + 1;
+        position.isBehind = false;
         yield { type: "reset", revision, entries };
       }
       endpoint = endpoints.choose({ preference: "any", avoid: endpoint });

@@ -45,13 +45,18 @@ export function* jsonTokens(text: string): Generator<string> {
 
 /** Returns the position after the value that begins at `at`, or the end of an incomplete text. */
 export function endOfValue(text: string, at: number): number {
-  let [end, depth] = [at, 0];
+  let end = at;
+  let depth = 0;
   do {
     const character = text.charAt(end);
     if (character === '"') end = endOfString(text, end);
-    else if (character === "{" || character === "[") [end, depth] = [end + 1, depth + 1];
-    else if (character === "}" || character === "]") [end, depth] = [end + 1, depth - 1];
-    else end = search(depth > 0 ? /["{}[\]]/g : /[\s,\]}]/g, text, end + 1);
+    else if (character === "{" || character === "[") {
+      end++;
+      depth++;
+    } else if (character === "}" || character === "]") {
+      end++;
+      depth--;
+    } else end = search(depth > 0 ? /["{}[\]]/g : /[\s,\]}]/g, text, end + 1);
   } while (depth > 0 && end < text.length);
   return end;
 }

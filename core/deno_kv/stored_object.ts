@@ -103,7 +103,8 @@ function v8ObjectOf(serialized: Uint8Array): StoredObject | null {
 /** Yields the properties of the outermost object, whose start the reader has read. */
 function* propertiesIn(reader: V8Reader, serialized: Uint8Array): Generator<Property> {
   for (let objects = 1;;) {
-    const [start, ordinal] = [reader.offsetBytes, objects];
+    const start = reader.offsetBytes;
+    const ordinal = objects;
     const key = reader.next();
     if (isPrimitive(key) || key.kind !== "name") return;
     const tokens: Token[] = [];

@@ -111,7 +111,10 @@ export class V8Reader implements Iterable<Token> {
         break;
       case "error":
         // Node 20 writes the stack after the cause.
-        if (reader.skip(ERROR_TAG.stack)) [start.stack, this.hasNodeForms] = [this.#string(), true];
+        if (reader.skip(ERROR_TAG.stack)) {
+          start.stack = this.#string();
+          this.hasNodeForms = true;
+        }
         if (reader.skip(ERROR_TAG.end)) return this.#close();
         if (open.count > 0 || !reader.skip(ERROR_TAG.cause)) reader.fail("Unknown field of error");
         break;
@@ -248,7 +251,9 @@ export class V8Reader implements Iterable<Token> {
       return this.#binary("ArrayBuffer", buffer);
     }
     const type = VIEW_TYPES[VIEW_TAGS.indexOf(String.fromCharCode(reader.u8()))];
-    const [start, sizeBytes, flags] = [reader.varint(), reader.varint(), reader.varint()];
+    const start = reader.varint();
+    const sizeBytes = reader.varint();
+    const flags = reader.varint();
     if (start + sizeBytes > buffer.length) reader.fail("View exceeds its buffer");
     const end = flags & LENGTH_TRACKING ? buffer.length : start + sizeBytes;
     return this.#object(this.#binary(type, buffer.subarray(start, end)));

@@ -42,7 +42,8 @@ export function namesOtherDirectories(a: readonly Member[], b: readonly Member[]
 export function provesLoss(witness: Roster, own: Roster): boolean {
   const member = memberIn(own, witness.nodeId);
   if (member === undefined || member.incarnation !== undefined) return false;
-  const [before, now] = [memberIn(witness, own.nodeId), memberIn(own, own.nodeId)];
+  const before = memberIn(witness, own.nodeId);
+  const now = memberIn(own, own.nodeId);
   // An empty node derives the cluster's id from its settings, which need not give the id that it had.
   const isSameNode = witness.clusterId === own.clusterId || before?.url === now?.url;
   return isSameNode && differ(before, now);
@@ -54,7 +55,8 @@ function hasMet(roster: Roster, peer: Roster): boolean {
 }
 
 function differ(a: Member | undefined, b: Member | undefined): boolean {
-  const [one, other] = [a?.incarnation, b?.incarnation];
+  const one = a?.incarnation;
+  const other = b?.incarnation;
   return one !== undefined && other !== undefined && one !== other;
 }
 

@@ -133,7 +133,8 @@ export class AuditLog {
   async #takePending(): Promise<Uint8Array> {
     const { scheduler } = this.#options.host;
     const pending = this.#pending;
-    [this.#pending, this.#pendingBytes] = [[], 0];
+    this.#pending = [];
+    this.#pendingBytes = 0;
     const pieces: Uint8Array[] = [];
     let text = this.#isTorn ? "\n" : "";
     for (const { author, index, actions } of pending) {

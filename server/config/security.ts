@@ -105,7 +105,9 @@ function readTls(reader: SettingReader, { url, hasPeers }: NodePlace): TlsConfig
   );
   if (given === undefined) return null;
   const wrong = (reason: string) => new ConfigError(reader.sourceOf(given), reason);
-  const [cert, key, ca] = [fileOf(reader, tlsCert), fileOf(reader, tlsKey), fileOf(reader, tlsCa)];
+  const cert = fileOf(reader, tlsCert);
+  const key = fileOf(reader, tlsKey);
+  const ca = fileOf(reader, tlsCa);
   const mode = reader.read(tlsMode) ?? "required";
   if (cert === null || key === null) throw wrong("TLS needs both --tls-cert and --tls-key");
   if (ca === null && (hasPeers || mode === "mutual")) {

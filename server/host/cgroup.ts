@@ -77,7 +77,8 @@ function unescaped(field: string): string {
  * that the host uses, and have only that group mounted: the mount point is always among them.
  */
 function directoriesOf(path: string, { group, point }: Mount): readonly string[] {
-  const [names, above] = [namesOf(path), namesOf(group)];
+  const names = namesOf(path);
+  const above = namesOf(group);
   const isBelow = above.every((name, at) => name === names[at]);
   const below = names.slice(above.length);
   if (!isBelow || below.includes("..")) return [point];

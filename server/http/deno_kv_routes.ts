@@ -244,5 +244,7 @@ const STATUSES: Readonly<Record<number, number>> = { 401: 401, 403: 403, 429: 50
 const PROTOBUF = { type: "application/x-protobuf" };
 const PARAMETERS = { has: (name: string) => name === "timeout", names: () => ["timeout"] };
 const DATABASES_MAX = 1_024;
-/** The default time limits. A client repeats a read, but an unknown outcome of a write is its program's problem. */
-const [READ_MS, WRITE_MS] = [5_000, 30_000];
+/** The default time limit of a read, which a client repeats. */
+const READ_MS = 5_000;
+/** The default time limit of a write. An unknown outcome is a problem for the client's program. */
+const WRITE_MS = 30_000;

@@ -51,7 +51,8 @@ export class PeerSockets {
 
   /** Returns the socket for the mesh; null if the connection only continues a link, or was ended. */
   accept(socket: PeerSocket, { headers, isSecure }: HttpRequest): PeerSocket | null {
-    const [moved, id] = [headers.get(LINK_HEADERS.moves), headers.get(LINK_HEADERS.opens)];
+    const moved = headers.get(LINK_HEADERS.moves);
+    const id = headers.get(LINK_HEADERS.opens);
     if (moved !== undefined) {
       const link = isSecure === true ? this.#accepted.get(moved) : undefined;
       if (link === undefined) socket.terminate();

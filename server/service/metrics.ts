@@ -15,7 +15,8 @@ import type { Host } from "../host/host.ts";
 /** Returns all metrics. */
 export async function metricsText(service: ClusterService): Promise<string> {
   const { host, monitor } = service;
-  const [node, store] = [monitor.node?.(), monitor.store?.()];
+  const node = monitor.node?.();
+  const store = monitor.store?.();
   const peers = await peerMetrics(service);
   // One response of the peers ends all scrapes that wait, and each writes thousands of lines.
   await host.scheduler.pause();

@@ -46,7 +46,8 @@ export class RangeIndex<Item> {
   add(item: Item, range: KeyRange): void {
     if (this.#nodes.has(item)) return;
     const { start, end } = range;
-    const [serial, priority] = [this.#serial++, this.#random()];
+    const serial = this.#serial++;
+    const priority = this.#random();
     const node = { item, start, end, serial, priority, endMax: end, left: null, right: null };
     this.#nodes.set(item, node);
     this.#root = insert(this.#root, node);

@@ -174,7 +174,8 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
         : null;
       if (all === null && messages.length === 0) return { kind: "compacted", watch };
       if (all === null) break;
-      const [from, to] = [countBefore(all, watch.start), countBefore(all, watch.end)];
+      const from = countBefore(all, watch.start);
+      const to = countBefore(all, watch.end);
       this.#work += Math.min(all.length, TURN_WORK) + 1;
       if (from < to) {
         const only = kinds.length === 1 ? kinds[0] : kinds.length;

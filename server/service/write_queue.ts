@@ -127,7 +127,8 @@ export class WriteQueue {
 
   /** Returns the position after all waiting writes that end no later. */
   #placeAfter(finish: number): number {
-    let [low, high] = [0, this.#waiting.length];
+    let low = 0;
+    let high = this.#waiting.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (this.#waiting[middle]!.finish <= finish) low = middle + 1;

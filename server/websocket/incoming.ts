@@ -36,8 +36,9 @@ export interface IncomingOptions {
 const FRAME_UNITS = 128;
 /** The messages of a small frame that start in one step. */
 const STEP_MESSAGES = 32;
-/** The work that a client gets outside the scheduler, once in each period. */
-const [AT_ONCE_MS, PERIOD_MS] = [2, 4];
+/** The work that a client gets outside the scheduler, once in each `PERIOD_MS`. */
+const AT_ONCE_MS = 2;
+const PERIOD_MS = 4;
 
 /** The frames of one client. */
 export class Incoming {
@@ -105,7 +106,10 @@ export class Incoming {
   #workAtOnce(): void {
     const { clock } = this.#options.host;
     let nowMs = clock.nowMs();
-    if (nowMs - this.#periodStartMs > PERIOD_MS) [this.#periodStartMs, this.#spentMs] = [nowMs, 0];
+    if (nowMs - this.#periodStartMs > PERIOD_MS) {
+      this.#periodStartMs = nowMs;
+      this.#spentMs = 0;
+    }
     while (this.#steps !== null && this.#spentMs < AT_ONCE_MS) {
       const startMs = nowMs;
       this.#step();

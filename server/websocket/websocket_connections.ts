@@ -75,7 +75,8 @@ export class WebSocketConnections {
     this.#checkTokens();
     const { leaderId, term } = this.#service.status();
     if (leaderId === this.#leaderId && term === this.#term) return;
-    [this.#leaderId, this.#term] = [leaderId, term];
+    this.#leaderId = leaderId;
+    this.#term = term;
     const message = `{"type":"leader",${this.#leaderFields()}}`;
     for (const connection of this.#connections) connection.announce(message);
   }
@@ -103,7 +104,8 @@ export class WebSocketConnections {
 
   #noteLeader(): void {
     const { leaderId, term } = this.#service.status();
-    [this.#leaderId, this.#term] = [leaderId, term];
+    this.#leaderId = leaderId;
+    this.#term = term;
   }
 
   #leaderFields(): string {

@@ -31,7 +31,8 @@ export function logUniform(
 
 /** The natural logarithm of a positive number, to about 15 digits. */
 export function logarithmOf(value: number): number {
-  let [mantissa, doublings] = [value, 0];
+  let mantissa = value;
+  let doublings = 0;
   for (; mantissa > 1.5; doublings++) mantissa /= 2;
   for (; mantissa < 0.75; doublings--) mantissa *= 2;
   // ln m = 2 artanh((m - 1) / (m + 1)), whose series ends soon near 1.

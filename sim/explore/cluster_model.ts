@@ -217,10 +217,8 @@ export class ClusterModel {
 
   #marksOf(step: Step, history: { before: number; after: number }): readonly Mark[] {
     if (history.before === history.after) return step.marks;
-    const [before, after] = [
-      this.#histories.kept[history.before],
-      this.#histories.kept[history.after],
-    ];
+    const before = this.#histories.kept[history.before];
+    const after = this.#histories.kept[history.after];
     const isCommit = (after?.committed.length ?? 0) > (before?.committed.length ?? 0);
     return isCommit ? [...step.marks, "an entry is committed"] : step.marks;
   }

@@ -53,7 +53,8 @@ export function checkStep(before: View, after: View): void {
     "I11 commit monotony: the commit index never goes back and stays inside the log",
     detail,
   );
-  const [old, next] = [before.hardState, after.hardState];
+  const old = before.hardState;
+  const next = after.hardState;
   invariant(
     next.term > old.term ||
       (next.term === old.term && (old.votedFor === null || old.votedFor === next.votedFor)),

@@ -153,7 +153,8 @@ export const NETWORK_FAULTS: readonly FaultClass[] = [
     what: "a link breaks and comes back, and both ends are told, again and again",
     begin(phase) {
       phase.every(phase.between(5_000, 60_000), () => {
-        const [a, b] = [phase.anyNode().id, phase.anyNode().id];
+        const a = phase.anyNode().id;
+        const b = phase.anyNode().id;
         phase.note(`flapping: ${a} and ${b}`);
         for (let turn = 0; turn < 20; turn++) {
           phase.after(turn * phase.between(20, 400), () => phase.world.breakLink(a, b));
@@ -166,7 +167,8 @@ export const NETWORK_FAULTS: readonly FaultClass[] = [
     what: "a node is told that a link broke which did not",
     begin(phase) {
       phase.every(phase.between(1_000, 30_000), () => {
-        const [a, b] = [phase.anyNode().id, phase.anyNode().id];
+        const a = phase.anyNode().id;
+        const b = phase.anyNode().id;
         phase.note(`false_hint: ${a} of ${b}`);
         phase.world.breakLink(a, b);
       });

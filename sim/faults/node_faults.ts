@@ -38,7 +38,8 @@ export const NODE_FAULTS: readonly FaultClass[] = [
         const { id, life } = node;
         phase.note(`shutdown: ${id}`);
         node.step({ kind: "stop" });
-        const [endMs, downMs] = [phase.between(10, 2_000), phase.between(5, 5_000)];
+        const endMs = phase.between(10, 2_000);
+        const downMs = phase.between(5, 5_000);
         // Also when the faults are over by then: a node that was told to stop serves no clients any
         // more.
         const { queue } = phase.world;

@@ -44,7 +44,8 @@ class LinkEnd implements PeerSocket {
   }
 
   static pair(link: Link): [LinkEnd, LinkEnd] {
-    const [near, far] = [new LinkEnd(link), new LinkEnd(link)];
+    const near = new LinkEnd(link);
+    const far = new LinkEnd(link);
     near.#other = far;
     far.#other = near;
     return [near, far];

@@ -48,7 +48,8 @@ export class LogMatching implements Rule {
 function isSameEntry(a: Entry, b: Entry): boolean {
   if (a.kind !== b.kind || a.timeMs !== b.timeMs) return false;
   // A copy may have lost its id on a disk or a link.
-  const [x = b.proposal, y = x] = [a.proposal, b.proposal];
+  const x = a.proposal ?? b.proposal;
+  const y = b.proposal ?? x;
   return x?.sender === y?.sender && x?.requestId === y?.requestId &&
     bytesEqual(a.payload, b.payload);
 }

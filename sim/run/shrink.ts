@@ -80,7 +80,8 @@ async function shorten(
   stormMs: number,
   stillFails: (stormMs: number) => Promise<boolean>,
 ): Promise<void> {
-  let [fails, holds] = [stormMs, 0];
+  let fails = stormMs;
+  let holds = 0;
   while (fails - holds > STORM_STEP_MS) {
     const stormMsMax = Math.round((fails + holds) / 2);
     if (await stillFails(stormMsMax)) fails = stormMsMax;

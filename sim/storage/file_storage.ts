@@ -230,8 +230,10 @@ export class FileStorage implements NodeStorage {
   copy(): () => void {
     const putLedgerBack = this.#options.ledger.copy();
     const putFilesBack = this.files.copy();
-    const [writing, installing] = [this.#writing, this.#installing];
-    const [isDamaged, provenBytes] = [this.#isDamaged, this.#provenBytes];
+    const writing = this.#writing;
+    const installing = this.#installing;
+    const isDamaged = this.#isDamaged;
+    const provenBytes = this.#provenBytes;
     return () => {
       putLedgerBack();
       putFilesBack();

@@ -42,7 +42,8 @@ export const AUTH_CHANGES: Readonly<Record<AuthChange["kind"], (client: KvClient
     create_token: (client) => {
       const { random, sizes } = client;
       const role = () => random() < 0.1 ? ROOT_ROLE.name : client.oneOf(ROLE_NAMES);
-      const [name, secret] = [client.oneOf(TOKEN_NAMES), client.uniqueName().padEnd(43, "_")];
+      const name = client.oneOf(TOKEN_NAMES);
+      const secret = client.uniqueName().padEnd(43, "_");
       const token = {
         name,
         hash: BOUND_NAMES.includes(name) ? CERTIFICATE : secret,
@@ -74,7 +75,8 @@ export function changeAuth(client: KvClient): void {
 
 function anyPrefixes({ random, sizes }: KvClient): Key[] {
   const prefixes = random() < 0.2 ? [""] : PREFIXES.filter(() => random() < 0.5);
-  const [count, bytes] = [sizes.upTo(AUTH_MAX.prefixes, 4), sizes.upTo(LIMITS.keyBytesMax, 8)];
+  const count = sizes.upTo(AUTH_MAX.prefixes, 4);
+  const bytes = sizes.upTo(LIMITS.keyBytesMax, 8);
   while (prefixes.length < count) prefixes.push(`${prefixes.length}`.padEnd(bytes, "\xff"));
   return prefixes.map(keyOf);
 }

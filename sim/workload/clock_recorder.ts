@@ -66,7 +66,8 @@ export class ClockRecorder implements Partial<SimulationObserver>, SystemClocks 
   }
 
   majorityMs(fromIndex: number, toIndex: number): number {
-    const [fromMs, toMs] = [this.#appliedMs.get(fromIndex)!, this.#appliedMs.get(toIndex)!];
+    const fromMs = this.#appliedMs.get(fromIndex)!;
+    const toMs = this.#appliedMs.get(toIndex)!;
     const majorityOf = (voters: readonly NodeId[]) => {
       const shown = voters.map((id) => this.#world.node(id).clock.latestSystemMs(fromMs, toMs));
       return shown.sort((a, b) => b - a)[voters.length >> 1] ?? Infinity;

@@ -123,7 +123,8 @@ function anyRevision({ hearsay, random }: KvClient): number {
 
 function put(client: KvClient, key: Key): EtcdPut {
   const { random } = client;
-  const [ignoreValue, ignoreLease] = [random() < 0.1, random() < 0.1];
+  const ignoreValue = random() < 0.1;
+  const ignoreLease = random() < 0.1;
   const lease = ignoreLease || random() < 0.7 ? 0 : client.oneOf(client.hearsay.leases.slice(-3));
   const value = ignoreValue ? new Uint8Array(0) : client.filledValue(client.sizes.upTo(2_000, 30));
   const prevKv = random() < 0.5;

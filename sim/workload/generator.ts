@@ -206,10 +206,12 @@ function count(client: KvClient): void {
 /** Moves an amount, unless an account would leave its bounds: then neither changes. */
 function transfer(client: KvClient): void {
   const { random } = client;
-  const [from, to] = [accountKey(random), accountKey(random)];
+  const from = accountKey(random);
+  const to = accountKey(random);
   if (from === to) return;
   const delta = BigInt(1 + Math.floor(random() * 9));
-  const [min, max] = [-20n, 20n];
+  const min = -20n;
+  const max = 20n;
   client.txn({
     operations: [
       { kind: "increment", key: from, delta: -delta, min },

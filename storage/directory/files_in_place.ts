@@ -51,7 +51,8 @@ export class FilesInPlace {
     }
     this.#ids = ids;
     // An older copy that is written over a file keeps its id. Later batches then follow a gap.
-    const [before, now] = [this.#end, this.#wal.durableEnd];
+    const before = this.#end;
+    const now = this.#wal.durableEnd;
     const hasGrown = before?.name !== now.name || before.offsetBytes !== now.offsetBytes;
     for (const end of before !== null && hasGrown ? [before, now] : [now]) {
       if (await this.#isBlankBefore(end)) throw this.#lost(end.name);

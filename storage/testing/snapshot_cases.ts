@@ -230,7 +230,8 @@ export const SNAPSHOT_CASES: readonly StoreCase[] = [
   {
     rule: "a chunk at offset 0 starts over",
     run: async (place) => {
-      const [first, second] = [await metaOf(30), await metaOf(40)];
+      const first = await metaOf(30);
+      const second = await metaOf(40);
       const store = await openWithEntries(place, 10);
       await store.stageSnapshot({
         meta: first,

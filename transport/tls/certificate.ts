@@ -99,7 +99,8 @@ function readCertificate(der: Uint8Array): Certificate {
   requireForm(version > 0 && fields.next().encoded.toHex() === algorithm.toHex());
   const issuer = parseName(fields.next().encoded);
   const validity = fieldsOf(fields.next().encoded);
-  const [startsMs, expiresMs] = [timeOf(validity.next()), timeOf(validity.next())];
+  const startsMs = timeOf(validity.next());
+  const expiresMs = timeOf(validity.next());
   validity.end();
   const subject = parseName(fields.next().encoded);
   const publicKey = fields.next().encoded;
@@ -169,7 +170,8 @@ function readExtensions(list: Uint8Array | null): Extensions {
 
 function readBasicConstraints(value: Uint8Array) {
   const fields = fieldsOf(value);
-  const [isAuthority, length] = [fields.flag(), fields.optional(TAG.integer)];
+  const isAuthority = fields.flag();
+  const length = fields.optional(TAG.integer);
   fields.end();
   return { isAuthority, pathLengthMax: length === null ? Infinity : Number(naturalOf(length)) };
 }

@@ -39,7 +39,8 @@ export class DerReader {
 
   /** Reads the next value, which must have the tag if one is given. */
   next(tag?: number): DerElement {
-    const [bytes, start] = [this.#bytes, this.#at];
+    const bytes = this.#bytes;
+    const start = this.#at;
     const [found = 0, first = 0, second = 0, third = 0] = bytes.subarray(start, start + 4);
     requireForm(found === (tag ?? found) && (found & 0x1f) !== 0x1f);
     const size = first === 0x82 ? 256 * second + third : first === 0x81 ? second : first;

@@ -44,7 +44,8 @@ export function allowsNames(authority: Certificate, certificate: Certificate): b
   const names = [...certificate.names, { tag: DIRECTORY, content: new Uint8Array() }];
   if (names.length * (permitted.length + excluded.length) > COMPARISONS_MAX) return false;
   return names.every(({ tag, content }) => {
-    const [inside, outside] = [ofForm(permitted, tag), ofForm(excluded, tag)];
+    const inside = ofForm(permitted, tag);
+    const outside = ofForm(excluded, tag);
     if (inside.length + outside.length === 0) return true;
     const form = FORMS.get(tag & FORM_BITS);
     if (form === undefined || tag !== form.tag || !form.isValid(content)) return false;
@@ -69,7 +70,8 @@ interface Form {
 }
 
 function isInDomain(name: Uint8Array, base: Uint8Array): boolean {
-  const [host, domain] = [dnsOf(name), dnsOf(base)];
+  const host = dnsOf(name);
+  const domain = dnsOf(base);
   return domain === "" || host === domain ||
     host.endsWith(domain.startsWith(".") ? domain : `.${domain}`);
 }

@@ -58,7 +58,8 @@ async function* batchesOf(source: Source): AsyncGenerator<Entry[]> {
     const size = entry.key.length + entry.value.length;
     if (batch.length === BATCH.entriesMax || (bytes > 0 && bytes + size > BATCH.bytesMax)) {
       yield batch;
-      [batch, bytes] = [[], 0];
+      batch = [];
+      bytes = 0;
     }
     batch.push(entry);
     bytes += size;

@@ -29,7 +29,8 @@ export async function exportDatabase(invocation: Invocation, location: string): 
   if (location === "" || location === "-") {
     throw new UsageError("Cannot read --deno-kv: Expected a file or a URL");
   }
-  const [database, startedMs] = [databaseOf(invocation), performance.now()];
+  const database = databaseOf(invocation);
+  const startedMs = performance.now();
   using stop = stopSignal(context);
   const { signal } = stop;
   await using source = new RemoteDatabase(clusterPaths(invocation, database));

@@ -26,11 +26,9 @@ export async function importDatabase(invocation: Invocation, location: string): 
   if (location === "-") {
     throw new UsageError("Cannot read a Deno KV database from standard input: Name its file");
   }
-  const [database, isDry, startedMs] = [
-    databaseOf(invocation),
-    flags.has("dry-run"),
-    performance.now(),
-  ];
+  const database = databaseOf(invocation);
+  const isDry = flags.has("dry-run");
+  const startedMs = performance.now();
   using stop = stopSignal(context);
   const { signal } = stop;
   await using cluster = new RemoteDatabase(clusterPaths(invocation, database));

@@ -6,7 +6,7 @@
 
 import type { EtcdPair } from "@raftkv/server/etcd-client";
 import { type EtcdSource, sizeOf } from "./source.ts";
-import { describeKey, type EtcdTarget, commandFailureOf } from "./target.ts";
+import { commandFailureOf, describeKey, type EtcdTarget } from "./target.ts";
 
 /** The limits of a transaction. */
 const BATCH = { keysMax: 128, bytesMax: 1_048_576, keyBytesMax: 2_048 };
@@ -103,7 +103,8 @@ async function* batchesOf(
     const size = pair.key.length > BATCH.keyBytesMax ? Infinity : sizeOf(pair);
     if (batch.length === BATCH.keysMax || (batch.length > 0 && bytes + size > BATCH.bytesMax)) {
       yield batch;
-      [batch, bytes] = [[], 0];
+      batch = [];
+      bytes = 0;
     }
     batch.push(pair);
     bytes += size;

@@ -48,9 +48,11 @@ async function store(
   const skip = countIn(flags, "skip") ?? 0;
   await using client = connectFor(invocation, { isLong: true });
   using target = new EtcdTarget(invocation, limits);
-  const [bar, startedMs] = [new ProgressBar(context.stderr), performance.now()];
+  const bar = new ProgressBar(context.stderr);
+  const startedMs = performance.now();
   const elapsedMs = () => Math.round(performance.now() - startedMs);
-  let [first, last] = [{ revision: 0, count: 0 }, { revision: 0 }];
+  let first = { revision: 0, count: 0 };
+  let last = { revision: 0 };
   const copy: EtcdCopy = new EtcdCopy(source, {
     target,
     onStored() {
@@ -81,7 +83,8 @@ async function store(
     await bar.clear();
   }
   const { stored, leases, expired } = copy;
-  const [{ revision }, missed] = [first, last.revision - first.revision];
+  const { revision } = first;
+  const missed = last.revision - first.revision;
   await output.result({
     json: { stored, leases, expired, revision, missed, format: "etcd", elapsedMs: elapsedMs() },
     text: `stored ${counted(stored, "key")} and ${counted(leases, "lease")} of etcd's revision ` +

@@ -84,7 +84,8 @@ export function mergeFindings(findings: readonly Finding[]): readonly Finding[] 
  * Of nodes that did not see a trouble begin, the one that has seen it longest knows most.
  */
 function betterDated(one: Finding, other: Finding): Finding {
-  const [a, b] = [one.since, other.since];
+  const a = one.since;
+  const b = other.since;
   if (a === undefined || b === undefined) return a === undefined ? other : one;
   if (a.isExact !== b.isExact) return a.isExact ? one : other;
   return (a.isExact ? a.ageMs < b.ageMs : a.ageMs > b.ageMs) ? one : other;

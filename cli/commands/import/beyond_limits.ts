@@ -18,7 +18,8 @@ export function beyondLimits({ key: name, value: raw }: Pair): EtcdPair | null {
   const isSmall = 3 * name.length <= LIMITS.keyBytesMax &&
     3 * raw.json.length <= LIMITS.valueBytesMax;
   if ((isSmall && name.isWellFormed()) || !raw.json.startsWith('"')) return null;
-  const [key, encoder] = [unescapeBytes(name), new TextEncoder()];
+  const key = unescapeBytes(name);
+  const encoder = new TextEncoder();
   const text: string = JSON.parse(raw.json);
   if (key === null || !text.isWellFormed()) return null;
   const value = raw.encoding === undefined ? encoder.encode(text) : raw.bytes;

@@ -88,7 +88,8 @@ function pairsOf(rows: readonly Row[], header: Row | undefined): readonly Pair[]
   // Spreadsheets pad all rows alike. In a single row, a trailing delimiter may be part of the value.
   const isPadded = rows.length > 1 && new Set(rows.map(({ cells }) => cells.length)).size === 1;
   return rows.map(({ cells, line }) => {
-    const [key = "", value] = [cells[keyAt], cells[valueAt]];
+    const key = cells[keyAt] ?? "";
+    const value = cells[valueAt];
     if (value === undefined) throw new BadLine(line, "The row has no value");
     const overflows = cells.some((cell, at) => at > valueAt && cell !== "" && !names[at]);
     if (overflows || (cells.length > names.length && !isPadded)) {

@@ -69,7 +69,8 @@ export function writerFor(kv: Kv): PairWriter {
 export async function importPairs(options: ImportOptions): Promise<ImportResult> {
   const { skip = 0 } = options;
   const sender = new BatchSender(options);
-  let [read, leased] = [0, 0];
+  let read = 0;
+  let leased = 0;
   try {
     for await (const { pair, place } of options.pairs) {
       if (read >= skip && pair.isLeased === true) leased += 1;

@@ -79,7 +79,8 @@ function* textsIn(text: string): Generator<Item> {
   const lines = new LineCounter(text);
   for (let at = skipSpace(text, 0); at < text.length;) {
     const end = endOfValue(text, at);
-    const [json, line] = [text.slice(at, end), lines.lineAt(at)];
+    const json = text.slice(at, end);
+    const line = lines.lineAt(at);
     checkJson(json, line);
     yield { json, line };
     at = skipSpace(text, end);

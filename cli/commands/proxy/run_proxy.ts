@@ -46,7 +46,8 @@ export async function runProxy(invocation: Invocation, listen: string): Promise<
   const listener = listenPlain(address, (request) => forwarder.handle(request));
   try {
     context.giveUpPermissions?.();
-    const [url, endpoints] = [urlOfAddress(listener), endpointsOf(invocation)];
+    const url = urlOfAddress(listener);
+    const endpoints = endpointsOf(invocation);
     await output.result({
       json: { url, endpoints },
       text: `forwarding ${url} to ${endpoints.join(", ")}`,

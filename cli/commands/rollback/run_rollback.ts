@@ -123,7 +123,9 @@ function checkUsage({ flags }: Invocation, argument: string): void {
 
 async function planOf(invocation: Invocation, client: Client, argument: string): Promise<Planned> {
   const { flags, context } = invocation;
-  const [moment, last, path] = [momentIn(flags, "to"), momentIn(flags, "until"), flags.get("from")];
+  const moment = momentIn(flags, "to");
+  const last = momentIn(flags, "until");
+  const path = flags.get("from");
   const prefix = await prefixIn(client, argument, { isWrite: true });
   const target: Target = path !== undefined
     ? await (await import("./backup_source.ts"))

@@ -34,7 +34,8 @@ export async function measureDeletion(
   prefixes: readonly string[],
 ): Promise<Measured> {
   const footprint = new Footprint();
-  let [keys, fragile] = [0, 0];
+  let keys = 0;
+  let fragile = 0;
   try {
     for (const prefix of prefixes) {
       for await (const entry of client.list({ prefix, pageSize: PAGE_KEYS })) {
@@ -76,10 +77,14 @@ export async function measureImport(
 ): Promise<Measured> {
   const sizes = new Map<string, number>();
   const unused = () => Promise.resolve();
-  let [batch, batches] = [null as Batch | null, 0];
+  let batch = null as Batch | null;
+  let batches = 0;
   for await (const pair of pairs) {
     sizes.set(pair.key, sizeOf(pair.value));
-    if (batch?.takes(pair, unused) !== true) [batch, batches] = [new Batch(unused), batches + 1];
+    if (batch?.takes(pair, unused) !== true) {
+      batch = new Batch(unused);
+      batches++;
+    }
     batch.add({ pair, place: 0, before: 0 });
   }
   const measured = await measureWrites(client, sizes);

@@ -125,7 +125,8 @@ export class UndoCheck {
     if (!isDue || this.expectsLoss || this.#before?.history === undefined) return;
     // The end of the command looks again, and reports a failure to write.
     this.#watching = this.#watch().catch(() => {}).finally(() => {
-      [this.#watching, this.#watchedMs] = [null, performance.now()];
+      this.#watching = null;
+      this.#watchedMs = performance.now();
     });
   }
 

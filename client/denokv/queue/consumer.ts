@@ -87,7 +87,8 @@ export class Consumer {
       throw refusal("leaseMs", `received ${leaseMs}`);
     }
     const { onError = (error) => console.error("Exception in queue handler", error) } = options;
-    const [stopped, closing] = [this.#stopped.signal, this.#closed.signal];
+    const stopped = this.#stopped.signal;
+    const closing = this.#closed.signal;
     this.#context = context;
     this.#concurrency = concurrency;
     this.#leaseMs = leaseMs;

@@ -71,7 +71,8 @@ export class Deliveries {
   begin(claim: Claim): void {
     const { lease, messages, versionstamp } = claim;
     const held = this.#claims.add(claim);
-    let [left, isWhole] = [messages.length, true];
+    let left = messages.length;
+    let isWhole = true;
     const onEnd = (outcome: ChangeOutcome) => {
       isWhole &&= outcome === "applied";
       if (--left > 0) return;
@@ -194,7 +195,8 @@ export class Deliveries {
     }
     // The handler may have changed its copy of the value.
     const message = messageOf(entry);
-    const [failed, delayMs] = [withFailure(message), backoffMsOf(message)];
+    const failed = withFailure(message);
+    const delayMs = backoffMsOf(message);
     if (delayMs === undefined) return await givenUp(writer, { ...failed, error: result.error });
     return [writer.waiting(await encodeValue(failed), delayMs), SIGNAL];
   }

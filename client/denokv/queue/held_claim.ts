@@ -76,7 +76,8 @@ export class HeldClaim {
   /** Renews the lease, unless a renewal is under way. */
   async beat(): Promise<void> {
     const { timers, outbox } = this.#context;
-    const [beats, sentMs] = [++this.#beats, timers.nowMs()];
+    const beats = ++this.#beats;
+    const sentMs = timers.nowMs();
     if (this.#isRenewing) return;
     this.#isRenewing = true;
     try {

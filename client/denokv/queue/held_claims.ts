@@ -75,7 +75,8 @@ export class HeldClaims {
   /** Runs work after each pause, while there are claims. */
   async #repeat(pauseMs: number, work: () => void | Promise<void>): Promise<void> {
     const { connection: { timers }, closing } = this.#context;
-    const [wakeup, pause] = [new Alarm(timers, closing), new Alarm(timers, closing)];
+    const wakeup = new Alarm(timers, closing);
+    const pause = new Alarm(timers, closing);
     this.#wakeups.add(wakeup);
     for (;;) {
       if (this.#claims.size === 0) await wakeup.wait();

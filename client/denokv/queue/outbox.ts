@@ -95,7 +95,9 @@ export class Outbox {
 
 /** Returns the number of changes at the front that one write takes: at least one. */
 function fittingCount(changes: readonly Change[]): number {
-  let [checks, count, sizeBytes] = [0, 0, 0];
+  let checks = 0;
+  let count = 0;
+  let sizeBytes = 0;
   const firstExcess = changes.findIndex(({ check, mutations }) => {
     checks += check === undefined ? 0 : 1;
     count += mutations.length;

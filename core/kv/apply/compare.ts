@@ -24,7 +24,8 @@ export function costOf(
   records: TreeReader<StoredRecord>,
   compares: readonly Compare[],
 ): CompareCost {
-  let [keys, valueBytes] = [0, 0];
+  let keys = 0;
+  let valueBytes = 0;
   for (const compare of compares) {
     const { start, end, target } = compare;
     if (target === "count") continue;

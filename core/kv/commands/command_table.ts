@@ -347,7 +347,8 @@ function writeGrant(writer: ByteWriter, { lease, ttlMs }: Grant): void {
 }
 
 function readGrant(reader: ByteReader, ttlMsMax: number): Grant {
-  const [lease, ttlMs] = [reader.varint(), reader.varint()];
+  const lease = reader.varint();
+  const ttlMs = reader.varint();
   if (ttlMs < 1 || ttlMs > ttlMsMax) reader.fail("Time to live is out of bounds");
   return { lease, ttlMs };
 }

@@ -26,7 +26,8 @@ export const KV_COPIES: CommandCopies<CommandResult> = {
   },
 
   isCopy(payload, first) {
-    const [a, b] = [splitCaller(payload), splitCaller(first)];
+    const a = splitCaller(payload);
+    const b = splitCaller(first);
     return a.caller.credential === b.caller.credential && bytesEqual(a.encoded, b.encoded);
   },
 

@@ -61,7 +61,8 @@ export function readRequestKey(reader: ByteReader): { readonly once?: RequestKey
     case NONE:
       return {};
     case SESSION: {
-      const [session, sequence] = [reader.varint(), reader.varint()];
+      const session = reader.varint();
+      const sequence = reader.varint();
       if (sequence === 0) reader.fail("Sequence is zero");
       return { once: { session, sequence } };
     }

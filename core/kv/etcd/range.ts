@@ -47,7 +47,8 @@ export function* readEtcdRange(reader: EtcdReader, range: EtcdRange): Steps<Rang
     limit: filter === null && (sorted === null || sortOrder === "none") ? kept : Infinity,
   });
   let records: KvRecord[] = [];
-  let [count, isCounted] = [0, false];
+  let count = 0;
+  let isCounted = false;
   for (const page of pages) {
     const passed = filter === null ? page.records : page.records.filter(passes(filter));
     if (sorted === null) records.push(...passed);

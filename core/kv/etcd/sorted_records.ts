@@ -57,11 +57,13 @@ export class SortedRecords {
   }
 
   *#mergeLast(): Steps<void> {
-    const [later, earlier] = [this.#runs.pop()!, this.#runs.pop()!];
+    const later = this.#runs.pop()!;
+    const earlier = this.#runs.pop()!;
     const size = Math.min(this.#limit, earlier.records.length + later.records.length);
     const records: KvRecord[] = [];
     for (let left = 0, right = 0; records.length < size;) {
-      const [a, b] = [earlier.records[left], later.records[right]];
+      const a = earlier.records[left];
+      const b = later.records[right];
       const isLeft = b === undefined || (a !== undefined && this.#compare(a, b) <= 0);
       records.push(isLeft ? earlier.records[left++]! : later.records[right++]!);
       if (this.#work < PAGE_KEYS) continue;

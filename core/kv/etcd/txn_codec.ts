@@ -177,7 +177,9 @@ function readKeys(reader: ByteReader): KeyRange {
   return { start, end: reader.flag() ? reader.byteString(STORED_KEY_BYTES_MAX + 1) as Key : null };
 }
 
-const [NO_END, END, ONE_KEY] = [0, 1, 2];
+const NO_END = 0;
+const END = 1;
+const ONE_KEY = 2;
 
 const KINDS = new EnumCodec<EtcdOperation["kind"]>({
   put: 1,

@@ -216,7 +216,9 @@ const ALIAS = 3;
  * @throws {DecodeError} if there is none
  */
 export function readLeaseEntry(reader: ByteReader): Lease {
-  const [id, ttlMs, expiresMs] = [reader.varint(), reader.varint(), reader.varint()];
+  const id = reader.varint();
+  const ttlMs = reader.varint();
+  const expiresMs = reader.varint();
   if (id === 0) reader.fail("Lease has no id");
   if (ttlMs === 0 || ttlMs > ETCD_LIMITS.leaseTtlMsMax) {
     reader.fail("Time to live is out of bounds");

@@ -83,7 +83,8 @@ export class ChangeLog {
 
   /** Moves the open keys into their chunk. */
   #close(): void {
-    const [keys, revision] = [this.#open, this.#openRevision];
+    const keys = this.#open;
+    const revision = this.#openRevision;
     if (keys.length === 0) return;
     this.#open = [];
     this.#decoded.delete(revision);

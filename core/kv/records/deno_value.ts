@@ -151,7 +151,10 @@ function hasMarker(bytes: Uint8Array): boolean {
 }
 
 const MARKER = [0xff, 0x44, 0x4b, 0x56];
-const [INT32, UINT32, DOUBLE, BIGINT] = [0x49, 0x55, 0x4e, 0x5a];
+const INT32 = 0x49;
+const UINT32 = 0x55;
+const DOUBLE = 0x4e;
+const BIGINT = 0x5a;
 /** The size of the greatest `KvU64`. The shortest form of a double has fewer bytes. */
 const JSON_BYTES_MAX = 32;
 /** The size of the greatest bigint that sums take: each replica computes them while it applies the log. */

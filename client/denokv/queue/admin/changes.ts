@@ -157,7 +157,8 @@ function* batchesOf(txns: readonly TxnJson[]): Generator<TxnJson[]> {
     const own = JSON.stringify(txn).length;
     if (batch.length === BATCH_MESSAGES || (batch.length > 0 && length + own > BATCH_LENGTH)) {
       yield batch;
-      [batch, length] = [[], 0];
+      batch = [];
+      length = 0;
     }
     batch.push(txn);
     length += own;
