@@ -8,6 +8,7 @@
  * @module
  */
 
+import { UnknownFormatError } from "@raftkv/core/codec";
 import { isCorrupt, type LogPosition } from "@raftkv/core/raft";
 import type { StateRestorer } from "@raftkv/core/replica";
 import { APPLIED_RECORD_NAME } from "../directory/applied_record.ts";
@@ -18,6 +19,7 @@ import type { NodeIdentity } from "../identity.ts";
 import { ProgressMeter, type ReadProgress } from "../read_progress.ts";
 import { UNFINISHED_NAMES } from "../recovery/repair.ts";
 import { type FoundFiles, planRecovery, type RecoveryPlan } from "../recovery/recovery_plan.ts";
+import { findSnapshots, type FoundSnapshot, tryLoading } from "../snapshot/find_snapshots.ts";
 import { snapshotIndexOf } from "../snapshot/snapshot_header.ts";
 import { denoVfs } from "../vfs/deno_vfs.ts";
 import {
@@ -39,8 +41,8 @@ import {
   type SegmentReport,
   segmentReportOf,
   type SnapshotReport,
+  snapshotReportOf,
 } from "./inspection_report.ts";
-import { inspectSnapshots } from "./inspect_snapshots.ts";
 
 export type {
   DirectoryReport,
@@ -161,6 +163,34 @@ async function inspectFiles(
     outlook,
     isDamaged,
   };
+}
+
+/** Returns the snapshots as their node would find them, and a report of each. */
+async function inspectSnapshots(
+  directory: Directory,
+  { names, meter, verifier }: {
+    readonly names: readonly string[];
+    readonly meter: ProgressMeter;
+    readonly verifier: (() => StateRestorer) | undefined;
+  },
+): Promise<{ snapshots: FoundSnapshot[]; snapshotReports: SnapshotReport[] }> {
+  const snapshots: FoundSnapshot[] = [];
+  const snapshotReports: SnapshotReport[] = [];
+  for (const found of await findSnapshots(directory, { names, meter, readsAll: true })) {
+    const tried = verifier === undefined
+      ? found
+      : await tryLoading(directory, { found, restorer: verifier() });
+    // A program with a state machine of its own reads what this verifier does not know.
+    const isForeign = tried.refusal instanceof UnknownFormatError && tried.refusal.newer === null;
+    const snapshot = isForeign ? found : tried;
+    const report = snapshotReportOf(snapshot, await sizeOf(directory, found.name));
+    snapshots.push(snapshot);
+    snapshotReports.push({
+      ...report,
+      isDecoded: verifier !== undefined && !isForeign && report.condition === "sound",
+    });
+  }
+  return { snapshots, snapshotReports };
 }
 
 /** Marks damage as repaired if none of its entries is missing from the log. */

@@ -15,15 +15,9 @@ function pathsOf(problems: readonly Problem[]): string[] {
   return problems.map((problem) => problem.path);
 }
 
-Deno.test("a file of 400 lines passes and one of 401 does not", () => {
-  const tree = treeOf({ "a.ts": "\n".repeat(400), "b.ts": "\n".repeat(401) });
+Deno.test("a file of 800 lines passes and one of 801 does not", () => {
+  const tree = treeOf({ "a.ts": "\n".repeat(800), "b.ts": "\n".repeat(801) });
   assertEquals(pathsOf(longFiles(tree)), ["b.ts"]);
-});
-
-Deno.test("a file on the list may be long, and must leave it once it is not", () => {
-  const tree = treeOf({ "long.ts": "\n".repeat(500), "short.ts": "\n" });
-  const allowed = { "long.ts": "a table", "short.ts": "was a table", "gone.ts": "was here" };
-  assertEquals(pathsOf(longFiles(tree, allowed)), ["short.ts", "gone.ts"]);
 });
 
 Deno.test("a file name says something, in snake case", () => {

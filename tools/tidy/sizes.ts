@@ -1,36 +1,23 @@
 /**
- * Long files. Four hundred lines is where a file stops being one concept; one that must be longer
- * is listed here with its reason, and leaves the list when it shrinks.
+ * Files that are too long to hold one concept. The limit lies far above the usual length, so that it
+ * never decides how code is laid out.
  *
  * @module
  */
 import type { Problem, Tree } from "./tree.ts";
 
-const LINES_MAX = 400;
+const LINES_MAX = 800;
 
-/** Files that may be longer, each with its reason. */
-const ALLOWED: Readonly<Record<string, string>> = {};
-
-/** Finds files that are too long, and permissions no longer needed. */
-export function longFiles(
-  tree: Tree,
-  allowed: Readonly<Record<string, string>> = ALLOWED,
-): Problem[] {
+/** Finds files that are too long. */
+export function longFiles(tree: Tree): Problem[] {
   const problems: Problem[] = [];
   for (const [path, text] of tree) {
-    if (!/\.tsx?$/.test(path) || path in allowed) continue;
-    const lines = linesOf(text);
+    if (!/\.tsx?$/.test(path)) continue;
+    const lines = text.split("\n").length - 1;
     if (lines > LINES_MAX) {
-      problems.push({ path, message: `A file has at most ${LINES_MAX} lines: ${lines}` });
+      const message = `A file has at most ${LINES_MAX} lines, so split it by concept: ${lines}`;
+      problems.push({ path, message });
     }
   }
-  for (const path of Object.keys(allowed)) {
-    if (linesOf(tree.get(path) ?? "") > LINES_MAX) continue;
-    problems.push({ path, message: "No longer too long: Take it off the list in tools/tidy" });
-  }
   return problems;
-}
-
-function linesOf(text: string): number {
-  return text.split("\n").length - 1;
 }

@@ -1,15 +1,21 @@
 /**
- * Executes a command of any kind, once.
+ * Executes a command of any kind once, if its caller may.
  *
  * @module
  */
 
 import { unreachable } from "../../assert.ts";
 import { DecodeError } from "../../codec/decode_error.ts";
+import { authorize, type AuthSource } from "../auth/authorize.ts";
 import { type Caller, splitCaller } from "../auth/caller.ts";
 import { type Command, requestKeyOf } from "../commands/command.ts";
 import { decodeCommand } from "../commands/command_codec.ts";
-import { rowOf, versionToAwait } from "../commands/command_traits.ts";
+import {
+  isLeaderCommand,
+  permissionsOf,
+  rowOf,
+  versionToAwait,
+} from "../commands/command_traits.ts";
 import { type CommandResult, isCacheable, type RefusalReason } from "../commands/result.ts";
 import { requestDigestOf } from "../sessions/cached_reply.ts";
 import type { KvState } from "../state.ts";
@@ -35,6 +41,30 @@ export function parseRequest(payload: Uint8Array): LoggedRequest | null {
   }
 }
 
+/** Executes a command if its caller may, by the tokens at this place of the log. */
+export function executeIfAllowed(
+  state: KvState,
+  request: LoggedRequest,
+  source: AuthSource,
+): CommandResult {
+  const { command, caller: { credential } } = request;
+  const { auth } = state;
+  if (auth.isEnabled && !isLeaderCommand(command)) {
+    const nowMs = tokenDateMs(state);
+    const lacking = authorize(source, permissionsOf(command), { credential, nowMs });
+    if (lacking !== null) {
+      return refused(lacking.kind === "token" ? "unauthenticated" : "permission_denied");
+    }
+  }
+  if (command.kind === "auth") auth.dropExpired(tokenDateMs(state));
+  return executeOnce(state, request);
+}
+
+/** Returns the date by which tokens expire. The clock of one leader expires none once a quorum can decide. */
+export function tokenDateMs({ version, clock }: KvState): number {
+  return version < STATE_VERSIONS.deadlines || clock.isSet ? clock.dateMs : 0;
+}
+
 /** Whether the store would answer a command by its request key, without executing it. */
 export function isRepeated({ idempotency, sessions, clock }: KvState, command: Command): boolean {
   const requestKey = requestKeyOf(command);
@@ -45,7 +75,7 @@ export function isRepeated({ idempotency, sessions, clock }: KvState, command: C
 }
 
 /** Executes a command, unless the store has a cached result for its request key. */
-export function executeOnce(
+function executeOnce(
   state: KvState,
   { caller, command, encoded }: LoggedRequest,
 ): CommandResult {

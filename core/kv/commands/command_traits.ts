@@ -57,6 +57,15 @@ export function growthBytesOf(command: Command): number {
   return rowOf(command).growthBytes(command);
 }
 
+/**
+ * Whether a node accepts a command when its disk is nearly full: the command frees space, or is needed
+ * to. Leases can be renewed, since their keys would else be deleted because of a full disk. Sessions can
+ * be opened, since clients need them to delete keys, and their number is limited. The same holds for tokens.
+ */
+export function isAllowedWhenFull(command: Command): boolean {
+  return command.kind === "auth" || growthBytesOf(command) === 0;
+}
+
 /** Estimates the work of a command whose encoding has `sizeBytes`, in writes of one small key. */
 export function writeCostOf(
   store: KvReader,
