@@ -19,7 +19,6 @@ export interface Action {
 /** Options of the log. */
 export interface AuditLogOptions {
   readonly host: Host;
-  /** The data directory. */
   readonly directory: string;
   /** Receives the first of consecutive errors. The node goes on without these lines. */
   readonly onError: (error: unknown) => void;
@@ -134,7 +133,8 @@ export class AuditLog {
   async #takePending(): Promise<Uint8Array> {
     const { scheduler } = this.#options.host;
     const pending = this.#pending;
-    [this.#pending, this.#pendingBytes] = [[], 0];
+    this.#pending = [];
+    this.#pendingBytes = 0;
     const pieces: Uint8Array[] = [];
     let text = this.#isTorn ? "\n" : "";
     for (const { author, index, actions } of pending) {

@@ -19,7 +19,7 @@ import {
   WATCH,
 } from "@raftkv/core/kv-connect";
 import type * as z from "zod";
-import { failureOf } from "../service/error_response.ts";
+import { apiErrorOf } from "../service/error_response.ts";
 import { failureResponse } from "../listener/message.ts";
 import { duration } from "../operations/fields.ts";
 import { idempotencyKey } from "../operations/idempotency_key.ts";
@@ -184,13 +184,13 @@ async function atomicWrite(
     if (!isHeadSent) throw thrown;
     // The client gets the body alone; the status is for the metrics.
     const { status } = replyError(c, thrown, call.node);
-    return replyBytes(c, lateFailureOf(failureOf(thrown).outcome), { status });
+    return replyBytes(c, lateFailureOf(apiErrorOf(thrown).outcome), { status });
   }
 }
 
 /** Responds with a failure as text. Clients repeat a request after any 5xx, without end. */
 function replyError(c: ApiContext, thrown: unknown, node: DatabaseNode): Response {
-  const failure = failureOf(thrown);
+  const failure = apiErrorOf(thrown);
   const { code, message, outcome } = failure;
   if (code === "internal") node.onInternalError(thrown);
   if (acceptsType(c, "application/json", { usual: "text/plain" })) return replyFailure(c, failure);
@@ -244,5 +244,7 @@ const STATUSES: Readonly<Record<number, number>> = { 401: 401, 403: 403, 429: 50
 const PROTOBUF = { type: "application/x-protobuf" };
 const PARAMETERS = { has: (name: string) => name === "timeout", names: () => ["timeout"] };
 const DATABASES_MAX = 1_024;
-/** The default time limits. A client repeats a read, but an unknown outcome of a write is its program's problem. */
-const [READ_MS, WRITE_MS] = [5_000, 30_000];
+/** The default time limit of a read, which a client repeats. */
+const READ_MS = 5_000;
+/** The default time limit of a write. An unknown outcome is a problem for the client's program. */
+const WRITE_MS = 30_000;

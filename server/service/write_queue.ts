@@ -101,7 +101,7 @@ export class WriteQueue {
     const { term } = this.#options.replica;
     const nowMs = this.#options.host.clock.nowMs();
     if (term !== this.#term) {
-      // What an earlier leader has got may stay without an answer until its deadline.
+      // What an earlier leader has got may stay without a response until its deadline.
       this.#term = term;
       this.#proposed.clear();
       this.#proposedCost = 0;
@@ -127,7 +127,8 @@ export class WriteQueue {
 
   /** Returns the position after all waiting writes that end no later. */
   #placeAfter(finish: number): number {
-    let [low, high] = [0, this.#waiting.length];
+    let low = 0;
+    let high = this.#waiting.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (this.#waiting[middle]!.finish <= finish) low = middle + 1;

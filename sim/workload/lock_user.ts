@@ -16,7 +16,6 @@ export type Taken = Omit<LockHolding, "invoked" | "ended">;
 
 /** The client that uses locks. */
 export interface LockClient {
-  /** Its name. */
   readonly name: string;
   /** Source of chance. */
   readonly random: Random;
@@ -24,8 +23,8 @@ export interface LockClient {
   readonly marks: Marks;
   /** A value that no other write has. */
   value(): Uint8Array;
-  /** Proposes a commit; null if it was refused or its end is not known. */
-  commit(
+  /** Proposes a transaction; null if it was refused or its end is not known. */
+  txn(
     branches: TxnRequest,
     onEnd?: (committed: TxnResponse | null, operation: number) => void,
   ): void;
@@ -73,7 +72,7 @@ export class LockUser {
   #takeWith(lock: Key, lease: number): void {
     const client = this.#client;
     const isFree = { ...only(lock), target: "create", relation: "=", operand: 0 } as const;
-    client.commit({
+    client.txn({
       compares: [isFree],
       operations: [{ kind: "put", key: lock, value: client.value(), encoding: "text", lease }],
       otherwise: [{ kind: "get", key: lock }],
@@ -92,7 +91,7 @@ export class LockUser {
     const { lock, token } = held;
     const client = this.#client;
     const value = client.value();
-    client.commit({
+    client.txn({
       compares: [stillHeld(held)],
       operations: [{ kind: "put", key: guardedKey(lock), value, encoding: "text" }],
     }, (committed, operation) => {
@@ -107,7 +106,7 @@ export class LockUser {
     const held = this.#held!;
     this.#held = null;
     const { lock } = held;
-    this.#client.commit({
+    this.#client.txn({
       compares: [stillHeld(held)],
       operations: [{ kind: "delete", key: lock }],
     });

@@ -260,7 +260,7 @@ export const COMMANDS: CommandRows<Command> = {
       const { compares, operations, otherwise } = readEtcdTxn(reader);
       const command = { kind: "etcd_txn", compares, operations, otherwise } as const;
       const fault = validateEtcdTxn(command);
-      return fault === null ? command : reader.fail(`Commit breaks the rule ${fault}`);
+      return fault === null ? command : reader.fail(`Transaction breaks the rule ${fault}`);
     },
     permissions: txnPermissionsOf,
     growthBytes: txnBytesOf,
@@ -347,7 +347,8 @@ function writeGrant(writer: ByteWriter, { lease, ttlMs }: Grant): void {
 }
 
 function readGrant(reader: ByteReader, ttlMsMax: number): Grant {
-  const [lease, ttlMs] = [reader.varint(), reader.varint()];
+  const lease = reader.varint();
+  const ttlMs = reader.varint();
   if (ttlMs < 1 || ttlMs > ttlMsMax) reader.fail("Time to live is out of bounds");
   return { lease, ttlMs };
 }
