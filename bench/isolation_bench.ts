@@ -37,7 +37,8 @@ const flags = parseArgs(Deno.args, {
     throw new RangeError(`Cannot read the flag ${flag}: It is unknown`);
   },
 });
-const [keys, seconds] = [Number(flags.keys), Number(flags.seconds)];
+const keys = Number(flags.keys);
+const seconds = Number(flags.seconds);
 const loads = allLoads().filter(({ name }) => new RegExp(flags.filter).test(name));
 if (!(keys >= 5_000 && seconds > 0 && loads.length > 0)) {
   throw new RangeError("Cannot measure: It takes 5,000 keys, some time, and a filter that matches");

@@ -18,7 +18,8 @@ function runningMs(): number {
   return parseInt(decoder.decode(buffer)) / 1e6;
 }
 
-let [lastMs, longestMs] = [runningMs(), 0];
+let lastMs = runningMs();
+let longestMs = 0;
 
 const timer = setInterval(() => {
   const nowMs = runningMs();

@@ -155,7 +155,8 @@ class Queue {
    * therefore wins only as the last writer of its key, or after another that did.
    */
   async join(contender: Omit<CampaignRequest, "name">, wins: Wins): Promise<Winner | null> {
-    const [store, call] = [this.#store, this.#call];
+    const store = this.#store;
+    const call = this.#call;
     // A denied call must leave no lease behind.
     const needs = MODES.map((mode) => ({ kind: "range", mode, range: this.#keys }) as const);
     if (contender.lease === 0) await store.read(call, { needs, serializable: true }, () => {});

@@ -55,7 +55,8 @@ export function leaseMethods(store: EtcdStore): Pick<EtcdService, LeaseMethod> {
       const lease = leaseIdOf(id);
       const needs = { kind: "lease", mode: "read", lease } as const;
       return store.read(call, { needs }, () => {
-        const [header, found] = [store.header(), store.machine.lease(lease)];
+        const header = store.header();
+        const found = store.machine.lease(lease);
         if (found === null) return { header, id, ttl: -1 };
         // The store's clock moves only with entries.
         const ttl = Math.floor(Math.max(0, found.leftMs - store.service.monitor.idleMs) / 1_000);

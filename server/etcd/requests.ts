@@ -76,10 +76,8 @@ export function countOf(integer: Int64): number {
 /** Returns the operation of a request for a range. */
 export function rangeOf(request: RangeRequest): EtcdRange {
   const { start, end } = keyRangeOf(request);
-  const [sortOrder, sortTarget] = [
-    SORT_ORDERS[request.sortOrder],
-    SORT_TARGETS[request.sortTarget],
-  ];
+  const sortOrder = SORT_ORDERS[request.sortOrder];
+  const sortTarget = SORT_TARGETS[request.sortTarget];
   if (sortOrder === undefined || sortTarget === undefined) throw ETCD_ERRORS.invalidSort;
   const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
   const isFiltered = minModRevision !== 0 || maxModRevision !== 0 || minCreateRevision !== 0 ||
@@ -184,7 +182,8 @@ function operationOf(request: RequestOp, lengthMax: number): EtcdOperation {
 
 function compareOf(compare: Compare): EtcdCompare {
   const { start, end } = keyRangeOf(compare);
-  const [relation, target] = [RELATIONS[compare.result], COMPARE_TARGETS[compare.target]];
+  const relation = RELATIONS[compare.result];
+  const target = COMPARE_TARGETS[compare.target];
   if (relation === undefined || target === undefined) throw ETCD_ERRORS.invalidCompare;
   return target === "value"
     ? { start, end, relation, target, operand: checkedValue(compare.value ?? new Uint8Array(0)) }

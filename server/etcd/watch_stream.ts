@@ -166,7 +166,8 @@ class WatchStream {
   }
 
   async #create(request: WatchCreateRequest): Promise<WatchResponse> {
-    const [store, session] = [this.#store, this.#session];
+    const store = this.#store;
+    const session = this.#session;
     const key = request.key.length === 0 ? Uint8Array.of(0) : request.key;
     const { start, end } = keyRangeOf({ key, rangeEnd: request.rangeEnd });
     const needs = [{ kind: "range", mode: "read", range: { start, end } }] as const;
@@ -247,7 +248,8 @@ class WatchStream {
 
   /** Sends all events up to the present revision, and then says so to the watches that need it. */
   async *#reportProgress({ isRequested }: { isRequested: boolean }): AsyncGenerator<WatchResponse> {
-    const [isDue, agingRevision] = [this.#isProgressDue, this.#agingRevision];
+    const isDue = this.#isProgressDue;
+    const agingRevision = this.#agingRevision;
     const notices = this.#session.catchUp();
     let step = await notices.next();
     for (; step.done !== true; step = await notices.next()) yield* this.#responsesTo(step.value);

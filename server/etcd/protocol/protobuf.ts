@@ -158,7 +158,9 @@ interface Layout {
 
 function* measure(type: MessageType, message: Message): Generator<null, Layout> {
   const nested = new Map<number, Layout>();
-  let [sizeBytes, steppedBytes, position] = [0, 0, 0];
+  let sizeBytes = 0;
+  let steppedBytes = 0;
+  let position = 0;
   for (const field of type.fields) {
     const value = message[field.name];
     if (!isWritten(field, value)) continue;

@@ -102,7 +102,8 @@ function reasonAt(lines: string, at: number): string {
 
 /** Removes spaces and tabs at both ends; `trim` would remove other characters, too. */
 function trim(value: string): string {
-  let [start, end] = [0, value.length];
+  let start = 0;
+  let end = value.length;
   while (start < end && isBlank(value.charCodeAt(start))) start++;
   while (end > start && isBlank(value.charCodeAt(end - 1))) end--;
   return value.slice(start, end);

@@ -32,7 +32,8 @@ export class HpackDecoder {
    */
   decode(block: Uint8Array): readonly Field[] {
     if (this.#last !== null && isText(block, this.#last.block)) return this.#last.fields;
-    const [newest, sizeBytes] = [this.#table[0], this.#sizeBytes];
+    const newest = this.#table[0];
+    const sizeBytes = this.#sizeBytes;
     const fields = this.#readFields(new ByteReader(block));
     const isRepeatable = block.length <= REPEATED_BYTES_MAX && this.#table[0] === newest &&
       this.#sizeBytes === sizeBytes;

@@ -33,7 +33,8 @@ export function settingsOf(
  */
 export function applySettings(payload: Uint8Array, output: Http2Output): void {
   for (let at = 0; at < payload.length; at += 6) {
-    const [name, value] = [u32At(payload, at) >>> 16, u32At(payload, at + 2)];
+    const name = u32At(payload, at) >>> 16;
+    const value = u32At(payload, at + 2);
     const isInvalid = (name === SETTING.enablePush && value > 1) ||
       (name === SETTING.maxFrameSize && (value < PAYLOAD_BYTES_MAX || value >= 2 ** 24));
     if (isInvalid) throw new Http2Error(ERROR.protocol);
