@@ -4,6 +4,7 @@
  * @module
  */
 import { parseArgs } from "@std/cli/parse-args";
+import { run } from "../tools/harness/run.ts";
 import { Site } from "../tools/harness/site.ts";
 import { largeStoreRows } from "./compare/bulk.ts";
 import { chartOf } from "./compare/chart.ts";
@@ -160,8 +161,8 @@ async function bench(): Promise<number> {
 /** Returns the version that a program reports, or null if it is not installed. */
 async function versionOf(program: string): Promise<string | null> {
   try {
-    const { stdout } = await new Deno.Command(program, { args: ["--version"] }).output();
-    return /\d+(\.\d+)+/.exec(new TextDecoder().decode(stdout))?.[0] ?? "unknown";
+    const { stdout } = await run(program, ["--version"]);
+    return /\d+(\.\d+)+/.exec(stdout)?.[0] ?? "unknown";
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return null;
     throw error;

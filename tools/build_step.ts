@@ -6,6 +6,7 @@
 
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
+import { run } from "./harness/run.ts";
 
 /** The root of the checkout. */
 export const ROOT: string = fileURLToPath(new URL("../", import.meta.url));
@@ -17,10 +18,10 @@ export async function step(
 ): Promise<string> {
   const executable = program === "deno" ? Deno.execPath() : program;
   // Without COPYFILE_DISABLE, tar on macOS adds a hidden file for each file.
-  const env = { NO_COLOR: "1", COPYFILE_DISABLE: "1" };
-  const { code, stdout, stderr } = await new Deno.Command(executable, { args, cwd, env }).output();
-  if (code === 0) return new TextDecoder().decode(stdout);
-  console.error(new TextDecoder().decode(stderr).trim());
+  const env = { COPYFILE_DISABLE: "1" };
+  const { code, stdout, stderr } = await run(executable, args, { cwd, env });
+  if (code === 0) return stdout;
+  console.error(stderr.trim());
   Deno.exit(code);
 }
 

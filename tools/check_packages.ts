@@ -8,6 +8,7 @@
 import { cpSync } from "node:fs";
 import { basename } from "node:path";
 import { pathToFileURL } from "node:url";
+import { run } from "./harness/run.ts";
 import { scratchDirectory } from "./build_step.ts";
 import { planRelease } from "./release/plan.ts";
 import { filesListed, straysOf } from "./publish_listing.ts";
@@ -19,10 +20,10 @@ const tree = readTree(root);
 
 switch (Deno.args[0]) {
   case "doc":
-    await run(["doc", "--quiet", "--lint", ...ownExports()], root);
+    await deno(["doc", "--quiet", "--lint", ...ownExports()], root);
     break;
   case "examples":
-    await run(["check", "--quiet", "--doc-only", ".", ...markdown()], root);
+    await deno(["check", "--quiet", "--doc-only", ".", ...markdown()], root);
     break;
   case "publish":
     await publish(root, [""]);
@@ -70,20 +71,17 @@ function copyMembers(): URL {
 /** Fails if the package of one of the folders lists what is no part of it, or nothing. */
 async function publish(cwd: URL, folders: readonly string[]): Promise<void> {
   const args = ["publish", "--dry-run", "--allow-dirty"];
-  const env = { NO_COLOR: "1" };
-  const { success, stdout, stderr } = await new Deno.Command(Deno.execPath(), { args, cwd, env })
-    .output();
-  const decoder = new TextDecoder();
-  const said = decoder.decode(stdout) + decoder.decode(stderr);
+  const { code, stdout, stderr } = await run(Deno.execPath(), args, { cwd });
+  const said = stdout + stderr;
   const files = filesListed(said, cwd);
   const strays = straysOf(files);
   const hasAll = folders.every((folder) => files.includes(`${folder}mod.ts`));
-  if (success && hasAll && strays.length === 0) return;
+  if (code === 0 && hasAll && strays.length === 0) return;
   console.error(strays.length > 0 ? `No part of a package: ${strays.join(", ")}` : said);
   Deno.exit(1);
 }
 
-async function run(args: readonly string[], cwd: URL): Promise<void> {
+async function deno(args: readonly string[], cwd: URL): Promise<void> {
   const { code } = await new Deno.Command(Deno.execPath(), { args: [...args], cwd }).spawn().status;
   if (code !== 0) Deno.exit(code);
 }

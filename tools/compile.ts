@@ -9,6 +9,7 @@
 import { parseArgs } from "@std/cli/parse-args";
 import { relative, resolve } from "node:path";
 import { V8_FLAGS } from "../cli/program.ts";
+import { run, runOrThrow } from "./harness/run.ts";
 import { ROOT } from "./build_step.ts";
 import { BUNDLE, writeBundle } from "./bundle.ts";
 import { describeMissingRuntime, INSTALLED_PERMISSIONS } from "./compile/missing_runtime.ts";
@@ -83,19 +84,17 @@ function outputOf(text: string | undefined): string {
 
 /** Runs Deno to its end, and ends with it if it fails. */
 async function deno(args: readonly string[]): Promise<void> {
-  const options = { args: [...args], cwd: caller, env: { NO_COLOR: "1" } };
-  const { code, stderr } = await new Deno.Command(Deno.execPath(), options).output();
-  const complaint = new TextDecoder().decode(stderr).trim();
+  const { code, stderr } = await run(Deno.execPath(), args, { cwd: caller });
+  const complaint = stderr.trim();
   if (code === 0) return;
   const advice = describeMissingRuntime(complaint, {
-    denoDir: denoDir(),
+    denoDir: await denoDir(),
     bundle: relative(caller, BUNDLE),
   });
   console.error(advice ?? complaint);
   Deno.exit(code);
 }
 
-function denoDir(): string {
-  const { stdout } = new Deno.Command(Deno.execPath(), { args: ["info", "--json"] }).outputSync();
-  return JSON.parse(new TextDecoder().decode(stdout)).denoDir;
+async function denoDir(): Promise<string> {
+  return JSON.parse(await runOrThrow(Deno.execPath(), ["info", "--json"])).denoDir;
 }

@@ -18,6 +18,7 @@ import { GROUPS, pageOf, titleOf } from "./docs_site/pages.ts";
 import { anchorOf } from "./tidy/doc_links.ts";
 import { serveFolder } from "./page/static_folder.ts";
 import { systemHost } from "../server/host/system_host.ts";
+import { runOrThrow } from "./harness/run.ts";
 
 const ROOT = fileURLToPath(new URL("../", import.meta.url));
 const HELP = `The documents as a static site
@@ -41,13 +42,13 @@ async function build(): Promise<void> {
   const directory = await Deno.makeTempDir({ prefix: "raftkv_docs_" });
   try {
     await prepare(directory);
-    await run(["install", "--quiet", "--node-modules-dir=auto"], directory);
-    await run(
+    await deno(["install", "--quiet", "--node-modules-dir=auto"], directory);
+    await deno(
       ["run", "-A", "--quiet", "--node-modules-dir=auto", "npm:vitepress", "build"],
       directory,
     );
     const reference = `${directory}/.vitepress/dist/reference`;
-    await run(["doc", "--html", "--name=RaftKV", `--output=${reference}`, "mod.ts"], ROOT);
+    await deno(["doc", "--html", "--name=RaftKV", `--output=${reference}`, "mod.ts"], ROOT);
     await fitIn(reference, "@raftkv/raftkv");
     await Deno.remove(`${ROOT}dist/docs`, { recursive: true }).catch(() => {});
     await copy(`${directory}/.vitepress/dist`, `${ROOT}dist/docs`);
@@ -109,13 +110,8 @@ function configOf(sidebar: unknown): unknown {
   };
 }
 
-async function run(args: readonly string[], cwd: string): Promise<void> {
-  const command = new Deno.Command(Deno.execPath(), { args: [...args], cwd });
-  const { success, stdout, stderr } = await command.output();
-  if (success) return;
-  const decoder = new TextDecoder();
-  console.error(decoder.decode(stdout) + decoder.decode(stderr));
-  throw new Error(`Cannot make the site: deno ${args[0]} failed`);
+async function deno(args: readonly string[], cwd: string): Promise<void> {
+  await runOrThrow(Deno.execPath(), args, { cwd });
 }
 
 async function serve(port: number): Promise<void> {

@@ -5,6 +5,7 @@
  */
 
 import { cpuUsage } from "node:process";
+import { run } from "../../tools/harness/run.ts";
 import { quantile } from "./statistics.ts";
 
 /** Keys of a load that uses more than one. */
@@ -50,13 +51,11 @@ export async function runGenerator(
   program: string,
   { args, seconds }: { readonly args: readonly string[]; readonly seconds: number },
 ): Promise<{ readonly said: string; readonly generatorCores: number }> {
-  const command = new Deno.Command("bash", {
-    args: ["-c", 'TIMEFORMAT="cpu %U %S"; time "$@"', "bash", program, ...args],
-  });
-  const { success, stdout, stderr } = await command.output();
-  const said = new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr);
+  const timed = ["-c", 'TIMEFORMAT="cpu %U %S"; time "$@"', "bash", program, ...args];
+  const { code, stdout, stderr } = await run("bash", timed);
+  const said = stdout + stderr;
   const [, user, system] = /^cpu ([\d.]+) ([\d.]+)$/m.exec(said) ?? [];
-  if (!success || user === undefined) throw new Error(`Cannot use ${program}: ${said}`);
+  if (code !== 0 || user === undefined) throw new Error(`Cannot use ${program}: ${said}`);
   return { said, generatorCores: (Number(user) + Number(system)) / seconds };
 }
 

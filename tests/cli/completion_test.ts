@@ -7,7 +7,10 @@
 import { assert, assertEquals } from "@std/assert";
 import { loadCommands } from "../../cli/commands.ts";
 import { needs } from "../support/needs.ts";
+import { run } from "../../tools/harness/run.ts";
 import { raftkv } from "./fake_surroundings.ts";
+
+const NO_HOME = { HOME: "/nonexistent" };
 
 const COMMANDS = await loadCommands();
 
@@ -28,13 +31,9 @@ for (const [shell, asked] of Object.entries(ASKED)) {
   needs(shell).test(`${shell} completes commands, subcommands and flags`, async () => {
     const { stdout: script } = await raftkv(["completion", shell]);
     const complete = async (line: string) => {
-      const command = new Deno.Command(shell, {
-        args: [...asked(script, line)],
-        env: { HOME: "/nonexistent" },
-      });
-      const { stdout, stderr } = await command.output();
-      assertEquals(new TextDecoder().decode(stderr), "");
-      return new TextDecoder().decode(stdout).split("\n").map((word) => word.split("\t")[0]);
+      const { stdout, stderr } = await run(shell, asked(script, line), { env: NO_HOME });
+      assertEquals(stderr, "");
+      return stdout.split("\n").map((word) => word.split("\t")[0]);
     };
     const commands = await complete("raftkv ");
     for (const { name } of COMMANDS) assert(commands.includes(name), name);
@@ -98,11 +97,10 @@ needs("zsh").test("zsh completes commands, subcommands and flags", async () => {
   ];
   const signal = AbortSignal.timeout(EDITOR_MS_MAX);
   const args = ["-fc", IN_EDITOR({ script }, typed)];
-  const shown = await new Deno.Command("zsh", { args, env: { HOME: "/nonexistent" }, signal })
-    .output();
+  const shown = await run("zsh", args, { env: NO_HOME, signal });
   await Deno.remove(script);
-  assertEquals(new TextDecoder().decode(shown.stderr), "");
-  const lines = new TextDecoder().decode(shown.stdout).trim().split("\n");
+  assertEquals(shown.stderr, "");
+  const lines = shown.stdout.trim().split("\n");
   assertEquals(lines, typed.map(([, text]) => text));
 });
 
@@ -112,10 +110,9 @@ needs("zsh").test("zsh completes at the first TAB out of a folder of functions",
   await Deno.writeTextFile(`${folder}/_raftkv`, stdout);
   const args = ["-fc", IN_EDITOR({ folder }, [["raftkv stat", "raftkv status"]])];
   const signal = AbortSignal.timeout(EDITOR_MS_MAX);
-  const shown = await new Deno.Command("zsh", { args, env: { HOME: "/nonexistent" }, signal })
-    .output();
+  const shown = await run("zsh", args, { env: NO_HOME, signal });
   await Deno.remove(folder, { recursive: true });
-  assertEquals(new TextDecoder().decode(shown.stdout), "raftkv status\n");
+  assertEquals(shown.stdout, "raftkv status\n");
 });
 
 /** As much of a name as tells it from the others, but not all of it. */

@@ -7,6 +7,7 @@ import { HABITS } from "../../cli/parse/etcdctl_habits.ts";
 import { translationOf } from "../../cli/run.ts";
 import { ETCDCTL } from "../support/etcd/servers.ts";
 import { needs } from "../support/needs.ts";
+import { run } from "../../tools/harness/run.ts";
 import { withNode } from "./in_process_node.ts";
 
 /** @throws if the program knows no such command or flag */
@@ -25,9 +26,8 @@ async function checkIsHandled(args: readonly string[]): Promise<void> {
 }
 
 async function helpOf(command: readonly string[]): Promise<string> {
-  const { stdout, stderr } = await new Deno.Command(ETCDCTL, { args: [...command, "--help"] })
-    .output();
-  return new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr);
+  const { stdout, stderr } = await run(ETCDCTL, [...command, "--help"]);
+  return stdout + stderr;
 }
 
 needs(ETCDCTL).test("no command or flag in the help of etcdctl is unknown", async () => {

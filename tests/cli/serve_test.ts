@@ -11,6 +11,7 @@ import type { NodeId } from "@raftkv/core/raft";
 import { openStore } from "@raftkv/storage";
 import { batchOf, entriesOf } from "../../storage/testing/fixtures.ts";
 import { Ports } from "../../tools/harness/ports.ts";
+import { runOrThrow } from "../../tools/harness/run.ts";
 import { FakeSurroundings, type Given, raftkv } from "./fake_surroundings.ts";
 import { needs } from "../support/needs.ts";
 
@@ -58,11 +59,7 @@ needs("bash").test("a node's lines have their time, but where the journal notes 
   const outcomes = ["/dev/fd/3", "/dev/null"].map(async (stream) => {
     // As systemd does: the variable names the device and inode of the stream.
     const line = `exec 3>&1; JOURNAL_STREAM=$(stat -Lc %d:%i ${stream}) exec "$0" eval "$1"`;
-    const { stdout } = await new Deno.Command("bash", {
-      args: ["-c", line, Deno.execPath(), program],
-      env: { NO_COLOR: "1" },
-    }).output();
-    return new TextDecoder().decode(stdout);
+    return await runOrThrow("bash", ["-c", line, Deno.execPath(), program]);
   });
   assertEquals(await Promise.all(outcomes), ["true\n", "false\n"]);
 });
@@ -82,11 +79,8 @@ Deno.test("a node gives up the right to run programs, whatever it was started wi
       systemContext("").giveUpPermissions({ measuresDisk });
       console.log(names.filter(isGranted).join());
     }`;
-  const { stdout } = await new Deno.Command(Deno.execPath(), {
-    args: ["eval", program],
-    env: { NO_COLOR: "1" },
-  }).output();
-  assertEquals(new TextDecoder().decode(stdout), "sys,net,read,write\nnet,read,write\n");
+  const stdout = await runOrThrow(Deno.execPath(), ["eval", program]);
+  assertEquals(stdout, "sys,net,read,write\nnet,read,write\n");
 });
 
 Deno.test("a supervised node leaves Ctrl-C alone and stops when its input ends", async () => {

@@ -1,6 +1,7 @@
 // Backups through pipes and links, and what a restore warns of.
 
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { runOrThrow } from "../../tools/harness/run.ts";
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 import { needs } from "../support/needs.ts";
 import { raftkv } from "./fake_surroundings.ts";
@@ -43,7 +44,7 @@ needs("mkfifo").test("a pipe and a link stay what they are", () =>
   withNode(async ({ command }) => {
     using folder = new TemporaryDirectory();
     const [pipe, link] = [`${folder.path}/pipe`, `${folder.path}/link`];
-    await new Deno.Command("mkfifo", { args: [pipe] }).output();
+    await runOrThrow("mkfifo", [pipe]);
     const both = await Promise.all(
       ["save", "inspect"].map((verb) => command(`snapshot ${verb} ${pipe}`)),
     );

@@ -5,6 +5,7 @@ import { run } from "@raftkv/cli";
 import { rawJson } from "@raftkv/client";
 import { describeBytes, hexdump } from "../../cli/terminal/binary.ts";
 import { terminalValue } from "../../cli/terminal/printable.ts";
+import { runOrThrow } from "../../tools/harness/run.ts";
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 import { until } from "../../tools/harness/until.ts";
 import { needs } from "../support/needs.ts";
@@ -54,8 +55,8 @@ needs("hexdump").test("a dump is that of hexdump -C", async () => {
   for (const bytes of [POD, all, all.subarray(0, 8), new Uint8Array(100), new Uint8Array(64)]) {
     await Deno.writeFile(`${files.path}/value`, bytes);
     const args = ["-C", `${files.path}/value`];
-    const { stdout } = await new Deno.Command("hexdump", { args, env: { LC_ALL: "C" } }).output();
-    assertEquals(`${hexdump(bytes, 80).join("\n")}\n`, new TextDecoder().decode(stdout));
+    const stdout = await runOrThrow("hexdump", args, { env: { LC_ALL: "C" } });
+    assertEquals(`${hexdump(bytes, 80).join("\n")}\n`, stdout);
   }
 });
 

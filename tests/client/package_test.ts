@@ -1,12 +1,10 @@
 import { assert, assertEquals } from "@std/assert";
+import { runOrThrow } from "../../tools/harness/run.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 
-async function deno(...args: string[]): Promise<string> {
-  const command = new Deno.Command(Deno.execPath(), { args, cwd: ROOT });
-  const { success, stdout, stderr } = await command.output();
-  assert(success, new TextDecoder().decode(stderr));
-  return new TextDecoder().decode(stdout);
+function deno(...args: string[]): Promise<string> {
+  return runOrThrow(Deno.execPath(), args, { cwd: ROOT });
 }
 
 Deno.test("the client reaches no file but its own and what core says of the interface", async () => {

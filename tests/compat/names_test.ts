@@ -3,7 +3,8 @@
 // too, so it must be listed in promised/unreleased/names.txt. Entry points whose names end in
 // `/internal` promise nothing.
 
-import { assert, assertEquals, assertGreater } from "@std/assert";
+import { assertEquals, assertGreater } from "@std/assert";
+import { runOrThrow } from "../../tools/harness/run.ts";
 import { promisedBy, RELEASES } from "./release.ts";
 
 /** The names of one entry point of a package. */
@@ -111,11 +112,9 @@ async function documentedSymbols(
   specifiers: readonly string[],
 ): Promise<ReadonlyMap<string, readonly DocumentedSymbol[]>> {
   const urls = specifiers.map((specifier) => import.meta.resolve(specifier));
-  const command = new Deno.Command(Deno.execPath(), { args: ["doc", "--json", ...new Set(urls)] });
-  const { success, stdout, stderr } = await command.output();
-  assert(success, new TextDecoder().decode(stderr));
+  const json = await runOrThrow(Deno.execPath(), ["doc", "--json", ...new Set(urls)]);
   const { nodes }: { nodes: Record<string, { symbols: readonly DocumentedSymbol[] }> } = JSON.parse(
-    new TextDecoder().decode(stdout),
+    json,
   );
   return new Map(urls.map((url, at) => [specifiers[at] ?? "", nodes[url]?.symbols ?? []]));
 }

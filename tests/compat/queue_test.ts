@@ -3,6 +3,7 @@
 import { assertEquals } from "@std/assert";
 import { withNode } from "../cli/in_process_node.ts";
 import { needs } from "../support/needs.ts";
+import { runOrThrow } from "../../tools/harness/run.ts";
 import { historyOf, THIRD_RELEASE, withRelease } from "./release.ts";
 
 /** Enqueues two messages and fails at them, or handles two and prints their types. */
@@ -29,9 +30,7 @@ needs(historyOf(THIRD_RELEASE)).test(
         await Deno.writeTextFile(`${directory}/listener.ts`, PROGRAM);
         const listener = async (mode: string) => {
           const args = ["run", "-A", "--quiet", "listener.ts", env.RAFTKV_ENDPOINTS!, mode];
-          const options = { args, cwd: directory, stderr: "inherit" } as const;
-          const { stdout } = await new Deno.Command(Deno.execPath(), options).output();
-          return new TextDecoder().decode(stdout).trim();
+          return (await runOrThrow(Deno.execPath(), args, { cwd: directory })).trim();
         };
         await listener("fail");
         const { stdout } = await command("queue show default");

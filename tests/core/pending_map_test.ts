@@ -2,6 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import { PendingMap } from "@raftkv/core";
 import fc from "fast-check";
 import { HEAP_MEASURING_FLAGS } from "../support/heap.ts";
+import { runOrThrow } from "../../tools/harness/run.ts";
 
 Deno.test("a map of pending entries has what the language's own has, in the order of keys", () => {
   // Many of these share a slot.
@@ -27,12 +28,8 @@ Deno.test("a map of pending entries has what the language's own has, in the orde
 
 Deno.test("ended requests are garbage at once, however old the map of pending ones is", async () => {
   const script = new URL("./pending_map_churn.ts", import.meta.url).href;
-  const command = new Deno.Command(Deno.execPath(), {
-    args: ["run", "--quiet", "--no-check", "--no-prompt", HEAP_MEASURING_FLAGS, script],
-    stderr: "inherit",
-  });
-  const { stdout } = await command.output();
-  const { pendingMegabytes, mapMegabytes } = JSON.parse(new TextDecoder().decode(stdout));
+  const args = ["run", "--quiet", "--no-check", "--no-prompt", HEAP_MEASURING_FLAGS, script];
+  const { pendingMegabytes, mapMegabytes } = JSON.parse(await runOrThrow(Deno.execPath(), args));
   assertEquals(pendingMegabytes, 0);
   // It shows that garbage would have been found.
   assert(mapMegabytes > 4, `${mapMegabytes} MB`);

@@ -7,6 +7,7 @@
 import { cpSync } from "node:fs";
 import { join, relative } from "node:path";
 import { CHECKOUT } from "../../tools/harness/checkout.ts";
+import { runOrThrow } from "../../tools/harness/run.ts";
 import { type Instruction, parseDockerfile, type Stage } from "./dockerfile.ts";
 
 /** The files and settings from which a container starts. */
@@ -130,8 +131,7 @@ function changeOwner(path: string, owner: string): void {
 /** Runs a program of the image, which has no other than Deno, and no shell. */
 async function runDeno([program, ...args]: readonly string[], cwd: string): Promise<void> {
   if (program !== "deno") throw new Error(`The image has no program ${program}`);
-  const { success, stderr } = await new Deno.Command(Deno.execPath(), { args, cwd }).output();
-  if (!success) throw new Error(`Cannot build the image: ${new TextDecoder().decode(stderr)}`);
+  await runOrThrow(Deno.execPath(), args, { cwd });
 }
 
 /** Returns the name and the value that an `ENV` assigns. */

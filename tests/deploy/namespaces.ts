@@ -8,6 +8,7 @@ import { fileURLToPath } from "node:url";
 import { assert } from "@std/assert";
 import { succeeds } from "../storage/real_disk/facilities.ts";
 import { type Need, probe } from "../support/needs.ts";
+import { run } from "../../tools/harness/run.ts";
 
 const NAMESPACES = ["--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"];
 
@@ -23,9 +24,9 @@ export const NETWORK_NAMESPACES: Need = await probe(async () => {
 
 /** Runs a module as the first process of new namespaces, with JSON as its first argument. */
 export async function runScenario(module: URL, input: unknown): Promise<void> {
-  const run = [Deno.execPath(), "run", "-A", "--quiet", fileURLToPath(module)];
+  const deno = [Deno.execPath(), "run", "-A", "--quiet", fileURLToPath(module)];
   const { success, stderr } = await new Deno.Command("unshare", {
-    args: [...NAMESPACES, ...run, JSON.stringify(input)],
+    args: [...NAMESPACES, ...deno, JSON.stringify(input)],
     // The machine's proxy is not in that network.
     env: { NO_PROXY: "*", no_proxy: "*" },
     stdout: "inherit",
@@ -61,12 +62,10 @@ export async function addToNetwork(name: string, address: string): Promise<void>
  * @throws {Error} if one fails, or they take two minutes
  */
 export async function shell(script: string, cwd = "/"): Promise<string> {
-  const { success, stdout, stderr } = await new Deno.Command("bash", {
-    args: ["-e", "-o", "pipefail", "-c", script],
-    cwd,
-    signal: AbortSignal.timeout(120_000),
-  }).output();
-  const output = new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr);
-  if (!success) throw new Error(`Cannot run these lines:\n${script}\n${output}`);
+  const args = ["-e", "-o", "pipefail", "-c", script];
+  const signal = AbortSignal.timeout(120_000);
+  const { code, stdout, stderr } = await run("bash", args, { cwd, signal });
+  const output = stdout + stderr;
+  if (code !== 0) throw new Error(`Cannot run these lines:\n${script}\n${output}`);
   return output;
 }

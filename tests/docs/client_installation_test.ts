@@ -2,6 +2,7 @@
 
 import { assert, assertEquals } from "@std/assert";
 import { CHECKOUT, readBlocks } from "../../tools/harness/checkout.ts";
+import { run, runOrThrow } from "../../tools/harness/run.ts";
 
 Deno.test("a program elsewhere uses the client of the repository, with its types", async () => {
   const directory = await Deno.makeTempDir({ prefix: "raftkv_client_" });
@@ -13,18 +14,11 @@ Deno.test("a program elsewhere uses the client of the repository, with its types
     await Deno.writeTextFile(`${directory}/deno.json`, placed);
     await Deno.writeTextFile(`${directory}/main.ts`, `${program}\nconst wrong: number = kv;\n`);
     const args = ["check", "--quiet", "main.ts"];
-    const command = new Deno.Command(Deno.execPath(), {
-      args,
-      cwd: directory,
-      env: { NO_COLOR: "1" },
-    });
-    const { code, stderr } = await command.output();
-    const said = new TextDecoder().decode(stderr);
+    const { code, stderr: said } = await run(Deno.execPath(), args, { cwd: directory });
     assertEquals(code, 1, said);
     assert(said.includes("Type 'Client' is not assignable to type 'number'"), said);
     assertEquals(said.match(/TS\d+/g)?.length, 1, said);
-    const caching = { args: ["cache", "main.ts"], cwd: directory };
-    assert((await new Deno.Command(Deno.execPath(), caching).output()).success);
+    await runOrThrow(Deno.execPath(), ["cache", "main.ts"], { cwd: directory });
     const lock = await Deno.readTextFile(`${directory}/deno.lock`).catch(() => "{}");
     assertEquals(JSON.parse(lock).npm, undefined, "The client needs no package");
   } finally {

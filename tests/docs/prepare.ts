@@ -4,8 +4,8 @@
  * @module
  */
 
-import { assert } from "@std/assert";
 import type { Kv } from "@raftkv/client";
+import { runOrThrow } from "../../tools/harness/run.ts";
 
 /** Texts of a block and their replacements. */
 export type Places = Readonly<Record<string, string>>;
@@ -71,8 +71,7 @@ const PREPARATIONS: readonly (readonly [RegExp, (ground: Ground) => Promise<Plac
       await kv.set(["users", 7], { name: "Ada" });
       await kv.set(["visits"], new Deno.KvU64(5n));
       kv.close();`;
-    const args = ["eval", "--unstable-kv", program];
-    assert((await new Deno.Command(Deno.execPath(), { args }).output()).success);
+    await runOrThrow(Deno.execPath(), ["eval", "--unstable-kv", program]);
   }],
   [/port: 8080/, () => Promise.resolve({ "port: 8080": "port: 0" })],
   [/--seeds 1000/, () => Promise.resolve({ "--seeds 1000": "--seeds 2" })],

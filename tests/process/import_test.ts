@@ -6,15 +6,14 @@
 
 import { assert, assertEquals } from "@std/assert";
 import { Cluster } from "../../tools/harness/cluster.ts";
+import { runOrThrow } from "../../tools/harness/run.ts";
 import { raftkv } from "./raftkv.ts";
 import { needs } from "../support/needs.ts";
 
 /** Returns names and versions of the installed packages. */
 async function packages(): Promise<Map<string, string>> {
-  const { stdout } = await new Deno.Command("dpkg-query", {
-    args: ["-W", "-f", "${Package}\t${Version}\n"],
-  }).output();
-  const lines = new TextDecoder().decode(stdout).trim().split("\n");
+  const stdout = await runOrThrow("dpkg-query", ["-W", "-f", "${Package}\t${Version}\n"]);
+  const lines = stdout.trim().split("\n");
   return new Map(lines.map((line) => {
     const [name = "", version = ""] = line.split("\t");
     return [name, version];

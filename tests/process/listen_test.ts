@@ -2,6 +2,7 @@
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { nodeInvocation } from "../../cli/program.ts";
+import { run } from "../../tools/harness/run.ts";
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 import { MAIN } from "../../tools/harness/served_node.ts";
 import { needs } from "../support/needs.ts";
@@ -39,16 +40,14 @@ for (const [listen, page] of Object.entries(ADDRESSES)) {
         dataDir: directory.path,
         args: ["serve", "--data", `${directory.path}/n1`, "--listen", listen],
       });
-      const command = new Deno.Command("unshare", {
-        args: [...CONTAINED, SCRIPT, "sh", page, executable, ...args],
+      const line = [...CONTAINED, SCRIPT, "sh", page, executable, ...args];
+      const { code, stdout, stderr } = await run("unshare", line, {
         env: { RAFTKV_SECRET: "a secret of the members of a cluster" },
       });
-      const { code, stdout, stderr } = await command.output();
-      const text = new TextDecoder().decode(stdout);
-      assertEquals(code, 0, new TextDecoder().decode(stderr));
-      assertStringIncludes(text, "<!doctype html>");
-      assertStringIncludes(text, '{"key":"a","createRevision":2,');
-      const warnings = new TextDecoder().decode(stderr).match(/WARN .*raftkv (auth enable|certs)/g);
+      assertEquals(code, 0, stderr);
+      assertStringIncludes(stdout, "<!doctype html>");
+      assertStringIncludes(stdout, '{"key":"a","createRevision":2,');
+      const warnings = stderr.match(/WARN .*raftkv (auth enable|certs)/g);
       assertEquals(warnings?.length, listen.startsWith("10.") ? 2 : undefined);
     },
   );

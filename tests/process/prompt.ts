@@ -4,6 +4,8 @@
  * @module
  */
 
+import { run } from "../../tools/harness/run.ts";
+
 /** Splits a line into words at spaces, as a shell does with plain and quoted words. */
 export function wordsOf(line: string): readonly string[] {
   const words = line.matchAll(/'([^']*)'|"([^"]*)"|(\S+)/g);
@@ -12,7 +14,6 @@ export function wordsOf(line: string): readonly string[] {
 
 /** Runs `curl` and returns its output. */
 export async function curl(args: readonly string[]): Promise<string> {
-  const command = new Deno.Command("curl", { args: ["--silent", "--show-error", ...args] });
-  const { stdout, stderr } = await command.output();
-  return new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr);
+  const { stdout, stderr } = await run("curl", ["--silent", "--show-error", ...args]);
+  return stdout + stderr;
 }

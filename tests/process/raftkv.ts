@@ -6,15 +6,9 @@
 
 import { fileURLToPath } from "node:url";
 import { Program } from "../../tools/harness/program.ts";
+import { type Finished, run } from "../../tools/harness/run.ts";
 
 const CHECKOUT = new URL("../../", import.meta.url);
-
-/** Exit code and output of a command. */
-export interface Finished {
-  readonly code: number;
-  readonly stdout: string;
-  readonly stderr: string;
-}
 
 /** Options for running a command. */
 export interface RaftkvOptions {
@@ -24,13 +18,12 @@ export interface RaftkvOptions {
 }
 
 /** Runs `deno task raftkv` to its end. */
-export async function raftkv(args: readonly string[], options: RaftkvOptions): Promise<Finished> {
-  await using program = task(["raftkv", ...args], {
+export function raftkv(args: readonly string[], options: RaftkvOptions): Promise<Finished> {
+  return run(Deno.execPath(), ["task", "--quiet", "raftkv", ...args], {
+    cwd: CHECKOUT,
     env: { RAFTKV_ENDPOINTS: options.endpoints },
+    stdin: options.stdin ?? "",
   });
-  await program.input(options.stdin ?? "");
-  const { code } = await program.ended;
-  return { code, stdout: program.stdout, stderr: program.stderr };
 }
 
 /** Starts `deno task` in the checkout. */

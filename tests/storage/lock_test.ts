@@ -3,6 +3,7 @@ import { DirectoryInUseError, openStore } from "@raftkv/storage";
 import { denoVfs } from "../../storage/vfs/deno_vfs.ts";
 import type { NodeId } from "@raftkv/core/raft";
 import { needs } from "../support/needs.ts";
+import { run } from "../../tools/harness/run.ts";
 
 const IDENTITY = { clusterId: "c1", nodeId: "n1" as NodeId };
 const CHILDREN = 600;
@@ -14,7 +15,7 @@ needs("bash").test(
     let started = 0;
     // A child shares the descriptors of its parent until it runs its own program.
     const start = async () => {
-      while (started++ < CHILDREN) await new Deno.Command("bash", { args: ["-c", ":"] }).output();
+      while (started++ < CHILDREN) await run("bash", ["-c", ":"]);
     };
     const children = Promise.all([start(), start(), start(), start()]);
     try {

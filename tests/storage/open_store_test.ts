@@ -19,6 +19,7 @@ import {
   slicesOf,
   stateOf,
 } from "../../storage/testing/fixtures.ts";
+import { run } from "../../tools/harness/run.ts";
 import { openOn, PATH } from "./workload.ts";
 
 const IDENTITY = { clusterId: "cluster-1", nodeId: "n1" as NodeId };
@@ -68,19 +69,11 @@ Deno.test("a directory that Deno may not write says so", async () => {
       const options = { clusterId: "c", nodeId: "n" };
       await openStore(Deno.args[0], options).catch((error) => console.log(error.message));
     `;
-    const command = new Deno.Command(Deno.execPath(), {
-      args: ["run", "--no-prompt", "--allow-read", "--ext=ts", "-", path],
-      cwd: new URL("../..", import.meta.url),
-      stdin: "piped",
-      stdout: "piped",
-      stderr: "null",
-    }).spawn();
-    const writer = command.stdin.getWriter();
-    await writer.write(new TextEncoder().encode(script));
-    await writer.close();
-    const { stdout } = await command.output();
+    const args = ["run", "--no-prompt", "--allow-read", "--ext=ts", "-", path];
+    const cwd = new URL("../..", import.meta.url);
+    const { stdout } = await run(Deno.execPath(), args, { cwd, stdin: script });
     assertEquals(
-      new TextDecoder().decode(stdout),
+      stdout,
       `Cannot use data directory "${path}": Deno was started without the permission\n`,
     );
   });

@@ -2,6 +2,7 @@ import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/as
 import { existsSync } from "node:fs";
 import { describeMissingRuntime } from "../../tools/compile/missing_runtime.ts";
 import { LINUX, needs } from "../support/needs.ts";
+import { run } from "../../tools/harness/run.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 
@@ -47,14 +48,13 @@ needs(LINUX).test(
     const bundle = new URL("dist/raftkv.js", ROOT);
     const hadBundle = existsSync(bundle);
     try {
-      const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-        args: ["run", "-A", new URL("tools/compile.ts", ROOT).href, "-o", "my binary"],
+      const args = ["run", "-A", new URL("tools/compile.ts", ROOT).href, "-o", "my binary"];
+      const { code, stdout, stderr } = await run(Deno.execPath(), args, {
         cwd: ROOT,
-        env: { DENORT_BIN: RUNTIME, INIT_CWD: directory, NO_COLOR: "1" },
-      }).output();
-      const said = new TextDecoder().decode(stdout);
-      assertEquals([code, new TextDecoder().decode(stderr)], [0, ""]);
-      assertMatch(said, /^Wrote my binary, [23]\.\d MB\n$/);
+        env: { DENORT_BIN: RUNTIME, INIT_CWD: directory },
+      });
+      assertEquals([code, stderr], [0, ""]);
+      assertMatch(stdout, /^Wrote my binary, [23]\.\d MB\n$/);
       const binary = await Deno.readTextFile(`${directory}/my binary`);
       assert(binary.includes("Starting one node and waiting for it to lead"));
       assertMatch(

@@ -5,6 +5,7 @@
  */
 
 import { assertEquals } from "@std/assert";
+import { run } from "../../tools/harness/run.ts";
 
 const ROOT = new URL("../../", import.meta.url);
 
@@ -20,18 +21,16 @@ const TOOLS = [
   ["bench profile", "bench/profile.ts", "--clients=0"],
 ] as const;
 
-async function run(script: string, flag: string) {
+async function runTool(script: string, flag: string) {
   const args = ["run", "--no-prompt", "--allow-read", "--allow-env", "--allow-sys", script, flag];
-  const command = new Deno.Command(Deno.execPath(), { args, cwd: ROOT, env: { NO_COLOR: "1" } });
-  const { code, stdout, stderr } = await command.output();
-  const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes).trim();
-  return { code, out: text(stdout), lines: text(stderr).split("\n") };
+  const { code, stdout, stderr } = await run(Deno.execPath(), args, { cwd: ROOT });
+  return { code, out: stdout.trim(), lines: stderr.trim().split("\n") };
 }
 
 for (const [task, script, ...wrong] of TOOLS) {
   Deno.test(`deno task ${task} refuses flags that it cannot take, and begins nothing`, async () => {
     for (const flag of ["--nonsense", ...wrong]) {
-      const { code, out, lines } = await run(script, flag);
+      const { code, out, lines } = await runTool(script, flag);
       assertEquals([code, out, lines.length], [2, "", 2], `${flag}: ${lines.join("; ")}`);
       assertEquals(lines[0]?.startsWith("Cannot "), true, lines[0]);
       assertEquals(lines[1], `Try: deno task ${task} --help`);
@@ -39,7 +38,7 @@ for (const [task, script, ...wrong] of TOOLS) {
   });
 
   Deno.test(`deno task ${task} has help`, async () => {
-    const { code, out, lines } = await run(script, "--help");
+    const { code, out, lines } = await runTool(script, "--help");
     assertEquals([code, lines.join("")], [0, ""]);
     assertEquals(out.includes("--"), true, out);
   });

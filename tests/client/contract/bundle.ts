@@ -5,14 +5,10 @@
  */
 
 import { fileURLToPath } from "node:url";
-import { assert } from "@std/assert";
+import { runOrThrow } from "../../../tools/harness/run.ts";
 
 /** Returns the script of a program. */
-export async function bundle(entry: URL): Promise<string> {
-  const command = new Deno.Command(Deno.execPath(), {
-    args: ["bundle", "--quiet", "--platform", "browser", fileURLToPath(entry)],
-  });
-  const { success, stdout, stderr } = await command.output();
-  assert(success, new TextDecoder().decode(stderr));
-  return new TextDecoder().decode(stdout);
+export function bundle(entry: URL): Promise<string> {
+  const args = ["bundle", "--quiet", "--platform", "browser", fileURLToPath(entry)];
+  return runOrThrow(Deno.execPath(), args);
 }

@@ -1,6 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { BrowserPage } from "../../process/browser_page.ts";
 import { Cluster } from "../../../tools/harness/cluster.ts";
+import { runOrThrow } from "../../../tools/harness/run.ts";
 import type { ServedNode } from "../../../tools/harness/served_node.ts";
 import { bundle } from "./bundle.ts";
 import { CASES } from "./cases.ts";
@@ -48,9 +49,7 @@ needs("node").test(
           JSON.stringify(options)
         });\n`,
       );
-      const node = new Deno.Command("node", { args: [script] });
-      const { success, stderr } = await node.output();
-      assert(success, new TextDecoder().decode(stderr));
+      await runOrThrow("node", [script]);
       await Deno.remove(directory, { recursive: true });
     }),
 );

@@ -7,8 +7,7 @@
 import { pathToFileURL } from "node:url";
 import { assert } from "@std/assert";
 import { issue } from "../../../cli/commands/certs/x509.ts";
-import { Program } from "../../../tools/harness/program.ts";
-import type { Finished } from "../../process/raftkv.ts";
+import { type Finished, run } from "../../../tools/harness/run.ts";
 import { ServedNode } from "../../../tools/harness/served_node.ts";
 
 /** The address and the origin of a node. */
@@ -75,20 +74,18 @@ export class Installation {
   }
 
   /** Runs the command line as root, to its end. */
-  async raftkv(
+  raftkv(
     args: readonly string[],
     { urls, stdin = "" }: { readonly urls: readonly string[]; readonly stdin?: string },
   ): Promise<Finished> {
-    await using program = new Program(Deno.execPath(), ["run", "-qA", this.#main, ...args], {
+    return run(Deno.execPath(), ["run", "-qA", this.#main, ...args], {
+      stdin,
       env: {
         RAFTKV_ENDPOINTS: urls.join(","),
         RAFTKV_CACERT: `${this.#pki}/ca.crt`,
         RAFTKV_TOKEN: this.rootToken,
       },
     });
-    await program.input(stdin);
-    const { code } = await program.ended;
-    return { code, stdout: program.stdout, stderr: program.stderr };
   }
 
   /** Runs a command of an operator, which must succeed. */

@@ -23,6 +23,7 @@ import {
   UNRESERVED_BYTES,
 } from "../../../server/service/byte_budget.ts";
 import { ManualClock } from "../../support/host.ts";
+import { runOrThrow } from "../../../tools/harness/run.ts";
 import { until } from "../../../tools/harness/until.ts";
 
 /** The apps whose `route` mounts the app. */
@@ -135,11 +136,9 @@ for (const way of SERVED) {
     await database.set(["a"], 2);
     const program =
       "using kv = await Deno.openKv(Deno.args[0]); console.log((await kv.get(['a'])).value)";
-    const { stdout } = await new Deno.Command(Deno.execPath(), {
-      args: ["eval", "--no-config", "--unstable-kv", program, `${site.url}/deno/default`],
-      env: { DENO_KV_ACCESS_TOKEN: "none", NO_COLOR: "1", NO_PROXY: "127.0.0.1" },
-    }).output();
-    assertEquals(new TextDecoder().decode(stdout), "2\n");
+    const args = ["eval", "--no-config", "--unstable-kv", program, `${site.url}/deno/default`];
+    const env = { DENO_KV_ACCESS_TOKEN: "none", NO_PROXY: "127.0.0.1" };
+    assertEquals(await runOrThrow(Deno.execPath(), args, { env }), "2\n");
   });
 
   Deno.test(`under ${way}, foreign pages and callers without a token are refused`, async () => {

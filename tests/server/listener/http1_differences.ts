@@ -6,6 +6,7 @@ import fc from "fast-check";
 import { fileURLToPath } from "node:url";
 import { targetOf } from "../../../server/listener/request_target.ts";
 import type { Http1Request } from "../../../server/listener/http1/parser.ts";
+import { runOrThrow } from "../../../tools/harness/run.ts";
 import { someMessages } from "./http1_messages.ts";
 import { parsedOf, textOf } from "./http1_parsed.ts";
 
@@ -143,11 +144,7 @@ function nodeContentOf({ method, url, rawHeaders, body, keepsAlive }: NodeReques
 
 async function parsedByNode(texts: readonly string[]): Promise<readonly NodeParsed[]> {
   const script = fileURLToPath(new URL("node_parser.mjs", import.meta.url));
-  const node = new Deno.Command("node", { args: [script], stdin: "piped", stdout: "piped" })
-    .spawn();
-  const output = new Response(node.stdout).text();
-  await new Blob(texts.map((text) => `${JSON.stringify(text)}\n`)).stream().pipeTo(node.stdin);
-  const lines = (await output).trim().split("\n");
-  await node.status;
+  const stdin = texts.map((text) => `${JSON.stringify(text)}\n`).join("");
+  const lines = (await runOrThrow("node", [script], { stdin })).trim().split("\n");
   return lines.map((line) => JSON.parse(line));
 }

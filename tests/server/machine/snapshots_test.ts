@@ -16,6 +16,7 @@ import type { Entry, LogIndex, Term } from "@raftkv/core/raft";
 import { defineStateMachine, RaftKV, type StateMachineDefinition } from "@raftkv/embed";
 import { ProgramMachine } from "@raftkv/server/machine/internal";
 import { DirectoryUnusableError } from "@raftkv/server";
+import { run } from "../../../tools/harness/run.ts";
 import { until } from "../../../tools/harness/until.ts";
 import { Places } from "./releases.ts";
 
@@ -95,8 +96,8 @@ Deno.test("a program without onEvent gets that report on the console", async () 
   await using places = new Places();
   const config = fileURLToPath(new URL("../../../deno.json", import.meta.url));
   const args = ["eval", "--quiet", "--config", config, program, places.root];
-  const { stderr } = await new Deno.Command(Deno.execPath(), { args }).output();
-  assertStringIncludes(new TextDecoder().decode(stderr), "state.pattern is an instance of RegExp");
+  const { stderr } = await run(Deno.execPath(), args);
+  assertStringIncludes(stderr, "state.pattern is an instance of RegExp");
 });
 
 Deno.test("a snapshot is of its moment, although apply changes the state in place", () => {

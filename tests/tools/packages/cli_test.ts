@@ -12,6 +12,7 @@ import { describeMissingRuntime } from "../../../tools/compile/missing_runtime.t
 import { CLIENT, EMBEDDED } from "../../../tools/harness/install/programs.ts";
 import { LocalJsr } from "../../../tools/harness/install/local_jsr.ts";
 import { Shell } from "../../../tools/harness/install/shell.ts";
+import { runOrThrow } from "../../../tools/harness/run.ts";
 import { Site } from "../../../tools/harness/site.ts";
 import { needs } from "../../support/needs.ts";
 
@@ -102,9 +103,7 @@ async function assertLoadsOnDemand(bundle: string): Promise<void> {
   await Deno.writeTextFile(spy, "process.getBuiltinModule = (name) => { throw new Error(name); };");
   const run = async (flags: readonly string[], line: readonly string[]) => {
     const args = ["run", "-qA", "--no-config", ...flags, bundle, ...line];
-    const env = { RAFTKV_ENDPOINTS: url };
-    const { code, stderr } = await new Deno.Command(Deno.execPath(), { args, env }).output();
-    assertEquals(code, 0, new TextDecoder().decode(stderr));
+    await runOrThrow(Deno.execPath(), args, { env: { RAFTKV_ENDPOINTS: url } });
   };
   for (const line of [["put", "a", "b"], ["get", "a"]]) await run(["--preload", spy], line);
   await run([], ["certs", site.path("pki"), "--client", "a"]);
