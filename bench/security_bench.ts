@@ -5,11 +5,8 @@
  * @module
  */
 
-import { nodeInvocation } from "../cli/program.ts";
+import { Cluster } from "../tools/harness/cluster.ts";
 import { Site } from "../tools/harness/site.ts";
-import { Ports } from "../tools/harness/ports.ts";
-import { Program } from "../tools/harness/program.ts";
-import { MAIN } from "../tools/harness/served_node.ts";
 import { keyOf, KEYS, VALUE } from "./compare/load.ts";
 import { spreadOf } from "./compare/statistics.ts";
 import { closedLoop } from "./compare/wrk.ts";
@@ -28,27 +25,14 @@ await using owned = new AsyncDisposableStack();
 async function start(kind: string) {
   const site = owned.use(new Site());
   const [hasTls, hasTokens] = [kind.includes("TLS"), kind.includes("tokens")];
-  const urls = owned.use(new Ports()).numbers.slice(0, 3).map((port) =>
-    `${hasTls ? "https" : "http"}://127.0.0.1:${port}`
-  );
-  const cluster = urls.map((url, at) => `n${at}=${url}`).join(",");
-  for (const [at, url] of urls.entries()) {
-    const own = { id: `n${at}`, listen: new URL(url).host, data: site.path(`n${at}`), cluster };
-    const flags = Object.entries({
-      ...own,
-      ...hasTls ? site.tls : {},
-      ...hasTokens ? site.closed : {},
-    });
-    const { executable, args } = nodeInvocation(MAIN, {
-      dataDir: site.files.path,
-      args: ["serve", "--supervised", ...flags.map(([name, value]) => `--${name}=${value}`)],
-    });
-    owned.use(new Program(executable, args));
-  }
-  const kv = site.connect({ url: urls[0]! }, {
-    token: site.root,
-    tls: { ca: site.read("ca.crt") },
+  const settings = { ...hasTls ? site.tls : {}, ...hasTokens ? site.closed : {} };
+  const flags = Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
+  const cluster = await Cluster.start(flags, {
+    hasTls,
+    credentials: { token: site.root, tls: { ca: site.read("ca.crt") } },
+    runtimeFlagsOf: () => [`--allow-read=${site.files.path}`],
   });
+  const kv = (await owned.use(cluster).leader()).client;
   await Promise.all(Array.from({ length: KEYS }, (_, at) => kv.put(keyOf(at), VALUE)));
   let token: string | undefined;
   if (hasTokens) {

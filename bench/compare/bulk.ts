@@ -35,7 +35,7 @@ export async function* largeStoreRows(field: Field): AsyncGenerator<Row> {
     onStep(`${name}: killing and starting a node`);
     const follower = await followerOf(system);
     await follower.kill();
-    restart.add(name, await timeOf(() => follower.start().then(() => ready(follower))));
+    restart.add(name, await timeOf(() => startAgain(follower)));
     if (system instanceof RaftKvSystem) ownRows.push(...await rowsUnderLoad(system, field));
   }
   const label = `${keys.toLocaleString("en-US")} keys`;
@@ -115,6 +115,11 @@ async function followerOf(system: System): Promise<SystemNode> {
   return system.nodes.find((each) => each !== leader)!;
 }
 
+async function startAgain(node: SystemNode): Promise<void> {
+  await node.start();
+  await ready(node);
+}
+
 async function ready(node: SystemNode): Promise<void> {
-  await until(`${node.name} to serve`, () => node.isHealthy(), { waitMsMax: 900_000 });
+  await until(`${node.id} to serve`, () => node.isHealthy(), { waitMsMax: 900_000 });
 }

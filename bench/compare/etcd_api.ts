@@ -8,15 +8,16 @@ import { bytesOf } from "@raftkv/core/codec";
 import { typeOf } from "../../server/etcd/protocol/message_type.ts";
 import { CompareTarget, type Decoded } from "../../server/etcd/protocol/messages.ts";
 import { decode } from "../../server/etcd/protocol/protobuf.ts";
+import { GrpcClient } from "../../tools/harness/grpc_client.ts";
 import { callLoop, type Calls } from "./call_loop.ts";
 import {
   callOf,
   type ClientTls,
   type GrpcCall,
-  GrpcClient,
   putAllCall,
   putCall,
   rangeCall,
+  send,
 } from "./grpc.ts";
 import { closedLoop, requestOf } from "./h2load.ts";
 import { keyOf, type LoadResult, VALUE } from "./load.ts";
@@ -117,13 +118,9 @@ function* updates(): Calls {
 }
 
 async function fillList(url: string): Promise<void> {
-  const client = new GrpcClient(url);
-  try {
-    for (let first = 0; first < LISTED_KEYS; first += 125) {
-      const keys = Array.from({ length: 125 }, (_, at) => `/list/${keyOf(first + at)}`);
-      await client.send(putAllCall(keys.map((key) => [key, VALUE])));
-    }
-  } finally {
-    client.close();
+  await using client = new GrpcClient(url);
+  for (let first = 0; first < LISTED_KEYS; first += 125) {
+    const keys = Array.from({ length: 125 }, (_, at) => `/list/${keyOf(first + at)}`);
+    await send(client, putAllCall(keys.map((key) => [key, VALUE])));
   }
 }

@@ -4,14 +4,14 @@
  * @module
  */
 
+import { EtcdNode, type EtcdTls, untilEtcdLeader } from "../../tools/harness/etcd_cluster.ts";
 import { isInstalled } from "../../tools/harness/installed.ts";
-import { Program } from "../../tools/harness/program.ts";
-import { until } from "../../tools/harness/until.ts";
-import { callOf, type ClientTls, GrpcClient, putAllCall, putCall, rangeCall } from "./grpc.ts";
+import { ProcessCluster } from "../../tools/harness/process_cluster.ts";
+import { runOrThrow } from "../../tools/harness/run.ts";
+import { callOf, putAllCall, putCall, rangeCall, send } from "./grpc.ts";
 import { closedLoop, connectionRate, requestOf } from "./h2load.ts";
-import { keyOf, type Load, type LoadResult, VALUE } from "./load.ts";
-import { Network, type Place } from "./network.ts";
-import { ProcessNode, timeProgram } from "./process_node.ts";
+import { keyOf, type Load, type LoadResult, timeOf, VALUE } from "./load.ts";
+import { startRelay } from "./relay.ts";
 import type { Deployment } from "./setup.ts";
 import type { Pairs, System, SystemNode } from "./system.ts";
 
@@ -21,48 +21,33 @@ export const ETCD: string = isInstalled("etcd3.5") ? "etcd3.5" : "etcd";
 const ETCDCTL = ETCD.replace("etcd", "etcdctl");
 
 /** Starts three nodes. */
-export async function startEtcd(deployment: Deployment): Promise<System> {
-  await using owned = new AsyncDisposableStack();
-  const network = await Network.open(deployment, { hasPeerPorts: true });
-  const system = owned.use(new EtcdSystem(deployment, network));
-  await Promise.all(system.nodes.map((node) => node.start()));
-  await system.leader();
-  owned.move();
-  return system;
+export function startEtcd(deployment: Deployment): Promise<System> {
+  return new EtcdSystem(deployment).launch();
 }
 
-class EtcdSystem implements System {
+class EtcdSystem extends ProcessCluster<EtcdSystemNode> implements System {
   readonly name = "etcd";
-  readonly nodes: readonly EtcdNode[];
-  readonly #network: Network;
+  readonly nodes: readonly EtcdSystemNode[];
+  readonly #delayMs: number;
 
-  constructor({ isSecure, hasClientCertificates, site }: Deployment, network: Network) {
-    this.#network = network;
-    const places = network.places.slice(0, 3);
-    const [cert, key, ca] = [site.path("n1.crt"), site.path("n1.key"), site.path("ca.crt")];
-    const tls = [
-      ...["--cert-file", cert, "--key-file", key, "--peer-cert-file", cert, "--peer-key-file", key],
-      ...["--peer-trusted-ca-file", ca],
-      ...hasClientCertificates ? ["--client-cert-auth", "--trusted-ca-file", ca] : [],
-    ];
-    this.nodes = places.map((place) =>
-      new EtcdNode(place, {
-        tls: hasClientCertificates ? site.certificates("client") : { ca: site.read("ca.crt") },
-        flags: [
-          ...["--initial-cluster", places.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join()],
-          ...["--data-dir", network.path(place.name), ...isSecure ? tls : []],
-        ],
-      })
+  constructor(deployment: Deployment) {
+    const { isSecure, delayMs } = deployment;
+    super({ hasTls: isSecure, hasPeerPorts: true, hasRelays: delayMs > 0 });
+    this.#delayMs = delayMs;
+    const { founders, founderList } = this.network;
+    const tls = isSecure ? tlsOf(deployment) : undefined;
+    this.nodes = founders.map((place) =>
+      new EtcdSystemNode(place, { program: ETCD, tls, founderList, dataDir: this.path(place.id) })
     );
   }
 
-  leader(): Promise<EtcdNode> {
-    return until("etcd to have a leader", async () => {
-      for (const node of this.nodes) {
-        if (node.pid !== null && (await node.status()).leads) return node;
-      }
-      return null;
-    });
+  protected override async startNodes(): Promise<void> {
+    if (this.#delayMs > 0) this.owned.use(await startRelay(this.network.founders, this.#delayMs));
+    await super.startNodes();
+  }
+
+  leader(): Promise<EtcdSystemNode> {
+    return untilEtcdLeader(this);
   }
 
   async load({ operation, ...load }: Load): Promise<LoadResult> {
@@ -76,67 +61,38 @@ class EtcdSystem implements System {
 
   command(args: readonly string[]): Promise<number> | undefined {
     if (!isInstalled(ETCDCTL)) return undefined;
-    return this.leader().then(({ url }) => timeProgram(ETCDCTL, ["--endpoints", url, ...args]));
+    return this.leader().then(({ url }) =>
+      timeOf(() => runOrThrow(ETCDCTL, ["--endpoints", url, ...args]))
+    );
   }
 
   async compact(revisionsKept: number): Promise<void> {
-    const leader = await this.leader();
-    const revision = (await leader.status()).revision - revisionsKept;
-    if (revision > 0) await leader.client.send(callOf("compact", { revision }));
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(this.nodes.map((node) => node.kill()));
-    await this.#network[Symbol.asyncDispose]();
+    const { client } = await this.leader();
+    const { header } = await client.call("status", {});
+    const revision = Number(header?.revision) - revisionsKept;
+    if (revision > 0) await send(client, callOf("compact", { revision }));
   }
 }
 
-class EtcdNode extends ProcessNode implements SystemNode {
-  readonly name: string;
-  readonly url: string;
-  readonly client: GrpcClient;
-  readonly #args: readonly string[];
+function tlsOf({ site, hasClientCertificates }: Deployment): EtcdTls {
+  return {
+    files: { cert: site.path("n1.crt"), key: site.path("n1.key"), ca: site.path("ca.crt") },
+    client: hasClientCertificates ? site.certificates("client") : { ca: site.read("ca.crt") },
+  };
+}
 
-  constructor(
-    { name, url, listenUrl, peerUrl }: Place,
-    { tls, flags }: { readonly tls: ClientTls; readonly flags: readonly string[] },
-  ) {
-    super();
-    this.name = name;
-    this.url = url;
-    this.client = new GrpcClient(url, tls);
-    this.#args = [
-      ...["--name", name, "--log-level", "error", ...flags],
-      ...["--listen-client-urls", url, "--advertise-client-urls", url],
-      ...["--listen-peer-urls", listenUrl, "--initial-advertise-peer-urls", peerUrl],
-    ];
-  }
-
-  protected spawn(): Program {
-    return new Program(ETCD, this.#args);
-  }
-
-  protected override disconnect(): void {
-    this.client.close();
-  }
-
+class EtcdSystemNode extends EtcdNode implements SystemNode {
   /** Whether a linearizable read succeeds, for which it must have caught up. */
   async isHealthy(): Promise<boolean> {
-    await this.client.send(rangeCall(keyOf(1)));
+    await send(this.client, rangeCall(keyOf(1)));
     return true;
   }
 
   async put(key: string, value: string): Promise<void> {
-    await this.client.send(putCall(key, value));
+    await send(this.client, putCall(key, value));
   }
 
   async putAll(pairs: Pairs): Promise<void> {
-    await this.client.send(putAllCall(pairs));
-  }
-
-  /** Returns the current revision, and whether the node reports itself as the leader. */
-  async status(): Promise<{ readonly leads: boolean; readonly revision: number }> {
-    const { leader, header } = await this.client.ask("status", {});
-    return { leads: leader === header?.memberId, revision: Number(header?.revision) };
+    await send(this.client, putAllCall(pairs));
   }
 }

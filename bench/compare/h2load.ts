@@ -10,7 +10,7 @@ import { type Load, type LoadResult, runGenerator } from "./load.ts";
 import { quantile } from "./statistics.ts";
 
 /** The request that a load repeats. */
-export interface RepeatedRequest extends GrpcCall {
+export interface RepeatedRequest extends Omit<GrpcCall, "name"> {
   /** Lines of the form `name: value`. */
   readonly headers: readonly string[];
   readonly isHttp1: boolean;

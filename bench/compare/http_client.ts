@@ -7,7 +7,7 @@
 const TIMEOUT_MS = 60_000;
 
 /** A client that trusts the clusters' CA. */
-export class HttpClient {
+export class HttpClient implements Disposable {
   /** The bearer token of its requests. */
   token: string | undefined;
   readonly #http2: Deno.HttpClient;
@@ -43,7 +43,7 @@ export class HttpClient {
     return socket;
   }
 
-  close(): void {
+  [Symbol.dispose](): void {
     this.#http1.close();
     this.#http2.close();
   }

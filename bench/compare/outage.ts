@@ -18,7 +18,7 @@ export async function failover(system: System, how: "killed" | "silent"): Promis
   const leader = await system.leader();
   const others = system.nodes.filter((node) => node !== leader);
   const startMs = performance.now();
-  const ended = how === "killed" ? leader.kill() : leader.freeze();
+  const ended = how === "killed" ? leader.kill() : leader.pause();
   await accepted(others);
   const gapMs = performance.now() - startMs;
   await (ended ?? leader.kill());
@@ -73,7 +73,7 @@ export async function handOver(system: System): Promise<number> {
   const settle = () => new Promise((resolve) => setTimeout(resolve, 500));
   await settle();
   gapMs = 0;
-  await leader.terminate();
+  await leader.stop();
   await settle();
   await system.leader();
   running = false;
@@ -84,6 +84,6 @@ export async function handOver(system: System): Promise<number> {
 
 async function comeBack(system: System, node: SystemNode): Promise<void> {
   await node.start();
-  await until(`${node.name} to serve again`, () => node.isHealthy());
+  await until(`${node.id} to serve again`, () => node.isHealthy());
   await system.leader();
 }

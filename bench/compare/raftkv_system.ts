@@ -7,72 +7,75 @@
 
 import { V8_FLAGS } from "../../cli/program.ts";
 import { writeBundle } from "../../tools/bundle.ts";
-import { Program } from "../../tools/harness/program.ts";
+import type { Place } from "../../tools/harness/network.ts";
+import { NodeProcess } from "../../tools/harness/node_process.ts";
+import { ProcessCluster } from "../../tools/harness/process_cluster.ts";
+import { runOrThrow } from "../../tools/harness/run.ts";
 import { until } from "../../tools/harness/until.ts";
 import { closedLoop, connectionRate, type RepeatedRequest } from "./h2load.ts";
 import { HttpClient } from "./http_client.ts";
-import { keyOf, type Load, type LoadResult, VALUE } from "./load.ts";
-import { Network, type Place } from "./network.ts";
-import { ProcessNode, timeProgram } from "./process_node.ts";
+import { keyOf, type Load, type LoadResult, timeOf, VALUE } from "./load.ts";
+import { startRelay } from "./relay.ts";
 import type { Deployment } from "./setup.ts";
 import { lastWatcher, socketLoop } from "./socket_loop.ts";
 import type { Pairs, System, SystemNode } from "./system.ts";
 
 /** Starts three nodes, each with `flags` besides its own. */
-export async function startRaftKv(
+export function startRaftKv(
   deployment: Deployment,
   flags: readonly string[] = [],
 ): Promise<RaftKvSystem> {
-  await using owned = new AsyncDisposableStack();
-  const network = owned.use(await Network.open(deployment, { hasPeerPorts: false }));
-  await writeBundle(network.path(BUNDLE));
-  // Deno takes 50 MiB more at the first start of a program, until it has cached its analysis.
-  await new Program(Deno.execPath(), [...RUN, network.path(BUNDLE), "--version"]).ended;
-  const system = owned.use(new RaftKvSystem(deployment, { network, flags }));
-  await Promise.all(system.nodes.map((node) => node.start()));
-  const leader = await system.leader();
-  if (deployment.isSecure) await system.useTokenOf(leader);
-  if (deployment.hasClientCertificates) await system.bindCertificate(leader);
-  owned.move();
-  return system;
+  return new RaftKvSystem(deployment, flags).launch();
 }
 
 const BUNDLE = "raftkv.js";
 const RUN = ["run", "-qA", "--no-config", `--v8-flags=${V8_FLAGS}`];
 
 /** A cluster of RaftKV. */
-export class RaftKvSystem implements System {
+export class RaftKvSystem extends ProcessCluster<RaftKvNode> implements System {
   readonly name = "RaftKV";
   nodes: readonly RaftKvNode[];
   /** The client with the root token, if there are tokens. */
   readonly #admin: HttpClient;
   /** The client of the loads. It has the token of a program, if there are tokens. */
   readonly #client: HttpClient;
-  readonly #network: Network;
+  readonly #deployment: Deployment;
   readonly #flags: readonly string[];
 
-  constructor(
-    { isSecure, site }: Deployment,
-    { network, flags }: { readonly network: Network; readonly flags: readonly string[] },
-  ) {
+  constructor(deployment: Deployment, flags: readonly string[]) {
+    const { isSecure, site, delayMs } = deployment;
+    super({ hasTls: isSecure, hasRelays: delayMs > 0 });
     const security = isSecure ? { ...site.tls, ...site.closed } : {};
     this.#flags = [
       ...Object.entries(security).map(([name, value]) => `--${name}=${value}`),
       ...["--secret-file", site.path("secret"), ...flags],
     ];
-    this.#network = network;
-    this.#admin = new HttpClient(site.read("ca.crt"));
+    this.#deployment = deployment;
+    this.#admin = this.owned.use(new HttpClient(site.read("ca.crt")));
     this.#admin.token = isSecure ? site.root : undefined;
-    this.#client = new HttpClient(site.read("ca.crt"));
-    const founders = network.places.slice(0, 3);
-    const cluster = founders.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(",");
+    this.#client = this.owned.use(new HttpClient(site.read("ca.crt")));
+    const { founders, founderList } = this.network;
     this.nodes = founders.map((place) =>
-      this.#nodeAt(place, ["--id", place.name, "--cluster", cluster])
+      this.#nodeAt(place, ["--id", place.id, "--cluster", founderList])
     );
   }
 
+  protected override async startNodes(): Promise<void> {
+    const { isSecure, hasClientCertificates, delayMs } = this.#deployment;
+    // The fourth place is for `replace`.
+    const places = [...this.network.founders, this.network.vacantPlace(this.nodes)];
+    if (delayMs > 0) this.owned.use(await startRelay(places, delayMs));
+    await writeBundle(this.path(BUNDLE));
+    // Deno takes 50 MiB more at the first start of a program, until it has cached its analysis.
+    await runOrThrow(Deno.execPath(), [...RUN, this.path(BUNDLE), "--version"]);
+    await super.startNodes();
+    const leader = await this.leader();
+    if (isSecure) await this.#useTokenOf(leader);
+    if (hasClientCertificates) await this.#bindCertificate(leader);
+  }
+
   /** Creates the token of the loads. */
-  async useTokenOf({ url }: RaftKvNode): Promise<void> {
+  async #useTokenOf({ url }: RaftKvNode): Promise<void> {
     await this.#admin.call(`${url}/v1/roles/bench`, "PUT", { read: [""], write: [""] });
     const request = { name: "bench", roles: ["bench"] };
     const created = await until(
@@ -83,13 +86,13 @@ export class RaftKvSystem implements System {
   }
 
   /** Gives the site's client certificate the role of the loads. */
-  async bindCertificate({ url }: RaftKvNode): Promise<void> {
+  async #bindCertificate({ url }: RaftKvNode): Promise<void> {
     await this.#admin.call(`${url}/v1/certificates`, "POST", { name: "client", roles: ["bench"] });
   }
 
   leader(): Promise<RaftKvNode> {
     return until("all running nodes to agree on a leader", async () => {
-      const running = this.nodes.filter(({ pid }) => pid !== null);
+      const { running } = this;
       const urls = await Promise.all(
         running.map(async ({ url }) =>
           JSON.parse(await this.#admin.call(`${url}/cluster/leader`)).url
@@ -117,8 +120,8 @@ export class RaftKvSystem implements System {
 
   async command(args: readonly string[]): Promise<number> {
     const { url } = await this.leader();
-    const line = [...RUN, this.#network.path(BUNDLE), ...args, "--endpoints", url];
-    return await timeProgram(Deno.execPath(), line);
+    const line = [...RUN, this.path(BUNDLE), ...args, "--endpoints", url];
+    return await timeOf(() => runOrThrow(Deno.execPath(), line));
   }
 
   /** Makes a node write a snapshot, and waits until it has. */
@@ -141,25 +144,18 @@ export class RaftKvSystem implements System {
     await follower.kill();
     const others = this.nodes.filter((node) => node !== follower);
     const origin = ["--join", others.map(({ peerUrl }) => peerUrl).join(","), "--replaces"];
-    const place = this.#network.places[3]!;
-    const added = this.#nodeAt(place, [...origin, follower.name, "--advertise", place.peerUrl]);
+    const place = this.network.vacantPlace(this.nodes);
+    const added = this.#nodeAt(place, [...origin, follower.id, "--advertise", place.peerUrl]);
     this.nodes = [...others, added];
-    await added.start();
+    added.start();
     return added;
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(this.nodes.map((node) => node.kill()));
-    this.#admin.close();
-    this.#client.close();
-    await this.#network[Symbol.asyncDispose]();
   }
 
   #nodeAt(place: Place, origin: readonly string[]): RaftKvNode {
     const args = [
-      ...[...RUN, this.#network.path(BUNDLE)],
+      ...[...RUN, this.path(BUNDLE)],
       ...["serve", "--supervised", "--listen", new URL(place.url).host],
-      ...["--data", this.#network.path(place.name), ...origin, ...this.#flags],
+      ...["--data", this.path(place.id), ...origin, ...this.#flags],
     ];
     return new RaftKvNode(place, { args, client: this.#client });
   }
@@ -180,25 +176,23 @@ export class RaftKvSystem implements System {
   }
 }
 
-class RaftKvNode extends ProcessNode implements SystemNode {
-  readonly name: string;
-  readonly url: string;
+class RaftKvNode extends NodeProcess implements SystemNode {
   readonly peerUrl: string;
   readonly #args: readonly string[];
   readonly #client: HttpClient;
 
   constructor(
-    { name, url, peerUrl }: Place,
+    place: Place,
     { args, client }: { readonly args: readonly string[]; readonly client: HttpClient },
   ) {
-    super();
-    [this.name, this.url, this.peerUrl] = [name, url, peerUrl];
+    super(place);
+    this.peerUrl = place.peerUrl;
     this.#args = args;
     this.#client = client;
   }
 
-  protected spawn(): Program {
-    return new Program(Deno.execPath(), this.#args);
+  start(): void {
+    this.spawn(Deno.execPath(), this.#args);
   }
 
   /** Whether a linearizable read succeeds, for which it must have caught up. */

@@ -6,11 +6,12 @@
  * @module
  */
 
-import { Ports } from "../../tools/harness/ports.ts";
+import type { Place } from "../../tools/harness/network.ts";
+import { NodeProcess } from "../../tools/harness/node_process.ts";
+import { ProcessCluster } from "../../tools/harness/process_cluster.ts";
 import { Program } from "../../tools/harness/program.ts";
 import { until } from "../../tools/harness/until.ts";
 import type { Load, LoadResult } from "./load.ts";
-import { ProcessNode } from "./process_node.ts";
 import { ask, exchangeOf, RespClient, respLoop, setCommand, waitCommand } from "./resp.ts";
 import type { Pairs, System, SystemNode } from "./system.ts";
 
@@ -18,39 +19,24 @@ import type { Pairs, System, SystemNode } from "./system.ts";
 const DOWN_AFTER_MS = 1_000;
 
 /** Starts three nodes and their Sentinels. */
-export async function startRedis(): Promise<System> {
-  const system = new RedisSystem();
-  try {
-    await Promise.all(system.nodes.map((node) => node.start()));
-    await system.leader();
-    return system;
-  } catch (error) {
-    await system[Symbol.asyncDispose]();
-    throw error;
-  }
+export function startRedis(): Promise<System> {
+  return new RedisSystem().launch();
 }
 
-class RedisSystem implements System {
+class RedisSystem extends ProcessCluster<RedisNode> implements System {
   readonly name = "Redis";
-  readonly nodes: readonly RedisNode[];
-  readonly #ports = new Ports();
-  readonly #directory = Deno.makeTempDirSync({ prefix: "redis_" });
-  readonly #sentinelPorts: readonly number[];
-  readonly #sentinels: readonly Program[];
+  readonly nodes: readonly RedisNode[] = this.network.founders.map((place) =>
+    new RedisNode(place, { directory: this.path(place.id), of: this })
+  );
+  readonly #sentinelPorts = this.nodes.map(() => this.network.reservePort());
 
-  constructor() {
-    const ports = this.#ports.numbers.slice(0, 3);
-    this.nodes = ports.map((port) => new RedisNode(port, { directory: this.#directory, of: this }));
-    this.#sentinelPorts = this.#ports.numbers.slice(3, 6);
-    this.#sentinels = this.#sentinelPorts.map((port) => {
-      const file = `${this.#directory}/${port}.conf`;
-      Deno.writeTextFileSync(file, sentinelSettings(port, ports[0]));
-      return new Program("redis-server", [file, "--sentinel"]);
-    });
-  }
-
-  get running(): readonly RedisNode[] {
-    return this.nodes.filter(({ isRunning }) => isRunning);
+  protected override async startNodes(): Promise<void> {
+    for (const port of this.#sentinelPorts) {
+      const file = this.path(`${port}.conf`);
+      Deno.writeTextFileSync(file, sentinelSettings(port, this.nodes[0]?.port));
+      this.owned.use(new Program("redis-server", [file, "--sentinel"]));
+    }
+    await super.startNodes();
   }
 
   leader(): Promise<RedisNode> {
@@ -91,12 +77,6 @@ class RedisSystem implements System {
     const { port } = await this.leader();
     return await respLoop(port, { ...load, replicas: this.running.length - 1 });
   }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all([...this.nodes, ...this.#sentinels].map((each) => each.kill()));
-    this.#ports[Symbol.dispose]();
-    await Deno.remove(this.#directory, { recursive: true });
-  }
 }
 
 /** The primary's name for the Sentinels. */
@@ -113,31 +93,27 @@ function sentinelSettings(port: number, primary = 0): string {
   ].join("\n");
 }
 
-class RedisNode extends ProcessNode implements SystemNode {
+class RedisNode extends NodeProcess implements SystemNode {
   readonly port: number;
-  readonly name: string;
-  readonly url: string;
   readonly #system: RedisSystem;
   readonly #directory: string;
   readonly #client: RespClient;
 
   constructor(
-    port: number,
+    { id, url }: Place,
     { directory, of }: { readonly directory: string; readonly of: RedisSystem },
   ) {
-    super();
-    this.port = port;
-    this.name = `r${port}`;
-    this.url = `redis://127.0.0.1:${port}`;
+    super({ id, url: url.replace("http", "redis") });
+    this.port = Number(new URL(url).port);
     this.#system = of;
-    this.#directory = `${directory}/${port}`;
-    this.#client = new RespClient(port);
+    this.#directory = directory;
+    this.#client = new RespClient(this.port);
     Deno.mkdirSync(this.#directory);
   }
 
-  protected async spawn(): Promise<Program> {
+  async start(): Promise<void> {
     const primary = await this.#system.primaryPort();
-    return new Program("redis-server", [
+    this.spawn("redis-server", [
       ...["--port", `${this.port}`, "--bind", "127.0.0.1", "--dir", this.#directory],
       ...["--appendonly", "yes", "--appendfsync", "always", "--save", ""],
       ...["--repl-diskless-sync-delay", "0"],
@@ -145,7 +121,7 @@ class RedisNode extends ProcessNode implements SystemNode {
     ]);
   }
 
-  protected override disconnect(): void {
+  protected override onEnded(): void {
     this.#client.close();
   }
 

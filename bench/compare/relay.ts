@@ -6,20 +6,15 @@
  */
 
 import { writeAll } from "../../server/listener/connection.ts";
+import { type Place, type Route, routeOf } from "../../tools/harness/network.ts";
 
-/** A port that passes its connections on to another. */
-export interface Route {
-  readonly from: number;
-  readonly to: number;
-}
-
-/** Opens the ports of some routes, which delay each direction by `delayMs`. */
-export async function startRelay(routes: readonly Route[], delayMs: number): Promise<Disposable> {
+/** Opens a relay in front of each place, which delays each direction by `delayMs`. */
+export async function startRelay(places: readonly Place[], delayMs: number): Promise<Disposable> {
   const worker = new Worker(import.meta.url, { type: "module", name: RELAY });
   await new Promise((resolve, reject) => {
     worker.onmessage = resolve;
     worker.onerror = reject;
-    worker.postMessage({ routes, delayMs });
+    worker.postMessage({ routes: places.map(routeOf), delayMs });
   });
   return { [Symbol.dispose]: () => worker.terminate() };
 }

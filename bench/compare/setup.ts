@@ -58,8 +58,3 @@ export interface Deployment extends Setup {
   /** The certificates, the secret and the root token. */
   readonly site: Site;
 }
-
-/** Returns the URL of a port. */
-export function urlOf({ isSecure }: Setup, port: number): string {
-  return `${isSecure ? "https" : "http"}://127.0.0.1:${port}`;
-}

@@ -4,6 +4,7 @@
  * @module
  */
 
+import type { NodeProcess } from "../../tools/harness/node_process.ts";
 import type { Load, LoadResult } from "./load.ts";
 import { spreadOf } from "./statistics.ts";
 
@@ -17,20 +18,7 @@ export type BySystem<T> = Readonly<Partial<Record<SystemName, T>>>;
 export type Pairs = readonly (readonly [key: string, value: string])[];
 
 /** One process of a cluster. */
-export interface SystemNode {
-  readonly name: string;
-  /** The URL for clients. */
-  readonly url: string;
-  /** Its process, or null if it does not run. */
-  readonly pid: number | null;
-  /** Stops the process for good, but leaves its connections open, as the death of its host does. */
-  freeze(): void;
-  /** Kills the process without warning. */
-  kill(): Promise<void>;
-  /** Asks the process to stop, and waits until it has ended. */
-  terminate(): Promise<void>;
-  /** Starts the process again with the data it has. */
-  start(): Promise<void>;
+export interface SystemNode extends NodeProcess {
   /** Whether it can serve. */
   isHealthy(): Promise<boolean>;
   /** Writes one key; rejects unless the system acknowledges it. */

@@ -3,8 +3,9 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { createServer } from "node:http2";
 import type { AddressInfo } from "node:net";
-import { GrpcClient, putAllCall, putCall, rangeCall } from "../../bench/compare/grpc.ts";
+import { putAllCall, putCall, rangeCall, send } from "../../bench/compare/grpc.ts";
 import { ask, exchangeOf, RespClient, setCommand, waitCommand } from "../../bench/compare/resp.ts";
+import { GrpcClient } from "../../tools/harness/grpc_client.ts";
 
 Deno.test("A call of etcd is a framed message of protocol buffers", () => {
   const put = [0x0a, 1, 0x6b, 0x12, 2, 0x76, 0x76];
@@ -28,10 +29,10 @@ Deno.test("A call of etcd fails unless its status is that of success", async () 
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const client = new GrpcClient(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
   try {
-    await client.send(putCall("k", "v"));
-    await assertRejects(() => client.send(putCall("k", "v")), Error, "grpc-status 14");
+    await send(client, putCall("k", "v"));
+    await assertRejects(() => send(client, putCall("k", "v")), Error, "grpc-status 14");
   } finally {
-    client.close();
+    await client[Symbol.asyncDispose]();
     await new Promise((resolve) => server.close(resolve));
   }
 });

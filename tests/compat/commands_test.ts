@@ -3,7 +3,7 @@
 import { assertGreater } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { parseCommandLine } from "../cli/parse.ts";
-import { LoneNode } from "./lone_node.ts";
+import { Cluster } from "../../tools/harness/cluster.ts";
 import { assertRunsAsNoted, readNotedCommands } from "./noted_commands.ts";
 import { promisedBy, RELEASES } from "./release.ts";
 
@@ -35,7 +35,8 @@ for (const release of RELEASES) {
     const recorded = await Deno.readTextFile(promisedBy(release, "commands.ndjson"));
     const all = readNotedCommands(corrected(recorded));
     assertGreater(all.length, 40);
-    await using node = await LoneNode.start();
+    await using cluster = await Cluster.start([], { size: 1 });
+    const node = await cluster.leader();
     for (const noted of all) {
       await assertRunsAsNoted(node.url, noted);
       if (noted.line.args[0] === "import" && noted.code === 0) await useUpRevision(node.url);

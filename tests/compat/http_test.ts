@@ -2,7 +2,7 @@
 // and its response, as recorded by `deno task record responses`.
 
 import { assertGreater } from "@std/assert";
-import { LoneNode } from "./lone_node.ts";
+import { Cluster } from "../../tools/harness/cluster.ts";
 import { assertAsNoted, readNoted } from "./noted.ts";
 import { promisedBy, RELEASES } from "./release.ts";
 
@@ -32,7 +32,8 @@ for (const release of RELEASES) {
     const text = await Deno.readTextFile(promisedBy(release, "http.ndjson"));
     const all = readNoted(text);
     assertGreater(all.length, 80);
-    await using node = await LoneNode.start();
+    await using cluster = await Cluster.start([], { size: 1 });
+    const node = await cluster.leader();
     for (const noted of all) await assertAsNoted(node.url, { ...noted, passing: PASSING });
   });
 }

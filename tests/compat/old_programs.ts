@@ -8,9 +8,10 @@
 
 import { fileURLToPath } from "node:url";
 import { assert, assertMatch } from "@std/assert";
-import { LoneNode } from "./lone_node.ts";
 import { historyOf, THIRD_RELEASE, withRelease } from "./release.ts";
 import { needs } from "../support/needs.ts";
+import { Cluster } from "../../tools/harness/cluster.ts";
+import { runOrThrow } from "../../tools/harness/run.ts";
 
 const CONFIG = fileURLToPath(new URL("../../deno.json", import.meta.url));
 /** The promises of a client in every runtime. */
@@ -58,7 +59,8 @@ export function testProgramsOf(release: string): void {
     `the client of ${release} does all it did at a node of today`,
     () =>
       withRelease(release, async ({ directory }) => {
-        await using node = await LoneNode.start();
+        await using cluster = await Cluster.start([], { size: 1 });
+        const node = await cluster.leader();
         await Deno.writeTextFile(`${directory}/program.ts`, PROGRAM);
         const args = ["run", "--quiet", "--no-check", "--allow-all", "program.ts", node.url];
         assert(Number(await deno(directory, args)) > 10);
@@ -72,10 +74,6 @@ async function expectOptionNames(path: string): Promise<void> {
   await Deno.writeTextFile(path, text.replace('ConfigError, "--id"', 'ConfigError, "id: "'));
 }
 
-async function deno(cwd: string, args: readonly string[]): Promise<string> {
-  const command = new Deno.Command(Deno.execPath(), { args: [...args], cwd });
-  const { success, stdout, stderr } = await command.output();
-  const text = new TextDecoder();
-  assert(success, `${text.decode(stdout)}${text.decode(stderr)}`);
-  return text.decode(stdout);
+function deno(cwd: string, args: readonly string[]): Promise<string> {
+  return runOrThrow(Deno.execPath(), args, { cwd });
 }

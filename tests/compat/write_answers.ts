@@ -7,8 +7,8 @@
  */
 
 import { assertEquals } from "@std/assert";
+import { Cluster } from "../../tools/harness/cluster.ts";
 import { commandLinesFor } from "./command_lines.ts";
-import { LoneNode } from "./lone_node.ts";
 import { note } from "./noted.ts";
 import { noteCommand } from "./noted_commands.ts";
 import { questionsFor } from "./questions.ts";
@@ -36,7 +36,8 @@ try {
 }
 
 async function noteAnswers(main: string): Promise<void> {
-  await using node = await LoneNode.start(main);
+  await using cluster = await Cluster.start([], { size: 1, main });
+  const node = await cluster.leader();
   await assertWhole(node.url);
   let lines = "";
   for (const question of QUESTIONS) lines += await note(node.url, question);
@@ -44,7 +45,8 @@ async function noteAnswers(main: string): Promise<void> {
 }
 
 async function noteCommands(main: string): Promise<void> {
-  await using node = await LoneNode.start(main);
+  await using cluster = await Cluster.start([], { size: 1, main });
+  const node = await cluster.leader();
   let lines = "";
   for (const line of commandLinesFor(commit)) {
     lines += await noteCommand(main, { line, url: node.url });

@@ -1,20 +1,21 @@
 /**
- * A cluster of real processes with real files, removed at the end of the test.
+ * A cluster of RaftKV in real processes.
  *
  * @module
  */
 
-import { assertEquals } from "@std/assert";
-import { Ports } from "./ports.ts";
-import { ServedNode } from "./served_node.ts";
+import { ProcessCluster } from "./process_cluster.ts";
+import { ServedNode, type ServedNodeOptions } from "./served_node.ts";
 import { until } from "./until.ts";
 
-/** Runtime and program of the nodes. */
-export interface ClusterOptions {
+/** The size of a cluster, and how its nodes start. */
+export interface ClusterOptions extends Pick<ServedNodeOptions, "main" | "credentials"> {
+  /** The number of nodes at the start; three by default. */
+  readonly size?: number;
+  /** Whether the URLs begin with `https`. The flags must then name certificates. */
+  readonly hasTls?: boolean;
   /** Further flags for the runtime of a node; the port given is free. */
   readonly runtimeFlagsOf?: (port: number) => readonly string[];
-  /** The program to start; that of this checkout by default. */
-  readonly main?: string;
 }
 
 /** Returns the flags for election timeouts from `ms` to a quarter more. */
@@ -22,108 +23,76 @@ export function electionTimeout(ms: number): string[] {
   return ["--election-timeout-ms-min", `${ms}`, "--election-timeout-ms-max", `${ms * 1.25}`];
 }
 
-/** A cluster that begins with three nodes. */
-export class Cluster implements AsyncDisposable {
-  #nodes: readonly ServedNode[];
-  readonly #ports: Ports;
+/** Nodes of this checkout or of an earlier release. */
+export class Cluster extends ProcessCluster<ServedNode> {
+  nodes: readonly ServedNode[];
   readonly #flags: readonly string[];
-  readonly #directory: string;
+  readonly #isSteady: boolean;
 
-  private constructor(
-    flags: readonly string[],
-    { runtimeFlagsOf = () => [], main }: ClusterOptions,
-  ) {
-    this.#ports = new Ports();
+  private constructor(flags: readonly string[], options: ClusterOptions, isSteady: boolean) {
+    super(options);
     this.#flags = flags;
-    this.#directory = Deno.makeTempDirSync({ prefix: "raftkv_" });
-    const members = this.#ports.numbers.slice(0, 3).map((port, index) => ({
-      id: `n${index + 1}`,
-      url: `http://127.0.0.1:${port}`,
-    }));
-    const cluster = members.map(({ id, url }) => `${id}=${url}`).join(",");
-    this.#nodes = members.map(({ id, url }, index) => {
-      const dataDir = `${this.#directory}/${id}`;
-      return new ServedNode({
+    this.#isSteady = isSteady;
+    this.nodes = this.network.founders.map(({ id, url }) =>
+      new ServedNode({
         id,
         url,
-        dataDir,
-        origin: ["--id", id, "--cluster", cluster],
+        dataDir: this.path(id),
+        origin: ["--id", id, "--cluster", this.network.founderList],
         flags,
-        runtimeFlags: runtimeFlagsOf(this.#ports.numbers[index + 3] ?? 0),
-        ...main === undefined ? {} : { main },
-      });
-    });
+        runtimeFlags: options.runtimeFlagsOf?.(this.network.reservePort()) ?? [],
+        main: options.main,
+        credentials: options.credentials,
+      })
+    );
   }
 
-  get nodes(): readonly ServedNode[] {
-    return this.#nodes;
+  /** Starts the nodes, each with `flags` besides its own, and waits for a leader. */
+  static start(flags: readonly string[] = [], options: ClusterOptions = {}): Promise<Cluster> {
+    return new Cluster(flags, options, false).launch();
+  }
+
+  /**
+   * Starts a cluster that keeps its leader however busy the machine is: its election timeout is
+   * longer than any wait of a test, unless `flags` set one. A leader whose process ends is still
+   * replaced.
+   */
+  static startSteady(
+    flags: readonly string[] = [],
+    options: ClusterOptions = {},
+  ): Promise<Cluster> {
+    return new Cluster([...electionTimeout(120_000), ...flags], options, true).launch();
+  }
+
+  protected override async startNodes(): Promise<void> {
+    if (!this.#isSteady) return await super.startNodes();
+    // One node wins the first election with a short timeout. Its end starts the second at once.
+    const [first, ...others] = this.nodes as [ServedNode, ...ServedNode[]];
+    for (const node of this.nodes) node.start(node === first ? electionTimeout(600) : []);
+    // The first node is not asked: on a busy machine it may have stepped down since.
+    for (const node of others) await until("a first leader", () => node.client.leader());
+    await first.kill();
+    first.start();
   }
 
   /** Starts a node that joins the others, as the replacement of `replaces` if given. */
   join(replaces?: ServedNode, flags: readonly string[] = []): ServedNode {
-    const taken = new Set(this.urls);
-    const url = this.#ports.numbers.map((port) => `http://127.0.0.1:${port}`)
-      .find((each) => !taken.has(each)) ?? "";
+    const { url } = this.network.vacantPlace(this.nodes);
     const place = replaces === undefined ? [] : ["--replaces", replaces.id];
     const origin = ["--join", this.urls.join(","), ...place];
-    const dataDir = Deno.makeTempDirSync({ dir: this.#directory });
+    const dataDir = Deno.makeTempDirSync({ dir: this.directory });
     const node = new ServedNode({ id: `at ${url}`, url, dataDir, origin, flags: this.#flags });
-    this.#nodes = [...this.#nodes, node];
+    this.nodes = [...this.nodes, node];
     node.start(flags);
     return node;
   }
 
   /** Drops a node that has left the cluster for good. */
   async forget(node: ServedNode): Promise<void> {
-    this.#nodes = this.#nodes.filter((each) => each !== node);
+    this.nodes = this.nodes.filter((each) => each !== node);
     await node[Symbol.asyncDispose]();
   }
 
-  /** Starts three nodes, each with `flags` besides its own, and waits for a leader. */
-  static start(flags: readonly string[] = [], options: ClusterOptions = {}): Promise<Cluster> {
-    return new Cluster(flags, options).#start(({ nodes }) => {
-      for (const node of nodes) node.start();
-    });
-  }
-
-  /**
-   * Starts a cluster that keeps its leader however busy the machine is: its election timeout is
-   * longer than any wait of a test. A leader whose process ends is still replaced.
-   */
-  static startSteady(flags: readonly string[] = []): Promise<Cluster> {
-    return new Cluster([...electionTimeout(120_000), ...flags], {}).#start(async (cluster) => {
-      // One node wins the first election with a short timeout. Its end starts the second at once.
-      const [first, ...others] = cluster.nodes as [ServedNode, ...ServedNode[]];
-      for (const node of cluster.nodes) node.start(node === first ? electionTimeout(600) : []);
-      // The first node is not asked: on a busy machine it may have stepped down since.
-      for (const node of others) await until("a first leader", () => node.client.leader());
-      await first.kill();
-      first.start();
-    });
-  }
-
-  async #start(startNodes: (cluster: Cluster) => void | Promise<void>): Promise<Cluster> {
-    try {
-      await startNodes(this);
-      await this.leader();
-      return this;
-    } catch (error) {
-      await this[Symbol.asyncDispose]();
-      throw error;
-    }
-  }
-
-  /** URLs of the nodes. */
-  get urls(): readonly string[] {
-    return this.nodes.map((node) => node.url);
-  }
-
-  /** The nodes that are running. */
-  get running(): readonly ServedNode[] {
-    return this.nodes.filter((node) => node.isRunning);
-  }
-
-  /** Waits until all running nodes agree on a leader among them; returns it. */
   leader(): Promise<ServedNode> {
     return until("all running nodes to agree on a leader", async () => {
       const answers = await Promise.all(
@@ -160,13 +129,5 @@ export class Cluster implements AsyncDisposable {
         return all.every(({ appliedIndex = 0 }) => appliedIndex >= commitIndex);
       },
     );
-  }
-
-  /** Ends all processes; fails if any of them wrote a line that was no report. */
-  async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(this.nodes.map((node) => node[Symbol.asyncDispose]()));
-    this.#ports[Symbol.dispose]();
-    await Deno.remove(this.#directory, { recursive: true });
-    assertEquals(this.nodes.flatMap(({ stray }) => stray), []);
   }
 }

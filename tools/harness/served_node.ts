@@ -1,5 +1,5 @@
 /**
- * A node in a process of its own, which can be killed, paused and started again.
+ * A node of RaftKV in a process of its own, with its reports and a client.
  *
  * @module
  */
@@ -9,7 +9,8 @@ import { connect, type ConnectOptions, type Kv, type NodeStatusJson } from "@raf
 import { type NodeReport, parseReport } from "../../cli/commands/cluster/node_report.ts";
 import { EXIT } from "../../cli/exit_code.ts";
 import { nodeInvocation } from "../../cli/program.ts";
-import { Program, type ProgramEnd } from "./program.ts";
+import { NodeProcess } from "./node_process.ts";
+import type { Program } from "./program.ts";
 import { until } from "./until.ts";
 
 /** The program of a node in a checkout. */
@@ -34,38 +35,31 @@ export interface ServedNodeOptions {
   /** Further flags of the runtime; none if not given. */
   readonly runtimeFlags?: readonly string[];
   /** The program to start first; that of this checkout by default. */
-  readonly main?: string;
+  readonly main?: string | undefined;
   /** The authority and the token of its client. */
-  readonly credentials?: Pick<ConnectOptions, "tls" | "token">;
+  readonly credentials?: Pick<ConnectOptions, "tls" | "token"> | undefined;
   /** Called with each line of its log. */
   readonly onLine?: (line: string) => void;
 }
 
 /** One node of a real cluster, running or not. */
-export class ServedNode implements AsyncDisposable {
-  readonly url: string;
+export class ServedNode extends NodeProcess {
   readonly dataDir: string;
   /** The program for the next start: changing it between two starts is an upgrade. */
   main: string;
   /** A client that sends requests to this node only. */
   readonly client: Kv;
-  /** Lines that are no reports: there should be none. */
-  readonly stray: string[] = [];
   readonly #args: readonly string[];
   readonly #runtimeFlags: readonly string[];
   readonly #passLine: ServedNodeOptions["onLine"];
-  #id: string;
-  #program: Program | null = null;
   #heard: Heard[] = [];
-  #isPaused = false;
 
   constructor(options: ServedNodeOptions) {
-    const { id, url, dataDir, origin, flags, runtimeFlags = [], main = MAIN } = options;
-    this.#id = id;
+    super(options);
+    const { url, dataDir, origin, flags, runtimeFlags = [], main = MAIN } = options;
     this.main = main;
     this.#runtimeFlags = runtimeFlags;
     this.#passLine = options.onLine;
-    this.url = url;
     this.dataDir = dataDir;
     this.client = connect({
       endpoints: [url],
@@ -76,25 +70,6 @@ export class ServedNode implements AsyncDisposable {
     const own = ["--listen", new URL(url).host, "--data", dataDir];
     // A supervised node stops when the pipe to this test breaks, also after a crash of the test.
     this.#args = ["serve", "--supervised", "--json", ...own, ...origin, ...flags];
-  }
-
-  get id(): string {
-    return this.#id;
-  }
-
-  /** Whether it is running and not paused. */
-  get isRunning(): boolean {
-    return this.#program !== null && !this.#isPaused;
-  }
-
-  /** Whether its process has ended by itself. */
-  get hasEnded(): boolean {
-    return this.#program?.hasEnded ?? false;
-  }
-
-  /** Its process, or null if there is none. */
-  get pid(): number | null {
-    return this.#program?.pid ?? null;
   }
 
   /** Its reports since its last start. */
@@ -116,40 +91,13 @@ export class ServedNode implements AsyncDisposable {
       !hasAll || !/^--allow-(net|read|write|env|sys)\b/.test(arg)
     );
     const whole = [run, ...this.#runtimeFlags, ...kept];
-    this.#program = new Program(executable, whole, { onLine: (line) => this.#onLine(line) });
-  }
-
-  /** Kills its process with SIGKILL. */
-  async kill(): Promise<void> {
-    await this.#end("SIGKILL");
-  }
-
-  /** Asks it to stop, and waits until it has ended. */
-  async stop(): Promise<ProgramEnd> {
-    return await this.#end("SIGTERM");
-  }
-
-  /** Pauses its process: to the other nodes it looks disconnected. */
-  pause(): void {
-    this.#isPaused = true;
-    this.#program?.signal("SIGSTOP");
-  }
-
-  /** Sends a signal that does not end its process. */
-  signal(signal: Deno.Signal): void {
-    this.#program?.signal(signal);
-  }
-
-  /** Resumes a paused process. */
-  resume(): void {
-    this.#isPaused = false;
-    this.#program?.signal("SIGCONT");
+    this.spawn(executable, whole, { onLine: (line) => this.#onLine(line) });
   }
 
   /** Returns its own view of its status. */
   async status(): Promise<NodeStatusJson> {
     const { nodes, nodeId } = await this.client.status();
-    this.#id = nodeId;
+    this.id = nodeId;
     const own = nodes.find((node) => node.id === nodeId);
     if (own === undefined) throw new Error(`Cannot find ${this.id} in its own status`);
     return own;
@@ -165,8 +113,8 @@ export class ServedNode implements AsyncDisposable {
 
   /** Waits until it has ended because it was removed from the cluster. */
   async expelled(): Promise<void> {
-    await until(`${this.id} to end`, () => this.#program?.hasEnded);
-    const { code } = await this.#end("SIGKILL");
+    await until(`${this.id} to end`, () => this.hasEnded);
+    const { code } = await this.end("SIGKILL");
     const last = this.stray.pop() ?? "";
     assertEquals([code, parseReport(last)?.event], [EXIT.notAMember, "failed"], last);
     // It may have been started more than once, and have reported its removal each time.
@@ -177,25 +125,18 @@ export class ServedNode implements AsyncDisposable {
 
   /** Waits until it has ended by itself; returns its exit code and message. */
   async ended(): Promise<{ readonly code: number; readonly said: string }> {
-    await until(`${this.id} to end`, () => this.#program?.hasEnded);
-    const { code } = await this.#end("SIGKILL");
+    await until(`${this.id} to end`, () => this.hasEnded);
+    const { code } = await this.end("SIGKILL");
     return { code, said: this.stray.splice(0).join("\n") };
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
+  override async [Symbol.asyncDispose](): Promise<void> {
     await this.kill();
     await this.client[Symbol.asyncDispose]();
   }
 
-  async #end(signal: Deno.Signal): Promise<ProgramEnd> {
-    const program = this.#program;
-    if (program === null) return { code: 0, signal: null };
-    this.#isPaused = false;
-    program.signal(signal);
-    const end = await program.ended;
-    this.#program = null;
-    if (program.stderr !== "") this.stray.push(program.stderr);
-    return end;
+  protected override onEnded({ stderr }: Program): void {
+    if (stderr !== "") this.stray.push(stderr);
   }
 
   #onLine(line: string): void {

@@ -6,6 +6,7 @@
  */
 
 import { setTimeout as delay } from "node:timers/promises";
+import type { Route } from "../../../tools/harness/network.ts";
 
 /** The quality of each connection of a relay, in each direction. */
 export interface Slowness {
@@ -15,8 +16,7 @@ export interface Slowness {
 
 /** The message that opens a relay or changes its speed. */
 export interface RelayOrder {
-  readonly port: number;
-  readonly targetPort: number;
+  readonly route: Route;
   readonly slowness: Slowness | null;
 }
 
@@ -28,25 +28,25 @@ const orders = new Map<number, RelayOrder>();
 
 addEventListener("message", (event) => {
   const order = (event as MessageEvent<RelayOrder>).data;
-  if (!orders.has(order.port)) void serve(order);
-  orders.set(order.port, order);
+  if (!orders.has(order.route.from)) void serve(order.route);
+  orders.set(order.route.from, order);
 });
 
-async function serve(order: RelayOrder): Promise<void> {
-  for await (const near of Deno.listen({ hostname: HOSTNAME, port: order.port })) {
+async function serve(route: Route): Promise<void> {
+  for await (const near of Deno.listen({ hostname: HOSTNAME, port: route.from })) {
     // Either side may be killed at any time; the other one sees its connection end.
-    relay(near, order).catch(() => {});
+    relay(near, route).catch(() => {});
   }
 }
 
-async function relay(accepted: Deno.TcpConn, { port, targetPort }: RelayOrder): Promise<void> {
+async function relay(accepted: Deno.TcpConn, { from, to }: Route): Promise<void> {
   using near = accepted;
-  using far = await Deno.connect({ hostname: HOSTNAME, port: targetPort });
+  using far = await Deno.connect({ hostname: HOSTNAME, port: to });
   near.setNoDelay(true);
   far.setNoDelay(true);
   await Promise.race([
-    near.readable.pipeThrough(linkOf(port)).pipeTo(far.writable),
-    far.readable.pipeThrough(linkOf(port)).pipeTo(near.writable),
+    near.readable.pipeThrough(linkOf(from)).pipeTo(far.writable),
+    far.readable.pipeThrough(linkOf(from)).pipeTo(near.writable),
   ]);
 }
 

@@ -8,7 +8,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { assert } from "@std/assert";
 import { parseReport } from "../../../cli/commands/cluster/node_report.ts";
-import { Ports } from "../../../tools/harness/ports.ts";
+import { Network, type Place, routeOf } from "../../../tools/harness/network.ts";
 import type { ServedNode } from "../../../tools/harness/served_node.ts";
 import { until } from "../../../tools/harness/until.ts";
 import type { Journal } from "../journal.ts";
@@ -18,8 +18,6 @@ import { MemoryChecker } from "../checkers/memory_checker.ts";
 import type { Installation } from "./installation.ts";
 import type { RelayOrder, Slowness } from "./relay_worker.ts";
 
-/** Three members and one that joins. The relay of each listens this many ports above it. */
-const PLACES = 4;
 /** The longest default election timeout: a timer that a fault has let run may still fire. */
 const AFTERMATH_MS = 2_000;
 const SAMPLE_EVERY_MS = 1_000;
@@ -30,7 +28,7 @@ export class Site implements AsyncDisposable {
   readonly memory = new MemoryChecker();
   readonly #elections = new ElectionChecker();
   readonly #journal: Journal;
-  readonly #ports = new Ports();
+  readonly #network = new Network({ hasTls: true, hasRelays: true });
   readonly #relays = new Worker(new URL("./relay_worker.ts", import.meta.url), { type: "module" });
   readonly #sampler = setInterval(() => this.#sample(), SAMPLE_EVERY_MS);
   /** The nodes that must neither end by themselves nor log an error. */
@@ -43,10 +41,9 @@ export class Site implements AsyncDisposable {
   constructor(installation: Installation, journal: Journal) {
     this.installation = installation;
     this.#journal = journal;
-    const urls = this.#urls.slice(0, 3);
-    const list = urls.map((url, index) => `n${index + 1}=${relayOf(url)}`).join(",");
-    this.#members = urls.map((url, index) =>
-      this.#member(url, ["--id", `n${index + 1}`, "--cluster", list])
+    const { founders, founderList } = this.#network;
+    this.#members = founders.map((place) =>
+      this.#member(place, ["--id", place.id, "--cluster", founderList])
     );
   }
 
@@ -61,7 +58,7 @@ export class Site implements AsyncDisposable {
 
   /** The URLs that the members advertise. */
   get relayUrls(): readonly string[] {
-    return this.urls.map(relayOf);
+    return this.#members.map((node) => this.#network.placeOf(node).peerUrl);
   }
 
   /** Resolves when a node has ended by itself. */
@@ -95,16 +92,15 @@ export class Site implements AsyncDisposable {
   }
 
   /** Sets the speed of all connections that were made to a node's advertised URL. */
-  throttle({ url }: ServedNode, slowness: Slowness | null): void {
-    const order: RelayOrder = { port: portOf(relayOf(url)), targetPort: portOf(url), slowness };
+  throttle(node: ServedNode, slowness: Slowness | null): void {
+    const order: RelayOrder = { route: routeOf(this.#network.placeOf(node)), slowness };
     this.#relays.postMessage(order);
   }
 
   /** Replaces a member by a node with an empty directory, which it returns. */
   async replace(old: ServedNode): Promise<ServedNode> {
-    const url = this.#urls.find((each) => !this.urls.includes(each));
-    assert(url !== undefined);
-    const node = this.#member(url, ["--join", this.relayUrls.join(","), "--replaces", old.id]);
+    const place = this.#network.vacantPlace(this.#members);
+    const node = this.#member(place, ["--join", this.relayUrls.join(","), "--replaces", old.id]);
     this.#checked.delete(old);
     node.start();
     await node.report("its vote", ({ event }) => event === "votes");
@@ -127,7 +123,7 @@ export class Site implements AsyncDisposable {
 
   /** Starts a new cluster of one node from a backup. */
   async restore(backup: string): Promise<ServedNode> {
-    const url = this.#urls.at(-1) ?? "";
+    const url = this.#network.reserveUrl();
     const origin = ["--id", "restored", "--cluster", `restored=${url}`];
     const node = this.#node("restored", { url, origin });
     const args = ["snapshot", "restore", backup, "--data", node.dataDir, ...origin];
@@ -148,15 +144,11 @@ export class Site implements AsyncDisposable {
     clearInterval(this.#sampler);
     await Promise.all(this.#all.map((node) => this.#end(node)));
     this.#relays.terminate();
-    this.#ports[Symbol.dispose]();
+    this.#network[Symbol.dispose]();
   }
 
-  get #urls(): readonly string[] {
-    return this.#ports.numbers.map(urlOf);
-  }
-
-  #member(url: string, flags: readonly string[]): ServedNode {
-    const origin = [...flags, "--advertise", relayOf(url), "--heal", "on"];
+  #member({ url, peerUrl }: Place, flags: readonly string[]): ServedNode {
+    const origin = [...flags, "--advertise", peerUrl, "--heal", "on"];
     const node = this.#node(`n${++this.#lastId}`, { url, origin });
     this.throttle(node, null);
     return node;
@@ -215,16 +207,4 @@ function numberIn(text: string, pattern: RegExp): number {
   const match = pattern.exec(text);
   assert(match !== null);
   return Number(match[1]);
-}
-
-function urlOf(port: number): string {
-  return `https://127.0.0.1:${port}`;
-}
-
-function portOf(url: string): number {
-  return Number(new URL(url).port);
-}
-
-function relayOf(url: string): string {
-  return urlOf(portOf(url) + PLACES);
 }

@@ -3,9 +3,9 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { certificateCredential, commonNameOf } from "@raftkv/core/kv";
 import { issue } from "../../../cli/commands/certs/x509.ts";
+import { GrpcClient } from "../../../tools/harness/grpc_client.ts";
 import { outcomeOf, Site } from "../../../tools/harness/site.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
-import { GrpcClient } from "../etcd/protocol/grpc_client.ts";
 
 const statusOf = (call: Promise<unknown>) => call.then(() => "ok", ({ message }) => message);
 

@@ -11,10 +11,8 @@
 import { assert, assertEquals } from "@std/assert";
 import { parseArgs } from "@std/cli/parse-args";
 import { pcg32 } from "../../../core/random.ts";
-import { Ports } from "../../../tools/harness/ports.ts";
-import { Program } from "../../../tools/harness/program.ts";
-import { ServedNode } from "../../../tools/harness/served_node.ts";
-import { until } from "../../../tools/harness/until.ts";
+import { Cluster } from "../../../tools/harness/cluster.ts";
+import { EtcdCluster } from "../../../tools/harness/etcd_cluster.ts";
 import type { Answer } from "./answer.ts";
 import { EtcdStore } from "./etcd_store.ts";
 import { RaftKvStore } from "./raftkv_store.ts";
@@ -23,57 +21,6 @@ import { needs } from "../../support/needs.ts";
 
 const ETCD = "/usr/bin/etcd";
 const { seed, steps } = parseArgs(Deno.args, { default: { seed: 1, steps: 1_000 } });
-
-/** Both stores as processes, new and empty. */
-class Pair implements AsyncDisposable {
-  readonly etcd: EtcdStore;
-  readonly raftkv: RaftKvStore;
-  readonly #ports = new Ports();
-  readonly #directory = Deno.makeTempDirSync({ prefix: "raftkv_etcd_" });
-  readonly #etcdUrl: string;
-  readonly #program: Program;
-  readonly #node: ServedNode;
-
-  constructor() {
-    const urls = this.#ports.numbers.slice(0, 3).map((port) => `http://127.0.0.1:${port}`);
-    const [client = "", peer = "", url = ""] = urls;
-    this.#etcdUrl = client;
-    this.#program = new Program(ETCD, [
-      ...["--data-dir", `${this.#directory}/etcd`, "--name", "e1", "--log-level", "error"],
-      ...["--listen-client-urls", client, "--advertise-client-urls", client],
-      ...["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer],
-      ...["--initial-cluster", `e1=${peer}`],
-    ]);
-    this.etcd = new EtcdStore(client);
-    this.#node = new ServedNode({
-      id: "n1",
-      url,
-      dataDir: `${this.#directory}/n1`,
-      origin: ["--id", "n1", "--cluster", `n1=${url}`],
-      flags: [],
-    });
-    this.#node.start();
-    this.raftkv = new RaftKvStore(url);
-  }
-
-  /** Waits until both serve. */
-  async ready(): Promise<void> {
-    await until("etcd to serve", async () => {
-      const { health } = await (await fetch(`${this.#etcdUrl}/health`)).json();
-      return health === "true";
-    });
-    await until(
-      "RaftKV to serve",
-      async () => (await this.#node.client.health()).status === "ok",
-    );
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all([this.#node[Symbol.asyncDispose](), this.#program[Symbol.asyncDispose]()]);
-    this.#ports[Symbol.dispose]();
-    await Deno.remove(this.#directory, { recursive: true });
-  }
-}
 
 /** Whether a step may be a commit that changes nothing. */
 function mayChangeNothing({ kind }: Step): boolean {
@@ -92,18 +39,20 @@ function comparable(step: Step, answer: Answer): Answer {
 needs(ETCD).test(
   `etcd and RaftKV give the same answers to ${steps} random requests (seed ${seed})`,
   async () => {
-    await using pair = new Pair();
-    await pair.ready();
+    await using etcdCluster = await EtcdCluster.start({ program: ETCD, size: 1 });
+    await using cluster = await Cluster.start([], { size: 1 });
+    const etcd = new EtcdStore((await etcdCluster.leader()).url);
+    const raftkv = new RaftKvStore((await cluster.leader()).url);
     const drawn = new Steps(pcg32(Number(seed)));
     const seen = new Map<string, number>();
     let revision = 1;
     for (let at = 0; at < Number(steps); at++) {
       const step = drawn.draw(revision);
-      const own = await pair.raftkv.ask(step);
-      let theirs = await pair.etcd.ask(step);
+      const own = await raftkv.ask(step);
+      let theirs = await etcd.ask(step);
       if (mayChangeNothing(step) && "revision" in theirs && theirs.revision === revision) {
         theirs = { ...theirs, revision: revision + 1 };
-        await pair.etcd.fill();
+        await etcd.fill();
       }
       assertEquals(
         comparable(step, own),

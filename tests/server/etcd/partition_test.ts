@@ -1,9 +1,9 @@
 // Reads, locks and elections of etcd's API at a follower that is cut off from two other nodes.
 
 import { assertEquals, assertRejects } from "@std/assert";
+import { GrpcClient } from "../../../tools/harness/grpc_client.ts";
 import { until } from "../../../tools/harness/until.ts";
 import { LinkedNodes } from "../../support/linked_nodes.ts";
-import { GrpcClient } from "./protocol/grpc_client.ts";
 
 const text = (bytes: Uint8Array | undefined) => new TextDecoder().decode(bytes);
 const QUEUE = { key: "q/", rangeEnd: "q0" };

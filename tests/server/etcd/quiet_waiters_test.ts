@@ -8,7 +8,7 @@ import { concurrencyMethods } from "../../../server/etcd/concurrency.ts";
 import { EtcdStore } from "../../../server/etcd/store.ts";
 import { Semaphore } from "../../../server/listener/semaphore.ts";
 import { FakeService } from "../fake_service.ts";
-import { type ClientCall, GrpcClient } from "./protocol/grpc_client.ts";
+import { type ClientCall, GrpcClient } from "../../../tools/harness/grpc_client.ts";
 
 async function startStore(settings: Record<string, number>) {
   const owned = new AsyncDisposableStack();

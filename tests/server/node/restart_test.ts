@@ -5,11 +5,11 @@ import { ApiError } from "@raftkv/core/api";
 import { defineStateMachine, RaftKV } from "@raftkv/embed";
 import { loadNodeConfig, startMachine } from "@raftkv/server";
 import { APPLIED_RECORD_NAME } from "../../../storage/directory/applied_record.ts";
+import { GrpcClient } from "../../../tools/harness/grpc_client.ts";
 import { Ports } from "../../../tools/harness/ports.ts";
 import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
 import { JournalMachine } from "../../support/journal_machine.ts";
 import { LinkedNodes } from "../../support/linked_nodes.ts";
-import { GrpcClient } from "../etcd/protocol/grpc_client.ts";
 
 /** Writes keys through n1, some before a snapshot and some after it, and stops all nodes. */
 async function writeAndStop(nodes: LinkedNodes): Promise<number> {

@@ -17,8 +17,8 @@ const WRITERS = 10;
 
 /** Starts three nodes with a short history. etcd, as the control, keeps its default: all. */
 export function startWithShortHistory(): Promise<Servers> {
-  const flags = IS_CONTROL ? [] : ["--history-revisions-max", `${HISTORY_REVISIONS}`];
-  return Servers.start({ isSteady: true, flags: () => flags });
+  const flags = ["--history-revisions-max", `${HISTORY_REVISIONS}`];
+  return Servers.start({ isSteady: true, flags });
 }
 
 /** Makes a call at the first node. It must succeed. */

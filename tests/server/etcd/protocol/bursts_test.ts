@@ -12,10 +12,10 @@ import { PagedList } from "../../../../server/etcd/protocol/paged_list.ts";
 import { encodeInPieces } from "../../../../server/etcd/protocol/protobuf.ts";
 import type { Call, EtcdService } from "../../../../server/etcd/protocol/service.ts";
 import { BLOCKED_SECONDS_MAX } from "../../../../server/service/response_room.ts";
+import { framed, GrpcClient } from "../../../../tools/harness/grpc_client.ts";
 import { until } from "../../../../tools/harness/until.ts";
 import { ManualClock } from "../../../support/host.ts";
 import { onEachSlice, spendBudget } from "../../../support/spent_budget.ts";
-import { framed, GrpcClient } from "./grpc_client.ts";
 import { ScriptedNode } from "./scripted_node.ts";
 
 const MIB = 2 ** 20;

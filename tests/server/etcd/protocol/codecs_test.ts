@@ -13,8 +13,8 @@ import {
 import { decode, encodeInPieces } from "../../../../server/etcd/protocol/protobuf.ts";
 import { type MessageName, MESSAGES } from "../../../../server/etcd/protocol/schema.ts";
 import { GrpcError } from "../../../../server/etcd/protocol/status.ts";
-import { framed } from "./grpc_client.ts";
 import { systemHost } from "../../../../server/host/system_host.ts";
+import { framed } from "../../../../tools/harness/grpc_client.ts";
 
 const parsed = (type: MessageType, text: string) => parseJson(type, text, systemHost.scheduler);
 

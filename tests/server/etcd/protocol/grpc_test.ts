@@ -6,9 +6,9 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import type { Call, EtcdService } from "../../../../server/etcd/protocol/service.ts";
 import { GrpcError } from "../../../../server/etcd/protocol/status.ts";
+import { framed } from "../../../../tools/harness/grpc_client.ts";
 import { until } from "../../../../tools/harness/until.ts";
 import { frame, PREFACE } from "../../listener/raw_http2.ts";
-import { framed } from "./grpc_client.ts";
 import { endOf, ScriptedNode } from "./scripted_node.ts";
 import { hostWithClock } from "../../../support/host.ts";
 

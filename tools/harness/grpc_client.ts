@@ -8,11 +8,11 @@ import {
   connect,
   type SecureClientSessionOptions,
 } from "node:http2";
-import { type Message, typeOf } from "../../../../server/etcd/protocol/message_type.ts";
-import type { Decoded, Encodable } from "../../../../server/etcd/protocol/messages.ts";
-import { type MethodName, METHODS } from "../../../../server/etcd/protocol/methods.ts";
-import { decode, encodeInPieces } from "../../../../server/etcd/protocol/protobuf.ts";
-import type { MessageName } from "../../../../server/etcd/protocol/schema.ts";
+import { type Message, typeOf } from "../../server/etcd/protocol/message_type.ts";
+import type { Decoded, Encodable } from "../../server/etcd/protocol/messages.ts";
+import { type MethodName, METHODS } from "../../server/etcd/protocol/methods.ts";
+import { decode, encodeInPieces } from "../../server/etcd/protocol/protobuf.ts";
+import type { MessageName } from "../../server/etcd/protocol/schema.ts";
 
 type Metadata = Readonly<Record<string, string>>;
 type RequestOf<Name extends MethodName> = Encodable<typeof METHODS[Name]["request"]>;
@@ -24,6 +24,7 @@ export function framed<Name extends MessageName>(name: Name, message: Encodable<
   return Buffer.concat([...pieces.filter((piece) => piece !== null)]);
 }
 
+/** One connection to a node with etcd's API. */
 export class GrpcClient implements AsyncDisposable {
   readonly session: ClientHttp2Session;
 
@@ -33,8 +34,11 @@ export class GrpcClient implements AsyncDisposable {
 
   open<Name extends MethodName>(name: Name, metadata: Metadata = {}): ClientCall<Name> {
     const stream = this.session.request({
-      ...{ ":method": "POST", ":path": METHODS[name].grpcPath },
-      ...{ "content-type": "application/grpc", te: "trailers", ...metadata },
+      ":method": "POST",
+      ":path": METHODS[name].grpcPath,
+      "content-type": "application/grpc",
+      te: "trailers",
+      ...metadata,
     });
     return new ClientCall(name, stream);
   }
@@ -82,21 +86,25 @@ export class ClientCall<Name extends MethodName> {
     return this;
   }
 
-  end(bytes: Iterable<number> = []): this {
-    this.stream.end(Buffer.from([...bytes]));
+  end(bytes: Uint8Array | readonly number[] = []): this {
+    this.stream.end(Buffer.from(bytes));
     return this;
   }
 
   /** Returns the next response, or null after the last. */
   async next(): Promise<ResponseOf<Name> | null> {
-    const { done, value } = await this.#messages.next().catch(() => ({ done: true, value: null }));
-    return done ? null : decode(typeOf(METHODS[this.#name].response), value!) as never;
+    const bytes = await this.#nextBytes();
+    return bytes === null ? null : decode(typeOf(METHODS[this.#name].response), bytes) as never;
   }
 
   /** Reads to the end, and returns the code and the message of the status. */
   async status(): Promise<string> {
-    while (await this.next() !== null);
+    while (await this.#nextBytes() !== null);
     return await this.#status.promise;
+  }
+
+  #nextBytes(): Promise<Uint8Array | null> {
+    return this.#messages.next().then(({ done, value }) => done ? null : value, () => null);
   }
 }
 
