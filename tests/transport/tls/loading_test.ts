@@ -1,6 +1,7 @@
 // The start of a process without TLS.
 
 import { assert, assertEquals } from "@std/assert";
+import { runOrThrow } from "../../../tools/harness/run.ts";
 import { slow } from "../../support/needs.ts";
 
 interface Module {
@@ -10,9 +11,8 @@ interface Module {
 
 slow.test("the server loads the libraries for rare signatures only on demand", async () => {
   const root = import.meta.resolve("@raftkv/server");
-  const { stdout } = await new Deno.Command(Deno.execPath(), { args: ["info", "--json", root] })
-    .output();
-  const modules: Module[] = JSON.parse(new TextDecoder().decode(stdout)).modules;
+  const json = await runOrThrow(Deno.execPath(), ["info", "--json", root]);
+  const modules: Module[] = JSON.parse(json).modules;
   const loaded = new Set([root]);
   for (const name of loaded) {
     const { dependencies = [] } = modules.find(({ specifier }) => specifier === name) ?? {};
