@@ -53,7 +53,11 @@ const port = {
 const hono = createApp(port, { onInternalError: reportError });
 const app = listenerHandler({ fetch: (request) => hono.fetch(request, AT_ROOT) });
 const PUT = {
-  ...{ method: "PUT", path: "/v1/kv/key-00001234", query: "", headers: new Map(), failure: null },
+  method: "PUT",
+  path: "/v1/kv/key-00001234",
+  query: "",
+  headers: new Map(),
+  failure: null,
 };
 const body = new TextEncoder().encode(JSON.stringify({ value: "v".repeat(256) }));
 

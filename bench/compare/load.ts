@@ -51,8 +51,9 @@ export async function runGenerator(
   program: string,
   { args, seconds }: { readonly args: readonly string[]; readonly seconds: number },
 ): Promise<{ readonly said: string; readonly generatorCores: number }> {
-  const timed = ["-c", 'TIMEFORMAT="cpu %U %S"; time "$@"', "bash", program, ...args];
-  const { code, stdout, stderr } = await run("bash", timed);
+  // h2load never ends if a server stalls while its clients connect.
+  const script = `TIMEFORMAT="cpu %U %S"; time timeout --verbose ${seconds + 60} "$@"`;
+  const { code, stdout, stderr } = await run("bash", ["-c", script, "bash", program, ...args]);
   const said = stdout + stderr;
   const [, user, system] = /^cpu ([\d.]+) ([\d.]+)$/m.exec(said) ?? [];
   if (code !== 0 || user === undefined) throw new Error(`Cannot use ${program}: ${said}`);

@@ -122,8 +122,12 @@ class PortListener implements Listener {
     const { nowMs } = this.#connections;
     const close = () => end(stream);
     const waiting = {
-      ...{ waitingSinceMs: nowMs, deadlineMs: nowMs + this.#options.limits.headersMsMax },
-      ...{ heldBytes: 0, expire: close, close, terminate: close },
+      waitingSinceMs: nowMs,
+      deadlineMs: nowMs + this.#options.limits.headersMsMax,
+      heldBytes: 0,
+      expire: close,
+      close,
+      terminate: close,
     };
     this.#connections.add(waiting);
     try {

@@ -46,7 +46,8 @@ export class WebSocketServer {
       : { "sec-websocket-protocol": SUBPROTOCOL };
     // Of lists, the package gets the item that the node has accepted, and need not read them again.
     const incoming = {
-      ...{ method: "GET", url: path },
+      method: "GET",
+      url: path,
       headers: {
         "upgrade": "websocket",
         "sec-websocket-key": headers.get("sec-websocket-key"),

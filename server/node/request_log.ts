@@ -21,7 +21,9 @@ export function logRequests(
 ): void {
   service.monitor.onRequest = ({ caller, durationMs, ...request }) =>
     onEvent({
-      ...{ kind: "request", requestId: caller.requestId, ...request },
+      kind: "request",
+      requestId: caller.requestId,
+      ...request,
       durationMs: Math.round(durationMs * 100) / 100,
       token: service.guard.tokenOf(caller)?.name ?? "",
       address: caller.address,

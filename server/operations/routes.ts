@@ -42,8 +42,17 @@ type OwnName = Exclude<OperationName, keyof typeof PROTOCOL_OPERATIONS>;
 
 /** Each module exports its operations under their names in the table. */
 const IMPLEMENTATIONS: Readonly<Record<OwnName, Route["schema"]>> = {
-  ...{ ...auth, ...browse, ...cluster, ...leases, ...members },
-  ...{ ...node, ...past, ...read, ...store, ...watch, ...write },
+  ...auth,
+  ...browse,
+  ...cluster,
+  ...leases,
+  ...members,
+  ...node,
+  ...past,
+  ...read,
+  ...store,
+  ...watch,
+  ...write,
   delete: write.remove,
 };
 

@@ -25,7 +25,10 @@ export function healthOf(node: HealthSource, { needsLeader = true } = {}): Healt
   const { nodeId, clusterId, isShortOfRoom } = node;
   const { role, leaderId } = node.status();
   const fields = {
-    ...{ nodeId, clusterId, role, leaderId },
+    nodeId,
+    clusterId,
+    role,
+    leaderId,
     ...(isShortOfRoom ? { shortOfRoom: true } : {}),
     ...(node.memory?.level === "full" ? { quotaFull: true } : {}),
   };

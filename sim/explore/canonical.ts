@@ -19,23 +19,42 @@ export interface Writing {
  * Options of a node, its clocks, and values that follow from others: they distinguish no states.
  */
 const LEFT_OUT: ReadonlySet<string> = new Set([
-  ...["timing", "windows", "random", "configuration"],
-  ...["nowMs", "wallMs", "systemMs"],
+  "timing",
+  "windows",
+  "random",
+  "configuration",
+  "nowMs",
+  "wallMs",
+  "systemMs",
   // How soon a campaign is repeated is left to chance: any time may come first.
   "campaigns",
   // Lease reads are off: what clocks do to them is the simulator's business.
-  ...["lease", "leaseUntilMs"],
+  "lease",
+  "leaseUntilMs",
   // Nor are leaders suspected early, or messages deferred: that only changes when things happen.
-  ...["detector", "deferredUntilMs", "roundStartedMs", "lacksRound"],
-  ...["appendSentMs", "commitSentMs", "lastReadMs", "isInQuorum"],
+  "detector",
+  "deferredUntilMs",
+  "roundStartedMs",
+  "lacksRound",
+  "appendSentMs",
+  "commitSentMs",
+  "lastReadMs",
+  "isInQuorum",
   // The number of a batch has no meaning: at most one is being written.
-  ...["ticket", "tickets"],
+  "ticket",
+  "tickets",
 ]);
 
 /** Lists whose order has no meaning: they are sorted by names, which are renamed here. */
 const SETS: ReadonlySet<string> = new Set([
-  ...["now", "held", "after"],
-  ...["members", "voters", "votersOutgoing", "learners", "candidates"],
+  "now",
+  "held",
+  "after",
+  "members",
+  "voters",
+  "votersOutgoing",
+  "learners",
+  "candidates",
 ]);
 
 /** Moments: what counts is how long ago, up to where it makes no difference any more. */

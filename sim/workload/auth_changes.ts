@@ -58,8 +58,12 @@ export const AUTH_CHANGES: Readonly<Record<AuthChange["kind"], (client: KvClient
 /** Roles and tokens come more often than they go. */
 const MIXED = [
   ...Object.values(AUTH_CHANGES),
-  ...[AUTH_CHANGES.settings, AUTH_CHANGES.put_role, AUTH_CHANGES.put_role],
-  ...[AUTH_CHANGES.create_token, AUTH_CHANGES.create_token, AUTH_CHANGES.create_token],
+  AUTH_CHANGES.settings,
+  AUTH_CHANGES.put_role,
+  AUTH_CHANGES.put_role,
+  AUTH_CHANGES.create_token,
+  AUTH_CHANGES.create_token,
+  AUTH_CHANGES.create_token,
 ];
 
 /** Sends a change, and tells all clients of a new token. */

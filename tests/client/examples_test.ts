@@ -23,7 +23,12 @@ async function run(example: string): Promise<void> {
   await kv.auth.createToken("ci", { roles: [] });
   await fetch(`${url}/v1/leases`, { method: "POST", body: '{"ttl":600,"lease":42}' });
   const scope = {
-    ...{ ...client, z, kv, db, txn: kv.txn(), ports: kv.collection("ports/", z.int()) },
+    ...client,
+    z,
+    kv,
+    db,
+    txn: kv.txn(),
+    ports: kv.collection("ports/", z.int()),
     lease: example.includes("lease: Lease") && await kv.adoptLease("42"),
     lock: example.includes("lock: Claim") && await kv.lock("example"),
   };

@@ -157,7 +157,9 @@ function hurried(fetch: (url: string) => Promise<Response>) {
     return () => {};
   };
   return connect({
-    ...{ endpoints: ["http://n1.test", "http://n2.test"], discover: false, random: () => 0 },
+    endpoints: ["http://n1.test", "http://n2.test"],
+    discover: false,
+    random: () => 0,
     timers: { nowMs: () => nowMs, after },
     fetch: slowly,
     fetchOnce: slowly,

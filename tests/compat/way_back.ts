@@ -163,8 +163,12 @@ export async function joinUpgraded(main: string): Promise<void> {
   using files = new TemporaryDirectory();
   using ports = new Ports();
   await using old = new ServedNode({
-    ...{ id: "old", url: `http://127.0.0.1:${ports.numbers[0]}`, dataDir: files.path, main },
-    ...{ origin: ["--join", cluster.urls.join(), "--replaces", "n3"], flags: [] },
+    id: "old",
+    url: `http://127.0.0.1:${ports.numbers[0]}`,
+    dataDir: files.path,
+    main,
+    origin: ["--join", cluster.urls.join(), "--replaces", "n3"],
+    flags: [],
   });
   old.start();
   await old.report("a refusal", (each) => JSON.stringify(each).includes("protocol_unsupported"));

@@ -5,15 +5,13 @@ import { findingsOf } from "@raftkv/core/api/findings";
 const [DAY_MS, MIB] = [86_400_000, 2 ** 20];
 const N1 = { id: "n1", url: "http://n1", reachable: true, clusterVersionMax: 4, clockSkewMs: 0 };
 const HOST = {
-  ...{
-    timeMs: 100 * DAY_MS,
-    unusable: [],
-    faults: [],
-    isReachable: false,
-    shortOfRoom: false,
-    lacks: [],
-    syncMs: 100,
-  },
+  timeMs: 100 * DAY_MS,
+  unusable: [],
+  faults: [],
+  isReachable: false,
+  shortOfRoom: false,
+  lacks: [],
+  syncMs: 100,
   certificate: { subject: "CN=ca", expiresMs: 130 * DAY_MS },
   disk: { usedBytes: 50 * MIB, boundBytes: 200 * MIB, freeBytes: 150 * MIB },
 };
@@ -21,7 +19,11 @@ const MEMORY = { usedBytes: 9 * MIB, historyBytes: 0, quotaBytes: 10 * MIB, leve
 
 /** Every figure is at the limit of its check. */
 const SOUND: ClusterStatusAnswer = {
-  ...{ clusterId: "c", nodeId: "n1", leaderId: "n1", term: 1, memory: MEMORY },
+  clusterId: "c",
+  nodeId: "n1",
+  leaderId: "n1",
+  term: 1,
+  memory: MEMORY,
   nodes: [N1, { ...N1, id: "n2", clockSkewMs: -1_000, host: HOST }],
 };
 

@@ -9,7 +9,10 @@ function busy(
   isQuick = () => true,
 ) {
   const cluster = new Cluster<number>({
-    ...{ seed, size, timing: ADAPTIVE_TIMING, windows: DEFERRING_FLOW_CONTROL },
+    seed,
+    size,
+    timing: ADAPTIVE_TIMING,
+    windows: DEFERRING_FLOW_CONTROL,
     createMachine: () => Object.assign(new JournalMachine(), { isQuick }),
   });
   const leader = cluster.runUntilLed();

@@ -48,8 +48,11 @@ Deno.test("a batch that does not fit uses the reserved space, and the store repo
 Deno.test("the older snapshot and its log are removed before the reserved space is used", async () => {
   const vfs = new MemoryVfs();
   const store = await openStore(PATH, {
-    ...{ ...IDENTITY, vfs, pause: () => Promise.resolve() },
-    ...{ segmentBytesMax: 2_000, reserveBytes: 20_000 },
+    ...IDENTITY,
+    vfs,
+    pause: () => Promise.resolve(),
+    segmentBytesMax: 2_000,
+    reserveBytes: 20_000,
   });
   for (let index = 1; index <= 200; index++) {
     await store.append(batchOf([entryOf(index, 1)]));

@@ -23,8 +23,12 @@ async function converse(
   const shown: string[] = [];
   let rostersSent = 0;
   const identityOf = (id: "a" | "b"): Identity => ({
-    ...{ clusterId: "c", nodeId: id, incarnation: null, run: "c0".repeat(16) },
-    ...{ versions: PROTOCOL_VERSIONS, prover: peerAuthenticatorOf("secret") },
+    clusterId: "c",
+    nodeId: id,
+    incarnation: null,
+    run: "c0".repeat(16),
+    versions: PROTOCOL_VERSIONS,
+    prover: peerAuthenticatorOf("secret"),
     rosters: {
       roster: { clusterId: "c", nodeId: nodeId(id), members: [memberOf(nodeId(id))] },
       onRoster: ({ clusterId, members }) => {

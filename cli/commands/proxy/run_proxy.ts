@@ -69,7 +69,9 @@ function openerOf(invocation: Invocation, note: (text: string) => void): OpenCli
   const { tls } = credentialsOf(invocation);
   return (token) => {
     const transport = clientTransport({
-      ...{ endpoints, token, tls },
+      endpoints,
+      token,
+      tls,
       env: (name) => invocation.context.env(name),
       onAllRefused: () => note(`no node is running at ${endpoints.join(", ")}`),
       onHint: () => {},

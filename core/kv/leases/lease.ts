@@ -263,8 +263,14 @@ function numberKey(value: number): string {
   const high = Math.floor(value / TWO_28);
   const low = value % TWO_28;
   return String.fromCharCode(
-    ...[(high >>> 21) & 0x7f, (high >>> 14) & 0x7f, (high >>> 7) & 0x7f, high & 0x7f],
-    ...[low >>> 21, (low >>> 14) & 0x7f, (low >>> 7) & 0x7f, low & 0x7f],
+    (high >>> 21) & 0x7f,
+    (high >>> 14) & 0x7f,
+    (high >>> 7) & 0x7f,
+    high & 0x7f,
+    low >>> 21,
+    (low >>> 14) & 0x7f,
+    (low >>> 7) & 0x7f,
+    low & 0x7f,
   );
 }
 

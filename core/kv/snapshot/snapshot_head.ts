@@ -91,7 +91,11 @@ export function readHead(reader: ByteReader): SnapshotHead {
     (sweptRevision === compactRevision && sweptKey !== KEY_FIRST);
   if (isSweptPast) reader.fail("Snapshot is swept past its compaction");
   return {
-    ...{ version, revision, compactRevision, sweptRevision, sweptKey },
+    version,
+    revision,
+    compactRevision,
+    sweptRevision,
+    sweptKey,
     appliedIndex: reader.varint(),
     clock: ReplicatedClock.readFrom(reader, version),
     digest: RollingHash.readFrom(reader),

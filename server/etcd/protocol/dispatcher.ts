@@ -212,8 +212,12 @@ function timeoutMsOf(text: string | undefined): number | null {
 }
 
 const UNIT_MS: Readonly<Record<string, number>> = {
-  ...{ H: 3_600_000, M: 60_000, S: 1_000 },
-  ...{ m: 1, u: 1e-3, n: 1e-6 },
+  H: 3_600_000,
+  M: 60_000,
+  S: 1_000,
+  m: 1,
+  u: 1e-3,
+  n: 1e-6,
 };
 /** About 25 days. A longer timer would fire at once. */
 const TIMER_MS_MAX = 0x7fff_ffff;

@@ -208,8 +208,16 @@ const NOT_ASCII = /[\x80-\xff]/g;
 const NO_BYTES = new Uint8Array();
 
 const NO_HEAD: Head = {
-  ...{ method: "", path: "/", query: "", headers: new Map(), body: NO_BYTES, failure: null },
-  ...{ isHead: false, takesChunks: true, keepsAlive: false, protocol: "http/1.1" },
+  method: "",
+  path: "/",
+  query: "",
+  headers: new Map(),
+  body: NO_BYTES,
+  failure: null,
+  isHead: false,
+  takesChunks: true,
+  keepsAlive: false,
+  protocol: "http/1.1",
 };
 
 /** The beginning of a connection that speaks HTTP/2 without TLS (RFC 9113, section 3.4). */

@@ -12,7 +12,10 @@ type Script = (url: string, init: RequestInit) => Response | Promise<Response>;
 
 function openScripted(timers: VirtualTime, script: Script) {
   return openKv({
-    ...{ timers, endpoints: ["http://n1", "http://n2"], discover: false, random: () => 0 },
+    timers,
+    endpoints: ["http://n1", "http://n2"],
+    discover: false,
+    random: () => 0,
     fetch: async (url, init) =>
       url.includes("/deno/") ? await script(url, init) : Response.json({}),
   });

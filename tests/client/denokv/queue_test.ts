@@ -23,7 +23,10 @@ function clientOf(
   } = {},
 ): Promise<DenoKv> {
   return openKv({
-    ...{ ...PATIENT, endpoints: [node.url], discover: false, ...options },
+    ...PATIENT,
+    endpoints: [node.url],
+    discover: false,
+    ...options,
     fetch: (url, init) => intercept(url, () => node.fetch(new Request(url, init))),
   });
 }

@@ -66,7 +66,12 @@ class Overwritten {
     const version = (before?.version ?? 0) + 1;
     const createRevision = before?.createRevision ?? revision;
     this.records.write({
-      ...{ key, encoding: "text", createRevision, modRevision: revision, version, lease: 0 },
+      key,
+      encoding: "text",
+      createRevision,
+      modRevision: revision,
+      version,
+      lease: 0,
       value: bytesOfText(value),
     });
     if (before !== undefined) {

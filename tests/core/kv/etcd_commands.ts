@@ -27,16 +27,31 @@ export function txn(...operations: EtcdOperation[]): EtcdTxnCommand {
 /** Returns a put of a text. */
 export function put(key: string, value = "", fields: Partial<EtcdPut> = {}): EtcdPut {
   return {
-    ...{ kind: "put", key: keyOf(key), value: new TextEncoder().encode(value), encoding: "text" },
-    ...{ lease: 0, prevKv: false, ignoreValue: false, ignoreLease: false, ...fields },
+    kind: "put",
+    key: keyOf(key),
+    value: new TextEncoder().encode(value),
+    encoding: "text",
+    lease: 0,
+    prevKv: false,
+    ignoreValue: false,
+    ignoreLease: false,
+    ...fields,
   };
 }
 
 /** Returns a read of all records of a range. */
 export function range(keys: KeyRange, fields: Partial<EtcdRange> = {}): EtcdRange {
   return {
-    ...{ kind: "range", ...keys, revision: 0, limit: 0, sortTarget: "key", sortOrder: "none" },
-    ...{ keysOnly: false, countOnly: false, filter: null, ...fields },
+    kind: "range",
+    ...keys,
+    revision: 0,
+    limit: 0,
+    sortTarget: "key",
+    sortOrder: "none",
+    keysOnly: false,
+    countOnly: false,
+    filter: null,
+    ...fields,
   };
 }
 

@@ -7,7 +7,9 @@ const [N1, N2, N3] = [memberOf("n1"), memberOf("n2"), memberOf("n3")];
 const MET = [N1, N2, N3].map((member) => ({ ...member, incarnation: "old" }));
 
 const roster = (members: readonly Member[], { clusterId = "c", index = 5 } = {}) => ({
-  ...{ clusterId, index, members },
+  clusterId,
+  index,
+  members,
   nodeId: N1.id,
 });
 
@@ -37,7 +39,9 @@ Deno.test("a successor takes the role of its former self, and ends its earlier a
     const base = configurationOf(voters);
     const { add: [added], remove } = healingChange(
       learner === undefined ? base : {
-        ...{ ...base, members: [...voters, earlier], learners: [earlier.id] },
+        ...base,
+        members: [...voters, earlier],
+        learners: [earlier.id],
         candidates: learner.replaces ? [{ id: earlier.id, replaces: learner.replaces }] : [],
       },
       successor,

@@ -21,7 +21,8 @@ function guardOf(directories: string, index: number) {
   const effects: string[] = [];
   const members = membersOf(directories);
   const guard = new SecondStoreGuard({
-    ...{ clusterId: "c", incarnation: "A" },
+    clusterId: "c",
+    incarnation: "A",
     replica: { id: "n1" as NodeId, members, configurationIndex: index as LogIndex },
     push: () => effects.push("message"),
     onFenced: ({ kind }) => effects.push(kind),

@@ -124,7 +124,8 @@ Deno.test("three nodes keep a machine together, whoever is asked and whoever lea
     RaftKV.openMachine(bank, {
       id: `n${at + 1}`,
       directory: `${directory}/n${at + 1}`,
-      ...{ listen, members },
+      listen,
+      members,
       timeoutMs: 30_000,
     })
   ));

@@ -62,7 +62,9 @@ async function mounted(way: Way, ...middleware: MiddlewareHandler[]) {
     : Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, app.fetch);
   const url = `http://127.0.0.1:${"addr" in server ? server.addr.port : server.port}/caf%C3%A9/kv`;
   return {
-    ...{ kv, log, url },
+    kv,
+    log,
+    url,
     put: (path: string, headers: HeadersInit = {}) =>
       fetch(url + path, { method: "PUT", body: '{"value":1}', headers }),
     async [Symbol.asyncDispose]() {

@@ -59,8 +59,12 @@ Deno.test("of clients that leave 256 MiB unread, those that have done so longest
   const ended = new Set<number>();
   for (const order of [2, 0, 3, 1]) {
     connections.add({
-      ...{ waitingSinceMs: Infinity, heldBytes: 100 * 2 ** 20, deadlineMs: 1e12 + order },
-      ...{ expire: () => {}, close: () => {}, terminate: () => void ended.add(order) },
+      waitingSinceMs: Infinity,
+      heldBytes: 100 * 2 ** 20,
+      deadlineMs: 1e12 + order,
+      expire: () => {},
+      close: () => {},
+      terminate: () => void ended.add(order),
     });
   }
   await until("a client to be let go", () => ended.size > 0);

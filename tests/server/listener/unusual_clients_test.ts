@@ -126,8 +126,12 @@ Deno.test("the memory of arriving bodies is checked between two ticks, too", asy
   const connections = new Connections(systemHost, { limitMsMin: 60_000 });
   let ended = 0;
   connections.add({
-    ...{ waitingSinceMs: 0, heldBytes: 257 * 2 ** 20, deadlineMs: 1e12 },
-    ...{ expire: () => {}, close: () => {}, terminate: () => void ended++ },
+    waitingSinceMs: 0,
+    heldBytes: 257 * 2 ** 20,
+    deadlineMs: 1e12,
+    expire: () => {},
+    close: () => {},
+    terminate: () => void ended++,
   });
   connections.onReceived(16 * 2 ** 20);
   const endedAtOnce = ended;

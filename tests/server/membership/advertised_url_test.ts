@@ -60,9 +60,12 @@ class Movers implements AsyncDisposable {
   ): Promise<void> {
     const config = loadNodeConfig({
       flags: {
-        ...{ listen: new URL(url).host, data: `${this.#root}/${id}` },
-        ...{ "heartbeat-ms": "50", "election-timeout-ms-min": "300" },
-        ...{ "election-timeout-ms-max": "600", ...flags },
+        listen: new URL(url).host,
+        data: `${this.#root}/${id}`,
+        "heartbeat-ms": "50",
+        "election-timeout-ms-min": "300",
+        "election-timeout-ms-max": "600",
+        ...flags,
       },
       env: {},
       file: null,

@@ -45,9 +45,14 @@ export class Hosts implements AsyncDisposable {
   async startWith(id: string, flags: Readonly<Record<string, string>>): Promise<void> {
     const { site } = this;
     const node = await site.start({
-      ...{ ...site.tls, ...site.closed, data: site.path(id), listen: `127.0.0.1:${this.port(id)}` },
-      ...{ "heartbeat-ms": "50", "election-timeout-ms-min": "400" },
-      ...{ "election-timeout-ms-max": "800", ...flags },
+      ...site.tls,
+      ...site.closed,
+      data: site.path(id),
+      listen: `127.0.0.1:${this.port(id)}`,
+      "heartbeat-ms": "50",
+      "election-timeout-ms-min": "400",
+      "election-timeout-ms-max": "800",
+      ...flags,
     });
     this.#nodes.set(id, node);
   }

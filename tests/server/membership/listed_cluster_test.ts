@@ -31,9 +31,13 @@ class Hosts implements AsyncDisposable {
 
   async start(id: string, cluster?: string): Promise<RunningNode> {
     const flags = {
-      ...{ id, listen: new URL(this.url(id)).host, data: `${this.#root}/${id}` },
-      ...{ "heartbeat-ms": "50", "election-timeout-ms-min": "300" },
-      ...{ "election-timeout-ms-max": "600", ...(cluster === undefined ? {} : { cluster }) },
+      id,
+      listen: new URL(this.url(id)).host,
+      data: `${this.#root}/${id}`,
+      "heartbeat-ms": "50",
+      "election-timeout-ms-min": "300",
+      "election-timeout-ms-max": "600",
+      ...(cluster === undefined ? {} : { cluster }),
     };
     const config = loadNodeConfig({ flags, env: {}, file: null });
     const node = await startNode(config, { onEvent: (event) => void this.events.push(event) });

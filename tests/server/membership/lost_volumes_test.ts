@@ -90,7 +90,9 @@ Deno.test("neither a node without the secret nor a removed member stops a store"
   await hosts.found("new", ["n1", "n3"]);
   await using other = new Site();
   await hosts.startWith("n2", {
-    ...{ id: "n2", cluster: hosts.list, "secret-file": other.path("secret") },
+    id: "n2",
+    cluster: hosts.list,
+    "secret-file": other.path("secret"),
   });
   await hosts.refusal("bad_proof");
   await hosts.refusal("other_incarnation");

@@ -10,16 +10,17 @@ Deno.test("a node that can ask neither peers nor disk serves its other metrics",
   const service = new FakeService();
   service.clusterStatus = () => Promise.reject(new ApiError("overloaded"));
   service.monitor.node = () => ({
-    ...{
-      connections: 1,
-      connectionsMax: 2,
-      pendingRequests: 3,
-      retention: DEFAULT_RETENTION_POLICY,
-      snapshotLogBytesMin: 4,
-    },
+    connections: 1,
+    connectionsMax: 2,
+    pendingRequests: 3,
+    retention: DEFAULT_RETENTION_POLICY,
+    snapshotLogBytesMin: 4,
     dataDirectory: `${directory.path}/absent`,
     certificate: { subject: "CN=n1", expiresMs: 5_000 },
-    ...{ unusable: [], faults: [], isReachable: false, requiresTls: true },
+    unusable: [],
+    faults: [],
+    isReachable: false,
+    requiresTls: true,
   });
   const text = await metricsText(service);
   assertStringIncludes(text, "\nraftkv_server_proposals_pending 3\n");

@@ -29,8 +29,11 @@ function effectsOf(ready: Ready, machine: StateMachine<unknown> = new KvStateMac
 Deno.test("the version rises before its entry is written or sent, and with a snapshot's state", () => {
   assertEquals(effectsOf(WRITTEN), RAISED);
   const message = {
-    ...{ type: "append_request", term: ENTRY.term, previous: POSITION_ZERO } as const,
-    ...{ entries: [ENTRY], leaderCommit: POSITION_ZERO.index },
+    type: "append_request" as const,
+    term: ENTRY.term,
+    previous: POSITION_ZERO,
+    entries: [ENTRY],
+    leaderCommit: POSITION_ZERO.index,
   };
   assertEquals(effectsOf({ ...NOTHING, sendNow: [{ to: "n2" as NodeId, message }] }), RAISED);
   const machine = new KvStateMachine();

@@ -19,7 +19,10 @@ class Subject {
   add(ids: readonly number[], write: Partial<QueuedWrite> = {}): void {
     for (const id of ids) {
       this.queue.add({
-        ...{ payload: Uint8Array.of(id), cost: WINDOW_COST, client: undefined, deadlineMs: 100 },
+        payload: Uint8Array.of(id),
+        cost: WINDOW_COST,
+        client: undefined,
+        deadlineMs: 100,
         propose: (onEnd) => {
           this.proposed.push(id);
           this.ends.push(onEnd);

@@ -77,7 +77,12 @@ class Scenario {
     const range = { start: "a" as Key, end: keyAfter("a" as Key) };
     const kinds = ["put", "delete"] as const;
     const watch: WatchRecord = {
-      ...{ name: "w", ...range, revision: 2, kinds, messages, endRevision: null },
+      name: "w",
+      ...range,
+      revision: 2,
+      kinds,
+      messages,
+      endRevision: null,
     };
     const { findings } = checkHistory({ history, journal, watches: [watch] });
     return findings.map(({ rule }) => rule.slice(0, 3));
@@ -139,7 +144,9 @@ Deno.test("a watch is refused whose bookmark is ahead of the store (I27)", () =>
   const told: WatchedMessage = {
     kind: "events",
     events: [...firstWrite.machine.eventsAt(2, () => true)],
-    ...{ revision: 2, node: "n1", at: { order: 5, timeMs: 0 } },
+    revision: 2,
+    node: "n1",
+    at: { order: 5, timeMs: 0 },
   };
   assertEquals(scenario().broken([told, word("bookmark", 3, 20.5), word("bookmark", 4, 24.5)]), []);
   assertEquals(scenario().broken([told, word("bookmark", 3, 6)]), ["I27"]);

@@ -95,13 +95,18 @@ Deno.test("a key that was put with a time of its own keeps to it, by true time (
   const put: Command = {
     kind: "commit",
     operations: [{
-      ...{ kind: "put", key: "a" as Key, value: keyToBytes("v" as Key), encoding: "text" },
+      kind: "put",
+      key: "a" as Key,
+      value: keyToBytes("v" as Key),
+      encoding: "text",
       ttlMs: 1_000,
     }],
   };
   const place = { createRevision: 2, modRevision: 2, version: 1, lease: 1 };
   const result: CommandResult = {
-    ...{ kind: "committed", revision: 2, succeeded: true },
+    kind: "committed",
+    revision: 2,
+    succeeded: true,
     results: [{ kind: "put", ...place }],
   };
   const at = { index: 1, term: 1, timeMs: 0 };

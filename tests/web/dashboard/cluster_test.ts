@@ -12,7 +12,9 @@ import { writeSteps } from "../../../web/dashboard/cluster/write_steps.ts";
 /** Returns a cluster that n1 leads, a second after the previous one. Null is a node that is down. */
 function polled(states: readonly (Partial<NodeStatusJson> | null)[], previous?: Cluster): Cluster {
   const nodes = states.map((state, at): NodeStatusJson => ({
-    ...{ id: `n${at + 1}`, url: "", reachable: state !== null },
+    id: `n${at + 1}`,
+    url: "",
+    reachable: state !== null,
     ...state && { role: at === 0 ? "leader" : "follower", term: 2, leaderId: "n1", ...state },
   }));
   const status = { clusterId: "", nodeId: "n1", leaderId: "n1", term: 2, nodes };

@@ -66,8 +66,13 @@ function preludeOf(nodes: readonly LiveNode[], leader: LiveNode | undefined): Sc
     ...compareLogs(node, behind[at + 1] ?? writer) < 0 ? [write, quiet] : [],
   ]);
   return [
-    ...[`timeout ${writer.id}`, converged, write, answered, converged],
-    ...[...lag, "heal"],
+    `timeout ${writer.id}`,
+    converged,
+    write,
+    answered,
+    converged,
+    ...lag,
+    "heal",
     ...leader === undefined
       ? [`kill ${writer.id}`, isAbandoned(writer.id), `restart ${writer.id}`]
       : [],

@@ -40,7 +40,9 @@ Deno.test("a call gets its response, its metadata, and a line in the metrics", a
   const calls: Call[] = [];
   await using node = new ScriptedNode({ put: (request, call) => put(request, calls[0] = call) });
   const { header } = await node.grpc.call("put", { value: "abc" }, {
-    ...{ "grpc-timeout": "1500000u", hasleader: "true", "x-request-id": "r1" },
+    "grpc-timeout": "1500000u",
+    hasleader: "true",
+    "x-request-id": "r1",
     ":authority": "localhost",
   });
   const { timeoutMs, requiresLeader, caller } = calls[0]!;
@@ -236,8 +238,11 @@ Deno.test("a silent client is pinged, and disconnected if it does not answer", a
   await using node = new ScriptedNode(methods, { idleMsMax: 300, answerMsMax: 300 });
   // etcdctl 3.4 sends its whole URL as the authority.
   const block = Object.entries({
-    ...{ ":method": "POST", ":scheme": "http", ":authority": node.url },
-    ...{ ":path": "/etcdserverpb.Watch/Watch", "content-type": "application/grpc" },
+    ":method": "POST",
+    ":scheme": "http",
+    ":authority": node.url,
+    ":path": "/etcdserverpb.Watch/Watch",
+    "content-type": "application/grpc",
   }).flatMap((
     field,
   ) => [0, ...field.flatMap((text) => [text.length, ...new TextEncoder().encode(text)])]);
