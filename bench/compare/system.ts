@@ -1,8 +1,4 @@
-/**
- * A system to compare: a cluster of three processes on this machine.
- *
- * @module
- */
+// A system to compare: a cluster of three processes on this machine.
 
 import type { NodeProcess } from "../../tools/harness/node_process.ts";
 import type { Load, LoadResult } from "./load.ts";
@@ -18,7 +14,10 @@ export type BySystem<T> = Readonly<Partial<Record<SystemName, T>>>;
 export type Pairs = readonly (readonly [key: string, value: string])[];
 
 /** One process of a cluster. */
-export interface SystemNode extends NodeProcess {
+export interface SystemNode
+  extends Pick<NodeProcess, "id" | "url" | "pid" | "kill" | "pause" | "start"> {
+  /** Asks it to stop, and waits for its end. */
+  stop(): Promise<unknown>;
   /** Whether it can serve. */
   isHealthy(): Promise<boolean>;
   /** Writes one key; rejects unless the system acknowledges it. */

@@ -1,26 +1,22 @@
-/**
- * A cluster without processes, for tests of what the bench does with one.
- *
- * @module
- */
+// A cluster without processes, for tests of what the bench does with one.
 
 import type { System, SystemNode } from "../../bench/compare/system.ts";
 
 /** A node whose writes succeed unless `put` is given. */
-export function fakeNode(name: string, put: SystemNode["put"] = () => Promise.resolve()) {
+export function fakeNode(id: string, put: SystemNode["put"] = () => Promise.resolve()) {
   const calls: string[] = [];
   const called = (what: string) => () => {
     calls.push(what);
     return Promise.resolve();
   };
   return {
-    name,
+    id,
     url: "",
     pid: Deno.pid,
     calls,
-    freeze: () => void calls.push("freeze"),
+    pause: () => void calls.push("pause"),
     kill: called("kill"),
-    terminate: called("terminate"),
+    stop: called("stop"),
     start: called("start"),
     isHealthy: () => Promise.resolve(true),
     put,

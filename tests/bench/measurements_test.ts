@@ -24,7 +24,7 @@ Deno.test("A silent leader is killed only after another node has accepted a writ
     () => Promise.resolve(void leader.calls.push("accepted")),
   );
   await failover(fakeSystem([leader, successor]), "silent");
-  assertEquals(leader.calls, ["freeze", "accepted", "kill", "start"]);
+  assertEquals(leader.calls, ["pause", "accepted", "kill", "start"]);
 });
 
 Deno.test("The writes before memory is measured are the same for all, with compactions", async () => {
