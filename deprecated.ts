@@ -1,9 +1,5 @@
-/**
- * Names that `mod.ts` exports and an application does not need. Each is declared again, because
- * `deno doc` ignores a comment on a re-export.
- *
- * @module
- */
+// Names that `mod.ts` exports and an application does not need. Each is declared again, because
+// `deno doc` ignores a comment on a re-export.
 
 import * as client from "@raftkv/client";
 import * as server from "@raftkv/server";

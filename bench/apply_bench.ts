@@ -1,8 +1,4 @@
-/**
- * The state machine alone: the time that a replica spends on each committed entry.
- *
- * @module
- */
+// The state machine alone: the time that a replica spends on each committed entry.
 
 import { encodeCommand, KvStateMachine } from "@raftkv/core/kv";
 import type { Entry, LogIndex, Term } from "@raftkv/core/raft";

@@ -1,10 +1,6 @@
-/**
- * The cost of a checksum of one log record: the measurement behind storage/DECISIONS.md.
- *
- * Run it with `deno bench bench/checksum_bench.ts`.
- *
- * @module
- */
+// The cost of a checksum of one log record: the measurement behind storage/DECISIONS.md.
+//
+// Run it with `deno bench bench/checksum_bench.ts`.
 
 import { crc32 } from "node:zlib";
 

@@ -1,10 +1,6 @@
-/**
- * The codecs alone: the cost of encoding and decoding a write.
- *
- * Run it with `deno bench bench/codec_bench.ts`.
- *
- * @module
- */
+// The codecs alone: the cost of encoding and decoding a write.
+//
+// Run it with `deno bench bench/codec_bench.ts`.
 
 import { decodeMessage, encodeMessage } from "@raftkv/core/codec";
 import {

@@ -1,8 +1,5 @@
-/**
- * RaftKV, etcd and Redis side by side, on this machine, in one run: `deno task bench`.
- *
- * @module
- */
+// RaftKV, etcd and Redis side by side, on this machine, in one run: `deno task bench`.
+
 import { parseArgs } from "@std/cli/parse-args";
 import { run } from "../tools/harness/run.ts";
 import { Site } from "../tools/harness/site.ts";

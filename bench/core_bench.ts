@@ -1,11 +1,7 @@
-/**
- * The protocol alone: a leader of three that proposes, syncs, receives responses and commits, and a
- * follower that receives what a leader sends. No disk, no network, no state machine.
- *
- * Run it with `deno bench bench/core_bench.ts`.
- *
- * @module
- */
+// The protocol alone: a leader of three that proposes, syncs, receives responses and commits, and a
+// follower that receives what a leader sends. No disk, no network, no state machine.
+//
+// Run it with `deno bench bench/core_bench.ts`.
 
 import type { AppendRequest, LogIndex } from "@raftkv/core/raft";
 import { RaftHarness } from "../tools/harness/raft_harness.ts";

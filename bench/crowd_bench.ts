@@ -1,10 +1,6 @@
-/**
- * The latency of writes while 5,000 other clients of the leader send nothing, send slowly, or read
- * nothing: `deno run -A bench/crowd_bench.ts`. It needs wrk. All limits have their defaults. The same
- * crowd at another cluster shows what it costs the machine rather than the node.
- *
- * @module
- */
+// The latency of writes while 5,000 other clients of the leader send nothing, send slowly, or read
+// nothing: `deno run -A bench/crowd_bench.ts`. It needs wrk. All limits have their defaults. The same
+// crowd at another cluster shows what it costs the machine rather than the node.
 
 import { setTimeout as pause } from "node:timers/promises";
 import { Cluster } from "../tools/harness/cluster.ts";

@@ -1,9 +1,5 @@
-/**
- * Deno's own client against three nodes and against one SQLite file, in turns:
- * `deno run -A --unstable-kv bench/deno_kv_bench.ts [ROUNDS]`.
- *
- * @module
- */
+// Deno's own client against three nodes and against one SQLite file, in turns:
+// `deno run -A --unstable-kv bench/deno_kv_bench.ts [ROUNDS]`.
 
 import { openRemote } from "../tools/harness/open_deno_kv.ts";
 import { Cluster } from "../tools/harness/cluster.ts";

@@ -1,10 +1,6 @@
-/**
- * Measures how long a killed leader pauses a program that increments a counter:
- * `deno task bench failover [KILLS]`. The pause of a kill is the longest
- * write from then until twenty more have ended.
- *
- * @module
- */
+// Measures how long a killed leader pauses a program that increments a counter:
+// `deno task bench failover [KILLS]`. The pause of a kill is the longest
+// write from then until twenty more have ended.
 
 /// <reference lib="deno.unstable" />
 

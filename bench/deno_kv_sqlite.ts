@@ -1,9 +1,5 @@
-/**
- * A minimal server of KV Connect over one SQLite file, to compare with. The native module of `@deno/kv` is
- * the backend of `denokv`: it decodes the requests, batches the writes and syncs them.
- *
- * @module
- */
+// A minimal server of KV Connect over one SQLite file, to compare with. The native module of `@deno/kv` is
+// the backend of `denokv`: it decodes the requests, batches the writes and syncs them.
 
 import { createRequire } from "node:module";
 import "@deno/kv";

@@ -1,11 +1,7 @@
-/**
- * The cost to a node of sending 512 responses, in one frame or in many, to a client in another
- * process.
- *
- * `deno bench --allow-net=127.0.0.1 --allow-read --allow-run bench/frames_bench.ts`
- *
- * @module
- */
+// The cost to a node of sending 512 responses, in one frame or in many, to a client in another
+// process.
+//
+// `deno bench --allow-net=127.0.0.1 --allow-read --allow-run bench/frames_bench.ts`
 
 import { listen } from "../server/listener/listener.ts";
 import { LISTENER_LIMITS } from "../server/listener/options.ts";

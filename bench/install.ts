@@ -1,8 +1,4 @@
-/**
- * Measures each way of docs/index.md: `deno task bench install`.
- *
- * @module
- */
+// Measures each way of docs/index.md: `deno task bench install`.
 
 import { buildSources, follow } from "../tools/harness/install/trial.ts";
 import { WAYS } from "../tools/harness/install/ways.ts";

@@ -1,11 +1,7 @@
-/**
- * The cost of a put over each interface, from the request received to the response sent, with a
- * node that answers at once.
- *
- * `deno bench --allow-read --allow-env bench/interfaces_bench.ts`
- *
- * @module
- */
+// The cost of a put over each interface, from the request received to the response sent, with a
+// node that answers at once.
+//
+// `deno bench --allow-read --allow-env bench/interfaces_bench.ts`
 
 import { type CommandResult, type KvReader, KvStateMachine } from "@raftkv/core/kv";
 import { listenerHandler } from "../server/http/adapter.ts";

@@ -1,21 +1,17 @@
-/**
- * Whether any request holds up the others: `deno run -A bench/isolation_bench.ts`. Sixteen clients send
- * the most expensive legal and malformed requests of each operation to the leader of three processes,
- * while another process writes to every node.
- *
- * Times are milliseconds. During the longest wait, a node's main thread was on a core for at most
- * `running`, and waited for one for at most `queued`. During the whole load, it ran for at most `turn` at
- * once.
- *
- * `peak` is the most resident memory of any node so far, and `bound` what the manual allows, in MiB.
- *
- * Flags: `--keys 1000000`, `--seconds 0.5` for each load, `--filter REGEXP` for the names of the loads,
- * `--memory-mib 4096` for each node. The exit code is 1 after an election, a peak above the bound, a
- * response that its load does not expect, or a wait of 100 ms in a load with a turn of over 50 ms. A load
- * whose request is one atomic change of many keys may have such a turn.
- *
- * @module
- */
+// Whether any request holds up the others: `deno run -A bench/isolation_bench.ts`. Sixteen clients send
+// the most expensive legal and malformed requests of each operation to the leader of three processes,
+// while another process writes to every node.
+//
+// Times are milliseconds. During the longest wait, a node's main thread was on a core for at most
+// `running`, and waited for one for at most `queued`. During the whole load, it ran for at most `turn` at
+// once.
+//
+// `peak` is the most resident memory of any node so far, and `bound` what the manual allows, in MiB.
+//
+// Flags: `--keys 1000000`, `--seconds 0.5` for each load, `--filter REGEXP` for the names of the loads,
+// `--memory-mib 4096` for each node. The exit code is 1 after an election, a peak above the bound, a
+// response that its load does not expect, or a wait of 100 ms in a load with a turn of over 50 ms. A load
+// whose request is one atomic change of many keys may have such a turn.
 
 import { parseArgs } from "@std/cli/parse-args";
 import { allowanceWithin, residentBytesMaxOf } from "../server/config/memory_limits.ts";

@@ -1,12 +1,8 @@
-/**
- * A large store in one process: its memory, the cost of a put, the time to load a snapshot, and the
- * longest time for which writing one blocks the event loop.
- *
- * Run it with `deno task bench large`. Of whatever is timed it prints the shortest of several rounds,
- * which other work on the machine disturbed least, and of the longest turns the least.
- *
- * @module
- */
+// A large store in one process: its memory, the cost of a put, the time to load a snapshot, and the
+// longest time for which writing one blocks the event loop.
+//
+// Run it with `deno task bench large`. Of whatever is timed it prints the shortest of several rounds,
+// which other work on the machine disturbed least, and of the longest turns the least.
 
 import { setImmediate } from "node:timers";
 import { encodeCommand, type Key, KvStateMachine, type Operation } from "@raftkv/core/kv";

@@ -1,12 +1,8 @@
-/**
- * The lower bound of a write's latency on this machine: a leader's sync in parallel with a round
- * trip to a follower that syncs before it responds; and the same over HTTP. Only sockets and files
- * are those of the product.
- *
- * `deno bench --allow-net=127.0.0.1 --allow-read --allow-write --allow-run --allow-env bench/limit_bench.ts`
- *
- * @module
- */
+// The lower bound of a write's latency on this machine: a leader's sync in parallel with a round
+// trip to a follower that syncs before it responds; and the same over HTTP. Only sockets and files
+// are those of the product.
+//
+// `deno bench --allow-net=127.0.0.1 --allow-read --allow-write --allow-run --allow-env bench/limit_bench.ts`
 
 import { dialWs } from "../transport/open_mesh.ts";
 import { IGNORE_EVENTS, peerSocketOf } from "../transport/peer_socket.ts";

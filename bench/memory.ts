@@ -1,9 +1,5 @@
-/**
- * Compares the peak resident memory of three nodes with the rule of docs/sizing.md, on Linux:
- * `deno task bench memory [LOAD...]`. It fails if a node exceeds the rule.
- *
- * @module
- */
+// Compares the peak resident memory of three nodes with the rule of docs/sizing.md, on Linux:
+// `deno task bench memory [LOAD...]`. It fails if a node exceeds the rule.
 
 import { setTimeout } from "node:timers/promises";
 import { connect, KvError, put } from "@raftkv/client";

@@ -1,8 +1,4 @@
-/**
- * A burst of large writes and reads, as a load of the memory benchmark.
- *
- * @module
- */
+// A burst of large writes and reads, as a load of the memory benchmark.
 
 import { once } from "node:events";
 import { setTimeout } from "node:timers/promises";

@@ -1,8 +1,4 @@
-/**
- * Reads from Linux how much memory a process has had at most.
- *
- * @module
- */
+// Reads from Linux how much memory a process has had at most.
 
 /** Returns the peak of a process's resident memory. */
 export function peakBytesOf(pid: number): number {

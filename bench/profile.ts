@@ -1,9 +1,5 @@
-/**
- * A profile of a node's CPU time and of a write's latency under HTTP clients:
- * `deno task bench profile`.
- *
- * @module
- */
+// A profile of a node's CPU time and of a write's latency under HTTP clients:
+// `deno task bench profile`.
 
 import { parseArgs } from "@std/cli/parse-args";
 import { Cluster } from "../tools/harness/cluster.ts";

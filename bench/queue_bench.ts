@@ -1,9 +1,5 @@
-/**
- * The queue of `@raftkv/denokv` on three nodes against that of a local Deno KV file, in turns, and
- * then with a long backlog: `deno run -A --unstable-kv bench/queue_bench.ts [ROUNDS]`.
- *
- * @module
- */
+// The queue of `@raftkv/denokv` on three nodes against that of a local Deno KV file, in turns, and
+// then with a long backlog: `deno run -A --unstable-kv bench/queue_bench.ts [ROUNDS]`.
 
 import { type DenoKv, openKv } from "@raftkv/denokv";
 import { Cluster } from "../tools/harness/cluster.ts";

@@ -1,9 +1,5 @@
-/**
- * The cost of tokens, the audit and TLS: `deno run -A bench/security_bench.ts`. It needs wrk. A cluster
- * of each kind runs, and they take turns.
- *
- * @module
- */
+// The cost of tokens, the audit and TLS: `deno run -A bench/security_bench.ts`. It needs wrk. A cluster
+// of each kind runs, and they take turns.
 
 import { Cluster } from "../tools/harness/cluster.ts";
 import { Site } from "../tools/harness/site.ts";

@@ -1,12 +1,8 @@
-/**
- * Appends to preallocated segments compared with appends to a growing file, each a batch and its
- * sync; with one log alone, and with three logs at once on one disk.
- *
- * Run it with `deno bench --allow-read --allow-write bench/segment_bench.ts`. It works in the
- * directory for temporary files; `TMPDIR` names another disk.
- *
- * @module
- */
+// Appends to preallocated segments compared with appends to a growing file, each a batch and its
+// sync; with one log alone, and with three logs at once on one disk.
+//
+// Run it with `deno bench --allow-read --allow-write bench/segment_bench.ts`. It works in the
+// directory for temporary files; `TMPDIR` names another disk.
 
 const FILE_BYTES = 67_108_864;
 const LOGS = [1, 2, 3];

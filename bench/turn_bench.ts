@@ -1,9 +1,5 @@
-/**
- * The longest times for which one request may block the event loop: a slice of the worst request
- * body, and applying the largest commits.
- *
- * @module
- */
+// The longest times for which one request may block the event loop: a slice of the worst request
+// body, and applying the largest commits.
 
 import { LIMITS } from "@raftkv/core";
 import {

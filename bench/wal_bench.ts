@@ -1,13 +1,9 @@
-/**
- * The cost of the store compared with the bare disk: appends against a write and an fdatasync of as
- * many bytes, opening a large log against reading its files, saving a snapshot against writing as
- * many bytes, and the effect of a snapshot on concurrent appends.
- *
- * Run it with `deno bench --allow-read --allow-write bench/wal_bench.ts`. It works in the directory
- * for temporary files; `TMPDIR` names another disk.
- *
- * @module
- */
+// The cost of the store compared with the bare disk: appends against a write and an fdatasync of as
+// many bytes, opening a large log against reading its files, saving a snapshot against writing as
+// many bytes, and the effect of a snapshot on concurrent appends.
+//
+// Run it with `deno bench --allow-read --allow-write bench/wal_bench.ts`. It works in the directory
+// for temporary files; `TMPDIR` names another disk.
 
 import type { Storage } from "@raftkv/core";
 import type {

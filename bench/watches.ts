@@ -1,9 +1,6 @@
-/**
- * The cost of watches of etcd's API on the leaders of RaftKV and of etcd, in one run: `deno task bench watches`.
- * It needs Linux and etcd.
- *
- * @module
- */
+// The cost of watches of etcd's API on the leaders of RaftKV and of etcd, in one run: `deno task bench watches`.
+// It needs Linux and etcd.
+
 import { Buffer } from "node:buffer";
 import { connect } from "node:http2";
 import { typeOf } from "../server/etcd/protocol/message_type.ts";

@@ -1,9 +1,5 @@
-/**
- * Node's modules, for the files that every command loads. An import of one would take as long as the rest
- * of a short command.
- *
- * @module
- */
+// Node's modules, for the files that every command loads. An import of one would take as long as the rest
+// of a short command.
 
 /** Returns `node:path`. */
 export function nodePath(): typeof import("node:path") {

@@ -1,8 +1,4 @@
-/**
- * The definition of a command: its arguments, flags and help, and the function that runs it.
- *
- * @module
- */
+// The definition of a command: its arguments, flags and help, and the function that runs it.
 
 import type { Output } from "./terminal/output.ts";
 import type { CliContext } from "./context.ts";

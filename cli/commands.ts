@@ -1,8 +1,4 @@
-/**
- * The commands, in the order of the help. The program loads only those that a line needs.
- *
- * @module
- */
+// The commands, in the order of the help. The program loads only those that a line needs.
 
 import type { Command } from "./command.ts";
 

@@ -1,8 +1,4 @@
-/**
- * The environment of the program as an interface, which tests replace.
- *
- * @module
- */
+// The environment of the program as an interface, which tests replace.
 
 import type { SpawnNode } from "./commands/cluster/child.ts";
 

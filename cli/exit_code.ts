@@ -1,8 +1,4 @@
-/**
- * The exit codes of the program.
- *
- * @module
- */
+// The exit codes of the program.
 
 /** The exit codes. Scripts rely on them: a code never changes its meaning. */
 export const EXIT: {

@@ -1,8 +1,4 @@
-/**
- * Errors of the command line itself, not of the cluster.
- *
- * @module
- */
+// Errors of the command line itself, not of the cluster.
 
 import { KvError } from "@raftkv/client";
 import { EXIT, type ExitCode } from "./exit_code.ts";

@@ -1,8 +1,4 @@
-/**
- * Adds to the refusal of a node what it cannot know: its subject on the command line.
- *
- * @module
- */
+// Adds to the refusal of a node what it cannot know: its subject on the command line.
 
 import { KvError, type KvErrorCode } from "@raftkv/client";
 import { FAILURES } from "@raftkv/core/api";

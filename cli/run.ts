@@ -1,8 +1,4 @@
-/**
- * Runs the program: parses the command line, runs the command, returns the exit code.
- *
- * @module
- */
+// Runs the program: parses the command line, runs the command, returns the exit code.
 
 import {
   asksForHelp,

@@ -1,8 +1,4 @@
-/**
- * Ctrl-C as an `AbortSignal`.
- *
- * @module
- */
+// Ctrl-C as an `AbortSignal`.
 
 import type { CliContext } from "./context.ts";
 

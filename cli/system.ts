@@ -1,8 +1,4 @@
-/**
- * The environment of the program in Deno.
- *
- * @module
- */
+// The environment of the program in Deno.
 
 import { spawnerOf } from "./commands/cluster/child.ts";
 import { CommandFailure, reasonOf } from "./failures.ts";

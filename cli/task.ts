@@ -1,10 +1,6 @@
-/**
- * The program `raftkv` as the tasks of the repository run it. `deno task` starts it in the project's
- * folder, so it returns to the user's. The installed command must not: in a script of npm or a task of
- * another project, `INIT_CWD` is set too, and paths are meant for that project.
- *
- * @module
- */
+// The program `raftkv` as the tasks of the repository run it. `deno task` starts it in the project's
+// folder, so it returns to the user's. The installed command must not: in a script of npm or a task of
+// another project, `INIT_CWD` is set too, and paths are meant for that project.
 
 import { run } from "./run.ts";
 import { systemContext } from "./system.ts";

@@ -1,8 +1,4 @@
-/**
- * The methods of the client about tokens, roles and the audit.
- *
- * @module
- */
+// The methods of the client about tokens, roles and the audit.
 
 import type {
   AuthAnswer,

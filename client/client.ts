@@ -1,8 +1,4 @@
-/**
- * The methods of the client that browse the store and operate the cluster.
- *
- * @module
- */
+// The methods of the client that browse the store and operate the cluster.
 
 import {
   type Json,

@@ -1,8 +1,4 @@
-/**
- * The methods of the client about the cluster: its nodes, its leader and its members.
- *
- * @module
- */
+// The methods of the client about the cluster: its nodes, its leader and its members.
 
 import type {
   ClusterStatusAnswer,

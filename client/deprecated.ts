@@ -1,9 +1,5 @@
-/**
- * Names that the client exports and an application does not need. Each is declared again, because
- * `deno doc` ignores a comment on a re-export.
- *
- * @module
- */
+// Names that the client exports and an application does not need. Each is declared again, because
+// `deno doc` ignores a comment on a re-export.
 
 import * as schema from "./collection/standard_schema.ts";
 import type { RawValue } from "./http/raw_json.ts";

@@ -1,8 +1,4 @@
-/**
- * The interface of the store, for a cluster and for a node in the same process alike.
- *
- * @module
- */
+// The interface of the store, for a cluster and for a node in the same process alike.
 
 import type {
   DeleteAnswer,

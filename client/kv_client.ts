@@ -1,8 +1,4 @@
-/**
- * The client of a RaftKV cluster.
- *
- * @module
- */
+// The client of a RaftKV cluster.
 
 import type {
   DeleteAnswer,

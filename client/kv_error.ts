@@ -1,8 +1,4 @@
-/**
- * The errors of the client.
- *
- * @module
- */
+// The errors of the client.
 
 import type { FailureCode, Outcome } from "@raftkv/core/api";
 

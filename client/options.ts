@@ -1,8 +1,4 @@
-/**
- * The options of a client and its methods.
- *
- * @module
- */
+// The options of a client and its methods.
 
 import type { Json } from "@raftkv/core/api";
 import type { Fetch } from "./http/attempt.ts";

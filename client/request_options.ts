@@ -1,8 +1,4 @@
-/**
- * The options of every request.
- *
- * @module
- */
+// The options of every request.
 
 /** The time limit of a client's requests, unless its options have another. */
 export const TIMEOUT_MS_DEFAULT: number = 10_000;

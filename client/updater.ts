@@ -1,8 +1,4 @@
-/**
- * Changes values that other clients may change at the same time.
- *
- * @module
- */
+// Changes values that other clients may change at the same time.
 
 import type { PutAnswer } from "@raftkv/core/api";
 import { Limiter } from "./http/limiter.ts";

@@ -1,9 +1,5 @@
-/**
- * Invariants, which are also checked in production. A violation stops the node, since it could
- * otherwise acknowledge or vote wrongly.
- *
- * @module
- */
+// Invariants, which are also checked in production. A violation stops the node, since it could
+// otherwise acknowledge or vote wrongly.
 
 /** A violated invariant: an error in this code. A caller must not catch it to continue. */
 export class InvariantViolation extends Error {

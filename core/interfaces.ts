@@ -1,9 +1,5 @@
-/**
- * The interfaces to storage and transport. A node implements them with files and sockets, and the
- * simulator with virtual ones. Each has a contract test that every implementation passes.
- *
- * @module
- */
+// The interfaces to storage and transport. A node implements them with files and sockets, and the
+// simulator with virtual ones. Each has a contract test that every implementation passes.
 
 import type { LogIndex, LogPosition, NodeId } from "./raft/ids.ts";
 import type { Member } from "./raft/configuration.ts";

@@ -1,8 +1,4 @@
-/**
- * All limits of the store, and the relations between them.
- *
- * @module
- */
+// All limits of the store, and the relations between them.
 
 import { invariant } from "./assert.ts";
 

@@ -1,12 +1,8 @@
-/**
- * A map for many short-lived entries, such as pending requests.
- *
- * Whenever deleted entries have filled the table of a `Map`, it moves the others to a new table, and the
- * old table refers to the new one. If one table is in the old generation of V8's heap, all later ones and
- * their values stay in memory until the next full garbage collection.
- *
- * @module
- */
+// A map for many short-lived entries, such as pending requests.
+//
+// Whenever deleted entries have filled the table of a `Map`, it moves the others to a new table, and the
+// old table refers to the new one. If one table is in the old generation of V8's heap, all later ones and
+// their values stay in memory until the next full garbage collection.
 
 /** The number of slots. A map with more entries works, but stores the older ones in a `Map`. */
 const SLOTS = 1_024;

@@ -1,8 +1,4 @@
-/**
- * Long work as a generator, so that a node can pause between its steps.
- *
- * @module
- */
+// Long work as a generator, so that a node can pause between its steps.
 
 /** A computation in steps. It yields the work of each. The unit of work is the visit of one key. */
 export type Steps<Result> = Generator<number, Result, undefined>;

@@ -1,12 +1,8 @@
-/**
- * The versions of the state, and of the peer protocol that goes with each.
- *
- * A version of the state says which entries the log may hold, what they mean, and how snapshots are
- * written. It never decreases. An older release skips a command that it does not know, and the handshake
- * is the only place to refuse that release. So each version of the state has a new version of the protocol.
- *
- * @module
- */
+// The versions of the state, and of the peer protocol that goes with each.
+//
+// A version of the state says which entries the log may hold, what they mean, and how snapshots are
+// written. It never decreases. An older release skips a command that it does not know, and the handshake
+// is the only place to refuse that release. So each version of the state has a new version of the protocol.
 
 import { invariant } from "./assert.ts";
 

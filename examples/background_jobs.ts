@@ -1,12 +1,8 @@
-/**
- * Sends a welcome mail for each new user, in the background. Start any number of workers:
- *
- *     deno run --allow-net --allow-env examples/background_jobs.ts work
- *     deno run --allow-net --allow-env examples/background_jobs.ts sign-up ada@example.com nobody
- *     deno run --allow-net --allow-env examples/background_jobs.ts status
- *
- * @module
- */
+// Sends a welcome mail for each new user, in the background. Start any number of workers:
+//
+//     deno run --allow-net --allow-env examples/background_jobs.ts work
+//     deno run --allow-net --allow-env examples/background_jobs.ts sign-up ada@example.com nobody
+//     deno run --allow-net --allow-env examples/background_jobs.ts status
 
 import { type KvDelivery, openKv } from "@raftkv/denokv";
 

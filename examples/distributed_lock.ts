@@ -1,10 +1,6 @@
-/**
- * A lock around something that only one program may do at a time.
- *
- *     deno run --allow-net --allow-env examples/distributed_lock.ts
- *
- * @module
- */
+// A lock around something that only one program may do at a time.
+//
+//     deno run --allow-net --allow-env examples/distributed_lock.ts
 
 import { connect, KvError } from "@raftkv/client";
 

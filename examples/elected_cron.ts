@@ -1,10 +1,6 @@
-/**
- * A job that runs on one host at a time, whichever is up: start this on several.
- *
- *     deno run --allow-net --allow-env --allow-sys=hostname examples/elected_cron.ts
- *
- * @module
- */
+// A job that runs on one host at a time, whichever is up: start this on several.
+//
+//     deno run --allow-net --allow-env --allow-sys=hostname examples/elected_cron.ts
 
 import { type Claim, connect, put } from "@raftkv/client";
 

@@ -1,12 +1,8 @@
-/**
- * Feature flags in a browser page that follow the store: the page's own `EventSource` goes on where
- * it was after a lost connection, because the ids of its events are revisions.
- *
- *     deno run --allow-net --allow-env examples/feature_flags.ts
- *     raftkv put flags/dark-mode on
- *
- * @module
- */
+// Feature flags in a browser page that follow the store: the page's own `EventSource` goes on where
+// it was after a lost connection, because the ids of its events are revisions.
+//
+//     deno run --allow-net --allow-env examples/feature_flags.ts
+//     raftkv put flags/dark-mode on
 
 const node = Deno.env.get("RAFTKV_ENDPOINTS")?.split(",")[0] ?? "http://localhost:8001";
 const port = Number(Deno.env.get("PORT") ?? 8080);

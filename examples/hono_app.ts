@@ -1,13 +1,9 @@
-/**
- * A Hono app with a store inside. Its own route counts visits, and the store's API, dashboard and
- * reference are under `/store`, behind a password.
- *
- *     PASSWORD=secret deno run --allow-net --allow-env examples/hono_app.ts
- *     curl localhost:8080
- *     curl -u admin:secret localhost:8080/store/v1/kv/visits
- *
- * @module
- */
+// A Hono app with a store inside. Its own route counts visits, and the store's API, dashboard and
+// reference are under `/store`, behind a password.
+//
+//     PASSWORD=secret deno run --allow-net --allow-env examples/hono_app.ts
+//     curl localhost:8080
+//     curl -u admin:secret localhost:8080/store/v1/kv/visits
 
 import { Hono } from "hono";
 import { basicAuth } from "hono/basic-auth";

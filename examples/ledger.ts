@@ -1,16 +1,12 @@
-/**
- * A ledger as a replicated state machine of its own. Each command has an id, so a caller may repeat it
- * when its outcome is unknown. Without settings the ledger runs alone, in memory:
- *
- *     deno run --allow-all examples/ledger.ts
- *     curl localhost:8080/commands -d '{"kind":"open","id":"1","name":"ann","amount":"100"}'
- *     curl localhost:8080/accounts/ann
- *
- * A member of a cluster also takes `DATA`, `ID`, `LISTEN`, `SECRET`, and `MEMBERS` as
- * `n1=http://10.0.0.1:8001,n2=…`. It heals after the loss of its directory.
- *
- * @module
- */
+// A ledger as a replicated state machine of its own. Each command has an id, so a caller may repeat it
+// when its outcome is unknown. Without settings the ledger runs alone, in memory:
+//
+//     deno run --allow-all examples/ledger.ts
+//     curl localhost:8080/commands -d '{"kind":"open","id":"1","name":"ann","amount":"100"}'
+//     curl localhost:8080/accounts/ann
+//
+// A member of a cluster also takes `DATA`, `ID`, `LISTEN`, `SECRET`, and `MEMBERS` as
+// `n1=http://10.0.0.1:8001,n2=…`. It heals after the loss of its directory.
 
 import { ApiError, CommandRefused, defineStateMachine, RaftKV } from "@raftkv/raftkv";
 

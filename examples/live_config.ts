@@ -1,11 +1,7 @@
-/**
- * Configuration that is in force as soon as it is written: the program reads it once and follows it.
- *
- *     deno run --allow-net --allow-env examples/live_config.ts
- *     raftkv put config/greeting "Good morning"
- *
- * @module
- */
+// Configuration that is in force as soon as it is written: the program reads it once and follows it.
+//
+//     deno run --allow-net --allow-env examples/live_config.ts
+//     raftkv put config/greeting "Good morning"
 
 import { connect } from "@raftkv/client";
 

@@ -1,10 +1,6 @@
-/**
- * A limit on how often something may happen, counted by all instances of a program together.
- *
- *     deno run --allow-net --allow-env examples/rate_limiter.ts alice 5
- *
- * @module
- */
+// A limit on how often something may happen, counted by all instances of a program together.
+//
+//     deno run --allow-net --allow-env examples/rate_limiter.ts alice 5
 
 import { connect, increment, KvError, put, when } from "@raftkv/client";
 

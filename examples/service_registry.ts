@@ -1,12 +1,8 @@
-/**
- * A registry of services: each instance is listed for as long as it lives, and everyone sees the
- * same list.
- *
- *     deno run --allow-net --allow-env examples/service_registry.ts register api http://10.0.0.1:80
- *     deno run --allow-net --allow-env examples/service_registry.ts follow api
- *
- * @module
- */
+// A registry of services: each instance is listed for as long as it lives, and everyone sees the
+// same list.
+//
+//     deno run --allow-net --allow-env examples/service_registry.ts register api http://10.0.0.1:80
+//     deno run --allow-net --allow-env examples/service_registry.ts follow api
 
 import { connect } from "@raftkv/client";
 

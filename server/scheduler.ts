@@ -1,13 +1,9 @@
-/**
- * The scheduler of all long work: scans, large bodies, lists, watches, snapshots and the backlog of
- * committed entries. The work runs in slices that share one budget. When the budget is spent, the
- * scheduler rests until the runtime has polled the sockets.
- *
- * Only a timer gives that rest. Deno polls once in about 60 turns of `setImmediate`, while its timers
- * go on: a leader that yields that way misses the responses to its heartbeats.
- *
- * @module
- */
+// The scheduler of all long work: scans, large bodies, lists, watches, snapshots and the backlog of
+// committed entries. The work runs in slices that share one budget. When the budget is spent, the
+// scheduler rests until the runtime has polled the sockets.
+//
+// Only a timer gives that rest. Deno polls once in about 60 turns of `setImmediate`, while its timers
+// go on: a leader that yields that way misses the responses to its heartbeats.
 
 /**
  * A queue of the scheduler. `prompt` is for work that many clients wait for, such as applying entries.

@@ -1,8 +1,4 @@
-/**
- * The driver of long work: it runs steps in slices of the scheduler.
- *
- * @module
- */
+// The driver of long work: it runs steps in slices of the scheduler.
 
 import { STEP_WORK, type Steps } from "@raftkv/core/internal";
 import type { Scheduler } from "./scheduler.ts";

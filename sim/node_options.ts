@@ -1,8 +1,4 @@
-/**
- * Options of a simulated node.
- *
- * @module
- */
+// Options of a simulated node.
 
 import type { Random } from "@raftkv/core";
 import type { Configuration, FlowControlOptions, NodeId, RaftTiming } from "@raftkv/core/raft";

@@ -1,8 +1,4 @@
-/**
- * Errors of a data directory, one class for each thing that an operator does about it.
- *
- * @module
- */
+// Errors of a data directory, one class for each thing that an operator does about it.
 
 import type { NodeIdentity } from "./identity.ts";
 

@@ -1,8 +1,4 @@
-/**
- * The identity of a node, which every file carries.
- *
- * @module
- */
+// The identity of a node, which every file carries.
 
 import type { NodeId } from "@raftkv/core/raft";
 

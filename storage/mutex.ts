@@ -1,8 +1,4 @@
-/**
- * Mutual exclusion of asynchronous functions.
- *
- * @module
- */
+// Mutual exclusion of asynchronous functions.
 
 /** A lock that callers get in the order in which they ask. */
 export class Mutex {

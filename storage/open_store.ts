@@ -1,8 +1,4 @@
-/**
- * Opens a data directory: reads it, repairs what a crash explains, and refuses other damage.
- *
- * @module
- */
+// Opens a data directory: reads it, repairs what a crash explains, and refuses other damage.
 
 import { LIMITS, type Storage, StorageFullError } from "@raftkv/core";
 import type { LogPosition } from "@raftkv/core/raft";

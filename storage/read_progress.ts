@@ -1,8 +1,4 @@
-/**
- * Progress of reading a data directory, which takes a while if it is large.
- *
- * @module
- */
+// Progress of reading a data directory, which takes a while if it is large.
 
 import { sequenceOf } from "./wal/segment.ts";
 import { snapshotIndexOf } from "./snapshot/snapshot_header.ts";

@@ -1,8 +1,4 @@
-/**
- * Validates batches before a store writes them.
- *
- * @module
- */
+// Validates batches before a store writes them.
 
 import { invariant } from "@raftkv/core";
 import {

@@ -1,8 +1,4 @@
-/**
- * Builds an archive of the binary for each system, and their checksums: `deno task build archives`.
- *
- * @module
- */
+// Builds an archive of the binary for each system, and their checksums: `deno task build archives`.
 
 import { parseArgs } from "@std/cli/parse-args";
 import { createHash } from "node:crypto";

@@ -1,8 +1,4 @@
-/**
- * Programs that a task runs to build a package.
- *
- * @module
- */
+// Programs that a task runs to build a package.
 
 import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";

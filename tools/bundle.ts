@@ -1,8 +1,4 @@
-/**
- * Builds the command line as one file: `deno task build bundle`.
- *
- * @module
- */
+// Builds the command line as one file: `deno task build bundle`.
 
 import { dirname, join } from "node:path";
 import { ROOT } from "./build_step.ts";

@@ -1,10 +1,7 @@
-/**
- * Runs one of Deno's checks over all it concerns: `check jsdoc`, `snippets` and `packages`. Each
- * of them, started in the root without a list, passes over something in silence: `deno doc` takes
- * no folder, `deno check --doc` skips Markdown, `deno publish` sees the root package alone.
- *
- * @module
- */
+// Runs one of Deno's checks over all it concerns: `check jsdoc`, `snippets` and `packages`. Each
+// of them, started in the root without a list, passes over something in silence: `deno doc` takes
+// no folder, `deno check --doc` skips Markdown, `deno publish` sees the root package alone.
+
 import { cpSync } from "node:fs";
 import { basename } from "node:path";
 import { pathToFileURL } from "node:url";

@@ -1,10 +1,6 @@
-/**
- * Builds the command line as one binary: `deno task build binary`. The input is the bundle: the program
- * and the modules that it loads. `deno compile cli/main.ts` would include every package of the lock
- * file, ten times as much.
- *
- * @module
- */
+// Builds the command line as one binary: `deno task build binary`. The input is the bundle: the program
+// and the modules that it loads. `deno compile cli/main.ts` would include every package of the lock
+// file, ten times as much.
 
 import { parseArgs } from "@std/cli/parse-args";
 import { relative, resolve } from "node:path";

@@ -1,10 +1,6 @@
-/**
- * The documents as a small static site: `deno task docs`. VitePress makes the pages, `deno doc` the
- * reference. Both work in a directory of their own, so that the workspace keeps none of what they
- * need.
- *
- * @module
- */
+// The documents as a small static site: `deno task docs`. VitePress makes the pages, `deno doc` the
+// reference. Both work in a directory of their own, so that the workspace keeps none of what they
+// need.
 
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "@std/cli/parse-args";

@@ -1,8 +1,5 @@
-/**
- * Searches all that may happen to three nodes: `deno task stress explore`.
- *
- * @module
- */
+// Searches all that may happen to three nodes: `deno task stress explore`.
+
 import { parseArgs } from "@std/cli/parse-args";
 import { Explorer, type ExploreReport, INITIAL_STATES, type StartName } from "@raftkv/sim/explore";
 import { readFlags, usageError } from "./usage_error.ts";

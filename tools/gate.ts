@@ -1,9 +1,6 @@
-/**
- * Runs the jobs of `deno task test` and `deno task test:system` side by side. It prints a line for
- * each job, the output of those that fail, and last the total: `N passed, N failed`.
- *
- * @module
- */
+// Runs the jobs of `deno task test` and `deno task test:system` side by side. It prints a line for
+// each job, the output of those that fail, and last the total: `N passed, N failed`.
+
 import { checkJobs, type Job, testJobs } from "./gate/jobs.ts";
 import { type Count, countOf, summaryOf } from "./gate/report.ts";
 import { Program } from "./harness/program.ts";

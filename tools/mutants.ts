@@ -1,9 +1,6 @@
-/**
- * Puts known bugs in, one by one, and sees whether each is found by what must find it:
- * `deno task stress mutants --help`.
- *
- * @module
- */
+// Puts known bugs in, one by one, and sees whether each is found by what must find it:
+// `deno task stress mutants --help`.
+
 import { parseArgs } from "@std/cli/parse-args";
 import { Copy } from "./mutants/copy.ts";
 import { FAMILIES } from "./mutants/families.ts";

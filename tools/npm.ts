@@ -1,8 +1,4 @@
-/**
- * Builds the packages for npm: `deno task build npm`. It publishes nothing.
- *
- * @module
- */
+// Builds the packages for npm: `deno task build npm`. It publishes nothing.
 
 import { parseArgs } from "@std/cli/parse-args";
 import { cpSync } from "node:fs";

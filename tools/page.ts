@@ -1,9 +1,5 @@
-/**
- * Builds the pages that every node serves, each into one module of the server: a package from JSR,
- * a bundle and a binary have no files beside the program. `deno task build pages [NAME...]`.
- *
- * @module
- */
+// Builds the pages that every node serves, each into one module of the server: a package from JSR,
+// a bundle and a binary have no files beside the program. `deno task build pages [NAME...]`.
 
 import { PAGES } from "./page/build.ts";
 import { writeModule } from "./page/page_module.ts";

@@ -1,8 +1,4 @@
-/**
- * Builds the playground from the working tree into a static folder, and serves it.
- *
- * @module
- */
+// Builds the playground from the working tree into a static folder, and serves it.
 
 import { parseArgs } from "@std/cli/parse-args";
 import { fromCaller, scratchDirectory } from "./build_step.ts";

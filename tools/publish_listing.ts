@@ -1,8 +1,4 @@
-/**
- * Reads the list of files that `deno publish --dry-run` prints.
- *
- * @module
- */
+// Reads the list of files that `deno publish --dry-run` prints.
 
 /** Sources of a member, or of the root; manifests; documents that belong to a package. */
 const BELONGS =

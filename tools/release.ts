@@ -1,8 +1,4 @@
-/**
- * Releases all packages on JSR, each after those that it imports: `deno task release`.
- *
- * @module
- */
+// Releases all packages on JSR, each after those that it imports: `deno task release`.
 
 import { parseArgs } from "@std/cli/parse-args";
 import { cpSync } from "node:fs";

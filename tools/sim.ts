@@ -1,8 +1,5 @@
-/**
- * Runs simulated clusters with faults: `deno task sim --help`.
- *
- * @module
- */
+// Runs simulated clusters with faults: `deno task sim --help`.
+
 import { usageError } from "./usage_error.ts";
 import { parseOptions } from "./sim/options.ts";
 import { HELP } from "./sim/help.ts";

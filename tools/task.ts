@@ -1,8 +1,5 @@
-/**
- * Runs a subtask with the remaining arguments: `deno task stress kill --rounds 3`.
- *
- * @module
- */
+// Runs a subtask with the remaining arguments: `deno task stress kill --rounds 3`.
+
 import { DEFAULTS, type Subtask, SUBTASKS } from "./task/subtasks.ts";
 import { usageError } from "./usage_error.ts";
 

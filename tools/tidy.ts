@@ -1,9 +1,6 @@
-/**
- * Checks that concern several files at once, which no linter sees: `deno task check tidy`.
- *
- * @module
- */
-import { questioningComments } from "./tidy/comments.ts";
+// Checks that concern several files at once, which no linter sees: `deno task check tidy`.
+
+import { questioningComments, strayModuleTags } from "./tidy/comments.ts";
 import { deadLinks } from "./tidy/doc_links.ts";
 import { circles, deadFiles, importsOfTests } from "./tidy/imports.ts";
 import { fileNames } from "./tidy/names.ts";
@@ -22,6 +19,7 @@ const problems = [
   ...deadLinks(tree),
   ...bannedWords(tree),
   ...questioningComments(tree),
+  ...strayModuleTags(tree),
   ...ruleProblems(tree),
 ];
 

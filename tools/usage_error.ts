@@ -1,8 +1,4 @@
-/**
- * Ends a tool with a usage error: one line that names the help, and exit code 2.
- *
- * @module
- */
+// Ends a tool with a usage error: one line that names the help, and exit code 2.
 
 /** Ends the tool of this task. */
 export function usageError(task: string, reason: string): never {

@@ -1,9 +1,5 @@
-/**
- * Reads a flag of a tool that is a number. Without this check a run of no rounds would find nothing
- * wrong and report success.
- *
- * @module
- */
+// Reads a flag of a tool that is a number. Without this check a run of no rounds would find nothing
+// wrong and report success.
 
 /**
  * The number that a flag gives, or `base` if it was not given.

@@ -1,8 +1,4 @@
-/**
- * The delay before a peer is dialed again.
- *
- * @module
- */
+// The delay before a peer is dialed again.
 
 /** The limits of the delay. */
 export interface BackoffLimits {

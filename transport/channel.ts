@@ -1,8 +1,4 @@
-/**
- * An open connection: framing, the limit of the send buffer, and keepalive.
- *
- * @module
- */
+// An open connection: framing, the limit of the send buffer, and keepalive.
 
 import { invariant, LIMITS, unreachable } from "@raftkv/core";
 import { encodeMessageFrame, encodePingFrame, parseFrame } from "./frame.ts";

@@ -1,8 +1,4 @@
-/**
- * Sockets that are being closed.
- *
- * @module
- */
+// Sockets that are being closed.
 
 import { IGNORE_EVENTS, type PeerSocket } from "./peer_socket.ts";
 import type { Timers } from "./timers.ts";

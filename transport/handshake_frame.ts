@@ -1,10 +1,6 @@
-/**
- * The frames of the handshake. All have the same size and layout in every protocol version, so that
- * the parser reads only fixed offsets. Unused fields are zero. From version 4 a roster may follow a
- * confirm and its refusal. PROTOCOL.md describes the layout.
- *
- * @module
- */
+// The frames of the handshake. All have the same size and layout in every protocol version, so that
+// the parser reads only fixed offsets. Unused fields are zero. From version 4 a roster may follow a
+// confirm and its refusal. PROTOCOL.md describes the layout.
 
 /** The first protocol version whose handshake has rosters. */
 export const VERSION_ROSTERS = 4;

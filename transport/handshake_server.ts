@@ -1,8 +1,4 @@
-/**
- * The handshakes of accepted sockets.
- *
- * @module
- */
+// The handshakes of accepted sockets.
 
 import type { Handshake, HandshakeIo } from "./handshake_session.ts";
 import { acceptHandshake, type AuthorizePeer, type Claim } from "./handshake.ts";

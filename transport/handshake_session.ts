@@ -1,8 +1,4 @@
-/**
- * The order of frames in a handshake, and its single result.
- *
- * @module
- */
+// The order of frames in a handshake, and its single result.
 
 import {
   encodeHandshake,

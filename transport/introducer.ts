@@ -1,8 +1,4 @@
-/**
- * The rounds in which a node introduces itself, and their sockets.
- *
- * @module
- */
+// The rounds in which a node introduces itself, and their sockets.
 
 import type { Handshake, HandshakeIo } from "./handshake_session.ts";
 import { acceptIntroduction, dialIntroduction, type IntroductionExchange } from "./introduction.ts";

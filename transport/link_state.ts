@@ -1,8 +1,4 @@
-/**
- * The state machine of a link. `peer_link.ts` carries out its actions.
- *
- * @module
- */
+// The state machine of a link. `peer_link.ts` carries out its actions.
 
 import { unreachable } from "@raftkv/core";
 

@@ -1,8 +1,4 @@
-/**
- * The transport of one node, with one connection to each peer.
- *
- * @module
- */
+// The transport of one node, with one connection to each peer.
 
 import {
   invariant,

@@ -1,8 +1,4 @@
-/**
- * The timeouts and limits of a mesh.
- *
- * @module
- */
+// The timeouts and limits of a mesh.
 
 import { invariant, LIMITS } from "@raftkv/core";
 import type { BackoffLimits } from "./backoff.ts";

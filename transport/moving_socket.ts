@@ -1,10 +1,6 @@
-/**
- * A link that moves to a new connection without losing or reordering a frame. A connection shows the
- * certificates of its handshake for life, so a link that stayed on it would end with the old CA.
- * PROTOCOL.md describes the steps.
- *
- * @module
- */
+// A link that moves to a new connection without losing or reordering a frame. A connection shows the
+// certificates of its handshake for life, so a link that stayed on it would end with the old CA.
+// PROTOCOL.md describes the steps.
 
 import { IGNORE_EVENTS, type PeerSocket, type PeerSocketHandlers } from "./peer_socket.ts";
 

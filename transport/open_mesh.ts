@@ -1,8 +1,4 @@
-/**
- * The transport of a node over WebSockets.
- *
- * @module
- */
+// The transport of a node over WebSockets.
 
 // @ts-types="./ws.d.ts"
 import { type ClientOptions, WebSocket } from "ws";

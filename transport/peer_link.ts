@@ -1,9 +1,5 @@
-/**
- * The connection to one peer. It carries out the actions of `link_state.ts` with sockets and a
- * timer.
- *
- * @module
- */
+// The connection to one peer. It carries out the actions of `link_state.ts` with sockets and a
+// timer.
 
 import { type NodeId, type Peer, type TransportEvents, unreachable } from "@raftkv/core";
 import { Backoff } from "./backoff.ts";

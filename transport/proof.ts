@@ -1,8 +1,4 @@
-/**
- * Authentication of peers by the cluster's secret, which is never sent.
- *
- * @module
- */
+// Authentication of peers by the cluster's secret, which is never sent.
 
 import { createHmac, timingSafeEqual } from "node:crypto";
 import { concatBytes } from "@raftkv/core/bytes";

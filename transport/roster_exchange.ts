@@ -1,8 +1,4 @@
-/**
- * The rosters that two nodes show each other at the end of a handshake, behind the proofs.
- *
- * @module
- */
+// The rosters that two nodes show each other at the end of a handshake, behind the proofs.
 
 import { decodeConfiguration, DecodeError, encodeConfiguration } from "@raftkv/core/codec";
 import { configurationOf, type NodeId, type Roster } from "@raftkv/core/raft";

@@ -1,11 +1,7 @@
-/**
- * Detects a peer that runs twice, for example because its machine was copied.
- *
- * Each process has a random id, its run. If an earlier run connects again after a later one has
- * appeared, both are running and would vote and acknowledge as one member. The later one is refused.
- *
- * @module
- */
+// Detects a peer that runs twice, for example because its machine was copied.
+//
+// Each process has a random id, its run. If an earlier run connects again after a later one has
+// appeared, both are running and would vote and acknowledge as one member. The later one is refused.
 
 import type { Refusal } from "./handshake_frame.ts";
 import type { LinkContext, PeerLink } from "./peer_link.ts";

@@ -1,8 +1,4 @@
-/**
- * Timers, which tests replace by virtual ones. The transport reads no clock.
- *
- * @module
- */
+// Timers, which tests replace by virtual ones. The transport reads no clock.
 
 /** A source of timers. */
 export interface Timers {

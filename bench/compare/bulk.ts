@@ -1,9 +1,5 @@
-/**
- * A store with many keys: its memory, the time of a restart after a kill, the effect of a snapshot on
- * writers, and the time that a new member needs.
- *
- * @module
- */
+// A store with many keys: its memory, the time of a restart after a kill, the effect of a snapshot on
+// writers, and the time that a new member needs.
 
 import { until } from "../../tools/harness/until.ts";
 import { timeOf, VALUE } from "./load.ts";

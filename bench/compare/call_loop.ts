@@ -1,10 +1,6 @@
-/**
- * A closed loop of small gRPC calls. `h2load` has no client certificate, and cannot make a request depend on
- * the last response. A general client of HTTP/2 would take more CPU than the servers, so this one writes and
- * reads the frames itself.
- *
- * @module
- */
+// A closed loop of small gRPC calls. `h2load` has no client certificate, and cannot make a request depend on
+// the last response. A general client of HTTP/2 would take more CPU than the servers, so this one writes and
+// reads the frames itself.
 
 import { Buffer } from "node:buffer";
 import { connect, type Socket } from "node:net";

@@ -1,8 +1,4 @@
-/**
- * The ratios as a chart for a document: bars from the line at which both are equal.
- *
- * @module
- */
+// The ratios as a chart for a document: bars from the line at which both are equal.
 
 import { figure, ratioTo, type Row } from "./table.ts";
 

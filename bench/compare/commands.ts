@@ -1,8 +1,4 @@
-/**
- * The command lines of the systems, as they are installed.
- *
- * @module
- */
+// The command lines of the systems, as they are installed.
 
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 import { bulkKey, fill } from "./bulk.ts";

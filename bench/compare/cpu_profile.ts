@@ -1,9 +1,5 @@
-/**
- * CPU time of a process by purpose: a sampling profile from the runtime's inspector (Chrome
- * DevTools Protocol, domain Profiler).
- *
- * @module
- */
+// CPU time of a process by purpose: a sampling profile from the runtime's inspector (Chrome
+// DevTools Protocol, domain Profiler).
 
 /** A profile in the form of the inspector. */
 export interface CpuProfile {

@@ -1,8 +1,4 @@
-/**
- * The same calls of etcd's API to each system.
- *
- * @module
- */
+// The same calls of etcd's API to each system.
 
 import { bytesOf } from "@raftkv/core/codec";
 import { typeOf } from "../../server/etcd/protocol/message_type.ts";

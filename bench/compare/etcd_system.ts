@@ -1,8 +1,4 @@
-/**
- * etcd with its defaults, and without authentication. Clients use gRPC.
- *
- * @module
- */
+// etcd with its defaults, and without authentication. Clients use gRPC.
 
 import { EtcdNode, type EtcdTls, untilEtcdLeader } from "../../tools/harness/etcd_cluster.ts";
 import { isInstalled } from "../../tools/harness/installed.ts";

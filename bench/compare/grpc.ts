@@ -1,9 +1,5 @@
-/**
- * Calls of etcd's KV service over gRPC: a POST over HTTP/2 with a framed message of protocol
- * buffers.
- *
- * @module
- */
+// Calls of etcd's KV service over gRPC: a POST over HTTP/2 with a framed message of protocol
+// buffers.
 
 import { concatBytes } from "@raftkv/core/bytes";
 import type { Certificates } from "../../server/config/credential_files.ts";

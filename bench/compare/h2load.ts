@@ -1,9 +1,5 @@
-/**
- * A closed loop of clients: `h2load` from Debian's package `nghttp2-client`. It repeats one request, so
- * all are of one key.
- *
- * @module
- */
+// A closed loop of clients: `h2load` from Debian's package `nghttp2-client`. It repeats one request, so
+// all are of one key.
 
 import type { GrpcCall } from "./grpc.ts";
 import { type Load, type LoadResult, runGenerator } from "./load.ts";

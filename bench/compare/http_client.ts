@@ -1,8 +1,4 @@
-/**
- * Single requests, over one connection of HTTP/2 to each node.
- *
- * @module
- */
+// Single requests, over one connection of HTTP/2 to each node.
 
 const TIMEOUT_MS = 60_000;
 

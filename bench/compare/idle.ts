@@ -1,8 +1,4 @@
-/**
- * The memory and the CPU time of a cluster that has nothing to do.
- *
- * @module
- */
+// The memory and the CPU time of a cluster that has nothing to do.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { Samples } from "./samples.ts";

@@ -1,8 +1,4 @@
-/**
- * Loads on a leader: the keys that they use, and the generators' results.
- *
- * @module
- */
+// Loads on a leader: the keys that they use, and the generators' results.
 
 import { cpuUsage } from "node:process";
 import { run } from "../../tools/harness/run.ts";

@@ -1,9 +1,5 @@
-/**
- * The load of a small machine: steady writes over a few keys, for as long as the history needs to
- * reach its full length.
- *
- * @module
- */
+// The load of a small machine: steady writes over a few keys, for as long as the history needs to
+// reach its full length.
 
 import { openLoop } from "./open_loop.ts";
 import type { System } from "./system.ts";

@@ -1,10 +1,6 @@
-/**
- * Requests at a fixed rate, whether or not earlier ones were answered. A latency counts from the
- * moment the request was due, not from when it was sent, so a stall counts for every request that was
- * due in it (no coordinated omission).
- *
- * @module
- */
+// Requests at a fixed rate, whether or not earlier ones were answered. A latency counts from the
+// moment the request was due, not from when it was sent, so a stall counts for every request that was
+// due in it (no coordinated omission).
 
 import { quantile } from "./statistics.ts";
 

@@ -1,8 +1,4 @@
-/**
- * The time without an accepted write when the leader is killed, falls silent, or is asked to stop.
- *
- * @module
- */
+// The time without an accepted write when the leader is killed, falls silent, or is asked to stop.
 
 import { until } from "../../tools/harness/until.ts";
 import type { System, SystemNode } from "./system.ts";

@@ -1,9 +1,5 @@
-/**
- * RaftKV as docs/deployment.md installs it: the bundle, with its defaults. Clients use HTTP, and a
- * WebSocket for many requests on one connection.
- *
- * @module
- */
+// RaftKV as docs/deployment.md installs it: the bundle, with its defaults. Clients use HTTP, and a
+// WebSocket for many requests on one connection.
 
 import { V8_FLAGS } from "../../cli/program.ts";
 import { writeBundle } from "../../tools/bundle.ts";

@@ -1,10 +1,6 @@
-/**
- * Redis from Debian's packages: a primary with two replicas, each of which syncs its log before it
- * answers, and three Sentinels for failover. A write counts once WAIT has confirmed it on all running
- * replicas.
- *
- * @module
- */
+// Redis from Debian's packages: a primary with two replicas, each of which syncs its log before it
+// answers, and three Sentinels for failover. A write counts once WAIT has confirmed it on all running
+// replicas.
 
 import type { Place } from "../../tools/harness/network.ts";
 import { NodeProcess } from "../../tools/harness/node_process.ts";

@@ -1,9 +1,5 @@
-/**
- * Delays the messages between nodes. It needs neither root nor a kernel with netem. The relay is a
- * worker, and a second one is its alarm: the runtime's timers are late by up to a millisecond.
- *
- * @module
- */
+// Delays the messages between nodes. It needs neither root nor a kernel with netem. The relay is a
+// worker, and a second one is its alarm: the runtime's timers are late by up to a millisecond.
 
 import { writeAll } from "../../server/listener/connection.ts";
 import { type Place, type Route, routeOf } from "../../tools/harness/network.ts";

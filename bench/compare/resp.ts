@@ -1,8 +1,4 @@
-/**
- * Redis's protocol: a command is an array of texts with their lengths.
- *
- * @module
- */
+// Redis's protocol: a command is an array of texts with their lengths.
 
 import { keyOf, type Load, type LoadResult, measured, VALUE } from "./load.ts";
 

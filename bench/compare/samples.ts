@@ -1,8 +1,4 @@
-/**
- * Figures of several rounds, by column, until they are a row of the result.
- *
- * @module
- */
+// Figures of several rounds, by column, until they are a row of the result.
 
 import { spreadOf } from "./statistics.ts";
 import type { BySystem, SystemName } from "./system.ts";

@@ -1,8 +1,4 @@
-/**
- * The ways in which the clusters of a comparison are deployed.
- *
- * @module
- */
+// The ways in which the clusters of a comparison are deployed.
 
 import type { Site } from "../../tools/harness/site.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Load over RaftKV's WebSocket: many concurrent writes on one connection, and many watches.
- *
- * @module
- */
+// Load over RaftKV's WebSocket: many concurrent writes on one connection, and many watches.
 
 import { keyOf, KEYS, type Load, type LoadResult, measured, VALUE } from "./load.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Statistics of several rounds.
- *
- * @module
- */
+// Statistics of several rounds.
 
 /** The median of several figures and their range. */
 export interface Spread {

@@ -1,8 +1,4 @@
-/**
- * The measurements in their order.
- *
- * @module
- */
+// The measurements in their order.
 
 import { watchThreads } from "../isolation/thread_times.ts";
 import { keyOf, KEYS, type Load, VALUE } from "./load.ts";

@@ -1,8 +1,4 @@
-/**
- * The result as a table for documents.
- *
- * @module
- */
+// The result as a table for documents.
 
 import type { Spread } from "./statistics.ts";
 import type { BySystem, SystemName } from "./system.ts";

@@ -1,10 +1,6 @@
-/**
- * A closed loop of HTTP clients, each of which waits for its response before its next request:
- * `wrk` from Debian's packages, which takes far less of the two cores than a generator in
- * TypeScript would.
- *
- * @module
- */
+// A closed loop of HTTP clients, each of which waits for its response before its next request:
+// `wrk` from Debian's packages, which takes far less of the two cores than a generator in
+// TypeScript would.
 
 import { type LoadResult, runGenerator } from "./load.ts";
 

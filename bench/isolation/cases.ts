@@ -1,9 +1,5 @@
-/**
- * The most expensive requests of each operation of HTTP and WebSocket: legal ones, and those that fail
- * their last check.
- *
- * @module
- */
+// The most expensive requests of each operation of HTTP and WebSocket: legal ones, and those that fail
+// their last check.
 
 import { LIMITS } from "@raftkv/core";
 import type { Fields } from "./senders.ts";

@@ -1,8 +1,4 @@
-/**
- * The most expensive legal and malformed requests of each operation of KV Connect.
- *
- * @module
- */
+// The most expensive legal and malformed requests of each operation of KV Connect.
 
 import { serialize } from "node:v8";
 import {

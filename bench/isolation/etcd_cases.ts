@@ -1,8 +1,4 @@
-/**
- * The most expensive requests of each method of etcd's API.
- *
- * @module
- */
+// The most expensive requests of each method of etcd's API.
 
 import { ETCD_LIMITS } from "@raftkv/core/kv";
 import { numericIdOf } from "../../server/etcd/numeric_id.ts";

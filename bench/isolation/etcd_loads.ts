@@ -1,8 +1,4 @@
-/**
- * The loads of etcd's API: each case of each method over gRPC and the gateway, and malformed requests.
- *
- * @module
- */
+// The loads of etcd's API: each case of each method over gRPC and the gateway, and malformed requests.
 
 import { Buffer } from "node:buffer";
 import { jsonPieces } from "../../server/etcd/protocol/json.ts";

@@ -1,8 +1,4 @@
-/**
- * The clients of the loads of etcd's API, over gRPC and the gateway.
- *
- * @module
- */
+// The clients of the loads of etcd's API, over gRPC and the gateway.
 
 import { Buffer } from "node:buffer";
 import { type ClientHttp2Stream, connect } from "node:http2";

@@ -1,8 +1,4 @@
-/**
- * The loads of the benchmark: each case on each interface, and malformed requests made from the schemas.
- *
- * @module
- */
+// The loads of the benchmark: each case on each interface, and malformed requests made from the schemas.
 
 import { once } from "node:events";
 import { ROUTES, SOCKET_OPERATIONS } from "../../server/operations/routes.ts";

@@ -1,9 +1,5 @@
-/**
- * The clients of a load. They encode a request once and parse little of its answer, since they share the
- * processors with the nodes.
- *
- * @module
- */
+// The clients of a load. They encode a request once and parse little of its answer, since they share the
+// processors with the nodes.
 
 import { once } from "node:events";
 import type { Route } from "../../server/operations/routes.ts";

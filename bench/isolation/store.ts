@@ -1,8 +1,4 @@
-/**
- * The store under load, with tokens and the audit on.
- *
- * @module
- */
+// The store under load, with tokens and the audit on.
 
 import { LIMITS } from "@raftkv/core";
 

@@ -1,8 +1,4 @@
-/**
- * Reads from Linux's scheduler how long threads ran, and how long they waited for a core.
- *
- * @module
- */
+// Reads from Linux's scheduler how long threads ran, and how long they waited for a core.
 
 /** The times of the main threads of some processes. Each is the largest of any thread. */
 export interface ThreadTimes {

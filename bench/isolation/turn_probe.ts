@@ -1,11 +1,7 @@
-/**
- * Runs inside a node, and measures for how long its main thread runs between two turns of the event loop.
- * It is loaded with `--preload`, and its URL has a parameter `port`.
- *
- * A request to that port returns the longest such time since the last request, in milliseconds.
- *
- * @module
- */
+// Runs inside a node, and measures for how long its main thread runs between two turns of the event loop.
+// It is loaded with `--preload`, and its URL has a parameter `port`.
+//
+// A request to that port returns the longest such time since the last request, in milliseconds.
 
 // The node gives up the permission to open this file.
 const schedstat = Deno.openSync("/proc/thread-self/schedstat");

@@ -1,8 +1,4 @@
-/**
- * The other client: a process that sends small writes to each node, and measures their waits.
- *
- * @module
- */
+// The other client: a process that sends small writes to each node, and measures their waits.
 
 import { fork } from "node:child_process";
 import { once } from "node:events";

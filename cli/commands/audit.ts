@@ -1,8 +1,4 @@
-/**
- * `raftkv audit`: shows who changed what.
- *
- * @module
- */
+// `raftkv audit`: shows who changed what.
 
 import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";

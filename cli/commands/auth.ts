@@ -1,8 +1,4 @@
-/**
- * `raftkv auth`: makes a cluster require tokens.
- *
- * @module
- */
+// `raftkv auth`: makes a cluster require tokens.
 
 import { KvError } from "@raftkv/client";
 import type { Command, Invocation } from "../command.ts";

@@ -1,8 +1,4 @@
-/**
- * `raftkv certs`: creates the files for TLS and authentication.
- *
- * @module
- */
+// `raftkv certs`: creates the files for TLS and authentication.
 
 import type { Command } from "../command.ts";
 import { EXIT } from "../exit_code.ts";

@@ -1,8 +1,4 @@
-/**
- * `raftkv cluster`: runs a cluster on this machine, each node a process of its own.
- *
- * @module
- */
+// `raftkv cluster`: runs a cluster on this machine, each node a process of its own.
 
 import type { LeaderAnswer } from "@raftkv/core/api";
 import { KvError } from "@raftkv/client";

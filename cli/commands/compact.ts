@@ -1,8 +1,4 @@
-/**
- * `raftkv compact`: deletes old revisions.
- *
- * @module
- */
+// `raftkv compact`: deletes old revisions.
 
 import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";

@@ -1,8 +1,4 @@
-/**
- * `raftkv completion`: prints completion scripts for shells.
- *
- * @module
- */
+// `raftkv completion`: prints completion scripts for shells.
 
 import type { Command, Invocation } from "../command.ts";
 import * as scripts from "./completion/scripts.ts";

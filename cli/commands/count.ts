@@ -1,8 +1,4 @@
-/**
- * `raftkv count`: counts keys.
- *
- * @module
- */
+// `raftkv count`: counts keys.
 
 import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";

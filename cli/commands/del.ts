@@ -1,8 +1,4 @@
-/**
- * `raftkv del`: deletes keys.
- *
- * @module
- */
+// `raftkv del`: deletes keys.
 
 import { type Client, type Deleted, KvError, remove, removeAll } from "@raftkv/client";
 import type { Command, Invocation } from "../command.ts";

@@ -1,8 +1,4 @@
-/**
- * `raftkv diff`: compares two revisions of the store.
- *
- * @module
- */
+// `raftkv diff`: compares two revisions of the store.
 
 import { nodeBuffer } from "../builtins.ts";
 import { type Client, KvError, type StoredEntry } from "@raftkv/client";

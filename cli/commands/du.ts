@@ -1,8 +1,4 @@
-/**
- * `raftkv du`: lists folders with their sizes.
- *
- * @module
- */
+// `raftkv du`: lists folders with their sizes.
 
 import type { MemoryJson } from "@raftkv/core/api/memory";
 import type { Command, Invocation } from "../command.ts";

@@ -1,8 +1,4 @@
-/**
- * `raftkv elect`: runs a program on the elected leader.
- *
- * @module
- */
+// `raftkv elect`: runs a program on the elected leader.
 
 import { rawJson } from "@raftkv/client";
 import type { Command, Invocation } from "../command.ts";

@@ -1,8 +1,4 @@
-/**
- * `raftkv export`: writes keys and values as NDJSON, or a database for Deno KV.
- *
- * @module
- */
+// `raftkv export`: writes keys and values as NDJSON, or a database for Deno KV.
 
 import type { StoredEntry } from "@raftkv/client";
 import type { Command, Invocation } from "../command.ts";

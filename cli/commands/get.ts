@@ -1,8 +1,4 @@
-/**
- * `raftkv get`: reads a key.
- *
- * @module
- */
+// `raftkv get`: reads a key.
 
 import type { Command, Invocation } from "../command.ts";
 import { CommandFailure } from "../failures.ts";

@@ -1,8 +1,4 @@
-/**
- * `raftkv health`: checks each node.
- *
- * @module
- */
+// `raftkv health`: checks each node.
 
 import type { HealthAnswer } from "@raftkv/core/api";
 import { describeOnset, type Finding } from "@raftkv/core/api/findings";

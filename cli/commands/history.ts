@@ -1,8 +1,4 @@
-/**
- * `raftkv history`: shows the changes of one key.
- *
- * @module
- */
+// `raftkv history`: shows the changes of one key.
 
 import type { Client, ReadOptions, ResponseOf, StoredEntry } from "@raftkv/client";
 import type { Command, Invocation } from "../command.ts";

@@ -1,8 +1,4 @@
-/**
- * `raftkv import`: imports keys and values from a file or a server.
- *
- * @module
- */
+// `raftkv import`: imports keys and values from a file or a server.
 
 import { type Client, KvError } from "@raftkv/client";
 import { BadLine, clauseOf, CommandFailure, isInDoubt, reasonOf, UsageError } from "../failures.ts";

@@ -1,8 +1,4 @@
-/**
- * `raftkv increment`: adds to a counter.
- *
- * @module
- */
+// `raftkv increment`: adds to a counter.
 
 import type { IncrementBounds } from "@raftkv/client";
 import type { Command, Invocation } from "../command.ts";

@@ -1,8 +1,4 @@
-/**
- * `raftkv lease`: grants, renews, revokes and shows leases.
- *
- * @module
- */
+// `raftkv lease`: grants, renews, revokes and shows leases.
 
 import type { LeaseTime } from "@raftkv/client";
 import type { Command, Invocation } from "../command.ts";

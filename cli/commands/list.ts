@@ -1,8 +1,4 @@
-/**
- * `raftkv list`: lists keys and values.
- *
- * @module
- */
+// `raftkv list`: lists keys and values.
 
 import type { Client, ListPageOptions } from "@raftkv/client";
 import type { Command, Invocation } from "../command.ts";

@@ -1,8 +1,4 @@
-/**
- * `raftkv lock`: runs a program while holding a lock.
- *
- * @module
- */
+// `raftkv lock`: runs a program while holding a lock.
 
 import type { Command, Invocation } from "../command.ts";
 import { printable } from "../terminal/printable.ts";

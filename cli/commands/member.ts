@@ -1,8 +1,4 @@
-/**
- * `raftkv member`: lists and changes the members.
- *
- * @module
- */
+// `raftkv member`: lists and changes the members.
 
 import type { Command, Flag } from "../command.ts";
 import { add, list, move, promote, remove, replace } from "./member/subcommands.ts";

@@ -1,8 +1,4 @@
-/**
- * `raftkv move-leader`: transfers the leadership.
- *
- * @module
- */
+// `raftkv move-leader`: transfers the leadership.
 
 import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";

@@ -1,8 +1,4 @@
-/**
- * `raftkv proxy`: gives a Deno KV program one address that survives the failure of a node.
- *
- * @module
- */
+// `raftkv proxy`: gives a Deno KV program one address that survives the failure of a node.
 
 import type { Command } from "../command.ts";
 

@@ -1,8 +1,4 @@
-/**
- * `raftkv put`: sets a key.
- *
- * @module
- */
+// `raftkv put`: sets a key.
 
 import { type PutOptions, rawJson, type RawValue } from "@raftkv/client";
 import { HIDDEN_KEY_WARNING, isHiddenFromPrograms, parseValue } from "@raftkv/core/deno-kv";

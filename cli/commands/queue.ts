@@ -1,8 +1,4 @@
-/**
- * `raftkv queue`: shows the queues of Deno KV, and retries or discards failed messages.
- *
- * @module
- */
+// `raftkv queue`: shows the queues of Deno KV, and retries or discards failed messages.
 
 import type { Command } from "../command.ts";
 

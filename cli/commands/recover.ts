@@ -1,8 +1,4 @@
-/**
- * `raftkv recover`: starts a new cluster from one member.
- *
- * @module
- */
+// `raftkv recover`: starts a new cluster from one member.
 
 import type { Command, Invocation } from "../command.ts";
 import type { ExitCode } from "../exit_code.ts";

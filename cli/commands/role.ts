@@ -1,8 +1,4 @@
-/**
- * `raftkv role`: says what tokens may do.
- *
- * @module
- */
+// `raftkv role`: says what tokens may do.
 
 import { type Right, RIGHTS, type RoleJson } from "@raftkv/core/api";
 import type { Command, Invocation } from "../command.ts";

@@ -1,8 +1,4 @@
-/**
- * `raftkv rollback`: gives the keys of a prefix their earlier values.
- *
- * @module
- */
+// `raftkv rollback`: gives the keys of a prefix their earlier values.
 
 import type { Command } from "../command.ts";
 import { MOMENT_HELP } from "../parse/moment.ts";

@@ -1,8 +1,4 @@
-/**
- * Holds a lock or a leadership while a program runs, or until Ctrl-C.
- *
- * @module
- */
+// Holds a lock or a leadership while a program runs, or until Ctrl-C.
 
 import { type Claim, ClaimLostError, type ClaimOptions, type Kv, KvError } from "@raftkv/client";
 import type { Flag, Invocation } from "../command.ts";

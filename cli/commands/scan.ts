@@ -1,8 +1,4 @@
-/**
- * The start of a command that makes a node read all keys below a prefix.
- *
- * @module
- */
+// The start of a command that makes a node read all keys below a prefix.
 
 import type { Client, NodeAnswer, ReadOptions } from "@raftkv/client";
 import type { Invocation } from "../command.ts";

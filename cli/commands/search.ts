@@ -1,8 +1,4 @@
-/**
- * `raftkv search`: finds text in keys and values.
- *
- * @module
- */
+// `raftkv search`: finds text in keys and values.
 
 import type { Command, Invocation } from "../command.ts";
 import { connectFor } from "../connect/connection.ts";

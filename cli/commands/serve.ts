@@ -1,8 +1,4 @@
-/**
- * `raftkv serve`: runs one node.
- *
- * @module
- */
+// `raftkv serve`: runs one node.
 
 import { CommandFailure, reasonOf, UsageError } from "../failures.ts";
 import { reportOf } from "./cluster/node_report.ts";

@@ -1,8 +1,4 @@
-/**
- * `raftkv snapshot`: backs up and restores the whole store.
- *
- * @module
- */
+// `raftkv snapshot`: backs up and restores the whole store.
 
 import type { Command, Invocation } from "../command.ts";
 import { requestEach } from "../connect/connection.ts";

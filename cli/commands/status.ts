@@ -1,8 +1,4 @@
-/**
- * `raftkv status`: shows the state of every node.
- *
- * @module
- */
+// `raftkv status`: shows the state of every node.
 
 import {
   CLOCK_SKEW_MS_MAX,

@@ -1,8 +1,4 @@
-/**
- * `raftkv token`: creates, binds, revokes and lists tokens.
- *
- * @module
- */
+// `raftkv token`: creates, binds, revokes and lists tokens.
 
 import type { TokenOptions } from "@raftkv/client";
 import type { Command, Invocation } from "../command.ts";

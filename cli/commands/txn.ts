@@ -1,8 +1,4 @@
-/**
- * `raftkv txn`: runs a transaction from a file.
- *
- * @module
- */
+// `raftkv txn`: runs a transaction from a file.
 
 import { CommandFailure, reasonOf, UsageError } from "../failures.ts";
 import type { Command, Invocation } from "../command.ts";

@@ -1,8 +1,4 @@
-/**
- * `raftkv version`: shows the version.
- *
- * @module
- */
+// `raftkv version`: shows the version.
 
 import type { Command } from "../command.ts";
 import { EXIT } from "../exit_code.ts";

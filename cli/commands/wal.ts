@@ -1,8 +1,4 @@
-/**
- * `raftkv wal`: shows or checks a data directory.
- *
- * @module
- */
+// `raftkv wal`: shows or checks a data directory.
 
 import type { Command } from "../command.ts";
 

@@ -1,8 +1,4 @@
-/**
- * `raftkv watch`: prints changes of keys.
- *
- * @module
- */
+// `raftkv watch`: prints changes of keys.
 
 import type { Client, WatchEvent, WatchOptions } from "@raftkv/client";
 import { responseJson } from "../terminal/output.ts";

@@ -1,11 +1,7 @@
-/**
- * The transport of a command's client. It finds out why nodes cannot be reached.
- *
- * It connects to this machine directly: the runtime would send these requests through the proxy in
- * `HTTP_PROXY`, which cannot reach the loopback address of this machine.
- *
- * @module
- */
+// The transport of a command's client. It finds out why nodes cannot be reached.
+//
+// It connects to this machine directly: the runtime would send these requests through the proxy in
+// `HTTP_PROXY`, which cannot reach the loopback address of this machine.
 
 import { ApiError } from "@raftkv/core/api";
 import type { ConnectOptions } from "@raftkv/client";

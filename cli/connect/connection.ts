@@ -1,8 +1,4 @@
-/**
- * Connects a command to the nodes that its flags name.
- *
- * @module
- */
+// Connects a command to the nodes that its flags name.
 
 import { type Client, connect, type ConnectOptions, KvError } from "@raftkv/client";
 import { clientTransport } from "./client_transport.ts";

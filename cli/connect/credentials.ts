@@ -1,8 +1,4 @@
-/**
- * The token and the certificates that the flags and variables of a command name.
- *
- * @module
- */
+// The token and the certificates that the flags and variables of a command name.
 
 import type { TlsOptions } from "@raftkv/client";
 import { readCertificates, readChain, readToken } from "@raftkv/server/credentials";

@@ -1,8 +1,4 @@
-/**
- * Detects the proxies that the runtime uses for requests.
- *
- * @module
- */
+// Detects the proxies that the runtime uses for requests.
 
 import { isLoopback } from "@raftkv/server/direct";
 

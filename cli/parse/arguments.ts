@@ -1,8 +1,4 @@
-/**
- * Parses a command line into the command, its arguments and its flags.
- *
- * @module
- */
+// Parses a command line into the command, its arguments and its flags.
 
 import { parseArgs } from "@std/cli/parse-args";
 import {

@@ -1,9 +1,5 @@
-/**
- * Parses dates and times of day as people and programs write them. `Date.parse` would guess at
- * `01/02/2027`, and take February 30.
- *
- * @module
- */
+// Parses dates and times of day as people and programs write them. `Date.parse` would guess at
+// `01/02/2027`, and take February 30.
 
 /** A time since 1970, or the reason why a text names none. */
 export type ParsedTime = { readonly timeMs: number } | { readonly fault: string };

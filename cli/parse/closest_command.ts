@@ -1,8 +1,4 @@
-/**
- * Suggests a known command for a mistyped one.
- *
- * @module
- */
+// Suggests a known command for a mistyped one.
 
 import { closestString } from "@raftkv/core/closest-string/internal";
 

@@ -1,8 +1,4 @@
-/**
- * The flags that may stand anywhere in a command line.
- *
- * @module
- */
+// The flags that may stand anywhere in a command line.
 
 import type { Flag } from "../command.ts";
 

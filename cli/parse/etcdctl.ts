@@ -1,9 +1,5 @@
-/**
- * Translates a command line of etcdctl. Only lines that the program refuses come here, so that no
- * habit changes the meaning of one of ours.
- *
- * @module
- */
+// Translates a command line of etcdctl. Only lines that the program refuses come here, so that no
+// habit changes the meaning of one of ours.
 
 import { UsageError } from "../failures.ts";
 import { parseSwitch } from "./arguments.ts";

@@ -1,9 +1,5 @@
-/**
- * The commands and flags of etcdctl 3.5 that this program lacks, each with its translation or an
- * answer. A habit is translated only if our form changes nothing that etcdctl would leave alone.
- *
- * @module
- */
+// The commands and flags of etcdctl 3.5 that this program lacks, each with its translation or an
+// answer. A habit is translated only if our form changes nothing that etcdctl would leave alone.
 
 /**
  * One habit. `typed` has commands, separated by `|`, and at most one flag; a flag alone is of every

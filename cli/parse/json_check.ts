@@ -1,9 +1,5 @@
-/**
- * Finds the mistake in invalid JSON. The runtime's own message often has no position, and quotes the
- * input, which may contain a secret.
- *
- * @module
- */
+// Finds the mistake in invalid JSON. The runtime's own message often has no position, and quotes the
+// input, which may contain a secret.
 
 import { printParseErrorCode, visit } from "jsonc-parser";
 import { BadLine } from "../failures.ts";

@@ -1,9 +1,5 @@
-/**
- * Keys and prefixes as arguments. Beside its own keys, the store has those of Deno KV, which people
- * type as `deno/app/["users", 1]`.
- *
- * @module
- */
+// Keys and prefixes as arguments. Beside its own keys, the store has those of Deno KV, which people
+// type as `deno/app/["users", 1]`.
 
 import { type Kv, KvError } from "@raftkv/client";
 import {

@@ -1,8 +1,4 @@
-/**
- * The ids of leases as arguments.
- *
- * @module
- */
+// The ids of leases as arguments.
 
 /**
  * Returns the store's id for one that etcdctl has printed, in 16 hexadecimal digits. Returns any other

@@ -1,8 +1,4 @@
-/**
- * Points in the history of the store: a revision, or a time that stands for one.
- *
- * @module
- */
+// Points in the history of the store: a revision, or a time that stands for one.
 
 import { type Client, KvError, type ReadOptions } from "@raftkv/client";
 import { parseDuration } from "@raftkv/core/duration/internal";

@@ -1,8 +1,4 @@
-/**
- * The flags of commands that read the store.
- *
- * @module
- */
+// The flags of commands that read the store.
 
 import type { Client, ReadOptions } from "@raftkv/client";
 import type { Flag, FlagValues } from "../command.ts";

@@ -1,8 +1,4 @@
-/**
- * Decodes the bytes of a text file by its byte-order mark.
- *
- * @module
- */
+// Decodes the bytes of a text file by its byte-order mark.
 
 import { BadLine } from "../failures.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Numbers, durations and revisions on the command line.
- *
- * @module
- */
+// Numbers, durations and revisions on the command line.
 
 import { parseDuration, UNIT_MS } from "@raftkv/core/duration/internal";
 import type { FlagValues } from "../command.ts";

@@ -1,8 +1,4 @@
-/**
- * Shows the readable parts of bytes on a terminal.
- *
- * @module
- */
+// Shows the readable parts of bytes on a terminal.
 
 import { counted } from "../parse/units.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Asks the user before a command does something grave.
- *
- * @module
- */
+// Asks the user before a command does something grave.
 
 import type { Invocation } from "../command.ts";
 import { UsageError } from "../failures.ts";

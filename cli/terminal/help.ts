@@ -1,8 +1,4 @@
-/**
- * Help texts, made from the descriptions of the commands.
- *
- * @module
- */
+// Help texts, made from the descriptions of the commands.
 
 import { COMMON_FLAGS } from "../parse/common_flags.ts";
 import {

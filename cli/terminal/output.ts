@@ -1,8 +1,4 @@
-/**
- * The output of a command: text for people or JSON for programs, never both.
- *
- * @module
- */
+// The output of a command: text for people or JSON for programs, never both.
 
 import { KvError, RawValue } from "@raftkv/client";
 import { FAILURES } from "@raftkv/core/api";

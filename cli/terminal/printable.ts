@@ -1,9 +1,5 @@
-/**
- * Shows keys and values as text. A pipe gets the forms that scripts rely on. A terminal also shows the
- * readable parts of binary values, and which values are strings.
- *
- * @module
- */
+// Shows keys and values as text. A pipe gets the forms that scripts rely on. A terminal also shows the
+// readable parts of binary values, and which values are strings.
 
 import type { RawValue } from "@raftkv/client";
 import type { Sink } from "../context.ts";

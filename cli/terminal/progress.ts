@@ -1,8 +1,4 @@
-/**
- * Shows the progress of a long command in one line of a terminal.
- *
- * @module
- */
+// Shows the progress of a long command in one line of a terminal.
 
 import type { Sink } from "../context.ts";
 

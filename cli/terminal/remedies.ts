@@ -1,8 +1,4 @@
-/**
- * The advice that the command line adds to the refusals of nodes.
- *
- * @module
- */
+// The advice that the command line adds to the refusals of nodes.
 
 import type { KvErrorCode } from "@raftkv/client";
 

@@ -1,8 +1,4 @@
-/**
- * Colours for terminals, unless `NO_COLOR` is set (https://no-color.org).
- *
- * @module
- */
+// Colours for terminals, unless `NO_COLOR` is set (https://no-color.org).
 
 import type { CliContext, Sink } from "../context.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Formats tables as text.
- *
- * @module
- */
+// Formats tables as text.
 
 /** The title and alignment of a column. */
 export interface Column {

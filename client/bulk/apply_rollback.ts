@@ -1,8 +1,4 @@
-/**
- * Carries out the plan of a rollback, in transactions that write only keys that are unchanged since.
- *
- * @module
- */
+// Carries out the plan of a rollback, in transactions that write only keys that are unchanged since.
 
 import { KvError, type KvErrorCode } from "../kv_error.ts";
 import { when } from "../txn/compare.ts";

@@ -1,8 +1,4 @@
-/**
- * Deletes a prefix with any number of keys.
- *
- * @module
- */
+// Deletes a prefix with any number of keys.
 
 import type { TypeOf } from "@raftkv/core/api";
 import { orNull } from "../kv_error.ts";

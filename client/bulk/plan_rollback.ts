@@ -1,8 +1,4 @@
-/**
- * Finds the writes that bring a prefix back to an earlier state.
- *
- * @module
- */
+// Finds the writes that bring a prefix back to an earlier state.
 
 import type { TypeOf } from "@raftkv/core/api";
 import { rawOf, type RawValue } from "../http/raw_json.ts";

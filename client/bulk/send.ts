@@ -1,8 +1,4 @@
-/**
- * The part of a client that changes of many keys need.
- *
- * @module
- */
+// The part of a client that changes of many keys need.
 
 import type { RequestOf, ResponseOf } from "@raftkv/core/api";
 import { KvError } from "../kv_error.ts";

@@ -1,8 +1,4 @@
-/**
- * Keys under one prefix, whose values have one schema.
- *
- * @module
- */
+// Keys under one prefix, whose values have one schema.
 
 import type { DeleteAnswer, Json, PutAnswer } from "@raftkv/core/api";
 import { keepRaw, rawOf } from "../http/raw_json.ts";

@@ -1,9 +1,5 @@
-/**
- * The common interface of validators such as zod, valibot and arktype: Standard Schema, version 1
- * (https://standardschema.dev).
- *
- * @module
- */
+// The common interface of validators such as zod, valibot and arktype: Standard Schema, version 1
+// (https://standardschema.dev).
 
 /** A validator that takes `Input` and returns `Output`. */
 export interface StandardSchema<Input = unknown, Output = Input> {

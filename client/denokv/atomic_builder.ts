@@ -1,9 +1,5 @@
-/**
- * Collects checks and mutations. As in `Deno.Kv`, a value is copied when it is added, and keys and
- * limits are checked at the commit.
- *
- * @module
- */
+// Collects checks and mutations. As in `Deno.Kv`, a value is copied when it is added, and keys and
+// limits are checked at the commit.
 
 import { fromHex, toHex } from "@raftkv/core/bytes";
 import {

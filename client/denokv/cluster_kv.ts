@@ -1,8 +1,4 @@
-/**
- * The methods of a database.
- *
- * @module
- */
+// The methods of a database.
 
 import type { ReadRange } from "@raftkv/core/kv-connect";
 import { AtomicBuilder, COMMIT_VERSIONSTAMP } from "./atomic_builder.ts";

@@ -1,8 +1,4 @@
-/**
- * Exchanges messages with one database of a cluster.
- *
- * @module
- */
+// Exchanges messages with one database of a cluster.
 
 import { KvError, type KvErrorCode, type Timers } from "@raftkv/client";
 import type { KvConnectClient } from "@raftkv/client/kv-connect";

@@ -1,8 +1,4 @@
-/**
- * A database from its opening to its close.
- *
- * @module
- */
+// A database from its opening to its close.
 
 import type { KvEntry, ReadRange, ReadRangeOutput } from "@raftkv/core/kv-connect";
 import type { Connection } from "./connection.ts";

@@ -1,8 +1,4 @@
-/**
- * The interface of a database: that of `Deno.Kv`, with extensions.
- *
- * @module
- */
+// The interface of a database: that of `Deno.Kv`, with extensions.
 
 import type { KvU64 } from "./kv_u64.ts";
 

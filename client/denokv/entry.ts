@@ -1,8 +1,4 @@
-/**
- * Converts the entries of responses into those of the interface.
- *
- * @module
- */
+// Converts the entries of responses into those of the interface.
 
 import { toHex } from "@raftkv/core/bytes";
 import type { KvEntry as EncodedEntry } from "@raftkv/core/kv-connect";

@@ -1,9 +1,5 @@
-/**
- * The encoded keys that a selector selects, and cursors into them. A cursor is the last key without
- * the beginning that all keys of the range share, in base64url, as in `Deno.Kv`.
- *
- * @module
- */
+// The encoded keys that a selector selects, and cursors into them. A cursor is the last key without
+// the beginning that all keys of the range share, in base64url, as in `Deno.Kv`.
 
 import type { KvKey } from "./deno_kv.ts";
 import { encodeKey } from "./key_codec.ts";

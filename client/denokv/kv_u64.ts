@@ -1,8 +1,4 @@
-/**
- * The unsigned 64-bit integers of counters.
- *
- * @module
- */
+// The unsigned 64-bit integers of counters.
 
 /** An unsigned 64-bit integer: the value that `sum`, `min` and `max` change. */
 export interface KvU64 {

@@ -1,8 +1,4 @@
-/**
- * Reads a range in batches.
- *
- * @module
- */
+// Reads a range in batches.
 
 import type { KvEntry, ReadRange } from "@raftkv/core/kv-connect";
 import { isRangeTooLarge } from "./connection.ts";

@@ -1,8 +1,4 @@
-/**
- * Opens a database of a cluster.
- *
- * @module
- */
+// Opens a database of a cluster.
 
 import type { ConnectOptions } from "@raftkv/client";
 import { checkDatabaseName, KvConnectClient } from "@raftkv/client/kv-connect";

@@ -1,9 +1,5 @@
-/**
- * The limits of requests, and the errors of those that are never sent. Programs match the messages of
- * `Deno.Kv`, so those keep their spelling.
- *
- * @module
- */
+// The limits of requests, and the errors of those that are never sent. Programs match the messages of
+// `Deno.Kv`, so those keep their spelling.
 
 import { LIMITS } from "@raftkv/core";
 import { REQUEST_MAX } from "@raftkv/core/kv-connect";

@@ -1,8 +1,4 @@
-/**
- * The classes of Deno that libraries test with `instanceof`.
- *
- * @module
- */
+// The classes of Deno that libraries test with `instanceof`.
 
 interface Runtime {
   readonly Kv?: { readonly prototype: object };

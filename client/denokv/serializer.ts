@@ -1,13 +1,9 @@
-/**
- * V8's serialization, with the objects of the Web API where the runtime allows it.
- *
- * Deno's `node:v8` writes a `CryptoKey` or a `Blob` as an empty object. The serializer of `Deno.Kv`
- * keeps them, but it is internal, so this module uses it only if it has the known form. For a
- * `Blob` it writes a reference into the memory of the process, which this module replaces with the
- * bytes.
- *
- * @module
- */
+// V8's serialization, with the objects of the Web API where the runtime allows it.
+//
+// Deno's `node:v8` writes a `CryptoKey` or a `Blob` as an empty object. The serializer of `Deno.Kv`
+// keeps them, but it is internal, so this module uses it only if it has the known form. For a
+// `Blob` it writes a reference into the memory of the process, which this module replaces with the
+// bytes.
 
 import { Buffer } from "node:buffer";
 import v8 from "node:v8";

@@ -1,9 +1,5 @@
-/**
- * V8 serializes the whole buffer behind a typed array. That of a small `Buffer` is a pool with other data
- * of the process, so each view of a part gets a buffer of its own first.
- *
- * @module
- */
+// V8 serializes the whole buffer behind a typed array. That of a small `Buffer` is a pool with other data
+// of the process, so each view of a part gets a buffer of its own first.
 
 import { types } from "node:util";
 

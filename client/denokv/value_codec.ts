@@ -1,8 +1,4 @@
-/**
- * Values in the three encodings of Deno KV.
- *
- * @module
- */
+// Values in the three encodings of Deno KV.
 
 import { asFormat15 } from "@raftkv/core/deno-kv";
 import { ENCODING, type KvValue } from "@raftkv/core/kv-connect";

@@ -1,8 +1,4 @@
-/**
- * The states of watched keys as a stream.
- *
- * @module
- */
+// The states of watched keys as a stream.
 
 import type { Database } from "./database.ts";
 import type { KvEntryMaybe, KvKey } from "./deno_kv.ts";

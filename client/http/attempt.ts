@@ -1,8 +1,4 @@
-/**
- * Sends one request to one endpoint, without retries, and returns the response or a failure.
- *
- * @module
- */
+// Sends one request to one endpoint, without retries, and returns the response or a failure.
 
 import { type OperationName, specOf } from "@raftkv/core/api";
 import { isFailureBody, parseJson } from "./response_checks.ts";

@@ -1,9 +1,5 @@
-/**
- * Finds the members of the cluster in the background, checks which of them respond, and that all
- * given endpoints belong to one cluster.
- *
- * @module
- */
+// Finds the members of the cluster in the background, checks which of them respond, and that all
+// given endpoints belong to one cluster.
 
 import { hasShape } from "./response_checks.ts";
 import type { AttemptResult, SendRequest } from "./attempt.ts";

@@ -1,9 +1,5 @@
-/**
- * Picks the endpoint of the next attempt: the leader if it is known and responds, else any node
- * that responds. A learned URL is used only after it has responded as a member of the same cluster.
- *
- * @module
- */
+// Picks the endpoint of the next attempt: the leader if it is known and responds, else any node
+// that responds. A learned URL is used only after it has responded as a member of the same cluster.
 
 import type { ResponseSource } from "./attempt.ts";
 import type { Preference } from "./operation.ts";

@@ -1,9 +1,5 @@
-/**
- * Chooses the failure that explains why a request timed out. That of the last attempt often does not:
- * the attempt may have had only a millisecond left.
- *
- * @module
- */
+// Chooses the failure that explains why a request timed out. That of the last attempt often does not:
+// the attempt may have had only a millisecond left.
 
 import type { AttemptFailure } from "./retry.ts";
 

@@ -1,9 +1,5 @@
-/**
- * Ends the attempts that wait for a silent leader once the cluster has elected another one. A dead
- * host closes no connection, so they would otherwise wait until their time limit.
- *
- * @module
- */
+// Ends the attempts that wait for a silent leader once the cluster has elected another one. A dead
+// host closes no connection, so they would otherwise wait until their time limit.
 
 import type { Discovery } from "./discovery.ts";
 import type { EndpointPicker } from "./endpoint_picker.ts";

@@ -1,8 +1,4 @@
-/**
- * Runs a limited number of calls at a time, in the order of their arrival.
- *
- * @module
- */
+// Runs a limited number of calls at a time, in the order of their arrival.
 
 import { KvError } from "../kv_error.ts";
 import { onAbort } from "./request_scope.ts";

@@ -1,10 +1,6 @@
-/**
- * Decides whether a request that `fetch` rejected was sent. The standard has no field for it, so
- * this reads what each runtime adds. In doubt the request may have been sent. An error tells only of the
- * last copy of a request; `resending.ts` covers earlier ones.
- *
- * @module
- */
+// Decides whether a request that `fetch` rejected was sent. The standard has no field for it, so
+// this reads what each runtime adds. In doubt the request may have been sent. An error tells only of the
+// last copy of a request; `resending.ts` covers earlier ones.
 
 import type { AttemptFailure } from "./retry.ts";
 

@@ -1,8 +1,4 @@
-/**
- * HTTPS with certificates of the program's own in Node, whose `fetch` takes none.
- *
- * @module
- */
+// HTTPS with certificates of the program's own in Node, whose `fetch` takes none.
 
 import type { TlsOptions } from "../options.ts";
 import type { Fetch } from "./attempt.ts";

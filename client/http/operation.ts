@@ -1,8 +1,4 @@
-/**
- * Builds calls and their HTTP requests from the table of operations.
- *
- * @module
- */
+// Builds calls and their HTTP requests from the table of operations.
 
 import {
   type FieldLocation,

@@ -1,9 +1,5 @@
-/**
- * Keeps the exact text of JSON values. `JSON.parse` would lose digits of long numbers, the order of
- * members and the spelling of strings. Works in all runtimes.
- *
- * @module
- */
+// Keeps the exact text of JSON values. `JSON.parse` would lose digits of long numbers, the order of
+// members and the spelling of strings. Works in all runtimes.
 
 import { endOfString, endOfValue, jsonTokens, skipSpace } from "@raftkv/core/api/json-scanner";
 import type { KeyValueJson } from "@raftkv/core/api";

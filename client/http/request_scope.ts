@@ -1,8 +1,4 @@
-/**
- * The deadline of a request, and the signals that abort it.
- *
- * @module
- */
+// The deadline of a request, and the signals that abort it.
 
 import type { Timers } from "./timers.ts";
 

@@ -1,9 +1,5 @@
-/**
- * Sends requests: picks the endpoint of each attempt, retries as `retry.ts` decides, and gives each
- * write a sequence number of the session.
- *
- * @module
- */
+// Sends requests: picks the endpoint of each attempt, retries as `retry.ts` decides, and gives each
+// write a sequence number of the session.
 
 import type { Outcome } from "@raftkv/core/api";
 import { isStream } from "./response_checks.ts";

@@ -1,12 +1,8 @@
-/**
- * Keeps `not_applied` certain although a `fetch` may send a request twice. When a reused connection
- * breaks, Deno and browsers send the request again, and report only the fate of the second copy.
- *
- * `sending_once.ts` avoids that where it can. Elsewhere a failure says nothing about the first copy, unless
- * both copies must have the same fate.
- *
- * @module
- */
+// Keeps `not_applied` certain although a `fetch` may send a request twice. When a reused connection
+// breaks, Deno and browsers send the request again, and report only the fate of the second copy.
+//
+// `sending_once.ts` avoids that where it can. Elsewhere a failure says nothing about the first copy, unless
+// both copies must have the same fate.
 
 import type { FailureCode } from "@raftkv/core/api";
 import type { AttemptFailure } from "./retry.ts";

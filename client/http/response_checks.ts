@@ -1,9 +1,5 @@
-/**
- * Checks responses against the table of operations before the client uses them. Unknown fields, and
- * unknown values of a choice, are accepted, so that an older client works with a newer node.
- *
- * @module
- */
+// Checks responses against the table of operations before the client uses them. Unknown fields, and
+// unknown values of a choice, are accepted, so that an older client works with a newer node.
 
 import {
   type FailureBody,

@@ -1,12 +1,8 @@
-/**
- * Decides whether and when to retry a request.
- *
- * Every attempt of a write has the same idempotency key, so a retry is safe while its session
- * exists. The fate of a write depends on all its attempts: if the response to an earlier one was
- * lost, a later `not_applied` does not say that the write had no effect.
- *
- * @module
- */
+// Decides whether and when to retry a request.
+//
+// Every attempt of a write has the same idempotency key, so a retry is safe while its session
+// exists. The fate of a write depends on all its attempts: if the response to an earlier one was
+// lost, a later `not_applied` does not say that the write had no effect.
 
 import type { FailureCode, Outcome } from "@raftkv/core/api";
 

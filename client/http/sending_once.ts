@@ -1,8 +1,4 @@
-/**
- * Keeps the runtime's `fetch` from sending a request again when a reused connection breaks.
- *
- * @module
- */
+// Keeps the runtime's `fetch` from sending a request again when a reused connection breaks.
 
 import type { Fetch } from "./attempt.ts";
 

@@ -1,8 +1,4 @@
-/**
- * The clock and timers of the client as an interface, which tests replace with virtual time.
- *
- * @module
- */
+// The clock and timers of the client as an interface, which tests replace with virtual time.
 
 /** A clock and one-shot timers. */
 export interface Timers {

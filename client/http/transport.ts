@@ -1,8 +1,4 @@
-/**
- * The `fetch` and the WebSockets of a client, with its token and certificates.
- *
- * @module
- */
+// The `fetch` and the WebSockets of a client, with its token and certificates.
 
 import type { ConnectOptions, TlsOptions } from "../options.ts";
 import type { OpenSocket } from "../socket/socket.ts";

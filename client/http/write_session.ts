@@ -1,9 +1,5 @@
-/**
- * The session of this client's writes. Each write has a sequence number, and the server answers a
- * repeated number with the first result instead of applying the write again.
- *
- * @module
- */
+// The session of this client's writes. Each write has a sequence number, and the server answers a
+// repeated number with the first result instead of applying the write again.
 
 import type { RequestScope } from "./request_scope.ts";
 

@@ -1,8 +1,4 @@
-/**
- * A `fetch` with one HTTP/2 connection for each node, with or without TLS.
- *
- * @module
- */
+// A `fetch` with one HTTP/2 connection for each node, with or without TLS.
 
 import type { Fetch } from "../http/attempt.ts";
 import { bodyOf, type Incoming } from "../http/node_transport.ts";

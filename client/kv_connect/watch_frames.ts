@@ -1,8 +1,4 @@
-/**
- * Splits the response to a watch of KV Connect into its messages.
- *
- * @module
- */
+// Splits the response to a watch of KV Connect into its messages.
 
 import { onAbort } from "../http/request_scope.ts";
 import type { Timers } from "../http/timers.ts";

@@ -1,9 +1,5 @@
-/**
- * Spreads watches over a bounded number of connections. Over HTTP/1.1 each watch takes a connection,
- * so only the first few use the client's usual `fetch`, and further ones share HTTP/2 connections.
- *
- * @module
- */
+// Spreads watches over a bounded number of connections. Over HTTP/1.1 each watch takes a connection,
+// so only the first few use the client's usual `fetch`, and further ones share HTTP/2 connections.
 
 import type { Fetch } from "../http/attempt.ts";
 import { transportOf } from "../http/transport.ts";

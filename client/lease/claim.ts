@@ -1,8 +1,4 @@
-/**
- * A lock or a leadership as its holder sees it.
- *
- * @module
- */
+// A lock or a leadership as its holder sees it.
 
 import type { RequestOptions } from "../request_options.ts";
 import { type Compare, when } from "../txn/compare.ts";

@@ -1,8 +1,4 @@
-/**
- * The keys of locks and elections.
- *
- * @module
- */
+// The keys of locks and elections.
 
 /** The prefix of the queues of locks. */
 export const LOCKS = "raftkv/locks/";

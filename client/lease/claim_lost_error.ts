@@ -1,8 +1,4 @@
-/**
- * The loss of a lock, a leadership or a message of a queue.
- *
- * @module
- */
+// The loss of a lock, a leadership or a message of a queue.
 
 import { KvError } from "../kv_error.ts";
 

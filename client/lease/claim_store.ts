@@ -1,8 +1,4 @@
-/**
- * The requests that locks and elections send.
- *
- * @module
- */
+// The requests that locks and elections send.
 
 import type { Timers } from "../http/timers.ts";
 import type { Kv } from "../kv.ts";

@@ -1,11 +1,7 @@
-/**
- * Keeps the first place in the queue of a lock or an election, and notices when it is gone.
- *
- * A watch of the key reports a loss at once. A watch may hang at a node that has failed, so each
- * renewal of the lease also reads the key.
- *
- * @module
- */
+// Keeps the first place in the queue of a lock or an election, and notices when it is gone.
+//
+// A watch of the key reports a loss at once. A watch may hang at a node that has failed, so each
+// renewal of the lease also reads the key.
 
 import { KvError } from "../kv_error.ts";
 import type { RequestOptions } from "../request_options.ts";

@@ -1,8 +1,4 @@
-/**
- * Renews a lease, and reports when it has ended.
- *
- * @module
- */
+// Renews a lease, and reports when it has ended.
 
 import { KvError } from "../kv_error.ts";
 import { onAbort } from "../http/request_scope.ts";

@@ -1,8 +1,4 @@
-/**
- * A lease that is renewed in the background.
- *
- * @module
- */
+// A lease that is renewed in the background.
 
 import { KeepAlive, type KeepAliveContext, type LeaseTerm } from "./keep_alive.ts";
 import { KvError } from "../kv_error.ts";

@@ -1,8 +1,4 @@
-/**
- * The leases of a client: grants, adopts and reads them.
- *
- * @module
- */
+// The leases of a client: grants, adopts and reads them.
 
 import { callOf } from "../http/operation.ts";
 import { orNull } from "../kv_error.ts";

@@ -1,13 +1,9 @@
-/**
- * Locks and elections: queues in the store whose first client holds the lock or is the leader.
- *
- * Each client puts a key with its own lease under the prefix of the queue. The create revision of
- * the key is its position. A client holds the lock when no key of the queue has an earlier create
- * revision. Each client watches only the key before its own, so that a release wakes one client,
- * not all.
- *
- * @module
- */
+// Locks and elections: queues in the store whose first client holds the lock or is the leader.
+//
+// Each client puts a key with its own lease under the prefix of the queue. The create revision of
+// the key is its position. A client holds the lock when no key of the queue has an earlier create
+// revision. Each client watches only the key before its own, so that a release wakes one client,
+// not all.
 
 import type { ClaimOptions } from "./claim.ts";
 import type { ClaimStore } from "./claim_store.ts";

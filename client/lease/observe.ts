@@ -1,8 +1,4 @@
-/**
- * Follows who leads an election.
- *
- * @module
- */
+// Follows who leads an election.
 
 import type { Elected } from "../kv.ts";
 import type { Entry } from "../txn/txn_operation.ts";

@@ -1,8 +1,4 @@
-/**
- * The places of a client in the queues of locks and elections, which it gives up when it closes.
- *
- * @module
- */
+// The places of a client in the queues of locks and elections, which it gives up when it closes.
 
 import type { Timers } from "../http/timers.ts";
 

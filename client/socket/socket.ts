@@ -1,8 +1,4 @@
-/**
- * A WebSocket to one node for requests and watches (docs/WEBSOCKET.md).
- *
- * @module
- */
+// A WebSocket to one node for requests and watches (docs/WEBSOCKET.md).
 
 import { OPERATIONS } from "@raftkv/core/api";
 import { endOfString } from "@raftkv/core/api/json-scanner";

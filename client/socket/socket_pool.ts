@@ -1,11 +1,7 @@
-/**
- * Sends requests over one WebSocket for each node, and over HTTP if there is none.
- *
- * An open socket keeps a process alive, so the pool closes idle ones. Occasional requests after that
- * use HTTP, whose connections the runtime keeps without that effect.
- *
- * @module
- */
+// Sends requests over one WebSocket for each node, and over HTTP if there is none.
+//
+// An open socket keeps a process alive, so the pool closes idle ones. Occasional requests after that
+// use HTTP, whose connections the runtime keeps without that effect.
 
 import { isSocketOperation } from "@raftkv/core/api";
 import { isFailure } from "../http/response_checks.ts";

@@ -1,8 +1,4 @@
-/**
- * Watches over a WebSocket.
- *
- * @module
- */
+// Watches over a WebSocket.
 
 import { isFailure, isWatchMessage } from "../http/response_checks.ts";
 import { unrecognized } from "../http/attempt.ts";

@@ -1,8 +1,4 @@
-/**
- * The conditions of a transaction.
- *
- * @module
- */
+// The conditions of a transaction.
 
 import { type Selection, selectionFields } from "./selection.ts";
 import { type Storable, valueFields } from "./value.ts";

@@ -1,8 +1,4 @@
-/**
- * Selections of keys.
- *
- * @module
- */
+// Selections of keys.
 
 /** The keys with a prefix, or those from `start` up to `end`; all keys if nothing is given. */
 export interface Selection {

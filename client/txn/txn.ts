@@ -1,8 +1,4 @@
-/**
- * Transactions: conditions, and the operations to apply if they hold or do not hold.
- *
- * @module
- */
+// Transactions: conditions, and the operations to apply if they hold or do not hold.
 
 import type { Compare } from "./compare.ts";
 import type { RequestOptions } from "../request_options.ts";

@@ -1,8 +1,4 @@
-/**
- * The operations of a transaction, each with the type of its result.
- *
- * @module
- */
+// The operations of a transaction, each with the type of its result.
 
 import type { Json, KeyValueJson } from "@raftkv/core/api";
 import { type Selection, selectionFields } from "./selection.ts";

@@ -1,8 +1,4 @@
-/**
- * Converts values between programs and the store: JSON with all its digits, and bytes.
- *
- * @module
- */
+// Converts values between programs and the store: JSON with all its digits, and bytes.
 
 import type { Json, KeyValueJson } from "@raftkv/core/api";
 import { jsonOf, numbersIn, rawOf, RawValue } from "../http/raw_json.ts";

@@ -1,8 +1,4 @@
-/**
- * Reads lists in pages, all at one revision.
- *
- * @module
- */
+// Reads lists in pages, all at one revision.
 
 import type { Kv } from "../kv.ts";
 import { type ListOptions, PAGE_SIZE_MAX, type ReadOptions } from "../options.ts";

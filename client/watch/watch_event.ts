@@ -1,8 +1,4 @@
-/**
- * The options and events of a watch.
- *
- * @module
- */
+// The options and events of a watch.
 
 import type { Json, TypeOf } from "@raftkv/core/api";
 import type { Selection } from "../txn/selection.ts";

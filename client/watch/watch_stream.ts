@@ -1,8 +1,4 @@
-/**
- * Watches over HTTP: one line of JSON for each message.
- *
- * @module
- */
+// Watches over HTTP: one line of JSON for each message.
 
 import { isFailureBody, isWatchMessage, parseJson } from "../http/response_checks.ts";
 import { type Fetch, unrecognized } from "../http/attempt.ts";

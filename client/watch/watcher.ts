@@ -1,9 +1,5 @@
-/**
- * A watch that survives failures of nodes: it continues at another node from the same revision, or
- * from a list of the current entries if the next revisions were compacted.
- *
- * @module
- */
+// A watch that survives failures of nodes: it continues at another node from the same revision, or
+// from a list of the current entries if the next revisions were compacted.
 
 import { KvError } from "../kv_error.ts";
 import type { EndpointPicker } from "../http/endpoint_picker.ts";

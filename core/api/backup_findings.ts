@@ -1,8 +1,4 @@
-/**
- * The troubles of a cluster's scheduled backups.
- *
- * @module
- */
+// The troubles of a cluster's scheduled backups.
 
 import { describeAge, isBackupOverdue, type OtherBackupsJson } from "./backups.ts";
 import type { Finding } from "./finding.ts";

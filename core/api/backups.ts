@@ -1,8 +1,4 @@
-/**
- * The JSON in which a node describes the scheduled backups of its cluster.
- *
- * @module
- */
+// The JSON in which a node describes the scheduled backups of its cluster.
 
 import type { TypeOf } from "./shape.ts";
 

@@ -1,8 +1,4 @@
-/**
- * All failures of a request, in one table that server, client, documents and tests read.
- *
- * @module
- */
+// All failures of a request, in one table that server, client, documents and tests read.
 
 /**
  * The fate of a failed write. `not_applied`: it certainly had no effect. `unknown`: it may have

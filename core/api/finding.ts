@@ -1,8 +1,4 @@
-/**
- * The form in which a check of the cluster reports a trouble.
- *
- * @module
- */
+// The form in which a check of the cluster reports a trouble.
 
 import type { TypeOf } from "./shape.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Names for the types of the table of operations.
- *
- * @module
- */
+// Names for the types of the table of operations.
 
 import type { OPERATIONS } from "./operations.ts";
 import type { Json, ResponseOf, TypeOf } from "./shape.ts";

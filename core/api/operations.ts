@@ -1,14 +1,10 @@
-/**
- * The table of operations. The node's routes and WebSocket messages, the OpenAPI document, the
- * client's requests and checks, and the types of all of them come from it.
- *
- * The parts of the table in `operations/` contain only literals, and refer to each other by name.
- * Deno writes the type declarations of a package without type inference: there a constant inside
- * the table would become `any`, a spread would be dropped, and a doc comment of several lines
- * would break its field.
- *
- * @module
- */
+// The table of operations. The node's routes and WebSocket messages, the OpenAPI document, the
+// client's requests and checks, and the types of all of them come from it.
+//
+// The parts of the table in `operations/` contain only literals, and refer to each other by name.
+// Deno writes the type declarations of a package without type inference: there a constant inside
+// the table would become `any`, a spread would be dropped, and a doc comment of several lines
+// would break its field.
 
 import { ACCESS_OPERATIONS, ACCESS_SHAPES, type Right } from "./operations/access.ts";
 import { CLUSTER_OPERATIONS, CLUSTER_SHAPES } from "./operations/cluster.ts";

@@ -1,8 +1,4 @@
-/**
- * Reads the shapes in the table of operations: as values at run time, and as TypeScript types.
- *
- * @module
- */
+// Reads the shapes in the table of operations: as values at run time, and as TypeScript types.
 
 import { type OperationName, type OPERATIONS, type Shape, SHAPES, specOf } from "./operations.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Reads the values that {@linkcode ByteWriter} writes, from bytes that may be invalid.
- *
- * @module
- */
+// Reads the values that `ByteWriter` writes, from bytes that may be invalid.
 
 import { toBinaryString } from "./byte_string.ts";
 import { DecodeError } from "./decode_error.ts";

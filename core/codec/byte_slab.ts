@@ -1,9 +1,5 @@
-/**
- * An allocator for small byte arrays with similar lifetimes. A buffer for each would often be
- * larger than its content, and the garbage collector would visit every one.
- *
- * @module
- */
+// An allocator for small byte arrays with similar lifetimes. A buffer for each would often be
+// larger than its content, and the garbage collector would visit every one.
 
 const SLAB_BYTES = 65_536;
 

@@ -1,9 +1,5 @@
-/**
- * Binary strings, in which each character is one byte. `<` compares them by their bytes, and the
- * engine stores them with one byte a character.
- *
- * @module
- */
+// Binary strings, in which each character is one byte. `<` compares them by their bytes, and the
+// engine stores them with one byte a character.
 
 // The arguments of a call are on the stack, so long strings are built in pieces.
 const CHUNK_BYTES = 4_096;

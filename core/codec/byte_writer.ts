@@ -1,8 +1,4 @@
-/**
- * Writes the basic values of all formats. {@linkcode ByteReader} reads them.
- *
- * @module
- */
+// Writes the basic values of all formats. `ByteReader` reads them.
 
 import { copyBinaryString } from "./byte_string.ts";
 import { utf8SizeBytes, writeUtf8 } from "./utf8.ts";

@@ -1,19 +1,15 @@
-/**
- * The encoding of a cluster configuration, in configuration entries and snapshots.
- *
- * ```text
- * version u8 = 1, or 2 from version 5 of the state on
- * index   varint, of the configuration's entry; only in version 2
- * count   varint
- * member  id text, url text, roles u8, [replaces text], [incarnation text]    count times
- *         roles: 1 voter, 2 outgoing voter, 4 learner, 8 to vote once caught up,
- *         16 and then in the place of `replaces`, 32 known by its `incarnation`
- * ```
- *
- * Each member has its roles beside it, so that every voter is a member.
- *
- * @module
- */
+// The encoding of a cluster configuration, in configuration entries and snapshots.
+//
+// ```text
+// version u8 = 1, or 2 from version 5 of the state on
+// index   varint, of the configuration's entry; only in version 2
+// count   varint
+// member  id text, url text, roles u8, [replaces text], [incarnation text]    count times
+//         roles: 1 voter, 2 outgoing voter, 4 learner, 8 to vote once caught up,
+//         16 and then in the place of `replaces`, 32 known by its `incarnation`
+// ```
+//
+// Each member has its roles beside it, so that every voter is a member.
 
 import type { Configuration, Member, PendingVoter } from "../raft/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";

@@ -1,8 +1,4 @@
-/**
- * The errors of all decoders.
- *
- * @module
- */
+// The errors of all decoders.
 
 /** The bytes do not match their format. */
 export class DecodeError extends Error {

@@ -1,17 +1,13 @@
-/**
- * The encoding of log entries and the hard state, in messages and on disk.
- *
- * ```text
- * entry       kind u8 (1 noop, 2 command, 3 configuration; plus 128 with a proposal), index varint,
- *             term varint, timeMs varint, payload bytes, proposal if the kind says so
- * proposal    sender varint, requestId varint
- * hard state  term varint, votedFor text (empty: nobody)
- * ```
- *
- * The message or file around them has the version.
- *
- * @module
- */
+// The encoding of log entries and the hard state, in messages and on disk.
+//
+// ```text
+// entry       kind u8 (1 noop, 2 command, 3 configuration; plus 128 with a proposal), index varint,
+//             term varint, timeMs varint, payload bytes, proposal if the kind says so
+// proposal    sender varint, requestId varint
+// hard state  term varint, votedFor text (empty: nobody)
+// ```
+//
+// The message or file around them has the version.
 
 import type { Entry, EntryKind } from "../raft/entry.ts";
 import type { HardState } from "../raft/persist.ts";

@@ -1,8 +1,4 @@
-/**
- * The encoding of a union of strings.
- *
- * @module
- */
+// The encoding of a union of strings.
 
 /** Maps each name of a union to one byte. The type checker ensures that none is missing. */
 export class EnumCodec<Name extends string> {

@@ -1,9 +1,5 @@
-/**
- * Any bytes as text, without loss. A byte that is no part of a UTF-8 character becomes the lone surrogate
- * U+DC00 plus that byte, as in Python's `surrogateescape`. No valid text has one.
- *
- * @module
- */
+// Any bytes as text, without loss. A byte that is no part of a UTF-8 character becomes the lone surrogate
+// U+DC00 plus that byte, as in Python's `surrogateescape`. No valid text has one.
 
 import { decodeUtf8, encodeUtf8 } from "./utf8.ts";
 

@@ -1,8 +1,4 @@
-/**
- * The encoding of terms, indexes and node ids.
- *
- * @module
- */
+// The encoding of terms, indexes and node ids.
 
 import type { LogIndex, LogPosition, NodeId, ReadRound, Term } from "../raft/ids.ts";
 import type { ByteReader } from "./byte_reader.ts";

@@ -1,14 +1,10 @@
-/**
- * The encoding of the messages between nodes.
- *
- * ```text
- * version u8 = 1, type u8, fields of that type, nothing else
- * ```
- *
- * `message_layout.ts` has the fields. The transport adds length, checksum and the sender's identity.
- *
- * @module
- */
+// The encoding of the messages between nodes.
+//
+// ```text
+// version u8 = 1, type u8, fields of that type, nothing else
+// ```
+//
+// `message_layout.ts` has the fields. The transport adds length, checksum and the sender's identity.
 
 import type { Message } from "../raft/message.ts";
 import { ByteReader } from "./byte_reader.ts";

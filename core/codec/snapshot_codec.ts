@@ -1,14 +1,10 @@
-/**
- * The encoding of a snapshot's description and chunks.
- *
- * ```text
- * point  last position (index varint, term varint), configuration
- * meta   point, sizeBytes varint, SHA-256 digest (32 bytes)
- * chunk  meta, offsetBytes varint, data bytes
- * ```
- *
- * @module
- */
+// The encoding of a snapshot's description and chunks.
+//
+// ```text
+// point  last position (index varint, term varint), configuration
+// meta   point, sizeBytes varint, SHA-256 digest (32 bytes)
+// chunk  meta, offsetBytes varint, data bytes
+// ```
 
 import { toHex } from "../bytes.ts";
 import type { SnapshotChunk, SnapshotMeta, SnapshotPoint } from "../raft/snapshot.ts";

@@ -1,9 +1,5 @@
-/**
- * Strict UTF-8, since the core has no `TextEncoder`. Malformed text is an error, never replaced by
- * U+FFFD.
- *
- * @module
- */
+// Strict UTF-8, since the core has no `TextEncoder`. Malformed text is an error, never replaced by
+// U+FFFD.
 
 import { bytesOf, toBinaryString } from "./byte_string.ts";
 

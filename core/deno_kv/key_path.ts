@@ -1,17 +1,13 @@
-/**
- * A database of Deno KV as a folder of the store. Its keys are paths there, in the order that Deno
- * gives them. Tuples and paths are binary strings.
- *
- * ```text
- * ["users", "alice"]        deno/app/'users'/'alice'
- * "a b"                     'a(20)b'        characters up to "(" in hex
- * Uint8Array.of(1, 255)     $01ff
- * 5n, 42                    1505(5n), 21c045(42)        Deno's bytes in hex, then the number
- * false, true               false, true
- * ```
- *
- * @module
- */
+// A database of Deno KV as a folder of the store. Its keys are paths there, in the order that Deno
+// gives them. Tuples and paths are binary strings.
+//
+// ```text
+// ["users", "alice"]        deno/app/'users'/'alice'
+// "a b"                     'a(20)b'        characters up to "(" in hex
+// Uint8Array.of(1, 255)     $01ff
+// 5n, 42                    1505(5n), 21c045(42)        Deno's bytes in hex, then the number
+// false, true               false, true
+// ```
 
 import { isDatabaseName } from "../api/database_name.ts";
 import { fromHex, toHex } from "../bytes.ts";

@@ -1,9 +1,5 @@
-/**
- * The keys of Deno KV as people read and type them: `deno/app/["users", 1]` for the store's key
- * `deno/app/'users'/21bff0(1)`. All strings here are text, not binary strings.
- *
- * @module
- */
+// The keys of Deno KV as people read and type them: `deno/app/["users", 1]` for the store's key
+// `deno/app/'users'/21bff0(1)`. All strings here are text, not binary strings.
 
 import { printable } from "../api/printable.ts";
 import { decodeUtf8, encodeUtf8 } from "../codec/utf8.ts";

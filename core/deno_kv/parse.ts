@@ -1,10 +1,6 @@
-/**
- * Parses the notation that `print.ts` describes. It also takes JSON, strings in single quotes
- * without escapes, trailing commas, dates without a time, and the sizes that `console.log` adds, as in
- * `Set(1) { 5 }`.
- *
- * @module
- */
+// Parses the notation that `print.ts` describes. It also takes JSON, strings in single quotes
+// without escapes, trailing commas, dates without a time, and the sizes that `console.log` adds, as in
+// `Set(1) { 5 }`.
 
 import { endOfString } from "../api/json_scanner.ts";
 import { BIGINT_BYTES_MAX } from "../kv/records/deno_value.ts";

@@ -1,8 +1,4 @@
-/**
- * Makes a serialized value readable for another runtime than the one that wrote it.
- *
- * @module
- */
+// Makes a serialized value readable for another runtime than the one that wrote it.
 
 import { DecodeError } from "../codec/decode_error.ts";
 import { isPrimitive, type Token } from "./token.ts";

@@ -1,15 +1,11 @@
-/**
- * Prints a value of Deno KV in the notation for people, which is close to that of `console.log`.
- * `parse.ts` reads it back. Characters that could control a terminal or reorder a line are escaped.
- *
- * ```text
- * { name: "Zoë", "first seen": 2026-01-31T12:00:00.000Z, visits: 3n, note: undefined }
- * [1, <2 empty items>, NaN]    Set { "admin" }    Map { 1 => /^a/i }    Uint8Array [1, 255]
- * TypeError { message: "No" }    String("boxed")    <ref *1> { self: *1 }
- * ```
- *
- * @module
- */
+// Prints a value of Deno KV in the notation for people, which is close to that of `console.log`.
+// `parse.ts` reads it back. Characters that could control a terminal or reorder a line are escaped.
+//
+// ```text
+// { name: "Zoë", "first seen": 2026-01-31T12:00:00.000Z, visits: 3n, note: undefined }
+// [1, <2 empty items>, NaN]    Set { "admin" }    Map { 1 => /^a/i }    Uint8Array [1, 255]
+// TypeError { message: "No" }    String("boxed")    <ref *1> { self: *1 }
+// ```
 
 import { printableJson, printableJsonText } from "../api/printable.ts";
 import {

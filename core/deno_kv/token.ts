@@ -1,9 +1,5 @@
-/**
- * A value of Deno KV as a sequence of tokens. V8's format, JSON and the notation for people are each
- * read into tokens or written from them. No object of the value is ever created.
- *
- * @module
- */
+// A value of Deno KV as a sequence of tokens. V8's format, JSON and the notation for people are each
+// read into tokens or written from them. No object of the value is ever created.
 
 /** A value that is no object. */
 export type Primitive = string | number | bigint | boolean | null | undefined;

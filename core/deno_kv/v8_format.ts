@@ -1,9 +1,5 @@
-/**
- * The tags of V8's serialization format, which `src/objects/value-serializer.cc` of V8 defines.
- * Those of numbers are in `../kv/records/deno_value.ts`.
- *
- * @module
- */
+// The tags of V8's serialization format, which `src/objects/value-serializer.cc` of V8 defines.
+// Those of numbers are in `../kv/records/deno_value.ts`.
 
 import type { BinaryType, ErrorName } from "./token.ts";
 

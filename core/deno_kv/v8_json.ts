@@ -1,8 +1,4 @@
-/**
- * Converts between JSON and the values of Deno KV that JSON holds exactly.
- *
- * @module
- */
+// Converts between JSON and the values of Deno KV that JSON holds exactly.
 
 import { DecodeError } from "../codec/decode_error.ts";
 import { LIMITS, VALUE_DEPTH_MAX } from "../limits.ts";

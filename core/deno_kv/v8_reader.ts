@@ -1,8 +1,4 @@
-/**
- * Reads V8's serialization format, from bytes that may be invalid.
- *
- * @module
- */
+// Reads V8's serialization format, from bytes that may be invalid.
 
 import { ByteReader } from "../codec/byte_reader.ts";
 import { toBinaryString } from "../codec/byte_string.ts";

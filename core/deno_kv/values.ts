@@ -1,8 +1,4 @@
-/**
- * The values of the store as the programs of Deno KV see them, in the notation for people.
- *
- * @module
- */
+// The values of the store as the programs of Deno KV see them, in the notation for people.
 
 import { finishSteps } from "../steps.ts";
 import { bytesOf } from "../codec/byte_string.ts";

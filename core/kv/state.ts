@@ -1,8 +1,4 @@
-/**
- * The state of the key-value store in one object, so that a snapshot contains and replaces all of it.
- *
- * @module
- */
+// The state of the key-value store in one object, so that a snapshot contains and replaces all of it.
 
 import { AuthTable } from "./auth/auth_table.ts";
 import { Arena } from "./records/arena.ts";

@@ -1,8 +1,4 @@
-/**
- * The versions of the state by name, from the table in `../versions.ts`.
- *
- * @module
- */
+// The versions of the state by name, from the table in `../versions.ts`.
 
 import { LATEST_VERSION, type VersionName, VERSIONS } from "../versions.ts";
 

@@ -1,9 +1,5 @@
-/**
- * The id of a store: 64 random bits as 16 hex digits. The id of a cluster is computed from its settings,
- * so an empty store that follows a lost one has the same. The id of the store tells the two apart.
- *
- * @module
- */
+// The id of a store: 64 random bits as 16 hex digits. The id of a cluster is computed from its settings,
+// so an empty store that follows a lost one has the same. The id of the store tells the two apart.
 
 import type { ByteReader } from "../codec/byte_reader.ts";
 import type { ByteWriter } from "../codec/byte_writer.ts";

@@ -1,8 +1,4 @@
-/**
- * The enumerations and limits of KV Connect.
- *
- * @module
- */
+// The enumerations and limits of KV Connect.
 
 /** The encodings of values: V8's serialization, an unsigned little-endian 64-bit integer, or bytes. */
 export const ENCODING = { v8: 1, u64: 2, bytes: 3 } as const;

@@ -1,9 +1,5 @@
-/**
- * The messages of KV Connect, versions 1 to 3. Keys and versionstamps are binary strings. Numbers from
- * 100 on are extensions of RaftKV, which other clients never send and skip when they read.
- *
- * @module
- */
+// The messages of KV Connect, versions 1 to 3. Keys and versionstamps are binary strings. Numbers from
+// 100 on are extensions of RaftKV, which other clients never send and skip when they read.
 
 import { message, type MessageCodec } from "./protobuf.ts";
 import { REQUEST_MAX } from "./constants.ts";

@@ -1,8 +1,4 @@
-/**
- * The part of Protocol Buffers (proto3) that KV Connect uses: integers, bytes and messages.
- *
- * @module
- */
+// The part of Protocol Buffers (proto3) that KV Connect uses: integers, bytes and messages.
 
 import { ByteReader } from "../codec/byte_reader.ts";
 import { ByteSlab } from "../codec/byte_slab.ts";

@@ -1,9 +1,5 @@
-/**
- * Deno's client repeats a request until it has the head of a response. A server that sends the head before
- * it starts a write therefore never gets that write twice.
- *
- * @module
- */
+// Deno's client repeats a request until it has the head of a response. A server that sends the head before
+// it starts a write therefore never gets that write twice.
 
 import type { Outcome } from "../api/failures.ts";
 import { MUTATION_TYPE, STATUS } from "./constants.ts";

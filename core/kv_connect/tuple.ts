@@ -1,9 +1,5 @@
-/**
- * The keys of Deno KV as binary strings, in the tuple encoding of FoundationDB. A key is its encoded
- * parts in a row. The order of the strings is the order of the keys.
- *
- * @module
- */
+// The keys of Deno KV as binary strings, in the tuple encoding of FoundationDB. A key is its encoded
+// parts in a row. The order of the strings is the order of the keys.
 
 import { fromHex, toHex } from "../bytes.ts";
 import { bytesOf, toBinaryString } from "../codec/byte_string.ts";

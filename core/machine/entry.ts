@@ -1,16 +1,12 @@
-/**
- * The log entries of a program's state machine.
- *
- * ```text
- * command of version 1   its JSON
- * later command          0xF8, version varint, its JSON
- * set_version            0xF9, cluster version u8, version varint, id of the store 8 B
- * ```
- *
- * No UTF-8 text and no command of the store begins with either tag.
- *
- * @module
- */
+// The log entries of a program's state machine.
+//
+// ```text
+// command of version 1   its JSON
+// later command          0xF8, version varint, its JSON
+// set_version            0xF9, cluster version u8, version varint, id of the store 8 B
+// ```
+//
+// No UTF-8 text and no command of the store begins with either tag.
 
 import { ByteReader } from "../codec/byte_reader.ts";
 import { ByteWriter } from "../codec/byte_writer.ts";

@@ -1,8 +1,4 @@
-/**
- * The versions that a program declares for its state machine.
- *
- * @module
- */
+// The versions that a program declares for its state machine.
 
 /** The version of a machine that declares none, and of the entries of releases without versions. */
 export const FIRST_MACHINE_VERSION = 1;

@@ -1,16 +1,12 @@
-/**
- * The snapshot of a program's state machine: a head, and the bytes of the program's state.
- *
- * ```text
- * format 2   "RaftKVsm", cluster version u8, version varint, revision varint, hash u32,
- *            flag and id of the store, flag for the default snapshot, state
- * format 1   revision u64, hash u32, state
- * ```
- *
- * As a revision the first bytes of format 2 are no safe integer, so a release that lacks it refuses it.
- *
- * @module
- */
+// The snapshot of a program's state machine: a head, and the bytes of the program's state.
+//
+// ```text
+// format 2   "RaftKVsm", cluster version u8, version varint, revision varint, hash u32,
+//            flag and id of the store, flag for the default snapshot, state
+// format 1   revision u64, hash u32, state
+// ```
+//
+// As a revision the first bytes of format 2 are no safe integer, so a release that lacks it refuses it.
 
 import { concatBytes } from "../bytes.ts";
 import { ByteReader } from "../codec/byte_reader.ts";

@@ -1,23 +1,19 @@
-/**
- * The default snapshot of a program's state: JSON in which an object `{"$": tag, "v": content}` stands for
- * each value that JSON lacks. The text of a state without such values is its plain JSON.
- *
- * | Tag          | Value                                     | Content                             |
- * | ------------ | ----------------------------------------- | ----------------------------------- |
- * | `undefined`  | `undefined`                               | none                                |
- * | `hole`       | a missing item of an array                | none                                |
- * | `number`     | `NaN`, an infinity or `-0`                | its text                            |
- * | `bigint`     | a `bigint`                                | its decimal text                    |
- * | `Date`       | a `Date`                                  | its milliseconds                    |
- * | `Uint8Array` | a `Uint8Array`                            | Base64                              |
- * | `Map`        | a `Map`                                   | an array of pairs                   |
- * | `Set`        | a `Set`                                   | an array                            |
- * | `object`     | an object that has a property `$`         | the object                          |
- * | `dictionary` | an object without a prototype             | the object                          |
- * | `same`       | an object that the text has held before   | the number of objects before it     |
- *
- * @module
- */
+// The default snapshot of a program's state: JSON in which an object `{"$": tag, "v": content}` stands for
+// each value that JSON lacks. The text of a state without such values is its plain JSON.
+//
+// | Tag          | Value                                     | Content                             |
+// | ------------ | ----------------------------------------- | ----------------------------------- |
+// | `undefined`  | `undefined`                               | none                                |
+// | `hole`       | a missing item of an array                | none                                |
+// | `number`     | `NaN`, an infinity or `-0`                | its text                            |
+// | `bigint`     | a `bigint`                                | its decimal text                    |
+// | `Date`       | a `Date`                                  | its milliseconds                    |
+// | `Uint8Array` | a `Uint8Array`                            | Base64                              |
+// | `Map`        | a `Map`                                   | an array of pairs                   |
+// | `Set`        | a `Set`                                   | an array                            |
+// | `object`     | an object that has a property `$`         | the object                          |
+// | `dictionary` | an object without a prototype             | the object                          |
+// | `same`       | an object that the text has held before   | the number of objects before it     |
 
 import { DecodeError } from "../codec/decode_error.ts";
 

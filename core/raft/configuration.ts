@@ -1,8 +1,4 @@
-/**
- * The members of the cluster and their roles (§6).
- *
- * @module
- */
+// The members of the cluster and their roles (§6).
 
 import type { LogIndex, NodeId } from "./ids.ts";
 

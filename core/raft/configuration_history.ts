@@ -1,9 +1,5 @@
-/**
- * The configurations in the log. The last one applies, committed or not (thesis §4.1). If the log
- * is truncated, an earlier one applies again.
- *
- * @module
- */
+// The configurations in the log. The last one applies, committed or not (thesis §4.1). If the log
+// is truncated, an earlier one applies again.
 
 import { invariant } from "../assert.ts";
 import { type Configuration, isVoter, type Member } from "./configuration.ts";

@@ -1,10 +1,6 @@
-/**
- * Decides how long a busy leader holds back the messages that no client waits for. Each message wakes
- * two processes, and each append costs a sync, however little it carries. A follower's first message
- * after a pause is never deferred. Only timing depends on this file: quorums are counted as always.
- *
- * @module
- */
+// Decides how long a busy leader holds back the messages that no client waits for. Each message wakes
+// two processes, and each append costs a sync, however little it carries. A follower's first message
+// after a pause is never deferred. Only timing depends on this file: quorums are counted as always.
 
 import type { Progress } from "./progress.ts";
 import { isBatching, type LeaderState, type NodeState } from "./state.ts";

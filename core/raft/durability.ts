@@ -1,9 +1,5 @@
-/**
- * Tracks which part of a node's state is durable, being written, or waiting for the next batch. One
- * batch is written at a time, and all changes meanwhile form the next one (group commit).
- *
- * @module
- */
+// Tracks which part of a node's state is durable, being written, or waiting for the next batch. One
+// batch is written at a time, and all changes meanwhile form the next one (group commit).
 
 import { invariant } from "../assert.ts";
 import {

@@ -1,8 +1,4 @@
-/**
- * Elections: pre-votes, campaigns and votes (§5.2, §5.4.1; thesis §4.2.3, §9.6).
- *
- * @module
- */
+// Elections: pre-votes, campaigns and votes (§5.2, §5.4.1; thesis §4.2.3, §9.6).
 
 import { isVoter } from "./configuration.ts";
 import { isUpToDate, type LogIndex, type LogPosition, type NodeId, termAfter } from "./ids.ts";

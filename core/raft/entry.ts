@@ -1,8 +1,4 @@
-/**
- * One record of the replicated log.
- *
- * @module
- */
+// One record of the replicated log.
 
 import type { LogIndex, LogPosition, Term } from "./ids.ts";
 

@@ -1,9 +1,5 @@
-/**
- * A list of log entries that takes little more memory than their payloads. A node keeps a hundred
- * thousand entries for followers that are behind, and seldom reads them again.
- *
- * @module
- */
+// A list of log entries that takes little more memory than their payloads. A node keeps a hundred
+// thousand entries for followers that are behind, and seldom reads them again.
 
 import {
   type Entry,

@@ -1,8 +1,4 @@
-/**
- * The errors that stop a node whose log or state contradicts that of the others.
- *
- * @module
- */
+// The errors that stop a node whose log or state contradicts that of the others.
 
 import { InvariantViolation } from "../assert.ts";
 import type { LogIndex, LogPosition, NodeId, Term } from "./ids.ts";

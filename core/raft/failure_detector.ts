@@ -1,10 +1,6 @@
-/**
- * Suspects a silent leader before the election timeout, if its messages have been regular. A host
- * that dies closes no connection. A false suspicion changes nothing while a quorum hears the leader,
- * since it only starts a pre-vote (thesis §9.6).
- *
- * @module
- */
+// Suspects a silent leader before the election timeout, if its messages have been regular. A host
+// that dies closes no connection. A false suspicion changes nothing while a quorum hears the leader,
+// since it only starts a pre-vote (thesis §9.6).
 
 import { INDEX_ZERO, type LogIndex } from "./ids.ts";
 import type { RaftTiming } from "./options.ts";

@@ -1,8 +1,4 @@
-/**
- * Types for Raft's numbers and names, so that an index cannot be used as a term.
- *
- * @module
- */
+// Types for Raft's numbers and names, so that an index cannot be used as a term.
 
 /**
  * Distinguishes {@linkcode Branded} types; it has no value.

@@ -1,8 +1,4 @@
-/**
- * A copy of the state of a node that its status leaves out, for tools that show the protocol.
- *
- * @module
- */
+// A copy of the state of a node that its status leaves out, for tools that show the protocol.
 
 import type { Entry } from "./entry.ts";
 import type { LogIndex, NodeId } from "./ids.ts";

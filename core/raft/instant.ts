@@ -1,8 +1,4 @@
-/**
- * The time as an argument, since the core reads no clock.
- *
- * @module
- */
+// The time as an argument, since the core reads no clock.
 
 /** A reading of the clocks. */
 export interface Instant {

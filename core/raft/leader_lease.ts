@@ -1,10 +1,6 @@
-/**
- * Leader leases, which are off by default. A voter that answers a heartbeat votes for no other node
- * for an election timeout. A leader with a quorum of such responses serves reads without asking
- * again. `docs/architecture.md` explains the rules and what they assume of clocks.
- *
- * @module
- */
+// Leader leases, which are off by default. A voter that answers a heartbeat votes for no other node
+// for an election timeout. A leader with a quorum of such responses serves reads without asking
+// again. `docs/architecture.md` explains the rules and what they assume of clocks.
 
 import { quorumValue } from "./quorum.ts";
 import type { HeartbeatResponse } from "./message.ts";

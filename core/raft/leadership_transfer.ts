@@ -1,10 +1,6 @@
-/**
- * Leadership transfer (thesis §3.10). The leader refuses proposals until the target has the whole
- * log, and then asks it to campaign. If no leader is elected within an election timeout, it
- * continues to lead.
- *
- * @module
- */
+// Leadership transfer (thesis §3.10). The leader refuses proposals until the target has the whole
+// log, and then asks it to campaign. If no leader is elected within an election timeout, it
+// continues to lead.
 
 import { isVoter } from "./configuration.ts";
 import type { NodeId } from "./ids.ts";

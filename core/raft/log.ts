@@ -1,9 +1,5 @@
-/**
- * The part of the log that a node has in memory. {@linkcode Durability} tracks which entries are
- * durable.
- *
- * @module
- */
+// The part of the log that a node has in memory. `Durability` tracks which entries are
+// durable.
 
 import { invariant } from "../assert.ts";
 import { type Entry, isCorrupt, type StoredEntry } from "./entry.ts";

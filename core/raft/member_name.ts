@@ -1,9 +1,5 @@
-/**
- * The names of members. A member that lost its directory returns as its own successor, under an id
- * that was never used: its name, a dot and eight random hex digits.
- *
- * @module
- */
+// The names of members. A member that lost its directory returns as its own successor, under an id
+// that was never used: its name, a dot and eight random hex digits.
 
 import type { Random } from "../random.ts";
 import type { NodeId } from "./ids.ts";

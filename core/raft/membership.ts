@@ -1,10 +1,6 @@
-/**
- * The configuration that follows from a membership change (thesis §4.3), or the reason to refuse
- * it. Any number of members may change at once, since a joint configuration needs both majorities.
- * `membership_change.ts` carries the change out.
- *
- * @module
- */
+// The configuration that follows from a membership change (thesis §4.3), or the reason to refuse
+// it. Any number of members may change at once, since a joint configuration needs both majorities.
+// `membership_change.ts` carries the change out.
 
 import { invariant } from "../assert.ts";
 import { type Configuration, isJoint, type Member, type PendingVoter } from "./configuration.ts";

@@ -1,9 +1,5 @@
-/**
- * Membership changes on the leader (thesis §4). It proposes a joint configuration and then the
- * final one, promotes learners that have caught up, and steps down if it was removed.
- *
- * @module
- */
+// Membership changes on the leader (thesis §4). It proposes a joint configuration and then the
+// final one, promotes learners that have caught up, and steps down if it was removed.
 
 import { encodeConfiguration } from "../codec/configuration_codec.ts";
 import { type Configuration, isJoint } from "./configuration.ts";

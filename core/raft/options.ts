@@ -1,8 +1,4 @@
-/**
- * The options of a Raft node, and their defaults.
- *
- * @module
- */
+// The options of a Raft node, and their defaults.
 
 import type { Random } from "../random.ts";
 import type { Instant } from "./instant.ts";

@@ -1,9 +1,5 @@
-/**
- * The output of a Raft node. It separates messages that may be sent at once from those that must
- * wait until the next batch is durable.
- *
- * @module
- */
+// The output of a Raft node. It separates messages that may be sent at once from those that must
+// wait until the next batch is durable.
 
 import { unreachable } from "../assert.ts";
 import type { Entry } from "./entry.ts";

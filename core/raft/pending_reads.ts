@@ -1,8 +1,4 @@
-/**
- * The reads of a leader that wait until a quorum has confirmed its leadership (thesis §6.4).
- *
- * @module
- */
+// The reads of a leader that wait until a quorum has confirmed its leadership (thesis §6.4).
 
 import type { LogIndex, ReadRound } from "./ids.ts";
 import type { ReadIndex } from "./message.ts";

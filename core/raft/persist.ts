@@ -1,8 +1,4 @@
-/**
- * The durable state of a node, and the batches that change it.
- *
- * @module
- */
+// The durable state of a node, and the batches that change it.
 
 import type { Entry, StoredEntry } from "./entry.ts";
 import type { BatchId, LogPosition, NodeId, Term } from "./ids.ts";

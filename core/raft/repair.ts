@@ -1,10 +1,6 @@
-/**
- * Repair of corrupt log entries with copies from other nodes. Index and term identify an entry in
- * the whole cluster (§5.3, Log Matching), so any node's copy serves, with or without a leader. A
- * majority of the logs may be corrupt at different entries and still be repaired.
- *
- * @module
- */
+// Repair of corrupt log entries with copies from other nodes. Index and term identify an entry in
+// the whole cluster (§5.3, Log Matching), so any node's copy serves, with or without a leader. A
+// majority of the logs may be corrupt at different entries and still be repaired.
 
 import { decodeConfiguration } from "../codec/configuration_codec.ts";
 import { type Entry, entrySizeBytes } from "./entry.ts";

@@ -1,8 +1,4 @@
-/**
- * The messages that repair corrupt entries. They carry no term, since any node can supply a copy.
- *
- * @module
- */
+// The messages that repair corrupt entries. They carry no term, since any node can supply a copy.
 
 import type { Entry } from "./entry.ts";
 import type { LogIndex, LogPosition } from "./ids.ts";

@@ -1,8 +1,4 @@
-/**
- * The messages in which members tell each other what differs between their machines.
- *
- * @module
- */
+// The messages in which members tell each other what differs between their machines.
 
 /** A request for a report, or a part of the response. */
 export type ReportMessage =

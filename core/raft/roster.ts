@@ -1,9 +1,5 @@
-/**
- * Tells two stores apart that have the same members. A majority that lost its directories elects a
- * leader as at a first start, and Raft cannot notice. The incarnations in the configurations show it.
- *
- * @module
- */
+// Tells two stores apart that have the same members. A majority that lost its directories elects a
+// leader as at a first start, and Raft cannot notice. The incarnations in the configurations show it.
 
 import type { Member } from "./configuration.ts";
 import type { NodeId } from "./ids.ts";

@@ -1,8 +1,4 @@
-/**
- * The description of a snapshot (§7).
- *
- * @module
- */
+// The description of a snapshot (§7).
 
 import type { Configuration } from "./configuration.ts";
 import type { LogPosition } from "./ids.ts";

@@ -1,9 +1,5 @@
-/**
- * Decides when a leader takes a snapshot for its followers, and how much of the log it keeps for
- * them.
- *
- * @module
- */
+// Decides when a leader takes a snapshot for its followers, and how much of the log it keeps for
+// them.
 
 import { INDEX_ZERO, indexMin, type LogIndex } from "./ids.ts";
 import type { Progress } from "./progress.ts";

@@ -1,9 +1,5 @@
-/**
- * InstallSnapshot (§7). A leader sends a snapshot chunk by chunk, and the follower names the byte
- * it needs next, so that a broken transfer resumes.
- *
- * @module
- */
+// InstallSnapshot (§7). A leader sends a snapshot chunk by chunk, and the follower names the byte
+// it needs next, so that a broken transfer resumes.
 
 import { invariant } from "../assert.ts";
 import { placedConfigurationOf } from "./configuration_history.ts";

@@ -1,8 +1,4 @@
-/**
- * The handling of messages whose term is not the node's own (§5.1).
- *
- * @module
- */
+// The handling of messages whose term is not the node's own (§5.1).
 
 import { mayAdoptTerm, onPreVoteRequest } from "./election.ts";
 import type { NodeId } from "./ids.ts";

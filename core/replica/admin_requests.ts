@@ -1,10 +1,6 @@
-/**
- * Administrative requests: change the membership, transfer the leadership. Any node accepts them, and the
- * leader executes them. A request ends when its change is complete. Like a command, it goes to the next leader
- * once the log proves that it had no effect.
- *
- * @module
- */
+// Administrative requests: change the membership, transfer the leadership. Any node accepts them, and the
+// leader executes them. A request ends when its change is complete. Like a command, it goes to the next leader
+// once the log proves that it had no effect.
 
 import { unreachable } from "../assert.ts";
 import { isJoint, isVoter } from "../raft/configuration.ts";

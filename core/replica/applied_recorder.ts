@@ -1,9 +1,5 @@
-/**
- * Decides when storage records the last applied entry, from which the next run learns the state that
- * this one had (see `catch_up.ts`). No write waits for a record.
- *
- * @module
- */
+// Decides when storage records the last applied entry, from which the next run learns the state that
+// this one had (see `catch_up.ts`). No write waits for a record.
 
 import { INDEX_ZERO, type LogIndex, type LogPosition } from "../raft/ids.ts";
 

@@ -1,9 +1,5 @@
-/**
- * Results that wait for the leader's timings. A follower may apply a forwarded write just before the
- * response arrives, and only the response has the timings that the client asked for.
- *
- * @module
- */
+// Results that wait for the leader's timings. A follower may apply a forwarded write just before the
+// response arrives, and only the response has the timings that the client asked for.
 
 /** The results by the number of their forwarded request. */
 export class AwaitedTimings<Ended> {

@@ -1,11 +1,7 @@
-/**
- * Keeps a node from going back in time. A node starts from a snapshot or from nothing, and must not
- * show that state to clients. It has its state once it has applied the last entry that its earlier
- * run recorded, which needs no leader. Without such a record it must apply a read index first, since
- * that covers all that the node can have shown before. The only voter always does: it asks nobody.
- *
- * @module
- */
+// Keeps a node from going back in time. A node starts from a snapshot or from nothing, and must not
+// show that state to clients. It has its state once it has applied the last entry that its earlier
+// run recorded, which needs no leader. Without such a record it must apply a read index first, since
+// that covers all that the node can have shown before. The only voter always does: it asks nobody.
 
 import type { RaftTiming } from "../raft/options.ts";
 import type { LogIndex, LogPosition } from "../raft/ids.ts";

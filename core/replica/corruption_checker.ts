@@ -1,13 +1,9 @@
-/**
- * Compares the states of the replicas. Once per heartbeat, the leader sends the hash of its state after
- * the last applied entry. A replica with another hash requests the hashes of all members, since the leader
- * may be the one that is wrong. A replica without a majority on its side stops.
- *
- * Hashes are cumulative: states that differ once differ after every later entry. Lost messages and
- * skipped entries therefore only delay the detection.
- *
- * @module
- */
+// Compares the states of the replicas. Once per heartbeat, the leader sends the hash of its state after
+// the last applied entry. A replica with another hash requests the hashes of all members, since the leader
+// may be the one that is wrong. A replica without a majority on its side stops.
+//
+// Hashes are cumulative: states that differ once differ after every later entry. Lost messages and
+// skipped entries therefore only delay the detection.
 
 import type { Configuration } from "../raft/configuration.ts";
 import type { LogIndex, NodeId } from "../raft/ids.ts";

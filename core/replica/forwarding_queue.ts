@@ -1,9 +1,5 @@
-/**
- * Requests that are not in this node's log: they wait for a leader, or were forwarded to one. Commands
- * and administrative requests each have a queue.
- *
- * @module
- */
+// Requests that are not in this node's log: they wait for a leader, or were forwarded to one. Commands
+// and administrative requests each have a queue.
 
 import { invariant, unreachable } from "../assert.ts";
 import type { Entry } from "../raft/entry.ts";

@@ -1,10 +1,6 @@
-/**
- * The decisions by which a node with an empty directory finds its place in a cluster. It founds a
- * store only if no listed member can have one. Otherwise it becomes a new member by an ordinary change
- * of the membership, which the existing quorum commits.
- *
- * @module
- */
+// The decisions by which a node with an empty directory finds its place in a cluster. It founds a
+// store only if no listed member can have one. Otherwise it becomes a new member by an ordinary change
+// of the membership, which the existing quorum commits.
 
 import type { Configuration, Member } from "../raft/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";

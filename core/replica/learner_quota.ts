@@ -1,9 +1,5 @@
-/**
- * Decides whether a learner has memory for the state. One that has not would stop all writes with its
- * quota, so it stays a learner and its quota does not count.
- *
- * @module
- */
+// Decides whether a learner has memory for the state. One that has not would stop all writes with its
+// quota, so it stays a learner and its quota does not count.
 
 import type { Configuration } from "../raft/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";

@@ -1,9 +1,5 @@
-/**
- * Collects the version, the clock and the quota of every member. The leader turns them into commands, so
- * that no entry's result depends on the machine that applies it.
- *
- * @module
- */
+// Collects the version, the clock and the quota of every member. The leader turns them into commands, so
+// that no entry's result depends on the machine that applies it.
 
 import type { Configuration } from "../raft/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";

@@ -1,8 +1,4 @@
-/**
- * Keeps a leader from appending commands for which the state has no memory.
- *
- * @module
- */
+// Keeps a leader from appending commands for which the state has no memory.
 
 import { PendingMap } from "../pending_map.ts";
 import { INDEX_ZERO, type LogIndex, type Term } from "../raft/ids.ts";

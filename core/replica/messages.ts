@@ -1,8 +1,4 @@
-/**
- * Inputs and outputs of a replica. The host passes them between the replica and clients, peers and disk.
- *
- * @module
- */
+// Inputs and outputs of a replica. The host passes them between the replica and clients, peers and disk.
 
 import type { Configuration, Member } from "../raft/configuration.ts";
 import type { BatchId, LogIndex, LogPosition, NodeId, Term } from "../raft/ids.ts";

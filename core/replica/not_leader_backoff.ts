@@ -1,8 +1,4 @@
-/**
- * A pause after a peer responded that it is not the leader.
- *
- * @module
- */
+// A pause after a peer responded that it is not the leader.
 
 import type { NodeId } from "../raft/ids.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Checks that each request of a client gets exactly one reply, whichever part of the replica has it.
- *
- * @module
- */
+// Checks that each request of a client gets exactly one reply, whichever part of the replica has it.
 
 import { invariant } from "../assert.ts";
 import { PendingMap } from "../pending_map.ts";

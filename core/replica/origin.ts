@@ -1,8 +1,4 @@
-/**
- * The senders of the requests that a leader executes.
- *
- * @module
- */
+// The senders of the requests that a leader executes.
 
 import type { NodeId, Term } from "../raft/ids.ts";
 import type { RequestId } from "./messages.ts";

@@ -1,9 +1,5 @@
-/**
- * The output of a replica beside that of its Raft node. All parts of the replica write into one object;
- * `Replica.drain` takes it.
- *
- * @module
- */
+// The output of a replica beside that of its Raft node. All parts of the replica write into one object;
+// `Replica.drain` takes it.
 
 import type { NodeId } from "../raft/ids.ts";
 import type { Envelope, Message } from "../raft/message.ts";

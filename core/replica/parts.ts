@@ -1,8 +1,4 @@
-/**
- * The parts of a replica. Each has one job, and writes into the common output.
- *
- * @module
- */
+// The parts of a replica. Each has one job, and writes into the common output.
 
 import { drawId } from "../random.ts";
 import type { RaftNode } from "../raft/node.ts";

@@ -1,9 +1,5 @@
-/**
- * The entries that this node has appended as a leader and not applied yet, with those who wait for them.
- * An entry stays when its client gives up, since that client is about to send a copy.
- *
- * @module
- */
+// The entries that this node has appended as a leader and not applied yet, with those who wait for them.
+// An entry stays when its client gives up, since that client is about to send a copy.
 
 import { invariant } from "../assert.ts";
 import { PendingMap } from "../pending_map.ts";

@@ -1,8 +1,4 @@
-/**
- * Proposes the periodic commands of the state machine, such as the expiry of leases, on the leader.
- *
- * @module
- */
+// Proposes the periodic commands of the state machine, such as the expiry of leases, on the leader.
 
 import type { Term } from "../raft/ids.ts";
 import type { Instant } from "../raft/instant.ts";

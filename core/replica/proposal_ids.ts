@@ -1,12 +1,8 @@
-/**
- * Gives entries the ids of their proposals, and keeps those from older releases, which cannot read them.
- *
- * A link carries ids if its peer reads them. The disk gets them from cluster version 5 on.
- * Leaving an id out is always safe: a node that applies an entry without one draws no conclusion about
- * what it forwarded in that term.
- *
- * @module
- */
+// Gives entries the ids of their proposals, and keeps those from older releases, which cannot read them.
+//
+// A link carries ids if its peer reads them. The disk gets them from cluster version 5 on.
+// Leaving an id out is always safe: a node that applies an entry without one draws no conclusion about
+// what it forwarded in that term.
 
 import type { Entry, ProposalId } from "../raft/entry.ts";
 import type { NodeId } from "../raft/ids.ts";

@@ -1,8 +1,4 @@
-/**
- * The properties of a Raft node that the host of a replica may read.
- *
- * @module
- */
+// The properties of a Raft node that the host of a replica may read.
 
 import type { Configuration, Member } from "../raft/configuration.ts";
 import type { LogIndex, NodeId, Term } from "../raft/ids.ts";

@@ -1,10 +1,6 @@
-/**
- * Linearizable reads on any node (thesis §6.4). The node gets a read index from the leader: it covers
- * all writes that were acknowledged before the read arrived. The node serves the read when it has applied
- * that index. Reads that arrive together share one request.
- *
- * @module
- */
+// Linearizable reads on any node (thesis §6.4). The node gets a read index from the leader: it covers
+// all writes that were acknowledged before the read arrived. The node serves the read when it has applied
+// that index. Reads that arrive together share one request.
 
 import { invariant } from "../assert.ts";
 import { drawId, type Random } from "../random.ts";

@@ -1,8 +1,4 @@
-/**
- * Detects that this node was removed from its cluster.
- *
- * @module
- */
+// Detects that this node was removed from its cluster.
 
 import { type Configuration, isJoint } from "../raft/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";

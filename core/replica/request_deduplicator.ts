@@ -1,9 +1,5 @@
-/**
- * Detects duplicates of forwarded requests. The network may deliver a message again, also much later, and
- * a request must take effect once.
- *
- * @module
- */
+// Detects duplicates of forwarded requests. The network may deliver a message again, also much later, and
+// a request must take effect once.
 
 /** Maximum number of senders. Each run of a peer's process is one. */
 const SENDERS_MAX = 1_000;

@@ -1,8 +1,4 @@
-/**
- * Passes the messages that replicas exchange beside those of Raft to the parts that handle them.
- *
- * @module
- */
+// Passes the messages that replicas exchange beside those of Raft to the parts that handle them.
 
 import { unreachable } from "../assert.ts";
 import type { LogIndex, NodeId } from "../raft/ids.ts";

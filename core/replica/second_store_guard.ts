@@ -1,8 +1,4 @@
-/**
- * Keeps a node that lost its directory from founding or serving a second store.
- *
- * @module
- */
+// Keeps a node that lost its directory from founding or serving a second store.
 
 import type { Member } from "../raft/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";

@@ -1,10 +1,6 @@
-/**
- * Fetches a snapshot from any member, chunk by chunk. It is needed when no member has the missing
- * entries any more. One member is asked at a time, since storage receives one snapshot at a time. The next
- * member follows if that one has no snapshot or does not respond.
- *
- * @module
- */
+// Fetches a snapshot from any member, chunk by chunk. It is needed when no member has the missing
+// entries any more. One member is asked at a time, since storage receives one snapshot at a time. The next
+// member follows if that one has no snapshot or does not respond.
 
 import { INDEX_ZERO, type NodeId } from "../raft/ids.ts";
 import type { SnapshotOffset } from "../raft/repair_message.ts";

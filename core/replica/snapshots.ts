@@ -1,8 +1,4 @@
-/**
- * Snapshots that a replica takes of its own state, when one is due or an operator requests one.
- *
- * @module
- */
+// Snapshots that a replica takes of its own state, when one is due or an operator requests one.
 
 import { invariant } from "../assert.ts";
 import { INDEX_ZERO, type LogIndex } from "../raft/ids.ts";

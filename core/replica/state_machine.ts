@@ -1,8 +1,4 @@
-/**
- * The interface of a replicated state machine.
- *
- * @module
- */
+// The interface of a replicated state machine.
 
 import type { Entry } from "../raft/entry.ts";
 import type { Random } from "../random.ts";

@@ -1,8 +1,4 @@
-/**
- * Decodes a snapshot while it is written.
- *
- * @module
- */
+// Decodes a snapshot while it is written.
 
 import type { StateMachine } from "./state_machine.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Timings of single writes on the leader, for clients that request them.
- *
- * @module
- */
+// Timings of single writes on the leader, for clients that request them.
 
 import type { LogIndex, NodeId } from "../raft/ids.ts";
 import type { WriteTimes } from "../raft/message.ts";

@@ -1,8 +1,4 @@
-/**
- * The audit log of a node: a line of JSON for each change, in its data directory.
- *
- * @module
- */
+// The audit log of a node: a line of JSON for each change, in its data directory.
 
 import { Buffer } from "node:buffer";
 import type { AppliedCommand, AuthChange, Author, Key } from "@raftkv/core/kv";

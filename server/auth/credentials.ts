@@ -1,8 +1,4 @@
-/**
- * The present certificates, secrets and root token of a node.
- *
- * @module
- */
+// The present certificates, secrets and root token of a node.
 
 import { VOUCHED } from "@raftkv/core/kv";
 import { CertificateChain, type CertificateUse } from "../config/certificate_check.ts";

@@ -1,8 +1,4 @@
-/**
- * Identifies callers, and checks their permissions by the state of this node.
- *
- * @module
- */
+// Identifies callers, and checks their permissions by the state of this node.
 
 import { ApiError } from "@raftkv/core/api";
 import {

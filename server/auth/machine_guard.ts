@@ -1,8 +1,4 @@
-/**
- * Admits callers to a node whose state machine has no roles and tokens. The node's own settings decide.
- *
- * @module
- */
+// Admits callers to a node whose state machine has no roles and tokens. The node's own settings decide.
 
 import { ApiError } from "@raftkv/core/api";
 import { AuthTable } from "@raftkv/core/internal";

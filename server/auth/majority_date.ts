@@ -1,8 +1,4 @@
-/**
- * The date by which a node creates and checks tokens.
- *
- * @module
- */
+// The date by which a node creates and checks tokens.
 
 import { CLOCK_SKEW_MS_MAX } from "@raftkv/core/api";
 import { type Configuration, type NodeId, quorumValue } from "@raftkv/core/raft";

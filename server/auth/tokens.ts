@@ -1,8 +1,4 @@
-/**
- * Makes and hashes tokens.
- *
- * @module
- */
+// Makes and hashes tokens.
 
 import { createHash, createHmac } from "node:crypto";
 import type { Host } from "../host/host.ts";

@@ -1,9 +1,5 @@
-/**
- * The connections, incoming and outgoing, whose other side has shown a certificate that the node's CAs
- * accept. When the CAs change, each is judged again.
- *
- * @module
- */
+// The connections, incoming and outgoing, whose other side has shown a certificate that the node's CAs
+// accept. When the CAs change, each is judged again.
 
 import { type CertificateVerdict, type Shown, Trust } from "@raftkv/transport/internal";
 import type { Host } from "../host/host.ts";

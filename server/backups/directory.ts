@@ -1,9 +1,5 @@
-/**
- * The directory of a node's scheduled backups. It knows which files are of the node's store, and deletes
- * only those.
- *
- * @module
- */
+// The directory of a node's scheduled backups. It knows which files are of the node's store, and deletes
+// only those.
 
 import { DecodeError } from "@raftkv/core/codec";
 import type { StateRestorer } from "@raftkv/core/replica";

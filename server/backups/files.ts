@@ -1,8 +1,4 @@
-/**
- * Backups on a disk: writes a file that is whole or absent, and names and lists the files of a schedule.
- *
- * @module
- */
+// Backups on a disk: writes a file that is whole or absent, and names and lists the files of a schedule.
 
 import { dirname, join } from "node:path";
 import type { BackupHeader } from "@raftkv/storage/backup";

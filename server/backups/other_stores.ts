@@ -1,8 +1,4 @@
-/**
- * Describes the backups of other stores that a node finds beside its own.
- *
- * @module
- */
+// Describes the backups of other stores that a node finds beside its own.
 
 import { resolve } from "node:path";
 import type { OtherBackupsJson } from "@raftkv/core/api";

@@ -1,9 +1,5 @@
-/**
- * The space that backups may take. On the volume of the data directory, the log and the snapshots come
- * first.
- *
- * @module
- */
+// The space that backups may take. On the volume of the data directory, the log and the snapshots come
+// first.
 
 import type { Disk } from "../host/host.ts";
 import { sizeBytesOf } from "../monitor/disk_gauge.ts";

@@ -1,12 +1,8 @@
-/**
- * Writes backups on a schedule, and deletes the oldest when they are too many or space is short.
- *
- * Time is divided into intervals, and a node writes a backup if its directory has none of the current
- * one. Members take turns, so those that share a directory write one backup in all. A node that restarts
- * continues the schedule from the names of the files.
- *
- * @module
- */
+// Writes backups on a schedule, and deletes the oldest when they are too many or space is short.
+//
+// Time is divided into intervals, and a node writes a backup if its directory has none of the current
+// one. Members take turns, so those that share a directory write one backup in all. A node that restarts
+// continues the schedule from the names of the files.
 
 import { resolve } from "node:path";
 import { ApiError, type BackupDirectoryJson } from "@raftkv/core/api";

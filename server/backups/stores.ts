@@ -1,9 +1,5 @@
-/**
- * Sorts the scheduled backups of a directory by their stores. A directory has several after a restore, a
- * recovery, or the loss of all data directories.
- *
- * @module
- */
+// Sorts the scheduled backups of a directory by their stores. A directory has several after a restore, a
+// recovery, or the loss of all data directories.
 
 import type { ScheduledBackup } from "./files.ts";
 

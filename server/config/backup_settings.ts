@@ -1,8 +1,4 @@
-/**
- * The settings of scheduled backups.
- *
- * @module
- */
+// The settings of scheduled backups.
 
 import { resolve, sep } from "node:path";
 import { ConfigError, duration, filePath, integer, type SettingReader } from "./config_sources.ts";

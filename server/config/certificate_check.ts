@@ -1,8 +1,4 @@
-/**
- * Finds the reason why peers or clients would refuse a node's certificate, by the check that they apply.
- *
- * @module
- */
+// Finds the reason why peers or clients would refuse a node's certificate, by the check that they apply.
 
 import {
   type Certificate,

@@ -1,8 +1,4 @@
-/**
- * Parsers for ids and URLs of members in settings.
- *
- * @module
- */
+// Parsers for ids and URLs of members in settings.
 
 import type { Member, NodeId } from "@raftkv/core/raft";
 import { isUnspecified } from "./listen_address.ts";

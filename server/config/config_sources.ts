@@ -1,8 +1,4 @@
-/**
- * Reads settings from flags, environment and file.
- *
- * @module
- */
+// Reads settings from flags, environment and file.
 
 import { parseDuration, UNIT_MS } from "@raftkv/core/duration/internal";
 

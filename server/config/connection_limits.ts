@@ -1,8 +1,4 @@
-/**
- * Limits on connections and requests: settings, ranges and defaults.
- *
- * @module
- */
+// Limits on connections and requests: settings, ranges and defaults.
 
 import { integer, milliseconds, type Setting, type SettingReader } from "./config_sources.ts";
 

@@ -1,8 +1,4 @@
-/**
- * The settings of etcd's API. Each node checks them before it proposes, so members may differ.
- *
- * @module
- */
+// The settings of etcd's API. Each node checks them before it proposes, so members may differ.
 
 import { LIMITS } from "@raftkv/core";
 import { ETCD_LIMITS } from "@raftkv/core/kv";

@@ -1,8 +1,4 @@
-/**
- * Addresses that a node listens on.
- *
- * @module
- */
+// Addresses that a node listens on.
 
 /** A host and a port. */
 export interface ListenAddress {

@@ -1,8 +1,4 @@
-/**
- * The settings for the quota and the history of a store.
- *
- * @module
- */
+// The settings for the quota and the history of a store.
 
 import { DEFAULT_RETENTION_POLICY as DEFAULTS, type RetentionPolicy } from "@raftkv/core/kv";
 import { byteSize, duration, integer, type Setting, type SettingReader } from "./config_sources.ts";

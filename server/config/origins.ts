@@ -1,13 +1,9 @@
-/**
- * Access of web pages to the node (CORS and CSRF). A browser lets any page send some requests to any
- * address, also to the reader's own machine, and names the page's origin in them. The node must refuse
- * those that a page must not send.
- *
- * The host name of a foreign page may also resolve to the node's address (DNS rebinding). Origin and host
- * are then the same, and only the name differs from those of the node.
- *
- * @module
- */
+// Access of web pages to the node (CORS and CSRF). A browser lets any page send some requests to any
+// address, also to the reader's own machine, and names the page's origin in them. The node must refuse
+// those that a page must not send.
+//
+// The host name of a foreign page may also resolve to the node's address (DNS rebinding). Origin and host
+// are then the same, and only the name differs from those of the node.
 
 import { ApiError } from "@raftkv/core/api";
 

@@ -1,8 +1,4 @@
-/**
- * The root token as a value.
- *
- * @module
- */
+// The root token as a value.
 
 import type { Setting } from "./config_sources.ts";
 

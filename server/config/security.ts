@@ -1,8 +1,4 @@
-/**
- * The settings of secret, TLS and root token.
- *
- * @module
- */
+// The settings of secret, TLS and root token.
 
 import type { CertificateUse } from "./certificate_check.ts";
 import {

@@ -1,8 +1,4 @@
-/**
- * The settings of heartbeats and election timeouts.
- *
- * @module
- */
+// The settings of heartbeats and election timeouts.
 
 import { ADAPTIVE_TIMING, DEFAULT_TIMING, type RaftTiming } from "@raftkv/core/raft";
 import { ConfigError, milliseconds, type SettingReader } from "./config_sources.ts";

@@ -1,9 +1,5 @@
-/**
- * Explains a failed TLS handshake. The runtime has two TLS clients, whose messages name internal types
- * or, as "unable to verify the first certificate", fit many causes.
- *
- * @module
- */
+// Explains a failed TLS handshake. The runtime has two TLS clients, whose messages name internal types
+// or, as "unable to verify the first certificate", fit many causes.
 
 /**
  * Returns the cause and the remedy of a failed handshake; null if the message is about something else.

@@ -1,8 +1,4 @@
-/**
- * Custom state machines, which nodes replicate in place of the key-value store.
- *
- * @module
- */
+// Custom state machines, which nodes replicate in place of the key-value store.
 
 import { declaredVersionsOf, encodeMachineEntry } from "@raftkv/core/internal";
 import type { StateMachine } from "@raftkv/core/replica";

@@ -1,8 +1,4 @@
-/**
- * Opens a node of a custom state machine in this process.
- *
- * @module
- */
+// Opens a node of a custom state machine in this process.
 
 import { type NodeConfig, type RunningNode, startMachine, type StartOptions } from "@raftkv/server";
 import { ApiError } from "@raftkv/core/api";

@@ -1,8 +1,4 @@
-/**
- * The names under which a program gives settings, and the warning about any other name.
- *
- * @module
- */
+// The names under which a program gives settings, and the warning about any other name.
 
 import { closestString } from "@raftkv/core/closest-string/internal";
 import { ConfigError, NODE_SETTINGS, type Setting } from "@raftkv/server";

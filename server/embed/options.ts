@@ -1,8 +1,4 @@
-/**
- * The options of an embedded node. Each setting of `NODE_SETTINGS` has one; a test compares the two.
- *
- * @module
- */
+// The options of an embedded node. Each setting of `NODE_SETTINGS` has one; a test compares the two.
 
 import type { LogLevel, NodeEvent, TlsMode } from "@raftkv/server";
 

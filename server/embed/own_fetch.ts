@@ -1,8 +1,4 @@
-/**
- * Carries the requests of a program to its own node, without a connection.
- *
- * @module
- */
+// Carries the requests of a program to its own node, without a connection.
 
 import type { Fetch } from "@raftkv/client";
 import type { FailureBody } from "@raftkv/core/api";

@@ -1,8 +1,4 @@
-/**
- * Opens nodes in this process.
- *
- * @module
- */
+// Opens nodes in this process.
 
 import { type NodeEvent, type RunningNode, startNode, type StartOptions } from "@raftkv/server";
 import { type Client, connect, type ConnectOptions, type Kv } from "@raftkv/client";

@@ -1,8 +1,4 @@
-/**
- * Turns the options of a program into the configuration of a node, by the table of settings.
- *
- * @module
- */
+// Turns the options of a program into the configuration of a node, by the table of settings.
 
 import { isDeepStrictEqual } from "node:util";
 import {

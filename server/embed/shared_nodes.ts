@@ -1,9 +1,5 @@
-/**
- * The nodes that this process runs on data directories. Several modules of a program may open
- * databases in the same directory, as they may with `Deno.openKv(path)`, and then share its node.
- *
- * @module
- */
+// The nodes that this process runs on data directories. Several modules of a program may open
+// databases in the same directory, as they may with `Deno.openKv(path)`, and then share its node.
 
 import { resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";

@@ -1,9 +1,5 @@
-/**
- * A node words its messages for `raftkv serve`, and names settings by their flags. Every message that
- * reaches an embedding program passes through here, and then names the program's options.
- *
- * @module
- */
+// A node words its messages for `raftkv serve`, and names settings by their flags. Every message that
+// reaches an embedding program passes through here, and then names the program's options.
 
 import type { NodeEvent } from "@raftkv/server";
 import { optionOf, SETTINGS } from "./option_names.ts";

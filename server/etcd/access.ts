@@ -1,9 +1,5 @@
-/**
- * The methods with which etcd's clients log in, and the health check of gRPC. A user is a token of the
- * store: its name is the token's, and its password the token itself.
- *
- * @module
- */
+// The methods with which etcd's clients log in, and the health check of gRPC. A user is a token of the
+// store: its name is the token's, and its password the token itself.
 
 import { ANONYMOUS, VOUCHED } from "@raftkv/core/kv";
 import { healthOf } from "../service/health.ts";

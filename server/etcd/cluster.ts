@@ -1,9 +1,5 @@
-/**
- * The parts of etcd's services Cluster and Maintenance that programs need: members, status, alarms and the
- * transfer of the leadership.
- *
- * @module
- */
+// The parts of etcd's services Cluster and Maintenance that programs need: members, status, alarms and the
+// transfer of the leadership.
 
 import { ApiError } from "@raftkv/core/api";
 import { isVoter, type NodeId } from "@raftkv/core/raft";

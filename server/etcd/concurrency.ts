@@ -1,9 +1,5 @@
-/**
- * etcd's services Lock and Election. Each contender writes the key NAME/LEASE, and the oldest key wins, as
- * in the package `concurrency` of etcd's Go client. Users of both therefore exclude each other.
- *
- * @module
- */
+// etcd's services Lock and Election. Each contender writes the key NAME/LEASE, and the oldest key wins, as
+// in the package `concurrency` of etcd's Go client. Users of both therefore exclude each other.
 
 import { ApiError } from "@raftkv/core/api";
 import { bytesEqual } from "@raftkv/core/bytes";

@@ -1,9 +1,5 @@
-/**
- * etcd's service KV. Each write is a transaction of the store, and a transaction that writes nothing is a
- * read.
- *
- * @module
- */
+// etcd's service KV. Each write is a transaction of the store, and a transaction that writes nothing is a
+// read.
 
 import { ApiError } from "@raftkv/core/api";
 import { type PagedRangeResult, pagingReader } from "@raftkv/core/internal";

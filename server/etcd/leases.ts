@@ -1,8 +1,4 @@
-/**
- * etcd's service Lease. Its leases are the store's, and a renewal is a command in the log.
- *
- * @module
- */
+// etcd's service Lease. Its leases are the store's, and a renewal is a command in the log.
 
 import { ApiError } from "@raftkv/core/api";
 import {

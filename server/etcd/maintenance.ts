@@ -1,8 +1,4 @@
-/**
- * The scheduled jobs of etcd's service Maintenance: backups and defragmentation.
- *
- * @module
- */
+// The scheduled jobs of etcd's service Maintenance: backups and defragmentation.
 
 import { ETCD_DIGEST_BYTES, withEtcdTrailer } from "@raftkv/storage/internal";
 import { beginBackup } from "../operations/backup.ts";

@@ -1,8 +1,4 @@
-/**
- * The ids of clusters and members for etcd's clients, which expect numbers.
- *
- * @module
- */
+// The ids of clusters and members for etcd's clients, which expect numbers.
 
 import { createHash } from "node:crypto";
 

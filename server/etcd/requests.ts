@@ -1,8 +1,4 @@
-/**
- * Checks etcd's requests about keys, and turns them into the store's operations.
- *
- * @module
- */
+// Checks etcd's requests about keys, and turns them into the store's operations.
 
 import { isUtf8 } from "node:buffer";
 import { LIMITS } from "@raftkv/core";

@@ -1,8 +1,4 @@
-/**
- * Turns the store's records and results into etcd's responses.
- *
- * @module
- */
+// Turns the store's records and results into etcd's responses.
 
 import { invariant } from "@raftkv/core";
 import type { PagedRangeResult } from "@raftkv/core/internal";

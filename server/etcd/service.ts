@@ -1,8 +1,4 @@
-/**
- * etcd's v3 API on the store. The methods translate requests and responses, and keep no replicated state.
- *
- * @module
- */
+// etcd's v3 API on the store. The methods translate requests and responses, and keep no replicated state.
 
 import { ETCD_DEFAULTS, type EtcdConfig } from "../config/etcd_settings.ts";
 import { accessMethods } from "./access.ts";

@@ -1,8 +1,4 @@
-/**
- * The node as the methods of etcd's API use it: writes, reads, long work and the header of a response.
- *
- * @module
- */
+// The node as the methods of etcd's API use it: writes, reads, long work and the header of a response.
 
 import type { Command, EtcdReader, KvStateMachine, Permission, Steps } from "@raftkv/core/kv";
 import type { Semaphore } from "../listener/semaphore.ts";

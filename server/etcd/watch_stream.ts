@@ -1,11 +1,7 @@
-/**
- * etcd's service Watch. A client creates and cancels watches on one stream, and pulls their responses.
- *
- * A client resumes a watch after the last response that it got. So a quiet watch gets a progress response,
- * though it has not asked for one, long before the store would compact that revision by itself.
- *
- * @module
- */
+// etcd's service Watch. A client creates and cancels watches on one stream, and pulls their responses.
+//
+// A client resumes a watch after the last response that it got. So a quiet watch gets a progress response,
+// though it has not asked for one, long before the store would compact that revision by itself.
 
 import { ApiError } from "@raftkv/core/api";
 import { type WatchNotice, WatchSession } from "../service/range_watch.ts";

@@ -1,8 +1,4 @@
-/**
- * The events of a watch in etcd's form.
- *
- * @module
- */
+// The events of a watch in etcd's form.
 
 import type { WatchFormat } from "../service/range_watch.ts";
 import type { RangeWatch } from "../service/revision_feed.ts";

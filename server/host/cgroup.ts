@@ -1,9 +1,5 @@
-/**
- * The memory limit of a process by Linux's control groups, version 1 or 2. The limit of a parent applies
- * to all groups below it.
- *
- * @module
- */
+// The memory limit of a process by Linux's control groups, version 1 or 2. The limit of a parent applies
+// to all groups below it.
 
 /** Returns the text of a file; empty if it cannot be read. */
 export type ReadText = (path: string) => string;

@@ -1,8 +1,4 @@
-/**
- * Pauses, repeating timers and timeouts on a host's clock.
- *
- * @module
- */
+// Pauses, repeating timers and timeouts on a host's clock.
 
 import type { Instant } from "@raftkv/core";
 import type { Timers } from "@raftkv/transport";

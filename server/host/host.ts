@@ -1,9 +1,5 @@
-/**
- * The world of a node: time, randomness, disk, network and the limits of its process. A node uses
- * nothing else that differs between two runs, so a simulator can run it in virtual time.
- *
- * @module
- */
+// The world of a node: time, randomness, disk, network and the limits of its process. A node uses
+// nothing else that differs between two runs, so a simulator can run it in virtual time.
 
 import type { Vfs } from "@raftkv/storage";
 import type { DialCertificates, PeerSocket } from "@raftkv/transport";

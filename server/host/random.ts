@@ -1,8 +1,4 @@
-/**
- * Random numbers from a host's random bytes.
- *
- * @module
- */
+// Random numbers from a host's random bytes.
 
 import { pcg32, type Random } from "@raftkv/core";
 import type { Host } from "./host.ts";

@@ -1,8 +1,4 @@
-/**
- * The time and the timers of this process.
- *
- * @module
- */
+// The time and the timers of this process.
 
 import type { Clock, Timer } from "./host.ts";
 

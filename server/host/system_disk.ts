@@ -1,8 +1,4 @@
-/**
- * The files of this machine.
- *
- * @module
- */
+// The files of this machine.
 
 import { statfs } from "node:fs/promises";
 import { makeDurably, syncDirectory } from "@raftkv/storage";

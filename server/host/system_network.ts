@@ -1,8 +1,4 @@
-/**
- * The ports and connections of this machine.
- *
- * @module
- */
+// The ports and connections of this machine.
 
 import { dialWsWith } from "@raftkv/transport/internal";
 import { type IncomingConnection, type Network, type PortAddress, PortTakenError } from "./host.ts";

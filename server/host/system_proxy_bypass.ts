@@ -1,9 +1,5 @@
-/**
- * HTTP connections without the proxy of the environment: a proxy leads out of a network, not to the
- * members of a cluster or to this machine.
- *
- * @module
- */
+// HTTP connections without the proxy of the environment: a proxy leads out of a network, not to the
+// members of a cluster or to this machine.
 
 /** The option with which `fetch` or a WebSocket connects directly; to be disposed of after use. */
 export interface DirectWay extends Disposable {

@@ -1,8 +1,4 @@
-/**
- * The limits of this process, and what it uses of them.
- *
- * @module
- */
+// The limits of this process, and what it uses of them.
 
 import process from "node:process";
 import { getHeapStatistics } from "node:v8";

@@ -1,10 +1,6 @@
-/**
- * Serves a Hono app on the node's listener. To build a standard `Request` and `Response` costs about as much
- * as a whole read, so the app gets lazy ones, as under `@hono/node-server`. They implement the few members
- * that most requests use, and build the standard object when any other member is used.
- *
- * @module
- */
+// Serves a Hono app on the node's listener. To build a standard `Request` and `Response` costs about as much
+// as a whole read, so the app gets lazy ones, as under `@hono/node-server`. They implement the few members
+// that most requests use, and build the standard object when any other member is used.
 
 import type { Context } from "hono";
 import type { StatusCode } from "hono/utils/http-status";

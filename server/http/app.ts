@@ -1,8 +1,4 @@
-/**
- * The HTTP API of a node as a Hono app. docs/HTTP.md describes it.
- *
- * @module
- */
+// The HTTP API of a node as a Hono app. docs/HTTP.md describes it.
 
 import { type Context, Hono } from "hono";
 import { ApiError, type OperationName } from "@raftkv/core/api";

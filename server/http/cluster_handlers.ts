@@ -1,8 +1,4 @@
-/**
- * Responses about the cluster: its JSON, metrics, the audit log and an online backup.
- *
- * @module
- */
+// Responses about the cluster: its JSON, metrics, the audit log and an online backup.
 
 import { invariant } from "@raftkv/core";
 import type { OperationName } from "@raftkv/core/api";

@@ -1,8 +1,4 @@
-/**
- * The variable that the middleware of the API sets for its handlers.
- *
- * @module
- */
+// The variable that the middleware of the API sets for its handlers.
 
 import type { Context } from "hono";
 import type { Caller } from "@raftkv/core/kv";

@@ -1,9 +1,5 @@
-/**
- * The middleware for requests of web pages. Hono's `cors` only adds headers, and its `csrf` only looks at
- * forms: a node must also refuse the writes of foreign pages, and their reads under a foreign host name.
- *
- * @module
- */
+// The middleware for requests of web pages. Hono's `cors` only adds headers, and its `csrf` only looks at
+// forms: a node must also refuse the writes of foreign pages, and their reads under a foreign host name.
 
 import type { Context, MiddlewareHandler } from "hono";
 import type { Origins } from "../config/origins.ts";

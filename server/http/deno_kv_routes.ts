@@ -1,8 +1,4 @@
-/**
- * The routes of KV Connect, the protocol of `Deno.openKv(url)`. docs/guides/deno-kv.md describes them.
- *
- * @module
- */
+// The routes of KV Connect, the protocol of `Deno.openKv(url)`. docs/guides/deno-kv.md describes them.
 
 import { Hono } from "hono";
 import { ApiError, OPERATIONS } from "@raftkv/core/api";

@@ -1,8 +1,4 @@
-/**
- * Evaluates the conditions of a `GET` (RFC 9110, section 13.1) in linear time.
- *
- * @module
- */
+// Evaluates the conditions of a `GET` (RFC 9110, section 13.1) in linear time.
 
 import type { ApiContext } from "./context.ts";
 

@@ -1,8 +1,4 @@
-/**
- * The large responses of etcd's JSON gateway. Each holds room in the allowance until it is sent.
- *
- * @module
- */
+// The large responses of etcd's JSON gateway. Each holds room in the allowance until it is sent.
 
 import { Buffer } from "node:buffer";
 import { jsonPieces } from "../etcd/protocol/json.ts";

@@ -1,8 +1,4 @@
-/**
- * etcd's JSON gateway: each method of its API as a POST.
- *
- * @module
- */
+// etcd's JSON gateway: each method of its API as a POST.
 
 import { Buffer } from "node:buffer";
 import { Hono } from "hono";

@@ -1,9 +1,5 @@
-/**
- * The HTTP API of a node that replicates another state machine than the store: the store's routes for
- * members, status, health, metrics and backups.
- *
- * @module
- */
+// The HTTP API of a node that replicates another state machine than the store: the store's routes for
+// members, status, health, metrics and backups.
 
 import { type Context, Hono } from "hono";
 import { ApiError, OPERATIONS } from "@raftkv/core/api";

@@ -1,9 +1,5 @@
-/**
- * The middleware of the API, in the order in which a request passes it. Where nothing is left to do, it
- * returns `next()`, since every `await` slows every request.
- *
- * @module
- */
+// The middleware of the API, in the order in which a request passes it. Where nothing is left to do, it
+// returns `next()`, since every `await` slows every request.
 
 import type { Context, Handler, MiddlewareHandler, Next } from "hono";
 import { ApiError } from "@raftkv/core/api";

@@ -1,8 +1,4 @@
-/**
- * Serves the app of a node under a path of another server: in a Hono app, or as a plain handler.
- *
- * @module
- */
+// Serves the app of a node under a path of another server: in a Hono app, or as a plain handler.
 
 import type { Hono, HonoRequest } from "hono";
 import type { RouterRoute } from "hono/types";

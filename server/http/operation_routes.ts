@@ -1,8 +1,4 @@
-/**
- * The routes that the table of operations declares.
- *
- * @module
- */
+// The routes that the table of operations declares.
 
 import { Hono } from "hono";
 import type { Monitor } from "../monitor/monitor.ts";

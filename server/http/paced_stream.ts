@@ -1,8 +1,4 @@
-/**
- * The bodies of long responses: lists as lines, backups and the audit log.
- *
- * @module
- */
+// The bodies of long responses: lists as lines, backups and the audit log.
 
 import type { ApiError } from "@raftkv/core/api";
 import type { Scheduler } from "../scheduler.ts";

@@ -1,9 +1,5 @@
-/**
- * The pages of a node. They hold no data, so they need no token. They name their files and the API by
- * relative URLs, so they work wherever the app is mounted.
- *
- * @module
- */
+// The pages of a node. They hold no data, so they need no token. They name their files and the API by
+// relative URLs, so they work wherever the app is mounted.
 
 import { Hono } from "hono";
 import { type OpenApiDocument, openApiDocument } from "../openapi/document.ts";

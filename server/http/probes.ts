@@ -1,9 +1,5 @@
-/**
- * The health checks of a node, with the parameters and the single checks that etcd's have. They need no
- * token, so `/livez` and `/readyz` say nothing about the cluster.
- *
- * @module
- */
+// The health checks of a node, with the parameters and the single checks that etcd's have. They need no
+// token, so `/livez` and `/readyz` say nothing about the cluster.
 
 import { type Context, Hono } from "hono";
 import { isIncomingVoter } from "@raftkv/core/internal";

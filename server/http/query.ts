@@ -1,9 +1,5 @@
-/**
- * Parses query parameters. An unknown or repeated one is refused: to ignore a misspelt
- * `?consistency=` would give a wrong response.
- *
- * @module
- */
+// Parses query parameters. An unknown or repeated one is refused: to ignore a misspelt
+// `?consistency=` would give a wrong response.
 
 import { ApiError } from "@raftkv/core/api";
 import { quote } from "../operations/operation.ts";

@@ -1,9 +1,5 @@
-/**
- * Collects the fields of a request from path, query, headers and body. Hono's `param` and `query` pass
- * over bad percent-encoding and repeated names, and its `json` rounds numbers and parses in one step.
- *
- * @module
- */
+// Collects the fields of a request from path, query, headers and body. Hono's `param` and `query` pass
+// over bad percent-encoding and repeated names, and its `json` rounds numbers and parses in one step.
 
 import { ApiError } from "@raftkv/core/api";
 import { fieldsOf, type JsonFields, JsonInput } from "../json/json_input.ts";

@@ -1,9 +1,5 @@
-/**
- * The responses of the app, with headers that name the node and its leader. Handlers use these functions
- * in place of `c.json` and `c.body`, which always build a standard `Response`.
- *
- * @module
- */
+// The responses of the app, with headers that name the node and its leader. Handlers use these functions
+// in place of `c.json` and `c.body`, which always build a standard `Response`.
 
 import { accepts } from "@std/http/negotiation";
 import type { ApiError } from "@raftkv/core/api";

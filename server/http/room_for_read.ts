@@ -1,8 +1,4 @@
-/**
- * The room in the allowance for a large response to a read that is sent as one body.
- *
- * @module
- */
+// The room in the allowance for a large response to a read that is sent as one body.
 
 import { ApiError } from "@raftkv/core/api";
 import { type Executed, type ReadCall, repeatRead } from "../service/service_call.ts";

@@ -1,8 +1,4 @@
-/**
- * Serves a file of a page: compressed if the client accepts gzip, and with an entity tag.
- *
- * @module
- */
+// Serves a file of a page: compressed if the client accepts gzip, and with an entity tag.
 
 import { createHash } from "node:crypto";
 import { extname } from "node:path";

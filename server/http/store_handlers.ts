@@ -1,9 +1,5 @@
-/**
- * The handler of operations that respond with JSON, and those of keys, which also respond with the bytes
- * of a value, with 304, or with lines.
- *
- * @module
- */
+// The handler of operations that respond with JSON, and those of keys, which also respond with the bytes
+// of a value, with 304, or with lines.
 
 import { invariant, LIMITS } from "@raftkv/core";
 import type { KvRecord } from "@raftkv/core/kv";

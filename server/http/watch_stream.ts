@@ -1,11 +1,7 @@
-/**
- * Watches over HTTP: a stream of every revision that changed a watched key, each once and in order,
- * with bookmarks while nothing changes.
- *
- * The client pulls the stream. If the next revision was compacted meanwhile, the stream says so and ends.
- *
- * @module
- */
+// Watches over HTTP: a stream of every revision that changed a watched key, each once and in order,
+// with bookmarks while nothing changes.
+//
+// The client pulls the stream. If the next revision was compacted meanwhile, the stream says so and ends.
 
 import { ApiError } from "@raftkv/core/api";
 import type { Caller } from "@raftkv/core/kv";

@@ -1,8 +1,4 @@
-/**
- * Accepts WebSockets under `Deno.serve`. The node's own listener takes them before they reach the app.
- *
- * @module
- */
+// Accepts WebSockets under `Deno.serve`. The node's own listener takes them before they reach the app.
 
 import { Hono } from "hono";
 import type { Origins } from "../config/origins.ts";

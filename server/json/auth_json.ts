@@ -1,8 +1,4 @@
-/**
- * The JSON of roles, tokens and authors.
- *
- * @module
- */
+// The JSON of roles, tokens and authors.
 
 import type { AuthorJson, RoleJson, TokenJson } from "@raftkv/core/api";
 import { type Author, type AuthRole, type AuthToken, commonNameOf } from "@raftkv/core/kv";

@@ -1,9 +1,5 @@
-/**
- * Texts that are written in several turns of the event loop if they are long: JSON escapes of 1 MiB
- * alone take 6 ms.
- *
- * @module
- */
+// Texts that are written in several turns of the event loop if they are long: JSON escapes of 1 MiB
+// alone take 6 ms.
 
 import { STEP_WORK, type Steps } from "../steps.ts";
 

@@ -1,10 +1,6 @@
-/**
- * Builds the fields of a request from JSON tokens. Values for the store stay text, and so do
- * numbers that a double cannot hold. Only a few parts of a request are outside of values, and the
- * builder creates no more of them than a valid request has.
- *
- * @module
- */
+// Builds the fields of a request from JSON tokens. Values for the store stay text, and so do
+// numbers that a double cannot hold. Only a few parts of a request are outside of values, and the
+// builder creates no more of them than a valid request has.
 
 import { ApiError } from "@raftkv/core/api";
 import { ExactNumber, RawJson } from "./raw_json.ts";

@@ -1,9 +1,5 @@
-/**
- * Parses JSON in slices, so that the largest body delays other requests by no more than one slice
- * takes.
- *
- * @module
- */
+// Parses JSON in slices, so that the largest body delays other requests by no more than one slice
+// takes.
 
 import { ApiError, type FailureCode } from "@raftkv/core/api";
 import { JsonBuilder, REQUEST_PARTS_MAX } from "./json_builder.ts";

@@ -1,9 +1,5 @@
-/**
- * Splits JSON into tokens, in slices, and validates it (RFC 8259). Neither the call stack nor the
- * memory that it needs grows with the text.
- *
- * @module
- */
+// Splits JSON into tokens, in slices, and validates it (RFC 8259). Neither the call stack nor the
+// memory that it needs grows with the text.
 
 import { ApiError } from "@raftkv/core/api";
 import { insideEnd, NO_NUMBER, numberEnd, spaceEnd } from "./tokenizer.ts";

@@ -1,9 +1,5 @@
-/**
- * The JSON of keys. It is written as text: a stored JSON value is copied without being parsed,
- * which keeps all its digits and takes half of the time.
- *
- * @module
- */
+// The JSON of keys. It is written as text: a stored JSON value is copied without being parsed,
+// which keeps all its digits and takes half of the time.
 
 import { escapeBytes } from "@raftkv/core/codec";
 import { type Key, keyToBytes, type KvRecord } from "@raftkv/core/kv";

@@ -1,8 +1,4 @@
-/**
- * Parts of a JSON body that stay text.
- *
- * @module
- */
+// Parts of a JSON body that stay text.
 
 /** A number that a double cannot hold exactly. */
 export class ExactNumber {

@@ -1,8 +1,4 @@
-/**
- * Decodes the body of a request.
- *
- * @module
- */
+// Decodes the body of a request.
 
 import { ApiError } from "@raftkv/core/api";
 

@@ -1,8 +1,4 @@
-/**
- * Converts the values that clients send into the form in which the store keeps them.
- *
- * @module
- */
+// Converts the values that clients send into the form in which the store keeps them.
 
 import { LIMITS } from "@raftkv/core";
 import { VALUE_DEPTH_MAX } from "@raftkv/core";

@@ -1,8 +1,4 @@
-/**
- * The ends of single JSON tokens (RFC 8259) in a text.
- *
- * @module
- */
+// The ends of single JSON tokens (RFC 8259) in a text.
 
 /** The result of {@linkcode numberEnd} if there is no number. */
 export const NO_NUMBER = -1;

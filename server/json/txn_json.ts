@@ -1,8 +1,4 @@
-/**
- * The JSON of the results of transactions.
- *
- * @module
- */
+// The JSON of the results of transactions.
 
 import { unreachable } from "@raftkv/core";
 import type { KvRecord, OperationResult, TxnResponse } from "@raftkv/core/kv";

@@ -1,13 +1,9 @@
-/**
- * Applies each write once, although KV Connect has no request ids.
- *
- * Between this node and the leader, the node numbers a write and repeats it until it knows the result.
- * Between client and node nothing can be numbered, and Deno's client repeats a request until it has the
- * head of a response. A write that would do harm twice is therefore proposed only once the client has
- * that head: if the node dies then, the program gets an error and no second write.
- *
- * @module
- */
+// Applies each write once, although KV Connect has no request ids.
+//
+// Between this node and the leader, the node numbers a write and repeats it until it knows the result.
+// Between client and node nothing can be numbered, and Deno's client repeats a request until it has the
+// head of a response. A write that would do harm twice is therefore proposed only once the client has
+// that head: if the node dies then, the program gets an error and no second write.
 
 import { ApiError } from "@raftkv/core/api";
 import {

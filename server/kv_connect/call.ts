@@ -1,8 +1,4 @@
-/**
- * The node and the request, as the operations of KV Connect see them.
- *
- * @module
- */
+// The node and the request, as the operations of KV Connect see them.
 
 import type { ApiError } from "@raftkv/core/api";
 import type { Caller, KvReader, KvStateMachine, Permission } from "@raftkv/core/kv";

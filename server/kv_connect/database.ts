@@ -1,8 +1,4 @@
-/**
- * A database of Deno KV as a folder of the store. `key_path.ts` in the core lists the forms of keys.
- *
- * @module
- */
+// A database of Deno KV as a folder of the store. `key_path.ts` in the core lists the forms of keys.
 
 import { createHash } from "node:crypto";
 import { ApiError, isDatabaseName } from "@raftkv/core/api";

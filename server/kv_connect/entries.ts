@@ -1,9 +1,5 @@
-/**
- * Translates values and versionstamps between KV Connect and the store. `deno_value.ts` in the core lists
- * the forms of values.
- *
- * @module
- */
+// Translates values and versionstamps between KV Connect and the store. `deno_value.ts` in the core lists
+// the forms of values.
 
 import { Buffer } from "node:buffer";
 import { LIMITS } from "@raftkv/core";

@@ -1,9 +1,5 @@
-/**
- * The metadata exchange, by which a client opens a database. It needs no quorum, since a client that fails
- * to open does not try again.
- *
- * @module
- */
+// The metadata exchange, by which a client opens a database. It needs no quorum, since a client that fails
+// to open does not try again.
 
 import { ApiError } from "@raftkv/core/api";
 import { textOfBody } from "../json/request_body.ts";

@@ -1,8 +1,4 @@
-/**
- * The sessions in which a node numbers the writes of clients that have no request ids (thesis §6.3).
- *
- * @module
- */
+// The sessions in which a node numbers the writes of clients that have no request ids (thesis §6.3).
 
 import { LIMITS } from "@raftkv/core";
 import type { SessionRef } from "@raftkv/core/kv";

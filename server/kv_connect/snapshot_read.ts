@@ -1,8 +1,4 @@
-/**
- * Reads ranges of a database at one revision.
- *
- * @module
- */
+// Reads ranges of a database at one revision.
 
 import { ApiError } from "@raftkv/core/api";
 import type { KeyRange, KvReader, RangeRequest } from "@raftkv/core/kv";

@@ -1,9 +1,5 @@
-/**
- * The watches of KV Connect. A watch sends the present state of all its keys whenever one has changed, so a
- * slow client skips states and costs no memory.
- *
- * @module
- */
+// The watches of KV Connect. A watch sends the present state of all its keys whenever one has changed, so a
+// slow client skips states and costs no memory.
 
 import { Buffer } from "node:buffer";
 import { type Key, keyAfter } from "@raftkv/core/kv";

@@ -1,8 +1,4 @@
-/**
- * Translates an `atomic_write` into a command of the store.
- *
- * @module
- */
+// Translates an `atomic_write` into a command of the store.
 
 import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";

@@ -1,8 +1,4 @@
-/**
- * A client's WebSocket.
- *
- * @module
- */
+// A client's WebSocket.
 
 /** Callbacks of a socket. */
 export interface ClientSocketHandlers {

@@ -1,8 +1,4 @@
-/**
- * The connections of a listener, and the limits that end them.
- *
- * @module
- */
+// The connections of a listener, and the limits that end them.
 
 import type { ListenerLimits } from "../config/connection_limits.ts";
 import type { GrpcHandler } from "./grpc.ts";

@@ -1,8 +1,4 @@
-/**
- * A connection as the duplex stream that the packages for other protocols take.
- *
- * @module
- */
+// A connection as the duplex stream that the packages for other protocols take.
 
 import { Buffer } from "node:buffer";
 import { Duplex } from "node:stream";

@@ -1,8 +1,4 @@
-/**
- * Calls of gRPC as the listener reads and writes them: messages of bytes, and a status at the end.
- *
- * @module
- */
+// Calls of gRPC as the listener reads and writes them: messages of bytes, and a status at the end.
 
 import type { Client } from "./message.ts";
 

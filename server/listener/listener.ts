@@ -1,8 +1,4 @@
-/**
- * Listens on the port of a node. HTTP/1.1, HTTP/2 and WebSockets share it, with or without TLS.
- *
- * @module
- */
+// Listens on the port of a node. HTTP/1.1, HTTP/2 and WebSockets share it, with or without TLS.
 
 import { isOutOfFiles } from "@raftkv/storage";
 import { Connections, end } from "./connection.ts";

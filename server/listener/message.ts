@@ -1,8 +1,4 @@
-/**
- * Requests and responses as the listener reads and writes them.
- *
- * @module
- */
+// Requests and responses as the listener reads and writes them.
 
 import { LIMITS } from "@raftkv/core";
 import { type ApiError, FAILURES } from "@raftkv/core/api";

@@ -1,8 +1,4 @@
-/**
- * Keeps connections from taking the file descriptors that log, snapshots and peers need.
- *
- * @module
- */
+// Keeps connections from taking the file descriptors that log, snapshots and peers need.
 
 import type { Resources } from "../host/host.ts";
 

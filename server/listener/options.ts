@@ -1,8 +1,4 @@
-/**
- * Options of the listener.
- *
- * @module
- */
+// Options of the listener.
 
 import type { PeerSocket } from "@raftkv/transport";
 import type { ListenerLimits } from "../config/connection_limits.ts";

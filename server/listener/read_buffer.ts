@@ -1,8 +1,4 @@
-/**
- * The space into which a connection reads when nobody knows how much will come.
- *
- * @module
- */
+// The space into which a connection reads when nobody knows how much will come.
 
 /** Is small while its connection sends little, and large while reads fill it. */
 export class ReadBuffer {

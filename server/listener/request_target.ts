@@ -1,9 +1,5 @@
-/**
- * Splits the URL of a request as the client sent it. URL parsers resolve `..` and may decode twice.
- * Here a key is decoded once, so that different keys never become the same.
- *
- * @module
- */
+// Splits the URL of a request as the client sent it. URL parsers resolve `..` and may decode twice.
+// Here a key is decoded once, so that different keys never become the same.
 
 import { ApiError } from "@raftkv/core/api";
 

@@ -1,8 +1,4 @@
-/**
- * A counting semaphore.
- *
- * @module
- */
+// A counting semaphore.
 
 import type { Clock } from "../host/host.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Accepts TLS on the port of a node, and decides what a connection without it may do.
- *
- * @module
- */
+// Accepts TLS on the port of a node, and decides what a connection without it may do.
 
 import { createSecureContext, type TLSSocketOptions } from "node:tls";
 import { ApiError } from "@raftkv/core/api";

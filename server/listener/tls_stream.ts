@@ -1,9 +1,5 @@
-/**
- * A connection with TLS as a stream of bytes. `node:tls` only encrypts and decrypts: the connection
- * stays one of `Deno.listen`. server/DECISIONS.md says why.
- *
- * @module
- */
+// A connection with TLS as a stream of bytes. `node:tls` only encrypts and decrypts: the connection
+// stays one of `Deno.listen`. server/DECISIONS.md says why.
 
 import { Duplex } from "node:stream";
 import { TLSSocket, type TLSSocketOptions } from "node:tls";

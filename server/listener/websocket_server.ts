@@ -1,8 +1,4 @@
-/**
- * Accepts WebSockets. The `ws` package limits their frames, and pings find dead clients.
- *
- * @module
- */
+// Accepts WebSockets. The `ws` package limits their frames, and pings find dead clients.
 
 import type { IncomingMessage } from "node:http";
 import { LIMITS } from "@raftkv/core";

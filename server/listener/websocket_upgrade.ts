@@ -1,8 +1,4 @@
-/**
- * Decides about requests for WebSockets.
- *
- * @module
- */
+// Decides about requests for WebSockets.
 
 import { ApiError } from "@raftkv/core/api";
 import { PEER_PATH } from "@raftkv/transport";

@@ -1,8 +1,4 @@
-/**
- * The functions with which a program defines a state machine of its own.
- *
- * @module
- */
+// The functions with which a program defines a state machine of its own.
 
 /** The position, time and version of a command. They are the same on every node. */
 export interface ApplyContext {

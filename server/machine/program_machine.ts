@@ -1,12 +1,8 @@
-/**
- * Runs the functions of a program as a replicated state machine.
- *
- * It has two versions. The cluster version says which formats of RaftKV all members read, as in the store.
- * The version of the machine says which behaviour of `apply` they all have. A leader raises both with one
- * command, once every member has reported them.
- *
- * @module
- */
+// Runs the functions of a program as a replicated state machine.
+//
+// It has two versions. The cluster version says which formats of RaftKV all members read, as in the store.
+// The version of the machine says which behaviour of `apply` they all have. A leader raises both with one
+// command, once every member has reported them.
 
 import { isDeepStrictEqual } from "node:util";
 import { invariant } from "@raftkv/core";

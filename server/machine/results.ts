@@ -1,9 +1,5 @@
-/**
- * The results of a program's state machine: as its caller gets them, as a leader sends them to the node that
- * has forwarded the command, and as nodes compare them.
- *
- * @module
- */
+// The results of a program's state machine: as its caller gets them, as a leader sends them to the node that
+// has forwarded the command, and as nodes compare them.
 
 import { DecodeError } from "@raftkv/core/codec";
 import { readState, writeState } from "@raftkv/core/internal";

@@ -1,12 +1,8 @@
-/**
- * Decides by an introduction whether a node links with a member that its log does not name.
- *
- * Of a connected majority, the node with the most up-to-date log can win an election if the others
- * link with it. So a configuration is newer if its log is more up to date, as in a vote (§5.4.1).
- * That also orders a configuration that was overwritten, and one whose entry is compacted.
- *
- * @module
- */
+// Decides by an introduction whether a node links with a member that its log does not name.
+//
+// Of a connected majority, the node with the most up-to-date log can win an election if the others
+// link with it. So a configuration is newer if its log is more up to date, as in a vote (§5.4.1).
+// That also orders a configuration that was overwritten, and one whose entry is compacted.
 
 import { areTwoStores } from "@raftkv/core/internal";
 import {

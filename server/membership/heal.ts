@@ -1,9 +1,5 @@
-/**
- * The start of a node with `--heal on` and an empty directory: it asks the listed members whether the
- * cluster exists, and then replaces its former self.
- *
- * @module
- */
+// The start of a node with `--heal on` and an empty directory: it asks the listed members whether the
+// cluster exists, and then replaces its former self.
 
 import type { MemberJson } from "@raftkv/core/api";
 import { hasName, type Member } from "@raftkv/core/raft";

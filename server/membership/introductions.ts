@@ -1,8 +1,4 @@
-/**
- * Lets members find each other although the log of one is behind, with or without a leader.
- *
- * @module
- */
+// Lets members find each other although the log of one is behind, with or without a leader.
 
 import type { Transport } from "@raftkv/core";
 import {

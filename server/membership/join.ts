@@ -1,8 +1,4 @@
-/**
- * Joins a cluster: a new node asks any member to add it and gets its id from the cluster.
- *
- * @module
- */
+// Joins a cluster: a new node asks any member to add it and gets its id from the cluster.
 
 import type { MemberJson, MembersAnswer } from "@raftkv/core/api";
 import type { Member, NodeId } from "@raftkv/core/raft";

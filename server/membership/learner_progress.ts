@@ -1,8 +1,4 @@
-/**
- * Reports the progress of a learner to the operator.
- *
- * @module
- */
+// Reports the progress of a learner to the operator.
 
 import { isIncomingVoter } from "@raftkv/core/internal";
 import type { NodeStatus } from "@raftkv/core/raft";

@@ -1,10 +1,6 @@
-/**
- * Compares the list of members in the settings with the data directory. A list that differs is normal
- * after a change of members. After a mistake in the first list, the node would form a second cluster and
- * its clients would see two stores.
- *
- * @module
- */
+// Compares the list of members in the settings with the data directory. A list that differs is normal
+// after a change of members. After a mistake in the first list, the node would form a second cluster and
+// its clients would see two stores.
 
 import { createHash } from "node:crypto";
 import {

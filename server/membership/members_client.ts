@@ -1,8 +1,4 @@
-/**
- * Reads or changes the members of a cluster over HTTP, for a node that no member is connected to.
- *
- * @module
- */
+// Reads or changes the members of a cluster over HTTP, for a node that no member is connected to.
 
 import type { FailureBody, MembersAnswer, MembersBody } from "@raftkv/core/api";
 import type { Member, NodeId } from "@raftkv/core/raft";

@@ -1,8 +1,4 @@
-/**
- * Background tasks that keep a node's place in its cluster.
- *
- * @module
- */
+// Background tasks that keep a node's place in its cluster.
 
 import type { Configuration, Member, NodeId, RaftTiming } from "@raftkv/core/raft";
 import type { Input, Replica } from "@raftkv/core/replica";

@@ -1,8 +1,4 @@
-/**
- * Errors of a node that does not belong to its cluster.
- *
- * @module
- */
+// Errors of a node that does not belong to its cluster.
 
 import { unreachable } from "@raftkv/core";
 import type { Member } from "@raftkv/core/raft";

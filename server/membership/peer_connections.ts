@@ -1,8 +1,4 @@
-/**
- * Chooses the peers that a node is connected to, and the URLs under which it looks for them.
- *
- * @module
- */
+// Chooses the peers that a node is connected to, and the URLs under which it looks for them.
 
 import type { Peer, Transport } from "@raftkv/core";
 import type { Member, NodeId } from "@raftkv/core/raft";

@@ -1,9 +1,5 @@
-/**
- * Finds out that the cluster has removed this node. A node that was away when it was removed gets no
- * connection to any member and no log entry that says so.
- *
- * @module
- */
+// Finds out that the cluster has removed this node. A node that was away when it was removed gets no
+// connection to any member and no log entry that says so.
 
 import type { MembersAnswer } from "@raftkv/core/api";
 import { type Member, namesOtherDirectories } from "@raftkv/core/raft";

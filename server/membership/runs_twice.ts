@@ -1,9 +1,5 @@
-/**
- * Detects a second process of the same node, started on a copy of its data directory: the two could vote
- * twice in one term.
- *
- * @module
- */
+// Detects a second process of the same node, started on a copy of its data directory: the two could vote
+// twice in one term.
 
 import type { NodeId } from "@raftkv/core/raft";
 import { isNodeAt, type MembersClientOptions } from "./members_client.ts";

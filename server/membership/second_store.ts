@@ -1,8 +1,4 @@
-/**
- * The requests, timers and files of a {@linkcode SecondStoreGuard}.
- *
- * @module
- */
+// The requests, timers and files of a `SecondStoreGuard`.
 
 import type { Member, RaftTiming } from "@raftkv/core/raft";
 import {

@@ -1,8 +1,4 @@
-/**
- * Tells the operator when the clock of a peer begins or ends to differ from this node's.
- *
- * @module
- */
+// Tells the operator when the clock of a peer begins or ends to differ from this node's.
 
 import { CLOCK_SKEW_MS_MAX } from "@raftkv/core/api";
 import type { NodeId } from "@raftkv/core/raft";

@@ -1,8 +1,4 @@
-/**
- * The space of a node's data directory.
- *
- * @module
- */
+// The space of a node's data directory.
 
 import type { Disk, Host } from "../host/host.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Tells the operator when the store nears its quota, reaches it, or has room again.
- *
- * @module
- */
+// Tells the operator when the store nears its quota, reaches it, or has room again.
 
 import type { MemoryJson } from "@raftkv/core/api";
 import type { NodeEvent } from "./node_events.ts";

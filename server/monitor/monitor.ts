@@ -1,8 +1,4 @@
-/**
- * The counters of a node. Its parts write them, and `/metrics` reads them.
- *
- * @module
- */
+// The counters of a node. Its parts write them, and `/metrics` reads them.
 
 import type { ChainExpiry } from "../config/certificate_check.ts";
 import { DiskGauge } from "./disk_gauge.ts";

@@ -1,8 +1,4 @@
-/**
- * Events of a node for the operator. `raftkv serve` writes each as a line of its log.
- *
- * @module
- */
+// Events of a node for the operator. `raftkv serve` writes each as a line of its log.
 
 import type { LogIndex, NodeId, Term } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";

@@ -1,9 +1,5 @@
-/**
- * The times at which a node's present troubles began. Any node keeps its own, so they outlast a change
- * of the leader and any number of events, but not a restart of the node.
- *
- * @module
- */
+// The times at which a node's present troubles began. Any node keeps its own, so they outlast a change
+// of the leader and any number of events, but not a restart of the node.
 
 import type { ClusterStatusAnswer, TypeOf } from "@raftkv/core/api";
 import type { NodeId } from "@raftkv/core/raft";

@@ -1,8 +1,4 @@
-/**
- * Writes metrics in the text format of Prometheus.
- *
- * @module
- */
+// Writes metrics in the text format of Prometheus.
 
 /** The labels of a series. */
 export type Labels = Readonly<Record<string, string | number>>;

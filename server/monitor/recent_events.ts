@@ -1,8 +1,4 @@
-/**
- * The latest events of a node that any client may see. Errors and requests are only in its log.
- *
- * @module
- */
+// The latest events of a node that any client may see. Errors and requests are only in its log.
 
 import type { EventJson } from "@raftkv/core/api";
 import type { NodeEvent } from "./node_events.ts";

@@ -1,8 +1,4 @@
-/**
- * Counts, logs and traces the requests of one route.
- *
- * @module
- */
+// Counts, logs and traces the requests of one route.
 
 import {
   propagation,

@@ -1,8 +1,4 @@
-/**
- * Rates and latencies of the last minutes, from the differences of a node's counters.
- *
- * @module
- */
+// Rates and latencies of the last minutes, from the differences of a node's counters.
 
 import type { SampleJson } from "@raftkv/core/api";
 import type { Histogram, Total } from "./prometheus.ts";

@@ -1,8 +1,4 @@
-/**
- * The duties of a node about tokens that no request causes.
- *
- * @module
- */
+// The duties of a node about tokens that no request causes.
 
 import { ANONYMOUS, type AuthChange, authChangeIn, VOUCHED } from "@raftkv/core/kv";
 import { isLoopback } from "../config/listen_address.ts";

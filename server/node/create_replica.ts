@@ -1,8 +1,4 @@
-/**
- * Creates the replica of a node from its settings and its stored state.
- *
- * @module
- */
+// Creates the replica of a node from its settings and its stored state.
 
 import type { Random, Storage } from "@raftkv/core";
 import { VERSIONS } from "@raftkv/core/internal";

@@ -1,8 +1,4 @@
-/**
- * The first step of a start: finds out which member of which cluster a node is.
- *
- * @module
- */
+// The first step of a start: finds out which member of which cluster a node is.
 
 import { hasName, type NodeId } from "@raftkv/core/raft";
 import {

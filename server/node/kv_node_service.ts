@@ -1,8 +1,4 @@
-/**
- * The service of a node that replicates the key-value store: HTTP and WebSockets on one port.
- *
- * @module
- */
+// The service of a node that replicates the key-value store: HTTP and WebSockets on one port.
 
 import type { Hono } from "hono";
 import { lacksMemory } from "@raftkv/core/internal";

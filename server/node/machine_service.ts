@@ -1,9 +1,5 @@
-/**
- * The service of a node that replicates another state machine than the store. It takes commands and queries
- * from its own program alone. Over HTTP it serves the routes of operators.
- *
- * @module
- */
+// The service of a node that replicates another state machine than the store. It takes commands and queries
+// from its own program alone. Over HTTP it serves the routes of operators.
 
 import type { Hono } from "hono";
 import { ApiError, invariant, LIMITS } from "@raftkv/core";

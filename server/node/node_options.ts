@@ -1,8 +1,4 @@
-/**
- * The parts from which a node is built.
- *
- * @module
- */
+// The parts from which a node is built.
 
 import type { Storage } from "@raftkv/core";
 import type { Configuration, Entry, Member, NodeId, StoredEntry } from "@raftkv/core/raft";

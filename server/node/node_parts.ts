@@ -1,8 +1,4 @@
-/**
- * The parts of a node as one ordered list. Each phase of the node's life calls them from first to last.
- *
- * @module
- */
+// The parts of a node as one ordered list. Each phase of the node's life calls them from first to last.
 
 /** The duties of one part. It has only those of the phases that concern it. */
 export interface NodePart {

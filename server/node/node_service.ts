@@ -1,9 +1,5 @@
-/**
- * The node as its API sees it, whatever state machine it replicates: calls become inputs of the replica,
- * and its replies end them.
- *
- * @module
- */
+// The node as its API sees it, whatever state machine it replicates: calls become inputs of the replica,
+// and its replies end them.
 
 import type { Hono } from "hono";
 import { ApiError, invariant, type Storage } from "@raftkv/core";

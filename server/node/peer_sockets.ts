@@ -1,9 +1,5 @@
-/**
- * The sockets of a node's links. With TLS, a link moves to a new connection when a certificate at either
- * end changes, and ends when the CAs no longer accept the other end.
- *
- * @module
- */
+// The sockets of a node's links. With TLS, a link moves to a new connection when a certificate at either
+// end changes, and ends when the CAs no longer accept the other end.
 
 import type { PeerSocket } from "@raftkv/transport";
 import { LINK_HEADERS, MovingSocket } from "@raftkv/transport/internal";

@@ -1,9 +1,5 @@
-/**
- * The service of a node that replicates the functions of a program. It proposes each command under the
- * cluster's version, reports a state that snapshots cannot keep, and saves a snapshot when the node stops.
- *
- * @module
- */
+// The service of a node that replicates the functions of a program. It proposes each command under the
+// cluster's version, reports a state that snapshots cannot keep, and saves a snapshot when the node stops.
 
 import { ApiError } from "@raftkv/core";
 import { DecodeError } from "@raftkv/core/codec";

@@ -1,8 +1,4 @@
-/**
- * Checks of the log and snapshot that a node finds in its data directory.
- *
- * @module
- */
+// Checks of the log and snapshot that a node finds in its data directory.
 
 import { decodeConfiguration } from "@raftkv/core/codec";
 import {

@@ -1,8 +1,4 @@
-/**
- * The events of the log level `debug`, by which a request can be followed to the leader.
- *
- * @module
- */
+// The events of the log level `debug`, by which a request can be followed to the leader.
 
 import {
   isLeaderCommand,

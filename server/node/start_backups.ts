@@ -1,8 +1,4 @@
-/**
- * Connects the schedule of backups to the state, the data directory and the monitor of a node.
- *
- * @module
- */
+// Connects the schedule of backups to the state, the data directory and the monitor of a node.
 
 import type { StateMachine, StateRestorer } from "@raftkv/core/replica";
 import type { BackedUpMachine } from "../backups/directory.ts";

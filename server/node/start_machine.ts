@@ -1,8 +1,4 @@
-/**
- * Starts a node that replicates a state machine of the program that runs it.
- *
- * @module
- */
+// Starts a node that replicates a state machine of the program that runs it.
 
 import { isOfProgram } from "@raftkv/core/internal";
 import type { StateMachine } from "@raftkv/core/replica";

@@ -1,8 +1,4 @@
-/**
- * Keeps entries of a new version from the releases that would misread them.
- *
- * @module
- */
+// Keeps entries of a new version from the releases that would misread them.
 
 import type { Storage } from "@raftkv/core";
 import {

@@ -1,8 +1,4 @@
-/**
- * Converts the shapes of the table, and the schemas of zod, into JSON Schema.
- *
- * @module
- */
+// Converts the shapes of the table, and the schemas of zod, into JSON Schema.
 
 import { parseShape, type Shape } from "@raftkv/core/api";
 import * as z from "zod";

@@ -1,8 +1,4 @@
-/**
- * Renders the OpenAPI document as an HTML page without scripts or external files.
- *
- * @module
- */
+// Renders the OpenAPI document as an HTML page without scripts or external files.
 
 import { isSocketOperation, OPERATION_NAMES } from "@raftkv/core/api";
 import type { MediaType, OpenApiDocument, OperationObject } from "./document.ts";

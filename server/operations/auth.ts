@@ -1,8 +1,4 @@
-/**
- * Operations on tokens, roles and the audit.
- *
- * @module
- */
+// Operations on tokens, roles and the audit.
 
 import { ApiError, type AuthAnswer, type LastChangeAnswer, RIGHTS } from "@raftkv/core/api";
 import {

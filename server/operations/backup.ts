@@ -1,8 +1,4 @@
-/**
- * An online backup, for HTTP and for etcd's API.
- *
- * @module
- */
+// An online backup, for HTTP and for etcd's API.
 
 import type { ApiError } from "@raftkv/core/api";
 import type { Caller } from "@raftkv/core/kv";

@@ -1,8 +1,4 @@
-/**
- * Operations about the cluster and its nodes: status, leader, health, snapshots.
- *
- * @module
- */
+// Operations about the cluster and its nodes: status, leader, health, snapshots.
 
 import {
   ApiError,

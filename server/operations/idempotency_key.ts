@@ -1,8 +1,4 @@
-/**
- * The key that makes it safe to send a write again.
- *
- * @module
- */
+// The key that makes it safe to send a write again.
 
 import { LIMITS } from "@raftkv/core";
 import {

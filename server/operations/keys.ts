@@ -1,9 +1,5 @@
-/**
- * Shared by the operations on keys: ranges, conditions, and the transaction that every write
- * becomes.
- *
- * @module
- */
+// Shared by the operations on keys: ranges, conditions, and the transaction that every write
+// becomes.
 
 import { ApiError } from "@raftkv/core/api";
 import {

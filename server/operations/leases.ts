@@ -1,8 +1,4 @@
-/**
- * Operations on leases: grant, keep-alive, revoke, time to live, list.
- *
- * @module
- */
+// Operations on leases: grant, keep-alive, revoke, time to live, list.
 
 import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";

@@ -1,8 +1,4 @@
-/**
- * Operations on the membership: list the members, change them, and transfer the leadership.
- *
- * @module
- */
+// Operations on the membership: list the members, change them, and transfer the leadership.
 
 import { ApiError, type LeaderAnswer, type MemberJson, type MembersAnswer } from "@raftkv/core/api";
 import {

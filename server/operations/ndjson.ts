@@ -1,10 +1,6 @@
-/**
- * Ranges as newline-delimited JSON. The node reads the next slice of the range when the client has
- * taken the last one, from a view that does not change. However large the range is, one slice is in
- * memory, and other requests are served between two slices.
- *
- * @module
- */
+// Ranges as newline-delimited JSON. The node reads the next slice of the range when the client has
+// taken the last one, from a view that does not change. However large the range is, one slice is in
+// memory, and other requests are served between two slices.
 
 import type { Key, KvReader, RangePage, RangeRequest } from "@raftkv/core/kv";
 import { startText } from "../json/chunked_text.ts";

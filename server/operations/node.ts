@@ -1,8 +1,4 @@
-/**
- * Operations about the node that responds. They need no leader.
- *
- * @module
- */
+// Operations about the node that responds. They need no leader.
 
 import { type NodeAnswer, RIGHTS, type SamplesAnswer } from "@raftkv/core/api";
 import { isOverLimit } from "@raftkv/core/internal";

@@ -1,9 +1,5 @@
-/**
- * The requests that a node accepts, over HTTP and WebSocket alike: the schemas of their fields, which also
- * make the OpenAPI document, and the calls that they become.
- *
- * @module
- */
+// The requests that a node accepts, over HTTP and WebSocket alike: the schemas of their fields, which also
+// make the OpenAPI document, and the calls that they become.
 
 import {
   ApiError,

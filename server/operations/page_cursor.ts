@@ -1,19 +1,15 @@
-/**
- * The cursor of a list: opaque text that holds the range, the revision and the last key of the
- * page. It needs no signature: a forged cursor can only list what its client may list anyway.
- *
- * ```text
- * version u8 = 2, descending flag, revision varint, start, end flag, [end], last key
- * ```
- *
- * Nodes still read version 1, which has a prefix and no revision:
- *
- * ```text
- * version u8 = 1, prefix length u16 big-endian, the last key (which begins with the prefix)
- * ```
- *
- * @module
- */
+// The cursor of a list: opaque text that holds the range, the revision and the last key of the
+// page. It needs no signature: a forged cursor can only list what its client may list anyway.
+//
+// ```text
+// version u8 = 2, descending flag, revision varint, start, end flag, [end], last key
+// ```
+//
+// Nodes still read version 1, which has a prefix and no revision:
+//
+// ```text
+// version u8 = 1, prefix length u16 big-endian, the last key (which begins with the prefix)
+// ```
 
 import { ApiError } from "@raftkv/core/api";
 import { ByteReader, ByteWriter, DecodeError } from "@raftkv/core/codec";

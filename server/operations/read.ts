@@ -1,8 +1,4 @@
-/**
- * Reads of one key or a range, at the present or a past revision.
- *
- * @module
- */
+// Reads of one key or a range, at the present or a past revision.
 
 import { LIMITS } from "@raftkv/core";
 import { ApiError, CompactedFailure } from "@raftkv/core/api";

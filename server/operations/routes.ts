@@ -1,8 +1,4 @@
-/**
- * Joins the table of operations with their implementations.
- *
- * @module
- */
+// Joins the table of operations with their implementations.
 
 import {
   isSocketOperation,

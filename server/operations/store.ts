@@ -1,8 +1,4 @@
-/**
- * Operations on the store as a whole: its revisions, and sessions.
- *
- * @module
- */
+// Operations on the store as a whole: its revisions, and sessions.
 
 import type { SessionAnswer } from "@raftkv/core/api";
 import { RAISED_REVISION_MAX } from "@raftkv/core/kv";

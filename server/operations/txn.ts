@@ -1,8 +1,4 @@
-/**
- * The schema of a transaction, `{"compare": […], "success": […], "failure": […]}`.
- *
- * @module
- */
+// The schema of a transaction, `{"compare": […], "success": […], "failure": […]}`.
 
 import { LIMITS } from "@raftkv/core";
 import {

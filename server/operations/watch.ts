@@ -1,8 +1,4 @@
-/**
- * The schema of a watch, and the call that starts one.
- *
- * @module
- */
+// The schema of a watch, and the call that starts one.
 
 import { ApiError, CompactedFailure } from "@raftkv/core/api";
 import { keyAfter, type KeyRange } from "@raftkv/core/kv";

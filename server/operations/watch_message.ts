@@ -1,8 +1,4 @@
-/**
- * The options of a watch and the text of its messages, the same over HTTP and WebSocket.
- *
- * @module
- */
+// The options of a watch and the text of its messages, the same over HTTP and WebSocket.
 
 import type { Key, KvEvent } from "@raftkv/core/kv";
 import type { ChunkedText } from "../json/chunked_text.ts";

@@ -1,9 +1,5 @@
-/**
- * Bounds the memory of the large requests and responses that a node works on. The other bounds of bytes
- * in flight follow from the size of this budget, which the manual calls the allowance.
- *
- * @module
- */
+// Bounds the memory of the large requests and responses that a node works on. The other bounds of bytes
+// in flight follow from the size of this budget, which the manual calls the allowance.
 
 import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";

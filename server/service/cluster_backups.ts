@@ -1,8 +1,4 @@
-/**
- * Combines the backups of this node with those that its peers report.
- *
- * @module
- */
+// Combines the backups of this node with those that its peers report.
 
 import type { BackupsJson } from "@raftkv/core/api";
 import type { ClusterService } from "./kv_service.ts";

@@ -1,8 +1,4 @@
-/**
- * Keeps the commands of a newer release out of the log until every member reads them.
- *
- * @module
- */
+// Keeps the commands of a newer release out of the log until every member reads them.
 
 import { ApiError, FAILURES } from "@raftkv/core";
 import { type KvStateMachine, STATE_VERSIONS } from "@raftkv/core/kv";

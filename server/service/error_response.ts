@@ -1,8 +1,4 @@
-/**
- * Failures as the responses of all interfaces report them.
- *
- * @module
- */
+// Failures as the responses of all interfaces report them.
 
 import { ApiError, CompactedFailure, type FailureBody } from "@raftkv/core/api";
 

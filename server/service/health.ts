@@ -1,8 +1,4 @@
-/**
- * The health of a node: whether it can serve, and the reason if it cannot.
- *
- * @module
- */
+// The health of a node: whether it can serve, and the reason if it cannot.
 
 import type { HealthAnswer, MemoryJson } from "@raftkv/core/api";
 import type { NodeStatus } from "@raftkv/core/raft";

@@ -1,9 +1,5 @@
-/**
- * The facts about a node's machine that only the node knows. It reports them to its peers, so that the
- * status of any node has those of all.
- *
- * @module
- */
+// The facts about a node's machine that only the node knows. It reports them to its peers, so that the
+// status of any node has those of all.
 
 import type { HostJson } from "@raftkv/core/api";
 import type { NodeId } from "@raftkv/core/raft";

@@ -1,8 +1,4 @@
-/**
- * The node as HTTP and WebSocket handlers see it. Tests put a fake in its place.
- *
- * @module
- */
+// The node as HTTP and WebSocket handlers see it. Tests put a fake in its place.
 
 import type {
   Configuration,

@@ -1,8 +1,4 @@
-/**
- * Finds what keeps a learner from becoming a voter, as far as one node can tell.
- *
- * @module
- */
+// Finds what keeps a learner from becoming a voter, as far as one node can tell.
 
 import type { MemberJson } from "@raftkv/core/api";
 import type { Configuration, NodeId } from "@raftkv/core/raft";

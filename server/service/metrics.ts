@@ -1,8 +1,4 @@
-/**
- * The metrics of a node. Where etcd has the same one, the name differs only in its first word.
- *
- * @module
- */
+// The metrics of a node. Where etcd has the same one, the name differs only in its first word.
 
 import { sizeBytesOf } from "../monitor/disk_gauge.ts";
 import { diskBoundBytesOf } from "./host_status.ts";

@@ -1,9 +1,5 @@
-/**
- * Paces steps that are mostly short but may be long or come by the thousand, such as the responses to
- * reads. They run at once while they take less than half of the time, and else in the scheduler.
- *
- * @module
- */
+// Paces steps that are mostly short but may be long or come by the thousand, such as the responses to
+// reads. They run at once while they take less than half of the time, and else in the scheduler.
 
 import { BUDGET_MS } from "../scheduler.ts";
 import type { Host } from "../host/host.ts";

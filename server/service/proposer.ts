@@ -1,9 +1,5 @@
-/**
- * The way of a command to the replica. It waits for the cluster's version if that is too old, gets the name
- * of its caller, and waits in the queue if it is costly.
- *
- * @module
- */
+// The way of a command to the replica. It waits for the cluster's version if that is too old, gets the name
+// of its caller, and waits in the queue if it is costly.
 
 import { invariant } from "@raftkv/core";
 import { appliedVersionOf, writeCostOf } from "@raftkv/core/internal";

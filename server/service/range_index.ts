@@ -1,9 +1,5 @@
-/**
- * Finds the ranges that include given keys, at a cost that grows with the matches and with the
- * logarithm of the others. It is an interval tree on a treap.
- *
- * @module
- */
+// Finds the ranges that include given keys, at a cost that grows with the matches and with the
+// logarithm of the others. It is an interval tree on a treap.
 
 import type { Random } from "@raftkv/core";
 import type { Key, KeyRange } from "@raftkv/core/kv";

@@ -1,10 +1,6 @@
-/**
- * The watch of a range, for all interfaces. It keeps only its position and reads its events from the
- * history, so a slow client costs no more memory than a fast one. While it is up to date it sleeps in the
- * feed, and costs nothing.
- *
- * @module
- */
+// The watch of a range, for all interfaces. It keeps only its position and reads its events from the
+// history, so a slow client costs no more memory than a fast one. While it is up to date it sleeps in the
+// feed, and costs nothing.
 
 import type { ApiError } from "@raftkv/core/api";
 import type { EventQuery } from "@raftkv/core/internal";

@@ -1,8 +1,4 @@
-/**
- * API errors for requests that the leader refuses, and for reads of a node without state.
- *
- * @module
- */
+// API errors for requests that the leader refuses, and for reads of a node without state.
 
 import { ApiError, unreachable } from "@raftkv/core";
 import type { MembershipRefusal, TransferRefusal } from "@raftkv/core/raft";

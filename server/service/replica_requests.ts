@@ -1,8 +1,4 @@
-/**
- * The last step of every call: it becomes an input of the replica, and the reply ends it.
- *
- * @module
- */
+// The last step of every call: it becomes an input of the replica, and the reply ends it.
 
 import { ApiError, FAILURES, invariant, PendingMap, unreachable } from "@raftkv/core";
 import type {

@@ -1,8 +1,4 @@
-/**
- * Details of how a node served a request: consistency, age of the state and timings.
- *
- * @module
- */
+// Details of how a node served a request: consistency, age of the state and timings.
 
 import type { NodeId } from "@raftkv/core/raft";
 import type { ReadTimings, WriteTrace } from "@raftkv/core/replica";

@@ -1,11 +1,7 @@
-/**
- * The part of the allowance that large responses hold until they are sent.
- *
- * A response asks once for all that it needs, and waits only for other responses. So it cannot be in a
- * deadlock with them, or with requests that wait for the allowance.
- *
- * @module
- */
+// The part of the allowance that large responses hold until they are sent.
+//
+// A response asks once for all that it needs, and waits only for other responses. So it cannot be in a
+// deadlock with them, or with requests that wait for the allowance.
 
 import { ApiError } from "@raftkv/core/api";
 import type { Clock, Timer } from "../host/host.ts";

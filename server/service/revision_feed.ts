@@ -1,9 +1,5 @@
-/**
- * Wakes reads and watches when the store reaches a revision. A write costs only the calls that it wakes, and
- * wakes many of them in slices.
- *
- * @module
- */
+// Wakes reads and watches when the store reaches a revision. A write costs only the calls that it wakes, and
+// wakes many of them in slices.
 
 import { EventHistory, type EventQuery } from "@raftkv/core/internal";
 import type { Key, KvEvent, KvStateMachine, WatchScope } from "@raftkv/core/kv";

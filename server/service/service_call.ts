@@ -1,10 +1,6 @@
-/**
- * The calls that the requests of HTTP, WebSockets, Deno KV and etcd's API become: what the node is to do,
- * and how its result becomes the response. The interfaces differ only in how they read requests and write
- * responses.
- *
- * @module
- */
+// The calls that the requests of HTTP, WebSockets, Deno KV and etcd's API become: what the node is to do,
+// and how its result becomes the response. The interfaces differ only in how they read requests and write
+// responses.
 
 import { ApiError, CompactedFailure } from "@raftkv/core/api";
 import {

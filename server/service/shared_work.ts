@@ -1,8 +1,4 @@
-/**
- * Builds a message once for all watches that ask for it at about the same time.
- *
- * @module
- */
+// Builds a message once for all watches that ask for it at about the same time.
 
 import { type RunOptions, runSteps, type Steps, workOfBytes } from "../steps.ts";
 

@@ -1,8 +1,4 @@
-/**
- * The time limit that all interfaces share.
- *
- * @module
- */
+// The time limit that all interfaces share.
 
 /** The default timeout of a request, in milliseconds. */
 export const TIMEOUT_MS_DEFAULT = 5_000;

@@ -1,12 +1,8 @@
-/**
- * Holds costly writes back before they are proposed. Every write waits for all entries before it in the
- * log, so a node keeps only some milliseconds of costly work there. Cheap writes pass the queue, unless
- * their own client has a write in it, or so many under way that they are costly together.
- *
- * The order is that of self-clocked fair queueing: clients get equal shares of the work.
- *
- * @module
- */
+// Holds costly writes back before they are proposed. Every write waits for all entries before it in the
+// log, so a node keeps only some milliseconds of costly work there. Cheap writes pass the queue, unless
+// their own client has a write in it, or so many under way that they are costly together.
+//
+// The order is that of self-clocked fair queueing: clients get equal shares of the work.
 
 import { ApiError } from "@raftkv/core/api";
 import type { CommandCopies } from "@raftkv/core/replica";

@@ -1,10 +1,6 @@
-/**
- * The connection of one client. It starts each request when its message arrives and sends each response
- * when it is ready, so a response may overtake an earlier one. All messages of one turn of the event
- * loop leave in one frame.
- *
- * @module
- */
+// The connection of one client. It starts each request when its message arrives and sends each response
+// when it is ready, so a response may overtake an earlier one. All messages of one turn of the event
+// loop leave in one frame.
 
 import { Buffer } from "node:buffer";
 import { ApiError, LIMITS } from "@raftkv/core";

@@ -1,9 +1,5 @@
-/**
- * The watches of one connection, by the id of the message that requested each. Their messages are pulled
- * from a session for as long as the client reads them.
- *
- * @module
- */
+// The watches of one connection, by the id of the message that requested each. Their messages are pulled
+// from a session for as long as the client reads them.
 
 import type { Caller } from "@raftkv/core/kv";
 import type { Timer } from "../host/host.ts";

@@ -1,9 +1,5 @@
-/**
- * The frames that a client has sent. Their messages are started in order. A small frame starts at once;
- * a large one, or one whose messages take long, goes on in slices of the scheduler.
- *
- * @module
- */
+// The frames that a client has sent. Their messages are started in order. A small frame starts at once;
+// a large one, or one whose messages take long, goes on in slices of the scheduler.
 
 import { ApiError } from "@raftkv/core/api";
 import { JsonInput } from "../json/json_input.ts";

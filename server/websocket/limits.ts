@@ -1,8 +1,4 @@
-/**
- * The limits of one WebSocket client.
- *
- * @module
- */
+// The limits of one WebSocket client.
 
 import { LIMITS } from "@raftkv/core";
 

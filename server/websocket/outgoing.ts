@@ -1,9 +1,5 @@
-/**
- * The messages for one client. Those of one turn of the event loop leave in one frame. A client that
- * reads too little is disconnected, so they never take more memory than the limit.
- *
- * @module
- */
+// The messages for one client. Those of one turn of the event loop leave in one frame. A client that
+// reads too little is disconnected, so they never take more memory than the limit.
 
 import type { ClientSocket } from "../listener/client_socket.ts";
 import type { WebSocketLimits } from "./limits.ts";

@@ -1,8 +1,4 @@
-/**
- * A request of a socket, until its response is sent.
- *
- * @module
- */
+// A request of a socket, until its response is sent.
 
 import { FAILURES } from "@raftkv/core/api";
 import type { Caller } from "@raftkv/core/kv";

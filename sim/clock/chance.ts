@@ -1,12 +1,8 @@
-/**
- * Random times and numbers that several modules draw.
- *
- * A seed gives the same run in every JavaScript engine. The last bits of `Math.log` and `Math.pow`
- * are each engine's own, so both stand here, made of the four operations that the language defines
- * to the last bit.
- *
- * @module
- */
+// Random times and numbers that several modules draw.
+//
+// A seed gives the same run in every JavaScript engine. The last bits of `Math.log` and `Math.pow`
+// are each engine's own, so both stand here, made of the four operations that the language defines
+// to the last bit.
 
 import type { Random } from "@raftkv/core";
 

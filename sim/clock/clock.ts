@@ -1,9 +1,5 @@
-/**
- * The clocks of a simulated node: a monotonic one, which runs a little too fast or too slow, a system
- * clock, which may be set, and the wall clock of entries, which a start reads from the system clock.
- *
- * @module
- */
+// The clocks of a simulated node: a monotonic one, which runs a little too fast or too slow, a system
+// clock, which may be set, and the wall clock of entries, which a start reads from the system clock.
 
 import type { Instant } from "@raftkv/core/raft";
 import type { EventQueue } from "./event_queue.ts";

@@ -1,9 +1,5 @@
-/**
- * Virtual time: a queue of what is to happen, ordered by time and, within one moment, by the order
- * of scheduling. Nothing else in a simulation decides what comes first.
- *
- * @module
- */
+// Virtual time: a queue of what is to happen, ordered by time and, within one moment, by the order
+// of scheduling. Nothing else in a simulation decides what comes first.
 
 import { invariant } from "@raftkv/core";
 

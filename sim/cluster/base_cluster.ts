@@ -1,9 +1,5 @@
-/**
- * A cluster in virtual time: nodes, network and disks, with handles to disturb them and to wait for
- * conditions. One seed decides everything that happens.
- *
- * @module
- */
+// A cluster in virtual time: nodes, network and disks, with handles to disturb them and to wait for
+// conditions. One seed decides everything that happens.
 
 import { invariant, LIMITS, pcg32, type Random } from "@raftkv/core";
 import {

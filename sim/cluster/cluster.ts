@@ -1,8 +1,4 @@
-/**
- * A running cluster of voters in virtual time, on modelled disks or on the production store.
- *
- * @module
- */
+// A running cluster of voters in virtual time, on modelled disks or on the production store.
 
 import { LIMITS } from "@raftkv/core";
 import { configurationOf, type NodeId } from "@raftkv/core/raft";

@@ -1,9 +1,5 @@
-/**
- * A network that delays, loses and repeats messages, and that can be cut in any direction. What it
- * carries is encoded bytes, as on a real one.
- *
- * @module
- */
+// A network that delays, loses and repeats messages, and that can be cut in any direction. What it
+// carries is encoded bytes, as on a real one.
 
 import type { Random } from "@raftkv/core";
 import type { NodeId } from "@raftkv/core/raft";

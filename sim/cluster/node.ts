@@ -1,9 +1,5 @@
-/**
- * One simulated node: the production replica, hosted in virtual time on a simulated disk. What the
- * pump does in a real process is done here.
- *
- * @module
- */
+// One simulated node: the production replica, hosted in virtual time on a simulated disk. What the
+// pump does in a real process is done here.
 
 import {
   type Input,

@@ -1,8 +1,4 @@
-/**
- * Options of a simulated cluster.
- *
- * @module
- */
+// Options of a simulated cluster.
 
 import type { Configuration, FlowControlOptions, NodeId, RaftTiming } from "@raftkv/core/raft";
 import type { StateMachine } from "@raftkv/core/replica";

@@ -1,9 +1,5 @@
-/**
- * A simulated process, which can be started, stopped and paused. Work of a stopped process is
- * dropped; work of a paused one waits.
- *
- * @module
- */
+// A simulated process, which can be started, stopped and paused. Work of a stopped process is
+// dropped; work of a paused one waits.
 
 /** Runs the work of a process, delays it or drops it. */
 export class SimulatedProcess {

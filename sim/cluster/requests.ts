@@ -1,9 +1,5 @@
-/**
- * The requests of clients as the world sees them: each ends once, by an answer or by the end of the
- * node that took it.
- *
- * @module
- */
+// The requests of clients as the world sees them: each ends once, by an answer or by the end of the
+// node that took it.
 
 import { invariant } from "@raftkv/core";
 import type { NodeId } from "@raftkv/core/raft";

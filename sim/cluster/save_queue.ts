@@ -1,9 +1,5 @@
-/**
- * The queue of snapshots for a simulated disk, which saves one at a time: those of the replica and
- * those of an operator.
- *
- * @module
- */
+// The queue of snapshots for a simulated disk, which saves one at a time: those of the replica and
+// those of an operator.
 
 import type { SnapshotMeta } from "@raftkv/core/raft";
 import type { StateSnapshot } from "@raftkv/core/replica";

@@ -1,9 +1,5 @@
-/**
- * Writes a node's memory, a message or a history as text. Equal meanings give equal texts, under
- * any renaming of the nodes.
- *
- * @module
- */
+// Writes a node's memory, a message or a history as text. Equal meanings give equal texts, under
+// any renaming of the nodes.
 
 import type { NodeId } from "@raftkv/core/raft";
 

@@ -1,10 +1,6 @@
-/**
- * The explored cluster: three nodes and the messages that were ever sent. A message stays on its
- * way for ever, so it may arrive soon, late, never, or again: loss, delay, reordering, duplication
- * and replay are all there without an event of their own.
- *
- * @module
- */
+// The explored cluster: three nodes and the messages that were ever sent. A message stays on its
+// way for ever, so it may arrive soon, late, never, or again: loss, delay, reordering, duplication
+// and replay are all there without an event of their own.
 
 import type { Term } from "@raftkv/core/raft";
 import { type Event, type EventKind, packEvent } from "./event.ts";

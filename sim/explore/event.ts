@@ -1,9 +1,5 @@
-/**
- * Possible next events of the explored cluster, each as one small number: millions of them are kept
- * to reconstruct the path to a state.
- *
- * @module
- */
+// Possible next events of the explored cluster, each as one small number: millions of them are kept
+// to reconstruct the path to a state.
 
 /** The kinds of events. */
 export const KINDS = [

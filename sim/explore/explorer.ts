@@ -1,9 +1,5 @@
-/**
- * Searches all that may happen to a small cluster, breadth first: every state that so many events
- * can lead to is visited, and the rules are checked on the way to it.
- *
- * @module
- */
+// Searches all that may happen to a small cluster, breadth first: every state that so many events
+// can lead to is visited, and the rules are checked on the way to it.
 
 import { RuleBroken } from "./rule_broken.ts";
 import { LANES } from "./fingerprint.ts";

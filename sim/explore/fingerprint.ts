@@ -1,13 +1,9 @@
-/**
- * Fingerprints of 64 bits that are equal under every renaming of the three nodes: one number for
- * each renaming, added up over the parts of a state. The smallest sum represents the state.
- *
- * One rule does mind: of two pre-candidates that ask each other, the one whose id comes later steps
- * back. That it goes on instead is left out where a renamed state stands for it, and costs nothing:
- * it is then as if the other had never asked, which is looked at in any case.
- *
- * @module
- */
+// Fingerprints of 64 bits that are equal under every renaming of the three nodes: one number for
+// each renaming, added up over the parts of a state. The smallest sum represents the state.
+//
+// One rule does mind: of two pre-candidates that ask each other, the one whose id comes later steps
+// back. That it goes on instead is left out where a renamed state stands for it, and costs nothing:
+// it is then as if the other had never asked, which is looked at in any case.
 
 import type { NodeId } from "@raftkv/core/raft";
 import { canonical } from "./canonical.ts";

@@ -1,8 +1,4 @@
-/**
- * A way through the explored states, told so that a person can follow it.
- *
- * @module
- */
+// A way through the explored states, told so that a person can follow it.
 
 import { describeMessage } from "../observe/describe_message.ts";
 import { type Event, unpackEvent } from "./event.ts";

@@ -1,8 +1,4 @@
-/**
- * Initial states of a search: a new cluster, and others that are many events away from it.
- *
- * @module
- */
+// Initial states of a search: a new cluster, and others that are many events away from it.
 
 import type { EventKind } from "./event.ts";
 import { NODES } from "./fingerprint.ts";

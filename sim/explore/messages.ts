@@ -1,8 +1,4 @@
-/**
- * Every message that was ever sent.
- *
- * @module
- */
+// Every message that was ever sent.
 
 import type { NodeId, RaftMessage, Term } from "@raftkv/core/raft";
 import type { Sent } from "./model_node.ts";

@@ -1,9 +1,5 @@
-/**
- * One node of the explored cluster: the production Raft core on a disk that keeps synced data. It
- * takes one input at a time and returns the outcome.
- *
- * @module
- */
+// One node of the explored cluster: the production Raft core on a disk that keeps synced data. It
+// takes one input at a time and returns the outcome.
 
 import {
   type Configuration,

@@ -1,10 +1,6 @@
-/**
- * Every state that a single node was seen in, and what each input makes of it. A step of the
- * cluster concerns one node; so the core runs once for each pair of node state and input, however
- * many cluster states they occur in.
- *
- * @module
- */
+// Every state that a single node was seen in, and what each input makes of it. A step of the
+// cluster concerns one node; so the core runs once for each pair of node state and input, however
+// many cluster states they occur in.
 
 import type { NodeId, Term } from "@raftkv/core/raft";
 import { type Disk, diskAfter, EMPTY_DISK, type Input, ModelNode } from "./model_node.ts";

@@ -1,8 +1,4 @@
-/**
- * A rule that was broken, with the event that broke it.
- *
- * @module
- */
+// A rule that was broken, with the event that broke it.
 
 import { InvariantViolation } from "@raftkv/core";
 

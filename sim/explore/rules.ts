@@ -1,9 +1,5 @@
-/**
- * The safety rules of Raft as the explorer checks them: of a node's messages, of its steps, and of
- * two nodes side by side. Rules that need the past are in `history.ts`.
- *
- * @module
- */
+// The safety rules of Raft as the explorer checks them: of a node's messages, of its steps, and of
+// two nodes side by side. Rules that need the past are in `history.ts`.
 
 import { invariant } from "@raftkv/core";
 import type { Entry, RaftMessage, ReadState } from "@raftkv/core/raft";

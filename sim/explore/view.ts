@@ -1,8 +1,4 @@
-/**
- * The view of a node that rules use: its role, its log and the durable part of it.
- *
- * @module
- */
+// The view of a node that rules use: its role, its log and the durable part of it.
 
 import { bytesEqual } from "@raftkv/core/bytes";
 import type { Entry, HardState, LogIndex, NodeId, Role, Term } from "@raftkv/core/raft";

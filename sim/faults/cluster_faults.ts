@@ -1,8 +1,4 @@
-/**
- * Faults of operators: changes of the membership and of the leader, and lost disks.
- *
- * @module
- */
+// Faults of operators: changes of the membership and of the leader, and lost disks.
 
 import type { SimulatedNode } from "../cluster/node.ts";
 import type { FaultClass, FaultPhase } from "./fault.ts";

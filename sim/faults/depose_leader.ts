@@ -1,11 +1,7 @@
-/**
- * Deposes a leader as fast as possible, within the time of its lease. One node has not heard the
- * leader for long and asks for votes. At that moment the leader is cut off from the others, and
- * their links to it break or they restart. Independent faults do not coincide like this within an
- * election timeout.
- *
- * @module
- */
+// Deposes a leader as fast as possible, within the time of its lease. One node has not heard the
+// leader for long and asks for votes. At that moment the leader is cut off from the others, and
+// their links to it break or they restart. Independent faults do not coincide like this within an
+// election timeout.
 
 import type { NodeId } from "@raftkv/core/raft";
 import type { FaultClass, FaultPhase } from "./fault.ts";

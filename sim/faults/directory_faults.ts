@@ -1,8 +1,4 @@
-/**
- * Faults of operators who copy the data directory of a member.
- *
- * @module
- */
+// Faults of operators who copy the data directory of a member.
 
 import type { HardState, LogIndex } from "@raftkv/core/raft";
 import type { SimulatedNode } from "../cluster/node.ts";

@@ -1,8 +1,4 @@
-/**
- * Faults of files, in runs on the production store.
- *
- * @module
- */
+// Faults of files, in runs on the production store.
 
 import type { NodeId } from "@raftkv/core/raft";
 import { FileStorage } from "../storage/file_storage.ts";

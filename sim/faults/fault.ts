@@ -1,8 +1,4 @@
-/**
- * Classes of faults, and the phase of a run in which they happen.
- *
- * @module
- */
+// Classes of faults, and the phase of a run in which they happen.
 
 import type { Random } from "@raftkv/core";
 import type { NodeId } from "@raftkv/core/raft";

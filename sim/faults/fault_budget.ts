@@ -1,9 +1,5 @@
-/**
- * The bound on lost disks: never a majority of any configuration that may still be in force, since
- * then no cluster has to go on.
- *
- * @module
- */
+// The bound on lost disks: never a majority of any configuration that may still be in force, since
+// then no cluster has to go on.
 
 import type { Configuration, NodeId } from "@raftkv/core/raft";
 import type { FaultPhase, World } from "./fault.ts";

@@ -1,9 +1,5 @@
-/**
- * All classes of faults. Each run draws some of them (swarm testing: a run in which everything
- * fails hides what a single fault would show).
- *
- * @module
- */
+// All classes of faults. Each run draws some of them (swarm testing: a run in which everything
+// fails hides what a single fault would show).
 
 import { CLUSTER_FAULTS } from "./cluster_faults.ts";
 import { DEPOSE_LEADER } from "./depose_leader.ts";

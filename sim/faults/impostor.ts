@@ -1,9 +1,5 @@
-/**
- * Impostors: they connect to a node's port, or listen at a peer's address, and are not that peer.
- * The production code decides whether they are accepted: the node's own mesh, and the handshake.
- *
- * @module
- */
+// Impostors: they connect to a node's port, or listen at a peer's address, and are not that peer.
+// The production code decides whether they are accepted: the node's own mesh, and the handshake.
 
 import type { Member, NodeId } from "@raftkv/core/raft";
 import { encodeMessageFrame } from "@raftkv/transport/frame";

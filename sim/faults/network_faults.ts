@@ -1,8 +1,4 @@
-/**
- * Faults of the network.
- *
- * @module
- */
+// Faults of the network.
 
 import type { NodeId } from "@raftkv/core/raft";
 import type { NetworkOptions, Path } from "../cluster/network.ts";

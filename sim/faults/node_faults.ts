@@ -1,8 +1,4 @@
-/**
- * Faults of a node: its process, its disk, its clocks.
- *
- * @module
- */
+// Faults of a node: its process, its disk, its clocks.
 
 import type { NodeId } from "@raftkv/core/raft";
 import type { FaultClass, FaultPhase } from "./fault.ts";

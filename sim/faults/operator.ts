@@ -1,9 +1,5 @@
-/**
- * The operator of a simulated cluster: requests changes of the membership, adds nodes and shuts
- * removed ones down.
- *
- * @module
- */
+// The operator of a simulated cluster: requests changes of the membership, adds nodes and shuts
+// removed ones down.
 
 import type { Configuration, MembershipChange, NodeId } from "@raftkv/core/raft";
 import type { SimulatedNode } from "../cluster/node.ts";

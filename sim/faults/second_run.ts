@@ -1,9 +1,5 @@
-/**
- * Two processes that are one member, because a copy of its directory was started beside it. Both
- * link up to the same peer; which of them ends, the production meshes of all three decide.
- *
- * @module
- */
+// Two processes that are one member, because a copy of its directory was started beside it. Both
+// link up to the same peer; which of them ends, the production meshes of all three decide.
 
 import { invariant } from "@raftkv/core";
 import type { NodeId } from "@raftkv/core/raft";

@@ -1,8 +1,4 @@
-/**
- * A cluster that begins at an older version of the state, and is upgraded node by node.
- *
- * @module
- */
+// A cluster that begins at an older version of the state, and is upgraded node by node.
 
 import type { SimulatedNode } from "../cluster/node.ts";
 import type { NodeReport } from "../node_options.ts";

@@ -1,8 +1,4 @@
-/**
- * Sockets in virtual time, over which production meshes link up.
- *
- * @module
- */
+// Sockets in virtual time, over which production meshes link up.
 
 import {
   IGNORE_EVENTS,

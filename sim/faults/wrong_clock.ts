@@ -1,8 +1,4 @@
-/**
- * System clocks that are hours wrong, and are corrected later.
- *
- * @module
- */
+// System clocks that are hours wrong, and are corrected later.
 
 import type { FaultClass } from "./fault.ts";
 

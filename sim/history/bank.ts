@@ -1,9 +1,5 @@
-/**
- * A sum that every transaction keeps: amounts move between keys, so a read of all keys at once must
- * find the total unchanged.
- *
- * @module
- */
+// A sum that every transaction keeps: amounts move between keys, so a read of all keys at once must
+// find the total unchanged.
 
 import { keyFromBytes, type KeyRange, type KvRecord } from "@raftkv/core/kv";
 import { describeOperation } from "./describe.ts";

@@ -1,10 +1,6 @@
-/**
- * No client sees an effect before its request. An entry of the log was added after its own request
- * and after those of all entries before it, so no answer, read or watch can show it earlier. This
- * holds also for requests of unknown outcome, which the order of the answers does not include.
- *
- * @module
- */
+// No client sees an effect before its request. An entry of the log was added after its own request
+// and after those of all entries before it, so no answer, read or watch can show it earlier. This
+// holds also for requests of unknown outcome, which the order of the answers does not include.
 
 import { describeOperation, describeRequest } from "./describe.ts";
 import { type Finding, HISTORY_RULES } from "./finding.ts";

@@ -1,8 +1,4 @@
-/**
- * Holds a history of the store against everything it promises its clients.
- *
- * @module
- */
+// Holds a history of the store against everything it promises its clients.
 
 import type { AuthReader, Key, KvRecord } from "@raftkv/core/kv";
 import { checkAttribution } from "./exactly_once.ts";

@@ -1,9 +1,5 @@
-/**
- * The promises of deadlines: none passes before the system clocks of a majority have reached it, and
- * each passes soon once the clocks are right. The replay shows that the keys of one write go together.
- *
- * @module
- */
+// The promises of deadlines: none passes before the system clocks of a majority have reached it, and
+// each passes soon once the clocks are right. The replay shows that the keys of one write go together.
 
 import { type Finding, HISTORY_RULES } from "./finding.ts";
 import type { JournalEntry } from "./journal.ts";

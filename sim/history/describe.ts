@@ -1,8 +1,4 @@
-/**
- * Operations in one line each, for people.
- *
- * @module
- */
+// Operations in one line each, for people.
 
 import {
   type Command,

@@ -1,9 +1,5 @@
-/**
- * Compares the answers to clients with the log. An acknowledged command is in the log with just
- * that answer, a failed one is not, and none takes effect twice or without a request.
- *
- * @module
- */
+// Compares the answers to clients with the log. An acknowledged command is in the log with just
+// that answer, a failed one is not, and none takes effect twice or without a request.
 
 import { describeOperation, describeRequest, describeResult } from "./describe.ts";
 import { type Finding, HISTORY_RULES } from "./finding.ts";

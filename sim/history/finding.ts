@@ -1,8 +1,4 @@
-/**
- * A broken promise in a history, in a form that a person can follow.
- *
- * @module
- */
+// A broken promise in a history, in a form that a person can follow.
 
 /** One promise that a history breaks. */
 export interface Finding {

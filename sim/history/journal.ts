@@ -1,9 +1,5 @@
-/**
- * The log of a history: its commands in their order, each with its result and the client that sent
- * it.
- *
- * @module
- */
+// The log of a history: its commands in their order, each with its result and the client that sent
+// it.
 
 import type {
   Author,

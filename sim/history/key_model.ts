@@ -1,11 +1,7 @@
-/**
- * One key of the store as a sequential object.
- *
- * It is separate from `ModelStore`, which follows one known log. The search for a linearization knows
- * no log: it tries many orders, and needs small states that it can compare and return to.
- *
- * @module
- */
+// One key of the store as a sequential object.
+//
+// It is separate from `ModelStore`, which follows one known log. The search for a linearization knows
+// no log: it tries many orders, and needs small states that it can compare and return to.
 
 import {
   type Compare,

@@ -1,8 +1,4 @@
-/**
- * Histories of the key-value store: what its clients ask and are answered.
- *
- * @module
- */
+// Histories of the key-value store: what its clients ask and are answered.
 
 import { bytesEqual } from "@raftkv/core/bytes";
 import type { Command, CommandResult, Key, KeyRange, KvRecord } from "@raftkv/core/kv";

@@ -1,12 +1,8 @@
-/**
- * The promises of leases: none ends before its time to live has passed since it was last granted or
- * renewed, each ends soon after that, and none is renewed once it has ended.
- *
- * That it holds in the time of the log is for the replay to show. Here it is held against true
- * time, which only a simulator knows.
- *
- * @module
- */
+// The promises of leases: none ends before its time to live has passed since it was last granted or
+// renewed, each ends soon after that, and none is renewed once it has ended.
+//
+// That it holds in the time of the log is for the replay to show. Here it is held against true
+// time, which only a simulator knows.
 
 import type { OperationResult } from "@raftkv/core/kv";
 import { type Finding, HISTORY_RULES } from "./finding.ts";

@@ -1,15 +1,11 @@
-/**
- * Whether a concurrent history has a sequential explanation: an order of its operations that keeps
- * to real time and in which a sequential object would have given each of the answers
- * (Herlihy and Wing 1990).
- *
- * The search is that of Wing and Gong (1993) with Lowe's memory (2017): a list of calls and returns
- * from which operations are lifted, depth first, and a set of the situations already found
- * hopeless. An operation of unknown outcome has no return: it may be lifted at any time, or never.
- * It is tried last, since most of what is unknown explains nothing.
- *
- * @module
- */
+// Whether a concurrent history has a sequential explanation: an order of its operations that keeps
+// to real time and in which a sequential object would have given each of the answers
+// (Herlihy and Wing 1990).
+//
+// The search is that of Wing and Gong (1993) with Lowe's memory (2017): a list of calls and returns
+// from which operations are lifted, depth first, and a set of the situations already found
+// hopeless. An operation of unknown outcome has no return: it may be lifted at any time, or never.
+// It is tried last, since most of what is unknown explains nothing.
 
 import { answerOf, endOrderOf, type Operation } from "./operation.ts";
 

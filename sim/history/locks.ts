@@ -1,10 +1,6 @@
-/**
- * The promises of locks: the holder of a lock has a token, the revision at which it took the lock,
- * and tokens only grow. A resource that refuses smaller tokens than it has seen is safe from a
- * holder that has lost the lock and does not know it.
- *
- * @module
- */
+// The promises of locks: the holder of a lock has a token, the revision at which it took the lock,
+// and tokens only grow. A resource that refuses smaller tokens than it has seen is safe from a
+// holder that has lost the lock and does not know it.
 
 import type { Key } from "@raftkv/core/kv";
 import { type Finding, HISTORY_RULES } from "./finding.ts";

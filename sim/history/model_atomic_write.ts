@@ -1,9 +1,5 @@
-/**
- * The atomic writes of Deno KV in the reference store. It shares only the encoding of numbers with the
- * real one.
- *
- * @module
- */
+// The atomic writes of Deno KV in the reference store. It shares only the encoding of numbers with the
+// real one.
 
 import { LIMITS } from "@raftkv/core";
 import {

@@ -1,8 +1,4 @@
-/**
- * The settings, roles and tokens of the reference store, and what they allow.
- *
- * @module
- */
+// The settings, roles and tokens of the reference store, and what they allow.
 
 import {
   type AuthChange,

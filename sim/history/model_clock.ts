@@ -1,9 +1,5 @@
-/**
- * The two times of the reference store: that of the log, for leases, and the date, for tokens and the
- * audit.
- *
- * @module
- */
+// The two times of the reference store: that of the log, for leases, and the date, for tokens and the
+// audit.
 
 /** The difference from the date of a quorum up to which a leader's timestamp counts as the date. */
 const TRUST_MS = 3_000;

@@ -1,8 +1,4 @@
-/**
- * An unfinished commit of the reference store: its writes, on top of the present state.
- *
- * @module
- */
+// An unfinished commit of the reference store: its writes, on top of the present state.
 
 import { LIMITS } from "@raftkv/core";
 import {

@@ -1,9 +1,5 @@
-/**
- * A transaction by etcd's rules in the reference store. It knows the limit of the response, and none of
- * those that take a hundred thousand keys.
- *
- * @module
- */
+// A transaction by etcd's rules in the reference store. It knows the limit of the response, and none of
+// those that take a hundred thousand keys.
 
 import {
   ETCD_LIMITS,

@@ -1,8 +1,4 @@
-/**
- * The results of the reference store: those of commands, and its records of changes and expiries.
- *
- * @module
- */
+// The results of the reference store: those of commands, and its records of changes and expiries.
 
 import type { CommandResult, Key, KvRecord, RefusalReason } from "@raftkv/core/kv";
 

@@ -1,14 +1,10 @@
-/**
- * The store as its documents describe it, without any of what makes the real one fast: a map of
- * records, and lists of what each revision changed. It shares no code with the real one but the
- * names of things, so that the two can be held against each other. The simulator, the tests of the
- * state machine and those of the HTTP API all compare with it.
- *
- * It knows the limits of one command and of one lease. It does not know those of the tables of kept
- * replies, roles and tokens: histories that fill them are not for it.
- *
- * @module
- */
+// The store as its documents describe it, without any of what makes the real one fast: a map of
+// records, and lists of what each revision changed. It shares no code with the real one but the
+// names of things, so that the two can be held against each other. The simulator, the tests of the
+// state machine and those of the HTTP API all compare with it.
+//
+// It knows the limits of one command and of one lease. It does not know those of the tables of kept
+// replies, roles and tokens: histories that fill them are not for it.
 
 import { LIMITS, unreachable } from "@raftkv/core";
 import {

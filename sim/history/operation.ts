@@ -1,9 +1,5 @@
-/**
- * The requests of clients: one operation for each, from the moment it was made to the moment its
- * answer came, if one came.
- *
- * @module
- */
+// The requests of clients: one operation for each, from the moment it was made to the moment its
+// answer came, if one came.
 
 /** A moment in a history. */
 export interface Moment {

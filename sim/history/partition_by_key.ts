@@ -1,14 +1,10 @@
-/**
- * The parts of a history by key. A history of the store is linearizable only if the part of each
- * key is; the parts are searched one by one, which is what keeps the search short.
- *
- * Some of a history is no part of any key's: reads that need not be fresh, reads of the past,
- * conditions on revisions and leases, which a key alone knows nothing of. And keys that end with
- * leases have no part, since no client requested their end. Nor have the keys of atomic writes, whose
- * answers tell no values, and those of etcd's transactions: the replay of the log checks them.
- *
- * @module
- */
+// The parts of a history by key. A history of the store is linearizable only if the part of each
+// key is; the parts are searched one by one, which is what keeps the search short.
+//
+// Some of a history is no part of any key's: reads that need not be fresh, reads of the past,
+// conditions on revisions and leases, which a key alone knows nothing of. And keys that end with
+// leases have no part, since no client requested their end. Nor have the keys of atomic writes, whose
+// answers tell no values, and those of etcd's transactions: the replay of the log checks them.
 
 import type {
   Compare,

@@ -1,9 +1,5 @@
-/**
- * The order of the log and of revisions keeps to real time: what ended before something else began
- * stands before it, whichever keys the two concern. Takes one walk over the moments.
- *
- * @module
- */
+// The order of the log and of revisions keeps to real time: what ended before something else began
+// stands before it, whichever keys the two concern. Takes one walk over the moments.
 
 import { describeOperation } from "./describe.ts";
 import { type Finding, HISTORY_RULES } from "./finding.ts";

@@ -1,8 +1,4 @@
-/**
- * Writes a history down while it happens.
- *
- * @module
- */
+// Writes a history down while it happens.
 
 import type { Moment, Operation, Outcome } from "./operation.ts";
 

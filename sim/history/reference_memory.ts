@@ -1,8 +1,4 @@
-/**
- * The memory of the reference store for named requests: each with its first answer.
- *
- * @module
- */
+// The memory of the reference store for named requests: each with its first answer.
 
 import { LIMITS } from "@raftkv/core";
 import {

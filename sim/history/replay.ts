@@ -1,9 +1,5 @@
-/**
- * Applies the log again, entry by entry, to the reference store. It must give the same answers, and
- * a read at a revision must have returned the content at that revision.
- *
- * @module
- */
+// Applies the log again, entry by entry, to the reference store. It must give the same answers, and
+// a read at a revision must have returned the content at that revision.
 
 import type { CommandResult } from "@raftkv/core/kv";
 import type { LogPlace } from "./causality.ts";

@@ -1,9 +1,5 @@
-/**
- * A history as a page to look at: one lane for each client, time from left to right, the operations
- * that cannot all be right in red. It needs nothing but itself.
- *
- * @module
- */
+// A history as a page to look at: one lane for each client, time from left to right, the operations
+// that cannot all be right in red. It needs nothing but itself.
 
 import { describeOperation, describeOutcome, describeRequest } from "./describe.ts";
 import type { Finding } from "./finding.ts";

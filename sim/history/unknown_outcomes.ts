@@ -1,9 +1,5 @@
-/**
- * Outcomes that clients never learned, taken from the log: the search for an order is short if it
- * need not guess.
- *
- * @module
- */
+// Outcomes that clients never learned, taken from the log: the search for an order is short if it
+// need not guess.
 
 import type { JournalEntry } from "./journal.ts";
 import { appliedOf, commandOf, isRepeated, type KvOperation } from "./kv_operation.ts";

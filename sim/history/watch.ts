@@ -1,10 +1,6 @@
-/**
- * The promises of watches. A watch delivers every later revision that changed a watched key, once,
- * in order and whole, with the value before. Bookmarks between them never pass an event. Where the
- * past was compacted, the watch says so and leaves no gap.
- *
- * @module
- */
+// The promises of watches. A watch delivers every later revision that changed a watched key, once,
+// in order and whole, with the value before. Bookmarks between them never pass an event. Where the
+// past was compacted, the watch says so and leaves no gap.
 
 import { LIMITS } from "@raftkv/core";
 import type { KeyRange, KvEvent } from "@raftkv/core/kv";

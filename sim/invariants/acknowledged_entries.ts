@@ -1,11 +1,7 @@
-/**
- * I15, of followers: what one has acknowledged to the leader of its term it does not refuse it
- * later. An append after such an entry is taken, and a refusal points to no place before it, unless
- * a disk is damaged, and says so: else that leader, which never goes back behind it, would ask for
- * ever. A follower whose disk was set back ends once it knows.
- *
- * @module
- */
+// I15, of followers: what one has acknowledged to the leader of its term it does not refuse it
+// later. An append after such an entry is taken, and a refusal points to no place before it, unless
+// a disk is damaged, and says so: else that leader, which never goes back behind it, would ask for
+// ever. A follower whose disk was set back ends once it knows.
 
 import { invariant } from "@raftkv/core";
 import type { AppendRejected, Envelope, LogIndex, Message, NodeId, Term } from "@raftkv/core/raft";

@@ -1,10 +1,6 @@
-/**
- * I37, of the network: unacknowledged entries are bounded. A leader sends a follower no more of
- * them than the windows allow, in messages and in bytes. No append is larger than allowed, unless
- * it has a single entry, and no message is larger than a frame.
- *
- * @module
- */
+// I37, of the network: unacknowledged entries are bounded. A leader sends a follower no more of
+// them than the windows allow, in messages and in bytes. No append is larger than allowed, unless
+// it has a single entry, and no message is larger than a frame.
 
 import { invariant, LIMITS } from "@raftkv/core";
 import {

@@ -1,8 +1,4 @@
-/**
- * I12: every command is applied in the order of the log, once, and none is left out (§5.3).
- *
- * @module
- */
+// I12: every command is applied in the order of the log, once, and none is left out (§5.3).
 
 import { invariant } from "@raftkv/core";
 import type { Entry, LogIndex, NodeId, SnapshotMeta } from "@raftkv/core/raft";

@@ -1,9 +1,5 @@
-/**
- * I37, of the outbox: messages that wait for the disk are bounded, however long that hangs. Once a
- * batch is durable, each peer gets one message of a kind: the newest includes those before it.
- *
- * @module
- */
+// I37, of the outbox: messages that wait for the disk are bounded, however long that hangs. Once a
+// batch is durable, each peer gets one message of a kind: the newest includes those before it.
 
 import { invariant } from "@raftkv/core";
 import type { Envelope } from "@raftkv/core/raft";

@@ -1,10 +1,6 @@
-/**
- * I16, of new voters: a learner that becomes a voter has caught up. It accepted appends of the
- * leader that promotes it, in its term, and answered within the shortest election timeout. Its disk
- * lacks no more than a thousand entries of that leader's log (thesis §4.2.1).
- *
- * @module
- */
+// I16, of new voters: a learner that becomes a voter has caught up. It accepted appends of the
+// leader that promotes it, in its term, and answered within the shortest election timeout. Its disk
+// lacks no more than a thousand entries of that leader's log (thesis §4.2.1).
 
 import { invariant } from "@raftkv/core";
 import type { Message, NodeId } from "@raftkv/core/raft";

@@ -1,8 +1,4 @@
-/**
- * I7 and I8: what is committed agrees on all nodes, and never changes (§5.4.3).
- *
- * @module
- */
+// I7 and I8: what is committed agrees on all nodes, and never changes (§5.4.3).
 
 import { bytesEqual } from "@raftkv/core/bytes";
 import { invariant } from "@raftkv/core";

@@ -1,10 +1,6 @@
-/**
- * I16: the configuration in force is the last in the log, committed or not; a leader begins a
- * change only after the one before is committed and it has committed in its own term; and any
- * quorum of one has a member in common with any quorum of the next (thesis §4.1, §4.3).
- *
- * @module
- */
+// I16: the configuration in force is the last in the log, committed or not; a leader begins a
+// change only after the one before is committed and it has committed in its own term; and any
+// quorum of one has a member in common with any quorum of the next (thesis §4.1, §4.3).
 
 import { bytesEqual } from "@raftkv/core/bytes";
 import { invariant } from "@raftkv/core";

@@ -1,9 +1,5 @@
-/**
- * I17: a leader was elected by votes that were given to it, by a quorum of the voters: learners and
- * those who have left do not count (thesis §4.2).
- *
- * @module
- */
+// I17: a leader was elected by votes that were given to it, by a quorum of the voters: learners and
+// those who have left do not count (thesis §4.2).
 
 import { invariant } from "@raftkv/core";
 import type { Envelope, NodeId, Term } from "@raftkv/core/raft";

@@ -1,9 +1,5 @@
-/**
- * I58: a change of leader fails no write whose node stays up and which has time left. The rule knows
- * the exceptions from what the node was given, not from what it concluded.
- *
- * @module
- */
+// I58: a change of leader fails no write whose node stays up and which has time left. The rule knows
+// the exceptions from what the node was given, not from what it concluded.
 
 import { invariant } from "@raftkv/core";
 import type { Entry, Envelope, NodeId } from "@raftkv/core/raft";

@@ -1,9 +1,5 @@
-/**
- * I19: no message leaves that promises what the disk does not hold yet (Raft paper, figure 2:
- * "updated on stable storage before responding"), or does not hold any more.
- *
- * @module
- */
+// I19: no message leaves that promises what the disk does not hold yet (Raft paper, figure 2:
+// "updated on stable storage before responding"), or does not hold any more.
 
 import { invariant } from "@raftkv/core";
 import type { Envelope, LogIndex } from "@raftkv/core/raft";

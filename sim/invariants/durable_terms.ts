@@ -1,9 +1,5 @@
-/**
- * I3: terms never go back on a disk, and no message shows a later one than its sender's disk holds
- * (§5.1).
- *
- * @module
- */
+// I3: terms never go back on a disk, and no message shows a later one than its sender's disk holds
+// (§5.1).
 
 import { invariant } from "@raftkv/core";
 import {

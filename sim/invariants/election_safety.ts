@@ -1,8 +1,4 @@
-/**
- * I1: at most one leader in a term, ever (§5.2).
- *
- * @module
- */
+// I1: at most one leader in a term, ever (§5.2).
 
 import { invariant } from "@raftkv/core";
 import type { GlobalLog } from "./global_log.ts";

@@ -1,9 +1,5 @@
-/**
- * I13 and I26: state machines that have applied the same entries are in the same state, at the same
- * revision; and a revision never goes back.
- *
- * @module
- */
+// I13 and I26: state machines that have applied the same entries are in the same state, at the same
+// revision; and a revision never goes back.
 
 import { invariant } from "@raftkv/core";
 import type { Entry, LogIndex, NodeId, SnapshotMeta } from "@raftkv/core/raft";

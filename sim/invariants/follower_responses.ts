@@ -1,8 +1,4 @@
-/**
- * The answers of followers to each leader in its term: the entries that it may count on.
- *
- * @module
- */
+// The answers of followers to each leader in its term: the entries that it may count on.
 
 import type { LogIndex, Message, NodeId, Term } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";

@@ -1,9 +1,5 @@
-/**
- * The common memory of the rules: every entry ever written, and the committed ones. No crash erases
- * it.
- *
- * @module
- */
+// The common memory of the rules: every entry ever written, and the committed ones. No crash erases
+// it.
 
 import { decodeConfiguration } from "@raftkv/core/codec";
 import type { Configuration, Entry, LogIndex, NodeId, Term } from "@raftkv/core/raft";

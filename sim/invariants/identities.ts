@@ -1,11 +1,7 @@
-/**
- * I36: a directory, the configurations and the peers agree on who is who. A directory belongs to
- * one node for ever, and a node to one directory; no configuration names another for it, nor lets
- * anyone vote whose directory it does not name, but for those the cluster began with; and no node
- * takes a link for that of a peer whose directory is another.
- *
- * @module
- */
+// I36: a directory, the configurations and the peers agree on who is who. A directory belongs to
+// one node for ever, and a node to one directory; no configuration names another for it, nor lets
+// anyone vote whose directory it does not name, but for those the cluster began with; and no node
+// takes a link for that of a peer whose directory is another.
 
 import { invariant } from "@raftkv/core";
 import { decodeConfiguration } from "@raftkv/core/codec";

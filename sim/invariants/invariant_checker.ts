@@ -1,9 +1,5 @@
-/**
- * Watches a simulated cluster from outside, with a memory of its own that no crash erases, and
- * throws as soon as a rule is broken. Each rule is described in its file.
- *
- * @module
- */
+// Watches a simulated cluster from outside, with a memory of its own that no crash erases, and
+// throws as soon as a rule is broken. Each rule is described in its file.
 
 import {
   DEFAULT_FLOW_CONTROL,

@@ -1,8 +1,4 @@
-/**
- * I4: a leader never deletes or overwrites entries of its own log, it only appends (§5.3).
- *
- * @module
- */
+// I4: a leader never deletes or overwrites entries of its own log, it only appends (§5.3).
 
 import { invariant } from "@raftkv/core";
 import type { Rule, Step } from "./rule.ts";

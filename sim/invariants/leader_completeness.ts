@@ -1,8 +1,4 @@
-/**
- * I6: a new leader holds every entry that was committed in earlier terms (§5.4).
- *
- * @module
- */
+// I6: a new leader holds every entry that was committed in earlier terms (§5.4).
 
 import { invariant } from "@raftkv/core";
 import type { GlobalLog } from "./global_log.ts";

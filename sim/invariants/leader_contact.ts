@@ -1,12 +1,8 @@
-/**
- * Records when each node last heard the leader of its term, for I40. A node believes in that leader
- * until the shortest election timeout has passed on its own clock, its term is over, the link to
- * the leader breaks, or the node restarts (thesis §4.2.3). It may stop believing as soon as it
- * may suspect the leader. With lease reads it grants no vote for the whole timeout, whatever happens
- * meanwhile.
- *
- * @module
- */
+// Records when each node last heard the leader of its term, for I40. A node believes in that leader
+// until the shortest election timeout has passed on its own clock, its term is over, the link to
+// the leader breaks, or the node restarts (thesis §4.2.3). It may stop believing as soon as it
+// may suspect the leader. With lease reads it grants no vote for the whole timeout, whatever happens
+// meanwhile.
 
 import type { Message, NodeId, RaftTiming, Term } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";

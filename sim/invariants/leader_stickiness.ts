@@ -1,10 +1,6 @@
-/**
- * I40, of voters: a node that believes in a leader helps no other to replace it, neither by a
- * pre-vote nor by a vote in a later term, unless that leader hands over (thesis §4.2.3, §9.6). So a
- * leader with a quorum has no successor that it did not choose.
- *
- * @module
- */
+// I40, of voters: a node that believes in a leader helps no other to replace it, neither by a
+// pre-vote nor by a vote in a later term, unless that leader hands over (thesis §4.2.3, §9.6). So a
+// leader with a quorum has no successor that it did not choose.
 
 import { invariant } from "@raftkv/core";
 import type { Envelope, Message, NodeId, Term } from "@raftkv/core/raft";

@@ -1,10 +1,6 @@
-/**
- * I5: entries with equal index and term are equal, and so are all before them, on every disk that
- * ever held them (§5.3). Each is compared with the first of its kind, and so is its predecessor:
- * by induction, the logs are equal up to there.
- *
- * @module
- */
+// I5: entries with equal index and term are equal, and so are all before them, on every disk that
+// ever held them (§5.3). Each is compared with the first of its kind, and so is its predecessor:
+// by induction, the logs are equal up to there.
 
 import { bytesEqual } from "@raftkv/core/bytes";
 import { invariant } from "@raftkv/core";

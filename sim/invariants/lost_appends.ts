@@ -1,11 +1,7 @@
-/**
- * I50: a lost append is sent again. A follower that answers heartbeats, but has said nothing to
- * what it was sent for longer than the shortest election timeout, is sent an append in the step
- * that takes its answer in: that, or what it said, is lost. Who may need a snapshot is no part of
- * this.
- *
- * @module
- */
+// I50: a lost append is sent again. A follower that answers heartbeats, but has said nothing to
+// what it was sent for longer than the shortest election timeout, is sent an append in the step
+// that takes its answer in: that, or what it said, is lost. Who may need a snapshot is no part of
+// this.
 
 import { invariant } from "@raftkv/core";
 import type { Envelope, LogIndex, Message, NodeId, NodeStatus, Term } from "@raftkv/core/raft";

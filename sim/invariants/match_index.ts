@@ -1,9 +1,5 @@
-/**
- * I15: what a leader counts of a follower is on that follower's disk, is the leader's own entry,
- * and was acknowledged to it in its term.
- *
- * @module
- */
+// I15: what a leader counts of a follower is on that follower's disk, is the leader's own entry,
+// and was acknowledged to it in its term.
 
 import { invariant } from "@raftkv/core";
 import type { AppendAccepted, Envelope, NodeId } from "@raftkv/core/raft";

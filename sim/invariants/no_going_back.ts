@@ -1,9 +1,5 @@
-/**
- * I57: a node that would serve stale reads has the state that it recorded before its start. Without a
- * record it has all that was committed by then.
- *
- * @module
- */
+// I57: a node that would serve stale reads has the state that it recorded before its start. Without a
+// record it has all that was committed by then.
 
 import { invariant } from "@raftkv/core";
 import type { NodeId, NodeStatus } from "@raftkv/core/raft";

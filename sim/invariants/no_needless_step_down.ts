@@ -1,10 +1,6 @@
-/**
- * I40, of leaders: a leader steps down inside its term only with cause. It has not heard from a
- * quorum of the voters for the longest election timeout, its disk has not ended a batch for the
- * shortest, or it has no vote any more (thesis §4.2.2, §6.2).
- *
- * @module
- */
+// I40, of leaders: a leader steps down inside its term only with cause. It has not heard from a
+// quorum of the voters for the longest election timeout, its disk has not ended a batch for the
+// shortest, or it has no vote any more (thesis §4.2.2, §6.2).
 
 import { invariant } from "@raftkv/core";
 import type { Message, NodeId, PersistBatch, RaftTiming } from "@raftkv/core/raft";

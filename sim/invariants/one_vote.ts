@@ -1,8 +1,4 @@
-/**
- * I2: one vote for each node and term, durable before it is given, also across crashes (§5.2).
- *
- * @module
- */
+// I2: one vote for each node and term, durable before it is given, also across crashes (§5.2).
 
 import { invariant } from "@raftkv/core";
 import type { Envelope, HardState, NodeId, PersistBatch, Term } from "@raftkv/core/raft";

@@ -1,10 +1,6 @@
-/**
- * I17, of candidates: only who has a vote asks for others', in the configuration that it knows to
- * be committed or in one that stands after it in its log. One that the newest leaves out may be the
- * only one that holds it, and must then lead until it is committed (thesis §4.2.2).
- *
- * @module
- */
+// I17, of candidates: only who has a vote asks for others', in the configuration that it knows to
+// be committed or in one that stands after it in its log. One that the newest leaves out may be the
+// only one that holds it, and must then lead until it is committed (thesis §4.2.2).
 
 import { invariant } from "@raftkv/core";
 import { decodeConfiguration } from "@raftkv/core/codec";

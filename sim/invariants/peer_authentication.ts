@@ -1,9 +1,5 @@
-/**
- * I44: impostors change nothing. Every message that a node accepts from a link was sent to it, by
- * the very peer under whose name it arrives, in this cluster, and is as it was sent.
- *
- * @module
- */
+// I44: impostors change nothing. Every message that a node accepts from a link was sent to it, by
+// the very peer under whose name it arrives, in this cluster, and is as it was sent.
 
 import { invariant } from "@raftkv/core";
 import type { NodeId } from "@raftkv/core/raft";

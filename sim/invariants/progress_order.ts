@@ -1,9 +1,5 @@
-/**
- * I11 and I12, by a node's own numbers: no index decreases while it runs, and purged ≤ snapshot ≤
- * applied ≤ committed ≤ last.
- *
- * @module
- */
+// I11 and I12, by a node's own numbers: no index decreases while it runs, and purged ≤ snapshot ≤
+// applied ≤ committed ≤ last.
 
 import { invariant } from "@raftkv/core";
 import type { ObservableNode } from "../observe/observable_node.ts";

@@ -1,11 +1,7 @@
-/**
- * I48, the converse of I14 and I40: a vote, or a pre-vote, in a later term is refused only with
- * cause, so that a candidate that can win an election does. The candidate's log is behind the
- * voter's (§5.4.1), or the voter leads, believes in a leader or may have promised to grant no vote
- * (thesis §4.2.3, §6.4.1). In a term that the voter is in already it may have voted for another.
- *
- * @module
- */
+// I48, the converse of I14 and I40: a vote, or a pre-vote, in a later term is refused only with
+// cause, so that a candidate that can win an election does. The candidate's log is behind the
+// voter's (§5.4.1), or the voter leads, believes in a leader or may have promised to grant no vote
+// (thesis §4.2.3, §6.4.1). In a term that the voter is in already it may have voted for another.
 
 import { invariant } from "@raftkv/core";
 import type {

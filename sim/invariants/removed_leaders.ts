@@ -1,9 +1,5 @@
-/**
- * I17, of leaders that leave: one that has no vote any more leads until that is committed, and no
- * step longer (thesis §4.2.2).
- *
- * @module
- */
+// I17, of leaders that leave: one that has no vote any more leads until that is committed, and no
+// step longer (thesis §4.2.2).
 
 import { invariant } from "@raftkv/core";
 import type { GlobalLog } from "./global_log.ts";

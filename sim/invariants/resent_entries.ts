@@ -1,12 +1,8 @@
-/**
- * I47: a late answer moves nothing. A leader sends a follower again what it has sent, or asks again
- * where their logs agree, only in a step in which it had cause: the follower took or refused
- * something beyond what it had acknowledged, or answered a heartbeat; the link came or went; a
- * snapshot that was being sent is installed, or gone. And never what was acknowledged, unless to a
- * damaged disk (§5.3).
- *
- * @module
- */
+// I47: a late answer moves nothing. A leader sends a follower again what it has sent, or asks again
+// where their logs agree, only in a step in which it had cause: the follower took or refused
+// something beyond what it had acknowledged, or answered a heartbeat; the link came or went; a
+// snapshot that was being sent is installed, or gone. And never what was acknowledged, unless to a
+// damaged disk (§5.3).
 
 import { invariant } from "@raftkv/core";
 import {

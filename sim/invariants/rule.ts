@@ -1,8 +1,4 @@
-/**
- * A rule: what must hold at certain moments, whatever happens.
- *
- * @module
- */
+// A rule: what must hold at certain moments, whatever happens.
 
 import type { Configuration, LogIndex, NodeStatus } from "@raftkv/core/raft";
 import type { ObservableNode } from "../observe/observable_node.ts";

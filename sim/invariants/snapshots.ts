@@ -1,9 +1,5 @@
-/**
- * I18: a snapshot is of committed entries, and says so rightly: its last entry's term and the
- * configuration in force there are those of the log (§7).
- *
- * @module
- */
+// I18: a snapshot is of committed entries, and says so rightly: its last entry's term and the
+// configuration in force there are those of the log (§7).
 
 import { invariant } from "@raftkv/core";
 import type { Configuration, SnapshotMeta } from "@raftkv/core/raft";

@@ -1,11 +1,7 @@
-/**
- * I49: votes are not split without need. A node that asks for pre-votes steps back for one that
- * asks it, could win as well and whose id comes earlier. And a candidate asks a voter that has not
- * answered again as soon as the link to it is up, and its own vote durable: what was sent before
- * may be lost.
- *
- * @module
- */
+// I49: votes are not split without need. A node that asks for pre-votes steps back for one that
+// asks it, could win as well and whose id comes earlier. And a candidate asks a voter that has not
+// answered again as soon as the link to it is up, and its own vote durable: what was sent before
+// may be lost.
 
 import { invariant } from "@raftkv/core";
 import type { Envelope, Message, NodeId, NodeStatus, PersistBatch, Term } from "@raftkv/core/raft";

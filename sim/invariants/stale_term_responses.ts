@@ -1,9 +1,5 @@
-/**
- * I19, of delayed messages: none that waits for a disk outlives its term. A leader of a later term
- * may have replaced the entries before they reached the disk.
- *
- * @module
- */
+// I19, of delayed messages: none that waits for a disk outlives its term. A leader of a later term
+// may have replaced the entries before they reached the disk.
 
 import { invariant } from "@raftkv/core";
 import type { Envelope, Message, NodeId, PersistBatch, Term } from "@raftkv/core/raft";

@@ -1,9 +1,5 @@
-/**
- * I41: a leader that cannot persist steps down. It sends nothing any more three election timeouts
- * after it gave its disk a batch that has not ended since.
- *
- * @module
- */
+// I41: a leader that cannot persist steps down. It sends nothing any more three election timeouts
+// after it gave its disk a batch that has not ended since.
 
 import { invariant } from "@raftkv/core";
 import type { BatchId, Envelope, NodeId, PersistBatch } from "@raftkv/core/raft";

@@ -1,12 +1,8 @@
-/**
- * I46: a node that receives a message of a later term is in that term at the end of the step
- * (§5.1). A leader steps down by that, whatever the message is. The term of a pre-vote is a
- * question: no node has entered it (thesis §9.6). A vote request moves no node that leads, believes
- * in a leader or may have promised to grant no vote (thesis §4.2.3, §6.4.1), unless its leader
- * hands over.
- *
- * @module
- */
+// I46: a node that receives a message of a later term is in that term at the end of the step
+// (§5.1). A leader steps down by that, whatever the message is. The term of a pre-vote is a
+// question: no node has entered it (thesis §9.6). A vote request moves no node that leads, believes
+// in a leader or may have promised to grant no vote (thesis §4.2.3, §6.4.1), unless its leader
+// hands over.
 
 import { invariant } from "@raftkv/core";
 import {

@@ -1,9 +1,5 @@
-/**
- * I37, of the log: a leader takes no command once the entries that it has not committed have as
- * many bytes as it may leave uncommitted, so that its tail is no longer than that and one command.
- *
- * @module
- */
+// I37, of the log: a leader takes no command once the entries that it has not committed have as
+// many bytes as it may leave uncommitted, so that its tail is no longer than that and one command.
 
 import { invariant } from "@raftkv/core";
 import { entrySizeBytes, type LogIndex, type NodeId, type PersistBatch } from "@raftkv/core/raft";

@@ -1,8 +1,4 @@
-/**
- * I14: a vote goes only to a candidate whose log is at least as up to date as the voter's (§5.4.1).
- *
- * @module
- */
+// I14: a vote goes only to a candidate whose log is at least as up to date as the voter's (§5.4.1).
 
 import { invariant } from "@raftkv/core";
 import type {

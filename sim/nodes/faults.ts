@@ -1,8 +1,4 @@
-/**
- * The faults of machines and network. Each begins in its turn, lasts a while and ends.
- *
- * @module
- */
+// The faults of machines and network. Each begins in its turn, lasts a while and ends.
 
 import type { Happening } from "./plan.ts";
 import type { Machine } from "./site/machine.ts";

@@ -1,8 +1,4 @@
-/**
- * The choices of a seed before a run of whole nodes begins.
- *
- * @module
- */
+// The choices of a seed before a run of whole nodes begins.
 
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import type { PlanLimits } from "@raftkv/sim";

@@ -1,8 +1,4 @@
-/**
- * The promises that a run of whole nodes checks, and the situations that a batch must reach.
- *
- * @module
- */
+// The promises that a run of whole nodes checks, and the situations that a batch must reach.
 
 import { HISTORY_RULES } from "@raftkv/sim/history";
 

@@ -1,9 +1,5 @@
-/**
- * One run of whole nodes: a store lives through a storm of faults and procedures, calms down and is
- * judged. After a disaster a second store does the same.
- *
- * @module
- */
+// One run of whole nodes: a store lives through a storm of faults and procedures, calms down and is
+// judged. After a disaster a second store does the same.
 
 import type { PlanLimits, SeedReport } from "@raftkv/sim";
 import { checkAgreement, checkRestored, readLedger } from "./checks/agreement.ts";

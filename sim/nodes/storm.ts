@@ -1,9 +1,5 @@
-/**
- * The storm of a run: requests, faults, procedures and checks of progress at random times, and the calm
- * after them in which everything must end.
- *
- * @module
- */
+// The storm of a run: requests, faults, procedures and checks of progress at random times, and the calm
+// after them in which everything must end.
 
 import type { PlanLimits, SeedReport } from "@raftkv/sim";
 import { checkMajority } from "./checks/majority.ts";

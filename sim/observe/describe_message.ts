@@ -1,8 +1,4 @@
-/**
- * A message between nodes in one line, for traces.
- *
- * @module
- */
+// A message between nodes in one line, for traces.
 
 import type { LogPosition, Message } from "@raftkv/core/raft";
 

@@ -1,9 +1,5 @@
-/**
- * Reachability marks: the situations that a run reached, and how often. A batch of runs that misses
- * one has tested less than it seems, and fails as vacuous.
- *
- * @module
- */
+// Reachability marks: the situations that a run reached, and how often. A batch of runs that misses
+// one has tested less than it seems, and fails as vacuous.
 
 /** Counts reached marks. */
 export class Marks {

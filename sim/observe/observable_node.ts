@@ -1,9 +1,5 @@
-/**
- * A node as observers see it: its own status, and the state that its disk would leave after a
- * crash.
- *
- * @module
- */
+// A node as observers see it: its own status, and the state that its disk would leave after a
+// crash.
 
 import type {
   Configuration,

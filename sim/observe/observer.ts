@@ -1,9 +1,5 @@
-/**
- * Observers of a simulated cluster. They are called for every event of its nodes, at the moment at
- * which it happens, and throw if it breaks a rule.
- *
- * @module
- */
+// Observers of a simulated cluster. They are called for every event of its nodes, at the moment at
+// which it happens, and throw if it breaks a rule.
 
 import type { Entry, Envelope, NodeId, PersistBatch, SnapshotMeta } from "@raftkv/core/raft";
 import type { Input, Reply } from "@raftkv/core/replica";

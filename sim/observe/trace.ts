@@ -1,9 +1,5 @@
-/**
- * The events of a simulation: as one number, equal in all runs of a seed; as the last events, to
- * find the cause of a failure; and as lines on request.
- *
- * @module
- */
+// The events of a simulation: as one number, equal in all runs of a seed; as the last events, to
+// find the cause of a failure; and as lines on request.
 
 import { decodeMessage } from "@raftkv/core/codec";
 import type { NodeId } from "@raftkv/core/raft";

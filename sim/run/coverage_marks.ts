@@ -1,9 +1,5 @@
-/**
- * Records the situations of the protocol that a cluster reaches. A batch of runs must reach all of
- * them to be worth anything.
- *
- * @module
- */
+// Records the situations of the protocol that a cluster reaches. A batch of runs must reach all of
+// them to be worth anything.
 
 import {
   type Configuration,

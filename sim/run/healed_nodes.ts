@@ -1,9 +1,5 @@
-/**
- * The connected core of a run: the nodes that are healed after the storm, drawn by chance, but with
- * an undamaged majority of whatever may be in force. The others stay dead or cut off.
- *
- * @module
- */
+// The connected core of a run: the nodes that are healed after the storm, drawn by chance, but with
+// an undamaged majority of whatever may be in force. The others stay dead or cut off.
 
 import type { Random } from "@raftkv/core";
 import type { Configuration, NodeId } from "@raftkv/core/raft";

@@ -1,9 +1,5 @@
-/**
- * The plan of a run, drawn from its seed before the first event: the cluster, its clocks and
- * windows, the faults and their duration.
- *
- * @module
- */
+// The plan of a run, drawn from its seed before the first event: the cluster, its clocks and
+// windows, the faults and their duration.
 
 import { pcg32 } from "@raftkv/core";
 import {

@@ -1,9 +1,5 @@
-/**
- * One run: a cluster and its clients drawn from a seed, a time with faults, then a connected core
- * that must serve, converge and still hold everything that was acknowledged.
- *
- * @module
- */
+// One run: a cluster and its clients drawn from a seed, a time with faults, then a connected core
+// that must serve, converge and still hold everything that was acknowledged.
 
 import { bytesEqual, concatBytes } from "@raftkv/core/bytes";
 import { invariant, InvariantViolation, pcg32, type Random } from "@raftkv/core";

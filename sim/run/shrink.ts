@@ -1,9 +1,5 @@
-/**
- * Shrinks a run that breaks a promise as long as the smaller one breaks the same: less time with
- * faults, fewer classes of faults. The rest shows the cause.
- *
- * @module
- */
+// Shrinks a run that breaks a promise as long as the smaller one breaks the same: less time with
+// faults, fewer classes of faults. The rest shows the cause.
 
 import type { PlanLimits } from "./plan.ts";
 import { planOf } from "./plan.ts";

@@ -1,9 +1,5 @@
-/**
- * I13: every snapshot that a node writes loads, and gives the state that it was taken of. A run itself
- * loads only the few that a restart or a follower needs.
- *
- * @module
- */
+// I13: every snapshot that a node writes loads, and gives the state that it was taken of. A run itself
+// loads only the few that a restart or a follower needs.
 
 import { bytesEqual, concatBytes } from "@raftkv/core/bytes";
 import type { StateMachine } from "@raftkv/core/replica";

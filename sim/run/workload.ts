@@ -1,9 +1,5 @@
-/**
- * The clients of a run and the check of their history: the part of a simulation that knows the
- * state machine. A user's own machine comes with a workload of its own.
- *
- * @module
- */
+// The clients of a run and the check of their history: the part of a simulation that knows the
+// state machine. A user's own machine comes with a workload of its own.
 
 import type { Random } from "@raftkv/core";
 import type { StateMachine } from "@raftkv/core/replica";

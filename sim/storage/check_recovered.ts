@@ -1,9 +1,5 @@
-/**
- * I31, I32: a start finds on the disk what was durable before, and at most the one batch or
- * snapshot that was being written when the node ended.
- *
- * @module
- */
+// I31, I32: a start finds on the disk what was durable before, and at most the one batch or
+// snapshot that was being written when the node ended.
 
 import { invariant } from "@raftkv/core";
 import {

@@ -1,9 +1,5 @@
-/**
- * A disk in virtual time: what was synced survives a crash, what was being written does not. The
- * fast stand-in for the real storage; it obeys the same contract.
- *
- * @module
- */
+// A disk in virtual time: what was synced survives a crash, what was being written does not. The
+// fast stand-in for the real storage; it obeys the same contract.
 
 import { concatBytes } from "@raftkv/core/bytes";
 import type { Random } from "@raftkv/core";

@@ -1,9 +1,5 @@
-/**
- * The production store under a simulated node: the real log and the real snapshots, on a disk in
- * memory that can be crashed, filled and made to fail at any operation.
- *
- * @module
- */
+// The production store under a simulated node: the real log and the real snapshots, on a disk in
+// memory that can be crashed, filled and made to fail at any operation.
 
 import { invariant, type Random, type Storage, StorageFullError } from "@raftkv/core";
 import type {

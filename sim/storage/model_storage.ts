@@ -1,9 +1,5 @@
-/**
- * The fast stand-in for the real storage: a ledger of what is durable, and virtual time. What was
- * synced survives a crash; the batch that was being written survives it by chance, as a whole.
- *
- * @module
- */
+// The fast stand-in for the real storage: a ledger of what is durable, and virtual time. What was
+// synced survives a crash; the batch that was being written survives it by chance, as a whole.
 
 import type { Random } from "@raftkv/core";
 import type {

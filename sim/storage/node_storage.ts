@@ -1,9 +1,5 @@
-/**
- * The disk of a simulated node. There are two: a fast model that is always right, and the
- * production store over a simulated file system.
- *
- * @module
- */
+// The disk of a simulated node. There are two: a fast model that is always right, and the
+// production store over a simulated file system.
 
 import type {
   DurableState,

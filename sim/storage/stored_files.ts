@@ -1,8 +1,4 @@
-/**
- * The files of a simulated node, seen and damaged behind the back of the store that keeps them.
- *
- * @module
- */
+// The files of a simulated node, seen and damaged behind the back of the store that keeps them.
 
 import type { Random } from "@raftkv/core";
 import { inspectDirectory } from "@raftkv/storage/inspect";

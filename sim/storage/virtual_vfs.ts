@@ -1,9 +1,5 @@
-/**
- * A file system in virtual time: the memory disk of the storage package, whose operations take as
- * long as the simulation says and end only if no crash comes before.
- *
- * @module
- */
+// A file system in virtual time: the memory disk of the storage package, whose operations take as
+// long as the simulation says and end only if no crash comes before.
 
 import type { Directory, File, Vfs } from "@raftkv/storage";
 import type { MemoryVfs } from "@raftkv/storage/memory";

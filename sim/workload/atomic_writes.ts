@@ -1,8 +1,4 @@
-/**
- * Draws the atomic writes of Deno KV.
- *
- * @module
- */
+// Draws the atomic writes of Deno KV.
 
 import { LIMITS } from "@raftkv/core";
 import {

@@ -1,8 +1,4 @@
-/**
- * Draws changes of settings, roles and tokens.
- *
- * @module
- */
+// Draws changes of settings, roles and tokens.
 
 import { LIMITS } from "@raftkv/core";
 import { type AuthChange, certificateCredential, type Key, ROOT_ROLE } from "@raftkv/core/kv";

@@ -1,8 +1,4 @@
-/**
- * Requests with many parts: wide and deep transactions, and ranges and leases with many keys.
- *
- * @module
- */
+// Requests with many parts: wide and deep transactions, and ranges and leases with many keys.
 
 import { LIMITS } from "@raftkv/core";
 import type { Compare, KeyRange, Operation, TxnRequest } from "@raftkv/core/kv";

@@ -1,10 +1,6 @@
-/**
- * Requests of clients. A client sends a request to some node, waits, sends it again to another if
- * that can do no harm, and gives up in the end. The history has each request once, from its first
- * sending to the answer that its client took.
- *
- * @module
- */
+// Requests of clients. A client sends a request to some node, waits, sends it again to another if
+// that can do no harm, and gives up in the end. The history has each request once, from its first
+// sending to the answer that its client took.
 
 import { invariant, LIMITS, type Random, unreachable } from "@raftkv/core";
 import {

@@ -1,8 +1,4 @@
-/**
- * Relates the entries of the log to true time and to the system clocks of the voters.
- *
- * @module
- */
+// Relates the entries of the log to true time and to the system clocks of the voters.
 
 import type { CommandResult } from "@raftkv/core/kv";
 import type { Configuration, Entry, NodeId } from "@raftkv/core/raft";

@@ -1,8 +1,4 @@
-/**
- * Marks for what the log of a run holds: each kind of command that took effect, and each refusal.
- *
- * @module
- */
+// Marks for what the log of a run holds: each kind of command that took effect, and each refusal.
 
 import { LIMITS } from "@raftkv/core";
 import type { Command, Operation, RefusalReason } from "@raftkv/core/kv";

@@ -1,8 +1,4 @@
-/**
- * Draws the commands of etcd's API. They use keys of their own, those of leases and those of Deno KV.
- *
- * @module
- */
+// Draws the commands of etcd's API. They use keys of their own, those of leases and those of Deno KV.
 
 import {
   ETCD_LIMITS,

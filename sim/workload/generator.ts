@@ -1,8 +1,4 @@
-/**
- * Draws the operations of clients.
- *
- * @module
- */
+// Draws the operations of clients.
 
 import { LIMITS, type Random } from "@raftkv/core";
 import type { Compare, Key, Operation } from "@raftkv/core/kv";

@@ -1,9 +1,5 @@
-/**
- * The keys that simulated clients use: few that all fight for, many that are seldom touched, and
- * some with a meaning of their own.
- *
- * @module
- */
+// The keys that simulated clients use: few that all fight for, many that are seldom touched, and
+// some with a meaning of their own.
 
 import type { Random } from "@raftkv/core";
 import { type Key, keyAfter, type KeyRange, prefixEnd } from "@raftkv/core/kv";

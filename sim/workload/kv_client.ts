@@ -1,8 +1,4 @@
-/**
- * One simulated client: what it remembers, and what it does next.
- *
- * @module
- */
+// One simulated client: what it remembers, and what it does next.
 
 import { LIMITS, type Random } from "@raftkv/core";
 import {

@@ -1,8 +1,4 @@
-/**
- * Clients of the key-value store for simulated runs, and the judgement of all that they saw.
- *
- * @module
- */
+// Clients of the key-value store for simulated runs, and the judgement of all that they saw.
 
 import {
   type CommandResult,

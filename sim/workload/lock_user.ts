@@ -1,9 +1,5 @@
-/**
- * A client with locks: it takes one under a lease, writes the guarded key with its token, and
- * releases the lock or loses it without noticing.
- *
- * @module
- */
+// A client with locks: it takes one under a lease, writes the guarded key with its token, and
+// releases the lock or loses it without noticing.
 
 import type { Random } from "@raftkv/core";
 import type { Compare, Key, LeaseCommand, TxnRequest, TxnResponse } from "@raftkv/core/kv";

@@ -1,9 +1,5 @@
-/**
- * Writes the log down as the first node that carries an entry out sees it, and finds out who asked
- * for each of its commands.
- *
- * @module
- */
+// Writes the log down as the first node that carries an entry out sees it, and finds out who asked
+// for each of its commands.
 
 import {
   type CommandResult,

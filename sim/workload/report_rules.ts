@@ -1,8 +1,4 @@
-/**
- * I53 and I54: the cluster keeps to the version and the quota that its members report.
- *
- * @module
- */
+// I53 and I54: the cluster keeps to the version and the quota that its members report.
 
 import { invariant } from "@raftkv/core";
 import { type CommandResult, type KvStateMachine, STATE_VERSIONS } from "@raftkv/core/kv";

@@ -1,8 +1,4 @@
-/**
- * Draws the sizes of what clients send, from one to the limit of the store.
- *
- * @module
- */
+// Draws the sizes of what clients send, from one to the limit of the store.
 
 import type { Random } from "@raftkv/core";
 import { logUniform } from "../clock/chance.ts";

@@ -1,11 +1,7 @@
-/**
- * A client that looks for stale reads. An ordinary client seldom reaches a deposed leader before
- * that knows of its successor. This one knows every node that believes to lead: it writes through
- * the latest leader, and once the write is acknowledged it reads from all others. A node that
- * answers without a quorum, or by a lease that has run out, returns the past (I24, I25).
- *
- * @module
- */
+// A client that looks for stale reads. An ordinary client seldom reaches a deposed leader before
+// that knows of its successor. This one knows every node that believes to lead: it writes through
+// the latest leader, and once the write is acknowledged it reads from all others. A node that
+// answers without a quorum, or by a lease that has run out, returns the past (I24, I25).
 
 import type { Random } from "@raftkv/core";
 import { type CommandResult, keyToBytes } from "@raftkv/core/kv";

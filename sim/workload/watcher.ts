@@ -1,9 +1,5 @@
-/**
- * A client that follows the store: from node to node, slow or fast, through failures, snapshots and
- * compactions.
- *
- * @module
- */
+// A client that follows the store: from node to node, slow or fast, through failures, snapshots and
+// compactions.
 
 import type { Random } from "@raftkv/core";
 import {

@@ -1,13 +1,9 @@
-/**
- * The record of the last entry that the node has applied. It is a hint: without it a node waits for a
- * leader before it serves from its own state. But an outdated one would let it serve an old state, so
- * a record that cannot be kept up is removed.
- *
- * The file holds two copies, which are overwritten in place. One is synced before the other is touched,
- * so a crash tears at most one. Both get each record, so that damage to one uncovers no older record.
- *
- * @module
- */
+// The record of the last entry that the node has applied. It is a hint: without it a node waits for a
+// leader before it serves from its own state. But an outdated one would let it serve an old state, so
+// a record that cannot be kept up is removed.
+//
+// The file holds two copies, which are overwritten in place. One is synced before the other is touched,
+// so a crash tears at most one. Both get each record, so that damage to one uncovers no older record.
 
 import { concatBytes } from "@raftkv/core/bytes";
 import {

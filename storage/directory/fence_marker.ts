@@ -1,11 +1,7 @@
-/**
- * Marks a data directory from which no node may serve, since another member has the cluster's data.
- *
- * The file `fenced` holds the id of the cluster in its first line, and then the reason for the
- * operator. It has no effect once the directory belongs to another cluster.
- *
- * @module
- */
+// Marks a data directory from which no node may serve, since another member has the cluster's data.
+//
+// The file `fenced` holds the id of the cluster in its first line, and then the reason for the
+// operator. It has no effect once the directory belongs to another cluster.
 
 import { denoVfs } from "../vfs/deno_vfs.ts";
 import { openExisting, readStart, type Vfs, writeFileAtomic } from "../vfs/vfs.ts";

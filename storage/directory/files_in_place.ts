@@ -1,9 +1,5 @@
-/**
- * Notices that the files of an open store were deleted or replaced. The system still writes and syncs an
- * open file that has lost its name, but the next start would not find it.
- *
- * @module
- */
+// Notices that the files of an open store were deleted or replaced. The system still writes and syncs an
+// open file that has lost its name, but the next start would not find it.
 
 import { LostLogError } from "../errors.ts";
 import { isOutOfFiles } from "../vfs/deno_vfs.ts";

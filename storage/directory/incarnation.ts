@@ -1,12 +1,8 @@
-/**
- * The incarnation of a data directory: 16 random bytes, drawn when the directory is made. If a node
- * loses its directory, it returns with another incarnation. Its peers then know that it forgot its
- * votes and acknowledgements.
- *
- * The file `incarnation` holds them as 32 hex digits and a line feed.
- *
- * @module
- */
+// The incarnation of a data directory: 16 random bytes, drawn when the directory is made. If a node
+// loses its directory, it returns with another incarnation. Its peers then know that it forgot its
+// votes and acknowledgements.
+//
+// The file `incarnation` holds them as 32 hex digits and a line feed.
 
 import { denoVfs, systemRandomBytes } from "../vfs/deno_vfs.ts";
 import { CorruptLogError } from "../errors.ts";

@@ -1,12 +1,8 @@
-/**
- * Marks a data directory whose node joined a cluster. Until its log holds the members, the node
- * asks the others for them. Without the mark it would start a cluster of its own under the same
- * name.
- *
- * The file `joining` holds the URLs of members that the node was given, one a line. It stays for good.
- *
- * @module
- */
+// Marks a data directory whose node joined a cluster. Until its log holds the members, the node
+// asks the others for them. Without the mark it would start a cluster of its own under the same
+// name.
+//
+// The file `joining` holds the URLs of members that the node was given, one a line. It stays for good.
 
 import { denoVfs } from "../vfs/deno_vfs.ts";
 import { CorruptLogError } from "../errors.ts";

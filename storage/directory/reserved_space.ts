@@ -1,12 +1,8 @@
-/**
- * Reserved disk space: a file that the store deletes when a batch does not fit, so that deletes can
- * still be logged.
- *
- * The file holds random bytes, because some file systems allocate no space for zeros. Its content
- * and its presence after a crash do not matter.
- *
- * @module
- */
+// Reserved disk space: a file that the store deletes when a batch does not fit, so that deletes can
+// still be logged.
+//
+// The file holds random bytes, because some file systems allocate no space for zeros. Its content
+// and its presence after a crash do not matter.
 
 import { type Directory, type File, NoSpaceError, sizeOf } from "../vfs/vfs.ts";
 

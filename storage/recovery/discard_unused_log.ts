@@ -1,9 +1,5 @@
-/**
- * Removes the log of a node that was started with a wrong member list, so that the operator can
- * correct the list.
- *
- * @module
- */
+// Removes the log of a node that was started with a wrong member list, so that the operator can
+// correct the list.
 
 import type { Storage } from "@raftkv/core";
 import { decodeConfiguration, DecodeError } from "@raftkv/core/codec";

@@ -1,8 +1,4 @@
-/**
- * Assembles the log from the entries of its segments.
- *
- * @module
- */
+// Assembles the log from the entries of its segments.
 
 import {
   type Entry,

@@ -1,9 +1,5 @@
-/**
- * Plans the recovery of a data directory. It changes nothing, so that a refused directory stays as
- * it was.
- *
- * @module
- */
+// Plans the recovery of a data directory. It changes nothing, so that a refused directory stays as
+// it was.
 
 import { UnknownFormatError } from "@raftkv/core/codec";
 import { type HardState, type LogPosition, POSITION_ZERO } from "@raftkv/core/raft";

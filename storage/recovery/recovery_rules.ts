@@ -1,9 +1,5 @@
-/**
- * Decision tables for recovery. Only what a crash explains is repaired; other damage is refused and
- * left as it is.
- *
- * @module
- */
+// Decision tables for recovery. Only what a crash explains is repaired; other damage is refused and
+// left as it is.
 
 import { invariant } from "@raftkv/core";
 

@@ -1,10 +1,6 @@
-/**
- * Repairs the log when a node starts: truncates a torn write at its end and seals segments, as
- * planned by recovery_plan.ts. After a crash in any step, the next start makes the same decisions.
- * Corrupt entries stay until peers supply copies.
- *
- * @module
- */
+// Repairs the log when a node starts: truncates a torn write at its end and seals segments, as
+// planned by recovery_plan.ts. After a crash in any step, the next start makes the same decisions.
+// Corrupt entries stay until peers supply copies.
 
 import { type DurableState, type HardState, POSITION_ZERO, TERM_ZERO } from "@raftkv/core/raft";
 import { UNFINISHED_APPLIED_RECORD_NAME } from "../directory/applied_record.ts";

@@ -1,14 +1,10 @@
-/**
- * Rewrites the last batch of the log to a new file when a node starts.
- *
- * After a failed sync Linux marks the pages as clean. They stay readable until the machine
- * restarts, later syncs succeed, and bytes written over or after them may be lost as well. The last
- * process may have met such a failure, or may have been killed before its sync. Each batch proves
- * that those before it were synced. Nothing proves that for the last one, so it is written again,
- * to a new file.
- *
- * @module
- */
+// Rewrites the last batch of the log to a new file when a node starts.
+//
+// After a failed sync Linux marks the pages as clean. They stay readable until the machine
+// restarts, later syncs succeed, and bytes written over or after them may be lost as well. The last
+// process may have met such a failure, or may have been killed before its sync. Each batch proves
+// that those before it were synced. Nothing proves that for the last one, so it is written again,
+// to a new file.
 
 import { invariant } from "@raftkv/core";
 import type { HardState } from "@raftkv/core/raft";

@@ -1,8 +1,4 @@
-/**
- * Finds the snapshots of a directory, and checks them.
- *
- * @module
- */
+// Finds the snapshots of a directory, and checks them.
 
 import { createHash } from "node:crypto";
 import type { DecodeError } from "@raftkv/core/codec";

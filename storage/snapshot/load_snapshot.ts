@@ -1,8 +1,4 @@
-/**
- * Passes the state in a snapshot file to a state machine.
- *
- * @module
- */
+// Passes the state in a snapshot file to a state machine.
 
 import { DecodeError } from "@raftkv/core/codec";
 import type { StateRestorer } from "@raftkv/core/replica";

@@ -1,21 +1,17 @@
-/**
- * Name and header of a snapshot file. The state follows the header, unframed.
- *
- * ```text
- * envelope of file_header.ts, magic "RaftKVsn", with these fields:
- * cluster id   text
- * node id      text
- * log reaches  flag   the log held the snapshot's last entry durably when the file got its name
- * point        as in core/codec/snapshot_codec.ts
- * size         u64    of the state
- * digest       32 B   SHA-256 of the state
- * ```
- *
- * Size and digest are known last, so the header is written last. Its length depends on identity and
- * point alone, so the state can be written after it first.
- *
- * @module
- */
+// Name and header of a snapshot file. The state follows the header, unframed.
+//
+// ```text
+// envelope of file_header.ts, magic "RaftKVsn", with these fields:
+// cluster id   text
+// node id      text
+// log reaches  flag   the log held the snapshot's last entry durably when the file got its name
+// point        as in core/codec/snapshot_codec.ts
+// size         u64    of the state
+// digest       32 B   SHA-256 of the state
+// ```
+//
+// Size and digest are known last, so the header is written last. Its length depends on identity and
+// point alone, so the state can be written after it first.
 
 import { toHex } from "@raftkv/core/bytes";
 import {

@@ -1,8 +1,4 @@
-/**
- * Receives a snapshot from the leader, chunk by chunk.
- *
- * @module
- */
+// Receives a snapshot from the leader, chunk by chunk.
 
 import { StorageFullError } from "@raftkv/core";
 import type { SnapshotChunk, SnapshotMeta } from "@raftkv/core/raft";

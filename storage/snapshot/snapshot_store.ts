@@ -1,9 +1,5 @@
-/**
- * The two newest snapshots of a directory. If one file is damaged, the other and the log still hold
- * the state.
- *
- * @module
- */
+// The two newest snapshots of a directory. If one file is damaged, the other and the log still hold
+// the state.
 
 import type { LogIndex, SnapshotMeta } from "@raftkv/core/raft";
 import { CorruptLogError } from "../errors.ts";

@@ -1,8 +1,4 @@
-/**
- * Writes a snapshot file, whether the state is this node's or received from a leader.
- *
- * @module
- */
+// Writes a snapshot file, whether the state is this node's or received from a leader.
 
 import { createHash } from "node:crypto";
 import type { SnapshotMeta, SnapshotPoint } from "@raftkv/core/raft";

@@ -1,8 +1,4 @@
-/**
- * Types, batches, snapshots and entries for the contract tests.
- *
- * @module
- */
+// Types, batches, snapshots and entries for the contract tests.
 
 import { crc32 } from "node:zlib";
 import type { Storage } from "@raftkv/core";

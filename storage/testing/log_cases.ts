@@ -1,8 +1,4 @@
-/**
- * Contract tests of the log: appends, and the content after a crash.
- *
- * @module
- */
+// Contract tests of the log: appends, and the content after a crash.
 
 import { assertEquals, assertRejects } from "@std/assert";
 import { InvariantViolation, type Storage } from "@raftkv/core";

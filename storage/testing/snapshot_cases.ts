@@ -1,8 +1,4 @@
-/**
- * Contract tests of snapshots: save, read, receive, and the effect on the log.
- *
- * @module
- */
+// Contract tests of snapshots: save, read, receive, and the effect on the log.
 
 import { assert, assertEquals, assertFalse, assertRejects } from "@std/assert";
 import type { Storage } from "@raftkv/core";

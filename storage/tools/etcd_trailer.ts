@@ -1,9 +1,5 @@
-/**
- * The end of a backup that etcd's clients save. They accept only a file whose size is that of their own:
- * whole sectors, and the SHA-256 of these.
- *
- * @module
- */
+// The end of a backup that etcd's clients save. They accept only a file whose size is that of their own:
+// whole sectors, and the SHA-256 of these.
 
 import { createHash, type Hash } from "node:crypto";
 import { concatBytes } from "@raftkv/core/bytes";

@@ -1,8 +1,4 @@
-/**
- * The report of an inspection.
- *
- * @module
- */
+// The report of an inspection.
 
 import { UnknownFormatError } from "@raftkv/core/codec";
 import type { HardState, LogPosition, SnapshotMeta } from "@raftkv/core/raft";

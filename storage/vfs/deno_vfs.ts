@@ -1,9 +1,5 @@
-/**
- * The file system of the machine. No other file of this package uses the runtime.
- * The README.md of this folder has the sources for the differences between systems.
- *
- * @module
- */
+// The file system of the machine. No other file of this package uses the runtime.
+// The README.md of this folder has the sources for the differences between systems.
 
 import { DirectoryUnusableError } from "../errors.ts";
 import { type Directory, type File, type Lock, NoSpaceError, type Vfs } from "./vfs.ts";

@@ -1,8 +1,4 @@
-/**
- * A directory of the memory disk: current names, and the durable ones.
- *
- * @module
- */
+// A directory of the memory disk: current names, and the durable ones.
 
 import type { Random } from "@raftkv/core/random";
 import type { MemoryInode } from "./memory_inode.ts";

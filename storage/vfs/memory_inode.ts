@@ -1,8 +1,4 @@
-/**
- * A file of the memory disk: current content, and the durable one.
- *
- * @module
- */
+// A file of the memory disk: current content, and the durable one.
 
 import type { Random } from "@raftkv/core/random";
 

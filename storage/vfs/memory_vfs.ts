@@ -1,17 +1,13 @@
 // deno-lint-ignore-file require-await -- async methods turn exceptions into rejections
 
-/**
- * A disk in memory that can crash, fill up and fail, for tests and the simulator.
- *
- * A power cut loses contents and names that were not synced. With a random generator, each
- * un-synced write is kept, lost or torn at sector ends, and each un-synced change of names is kept
- * or lost. POSIX allows every such combination.
- *
- * A failed sync drops its writes, as on Linux: programs still read them, later syncs succeed, and
- * the next power cut loses them.
- *
- * @module
- */
+// A disk in memory that can crash, fill up and fail, for tests and the simulator.
+//
+// A power cut loses contents and names that were not synced. With a random generator, each
+// un-synced write is kept, lost or torn at sector ends, and each un-synced change of names is kept
+// or lost. POSIX allows every such combination.
+//
+// A failed sync drops its writes, as on Linux: programs still read them, later syncs succeed, and
+// the next power cut loses them.
 
 import type { Random } from "@raftkv/core/random";
 import { MemoryDirectory } from "./memory_directory.ts";

@@ -1,16 +1,12 @@
-/**
- * The file system operations that the store needs. Tests replace them with a disk that tears, loses
- * and refuses writes.
- *
- * Assumptions about an implementation:
- * - *sync-covers*: after `File.syncData` resolves, the file's bytes and size survive a power cut.
- * - *directory-sync-covers*: after `Directory.sync` resolves, so do all earlier creations, renames
- *   and removals in it.
- * - *atomic-rename*: a crash leaves the old name or the new one.
- * - *no-neighbours*: a write changes no byte outside its range, whatever happens.
- *
- * @module
- */
+// The file system operations that the store needs. Tests replace them with a disk that tears, loses
+// and refuses writes.
+//
+// Assumptions about an implementation:
+// - *sync-covers*: after `File.syncData` resolves, the file's bytes and size survive a power cut.
+// - *directory-sync-covers*: after `Directory.sync` resolves, so do all earlier creations, renames
+//   and removals in it.
+// - *atomic-rename*: a crash leaves the old name or the new one.
+// - *no-neighbours*: a write changes no byte outside its range, whatever happens.
 
 import { DirectoryInUseError, DirectoryUnusableError } from "../errors.ts";
 

@@ -1,13 +1,9 @@
-/**
- * Identifies the entries in a corrupt range of a segment from the records around it.
- *
- * Each frame can be checked alone, because the checksum that it continues is right before it. A
- * commit names the start of its batch, and entries and commits name the entry before them. So index
- * and term of a corrupt entry are mostly known. With them the node can vote, and ask its peers for
- * the entry.
- *
- * @module
- */
+// Identifies the entries in a corrupt range of a segment from the records around it.
+//
+// Each frame can be checked alone, because the checksum that it continues is right before it. A
+// commit names the start of its batch, and entries and commits name the entry before them. So index
+// and term of a corrupt entry are mostly known. With them the node can vote, and ask its peers for
+// the entry.
 
 import type { CorruptEntry, LogIndex, LogPosition, Term } from "@raftkv/core/raft";
 import {

@@ -1,18 +1,14 @@
-/**
- * The header of every file:
- *
- * ```text
- * 0   magic     8 bytes, by kind of file
- * 8   version   u32
- * 12  size      u32     of the whole header
- * 16  fields    ...     by kind of file
- * -4  checksum  u32     of all bytes before it
- * ```
- *
- * A later version may change everything after magic and version, including the checksum.
- *
- * @module
- */
+// The header of every file:
+//
+// ```text
+// 0   magic     8 bytes, by kind of file
+// 8   version   u32
+// 12  size      u32     of the whole header
+// 16  fields    ...     by kind of file
+// -4  checksum  u32     of all bytes before it
+// ```
+//
+// A later version may change everything after magic and version, including the checksum.
 
 import { crc32 } from "node:zlib";
 import { ByteReader, ByteWriter, DecodeError } from "@raftkv/core/codec";

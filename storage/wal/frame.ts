@@ -1,21 +1,17 @@
-/**
- * The frame of each record in the log:
- *
- * ```text
- * 0    type      u8      1 hard state, 2 entry, 3 commit, 4 seal, 5 repair; 0 is never valid
- * 1    zero      3 bytes
- * 4    length    u32     of the body
- * 8    body
- * 8+n  checksum  u32     of type to body, chained
- * ```
- *
- * A checksum continues the one before it in the file, plus the checksum of the segment's header. So
- * a frame is valid only at its own position in its own segment, and stale or misplaced blocks are
- * detected. The previous checksum is in the four bytes before the frame, so a reader can check a
- * frame at any offset.
- *
- * @module
- */
+// The frame of each record in the log:
+//
+// ```text
+// 0    type      u8      1 hard state, 2 entry, 3 commit, 4 seal, 5 repair; 0 is never valid
+// 1    zero      3 bytes
+// 4    length    u32     of the body
+// 8    body
+// 8+n  checksum  u32     of type to body, chained
+// ```
+//
+// A checksum continues the one before it in the file, plus the checksum of the segment's header. So
+// a frame is valid only at its own position in its own segment, and stale or misplaced blocks are
+// detected. The previous checksum is in the four bytes before the frame, so a reader can check a
+// frame at any offset.
 
 import { crc32 } from "node:zlib";
 import { ByteReader, ByteWriter } from "@raftkv/core/codec";

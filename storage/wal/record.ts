@@ -1,24 +1,20 @@
-/**
- * The records of the log, and their batches.
- *
- * ```text
- * hard state  as in core/codec/entry_codec.ts
- * entry       term of the entry before it varint, then the entry as in core/codec/entry_codec.ts
- * commit      durable offset u64, last index u64, last term u64
- * seal        empty
- * repair      as entry
- * ```
- *
- * A batch is any number of records and the commit that ends it. Incomplete batches have no effect.
- * The commit's durable offset is the end of the previous batch, which was synced before this one
- * was written. So a valid commit proves that damage before this offset is no torn write, and it is
- * never truncated.
- *
- * An entry whose index is not after the last one replaces that entry and all after it. A repair is
- * a copy of a corrupt entry and replaces only that one.
- *
- * @module
- */
+// The records of the log, and their batches.
+//
+// ```text
+// hard state  as in core/codec/entry_codec.ts
+// entry       term of the entry before it varint, then the entry as in core/codec/entry_codec.ts
+// commit      durable offset u64, last index u64, last term u64
+// seal        empty
+// repair      as entry
+// ```
+//
+// A batch is any number of records and the commit that ends it. Incomplete batches have no effect.
+// The commit's durable offset is the end of the previous batch, which was synced before this one
+// was written. So a valid commit proves that damage before this offset is no torn write, and it is
+// never truncated.
+//
+// An entry whose index is not after the last one replaces that entry and all after it. A repair is
+// a copy of a corrupt entry and replaces only that one.
 
 import {
   type ByteReader,

@@ -1,23 +1,19 @@
-/**
- * Name, header and first batch of a segment file.
- *
- * ```text
- * envelope of file_header.ts, magic "RaftKVwl", with these fields:
- * cluster id         text
- * node id            text
- * sequence           u64   one more than that of the segment before it
- * starts anew        flag  the log before it is void: a received snapshot took its place
- * previous index     u64   the entry right before the first this segment can hold
- * previous term      u64
- * previous end       u64   where the segment before it ends, without its seal; 0 if it starts anew
- * previous checksum  u32   the checksum there
- * ```
- *
- * The first batch holds the hard state, because older segments are removed. The file gets its name
- * when header and first batch are durable, so a segment always has both.
- *
- * @module
- */
+// Name, header and first batch of a segment file.
+//
+// ```text
+// envelope of file_header.ts, magic "RaftKVwl", with these fields:
+// cluster id         text
+// node id            text
+// sequence           u64   one more than that of the segment before it
+// starts anew        flag  the log before it is void: a received snapshot took its place
+// previous index     u64   the entry right before the first this segment can hold
+// previous term      u64
+// previous end       u64   where the segment before it ends, without its seal; 0 if it starts anew
+// previous checksum  u32   the checksum there
+// ```
+//
+// The first batch holds the hard state, because older segments are removed. The file gets its name
+// when header and first batch are durable, so a segment always has both.
 
 import type { ByteReader } from "@raftkv/core/codec";
 import { STATE_VERSIONS } from "@raftkv/core/kv";

@@ -1,9 +1,5 @@
-/**
- * Scans the bytes of a segment: its entries, and the place and kind of damage. recovery_rules.ts
- * decides about the damage.
- *
- * @module
- */
+// Scans the bytes of a segment: its entries, and the place and kind of damage. recovery_rules.ts
+// decides about the damage.
 
 import type {
   CorruptEntry,

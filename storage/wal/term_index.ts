@@ -1,8 +1,4 @@
-/**
- * The terms of the stored entries, as one position for each change of term.
- *
- * @module
- */
+// The terms of the stored entries, as one position for each change of term.
 
 import type { LogIndex, LogPosition, Term } from "@raftkv/core/raft";
 

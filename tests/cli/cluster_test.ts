@@ -1,8 +1,4 @@
-/**
- * `raftkv cluster` in one process: a plan, fake nodes, and what a person reads.
- *
- * @module
- */
+// `raftkv cluster` in one process: a plan, fake nodes, and what a person reads.
 
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { run } from "@raftkv/cli";

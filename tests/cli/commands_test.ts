@@ -1,8 +1,4 @@
-/**
- * Each command of the client, against a cluster over real sockets.
- *
- * @module
- */
+// Each command of the client, against a cluster over real sockets.
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { failure, FakeCluster } from "../client/fake_cluster.ts";

@@ -1,8 +1,4 @@
-/**
- * Runs the completion script of each shell. A shell that is not installed is skipped.
- *
- * @module
- */
+// Runs the completion script of each shell. A shell that is not installed is skipped.
 
 import { assert, assertEquals } from "@std/assert";
 import { loadCommands } from "../../cli/commands.ts";

@@ -1,8 +1,4 @@
-/**
- * Values through every command that shows, writes or compares them: they stay what they are.
- *
- * @module
- */
+// Values through every command that shows, writes or compares them: they stay what they are.
 
 import { assertEquals, assertMatch } from "@std/assert";
 import { run } from "@raftkv/cli";

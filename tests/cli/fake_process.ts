@@ -1,8 +1,4 @@
-/**
- * Node processes that do what a test tells them.
- *
- * @module
- */
+// Node processes that do what a test tells them.
 
 import type { ExitStatus, NodeProcess, SpawnNode } from "../../cli/commands/cluster/child.ts";
 import type { NodeReport } from "../../cli/commands/cluster/node_report.ts";

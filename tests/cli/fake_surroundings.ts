@@ -1,8 +1,4 @@
-/**
- * The world of one run of the program, in memory.
- *
- * @module
- */
+// The world of one run of the program, in memory.
 
 import {
   type CliContext,

@@ -1,8 +1,4 @@
-/**
- * `raftkv import` from a running etcd. Where etcd itself is not needed, a node of RaftKV takes its place.
- *
- * @module
- */
+// `raftkv import` from a running etcd. Where etcd itself is not needed, a node of RaftKV takes its place.
 
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { run } from "@raftkv/cli";

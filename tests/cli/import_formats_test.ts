@@ -1,8 +1,4 @@
-/**
- * Imports of files that other stores, spreadsheets and people write.
- *
- * @module
- */
+// Imports of files that other stores, spreadsheets and people write.
 
 import { raftkv } from "./fake_surroundings.ts";
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";

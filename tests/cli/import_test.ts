@@ -1,8 +1,4 @@
-/**
- * Storing what was read: order, limits, failures. Lines: however a stream is torn.
- *
- * @module
- */
+// Storing what was read: order, limits, failures. Lines: however a stream is torn.
 
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { importCommand } from "../../cli/commands/import.ts";

@@ -1,8 +1,4 @@
-/**
- * One node in this process, for commands that need more of a store than a map.
- *
- * @module
- */
+// One node in this process, for commands that need more of a store than a map.
 
 import { connect, type Kv } from "@raftkv/client";
 import { loadNodeConfig, startNode } from "@raftkv/server";

@@ -1,8 +1,4 @@
-/**
- * `raftkv member` and `raftkv move-leader`, against a cluster that does as it is told.
- *
- * @module
- */
+// `raftkv member` and `raftkv move-leader`, against a cluster that does as it is told.
 
 import { assertEquals, assertMatch } from "@std/assert";
 import { type FailureCode, FAILURES, type MemberJson, type MembersBody } from "@raftkv/core/api";

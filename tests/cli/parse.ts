@@ -1,8 +1,4 @@
-/**
- * Lines for `raftkv`, as far as the program understands them without doing anything.
- *
- * @module
- */
+// Lines for `raftkv`, as far as the program understands them without doing anything.
 
 import { assert } from "@std/assert";
 import { checkArity, findCommand, parseLine, splitLine } from "../../cli/parse/arguments.ts";

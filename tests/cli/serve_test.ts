@@ -1,8 +1,4 @@
-/**
- * `raftkv serve`, with a real node in memory.
- *
- * @module
- */
+// `raftkv serve`, with a real node in memory.
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { run } from "@raftkv/cli";

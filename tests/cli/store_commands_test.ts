@@ -1,8 +1,4 @@
-/**
- * The commands that need more of a store than a map: against a node of their own.
- *
- * @module
- */
+// The commands that need more of a store than a map: against a node of their own.
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { run } from "@raftkv/cli";

@@ -1,8 +1,4 @@
-/**
- * The small pieces that turn values into text and back.
- *
- * @module
- */
+// The small pieces that turn values into text and back.
 
 import { assert, assertEquals } from "@std/assert";
 import { rawJson, RawValue } from "@raftkv/client";

@@ -1,9 +1,5 @@
-/**
- * After all nodes have died, a client causes no unhandled rejection, and once it is closed it does
- * not keep the program alive.
- *
- * @module
- */
+// After all nodes have died, a client causes no unhandled rejection, and once it is closed it does
+// not keep the program alive.
 
 import { assertEquals } from "@std/assert";
 import { Cluster } from "../../tools/harness/cluster.ts";

@@ -1,9 +1,5 @@
-/**
- * A program that uses all features of a store at once until its cluster is dead, and then closes
- * its client. It prints `ready` once everything is running. The bundle exports it as `outlive`.
- *
- * @module
- */
+// A program that uses all features of a store at once until its cluster is dead, and then closes
+// its client. It prints `ready` once everything is running. The bundle exports it as `outlive`.
 
 import { connect } from "@raftkv/client";
 

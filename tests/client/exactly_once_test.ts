@@ -1,8 +1,4 @@
-/**
- * Every acknowledged write is applied once, every other at most once, whatever the network does.
- *
- * @module
- */
+// Every acknowledged write is applied once, every other at most once, whatever the network does.
 
 import { assert, assertEquals } from "@std/assert";
 import { connect, type Fetch, KvError } from "@raftkv/client";

@@ -1,10 +1,6 @@
-/**
- * A cluster in one object: the HTTP interface over a shared map, with sessions, and with faults at
- * the places where a real network has them. What it applied is on record, so that tests can compare
- * it with what clients were told.
- *
- * @module
- */
+// A cluster in one object: the HTTP interface over a shared map, with sessions, and with faults at
+// the places where a real network has them. What it applied is on record, so that tests can compare
+// it with what clients were told.
 
 import { type FailureCode, FAILURES, type Json } from "@raftkv/core/api";
 

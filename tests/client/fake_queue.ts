@@ -1,9 +1,5 @@
-/**
- * A fake store with the features that locks use: leases, keys that end with them, a list and a
- * watch. It can be unreachable, and its leases end on request of a test.
- *
- * @module
- */
+// A fake store with the features that locks use: leases, keys that end with them, a list and a
+// watch. It can be unreachable, and its leases end on request of a test.
 
 import { FAILURES } from "@raftkv/core/api";
 

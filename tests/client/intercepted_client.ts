@@ -1,8 +1,4 @@
-/**
- * Further clients of an embedded node, whose requests a test can see and change.
- *
- * @module
- */
+// Further clients of an embedded node, whose requests a test can see and change.
 
 import { type Client, connect, type ConnectOptions } from "@raftkv/client";
 import { type FailureCode, FAILURES } from "@raftkv/core/api";

@@ -1,8 +1,4 @@
-/**
- * Waiting continues through an outage; a held lock is lost when its lease may have expired.
- *
- * @module
- */
+// Waiting continues through an outage; a held lock is lost when its lease may have expired.
 
 import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/assert";
 import { ClaimLostError, connect, type Kv, KvError } from "@raftkv/client";

@@ -1,8 +1,4 @@
-/**
- * Schemas of zod, valibot and arktype, the real ones, type a collection without an adapter.
- *
- * @module
- */
+// Schemas of zod, valibot and arktype, the real ones, type a collection without an adapter.
 
 import { assertEquals, assertRejects } from "@std/assert";
 import { type } from "arktype";

@@ -1,8 +1,4 @@
-/**
- * Time that passes only when everything waits for it.
- *
- * @module
- */
+// Time that passes only when everything waits for it.
 
 import { setImmediate } from "node:timers";
 import type { Timers } from "@raftkv/client";

@@ -1,8 +1,4 @@
-/**
- * Runs of `raftkv` as in scripts, in this order on a new node.
- *
- * @module
- */
+// Runs of `raftkv` as in scripts, in this order on a new node.
 
 import { knownTo } from "./release.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Comparison of JSON from an earlier release with today's: every earlier field must still be there.
- *
- * @module
- */
+// Comparison of JSON from an earlier release with today's: every earlier field must still be there.
 
 import { assertEquals } from "@std/assert";
 

@@ -1,9 +1,5 @@
-/**
- * The Deno KV database of a golden set. It has the same entries in two parts: one that a snapshot
- * contains, and one that only the log does.
- *
- * @module
- */
+// The Deno KV database of a golden set. It has the same entries in two parts: one that a snapshot
+// contains, and one that only the log does.
 
 import { assert, assertEquals } from "@std/assert";
 import { KvU64, openKv } from "@raftkv/denokv";

@@ -1,8 +1,4 @@
-/**
- * Writes through etcd's API for a golden set.
- *
- * @module
- */
+// Writes through etcd's API for a golden set.
 
 /** Sends a request to the JSON gateway. */
 export type Post = (path: string, fields: object) => Promise<unknown>;

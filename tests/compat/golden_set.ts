@@ -1,10 +1,6 @@
-/**
- * Files written by a release: the data directories of three members, a backup, and responses of the
- * nodes. The files are compressed, because the log is preallocated with zeros. `LOCK` and `reserve`
- * are left out: a node creates them anew, and they hold no data.
- *
- * @module
- */
+// Files written by a release: the data directories of three members, a backup, and responses of the
+// nodes. The files are compressed, because the log is preallocated with zeros. `LOCK` and `reserve`
+// are left out: a node creates them anew, and they hold no data.
 
 /** Directory of the sets, with one folder for each version of the state. */
 export const GOLDEN: URL = new URL("../storage/golden/", import.meta.url);

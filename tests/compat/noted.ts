@@ -1,8 +1,4 @@
-/**
- * Requests to a node and its responses, recorded with one release and repeated with later ones.
- *
- * @module
- */
+// Requests to a node and its responses, recorded with one release and repeated with later ones.
 
 import { assertEquals } from "@std/assert";
 import { assertHolds, type Exact, isObject, parseExactly } from "./exact_json.ts";

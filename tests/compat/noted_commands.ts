@@ -1,8 +1,4 @@
-/**
- * Runs of `raftkv` and their results, recorded with one release and repeated with later ones.
- *
- * @module
- */
+// Runs of `raftkv` and their results, recorded with one release and repeated with later ones.
 
 import { assertEquals } from "@std/assert";
 import { FakeSurroundings } from "../cli/fake_surroundings.ts";

@@ -1,8 +1,4 @@
-/**
- * Keys and values that are legal, and that a careless reader or writer would change.
- *
- * @module
- */
+// Keys and values that are legal, and that a careless reader or writer would change.
 
 /** Keys, each of which is another one than all others. */
 export const ODD_KEYS: readonly string[] = [

@@ -1,10 +1,6 @@
-/**
- * Programs that were written for an earlier release: with the packages of today, and with their own
- * client at a node of today. All of them are that release's examples and tests, as they were,
- * but for the words of one message.
- *
- * @module
- */
+// Programs that were written for an earlier release: with the packages of today, and with their own
+// client at a node of today. All of them are that release's examples and tests, as they were,
+// but for the words of one message.
 
 import { fileURLToPath } from "node:url";
 import { assert, assertMatch } from "@std/assert";

@@ -1,9 +1,5 @@
-/**
- * Requests of programs to a node over HTTP: every route, with every parameter, field and header
- * that it accepts. Sent in this order to a new store, they always get the same responses.
- *
- * @module
- */
+// Requests of programs to a node over HTTP: every route, with every parameter, field and header
+// that it accepts. Sent in this order to a new store, they always get the same responses.
 
 import type { Question } from "./noted.ts";
 import { knownTo } from "./release.ts";

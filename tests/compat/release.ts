@@ -1,8 +1,4 @@
-/**
- * An earlier release from the Git history, which can run beside today's code.
- *
- * @module
- */
+// An earlier release from the Git history, which can run beside today's code.
 
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { isInstalled } from "../../tools/harness/installed.ts";

@@ -1,10 +1,6 @@
-/**
- * Notes what a release answers to `questions.ts`, and what its program does of `command_lines.ts`:
- * `deno task record responses COMMIT`. To be run again, with that release, when there is more to ask; never to
- * make a test pass.
- *
- * @module
- */
+// Notes what a release answers to `questions.ts`, and what its program does of `command_lines.ts`:
+// `deno task record responses COMMIT`. To be run again, with that release, when there is more to ask; never to
+// make a test pass.
 
 import { assertEquals } from "@std/assert";
 import { Cluster } from "../../tools/harness/cluster.ts";

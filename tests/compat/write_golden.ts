@@ -1,15 +1,11 @@
-/**
- * Writes a golden set: `deno task record files COMMIT FOLDER`. To be run once for each format that a
- * release writes, with that release, into a folder of its own in `tests/storage/golden`.
- *
- * Three members live through puts, deletes, leases, sessions, a compaction, snapshots and the
- * replacement of a member. One is killed before the end, so that its log is torn off and behind. A
- * release with tokens and Deno KV uses them before and after its last snapshot. With `--large-replies`,
- * that snapshot has cached replies of more than a megabyte. With `--etcd`, the set also has the commands of
- * etcd's API.
- *
- * @module
- */
+// Writes a golden set: `deno task record files COMMIT FOLDER`. To be run once for each format that a
+// release writes, with that release, into a folder of its own in `tests/storage/golden`.
+//
+// Three members live through puts, deletes, leases, sessions, a compaction, snapshots and the
+// replacement of a member. One is killed before the end, so that its log is torn off and behind. A
+// release with tokens and Deno KV uses them before and after its last snapshot. With `--large-replies`,
+// that snapshot has cached replies of more than a megabyte. With `--etcd`, the set also has the commands of
+// etcd's API.
 
 import { existsSync } from "node:fs";
 import { assertEquals } from "@std/assert";

@@ -1,9 +1,5 @@
-/**
- * Clients of several releases that write and read until they are stopped, and a record of the
- * acknowledged writes.
- *
- * @module
- */
+// Clients of several releases that write and read until they are stopped, and a record of the
+// acknowledged writes.
 
 import { assertEquals } from "@std/assert";
 import type { connect, KeyValueJson } from "@raftkv/client";

@@ -1,8 +1,4 @@
-/**
- * One request on a new connection, without a retry that could hide a failure.
- *
- * @module
- */
+// One request on a new connection, without a retry that could hide a failure.
 
 /** A request, with the authority and the token of its client. */
 export interface Question {

@@ -1,8 +1,4 @@
-/**
- * A scenario for `deploy/compose.yaml`: `up`, clients with and without credentials, and `up` again.
- *
- * @module
- */
+// A scenario for `deploy/compose.yaml`: `up`, clients with and without credentials, and `up` again.
 
 import { readdirSync } from "node:fs";
 import { assertEquals, assertMatch } from "@std/assert";

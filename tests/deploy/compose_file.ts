@@ -1,9 +1,5 @@
-/**
- * A parser for the compose files. It supports only the forms that they use and rejects all
- * others, because the tests could not follow them.
- *
- * @module
- */
+// A parser for the compose files. It supports only the forms that they use and rejects all
+// others, because the tests could not follow them.
 
 import { dirname, join } from "node:path";
 import { parse } from "yaml";

@@ -1,9 +1,5 @@
-/**
- * A parser for the Dockerfile. It supports only the forms that the file uses and rejects all
- * others, because the tests could not follow them.
- *
- * @module
- */
+// A parser for the Dockerfile. It supports only the forms that the file uses and rejects all
+// others, because the tests could not follow them.
 
 /** One line of a Dockerfile. */
 export interface Instruction {

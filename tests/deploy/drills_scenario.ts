@@ -1,9 +1,5 @@
-/**
- * A scenario that installs the cluster of docs/deployment.md, and runs each drill by the manual's
- * lines. Every drill leaves three voters for the next.
- *
- * @module
- */
+// A scenario that installs the cluster of docs/deployment.md, and runs each drill by the manual's
+// lines. Every drill leaves three voters for the next.
 
 import { assert } from "@std/assert";
 import { badRenewal } from "./drills/bad_renewal.ts";

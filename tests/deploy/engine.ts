@@ -1,10 +1,6 @@
-/**
- * A container engine with the features that three nodes need: each container has a network, mounts
- * and processes of its own. It runs as the first process of such namespaces, so that all it creates
- * is gone when it ends.
- *
- * @module
- */
+// A container engine with the features that three nodes need: each container has a network, mounts
+// and processes of its own. It runs as the first process of such namespaces, so that all it creates
+// is gone when it ends.
 
 import { join } from "node:path";
 import { Program } from "../../tools/harness/program.ts";

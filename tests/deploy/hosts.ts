@@ -1,8 +1,4 @@
-/**
- * Three empty hosts in a scenario, and the shell of their operator.
- *
- * @module
- */
+// Three empty hosts in a scenario, and the shell of their operator.
 
 import { Program } from "../../tools/harness/program.ts";
 import { until } from "../../tools/harness/until.ts";

@@ -1,8 +1,4 @@
-/**
- * The image of the Dockerfile, built by following its instructions without a container engine.
- *
- * @module
- */
+// The image of the Dockerfile, built by following its instructions without a container engine.
 
 import { cpSync } from "node:fs";
 import { join, relative } from "node:path";

@@ -1,8 +1,4 @@
-/**
- * The first step of docs/deployment.md, which a scenario cannot take: it may need the registry.
- *
- * @module
- */
+// The first step of docs/deployment.md, which a scenario cannot take: it may need the registry.
 
 import { cpSync } from "node:fs";
 import { dirname } from "node:path";

@@ -1,8 +1,4 @@
-/**
- * A scenario for `deploy/kubernetes.yaml` and docs/containers.md: start, lost volumes, a restore.
- *
- * @module
- */
+// A scenario for `deploy/kubernetes.yaml` and docs/containers.md: start, lost volumes, a restore.
 
 import { assertEquals, assertMatch } from "@std/assert";
 import { until } from "../../tools/harness/until.ts";

@@ -1,9 +1,5 @@
-/**
- * A scenario for docs/deployment.md: its blocks in their order on three hosts, with clients at work.
- * Before the upgrade, the operator changes all credentials as docs/security.md says.
- *
- * @module
- */
+// A scenario for docs/deployment.md: its blocks in their order on three hosts, with clients at work.
+// Before the upgrade, the operator changes all credentials as docs/security.md says.
 
 import { assert, assertEquals, assertMatch, assertNotMatch, assertRejects } from "@std/assert";
 import { connect } from "@raftkv/client";

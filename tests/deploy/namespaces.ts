@@ -1,8 +1,4 @@
-/**
- * Scenarios with a network, mounts and processes of their own, all of which end with them.
- *
- * @module
- */
+// Scenarios with a network, mounts and processes of their own, all of which end with them.
 
 import { fileURLToPath } from "node:url";
 import { assert } from "@std/assert";

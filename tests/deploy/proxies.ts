@@ -1,8 +1,4 @@
-/**
- * The proxies of `deploy/`, started with files in which only addresses and paths differ.
- *
- * @module
- */
+// The proxies of `deploy/`, started with files in which only addresses and paths differ.
 
 import { read } from "../../tools/harness/checkout.ts";
 import { Program } from "../../tools/harness/program.ts";

@@ -1,9 +1,5 @@
-/**
- * A scenario for `compose.yaml`, from `up` to a lost majority; `compose_test.ts` runs it in
- * namespaces of its own.
- *
- * @module
- */
+// A scenario for `compose.yaml`, from `up` to a lost majority; `compose_test.ts` runs it in
+// namespaces of its own.
 
 import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { connect, type Kv } from "@raftkv/client";

@@ -1,8 +1,4 @@
-/**
- * The pods of `deploy/kubernetes.yaml`, as services that the engine can start.
- *
- * @module
- */
+// The pods of `deploy/kubernetes.yaml`, as services that the engine can start.
 
 import { parseAllDocuments } from "yaml";
 import { z } from "zod";

@@ -1,8 +1,4 @@
-/**
- * Every code block of the documents and of the docstrings is run, as a reader would run it.
- *
- * @module
- */
+// Every code block of the documents and of the docstrings is run, as a reader would run it.
 
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { cliPage } from "../../tools/docs_site/cli_page.ts";

@@ -1,10 +1,6 @@
-/**
- * Expectations for the blocks: their output and the keys they write, which of them run forever, and
- * which run elsewhere. A program that is not listed here prints nothing. Every block ends with
- * success.
- *
- * @module
- */
+// Expectations for the blocks: their output and the keys they write, which of them run forever, and
+// which run elsewhere. A program that is not listed here prints nothing. Every block ends with
+// success.
 
 /** Expectations for a TypeScript program. */
 export interface ExpectedProgram {

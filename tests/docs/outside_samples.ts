@@ -1,9 +1,5 @@
-/**
- * The programs that a user copies: those of the guides and READMEs, and the examples. They are found by
- * their paths, so a new one needs no entry.
- *
- * @module
- */
+// The programs that a user copies: those of the guides and READMEs, and the examples. They are found by
+// their paths, so a new one needs no entry.
 
 import { assert, assertEquals } from "@std/assert";
 import { type Block, blocksOf } from "../../tools/harness/code_blocks.ts";

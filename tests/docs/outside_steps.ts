@@ -1,9 +1,5 @@
-/**
- * The steps that try the guides and examples in a user's project. The repository's compiler options,
- * imports and lock file have no effect there.
- *
- * @module
- */
+// The steps that try the guides and examples in a user's project. The repository's compiler options,
+// imports and lock file have no effect there.
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { openKv } from "@raftkv/denokv";

@@ -1,8 +1,4 @@
-/**
- * Preparations for blocks that need data or files, and replacements in their text.
- *
- * @module
- */
+// Preparations for blocks that need data or files, and replacements in their text.
 
 import type { Kv } from "@raftkv/client";
 import { runOrThrow } from "../../tools/harness/run.ts";

@@ -1,8 +1,4 @@
-/**
- * Runs a program of the documents, and checks what `expected.ts` says of it.
- *
- * @module
- */
+// Runs a program of the documents, and checks what `expected.ts` says of it.
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import type { Block } from "../../tools/harness/code_blocks.ts";

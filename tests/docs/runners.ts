@@ -1,8 +1,4 @@
-/**
- * Programs of the documents that are not in TypeScript, and how a reader runs them.
- *
- * @module
- */
+// Programs of the documents that are not in TypeScript, and how a reader runs them.
 
 /** A way to run a program of one language. */
 export interface Runner {

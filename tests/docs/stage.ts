@@ -1,8 +1,4 @@
-/**
- * The environment for the code of the documents: three nodes, a directory, `raftkv` and `curl`.
- *
- * @module
- */
+// The environment for the code of the documents: three nodes, a directory, `raftkv` and `curl`.
 
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";

@@ -1,8 +1,4 @@
-/**
- * Tables of the documents.
- *
- * @module
- */
+// Tables of the documents.
 
 /** The rows of all tables of a document, without their headings, as trimmed cells. */
 export function rowsOf(markdown: string): string[][] {

@@ -1,8 +1,4 @@
-/**
- * A time limit for work that may hang.
- *
- * @module
- */
+// A time limit for work that may hang.
 
 /** Returns the result of `work`, or rejects after `limitMs`. The work itself continues. */
 export async function within<T>(

@@ -1,8 +1,4 @@
-/**
- * Seeded choices of the programs: numbers, keys and values from one byte to a limit.
- *
- * @module
- */
+// Seeded choices of the programs: numbers, keys and values from one byte to a limit.
 
 import type { Value } from "@raftkv/client";
 import { pcg32, type Random } from "@raftkv/core";

@@ -1,8 +1,4 @@
-/**
- * The faults that a round injects.
- *
- * @module
- */
+// The faults that a round injects.
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { ServedNode } from "../../tools/harness/served_node.ts";

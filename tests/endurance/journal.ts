@@ -1,8 +1,4 @@
-/**
- * The progress and the findings of a run, on the terminal and in a file beside the nodes' logs.
- *
- * @module
- */
+// The progress and the findings of a run, on the terminal and in a file beside the nodes' logs.
 
 /** The record of a run. A finding fails the run at the end of its round. */
 export class Journal {

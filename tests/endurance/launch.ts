@@ -1,9 +1,5 @@
-/**
- * Starts a run in a process of its own: `Deno.openKv` trusts only an authority that Deno knew at its
- * start.
- *
- * @module
- */
+// Starts a run in a process of its own: `Deno.openKv` trusts only an authority that Deno knew at its
+// start.
 
 import { createInterface } from "node:readline";
 import { Readable } from "node:stream";

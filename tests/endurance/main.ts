@@ -1,8 +1,4 @@
-/**
- * The process of a run, which `launch.ts` starts: runs rounds until the time is over or one fails.
- *
- * @module
- */
+// The process of a run, which `launch.ts` starts: runs rounds until the time is over or one fails.
 
 import { existsSync } from "@std/fs/exists";
 import { Journal } from "./journal.ts";

@@ -1,9 +1,5 @@
-/**
- * The rounds of the endurance test: all workloads under faults, then each way in which data pass
- * from one process to another.
- *
- * @module
- */
+// The rounds of the endurance test: all workloads under faults, then each way in which data pass
+// from one process to another.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { assertEquals } from "@std/assert";

@@ -1,8 +1,5 @@
-/**
- * Runs every workload against a real cluster under faults: `deno task stress endurance`.
- *
- * @module
- */
+// Runs every workload against a real cluster under faults: `deno task stress endurance`.
+
 import { resolve } from "node:path";
 import { parseArgs } from "@std/cli/parse-args";
 import { existsSync } from "@std/fs/exists";

@@ -1,8 +1,4 @@
-/**
- * The connections of one program to a cluster.
- *
- * @module
- */
+// The connections of one program to a cluster.
 
 import { type Client, connect, type ConnectOptions, KvError } from "@raftkv/client";
 import type { Draw } from "./draw.ts";

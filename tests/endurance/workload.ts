@@ -1,8 +1,4 @@
-/**
- * The interface of a workload, and the loop that drives one of its users.
- *
- * @module
- */
+// The interface of a workload, and the loop that drives one of its users.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { within } from "./deadline.ts";

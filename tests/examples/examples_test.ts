@@ -1,8 +1,4 @@
-/**
- * Each example does what its module comment promises, with a node of its own.
- *
- * @module
- */
+// Each example does what its module comment promises, with a node of its own.
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { type EmbeddedKv, RaftKV } from "@raftkv/embed";

@@ -1,9 +1,5 @@
-/**
- * `kill -9` while the membership changes, in each of its ways. Any number of rounds:
- * `deno task stress kill --churn`.
- *
- * @module
- */
+// `kill -9` while the membership changes, in each of its ways. Any number of rounds:
+// `deno task stress kill --churn`.
 
 import { assertEquals } from "@std/assert";
 import { type KillReport, killRounds } from "../process/kill_rounds.ts";

@@ -1,8 +1,4 @@
-/**
- * The size of a data directory under many large writes.
- *
- * @module
- */
+// The size of a data directory under many large writes.
 
 import { assertEquals, assertGreater } from "@std/assert";
 import { Cluster } from "../../tools/harness/cluster.ts";

@@ -1,8 +1,4 @@
-/**
- * More random requests than the gate compares with Node's parser.
- *
- * @module
- */
+// More random requests than the gate compares with Node's parser.
 
 import { compareWithNode } from "../server/listener/http1_differences.ts";
 

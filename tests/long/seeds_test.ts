@@ -1,8 +1,4 @@
-/**
- * More seeds than the gate runs, by the same rules; `deno task sim` runs any number of them.
- *
- * @module
- */
+// More seeds than the gate runs, by the same rules; `deno task sim` runs any number of them.
 
 import { assertEquals } from "@std/assert";
 import { runSeeds } from "../support/run_seeds.ts";

@@ -1,8 +1,4 @@
-/**
- * Checks of a page with axe-core.
- *
- * @module
- */
+// Checks of a page with axe-core.
 
 import { assertEquals } from "@std/assert";
 import axe from "axe-core";

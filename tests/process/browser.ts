@@ -1,8 +1,4 @@
-/**
- * Playwright with the `chromium` on the PATH.
- *
- * @module
- */
+// Playwright with the `chromium` on the PATH.
 
 import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";

@@ -1,8 +1,4 @@
-/**
- * A page in a real browser, used as a person uses it: by the words on its controls.
- *
- * @module
- */
+// A page in a real browser, used as a person uses it: by the words on its controls.
 
 import { until } from "../../tools/harness/until.ts";
 import { PAGES } from "../../tools/page/build.ts";

@@ -1,8 +1,4 @@
-/**
- * Changes of the membership of a real cluster, repeated until they succeed while nodes are killed.
- *
- * @module
- */
+// Changes of the membership of a real cluster, repeated until they succeed while nodes are killed.
 
 import { assert } from "@std/assert";
 import type { MembersAnswer, MembersBody } from "@raftkv/client";

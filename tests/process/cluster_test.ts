@@ -1,8 +1,4 @@
-/**
- * `deno task cluster`: start, stop and mistakes of a new user.
- *
- * @module
- */
+// `deno task cluster`: start, stop and mistakes of a new user.
 
 import { assert, assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { Place, shown } from "./place.ts";

@@ -1,8 +1,4 @@
-/**
- * All keys and records of a node.
- *
- * @module
- */
+// All keys and records of a node.
 
 import type { KeyValueJson } from "@raftkv/client";
 import type { ServedNode } from "../../tools/harness/served_node.ts";

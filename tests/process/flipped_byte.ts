@@ -1,8 +1,4 @@
-/**
- * Corruption on a disk while its node is down.
- *
- * @module
- */
+// Corruption on a disk while its node is down.
 
 import { writtenBytesOf } from "../support/written_bytes.ts";
 

@@ -1,8 +1,4 @@
-/**
- * A leader that is asked to stop while clients write.
- *
- * @module
- */
+// A leader that is asked to stop while clients write.
 
 import { assertEquals } from "@std/assert";
 import { Cluster } from "../../tools/harness/cluster.ts";

@@ -1,8 +1,4 @@
-/**
- * Nodes whose terminal closes: those started with nohup keep running.
- *
- * @module
- */
+// Nodes whose terminal closes: those started with nohup keep running.
 
 import { assertEquals } from "@std/assert";
 import { nodeInvocation } from "../../cli/program.ts";

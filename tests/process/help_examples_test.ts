@@ -1,9 +1,5 @@
-/**
- * The lines that the help offers, pasted into a shell: each does what it says. What a line cannot have
- * here is put in its place: other hosts, revisions, times and leases of another store.
- *
- * @module
- */
+// The lines that the help offers, pasted into a shell: each does what it says. What a line cannot have
+// here is put in its place: other hosts, revisions, times and leases of another store.
 
 import { assertEquals } from "@std/assert";
 import { connect } from "@raftkv/client";

@@ -1,9 +1,5 @@
-/**
- * The lines of the help that begin nodes, clusters and members, pasted into a shell. Ports and
- * directories are this test's; where a line names a member, it is one that is there.
- *
- * @module
- */
+// The lines of the help that begin nodes, clusters and members, pasted into a shell. Ports and
+// directories are this test's; where a line names a member, it is one that is there.
 
 import { assertEquals, assertMatch } from "@std/assert";
 import { examplesOf } from "../../cli/command.ts";

@@ -1,8 +1,4 @@
-/**
- * An import of real data: every package of this machine and its version.
- *
- * @module
- */
+// An import of real data: every package of this machine and its version.
 
 import { assert, assertEquals } from "@std/assert";
 import { Cluster } from "../../tools/harness/cluster.ts";

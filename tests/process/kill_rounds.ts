@@ -1,9 +1,5 @@
-/**
- * `kill -9` during writes: of the leader, then of all nodes at once, in several rounds. On request,
- * a byte is also corrupted on one node's disk while all are down.
- *
- * @module
- */
+// `kill -9` during writes: of the leader, then of all nodes at once, in several rounds. On request,
+// a byte is also corrupted on one node's disk while all are down.
 
 import { assertEquals } from "@std/assert";
 import type { KeyValueJson } from "@raftkv/client";

@@ -1,9 +1,5 @@
-/**
- * No acknowledged write is lost to `kill -9`, and none is applied twice. A longer run:
- * `deno task stress kill --rounds 10 --writes 20000`.
- *
- * @module
- */
+// No acknowledged write is lost to `kill -9`, and none is applied twice. A longer run:
+// `deno task stress kill --rounds 10 --writes 20000`.
 
 import { assert } from "@std/assert";
 import { type KillReport, killRounds } from "./kill_rounds.ts";

@@ -1,8 +1,4 @@
-/**
- * Clients that write concurrently, and a record of the acknowledged writes.
- *
- * @module
- */
+// Clients that write concurrently, and a record of the acknowledged writes.
 
 import { assertEquals } from "@std/assert";
 import { connect, type Fetch, type KeyValueJson, type Kv } from "@raftkv/client";

@@ -1,9 +1,5 @@
-/**
- * Rounds in which programs compete for a lock, and the leader, the holder or the whole cluster is
- * killed.
- *
- * @module
- */
+// Rounds in which programs compete for a lock, and the leader, the holder or the whole cluster is
+// killed.
 
 import { fileURLToPath } from "node:url";
 import { assert } from "@std/assert";

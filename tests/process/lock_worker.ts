@@ -1,9 +1,5 @@
-/**
- * A program that repeatedly acquires a lock and writes while it holds it, until it is killed:
- * `lock_worker.ts NAME ENDPOINT,ENDPOINT`. It prints `held TOKEN` each time it acquires the lock.
- *
- * @module
- */
+// A program that repeatedly acquires a lock and writes while it holds it, until it is killed:
+// `lock_worker.ts NAME ENDPOINT,ENDPOINT`. It prints `held TOKEN` each time it acquires the lock.
 
 import { connect, put } from "@raftkv/client";
 

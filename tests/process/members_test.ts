@@ -1,9 +1,5 @@
-/**
- * Members that are added, replaced and removed while clients write, and the documented commands for
- * it.
- *
- * @module
- */
+// Members that are added, replaced and removed while clients write, and the documented commands for
+// it.
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { remove, replace, untilVotes } from "./churn.ts";

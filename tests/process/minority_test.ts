@@ -1,9 +1,5 @@
-/**
- * One node of three: it refuses requests, reports the outcome of each write, and serves
- * again once a second node is back.
- *
- * @module
- */
+// One node of three: it refuses requests, reports the outcome of each write, and serves
+// again once a second node is back.
 
 import { assertEquals } from "@std/assert";
 import type { FailureBody } from "@raftkv/core/api";

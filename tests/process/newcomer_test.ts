@@ -1,9 +1,5 @@
-/**
- * The commands of the introduction, character for character except for the ports, and their output.
- * tests/docs runs the commands of all documents.
- *
- * @module
- */
+// The commands of the introduction, character for character except for the ports, and their output.
+// tests/docs runs the commands of all documents.
 
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { STATE_VERSIONS } from "@raftkv/core/kv";

@@ -1,8 +1,4 @@
-/**
- * A leader that is paused and resumes in the belief that it still leads.
- *
- * @module
- */
+// A leader that is paused and resumes in the belief that it still leads.
 
 import { assertEquals, assertNotEquals } from "@std/assert";
 import { Cluster } from "../../tools/harness/cluster.ts";

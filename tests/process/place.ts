@@ -1,8 +1,4 @@
-/**
- * `deno task cluster` on ports and in a directory of a test.
- *
- * @module
- */
+// `deno task cluster` on ports and in a directory of a test.
 
 import { assert } from "@std/assert";
 import { Ports } from "../../tools/harness/ports.ts";

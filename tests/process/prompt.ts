@@ -1,8 +1,4 @@
-/**
- * Command lines of a prompt, run without a shell.
- *
- * @module
- */
+// Command lines of a prompt, run without a shell.
 
 import { run } from "../../tools/harness/run.ts";
 

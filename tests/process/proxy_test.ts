@@ -1,8 +1,4 @@
-/**
- * Commands and nodes in an environment that names a proxy, as on company computers.
- *
- * @module
- */
+// Commands and nodes in an environment that names a proxy, as on company computers.
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { nodeInvocation } from "../../cli/program.ts";

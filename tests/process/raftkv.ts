@@ -1,8 +1,4 @@
-/**
- * The command line, run as at a prompt.
- *
- * @module
- */
+// The command line, run as at a prompt.
 
 import { fileURLToPath } from "node:url";
 import { Program } from "../../tools/harness/program.ts";

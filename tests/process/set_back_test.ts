@@ -1,9 +1,5 @@
-/**
- * A member whose disk was reset to an earlier state, for example by restoring a snapshot of its
- * machine.
- *
- * @module
- */
+// A member whose disk was reset to an earlier state, for example by restoring a snapshot of its
+// machine.
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { copy } from "@std/fs/copy";

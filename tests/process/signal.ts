@@ -1,8 +1,4 @@
-/**
- * Signals to processes that are not children of the test, sent by a child process.
- *
- * @module
- */
+// Signals to processes that are not children of the test, sent by a child process.
 
 import { runOrThrow } from "../../tools/harness/run.ts";
 

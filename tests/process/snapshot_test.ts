@@ -1,8 +1,4 @@
-/**
- * A follower whose next entries the others have compacted.
- *
- * @module
- */
+// A follower whose next entries the others have compacted.
 
 import { assertEquals } from "@std/assert";
 import { Cluster } from "../../tools/harness/cluster.ts";

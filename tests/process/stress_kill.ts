@@ -1,8 +1,5 @@
-/**
- * Kills nodes of a real cluster while clients write, as often as asked: `deno task stress kill`.
- *
- * @module
- */
+// Kills nodes of a real cluster while clients write, as often as asked: `deno task stress kill`.
+
 import { parseArgs } from "@std/cli/parse-args";
 import { killRounds } from "./kill_rounds.ts";
 import { readFlags, usageError } from "../../tools/usage_error.ts";

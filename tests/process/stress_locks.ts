@@ -1,8 +1,5 @@
-/**
- * Kills holders of a lock, leaders and whole clusters, as often as asked: `deno task stress locks`.
- *
- * @module
- */
+// Kills holders of a lock, leaders and whole clusters, as often as asked: `deno task stress locks`.
+
 import { parseArgs } from "@std/cli/parse-args";
 import { lockRounds } from "./lock_rounds.ts";
 import { readFlags, usageError } from "../../tools/usage_error.ts";

@@ -1,8 +1,4 @@
-/**
- * Sets the clock of a process two hours ahead when it is preloaded. SIGUSR2 corrects the clock.
- *
- * @module
- */
+// Sets the clock of a process two hours ahead when it is preloaded. SIGUSR2 corrects the clock.
 
 let aheadMs = 7_200_000;
 const { now } = Date;

@@ -1,8 +1,4 @@
-/**
- * Checks of the state that a start finds on the disk (I31, I32).
- *
- * @module
- */
+// Checks of the state that a start finds on the disk (I31, I32).
 
 import { assertEquals, assertThrows } from "@std/assert";
 import { InvariantViolation } from "@raftkv/core";

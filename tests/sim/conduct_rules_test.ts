@@ -1,8 +1,4 @@
-/**
- * The rules on who may depose a leader, on who is who and on what is bounded: each is broken once.
- *
- * @module
- */
+// The rules on who may depose a leader, on who is who and on what is bounded: each is broken once.
 
 import type { BatchId, Envelope, Member, NodeId } from "@raftkv/core/raft";
 import { DEFAULT_FLOW_CONTROL, DEFAULT_TIMING } from "@raftkv/core/raft";

@@ -1,9 +1,5 @@
-/**
- * The consistency that the answer to a read states: the proof on which it rests, not the mode that
- * was requested. From the request, over the wire between the nodes, to the answer.
- *
- * @module
- */
+// The consistency that the answer to a read states: the proof on which it rests, not the mode that
+// was requested. From the request, over the wire between the nodes, to the answer.
 
 import { assertEquals } from "@std/assert";
 import { type CommandResult, KvStateMachine } from "@raftkv/core/kv";

@@ -1,8 +1,4 @@
-/**
- * Members whose data directory was copied: one is set back to the copy, the other runs beside it.
- *
- * @module
- */
+// Members whose data directory was copied: one is set back to the copy, the other runs beside it.
 
 import { assert, assertEquals, assertInstanceOf, assertThrows } from "@std/assert";
 import { InvariantViolation } from "@raftkv/core";

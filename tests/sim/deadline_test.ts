@@ -1,8 +1,4 @@
-/**
- * A request that outlives its deadline is noticed, not only one that never ends.
- *
- * @module
- */
+// A request that outlives its deadline is noticed, not only one that never ends.
 
 import { assertThrows } from "@std/assert";
 import type { NodeId } from "@raftkv/core/raft";

@@ -1,8 +1,4 @@
-/**
- * The size of a data directory follows the stored data, on a large disk and on a small one.
- *
- * @module
- */
+// The size of a data directory follows the stored data, on a large disk and on a small one.
 
 import { assert } from "@std/assert";
 import { type CommandResult, encodeCommand, KvStateMachine, type Operation } from "@raftkv/core/kv";

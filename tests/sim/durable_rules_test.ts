@@ -1,8 +1,4 @@
-/**
- * The rule on what may be promised of the disk (I19): it is broken once in each way.
- *
- * @module
- */
+// The rule on what may be promised of the disk (I19): it is broken once in each way.
 
 import type { LogIndex } from "@raftkv/core/raft";
 import { refuses } from "../support/impostors.ts";

@@ -1,9 +1,5 @@
-/**
- * The rules on terms, campaigns and votes beyond safety: who enters a term, may campaign, is
- * refused a vote or splits it. Each is broken once.
- *
- * @module
- */
+// The rules on terms, campaigns and votes beyond safety: who enters a term, may campaign, is
+// refused a vote or splits it. Each is broken once.
 
 import type { BatchId, LogIndex, Message, NodeId, Term } from "@raftkv/core/raft";
 import { configurationOf, DEFAULT_TIMING } from "@raftkv/core/raft";

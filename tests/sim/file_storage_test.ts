@@ -1,8 +1,4 @@
-/**
- * The production store under a simulated node: what it calls durable is held against the disk.
- *
- * @module
- */
+// The production store under a simulated node: what it calls durable is held against the disk.
 
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { InvariantViolation } from "@raftkv/core";

@@ -1,9 +1,5 @@
-/**
- * Whole runs of the key-value store: all that its clients saw has one explanation, and a store that
- * breaks a promise is found out, by name.
- *
- * @module
- */
+// Whole runs of the key-value store: all that its clients saw has one explanation, and a store that
+// breaks a promise is found out, by name.
 
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import {

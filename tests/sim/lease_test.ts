@@ -1,10 +1,6 @@
-/**
- * Lease reads under those troubles that leases are known for: links that break at both ends, a
- * voter that restarts, a request to take over that comes late, answers that take their time. Each
- * is followed by a cut that hides from the old leader that it has a successor.
- *
- * @module
- */
+// Lease reads under those troubles that leases are known for: links that break at both ends, a
+// voter that restarts, a request to take over that comes late, answers that take their time. Each
+// is followed by a cut that hides from the old leader that it has a successor.
 
 import { assert } from "@std/assert";
 import { pcg32, type Random } from "@raftkv/core";

@@ -1,9 +1,5 @@
-/**
- * Faults of operators and impostors at a bad moment: each class alone, in runs in which nothing
- * else goes wrong.
- *
- * @module
- */
+// Faults of operators and impostors at a bad moment: each class alone, in runs in which nothing
+// else goes wrong.
 
 import { assert, assertEquals } from "@std/assert";
 import { FAULT_CLASSES, KV, planOf, runSeed } from "@raftkv/sim";

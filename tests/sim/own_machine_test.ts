@@ -1,8 +1,4 @@
-/**
- * The simulator runs any state machine with any clients: here a journal of lines.
- *
- * @module
- */
+// The simulator runs any state machine with any clients: here a journal of lines.
 
 import { assert, assertEquals } from "@std/assert";
 import { planOf, runSeed, type SeedReport, shrinkRun, type WorkloadKind } from "@raftkv/sim";

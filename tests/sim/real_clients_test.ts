@@ -1,9 +1,5 @@
-/**
- * The production client in a cluster with faults: its answers to writes, reads, watches and locks
- * are what the store held.
- *
- * @module
- */
+// The production client in a cluster with faults: its answers to writes, reads, watches and locks
+// are what the store held.
 
 import { assertEquals } from "@std/assert";
 import { runSeed, type WorkloadKind } from "@raftkv/sim";

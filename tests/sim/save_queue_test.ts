@@ -1,8 +1,4 @@
-/**
- * A disk never saves two snapshots at a time, whatever the origin of the requests.
- *
- * @module
- */
+// A disk never saves two snapshots at a time, whatever the origin of the requests.
 
 import { assertEquals } from "@std/assert";
 import type { SnapshotMeta } from "@raftkv/core/raft";

@@ -1,8 +1,4 @@
-/**
- * Failed messages, as a real listener leaves them.
- *
- * @module
- */
+// Failed messages, as a real listener leaves them.
 
 import type { DenoKv } from "@raftkv/denokv";
 import { until } from "../../tools/harness/until.ts";

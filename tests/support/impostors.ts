@@ -1,8 +1,4 @@
-/**
- * Nodes with a false status, to violate invariants in tests.
- *
- * @module
- */
+// Nodes with a false status, to violate invariants in tests.
 
 import { assertThrows } from "@std/assert";
 import { InvariantViolation } from "@raftkv/core";

@@ -1,8 +1,4 @@
-/**
- * The simplest state machine: it stores every payload in order.
- *
- * @module
- */
+// The simplest state machine: it stores every payload in order.
 
 import { DecodeError } from "@raftkv/core/codec";
 import type { Entry } from "@raftkv/core/raft";

@@ -1,9 +1,5 @@
-/**
- * Clients of a journal, which write unique lines and read; their responses are checked. The
- * smallest workload.
- *
- * @module
- */
+// Clients of a journal, which write unique lines and read; their responses are checked. The
+// smallest workload.
 
 import type { Random } from "@raftkv/core";
 import type { StateMachine } from "@raftkv/core/replica";

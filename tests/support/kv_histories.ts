@@ -1,9 +1,5 @@
-/**
- * Histories that are correct by construction: the production state machine executes the requests of
- * simulated clients, each at some moment between the request and its response.
- *
- * @module
- */
+// Histories that are correct by construction: the production state machine executes the requests of
+// simulated clients, each at some moment between the request and its response.
 
 import { pcg32, type Random } from "@raftkv/core";
 import {

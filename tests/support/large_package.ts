@@ -1,9 +1,5 @@
-/**
- * Large npm packages that only tests use. `deno task` downloads every package of `deno.lock`, also for a
- * user who only starts a cluster, so each of these has a lock file of its own in `locks/`.
- *
- * @module
- */
+// Large npm packages that only tests use. `deno task` downloads every package of `deno.lock`, also for a
+// user who only starts a cluster, so each of these has a lock file of its own in `locks/`.
 
 import { execFileSync } from "node:child_process";
 import { createRequire } from "node:module";

@@ -1,8 +1,4 @@
-/**
- * Three real nodes in this process, whose messages to each other a test can hold back and release.
- *
- * @module
- */
+// Three real nodes in this process, whose messages to each other a test can hold back and release.
 
 import { loadNodeConfig, type RunningNode } from "@raftkv/server";
 import { type Host, startNodeOn, systemHost } from "@raftkv/server/internal";

@@ -1,9 +1,5 @@
-/**
- * Tests that need more than Deno, or much time. `deno task test` leaves them to
- * `deno task test:system`, which skips a test, with the reason, if the machine lacks what it needs.
- *
- * @module
- */
+// Tests that need more than Deno, or much time. `deno task test` leaves them to
+// `deno task test:system`, which skips a test, with the reason, if the machine lacks what it needs.
 
 import { SKIP_SYSTEM_TESTS, SYSTEM_TAG } from "../../tools/gate/report.ts";
 import { isInstalled } from "../../tools/harness/installed.ts";

@@ -1,9 +1,5 @@
-/**
- * One replica of a journal under test: a test passes inputs by hand, and reads replies and
- * messages. Its disk completes each batch at once unless told to hang.
- *
- * @module
- */
+// One replica of a journal under test: a test passes inputs by hand, and reads replies and
+// messages. Its disk completes each batch at once unless told to hang.
 
 import {
   type BatchId,

@@ -1,8 +1,4 @@
-/**
- * A batch of simulated runs.
- *
- * @module
- */
+// A batch of simulated runs.
 
 import { assert, assertEquals } from "@std/assert";
 import { KV, Marks, runSeed } from "@raftkv/sim";

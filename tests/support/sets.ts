@@ -1,8 +1,4 @@
-/**
- * Enumerations of small sets.
- *
- * @module
- */
+// Enumerations of small sets.
 
 /** Returns all tuples of `count` values. */
 export function* tuples<T>(values: readonly T[], count: number): Generator<T[]> {

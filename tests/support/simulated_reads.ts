@@ -1,9 +1,5 @@
-/**
- * Reads of the production server on nodes in virtual time: everything between a request and the log
- * is production code.
- *
- * @module
- */
+// Reads of the production server on nodes in virtual time: everything between a request and the log
+// is production code.
 
 import { assert } from "@std/assert";
 import { ApiError } from "@raftkv/core/api";

@@ -247,6 +247,12 @@ Deno.test("module-comment wants a sentence before the first line of code", () =>
   }
 });
 
+Deno.test("an object literal is not spread, unless a condition chooses it", () => {
+  const count = (code: string) => complaints("literal-spread", { path: "tests/a.ts", code }).length;
+  assertEquals(count("f({ ...{ host, port }, tls });"), 1);
+  assertEquals(count("f({ ...options, ...(tls ? { tls } : {}) });"), 0);
+});
+
 Deno.test("the path of a file is not taken from its URL as it stands there", () => {
   const complaint = ["A path comes from fileURLToPath, or the URL serves as it is"];
   const said = (code: string) => complaints("file-path", { path: "tools/a.ts", code });

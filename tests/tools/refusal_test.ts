@@ -1,8 +1,4 @@
-/**
- * Tools refuse flags that they do not know with one line, which names their help.
- *
- * @module
- */
+// Tools refuse flags that they do not know with one line, which names their help.
 
 import { assertEquals } from "@std/assert";
 import { run } from "../../tools/harness/run.ts";

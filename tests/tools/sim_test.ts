@@ -1,8 +1,4 @@
-/**
- * The flags of `deno task sim`, and batches that say too little.
- *
- * @module
- */
+// The flags of `deno task sim`, and batches that say too little.
 
 import { assertEquals } from "@std/assert";
 import { FAULT_CLASSES, Marks } from "@raftkv/sim";

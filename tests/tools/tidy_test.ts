@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { deadLinks } from "../../tools/tidy/doc_links.ts";
 import { circles, deadFiles, importsOfTests } from "../../tools/tidy/imports.ts";
-import { questioningComments } from "../../tools/tidy/comments.ts";
+import { questioningComments, strayModuleTags } from "../../tools/tidy/comments.ts";
 import { fileNames } from "../../tools/tidy/names.ts";
 import { longFiles } from "../../tools/tidy/sizes.ts";
 import type { Problem, Tree } from "../../tools/tidy/tree.ts";
@@ -133,6 +133,17 @@ Deno.test("a doc comment does not begin with a question word, wherever its first
     "b.ts": "/** Whether it does. */\n// What else?\n/** Says what it does. */",
   });
   assertEquals(pathsOf(questioningComments(tree)), ["a.ts:1", "a.ts:3"]);
+});
+
+Deno.test("only an entry point has module documentation", () => {
+  const header = "/**\n * A module.\n *\n * @module\n */\n";
+  const tree = treeOf({
+    "a/deno.json": '{ "name": "@raftkv/a", "exports": "./mod.ts" }',
+    "a/mod.ts": header,
+    "a/inner.ts": header,
+    "a/plain.ts": "// A module.\n",
+  });
+  assertEquals(pathsOf(strayModuleTags(tree)), ["a/inner.ts"]);
 });
 
 Deno.test("only tests import files of tests/", () => {

@@ -1,9 +1,5 @@
-/**
- * A node in a process of its own, to be killed: `killable_node.ts <id> <peer id> <peer url>`.
- * Prints the port it listens on.
- *
- * @module
- */
+// A node in a process of its own, to be killed: `killable_node.ts <id> <peer id> <peer url>`.
+// Prints the port it listens on.
 
 import { EventLog } from "@raftkv/transport/testing";
 import { startNode } from "./loopback.ts";

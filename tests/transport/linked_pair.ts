@@ -1,8 +1,4 @@
-/**
- * Two nodes of a virtual net that are linked, to begin a test with.
- *
- * @module
- */
+// Two nodes of a virtual net that are linked, to begin a test with.
 
 import { assertEquals } from "@std/assert";
 import { MESH_LIMITS } from "@raftkv/transport";

@@ -1,8 +1,4 @@
-/**
- * Meshes over real sockets of this machine's loopback, for tests.
- *
- * @module
- */
+// Meshes over real sockets of this machine's loopback, for tests.
 
 import type { Member, NodeId, TransportEvents } from "@raftkv/core";
 import {

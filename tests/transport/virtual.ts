@@ -1,8 +1,4 @@
-/**
- * Meshes in virtual time, over sockets that a test can break, silence and inspect.
- *
- * @module
- */
+// Meshes in virtual time, over sockets that a test can break, silence and inspect.
 
 import type { NodeId } from "@raftkv/core";
 import { PEER_PATH, type PeerSocket, type Timers } from "@raftkv/transport";

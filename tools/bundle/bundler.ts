@@ -1,8 +1,4 @@
-/**
- * Deno's bundler, with the licence notices of its input and without the paths of this machine.
- *
- * @module
- */
+// Deno's bundler, with the licence notices of its input and without the paths of this machine.
 
 import { readdirSync } from "node:fs";
 import { join, relative, resolve } from "node:path";

@@ -1,8 +1,4 @@
-/**
- * Rewrites the bundler's output so that a command loads only what it runs.
- *
- * @module
- */
+// Rewrites the bundler's output so that a command loads only what it runs.
 
 /**
  * Makes each module that is initialised on demand load its built-in modules of Node then. The bundler leaves

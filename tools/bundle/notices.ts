@@ -1,8 +1,4 @@
-/**
- * The licence notices of the packages in a bundle.
- *
- * @module
- */
+// The licence notices of the packages in a bundle.
 
 import { existsSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";

@@ -1,9 +1,5 @@
-/**
- * The way out where `deno compile` cannot fetch its runtime, `denort`: npm does not have it, and
- * some machines cannot reach Deno's own server.
- *
- * @module
- */
+// The way out where `deno compile` cannot fetch its runtime, `denort`: npm does not have it, and
+// some machines cannot reach Deno's own server.
 
 import { V8_FLAGS } from "../../cli/program.ts";
 

@@ -1,8 +1,4 @@
-/**
- * The systems that a binary can be built for.
- *
- * @module
- */
+// The systems that a binary can be built for.
 
 /** Their names, as `deno compile --target` takes them. */
 export const TARGETS: readonly string[] = [

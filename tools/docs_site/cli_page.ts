@@ -1,8 +1,4 @@
-/**
- * Generates the command reference from the tree of commands.
- *
- * @module
- */
+// Generates the command reference from the tree of commands.
 
 import { walk } from "../../cli/command.ts";
 import { loadCommands } from "../../cli/commands.ts";

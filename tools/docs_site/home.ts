@@ -1,8 +1,4 @@
-/**
- * The first page of the site.
- *
- * @module
- */
+// The first page of the site.
 
 /** As VitePress reads it. */
 export const HOME: string = `---

@@ -1,8 +1,4 @@
-/**
- * The pages of the site in their order, and the conversion of their links.
- *
- * @module
- */
+// The pages of the site in their order, and the conversion of their links.
 
 /** An entry of the sidebar, as VitePress reads it. */
 export interface Link {

@@ -1,8 +1,4 @@
-/**
- * Adapts the pages of `deno doc --html` to the site: a link back, and a layout for phones.
- *
- * @module
- */
+// Adapts the pages of `deno doc --html` to the site: a link back, and a layout for phones.
 
 import { walkSync } from "@std/fs/walk";
 

@@ -1,8 +1,4 @@
-/**
- * Divides the checks and tests into jobs, each of which is one process.
- *
- * @module
- */
+// Divides the checks and tests into jobs, each of which is one process.
 
 import { dirname } from "node:path/posix";
 import { SUBTASKS } from "../task/subtasks.ts";

@@ -1,9 +1,5 @@
-/**
- * Registers the tests of the files in `TEST_FILES`. Given several files, `deno test` would load all
- * modules again for each of them.
- *
- * @module
- */
+// Registers the tests of the files in `TEST_FILES`. Given several files, `deno test` would load all
+// modules again for each of them.
 
 import fc from "fast-check";
 

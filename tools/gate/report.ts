@@ -1,8 +1,4 @@
-/**
- * Counts the passed, failed and skipped tests in the output of jobs.
- *
- * @module
- */
+// Counts the passed, failed and skipped tests in the output of jobs.
 
 /** Begins the name of each test of `deno task test:system`. */
 export const SYSTEM_TAG = "[system]";

@@ -1,8 +1,4 @@
-/**
- * The files and documents that the tests of deployment follow.
- *
- * @module
- */
+// The files and documents that the tests of deployment follow.
 
 import { fileURLToPath } from "node:url";
 import { blocksOf } from "./code_blocks.ts";

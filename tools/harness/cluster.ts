@@ -1,8 +1,4 @@
-/**
- * A cluster of RaftKV in real processes.
- *
- * @module
- */
+// A cluster of RaftKV in real processes.
 
 import { ProcessCluster } from "./process_cluster.ts";
 import { ServedNode, type ServedNodeOptions } from "./served_node.ts";

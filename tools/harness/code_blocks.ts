@@ -1,8 +1,4 @@
-/**
- * The code blocks of the documents and of the docstrings.
- *
- * @module
- */
+// The code blocks of the documents and of the docstrings.
 
 import type { Tree } from "../tidy/tree.ts";
 

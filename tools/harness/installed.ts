@@ -1,8 +1,4 @@
-/**
- * Detection of programs that a test or a measurement needs and a machine may lack.
- *
- * @module
- */
+// Detection of programs that a test or a measurement needs and a machine may lack.
 
 import { existsSync, realpathSync } from "node:fs";
 import { delimiter, resolve } from "node:path";

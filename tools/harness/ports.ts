@@ -1,8 +1,4 @@
-/**
- * Ports for processes that need them before they start.
- *
- * @module
- */
+// Ports for processes that need them before they start.
 
 /**
  * Below the range from which systems assign ports to outgoing connections and to listeners on port

@@ -1,8 +1,4 @@
-/**
- * A real process that ends with its test.
- *
- * @module
- */
+// A real process that ends with its test.
 
 /** Exit code and signal of a process. */
 export interface ProgramEnd {

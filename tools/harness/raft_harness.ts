@@ -1,9 +1,5 @@
-/**
- * One Raft node under test: a test delivers messages by hand, reads the messages sent line by line,
- * and completes each batch of the disk.
- *
- * @module
- */
+// One Raft node under test: a test delivers messages by hand, reads the messages sent line by line,
+// and completes each batch of the disk.
 
 import {
   DEFAULT_FLOW_CONTROL,

@@ -1,9 +1,5 @@
-/**
- * Short ways to write Raft's messages in a test, and one line for each that a person can read.
- * Positions are pairs `[index, term]`; entries are given by their terms alone.
- *
- * @module
- */
+// Short ways to write Raft's messages in a test, and one line for each that a person can read.
+// Positions are pairs `[index, term]`; entries are given by their terms alone.
 
 import type {
   AppendAccepted,

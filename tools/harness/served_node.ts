@@ -1,8 +1,4 @@
-/**
- * A node of RaftKV in a process of its own, with its reports and a client.
- *
- * @module
- */
+// A node of RaftKV in a process of its own, with its reports and a client.
 
 import { assertEquals } from "@std/assert";
 import { connect, type ConnectOptions, type Kv, type NodeStatusJson } from "@raftkv/client";

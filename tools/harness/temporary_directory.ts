@@ -1,8 +1,4 @@
-/**
- * A directory that exists for one test.
- *
- * @module
- */
+// A directory that exists for one test.
 
 /** An empty directory, removed with its content after the test. */
 export class TemporaryDirectory implements Disposable {

@@ -1,8 +1,4 @@
-/**
- * Polling for a condition of another process, up to a generous deadline.
- *
- * @module
- */
+// Polling for a condition of another process, up to a generous deadline.
 
 const ASK_EVERY_MS = 10;
 /** Far longer than any condition takes: a busy machine must not fail a test. */

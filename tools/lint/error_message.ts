@@ -1,9 +1,6 @@
-/**
- * The form of an error message: capital letter, no full stop, so that it can stand alone in a log
- * line and behind a colon in another message.
- *
- * @module
- */
+// The form of an error message: capital letter, no full stop, so that it can stand alone in a log
+// line and behind a colon in another message.
+
 import { isProduction, sourceFileOf } from "./source_file.ts";
 
 /** Reports error messages that break the form of CONTRIBUTING.md. */

@@ -1,9 +1,5 @@
-/**
- * A file's URL is not its path: a space, a `%` or a `#` in the folder of the checkout is written
- * otherwise there, and nothing is found under its `pathname`.
- *
- * @module
- */
+// A file's URL is not its path: a space, a `%` or a `#` in the folder of the checkout is written
+// otherwise there, and nothing is found under its `pathname`.
 
 /** Reports the `pathname` of what can only be the URL of a file. */
 export const filePath: Deno.lint.Rule = {

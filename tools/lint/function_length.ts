@@ -1,9 +1,6 @@
-/**
- * A function fits on a screen. What does not fit is not read, and the long ones are where protocol
- * code rots.
- *
- * @module
- */
+// A function fits on a screen. What does not fit is not read, and the long ones are where protocol
+// code rots.
+
 import { isProduction, sourceFileOf } from "./source_file.ts";
 
 const LINES_MAX = 70;

@@ -1,9 +1,6 @@
-/**
- * The allowed imports between members. The table is the architecture: a member knows only those
- * below it, so the protocol can be tested, simulated and moved without the members around it.
- *
- * @module
- */
+// The allowed imports between members. The table is the architecture: a member knows only those
+// below it, so the protocol can be tested, simulated and moved without the members around it.
+
 import { type Member, ROOT, sourceFileOf } from "./source_file.ts";
 
 /** Packages that each member may import after `@raftkv/`; an entry admits its sub-paths too. */

@@ -1,9 +1,6 @@
-/**
- * Each exported name is a promise. `export *` would make one for every new function of a file, so
- * a module lists the names that it passes on.
- *
- * @module
- */
+// Each exported name is a promise. `export *` would make one for every new function of a file, so
+// a module lists the names that it passes on.
+
 import { isProduction, sourceFileOf } from "./source_file.ts";
 
 /** Reports `export *`. */

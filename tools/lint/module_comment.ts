@@ -1,9 +1,6 @@
-/**
- * A file opens by saying what it is: a reader who lands in it from a search needs one sentence
- * before the first import.
- *
- * @module
- */
+// A file opens by saying what it is: a reader who lands in it from a search needs one sentence
+// before the first import.
+
 import { isProduction, sourceFileOf } from "./source_file.ts";
 
 /** Reports files that begin with code. */

@@ -1,9 +1,6 @@
-/**
- * No ambient world where the member's promise forbids it. One call to the wall clock in the core
- * and a failed simulation can no longer be replayed from its seed.
- *
- * @module
- */
+// No ambient world where the member's promise forbids it. One call to the wall clock in the core
+// and a failed simulation can no longer be replayed from its seed.
+
 import { type Member, sourceFileOf } from "./source_file.ts";
 
 const CLOCK = "Time is an argument here";

@@ -1,8 +1,5 @@
-/**
- * The server yields only through its scheduler: a timer without a delay escapes the shared budget.
- *
- * @module
- */
+// The server yields only through its scheduler: a timer without a delay escapes the shared budget.
+
 import { sourceFileOf } from "./source_file.ts";
 
 /** Reports timers that only yield in `server/`. */

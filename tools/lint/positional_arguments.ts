@@ -1,9 +1,6 @@
-/**
- * Two positional arguments, then an options object. In a call with three values in a row, two of
- * the same type get swapped unnoticed.
- *
- * @module
- */
+// Two positional arguments, then an options object. In a call with three values in a row, two of
+// the same type get swapped unnoticed.
+
 import { isProduction, sourceFileOf } from "./source_file.ts";
 
 const POSITIONAL_MAX = 2;

@@ -1,9 +1,6 @@
-/**
- * The position of a file: its member of the workspace, and its path from the root. Everything is
- * anchored at the workspace root, so that `tests/core/` is not taken for `core/`.
- *
- * @module
- */
+// The position of a file: its member of the workspace, and its path from the root. Everything is
+// anchored at the workspace root, so that `tests/core/` is not taken for `core/`.
+
 import { fileURLToPath } from "node:url";
 
 /** The folders of production code. A nested member precedes the one around it. */

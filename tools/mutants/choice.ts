@@ -1,8 +1,5 @@
-/**
- * Chooses the mutants to try.
- *
- * @module
- */
+// Chooses the mutants to try.
+
 import type { Families } from "./families.ts";
 import type { Mutant } from "./mutant.ts";
 

@@ -1,8 +1,5 @@
-/**
- * A copy of the repository into which mutants are put.
- *
- * @module
- */
+// A copy of the repository into which mutants are put.
+
 import { copy } from "@std/fs/copy";
 import type { Edit } from "./mutant.ts";
 

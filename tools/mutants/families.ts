@@ -1,8 +1,5 @@
-/**
- * All mutants, by what they concern.
- *
- * @module
- */
+// All mutants, by what they concern.
+
 import { ACCESS } from "./families/access.ts";
 import { CLIENT, CLIENT_EXCUSED } from "./families/client.ts";
 import { CONDUCT, CONDUCT_EXCUSED } from "./families/conduct.ts";

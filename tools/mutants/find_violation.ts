@@ -1,9 +1,6 @@
-/**
- * Looks for a broken rule, inside a copy that may hold a mutant: told what to search on the command
- * line as JSON, it answers with one line of JSON.
- *
- * @module
- */
+// Looks for a broken rule, inside a copy that may hold a mutant: told what to search on the command
+// line as JSON, it answers with one line of JSON.
+
 import { describePlan, planOf } from "@raftkv/sim";
 import { Explorer, type StartName } from "@raftkv/sim/explore";
 import { SIMULATORS } from "../sim/simulators.ts";

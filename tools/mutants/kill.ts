@@ -1,8 +1,5 @@
-/**
- * Puts a mutant in, runs the test that must find it, and reports the result.
- *
- * @module
- */
+// Puts a mutant in, runs the test that must find it, and reports the result.
+
 import type { Copy, Outcome } from "./copy.ts";
 import type { Find, SearchOptions } from "./find_violation.ts";
 import { editsOf, type Killer, type Mutant } from "./mutant.ts";

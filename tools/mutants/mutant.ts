@@ -1,9 +1,5 @@
-/**
- * A mutant: a bug that a similar system had, put into this one by a small change of its source,
- * with the test that must find it and the rule that must break.
- *
- * @module
- */
+// A mutant: a bug that a similar system had, put into this one by a small change of its source,
+// with the test that must find it and the rule that must break.
 
 /** A change of one file. */
 export interface Edit {

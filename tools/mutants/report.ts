@@ -1,8 +1,5 @@
-/**
- * Results of the mutants, as lines and as a Markdown page.
- *
- * @module
- */
+// Results of the mutants, as lines and as a Markdown page.
+
 import type { Families } from "./families.ts";
 import type { Verdict } from "./kill.ts";
 import type { Mutant } from "./mutant.ts";

@@ -1,8 +1,4 @@
-/**
- * The command line for npm: the bundle, a launcher for Node, and Deno as a dependency.
- *
- * @module
- */
+// The command line for npm: the bundle, a launcher for Node, and Deno as a dependency.
 
 import { join } from "node:path";
 import { V8_FLAGS } from "../../cli/program.ts";

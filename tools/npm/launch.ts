@@ -1,8 +1,4 @@
-/**
- * Starts the command line from Node, with the Deno that npm has installed.
- *
- * @module
- */
+// Starts the command line from Node, with the Deno that npm has installed.
 
 import { spawn } from "node:child_process";
 import { createRequire } from "node:module";

@@ -1,8 +1,4 @@
-/**
- * The clients for npm: one file each for `import` and `require`, types, and no dependency.
- *
- * @module
- */
+// The clients for npm: one file each for `import` and `require`, types, and no dependency.
 
 import { walkSync } from "@std/fs/walk";
 import { dirname, join, relative } from "node:path";

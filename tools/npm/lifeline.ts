@@ -1,8 +1,4 @@
-/**
- * Ends the command line after SIGKILL has ended its launcher, which cannot pass that signal on.
- *
- * @module
- */
+// Ends the command line after SIGKILL has ended its launcher, which cannot pass that signal on.
 
 import { onOrphaned } from "./orphaned.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Detection of the end of the parent process, in Node and Deno.
- *
- * @module
- */
+// Detection of the end of the parent process, in Node and Deno.
 
 import process from "node:process";
 import { clearInterval, setInterval } from "node:timers";

@@ -1,8 +1,4 @@
-/**
- * Puts the bugs of the playground into a copy of the core, each behind a switch.
- *
- * @module
- */
+// Puts the bugs of the playground into a copy of the core, each behind a switch.
 
 import { BUGS } from "../../web/playground/scenarios/bugs.ts";
 import { FAMILIES } from "../mutants/families.ts";

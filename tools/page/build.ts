@@ -1,8 +1,4 @@
-/**
- * The builds of the dashboard and the playground.
- *
- * @module
- */
+// The builds of the dashboard and the playground.
 
 import { cpSync } from "node:fs";
 import { pathToFileURL } from "node:url";

@@ -1,8 +1,4 @@
-/**
- * The generated module that holds the files of a page, compressed with gzip and in base64.
- *
- * @module
- */
+// The generated module that holds the files of a page, compressed with gzip and in base64.
 
 import { gunzipSync, gzipSync } from "node:zlib";
 import { ROOT, step } from "../build_step.ts";
@@ -26,11 +22,8 @@ export async function writeModule(page: string, files: PageFiles): Promise<void>
     console.log(`${page}/${name}: ${gzip.length} bytes`);
     return `"${name}": "${gzip.toString("base64")}",`;
   });
-  const text = `/**
- * The ${page}. \`deno task build pages\` generates this file from \`web/${page}/\`. Do not edit it.
- *
- * @module
- */
+  const text = `// The ${page}.
+// \`deno task build pages\` generates this file from \`web/${page}/\`. Do not edit it.
 
 /** Each file by its name, compressed with gzip and in base64. */
 export const FILES: Readonly<Record<string, string>> = {

@@ -1,8 +1,4 @@
-/**
- * Collects the rules that the playground cites, their code, and the patches of its bugs.
- *
- * @module
- */
+// Collects the rules that the playground cites, their code, and the patches of its bugs.
 
 import {
   type Patch,

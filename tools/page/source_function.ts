@@ -1,8 +1,4 @@
-/**
- * Finds the top-level functions of a formatted source file.
- *
- * @module
- */
+// Finds the top-level functions of a formatted source file.
 
 /** A function declaration. */
 export interface SourceFunction {

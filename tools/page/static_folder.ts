@@ -1,8 +1,4 @@
-/**
- * The playground as a folder of static files.
- *
- * @module
- */
+// The playground as a folder of static files.
 
 import { join } from "node:path";
 import { Hono } from "hono";

@@ -1,8 +1,4 @@
-/**
- * The packages of a release, and their order.
- *
- * @module
- */
+// The packages of a release, and their order.
 
 import { dirname } from "node:path";
 import type { Tree } from "../tidy/tree.ts";

@@ -1,8 +1,5 @@
-/**
- * Many seeds, on all processors.
- *
- * @module
- */
+// Many seeds, on all processors.
+
 import { Marks, type SeedReport } from "@raftkv/sim";
 import { cpuUsage } from "node:process";
 import type { BatchOptions } from "./options.ts";

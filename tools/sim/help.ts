@@ -1,8 +1,5 @@
-/**
- * The text of `deno task sim --help`.
- *
- * @module
- */
+// The text of `deno task sim --help`.
+
 import { type Simulator, SIMULATORS } from "./simulators.ts";
 
 function faultLines({ faults }: Simulator): string {

@@ -1,8 +1,5 @@
-/**
- * The options of `deno task sim`.
- *
- * @module
- */
+// The options of `deno task sim`.
+
 import { parseArgs } from "@std/cli/parse-args";
 import type { PlanLimits } from "@raftkv/sim";
 import { type SimulatorName, SIMULATORS } from "./simulators.ts";

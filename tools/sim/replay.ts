@@ -1,8 +1,5 @@
-/**
- * Runs one seed and prints all details.
- *
- * @module
- */
+// Runs one seed and prints all details.
+
 import type { SeedReport } from "@raftkv/sim";
 import { shrink } from "@raftkv/sim/internal";
 import { SIMULATORS } from "./simulators.ts";

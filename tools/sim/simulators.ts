@@ -1,8 +1,4 @@
-/**
- * The simulators that `deno task sim` runs.
- *
- * @module
- */
+// The simulators that `deno task sim` runs.
 
 import {
   FAULT_CLASSES,

@@ -1,8 +1,5 @@
-/**
- * The texts about runs.
- *
- * @module
- */
+// The texts about runs.
+
 import type { PlanLimits, SeedReport, Shrunk } from "@raftkv/sim";
 import type { SimulatorName } from "./simulators.ts";
 

@@ -1,8 +1,5 @@
-/**
- * A processor's share of a batch: runs the seeds it is sent, one by one.
- *
- * @module
- */
+// A processor's share of a batch: runs the seeds it is sent, one by one.
+
 import type { PlanLimits, SeedReport } from "@raftkv/sim";
 import { type SimulatorName, SIMULATORS } from "./simulators.ts";
 

@@ -1,8 +1,4 @@
-/**
- * The subtasks of the tasks that take a name, as in `deno task build bundle`.
- *
- * @module
- */
+// The subtasks of the tasks that take a name, as in `deno task build bundle`.
 
 /** A summary, and the arguments of `deno`, separated by spaces. */
 export type Subtask = readonly [summary: string, command: string];

@@ -1,9 +1,6 @@
-/**
- * Links of the documents: to files, to headings, and the mentions of documents in comments. A map
- * whose roads end nowhere is worse than none.
- *
- * @module
- */
+// Links of the documents: to files, to headings, and the mentions of documents in comments. A map
+// whose roads end nowhere is worse than none.
+
 import type { Problem, Tree } from "./tree.ts";
 
 /** Finds links and mentions that lead nowhere. */

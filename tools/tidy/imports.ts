@@ -1,9 +1,6 @@
-/**
- * The graph of imports: circles, which make two files one, and files that nothing leads to.
- * Types count as imports, since a reader follows them too.
- *
- * @module
- */
+// The graph of imports: circles, which make two files one, and files that nothing leads to.
+// Types count as imports, since a reader follows them too.
+
 import { type Exports, exportsOf, programsOf } from "./packages.ts";
 import type { Problem, Tree } from "./tree.ts";
 

@@ -1,9 +1,6 @@
-/**
- * Checks of file names without a meaning, and of tests in a place where the type checker reads them
- * wrongly: inside a package its `lib` would apply to them, or theirs to it.
- *
- * @module
- */
+// Checks of file names without a meaning, and of tests in a place where the type checker reads them
+// wrongly: inside a package its `lib` would apply to them, or theirs to it.
+
 import type { Problem, Tree } from "./tree.ts";
 
 const EMPTY_NAME = /^(?:common|data|helpers?|index|info|managers?|misc|utils?)\.ts$/;

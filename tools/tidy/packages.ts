@@ -1,9 +1,6 @@
-/**
- * The packages of the workspace and of `tools/links/`, from their `deno.json` files: the file of each
- * name, and the entry points of the program.
- *
- * @module
- */
+// The packages of the workspace and of `tools/links/`, from their `deno.json` files: the file of each
+// name, and the entry points of the program.
+
 import type { Tree } from "./tree.ts";
 
 /** Import specifier to file: `@raftkv/core/raft` to `core/raft/mod.ts`. */

@@ -1,9 +1,6 @@
-/**
- * The rules of the protocol and their tests: each rule has a source, a file that keeps it and a
- * test that defends it, and each rule that a test names exists.
- *
- * @module
- */
+// The rules of the protocol and their tests: each rule has a source, a file that keeps it and a
+// test that defends it, and each rule that a test names exists.
+
 import type { Problem, Tree } from "./tree.ts";
 
 /** The document with the rules. */

@@ -1,9 +1,6 @@
-/**
- * Files that are too long to hold one concept. The limit lies far above the usual length, so that it
- * never decides how code is laid out.
- *
- * @module
- */
+// Files that are too long to hold one concept. The limit lies far above the usual length, so that it
+// never decides how code is laid out.
+
 import type { Problem, Tree } from "./tree.ts";
 
 const LINES_MAX = 800;

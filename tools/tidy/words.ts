@@ -1,9 +1,6 @@
-/**
- * Words that must not be in the tree: private notes, paths of one machine, and package hosts, which
- * belong to the settings of the machine.
- *
- * @module
- */
+// Words that must not be in the tree: private notes, paths of one machine, and package hosts, which
+// belong to the settings of the machine.
+
 import type { Problem, Tree } from "./tree.ts";
 
 interface Ban {

@@ -1,9 +1,5 @@
-/**
- * Reads the fields of an X.509 certificate (RFC 5280, section 4). The runtime shows only some of them.
- * Object identifiers are the hex digits of their content.
- *
- * @module
- */
+// Reads the fields of an X.509 certificate (RFC 5280, section 4). The runtime shows only some of them.
+// Object identifiers are the hex digits of their content.
 
 import {
   contentOf,

@@ -1,9 +1,5 @@
-/**
- * Opens a connection with TLS, and hands it out only after the server has passed the check. So no
- * caller can send a credential to another server.
- *
- * @module
- */
+// Opens a connection with TLS, and hands it out only after the server has passed the check. So no
+// caller can send a credential to another server.
 
 import { once } from "node:events";
 import { isIP } from "node:net";

@@ -1,10 +1,6 @@
-/**
- * Reads DER (X.690), and nothing that is only similar. When the runtime dials, it skips the proof of
- * the key for a certificate that it cannot read. A lenient reader would find a sound signature in
- * such a certificate, which anybody can make from a public one.
- *
- * @module
- */
+// Reads DER (X.690), and nothing that is only similar. When the runtime dials, it skips the proof of
+// the key for a certificate that it cannot read. A lenient reader would find a sound signature in
+// such a certificate, which anybody can make from a public one.
 
 /** The tags that certificates use. */
 export const TAG = {

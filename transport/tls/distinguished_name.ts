@@ -1,8 +1,4 @@
-/**
- * Reads the subject or issuer of a certificate. The runtime takes every kind of string for UTF-8.
- *
- * @module
- */
+// Reads the subject or issuer of a certificate. The runtime takes every kind of string for UTF-8.
 
 import { type DerElement, DerReader, fieldsOf, TAG } from "./der.ts";
 

@@ -1,9 +1,5 @@
-/**
- * Compares the subject alternative names of a certificate with a host, and with the name constraints
- * of a CA.
- *
- * @module
- */
+// Compares the subject alternative names of a certificate with a host, and with the name constraints
+// of a CA.
 
 import { isIP } from "node:net";
 import type { Certificate } from "./certificate.ts";

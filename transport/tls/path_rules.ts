@@ -1,9 +1,5 @@
-/**
- * The rules for a path of certificates whose signatures are verified (RFC 5280, section 6.1). They apply
- * to the configured CA at its end, too.
- *
- * @module
- */
+// The rules for a path of certificates whose signatures are verified (RFC 5280, section 6.1). They apply
+// to the configured CA at its end, too.
 
 import { type Certificate, isSelfIssued } from "./certificate.ts";
 import { allowsNames, hostsOf, namesHost } from "./names.ts";

@@ -1,8 +1,4 @@
-/**
- * Finds the paths from a peer's certificate to a configured CA, with a bounded amount of work.
- *
- * @module
- */
+// Finds the paths from a peer's certificate to a configured CA, with a bounded amount of work.
 
 import { type Certificate, isSelfIssued } from "./certificate.ts";
 import type { Path } from "./path_rules.ts";

@@ -1,8 +1,4 @@
-/**
- * Reads the certificates that the other side of a connection has sent.
- *
- * @module
- */
+// Reads the certificates that the other side of a connection has sent.
 
 import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
 

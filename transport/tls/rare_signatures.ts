@@ -1,9 +1,5 @@
-/**
- * Libraries for the signatures that the runtime's handshake accepts and its `node:crypto` cannot
- * verify: those of P-521 with SHA-256, which is OpenSSL's default, and of RSA above 4,096 bits.
- *
- * @module
- */
+// Libraries for the signatures that the runtime's handshake accepts and its `node:crypto` cannot
+// verify: those of P-521 with SHA-256, which is OpenSSL's default, and of RSA above 4,096 bits.
 
 import { p521 } from "@noble/curves/nist.js";
 import { sha256, sha384, sha512 } from "@noble/hashes/sha2.js";

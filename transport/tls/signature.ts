@@ -1,9 +1,5 @@
-/**
- * Verifies the signature of a certificate. This file only picks the algorithm. `X509Certificate` is of
- * no use here: it throws for P-521, accepts SHA-1, and prefers PEM that is hidden within DER.
- *
- * @module
- */
+// Verifies the signature of a certificate. This file only picks the algorithm. `X509Certificate` is of
+// no use here: it throws for P-521, accepts SHA-1, and prefers PEM that is hidden within DER.
 
 import { Buffer } from "node:buffer";
 import { constants, createPublicKey, verify } from "node:crypto";

@@ -1,11 +1,7 @@
-/**
- * The one check of the certificates that a peer shows over `node:tls`, in either direction. The verdict
- * of the runtime admits nobody: it accepts any resumed session, checks no dates of a configured CA, and
- * compares only names for version 1. This check needs no memory of earlier handshakes, since a resumed
- * session keeps its whole chain.
- *
- * @module
- */
+// The one check of the certificates that a peer shows over `node:tls`, in either direction. The verdict
+// of the runtime admits nobody: it accepts any resumed session, checks no dates of a configured CA, and
+// compares only names for version 1. This check needs no memory of earlier handshakes, since a resumed
+// session keeps its whole chain.
 
 import { createHash } from "node:crypto";
 import { type Certificate, decodePem, parseCertificate } from "./certificate.ts";

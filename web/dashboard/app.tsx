@@ -1,8 +1,4 @@
-/**
- * The frame around all pages, and the polling that keeps them live.
- *
- * @module
- */
+// The frame around all pages, and the polling that keeps them live.
 
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";

@@ -1,8 +1,4 @@
-/**
- * Numbers, times and lists in words.
- *
- * @module
- */
+// Numbers, times and lists in words.
 
 /** Groups the digits of an integer. */
 export function grouped(value: number): string {

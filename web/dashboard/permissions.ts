@@ -1,8 +1,4 @@
-/**
- * The prefixes of a token. The page uses them to offer only what the node will allow.
- *
- * @module
- */
+// The prefixes of a token. The page uses them to offer only what the node will allow.
 
 /** Returns whether one of the prefixes covers a key, or all keys below another prefix. */
 export function covers(prefixes: readonly string[], key: string): boolean {

@@ -1,8 +1,4 @@
-/**
- * The view that the fragment of the URL names. Every view is a link.
- *
- * @module
- */
+// The view that the fragment of the URL names. Every view is a link.
 
 import { folderOf } from "./keys/names.ts";
 

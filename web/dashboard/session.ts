@@ -1,8 +1,4 @@
-/**
- * The state that all pages share.
- *
- * @module
- */
+// The state that all pages share.
 
 import { createContext } from "preact";
 import { useContext } from "preact/hooks";

@@ -1,9 +1,5 @@
-/**
- * The parts of the page that a lesson leaves out until it has explained them. The nodes, their values
- * and their messages are always there.
- *
- * @module
- */
+// The parts of the page that a lesson leaves out until it has explained them. The nodes, their values
+// and their messages are always there.
 
 const PARTS = [
   // The client with its latest request. It fits beside three nodes at most.

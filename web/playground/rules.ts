@@ -1,9 +1,5 @@
-/**
- * The rules of core/raft/RULES.md that the playground cites. The build copies their text and
- * their code into `rules.json`, and fails if either is missing.
- *
- * @module
- */
+// The rules of core/raft/RULES.md that the playground cites. The build copies their text and
+// their code into `rules.json`, and fails if either is missing.
 
 /** The file in `core/raft/` and the function that keep each rule. */
 export const RULE_FUNCTIONS = {

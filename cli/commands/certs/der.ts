@@ -1,8 +1,4 @@
-/**
- * Writes the values of a certificate in DER (X.690).
- *
- * @module
- */
+// Writes the values of a certificate in DER (X.690).
 
 /** Encodes a value of any type. */
 export function tagged(

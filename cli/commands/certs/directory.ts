@@ -1,8 +1,4 @@
-/**
- * The directory of `raftkv certs`.
- *
- * @module
- */
+// The directory of `raftkv certs`.
 
 import { randomBytes, X509Certificate } from "node:crypto";
 import { writeFileSync } from "node:fs";

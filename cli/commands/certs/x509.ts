@@ -1,8 +1,4 @@
-/**
- * Issues certificates (RFC 5280) with keys on the curve P-256. The runtime makes keys and signatures.
- *
- * @module
- */
+// Issues certificates (RFC 5280) with keys on the curve P-256. The runtime makes keys and signatures.
 
 import { createHash, createPublicKey, generateKeyPairSync, sign } from "node:crypto";
 import { isIP } from "node:net";

@@ -1,8 +1,4 @@
-/**
- * Runs a node in its own process.
- *
- * @module
- */
+// Runs a node in its own process.
 
 import { nodeInvocation } from "../../program.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Compares the plan of a local cluster with the data of an earlier start.
- *
- * @module
- */
+// Compares the plan of a local cluster with the data of an earlier start.
 
 import { decodeConfiguration } from "@raftkv/core/codec";
 import type { Configuration } from "@raftkv/core/raft";

@@ -1,8 +1,4 @@
-/**
- * Finds the data of nodes inside a directory such as that of `raftkv cluster`.
- *
- * @module
- */
+// Finds the data of nodes inside a directory such as that of `raftkv cluster`.
 
 import { nodePath } from "../../builtins.ts";
 import type { CliContext } from "../../context.ts";

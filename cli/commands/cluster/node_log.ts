@@ -1,8 +1,4 @@
-/**
- * The log of `raftkv serve`.
- *
- * @module
- */
+// The log of `raftkv serve`.
 
 import type { LogLevel } from "@raftkv/server";
 import type { Invocation } from "../../command.ts";

@@ -1,8 +1,4 @@
-/**
- * The log lines of a node: as JSON, which a supervisor reads, and as text for people.
- *
- * @module
- */
+// The log lines of a node: as JSON, which a supervisor reads, and as text for people.
 
 import type { LogLevel, NodeEvent } from "@raftkv/server";
 import { reasonOf } from "../../failures.ts";

@@ -1,8 +1,4 @@
-/**
- * Plans the nodes of a local cluster: their ids, ports and directories.
- *
- * @module
- */
+// Plans the nodes of a local cluster: their ids, ports and directories.
 
 import { UsageError } from "../../failures.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Prints the events of a local cluster, each once, after the id of its node.
- *
- * @module
- */
+// Prints the events of a local cluster, each once, after the id of its node.
 
 import type { LeaderAnswer } from "@raftkv/core/api";
 import { describeSeconds } from "../../parse/units.ts";

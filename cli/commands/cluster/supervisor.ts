@@ -1,8 +1,4 @@
-/**
- * Starts the nodes of a local cluster, restarts those that crash, and stops them all.
- *
- * @module
- */
+// Starts the nodes of a local cluster, restarts those that crash, and stops them all.
 
 import { BEYOND_RESTART, EXIT } from "../../exit_code.ts";
 import type { ExitStatus, NodeProcess, SpawnNode } from "./child.ts";

@@ -1,9 +1,5 @@
-/**
- * Generates completion scripts from the tree of commands. Each script follows the typed words down
- * the tree, skipping flags and their values, and offers what the command at that place accepts.
- *
- * @module
- */
+// Generates completion scripts from the tree of commands. Each script follows the typed words down
+// the tree, skipping flags and their values, and offers what the command at that place accepts.
 
 import { type Command, type Flag, flagsOf, walk } from "../../command.ts";
 import { COMMON_FLAGS } from "../../parse/common_flags.ts";

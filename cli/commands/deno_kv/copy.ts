@@ -1,8 +1,4 @@
-/**
- * Copies entries in batches, and shows the progress.
- *
- * @module
- */
+// Copies entries in batches, and shows the progress.
 
 import { KvError } from "@raftkv/client";
 import { setImmediate } from "node:timers/promises";

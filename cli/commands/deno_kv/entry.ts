@@ -1,9 +1,5 @@
-/**
- * The entries that move between databases of Deno KV, and the places that they come from and go to.
- * Keys and values stay encoded.
- *
- * @module
- */
+// The entries that move between databases of Deno KV, and the places that they come from and go to.
+// Keys and values stay encoded.
 
 import { printParts } from "@raftkv/core/deno-kv";
 import { decodeKey } from "@raftkv/denokv/key";

@@ -1,8 +1,4 @@
-/**
- * Exports a database of the cluster to a file or a server of Deno KV.
- *
- * @module
- */
+// Exports a database of the cluster to a file or a server of Deno KV.
 
 import type { Invocation } from "../../command.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";

@@ -1,9 +1,5 @@
-/**
- * Reads the SQLite file of a local Deno KV database. SQLite creates files beside a database even to
- * read it, so this reads a temporary copy.
- *
- * @module
- */
+// Reads the SQLite file of a local Deno KV database. SQLite creates files beside a database even to
+// read it, so this reads a temporary copy.
 
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";

@@ -1,8 +1,4 @@
-/**
- * Writes a new SQLite file that `Deno.openKv(path)` opens.
- *
- * @module
- */
+// Writes a new SQLite file that `Deno.openKv(path)` opens.
 
 import { dirname } from "node:path";
 import { DatabaseSync } from "node:sqlite";

@@ -1,8 +1,4 @@
-/**
- * Imports a file or a server of Deno KV into a database of the cluster.
- *
- * @module
- */
+// Imports a file or a server of Deno KV into a database of the cluster.
 
 import type { Invocation } from "../../command.ts";
 import { connectFor } from "../../connect/connection.ts";

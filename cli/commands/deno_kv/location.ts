@@ -1,8 +1,4 @@
-/**
- * Recognizes databases of Deno KV on a command line.
- *
- * @module
- */
+// Recognizes databases of Deno KV on a command line.
 
 import type { Flag } from "../../command.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Reads and writes all entries of a database over KV Connect.
- *
- * @module
- */
+// Reads and writes all entries of a database over KV Connect.
 
 import { checkDatabaseName, KvConnectClient } from "@raftkv/client/kv-connect";
 import {

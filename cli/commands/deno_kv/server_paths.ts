@@ -1,8 +1,4 @@
-/**
- * Connects to any server of KV Connect, in version 2 or 3. It never sends the cluster's credentials.
- *
- * @module
- */
+// Connects to any server of KV Connect, in version 2 or 3. It never sends the cluster's credentials.
 
 import { DirectConnections } from "../../connect/client_transport.ts";
 import type { Invocation } from "../../command.ts";

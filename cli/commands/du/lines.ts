@@ -1,8 +1,4 @@
-/**
- * The text of `raftkv du`. Its columns have fixed widths, so that each row can be printed at once.
- *
- * @module
- */
+// The text of `raftkv du`. Its columns have fixed widths, so that each row can be printed at once.
 
 import { denoKeyOf } from "@raftkv/core/deno-kv";
 import { printable, printableKey } from "../../terminal/printable.ts";

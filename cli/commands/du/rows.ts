@@ -1,8 +1,4 @@
-/**
- * Reads the rows of `raftkv du`.
- *
- * @module
- */
+// Reads the rows of `raftkv du`.
 
 import { Buffer } from "node:buffer";
 import type { Client, ReadOptions } from "@raftkv/client";

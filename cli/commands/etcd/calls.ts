@@ -1,8 +1,4 @@
-/**
- * The limits and the failures of calls over gRPC.
- *
- * @module
- */
+// The limits and the failures of calls over gRPC.
 
 /** The time limit of each call, and the signal that ends all. */
 export interface CallLimits {

@@ -1,8 +1,4 @@
-/**
- * Copies the keys of etcd: first those without a lease, then each lease with its keys.
- *
- * @module
- */
+// Copies the keys of etcd: first those without a lease, then each lease with its keys.
 
 import type { EtcdPair } from "@raftkv/server/etcd-client";
 import { type EtcdSource, sizeOf } from "./source.ts";

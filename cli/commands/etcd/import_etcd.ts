@@ -1,8 +1,4 @@
-/**
- * Imports a running etcd, and lets the revisions of the cluster continue above its own.
- *
- * @module
- */
+// Imports a running etcd, and lets the revisions of the cluster continue above its own.
 
 import { KvError } from "@raftkv/client";
 import type { Invocation } from "../../command.ts";

@@ -1,8 +1,4 @@
-/**
- * Recognizes a running etcd on a command line.
- *
- * @module
- */
+// Recognizes a running etcd on a command line.
 
 import type { Flag, Invocation } from "../../command.ts";
 import { DirectConnections } from "../../connect/client_transport.ts";

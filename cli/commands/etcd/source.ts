@@ -1,8 +1,4 @@
-/**
- * Reads all keys of a running etcd at one revision. It changes nothing there.
- *
- * @module
- */
+// Reads all keys of a running etcd at one revision. It changes nothing there.
 
 import { EtcdClient, type EtcdPage, type EtcdPair } from "@raftkv/server/etcd-client";
 import type { Invocation } from "../../command.ts";

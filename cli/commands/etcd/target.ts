@@ -1,8 +1,4 @@
-/**
- * Writes keys and leases through the cluster's etcd API, which has the limits and the lease ids of etcd.
- *
- * @module
- */
+// Writes keys and leases through the cluster's etcd API, which has the limits and the lease ids of etcd.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { escapeBytes, toBinaryString } from "@raftkv/core/codec";

@@ -1,9 +1,5 @@
-/**
- * Compares what several nodes see. One node cannot tell a stopped member from a cut link, and a node
- * says that it is well while the disks of others refuse its writes.
- *
- * @module
- */
+// Compares what several nodes see. One node cannot tell a stopped member from a cut link, and a node
+// says that it is well while the disks of others refuse its writes.
 
 import type { ClusterStatusAnswer, HealthAnswer } from "@raftkv/core/api";
 import { type Finding, findingsOf } from "@raftkv/core/api/findings";

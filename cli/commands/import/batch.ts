@@ -1,8 +1,4 @@
-/**
- * The pairs that an import stores in one transaction.
- *
- * @module
- */
+// The pairs that an import stores in one transaction.
 
 import { LIMITS } from "@raftkv/core";
 import type { PlacedPair } from "./input.ts";

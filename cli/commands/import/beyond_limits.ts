@@ -1,8 +1,4 @@
-/**
- * Pairs of an export that only etcd's API can write: larger ones, and keys that are not UTF-8.
- *
- * @module
- */
+// Pairs of an export that only etcd's API can write: larger ones, and keys that are not UTF-8.
 
 import { LIMITS } from "@raftkv/core";
 import { bytesOf, unescapeBytes } from "@raftkv/core/codec";

@@ -1,9 +1,5 @@
-/**
- * CSV as spreadsheets write it (RFC 4180), with commas, semicolons or tabs. Each row has a key and a
- * string value. A row whose value may extend beyond its cell is refused.
- *
- * @module
- */
+// CSV as spreadsheets write it (RFC 4180), with commas, semicolons or tabs. Each row has a key and a
+// string value. A row whose value may extend beyond its cell is refused.
 
 import { CsvError, parse } from "csv-parse/sync";
 import { BadLine } from "../../failures.ts";

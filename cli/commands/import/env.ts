@@ -1,8 +1,4 @@
-/**
- * `.env` files: a name and a text in each line. Refuses lines that programs read in different ways.
- *
- * @module
- */
+// `.env` files: a name and a text in each line. Refuses lines that programs read in different ways.
 
 import { BadLine } from "../../failures.ts";
 import { LineCounter, type Pair, textValue } from "./pair.ts";

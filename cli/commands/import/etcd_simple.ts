@@ -1,9 +1,5 @@
-/**
- * The text output of `etcdctl get --prefix`: a line for the key, then the value. It does not show
- * where a value of several lines ends, so it is read only with `--format`.
- *
- * @module
- */
+// The text output of `etcdctl get --prefix`: a line for the key, then the value. It does not show
+// where a value of several lines ends, so it is read only with `--format`.
 
 import { BadLine } from "../../failures.ts";
 import { type Pair, type Pairs, textValue } from "./pair.ts";

@@ -1,8 +1,4 @@
-/**
- * The formats of an import, and the detection of the format of a text.
- *
- * @module
- */
+// The formats of an import, and the detection of the format of a text.
 
 import { hasCsvHeader, isLikeCsv, readCsv } from "./csv.ts";
 import { isLikeEnv, readEnv } from "./env.ts";

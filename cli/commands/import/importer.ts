@@ -1,9 +1,5 @@
-/**
- * Stores pairs in concurrent transactions, and reports up to which one all are stored. A transaction
- * takes one revision, so that a large import leaves room in the history for what came before it.
- *
- * @module
- */
+// Stores pairs in concurrent transactions, and reports up to which one all are stored. A transaction
+// takes one revision, so that a large import leaves room in the history for what came before it.
 
 import { type Kv, KvError, put, type Timers } from "@raftkv/client";
 import { isInDoubt } from "../../failures.ts";

@@ -1,9 +1,5 @@
-/**
- * The input of an import. Lines of JSON objects are read one by one. Any other format is read as a
- * whole, so that nothing is stored if it has an error.
- *
- * @module
- */
+// The input of an import. Lines of JSON objects are read one by one. Any other format is read as a
+// whole, so that nothing is stored if it has an error.
 
 import { concatBytes } from "@raftkv/core/bytes";
 import { decodeText, utf16Of } from "../../parse/text_encoding.ts";

@@ -1,8 +1,4 @@
-/**
- * Reads pairs from JSON objects of RaftKV, etcd and Consul.
- *
- * @module
- */
+// Reads pairs from JSON objects of RaftKV, etcd and Consul.
 
 import { RawValue } from "@raftkv/client";
 import { checkJson } from "../../parse/json_check.ts";

@@ -1,9 +1,5 @@
-/**
- * Whole texts of JSON: an array of objects, one object over many lines, a response of etcd, or an
- * object whose names are the keys.
- *
- * @module
- */
+// Whole texts of JSON: an array of objects, one object over many lines, a response of etcd, or an
+// object whose names are the keys.
 
 import { RawValue } from "@raftkv/client";
 import { checkJson } from "../../parse/json_check.ts";

@@ -1,8 +1,4 @@
-/**
- * Splits a stream of bytes into numbered lines of limited length.
- *
- * @module
- */
+// Splits a stream of bytes into numbered lines of limited length.
 
 import { concatBytes } from "@raftkv/core/bytes";
 import { BadLine } from "../../failures.ts";

@@ -1,8 +1,4 @@
-/**
- * The result of reading any format: keys and values, with the line of each.
- *
- * @module
- */
+// The result of reading any format: keys and values, with the line of each.
 
 import { RawValue } from "@raftkv/client";
 

@@ -1,9 +1,5 @@
-/**
- * The output of `redis-cli --csv`: quoted strings with escapes of its own. The output does not
- * show whether keys and values alternate, so it is read only with `--format`.
- *
- * @module
- */
+// The output of `redis-cli --csv`: quoted strings with escapes of its own. The output does not
+// show whether keys and values alternate, so it is read only with `--format`.
 
 import { BadLine } from "../../failures.ts";
 import { bytesValue, LineCounter, type Pair } from "./pair.ts";

@@ -1,8 +1,4 @@
-/**
- * The subcommands of `raftkv member`.
- *
- * @module
- */
+// The subcommands of `raftkv member`.
 
 import type { MemberJson, MembersAnswer, MembersBody } from "@raftkv/core/api";
 import type { Style } from "../../terminal/style.ts";

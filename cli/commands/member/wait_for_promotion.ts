@@ -1,8 +1,4 @@
-/**
- * Waits until a member is a voter, and shows its progress.
- *
- * @module
- */
+// Waits until a member is a voter, and shows its progress.
 
 import type { MembersAnswer, MembersBody } from "@raftkv/core/api";
 import { type Kv, KvError } from "@raftkv/client";

@@ -1,8 +1,4 @@
-/**
- * The clients of a proxy: one for each token, with a session of its own.
- *
- * @module
- */
+// The clients of a proxy: one for each token, with a session of its own.
 
 import type { KvConnectClient } from "@raftkv/client/kv-connect";
 

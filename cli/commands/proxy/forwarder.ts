@@ -1,8 +1,4 @@
-/**
- * Answers requests of KV Connect by sending them to a cluster.
- *
- * @module
- */
+// Answers requests of KV Connect by sending them to a cluster.
 
 import {
   ByteBudget,

@@ -1,8 +1,4 @@
-/**
- * Runs a proxy from its flags to its stop.
- *
- * @module
- */
+// Runs a proxy from its flags to its stop.
 
 import { KvConnectClient } from "@raftkv/client/kv-connect";
 import { isLoopback, listenPlain, parseListenAddress, urlOfAddress } from "@raftkv/server/listener";

@@ -1,8 +1,4 @@
-/**
- * `raftkv queue retry` and `raftkv queue discard`.
- *
- * @module
- */
+// `raftkv queue retry` and `raftkv queue discard`.
 
 import {
   type ChangeOptions,

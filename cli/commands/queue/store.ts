@@ -1,8 +1,4 @@
-/**
- * The queues of the cluster to which a command is connected.
- *
- * @module
- */
+// The queues of the cluster to which a command is connected.
 
 import type { Client } from "@raftkv/client";
 import { isDatabaseName } from "@raftkv/core/api";

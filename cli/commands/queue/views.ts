@@ -1,8 +1,4 @@
-/**
- * `raftkv queue list` and `raftkv queue show`.
- *
- * @module
- */
+// `raftkv queue list` and `raftkv queue show`.
 
 import { describeAge } from "@raftkv/core/api";
 import {

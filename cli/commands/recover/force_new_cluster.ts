@@ -1,8 +1,4 @@
-/**
- * `raftkv recover --force-new-cluster`: starts a new cluster from one member.
- *
- * @module
- */
+// `raftkv recover --force-new-cluster`: starts a new cluster from one member.
 
 import type { Invocation } from "../../command.ts";
 import { CommandFailure, UsageError } from "../../failures.ts";

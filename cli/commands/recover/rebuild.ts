@@ -1,8 +1,4 @@
-/**
- * Builds the initial data of a new cluster from the data of one member.
- *
- * @module
- */
+// Builds the initial data of a new cluster from the data of one member.
 
 import { LIMITS, type Storage } from "@raftkv/core";
 import { encodeConfiguration } from "@raftkv/core/codec";

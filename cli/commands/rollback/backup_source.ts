@@ -1,9 +1,5 @@
-/**
- * Reads the past of a prefix from a backup. A backup has the history of its time, so it can show any
- * moment of the hour before it.
- *
- * @module
- */
+// Reads the past of a prefix from a backup. A backup has the history of its time, so it can show any
+// moment of the hour before it.
 
 import { type Client, type PastEntry, RawValue } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";

@@ -1,8 +1,4 @@
-/**
- * Writes the command lines that resume or undo a change of many keys.
- *
- * @module
- */
+// Writes the command lines that resume or undo a change of many keys.
 
 import type { FlagValues } from "../../command.ts";
 import { counted } from "../../parse/units.ts";

@@ -1,8 +1,4 @@
-/**
- * Plans a rollback, shows it, and carries it out.
- *
- * @module
- */
+// Plans a rollback, shows it, and carries it out.
 
 import {
   type Client,

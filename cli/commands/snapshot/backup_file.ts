@@ -1,8 +1,4 @@
-/**
- * Loads and describes backups.
- *
- * @module
- */
+// Loads and describes backups.
 
 import { KvStateMachine } from "@raftkv/core/kv";
 import { type BackupSummary, readBackup } from "@raftkv/storage/backup";

@@ -1,8 +1,4 @@
-/**
- * `raftkv snapshot list`: lists the scheduled backups in a directory.
- *
- * @module
- */
+// `raftkv snapshot list`: lists the scheduled backups in a directory.
 
 import { listScheduled, type StoreBackups, storesOf } from "@raftkv/server/backup-files";
 import type { Invocation } from "../../command.ts";

@@ -1,8 +1,4 @@
-/**
- * Gives a cluster that starts with the state of another one its own id, log indexes and revisions.
- *
- * @module
- */
+// Gives a cluster that starts with the state of another one its own id, log indexes and revisions.
 
 import { createHash } from "node:crypto";
 import {

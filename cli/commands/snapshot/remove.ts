@@ -1,8 +1,4 @@
-/**
- * `raftkv snapshot remove`: deletes the scheduled backups of a store that has ended.
- *
- * @module
- */
+// `raftkv snapshot remove`: deletes the scheduled backups of a store that has ended.
 
 import { removeBackup, type StoreBackups } from "@raftkv/server/backup-files";
 import type { Invocation } from "../../command.ts";

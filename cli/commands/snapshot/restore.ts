@@ -1,9 +1,5 @@
-/**
- * `raftkv snapshot inspect` and `raftkv snapshot restore`: a backup looked at, and made into the
- * data directory of a member of a new cluster.
- *
- * @module
- */
+// `raftkv snapshot inspect` and `raftkv snapshot restore`: a backup looked at, and made into the
+// data directory of a member of a new cluster.
 
 import { parseClusterList, parseNodeId, variableOf } from "@raftkv/server";
 import type { Invocation } from "../../command.ts";

@@ -1,8 +1,4 @@
-/**
- * `raftkv snapshot save`: receives a backup, and decodes it before it counts as saved.
- *
- * @module
- */
+// `raftkv snapshot save`: receives a backup, and decodes it before it counts as saved.
 
 import { KvError, type KvErrorCode } from "@raftkv/client";
 import { DecodeError } from "@raftkv/core/codec";

@@ -1,9 +1,5 @@
-/**
- * The state of a program's own machine in a backup. Only the program can decode it, so the command line
- * reads its head and passes the rest on.
- *
- * @module
- */
+// The state of a program's own machine in a backup. Only the program can decode it, so the command line
+// reads its head and passes the rest on.
 
 import { concatBytes } from "@raftkv/core/bytes";
 import {

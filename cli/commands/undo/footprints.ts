@@ -1,9 +1,5 @@
-/**
- * Measures what a deletion, a rollback or an import adds to the history, by reading the values that it
- * would replace.
- *
- * @module
- */
+// Measures what a deletion, a rollback or an import adds to the history, by reading the values that it
+// would replace.
 
 import type { Client, RawValue, RollbackPlan, StoredEntry } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";

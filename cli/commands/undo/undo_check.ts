@@ -1,9 +1,5 @@
-/**
- * Finds out whether the history holds the undo of a command that changes many keys: by a forecast before
- * it writes, and by the history itself afterwards.
- *
- * @module
- */
+// Finds out whether the history holds the undo of a command that changes many keys: by a forecast before
+// it writes, and by the history itself afterwards.
 
 import { type Client, KvError } from "@raftkv/client";
 import { describeAge, type NodeAnswer } from "@raftkv/core/api";

@@ -1,8 +1,4 @@
-/**
- * Describes the content of a data directory as JSON and as text.
- *
- * @module
- */
+// Describes the content of a data directory as JSON and as text.
 
 import type { HardState, LogPosition } from "@raftkv/core/raft";
 import type {

@@ -1,8 +1,4 @@
-/**
- * Log entries as JSON and as lines of text.
- *
- * @module
- */
+// Log entries as JSON and as lines of text.
 
 import { bytesOf, decodeConfiguration, DecodeError } from "@raftkv/core/codec";
 import { ANONYMOUS, decodeCommand, splitCaller } from "@raftkv/core/kv";

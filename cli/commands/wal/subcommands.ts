@@ -1,8 +1,4 @@
-/**
- * The subcommands of `raftkv wal`.
- *
- * @module
- */
+// The subcommands of `raftkv wal`.
 
 import { KvStateMachine } from "@raftkv/core/kv";
 import { readFence } from "@raftkv/storage";

@@ -1,8 +1,4 @@
-/**
- * The waits of a consumer, and the failures that it waits out.
- *
- * @module
- */
+// The waits of a consumer, and the failures that it waits out.
 
 import { KvError, type Timers } from "@raftkv/client";
 

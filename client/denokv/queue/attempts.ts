@@ -1,9 +1,5 @@
-/**
- * The fate of a message after a failed attempt. As in Deno KV, a handler that throws and a
- * listener that dies both use up one pause of its backoff schedule.
- *
- * @module
- */
+// The fate of a message after a failed attempt. As in Deno KV, a handler that throws and a
+// listener that dies both use up one pause of its backoff schedule.
 
 import type { Mutation } from "@raftkv/core/kv-connect";
 import { encodeKey } from "../key_codec.ts";

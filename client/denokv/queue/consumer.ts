@@ -1,9 +1,5 @@
-/**
- * One call of `listenQueue`: claims due messages while it has room, and sleeps until the signal key
- * changes or the next message is due.
- *
- * @module
- */
+// One call of `listenQueue`: claims due messages while it has room, and sleeps until the signal key
+// changes or the next message is due.
 
 import { KvError } from "@raftkv/client";
 import { backoffMs, onAbort } from "@raftkv/client/kv-connect";

@@ -1,8 +1,4 @@
-/**
- * The messages that a consumer has claimed: runs their handlers, and writes their results.
- *
- * @module
- */
+// The messages that a consumer has claimed: runs their handlers, and writes their results.
 
 import { inspect } from "node:util";
 import { ClaimLostError } from "@raftkv/client";

@@ -1,8 +1,4 @@
-/**
- * One call of a handler, and the signal that tells it of a lost claim.
- *
- * @module
- */
+// One call of a handler, and the signal that tells it of a lost claim.
 
 import type { KvDelivery } from "../deno_kv.ts";
 import type { Message, Stored } from "./layout.ts";

@@ -1,9 +1,5 @@
-/**
- * A claim whose messages a consumer handles: renews its lease, and tells the handlers when it is
- * lost.
- *
- * @module
- */
+// A claim whose messages a consumer handles: renews its lease, and tells the handlers when it is
+// lost.
 
 import { ClaimLostError, type Timers } from "@raftkv/client";
 import type { KvValue } from "@raftkv/core/kv-connect";

@@ -1,8 +1,4 @@
-/**
- * The claims that a consumer holds: renews them, and checks that the store still has their messages.
- *
- * @module
- */
+// The claims that a consumer holds: renews them, and checks that the store still has their messages.
 
 import type { Connection } from "../connection.ts";
 import { MAX } from "../refusal.ts";

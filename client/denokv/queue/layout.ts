@@ -1,21 +1,17 @@
-/**
- * The queue of a database as keys below `["raftkv:queue"]`. Each message is at exactly one place,
- * and moves to the next in one atomic write.
- *
- * ```text
- * "ready",   time, serial, versionstamp   a message that waits for a consumer since that time
- * "delayed", time, serial, versionstamp   a message that is due at that time
- * "running", lease, index                 a message that a consumer has claimed
- * "leases",  lease                        the length of that claim; written again to renew it
- * "failed",  time, serial, versionstamp   a message without attempts left, until it expires
- * "signal"                                written with each waiting message; consumers watch it
- * ```
- *
- * A message without a delay is ready whatever the clock of a consumer says. Serial and versionstamp
- * make keys unique, and keep one client's messages in order.
- *
- * @module
- */
+// The queue of a database as keys below `["raftkv:queue"]`. Each message is at exactly one place,
+// and moves to the next in one atomic write.
+//
+// ```text
+// "ready",   time, serial, versionstamp   a message that waits for a consumer since that time
+// "delayed", time, serial, versionstamp   a message that is due at that time
+// "running", lease, index                 a message that a consumer has claimed
+// "leases",  lease                        the length of that claim; written again to renew it
+// "failed",  time, serial, versionstamp   a message without attempts left, until it expires
+// "signal"                                written with each waiting message; consumers watch it
+// ```
+//
+// A message without a delay is ready whatever the clock of a consumer says. Serial and versionstamp
+// make keys unique, and keep one client's messages in order.
 
 import {
   type Check,

@@ -1,9 +1,5 @@
-/**
- * The names in the keys and messages of a queue, which consumers and operators' tools share.
- * `layout.ts` explains the keys.
- *
- * @module
- */
+// The names in the keys and messages of a queue, which consumers and operators' tools share.
+// `layout.ts` explains the keys.
 
 /** The first part of all keys of the queue. */
 export const QUEUE = "raftkv:queue";

@@ -1,8 +1,4 @@
-/**
- * Sends the small changes of a consumer together: those that arrive during a write are the next.
- *
- * @module
- */
+// Sends the small changes of a consumer together: those that arrive during a write are the next.
 
 import { KvError } from "@raftkv/client";
 import { type Check, type Mutation, STATUS } from "@raftkv/core/kv-connect";

@@ -1,8 +1,4 @@
-/**
- * Builds the mutations that put messages into a queue.
- *
- * @module
- */
+// Builds the mutations that put messages into a queue.
 
 import { ENCODING, type KvValue, type Mutation, MUTATION_TYPE } from "@raftkv/core/kv-connect";
 import type { KvEnqueueOptions } from "../deno_kv.ts";

@@ -1,12 +1,8 @@
-/**
- * Returns the messages of dead consumers to the queue, or gives up those without attempts left.
- *
- * A consumer is dead if its lease key has kept its versionstamp for the length of the lease. Each
- * reaper measures that by its own monotonic clock, and only while the cluster responds. Neither
- * clocks that differ nor an outage therefore end a lease.
- *
- * @module
- */
+// Returns the messages of dead consumers to the queue, or gives up those without attempts left.
+//
+// A consumer is dead if its lease key has kept its versionstamp for the length of the lease. Each
+// reaper measures that by its own monotonic clock, and only while the cluster responds. Neither
+// clocks that differ nor an outage therefore end a lease.
 
 import { KvError } from "@raftkv/client";
 import { type Mutation, STATUS } from "@raftkv/core/kv-connect";

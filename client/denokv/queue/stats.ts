@@ -1,8 +1,4 @@
-/**
- * Shows the state of a queue.
- *
- * @module
- */
+// Shows the state of a queue.
 
 import type { KvEntry } from "@raftkv/core/kv-connect";
 import type { Connection } from "../connection.ts";

@@ -1,8 +1,4 @@
-/**
- * The operations on tokens, roles and the audit. `../operations.ts` explains the notation.
- *
- * @module
- */
+// The operations on tokens, roles and the audit. `../operations.ts` explains the notation.
 
 /** A right to operate the cluster. `tokens` allows creating any token, and so includes all others. */
 export type Right = "members" | "snapshots" | "compaction" | "tokens" | "metrics" | "audit";

@@ -1,8 +1,4 @@
-/**
- * The operations on the cluster and its nodes. `../operations.ts` explains the notation.
- *
- * @module
- */
+// The operations on the cluster and its nodes. `../operations.ts` explains the notation.
 
 /** The operations on the cluster and its nodes. */
 export const CLUSTER_OPERATIONS = {

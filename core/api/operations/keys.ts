@@ -1,8 +1,4 @@
-/**
- * The operations that read and write keys. `../operations.ts` explains the notation.
- *
- * @module
- */
+// The operations that read and write keys. `../operations.ts` explains the notation.
 
 /** The operations that read and write keys. */
 export const KEY_OPERATIONS = {

@@ -1,9 +1,5 @@
-/**
- * The routes of the other protocols: WebSocket, and KV Connect of `Deno.openKv(url)`.
- * `../operations.ts` explains the notation.
- *
- * @module
- */
+// The routes of the other protocols: WebSocket, and KV Connect of `Deno.openKv(url)`.
+// `../operations.ts` explains the notation.
 
 /** The routes of the other protocols. Their adapters read the requests themselves. */
 export const PROTOCOL_OPERATIONS = {

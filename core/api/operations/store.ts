@@ -1,9 +1,5 @@
-/**
- * The operations that browse the store, and those on leases, history, sessions and snapshots.
- * `../operations.ts` explains the notation.
- *
- * @module
- */
+// The operations that browse the store, and those on leases, history, sessions and snapshots.
+// `../operations.ts` explains the notation.
 
 /** The operations that browse the store, and those on leases, history, sessions and snapshots. */
 export const STORE_OPERATIONS = {

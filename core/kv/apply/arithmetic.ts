@@ -1,8 +1,4 @@
-/**
- * Sum, minimum and maximum by the rules of Deno KV. The messages are those that its programs know.
- *
- * @module
- */
+// Sum, minimum and maximum by the rules of Deno KV. The messages are those that its programs know.
 
 import type { ArithmeticMutation } from "../commands/atomic_write.ts";
 import { decodeNumeric, type EncodedValue, type Numeric } from "../records/deno_value.ts";

@@ -1,8 +1,4 @@
-/**
- * Executes an atomic write of Deno KV as the transaction that writes the last value of each of its keys.
- *
- * @module
- */
+// Executes an atomic write of Deno KV as the transaction that writes the last value of each of its keys.
 
 import { LIMITS } from "../../limits.ts";
 import type {

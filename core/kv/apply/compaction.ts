@@ -1,10 +1,6 @@
-/**
- * Compaction of the history. It takes effect at once, by a revision that readers compare with. The
- * memory of unreadable versions is then freed in small steps, some with each entry, since a million at
- * once would block everything else. Both are replicated state.
- *
- * @module
- */
+// Compaction of the history. It takes effect at once, by a revision that readers compare with. The
+// memory of unreadable versions is then freed in small steps, some with each entry, since a million at
+// once would block everything else. Both are replicated state.
 
 import type { LeaderTime } from "../../replica/state_machine.ts";
 import { ChangeLog } from "../mvcc/change_log.ts";

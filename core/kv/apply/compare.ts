@@ -1,8 +1,4 @@
-/**
- * Evaluates the comparisons of transactions.
- *
- * @module
- */
+// Evaluates the comparisons of transactions.
 
 import { isOneKey } from "../mvcc/range.ts";
 import type { Compare, Relation } from "../commands/operation.ts";

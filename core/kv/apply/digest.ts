@@ -1,8 +1,4 @@
-/**
- * The state hash, by which replicas notice that they differ.
- *
- * @module
- */
+// The state hash, by which replicas notice that they differ.
 
 import { unreachable } from "../../assert.ts";
 import type { Entry } from "../../raft/entry.ts";

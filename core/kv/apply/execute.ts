@@ -1,8 +1,4 @@
-/**
- * Executes a command of any kind once, if its caller may.
- *
- * @module
- */
+// Executes a command of any kind once, if its caller may.
 
 import { unreachable } from "../../assert.ts";
 import { DecodeError } from "../../codec/decode_error.ts";

@@ -1,8 +1,4 @@
-/**
- * Grants, renews, revokes and expires leases.
- *
- * @module
- */
+// Grants, renews, revokes and expires leases.
 
 import type { QuorumTime } from "../../replica/state_machine.ts";
 import type { LeaseCommand } from "../commands/command.ts";

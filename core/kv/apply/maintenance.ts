@@ -1,8 +1,4 @@
-/**
- * Chooses the commands that the leader proposes by itself.
- *
- * @module
- */
+// Chooses the commands that the leader proposes by itself.
 
 import type { LeaderTime, QuorumTime } from "../../replica/state_machine.ts";
 import type { LeaderCommand } from "../commands/command.ts";

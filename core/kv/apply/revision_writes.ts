@@ -1,9 +1,5 @@
-/**
- * The writes of a transaction. They take effect in the records at once, and can be undone until history
- * and leases follow.
- *
- * @module
- */
+// The writes of a transaction. They take effect in the records at once, and can be undone until history
+// and leases follow.
 
 import type { Written } from "../commands/operation_result.ts";
 import { ALIASED_ID_MIN } from "../etcd/lease_id.ts";

@@ -1,8 +1,4 @@
-/**
- * Executes the commands that change neither keys nor leases by themselves.
- *
- * @module
- */
+// Executes the commands that change neither keys nor leases by themselves.
 
 import type { AuthChange } from "../auth/auth_change.ts";
 import type { SetQuotasCommand, SetStoreIdCommand, SetTimeCommand } from "../commands/command.ts";

@@ -1,8 +1,4 @@
-/**
- * Executes transactions. All effects of a transaction have one revision, or there are none.
- *
- * @module
- */
+// Executes transactions. All effects of a transaction have one revision, or there are none.
 
 import { unreachable } from "../../assert.ts";
 import { bytesOf, toBinaryString } from "../../codec/byte_string.ts";

@@ -1,8 +1,4 @@
-/**
- * Records the author of each changed key.
- *
- * @module
- */
+// Records the author of each changed key.
 
 import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";

@@ -1,17 +1,13 @@
-/**
- * Roles, tokens, and the changes of them in log and snapshots.
- *
- * ```text
- * change  kind u8
- *   1 settings      enabled u8, audit u8          each 0 off, 1 on, 2 as it is
- *   2 put_role      name, prefixes to read, prefixes to write, rights (u8 each)
- *   3 delete_role   name
- *   4 create_token  name, hash, names of roles, expiresMs varint or 0
- *   5 revoke_token  name
- * ```
- *
- * @module
- */
+// Roles, tokens, and the changes of them in log and snapshots.
+//
+// ```text
+// change  kind u8
+//   1 settings      enabled u8, audit u8          each 0 off, 1 on, 2 as it is
+//   2 put_role      name, prefixes to read, prefixes to write, rights (u8 each)
+//   3 delete_role   name
+//   4 create_token  name, hash, names of roles, expiresMs varint or 0
+//   5 revoke_token  name
+// ```
 
 import { type Right, RIGHTS } from "../../api/operations/access.ts";
 import type { ByteReader } from "../../codec/byte_reader.ts";

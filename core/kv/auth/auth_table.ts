@@ -1,8 +1,4 @@
-/**
- * The roles and tokens of a store, and the authors of its keys.
- *
- * @module
- */
+// The roles and tokens of a store, and the authors of its keys.
 
 import { RIGHTS } from "../../api/operations/access.ts";
 import type { RefusalReason } from "../commands/result.ts";

@@ -1,8 +1,4 @@
-/**
- * The author of each key's last change.
- *
- * @module
- */
+// The author of each key's last change.
 
 import { OVERHEAD_BYTES } from "../memory/overhead.ts";
 import type { Key } from "../records/key.ts";

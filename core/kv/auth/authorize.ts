@@ -1,9 +1,5 @@
-/**
- * Decides who may do what, for every interface. The decision never looks at records, so a denial
- * cannot tell whether a key exists.
- *
- * @module
- */
+// Decides who may do what, for every interface. The decision never looks at records, so a denial
+// cannot tell whether a key exists.
 
 import type { Right } from "../../api/operations/access.ts";
 import type { Operation, TxnRequest } from "../commands/operation.ts";

@@ -1,12 +1,8 @@
-/**
- * The sender of a request. Once a cluster uses tokens or the audit, the log has it before each command.
- *
- * ```text
- * version u8 = 2, credential, address, request id, command (command.ts)
- * ```
- *
- * @module
- */
+// The sender of a request. Once a cluster uses tokens or the audit, the log has it before each command.
+//
+// ```text
+// version u8 = 2, credential, address, request id, command (command.ts)
+// ```
 
 import { ByteReader } from "../../codec/byte_reader.ts";
 import { ByteSlab } from "../../codec/byte_slab.ts";

@@ -1,10 +1,6 @@
-/**
- * The credentials of client certificates. A certificate is bound to roles by a token that has no secret: in
- * place of a hash it has the credential of a common name. No hash has that form, so only a node that has
- * verified the certificate can present it.
- *
- * @module
- */
+// The credentials of client certificates. A certificate is bound to roles by a token that has no secret: in
+// place of a hash it has the credential of a common name. No hash has that form, so only a node that has
+// verified the certificate can present it.
 
 import { FIELD_BYTES_MAX } from "./caller.ts";
 

@@ -1,8 +1,4 @@
-/**
- * The keys that the prefixes of a token's roles grant.
- *
- * @module
- */
+// The keys that the prefixes of a token's roles grant.
 
 import type { KeyRange } from "../mvcc/range.ts";
 import { type Key, KEY_FIRST, prefixEnd } from "../records/key.ts";

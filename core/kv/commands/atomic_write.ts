@@ -1,18 +1,14 @@
-/**
- * The write of Deno KV: checks, and mutations that build on each other.
- *
- * ```text
- * atomic write  count varint, checks; count varint, mutations
- * check         key, relation u8, revision varint
- * mutation      kind u8, key
- *   1 set, 2 set_versionstamped   value, expireAtMs varint or 0
- *   3 delete, 4 delete_prefix
- *   5 sum, 6 min, 7 max           value, min flag, [value], max flag, [value], clamp flag
- * value         encoding u8, bytes
- * ```
- *
- * @module
- */
+// The write of Deno KV: checks, and mutations that build on each other.
+//
+// ```text
+// atomic write  count varint, checks; count varint, mutations
+// check         key, relation u8, revision varint
+// mutation      kind u8, key
+//   1 set, 2 set_versionstamped   value, expireAtMs varint or 0
+//   3 delete, 4 delete_prefix
+//   5 sum, 6 min, 7 max           value, min flag, [value], max flag, [value], clamp flag
+// value         encoding u8, bytes
+// ```
 
 import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";

@@ -1,8 +1,4 @@
-/**
- * The commands of the key-value store. `command_table.ts` has a row for each kind.
- *
- * @module
- */
+// The commands of the key-value store. `command_table.ts` has a row for each kind.
 
 import type { QuorumTime } from "../../replica/state_machine.ts";
 import type { AuthChange } from "../auth/auth_change.ts";

@@ -1,12 +1,8 @@
-/**
- * The encoding of commands in the log. The row of a kind in `command_table.ts` writes and reads its fields.
- *
- * ```text
- * version u8 = 1, tag of the kind u8, request key (request_key.ts), fields of that kind
- * ```
- *
- * @module
- */
+// The encoding of commands in the log. The row of a kind in `command_table.ts` writes and reads its fields.
+//
+// ```text
+// version u8 = 1, tag of the kind u8, request key (request_key.ts), fields of that kind
+// ```
 
 import { ByteReader } from "../../codec/byte_reader.ts";
 import { ByteSlab } from "../../codec/byte_slab.ts";

@@ -1,8 +1,4 @@
-/**
- * The columns of the table of commands. None has a default, so a new kind must decide each.
- *
- * @module
- */
+// The columns of the table of commands. None has a default, so a new kind must decide each.
 
 import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";

@@ -1,8 +1,4 @@
-/**
- * The table of commands: one row for each kind. `command_row.ts` explains the columns.
- *
- * @module
- */
+// The table of commands: one row for each kind. `command_row.ts` explains the columns.
 
 import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";

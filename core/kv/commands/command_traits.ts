@@ -1,8 +1,4 @@
-/**
- * Reads the table of commands.
- *
- * @module
- */
+// Reads the table of commands.
 
 import type { Permission } from "../auth/authorize.ts";
 import type { KvReader } from "../mvcc/range.ts";

@@ -1,9 +1,5 @@
-/**
- * Recognizes copies of a command: they have the same request key, content and credential. Address and
- * request id may differ, since a client may retry at another node.
- *
- * @module
- */
+// Recognizes copies of a command: they have the same request key, content and credential. Address and
+// request id may differ, since a client may retry at another node.
 
 import { bytesEqual } from "../../bytes.ts";
 import { ByteReader } from "../../codec/byte_reader.ts";

@@ -1,8 +1,4 @@
-/**
- * A set of keys.
- *
- * @module
- */
+// A set of keys.
 
 import type { Key } from "../records/key.ts";
 

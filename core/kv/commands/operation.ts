@@ -1,21 +1,17 @@
-/**
- * Transactions: comparisons and two branches of operations. Transactions nest.
- *
- * ```text
- * branches   count varint, compares; count varint, operations; count varint, operations
- * compare    start, end flag, [end], target u8, relation u8, operand (value bytes, else varint)
- * operation  kind u8
- *   1 put          key, encoding u8, value bytes, prevKv flag, lease varint or 0, ttlMs varint or 0
- *   2 delete       key, prevKv flag
- *   3 delete_range start, end flag, [end], prevKv flag
- *   4 get          key
- *   5 range        start, end flag, [end], limit varint, descending, keysOnly and countOnly flags
- *   6 increment    key, delta 8 bytes, min flag, [min 8 bytes], max flag, [max 8 bytes]
- *   7 commit       branches
- * ```
- *
- * @module
- */
+// Transactions: comparisons and two branches of operations. Transactions nest.
+//
+// ```text
+// branches   count varint, compares; count varint, operations; count varint, operations
+// compare    start, end flag, [end], target u8, relation u8, operand (value bytes, else varint)
+// operation  kind u8
+//   1 put          key, encoding u8, value bytes, prevKv flag, lease varint or 0, ttlMs varint or 0
+//   2 delete       key, prevKv flag
+//   3 delete_range start, end flag, [end], prevKv flag
+//   4 get          key
+//   5 range        start, end flag, [end], limit varint, descending, keysOnly and countOnly flags
+//   6 increment    key, delta 8 bytes, min flag, [min 8 bytes], max flag, [max 8 bytes]
+//   7 commit       branches
+// ```
 
 import type { Key } from "../records/key.ts";
 import type { KeyRange } from "../mvcc/range.ts";

@@ -1,8 +1,4 @@
-/**
- * Encodes transactions in the format that `operation.ts` describes.
- *
- * @module
- */
+// Encodes transactions in the format that `operation.ts` describes.
 
 import { unreachable } from "../../assert.ts";
 import type { ByteReader } from "../../codec/byte_reader.ts";

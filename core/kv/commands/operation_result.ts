@@ -1,20 +1,16 @@
-/**
- * Results of the operations of a transaction, and their encoding.
- *
- * ```text
- * results  count varint, then for each: kind u8
- *   1 put            createRevision varint, version varint, lease varint or 0, prevKv
- *   2 delete         deleted varint, prevKvs flag, [records]
- *   3 get            flag, [record]
- *   4 range          count varint, more flag, keysOnly flag, records
- *   5 increment      value 8 bytes, createRevision varint, version varint
- *   6 commit         succeeded flag, results
- * prevKv   u8: 0 not asked for, 1 nothing was there, 2 record
- * records  count varint, then as in snapshots
- * ```
- *
- * @module
- */
+// Results of the operations of a transaction, and their encoding.
+//
+// ```text
+// results  count varint, then for each: kind u8
+//   1 put            createRevision varint, version varint, lease varint or 0, prevKv
+//   2 delete         deleted varint, prevKvs flag, [records]
+//   3 get            flag, [record]
+//   4 range          count varint, more flag, keysOnly flag, records
+//   5 increment      value 8 bytes, createRevision varint, version varint
+//   6 commit         succeeded flag, results
+// prevKv   u8: 0 not asked for, 1 nothing was there, 2 record
+// records  count varint, then as in snapshots
+// ```
 
 import { unreachable } from "../../assert.ts";
 import type { ByteReader } from "../../codec/byte_reader.ts";

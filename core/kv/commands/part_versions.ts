@@ -1,9 +1,5 @@
-/**
- * The first version of the state that has each part of a command. An older release skips the whole
- * command for one part that it does not know. A new kind of part does not compile without a line here.
- *
- * @module
- */
+// The first version of the state that has each part of a command. An older release skips the whole
+// command for one part that it does not know. A new kind of part does not compile without a line here.
 
 import type { AuthChange } from "../auth/auth_change.ts";
 import { commonNameOf } from "../auth/certificate.ts";

@@ -1,15 +1,11 @@
-/**
- * Request keys. The store caches the result of a request under its key, so that a repetition has no
- * second effect.
- *
- * ```text
- * once  u8: 0 none
- *           1 session           session varint, sequence varint
- *           2 idempotency key   the key, 1 to 255 bytes
- * ```
- *
- * @module
- */
+// Request keys. The store caches the result of a request under its key, so that a repetition has no
+// second effect.
+//
+// ```text
+// once  u8: 0 none
+//           1 session           session varint, sequence varint
+//           2 idempotency key   the key, 1 to 255 bytes
+// ```
 
 import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";

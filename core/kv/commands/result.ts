@@ -1,22 +1,18 @@
-/**
- * Results of commands and their encoding. The leader sends them to other nodes, and the store caches
- * them.
- *
- * ```text
- * version u8 = 1, kind u8
- *   1 committed                           revision varint, succeeded flag,
- *                                         results (operation_result.ts)
- *   2 replayed                            the first result, from its kind on
- *   3 session_opened                      session varint, revision varint
- *   4 refused                             reason u8, revision varint or 0
- *   5 compacted                           compactRevision varint, revision varint
- *   6 maintained                          revision varint
- *   7 lease_granted, 9 lease_renewed      lease varint, ttlMs varint, revision varint
- *   8 lease_revoked                       lease varint, deleted varint, revision varint
- * ```
- *
- * @module
- */
+// Results of commands and their encoding. The leader sends them to other nodes, and the store caches
+// them.
+//
+// ```text
+// version u8 = 1, kind u8
+//   1 committed                           revision varint, succeeded flag,
+//                                         results (operation_result.ts)
+//   2 replayed                            the first result, from its kind on
+//   3 session_opened                      session varint, revision varint
+//   4 refused                             reason u8, revision varint or 0
+//   5 compacted                           compactRevision varint, revision varint
+//   6 maintained                          revision varint
+//   7 lease_granted, 9 lease_renewed      lease varint, ttlMs varint, revision varint
+//   8 lease_revoked                       lease varint, deleted varint, revision varint
+// ```
 
 import { unreachable } from "../../assert.ts";
 import { ByteReader } from "../../codec/byte_reader.ts";

@@ -1,9 +1,5 @@
-/**
- * Validates a transaction without the state: its size, its depth, and that no execution writes a key
- * twice.
- *
- * @module
- */
+// Validates a transaction without the state: its size, its depth, and that no execution writes a key
+// twice.
 
 import { LIMITS } from "../../limits.ts";
 import type { Key } from "../records/key.ts";

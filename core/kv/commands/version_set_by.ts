@@ -1,8 +1,4 @@
-/**
- * Finds the entries that raise the version of the state, before they are applied.
- *
- * @module
- */
+// Finds the entries that raise the version of the state, before they are applied.
 
 import type { StoredEntry } from "../../raft/entry.ts";
 import { encodeCommand } from "./command_codec.ts";

@@ -1,9 +1,5 @@
-/**
- * Estimates the work of replicating, applying and answering a command, by this node's state. The unit is
- * the write of one small key. An estimate only orders proposals, and never changes a result.
- *
- * @module
- */
+// Estimates the work of replicating, applying and answering a command, by this node's state. The unit is
+// the write of one small key. An estimate only orders proposals, and never changes a result.
 
 import { ETCD_LIMITS } from "../etcd/limits.ts";
 import type { EtcdOperation, EtcdTxn } from "../etcd/txn.ts";

@@ -1,8 +1,4 @@
-/**
- * Chooses the branches of a transaction by etcd's rules: all of them before its first operation.
- *
- * @module
- */
+// Chooses the branches of a transaction by etcd's rules: all of them before its first operation.
 
 import { compareBytes, isRelated } from "../apply/compare.ts";
 import type { NestedResult, OperationResult } from "../commands/operation_result.ts";

@@ -1,16 +1,12 @@
-/**
- * The commands of etcd's API, and their encoding after the kind. None has a request key, since etcd's
- * clients send no write twice.
- *
- * ```text
- * etcd_txn          branches (txn_codec.ts)
- * etcd_lease_grant  lease varint, ttlMs varint, flag, [alias 8 bytes]
- * etcd_compact      revision varint
- * raise_revision    revision varint
- * ```
- *
- * @module
- */
+// The commands of etcd's API, and their encoding after the kind. None has a request key, since etcd's
+// clients send no write twice.
+//
+// ```text
+// etcd_txn          branches (txn_codec.ts)
+// etcd_lease_grant  lease varint, ttlMs varint, flag, [alias 8 bytes]
+// etcd_compact      revision varint
+// raise_revision    revision varint
+// ```
 
 import type { EtcdTxn } from "./txn.ts";
 

@@ -1,9 +1,5 @@
-/**
- * Compaction by etcd's rules. etcd keeps the events of its compact revision, and the store needs the
- * revision before for them. So the store compacts to that one, and records the revision that was asked for.
- *
- * @module
- */
+// Compaction by etcd's rules. etcd keeps the events of its compact revision, and the store needs the
+// revision before for them. So the store compacts to that one, and records the revision that was asked for.
 
 import { compact } from "../apply/compaction.ts";
 import type { CommandResult } from "../commands/result.ts";

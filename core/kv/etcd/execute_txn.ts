@@ -1,8 +1,4 @@
-/**
- * Executes a transaction by etcd's rules.
- *
- * @module
- */
+// Executes a transaction by etcd's rules.
 
 import { NO_LEASE, RevisionWrites } from "../apply/revision_writes.ts";
 import type { DeleteRangeOperation } from "../commands/operation.ts";

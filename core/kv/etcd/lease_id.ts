@@ -1,9 +1,5 @@
-/**
- * etcd's ids of leases, which have 64 bits and a sign. The store's ids are positive safe integers. A lease
- * with any other id of etcd has that as its alias, and an id of the store that follows from it.
- *
- * @module
- */
+// etcd's ids of leases, which have 64 bits and a sign. The store's ids are positive safe integers. A lease
+// with any other id of etcd has that as its alias, and an id of the store that follows from it.
 
 /** An integer of 64 bits. It is a number whenever that is a safe integer. */
 export type Int64 = number | bigint;

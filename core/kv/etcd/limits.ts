@@ -1,8 +1,4 @@
-/**
- * The limits of the commands of etcd's API. They act at apply, so they never change.
- *
- * @module
- */
+// The limits of the commands of etcd's API. They act at apply, so they never change.
 
 import { invariant } from "../../assert.ts";
 import { LIMITS } from "../../limits.ts";

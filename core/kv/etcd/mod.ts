@@ -1,8 +1,4 @@
-/**
- * Transactions, ranges and leases by the rules of etcd's API.
- *
- * @module
- */
+// Transactions, ranges and leases by the rules of etcd's API.
 
 export { readEtcdBranches } from "./branches.ts";
 export {

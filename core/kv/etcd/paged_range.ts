@@ -1,8 +1,4 @@
-/**
- * Reads the ranges of one request so that few of their records are in memory at a time.
- *
- * @module
- */
+// Reads the ranges of one request so that few of their records are in memory at a time.
 
 import type { RangeResult } from "../commands/operation_result.ts";
 import type { KvRecord } from "../records/record.ts";

@@ -1,9 +1,5 @@
-/**
- * Reads of any size, in steps. Each is a generator that yields its work, in visits of a key. A node pauses
- * between the steps, and the state machine counts them against a limit.
- *
- * @module
- */
+// Reads of any size, in steps. Each is a generator that yields its work, in visits of a key. A node pauses
+// between the steps, and the state machine counts them against a limit.
 
 import { isOneKey, type KvReader, type RangeRequest } from "../mvcc/range.ts";
 import type { Key } from "../records/key.ts";

@@ -1,8 +1,4 @@
-/**
- * Executes `raise_revision`.
- *
- * @module
- */
+// Executes `raise_revision`.
 
 import { compact, sweep } from "../apply/compaction.ts";
 import type { CommandResult, RefusalReason } from "../commands/result.ts";

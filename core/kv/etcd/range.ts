@@ -1,8 +1,4 @@
-/**
- * Reads a range by etcd's rules: filtered, sorted, and with the number of its keys at any revision.
- *
- * @module
- */
+// Reads a range by etcd's rules: filtered, sorted, and with the number of its keys at any revision.
 
 import type { RangeResult } from "../commands/operation_result.ts";
 import type { KeyRange } from "../mvcc/range.ts";

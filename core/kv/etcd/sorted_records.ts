@@ -1,8 +1,4 @@
-/**
- * Sorts the records of a range in steps: a stable merge sort that keeps only the first ones.
- *
- * @module
- */
+// Sorts the records of a range in steps: a stable merge sort that keeps only the first ones.
 
 import { compareBytes } from "../apply/compare.ts";
 import type { KvRecord } from "../records/record.ts";

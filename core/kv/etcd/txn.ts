@@ -1,13 +1,9 @@
-/**
- * Transactions by etcd's rules. They differ from the store's own in these points:
- *
- * - All comparisons, nested ones too, see the state before the transaction.
- * - A transaction that changes nothing takes no revision.
- * - Deletions may overlap.
- * - A range may be unlimited, sorted, filtered, and of a past revision.
- *
- * @module
- */
+// Transactions by etcd's rules. They differ from the store's own in these points:
+//
+// - All comparisons, nested ones too, see the state before the transaction.
+// - A transaction that changes nothing takes no revision.
+// - Deletions may overlap.
+// - A range may be unlimited, sorted, filtered, and of a past revision.
 
 import type { DeleteRangeOperation, Relation } from "../commands/operation.ts";
 import { isOneKey, type KeyRange } from "../mvcc/range.ts";

@@ -1,21 +1,17 @@
-/**
- * Encodes transactions by etcd's rules.
- *
- * ```text
- * branches   count varint, compares; count varint, operations; count varint, operations
- * keys       start, u8: 0 no end, 1 and the end, 2 this key alone
- * compare    keys, target u8, relation u8, operand (value bytes, else 8 bytes)
- * operation  kind u8
- *   1 put          key, encoding u8, value bytes, lease varint or 0, prevKv, ignoreValue and
- *                  ignoreLease flags
- *   2 delete_range keys, prevKv flag
- *   3 range        keys, revision varint, limit varint, sortTarget u8, sortOrder u8, keysOnly and
- *                  countOnly flags, filter flag, [modMin, modMax, createMin, createMax varint]
- *   4 commit       branches
- * ```
- *
- * @module
- */
+// Encodes transactions by etcd's rules.
+//
+// ```text
+// branches   count varint, compares; count varint, operations; count varint, operations
+// keys       start, u8: 0 no end, 1 and the end, 2 this key alone
+// compare    keys, target u8, relation u8, operand (value bytes, else 8 bytes)
+// operation  kind u8
+//   1 put          key, encoding u8, value bytes, lease varint or 0, prevKv, ignoreValue and
+//                  ignoreLease flags
+//   2 delete_range keys, prevKv flag
+//   3 range        keys, revision varint, limit varint, sortTarget u8, sortOrder u8, keysOnly and
+//                  countOnly flags, filter flag, [modMin, modMax, createMin, createMax varint]
+//   4 commit       branches
+// ```
 
 import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";

@@ -1,16 +1,12 @@
-/**
- * Replicated time, which the timestamps of leaders advance. Leases, sessions and the age of the history
- * use it.
- *
- * The clocks of two leaders may differ by hours, so only differences within a term count. The time
- * between the last entry of a term and the first one of the next does not. A lease may live that much
- * longer, but a leader whose clock is wrong can neither expire it early nor keep it alive.
- *
- * Tokens and the audit need the date. The command `set_time` sets it by the clocks of a quorum, and
- * replicated time advances it.
- *
- * @module
- */
+// Replicated time, which the timestamps of leaders advance. Leases, sessions and the age of the history
+// use it.
+//
+// The clocks of two leaders may differ by hours, so only differences within a term count. The time
+// between the last entry of a term and the first one of the next does not. A lease may live that much
+// longer, but a leader whose clock is wrong can neither expire it early nor keep it alive.
+//
+// Tokens and the audit need the date. The command `set_time` sets it by the clocks of a quorum, and
+// replicated time advances it.
 
 import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";

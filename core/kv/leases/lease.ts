@@ -1,9 +1,5 @@
-/**
- * Leases: keys with a time to live that clients renew. Leases use replicated time, so their expiry
- * depends on the log alone. A key of Deno KV has a lease with a deadline instead: it expires at a date.
- *
- * @module
- */
+// Leases: keys with a time to live that clients renew. Leases use replicated time, so their expiry
+// depends on the log alone. A key of Deno KV has a lease with a deadline instead: it expires at a date.
 
 import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";

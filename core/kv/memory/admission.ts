@@ -1,8 +1,4 @@
-/**
- * Decides whether a store has memory for a command. Only the leader asks, before it proposes the command.
- *
- * @module
- */
+// Decides whether a store has memory for a command. Only the leader asks, before it proposes the command.
 
 import type { Admission, MemoryLimit } from "../../replica/state_machine.ts";
 import { isRepeated, parseRequest } from "../apply/execute.ts";

@@ -1,8 +1,4 @@
-/**
- * The most memory that the parts of commands add to the state.
- *
- * @module
- */
+// The most memory that the parts of commands add to the state.
 
 import type { AuthChange } from "../auth/auth_change.ts";
 import type { AtomicWriteRequest } from "../commands/atomic_write.ts";

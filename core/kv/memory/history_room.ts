@@ -1,9 +1,5 @@
-/**
- * Predicts what a leader's compaction leaves of the history after a change of many keys. It follows
- * `compactionDue` and `memoryUsageOf`, and knows only what `/v1/node` says.
- *
- * @module
- */
+// Predicts what a leader's compaction leaves of the history after a change of many keys. It follows
+// `compactionDue` and `memoryUsageOf`, and knows only what `/v1/node` says.
 
 import type { TypeOf } from "../../api/shape.ts";
 import { recordBytesOf } from "./key_memory.ts";

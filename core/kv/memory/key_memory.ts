@@ -1,8 +1,4 @@
-/**
- * Estimates the part of the quota that one key takes, from what a reader knows of it.
- *
- * @module
- */
+// Estimates the part of the quota that one key takes, from what a reader knows of it.
 
 import type { KvRecord } from "../records/record.ts";
 import { OVERHEAD_BYTES } from "./overhead.ts";

@@ -1,13 +1,9 @@
-/**
- * The quota of each member. It is replicated state, so that it holds while the member is away and under
- * any leader.
- *
- * ```text
- * quotas  count varint, then for each: member id, bytes varint       in order of ids
- * ```
- *
- * @module
- */
+// The quota of each member. It is replicated state, so that it holds while the member is away and under
+// any leader.
+//
+// ```text
+// quotas  count varint, then for each: member id, bytes varint       in order of ids
+// ```
 
 import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";

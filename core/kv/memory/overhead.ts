@@ -1,9 +1,5 @@
-/**
- * The memory that V8 takes for each item of the state, besides the item's own bytes.
- * `tests/core/kv/memory_test.ts` compares these figures with the heap.
- *
- * @module
- */
+// The memory that V8 takes for each item of the state, besides the item's own bytes.
+// `tests/core/kv/memory_test.ts` compares these figures with the heap.
 
 /**
  * Bytes for each item, on a 64-bit machine. Those of sessions and replies decide evictions, so only a new

@@ -1,9 +1,5 @@
-/**
- * Divides a quota between live data and history. History yields to live data, down to a reserve that
- * keeps watches going.
- *
- * @module
- */
+// Divides a quota between live data and history. History yields to live data, down to a reserve that
+// keeps watches going.
 
 import type { MemoryJson } from "../../api/memory.ts";
 import { type MemoryUsage, usedBytesOf } from "./usage.ts";

@@ -1,9 +1,5 @@
-/**
- * Counts the memory of a state in constant time. The result depends on the log alone: a replica that
- * restored a snapshot counts the same as one that applied every entry.
- *
- * @module
- */
+// Counts the memory of a state in constant time. The result depends on the log alone: a replica that
+// restored a snapshot counts the same as one that applied every entry.
 
 import type { KvState } from "../state.ts";
 import { OVERHEAD_BYTES } from "./overhead.ts";

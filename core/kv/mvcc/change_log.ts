@@ -1,8 +1,4 @@
-/**
- * The changed keys of each revision, for compaction and watches.
- *
- * @module
- */
+// The changed keys of each revision, for compaction and watches.
 
 import type { Key } from "../records/key.ts";
 import { OVERHEAD_BYTES } from "../memory/overhead.ts";

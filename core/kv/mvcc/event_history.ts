@@ -1,10 +1,6 @@
-/**
- * The events that the watches of one node can read: those of the history, and for a short time those that a
- * compaction has taken from a watch that was up to date. The latter are in views, which are no part of the
- * replicated state. Compaction and applying therefore never wait for a watch.
- *
- * @module
- */
+// The events that the watches of one node can read: those of the history, and for a short time those that a
+// compaction has taken from a watch that was up to date. The latter are in views, which are no part of the
+// replicated state. Compaction and applying therefore never wait for a watch.
 
 import { LIMITS } from "../../limits.ts";
 import { agingRevisionOf, type RetentionPolicy } from "../apply/compaction.ts";

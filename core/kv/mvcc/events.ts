@@ -1,9 +1,5 @@
-/**
- * Events of a revision, computed from the history. A watch needs no buffer, only the revision it has
- * reached.
- *
- * @module
- */
+// Events of a revision, computed from the history. A watch needs no buffer, only the revision it has
+// reached.
 
 import { invariant } from "../../assert.ts";
 import { LIMITS } from "../../limits.ts";

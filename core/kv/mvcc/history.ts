@@ -1,10 +1,6 @@
-/**
- * Old versions of keys: those that were replaced or deleted and are still readable. They have a tree of
- * their own, ordered by key and revision, so that reads of the current revision do not slow down with
- * the history.
- *
- * @module
- */
+// Old versions of keys: those that were replaced or deleted and are still readable. They have a tree of
+// their own, ordered by key and revision, so that reads of the current revision do not slow down with
+// the history.
 
 import type { Address, Arena, ArenaReader } from "../records/arena.ts";
 import { type Key, KEY_FIRST } from "../records/key.ts";

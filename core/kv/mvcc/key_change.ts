@@ -1,8 +1,4 @@
-/**
- * Finds the changes of one key, in time that does not depend on the changes of others.
- *
- * @module
- */
+// Finds the changes of one key, in time that does not depend on the changes of others.
 
 import type { Key } from "../records/key.ts";
 import type { KvRecord } from "../records/record.ts";

@@ -1,8 +1,4 @@
-/**
- * Reads of keys and ranges, at the current revision or an earlier one.
- *
- * @module
- */
+// Reads of keys and ranges, at the current revision or an earlier one.
 
 import { invariant } from "../../assert.ts";
 import type { ByteSlab } from "../../codec/byte_slab.ts";

@@ -1,9 +1,5 @@
-/**
- * Pages of the index of current records. A page has only addresses, and its keys are read in the arena.
- * The heap therefore has no object for a key, and a garbage collection does not grow with the store.
- *
- * @module
- */
+// Pages of the index of current records. A page has only addresses, and its keys are read in the arena.
+// The heap therefore has no object for a key, and a garbage collection does not grow with the store.
 
 import type { Address, ArenaReader } from "../records/arena.ts";
 import type { Key } from "../records/key.ts";

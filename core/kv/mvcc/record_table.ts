@@ -1,8 +1,4 @@
-/**
- * The current records: a tree of pages, which have their addresses in the order of keys.
- *
- * @module
- */
+// The current records: a tree of pages, which have their addresses in the order of keys.
 
 import { invariant } from "../../assert.ts";
 import { OVERHEAD_BYTES } from "../memory/overhead.ts";

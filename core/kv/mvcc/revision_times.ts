@@ -1,12 +1,8 @@
-/**
- * The date of each readable revision, to the millisecond, in eight bytes each. States of version 4 have
- * them.
- *
- * Dates may go back, when a clock that was ahead is corrected. A revision then counts as no later than
- * any that follows it.
- *
- * @module
- */
+// The date of each readable revision, to the millisecond, in eight bytes each. States of version 4 have
+// them.
+//
+// Dates may go back, when a clock that was ahead is corrected. A revision then counts as no later than
+// any that follows it.
 
 import type { ByteWriter } from "../../codec/byte_writer.ts";
 

@@ -1,10 +1,6 @@
-/**
- * The position of a watch. It can continue on any node. It buffers only the events of a revision that
- * is being read: a slow watch reads the missed events from the history, and gets a notice if they are
- * compacted. No event is skipped silently.
- *
- * @module
- */
+// The position of a watch. It can continue on any node. It buffers only the events of a revision that
+// is being read: a slow watch reads the missed events from the history, and gets a notice if they are
+// compacted. No event is skipped silently.
 
 import type { KvEvent } from "./events.ts";
 import type { Key } from "../records/key.ts";

@@ -1,18 +1,14 @@
-/**
- * The values of Deno KV as values of the store.
- *
- * ```text
- * string                        text
- * what JSON holds exactly       JSON
- * KvU64                         JSON: {"KvU64":"42"}
- * Uint8Array                    bytes; ff 44 4b 56 03 comes first if it begins with ff 44 4b 56
- * any other                     bytes: ff 44 4b 56 01, V8's serialization
- * ```
- *
- * Sums read and write numbers here byte by byte, since replicas on different runtimes must agree.
- *
- * @module
- */
+// The values of Deno KV as values of the store.
+//
+// ```text
+// string                        text
+// what JSON holds exactly       JSON
+// KvU64                         JSON: {"KvU64":"42"}
+// Uint8Array                    bytes; ff 44 4b 56 03 comes first if it begins with ff 44 4b 56
+// any other                     bytes: ff 44 4b 56 01, V8's serialization
+// ```
+//
+// Sums read and write numbers here byte by byte, since replicas on different runtimes must agree.
 
 import { ByteReader } from "../../codec/byte_reader.ts";
 import { bytesOf, toBinaryString } from "../../codec/byte_string.ts";

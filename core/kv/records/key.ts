@@ -1,8 +1,4 @@
-/**
- * Keys as binary strings with one character for each byte, so that `<` compares their bytes.
- *
- * @module
- */
+// Keys as binary strings with one character for each byte, so that `<` compares their bytes.
 
 import { bytesOf, toBinaryString } from "../../codec/byte_string.ts";
 import { utf8SizeBytes, writeUtf8 } from "../../codec/utf8.ts";

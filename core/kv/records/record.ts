@@ -1,8 +1,4 @@
-/**
- * Records: keys with their values and metadata.
- *
- * @module
- */
+// Records: keys with their values and metadata.
 
 import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";

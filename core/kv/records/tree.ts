@@ -1,9 +1,5 @@
-/**
- * An ordered map with constant-time views: a B+ tree that copies a node on the first write after a view
- * was taken and then changes it in place. Snapshots and reads at a fixed revision use the views.
- *
- * @module
- */
+// An ordered map with constant-time views: a B+ tree that copies a node on the first write after a view
+// was taken and then changes it in place. Snapshots and reads at a fixed revision use the views.
 
 import type { Key } from "./key.ts";
 import {

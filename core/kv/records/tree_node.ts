@@ -1,8 +1,4 @@
-/**
- * Nodes of {@linkcode Tree} and operations on one or two of them.
- *
- * @module
- */
+// Nodes of `Tree` and operations on one or two of them.
 
 import type { Key } from "./key.ts";
 

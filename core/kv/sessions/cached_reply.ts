@@ -1,8 +1,4 @@
-/**
- * Cached replies: the hash of an executed request and its result.
- *
- * @module
- */
+// Cached replies: the hash of an executed request and its result.
 
 import { ByteReader } from "../../codec/byte_reader.ts";
 import { bytesOf, toBinaryString } from "../../codec/byte_string.ts";

@@ -1,12 +1,8 @@
-/**
- * Cached replies to requests with an idempotency key. They are replicated state, like sessions, but
- * weaker: the store takes a request with an expired key for a new one and executes it. The time to
- * expiry is therefore part of the API.
- *
- * Keys expire in the order of their first execution. A repetition does not renew them.
- *
- * @module
- */
+// Cached replies to requests with an idempotency key. They are replicated state, like sessions, but
+// weaker: the store takes a request with an expired key for a new one and executes it. The time to
+// expiry is therefore part of the API.
+//
+// Keys expire in the order of their first execution. A repetition does not renew them.
 
 import type { ByteWriter } from "../../codec/byte_writer.ts";
 import { LIMITS } from "../../limits.ts";

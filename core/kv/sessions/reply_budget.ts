@@ -1,8 +1,4 @@
-/**
- * The memory that cached replies may take.
- *
- * @module
- */
+// The memory that cached replies may take.
 
 import { LIMITS } from "../../limits.ts";
 

@@ -1,12 +1,8 @@
-/**
- * Client sessions, in which a repeated request takes effect once (thesis §6.3). They are replicated
- * state: what expires, and when, depends on the log alone.
- *
- * Requests of an expired session fail as `expired` and are never executed. The first copy may have
- * taken effect, and the client relies on there being no second execution.
- *
- * @module
- */
+// Client sessions, in which a repeated request takes effect once (thesis §6.3). They are replicated
+// state: what expires, and when, depends on the log alone.
+//
+// Requests of an expired session fail as `expired` and are never executed. The first copy may have
+// taken effect, and the client relies on there being no second execution.
 
 import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";

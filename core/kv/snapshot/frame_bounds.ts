@@ -1,8 +1,4 @@
-/**
- * The sizes of a snapshot's frames, derived from the limits of the store.
- *
- * @module
- */
+// The sizes of a snapshot's frames, derived from the limits of the store.
 
 import { invariant } from "../../assert.ts";
 import { LIMITS } from "../../limits.ts";

@@ -1,9 +1,5 @@
-/**
- * Decodes and checks the items between head and tail of a snapshot. It keeps no value and no reply: only
- * the ids and names by which items refer to each other.
- *
- * @module
- */
+// Decodes and checks the items between head and tail of a snapshot. It keeps no value and no reply: only
+// the ids and names by which items refer to each other.
 
 import { unreachable } from "../../assert.ts";
 import type { ByteReader } from "../../codec/byte_reader.ts";

@@ -1,8 +1,4 @@
-/**
- * The first frame of a snapshot: the small fields of the state, and the number of items in each section.
- *
- * @module
- */
+// The first frame of a snapshot: the small fields of the state, and the number of items in each section.
 
 import type { ByteReader } from "../../codec/byte_reader.ts";
 import type { ByteWriter } from "../../codec/byte_writer.ts";

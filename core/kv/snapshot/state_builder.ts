@@ -1,9 +1,5 @@
-/**
- * Builds a state from the items of a snapshot. It refuses nothing: all checks are the reader's, so a
- * snapshot that the reader accepts without a builder also loads.
- *
- * @module
- */
+// Builds a state from the items of a snapshot. It refuses nothing: all checks are the reader's, so a
+// snapshot that the reader accepts without a builder also loads.
 
 import type { AuthChange } from "../auth/auth_change.ts";
 import type { Author } from "../auth/author_table.ts";

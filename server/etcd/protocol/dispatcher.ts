@@ -1,8 +1,4 @@
-/**
- * Begins and ends the calls of etcd's API, for gRPC and the gateway alike.
- *
- * @module
- */
+// Begins and ends the calls of etcd's API, for gRPC and the gateway alike.
 
 import { LIMITS } from "@raftkv/core";
 import type { Caller } from "@raftkv/core/kv";

@@ -1,8 +1,4 @@
-/**
- * Serves etcd's API over gRPC.
- *
- * @module
- */
+// Serves etcd's API over gRPC.
 
 import type { Caller } from "@raftkv/core/kv";
 import { type GrpcHandler, type GrpcStream, refuseCall } from "../../listener/grpc.ts";

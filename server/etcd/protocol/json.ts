@@ -1,9 +1,5 @@
-/**
- * Reads and writes etcd's messages as the JSON of its gateway: bytes in base64, integers of 64 bits as
- * strings, and no field that has its default.
- *
- * @module
- */
+// Reads and writes etcd's messages as the JSON of its gateway: bytes in base64, integers of 64 bits as
+// strings, and no field that has its default.
 
 import { JsonInput } from "../../json/json_input.ts";
 import { ExactNumber } from "../../json/raw_json.ts";

@@ -1,8 +1,4 @@
-/**
- * Loads the library of Protocol Buffers on demand, since it would delay the start of every node.
- *
- * @module
- */
+// Loads the library of Protocol Buffers on demand, since it would delay the start of every node.
 
 let loading: Promise<typeof import("./grpc.ts")> | undefined;
 

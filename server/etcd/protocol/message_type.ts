@@ -1,8 +1,4 @@
-/**
- * The table of messages in the form that the codecs walk, and the size of a message.
- *
- * @module
- */
+// The table of messages in the form that the codecs walk, and the size of a message.
 
 import { Buffer } from "node:buffer";
 import { varintBytes } from "@raftkv/core/codec";

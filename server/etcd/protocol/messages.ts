@@ -1,8 +1,4 @@
-/**
- * The types of etcd's messages. `schema.ts` has their fields.
- *
- * @module
- */
+// The types of etcd's messages. `schema.ts` has their fields.
 
 import type { PagedList } from "./paged_list.ts";
 import { ENUMS, type MessageName, type MESSAGES } from "./schema.ts";

@@ -1,8 +1,4 @@
-/**
- * The methods of etcd's API: their messages, and their paths in gRPC and in the gateway.
- *
- * @module
- */
+// The methods of etcd's API: their messages, and their paths in gRPC and in the gateway.
 
 import type { MessageName } from "./schema.ts";
 

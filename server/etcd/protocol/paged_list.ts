@@ -1,8 +1,4 @@
-/**
- * A list of a response that is read page by page while the response is encoded.
- *
- * @module
- */
+// A list of a response that is read page by page while the response is encoded.
 
 /** The value of a repeated field that is too long to be in memory. */
 export class PagedList<Item> {

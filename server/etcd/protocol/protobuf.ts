@@ -1,8 +1,4 @@
-/**
- * Encodes and decodes etcd's messages as Protocol Buffers, each after the prefix that gRPC gives it.
- *
- * @module
- */
+// Encodes and decodes etcd's messages as Protocol Buffers, each after the prefix that gRPC gives it.
 
 import protobufjs from "protobufjs/minimal.js";
 import { bytesOf, varintBytes } from "@raftkv/core/codec";

@@ -1,11 +1,7 @@
-/**
- * The messages of etcd's v3 API. Their types, their Protocol Buffers and their JSON follow from this table.
- *
- * A field is its number, its type and, unless that is the snake case of ours, its name in etcd. `[]` marks
- * a list, and `?` a member of the message's `oneof`.
- *
- * @module
- */
+// The messages of etcd's v3 API. Their types, their Protocol Buffers and their JSON follow from this table.
+//
+// A field is its number, its type and, unless that is the snake case of ours, its name in etcd. `[]` marks
+// a list, and `?` a member of the message's `oneof`.
 
 /** The values of each enumeration, by their names in etcd. */
 export const ENUMS = {

@@ -1,8 +1,4 @@
-/**
- * The methods of etcd's API, as gRPC and the JSON gateway call them.
- *
- * @module
- */
+// The methods of etcd's API, as gRPC and the JSON gateway call them.
 
 import type { Caller } from "@raftkv/core/kv";
 import type { Decoded, Encodable } from "./messages.ts";

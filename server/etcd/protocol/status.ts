@@ -1,8 +1,4 @@
-/**
- * etcd's errors, and the one that each failure of the node becomes.
- *
- * @module
- */
+// etcd's errors, and the one that each failure of the node becomes.
 
 import { type FailureCode, FAILURES } from "@raftkv/core/api";
 import { type Caller, commonNameOf } from "@raftkv/core/kv";

@@ -1,8 +1,4 @@
-/**
- * Collects the body of an HTTP/1.1 request that does not arrive with its head (RFC 9112, sections 6 and 7).
- *
- * @module
- */
+// Collects the body of an HTTP/1.1 request that does not arrive with its head (RFC 9112, sections 6 and 7).
 
 import { ApiError } from "@raftkv/core/api";
 import { malformed, parseHeaders } from "./headers.ts";

@@ -1,8 +1,4 @@
-/**
- * Serves HTTP/1.1 on one connection.
- *
- * @module
- */
+// Serves HTTP/1.1 on one connection.
 
 import { ApiError } from "@raftkv/core/api";
 import { cancelBody, failureResponse, type HttpResponse } from "../message.ts";

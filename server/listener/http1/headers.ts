@@ -1,9 +1,5 @@
-/**
- * Parses the header fields of an HTTP/1.1 request. Whatever two servers could read in two ways is refused:
- * a proxy in front of the node must not see other requests than the node does.
- *
- * @module
- */
+// Parses the header fields of an HTTP/1.1 request. Whatever two servers could read in two ways is refused:
+// a proxy in front of the node must not see other requests than the node does.
 
 import { ApiError } from "@raftkv/core/api";
 

@@ -1,8 +1,4 @@
-/**
- * Holds the bytes of an HTTP/1.1 connection from their arrival until they are parsed.
- *
- * @module
- */
+// Holds the bytes of an HTTP/1.1 connection from their arrival until they are parsed.
 
 import { Buffer } from "node:buffer";
 import { ApiError } from "@raftkv/core/api";

@@ -1,8 +1,4 @@
-/**
- * Parses the requests of one HTTP/1.1 connection (RFC 9112).
- *
- * @module
- */
+// Parses the requests of one HTTP/1.1 connection (RFC 9112).
 
 import { ApiError } from "@raftkv/core/api";
 import { bodyBytesMaxOf, type HttpRequest } from "../message.ts";

@@ -1,8 +1,4 @@
-/**
- * Writes the responses of an HTTP/1.1 connection.
- *
- * @module
- */
+// Writes the responses of an HTTP/1.1 connection.
 
 import { Buffer } from "node:buffer";
 import { STATUS_TEXT, type StatusCode } from "@std/http/status";

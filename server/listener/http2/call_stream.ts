@@ -1,8 +1,4 @@
-/**
- * One call of gRPC on an HTTP/2 connection.
- *
- * @module
- */
+// One call of gRPC on an HTTP/2 connection.
 
 import { SMALL_REQUEST_BYTES, UNRESERVED_BYTES } from "../../service/byte_budget.ts";
 import { heldBytesMaxOf } from "../connection.ts";

@@ -1,8 +1,4 @@
-/**
- * Serves HTTP/2 on one connection (RFC 9113), without push and priorities.
- *
- * @module
- */
+// Serves HTTP/2 on one connection (RFC 9113), without push and priorities.
 
 import { DecodeError } from "@raftkv/core/codec";
 import { type Connection, type ConnectionOptions, end, heldBytesMaxOf } from "../connection.ts";

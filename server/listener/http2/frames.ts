@@ -1,8 +1,4 @@
-/**
- * Reads the frames of HTTP/2, and checks the form of each (RFC 9113, sections 4 and 6).
- *
- * @module
- */
+// Reads the frames of HTTP/2, and checks the form of each (RFC 9113, sections 4 and 6).
 
 import { Buffer } from "node:buffer";
 

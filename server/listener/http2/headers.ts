@@ -1,8 +1,4 @@
-/**
- * Checks the header fields of an HTTP/2 request (RFC 9113, sections 8.2 and 8.3).
- *
- * @module
- */
+// Checks the header fields of an HTTP/2 request (RFC 9113, sections 8.2 and 8.3).
 
 import { ApiError } from "@raftkv/core/api";
 import { bodyBytesMaxOf } from "../message.ts";

@@ -1,8 +1,4 @@
-/**
- * Encodes and decodes the header fields of HTTP/2 (RFC 7541).
- *
- * @module
- */
+// Encodes and decodes the header fields of HTTP/2 (RFC 7541).
 
 import { ByteReader, type ByteWriter, toBinaryString } from "@raftkv/core/codec";
 import { decodeHuffman } from "./huffman.ts";

@@ -1,8 +1,4 @@
-/**
- * Decodes the Huffman code of HTTP/2 (RFC 7541, appendix B). It is canonical: the lengths define it.
- *
- * @module
- */
+// Decodes the Huffman code of HTTP/2 (RFC 7541, appendix B). It is canonical: the lengths define it.
 
 /** Returns the decoded bytes as a binary string, or null if the code or its padding is invalid. */
 export function decodeHuffman(bytes: Uint8Array): string | null {

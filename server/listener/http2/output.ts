@@ -1,8 +1,4 @@
-/**
- * Sends the frames of an HTTP/2 connection. Those of one turn leave in one write.
- *
- * @module
- */
+// Sends the frames of an HTTP/2 connection. Those of one turn leave in one write.
 
 import type { Scheduler } from "../../scheduler.ts";
 import { ByteWriter } from "@raftkv/core/codec";

@@ -1,8 +1,4 @@
-/**
- * One request of an HTTP/2 connection, and its response.
- *
- * @module
- */
+// One request of an HTTP/2 connection, and its response.
 
 import { Buffer } from "node:buffer";
 import { ApiError } from "@raftkv/core/api";

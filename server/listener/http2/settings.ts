@@ -1,8 +1,4 @@
-/**
- * The frame SETTINGS of HTTP/2 (RFC 9113, section 6.5).
- *
- * @module
- */
+// The frame SETTINGS of HTTP/2 (RFC 9113, section 6.5).
 
 import { Buffer } from "node:buffer";
 import { ERROR, Http2Error, PAYLOAD_BYTES_MAX, u32At } from "./frames.ts";

@@ -1,8 +1,4 @@
-/**
- * One stream of an HTTP/2 connection, whatever it carries.
- *
- * @module
- */
+// One stream of an HTTP/2 connection, whatever it carries.
 
 import { ByteSlab } from "@raftkv/core/codec";
 import type { ConnectionOptions } from "../connection.ts";

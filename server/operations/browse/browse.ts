@@ -1,8 +1,4 @@
-/**
- * Operations for people who look through the store: folders, sizes, search, changes and differences.
- *
- * @module
- */
+// Operations for people who look through the store: folders, sizes, search, changes and differences.
 
 import * as z from "zod";
 import { LIMITS } from "@raftkv/core";

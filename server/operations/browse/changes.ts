@@ -1,9 +1,5 @@
-/**
- * Differences between revisions. They cost as much as the changes in between, whatever the size of
- * the store.
- *
- * @module
- */
+// Differences between revisions. They cost as much as the changes in between, whatever the size of
+// the store.
 
 import {
   type ChangeJson,

@@ -1,8 +1,4 @@
-/**
- * The keys and folders directly below a prefix, and the way past folders that have only one of them.
- *
- * @module
- */
+// The keys and folders directly below a prefix, and the way past folders that have only one of them.
 
 import { LIMITS } from "@raftkv/core";
 import { endOfFolder } from "@raftkv/core/deno-kv";

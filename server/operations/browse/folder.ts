@@ -1,9 +1,5 @@
-/**
- * Lists keys as folders. The tree counts a folder in logarithmic time, and the list leaps over it.
- * A count at an earlier revision costs the changes since or the keys, whichever is less.
- *
- * @module
- */
+// Lists keys as folders. The tree counts a folder in logarithmic time, and the list leaps over it.
+// A count at an earlier revision costs the changes since or the keys, whichever is less.
 
 import type { Key } from "@raftkv/core/kv";
 import {

@@ -1,8 +1,4 @@
-/**
- * The JSON of the keys and folders in a list.
- *
- * @module
- */
+// The JSON of the keys and folders in a list.
 
 import { memoryBytesOf } from "@raftkv/core/internal";
 import { keyAfter, type KvRecord } from "@raftkv/core/kv";

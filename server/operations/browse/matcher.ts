@@ -1,9 +1,5 @@
-/**
- * Decides whether a record contains a string: in its stored bytes, or in the text that people see for
- * a key or value of Deno KV.
- *
- * @module
- */
+// Decides whether a record contains a string: in its stored bytes, or in the text that people see for
+// a key or value of Deno KV.
 
 import {
   databaseOf,

@@ -1,8 +1,4 @@
-/**
- * Pages of a list that a client can turn in both directions.
- *
- * @module
- */
+// Pages of a list that a client can turn in both directions.
 
 import type { Key } from "@raftkv/core/kv";
 

@@ -1,8 +1,4 @@
-/**
- * Operations on the past: the history of one key, and the revision of a time.
- *
- * @module
- */
+// Operations on the past: the history of one key, and the revision of a time.
 
 import { LIMITS } from "@raftkv/core";
 import { ApiError, CompactedFailure } from "@raftkv/core/api";

@@ -1,8 +1,4 @@
-/**
- * The beginning of a value, or the place of a match, as one short line for people.
- *
- * @module
- */
+// The beginning of a value, or the place of a match, as one short line for people.
 
 import { denoKeyOf, piecesOfValue } from "@raftkv/core/deno-kv";
 import type { KvRecord } from "@raftkv/core/kv";

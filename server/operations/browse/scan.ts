@@ -1,8 +1,4 @@
-/**
- * Long reads of keys and of their history, in slices between which the node does its other work.
- *
- * @module
- */
+// Long reads of keys and of their history, in slices between which the node does its other work.
 
 import { ApiError, CompactedFailure } from "@raftkv/core/api";
 import type {

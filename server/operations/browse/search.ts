@@ -1,8 +1,4 @@
-/**
- * Finds keys by a part of their name or value.
- *
- * @module
- */
+// Finds keys by a part of their name or value.
 
 import { type Child, rangeBelow } from "./children.ts";
 import { Matcher, type Wanted } from "./matcher.ts";

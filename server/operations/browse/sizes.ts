@@ -1,8 +1,4 @@
-/**
- * Adds up the keys of folders, and finds the largest children of one. Both read every key once.
- *
- * @module
- */
+// Adds up the keys of folders, and finds the largest children of one. Both read every key once.
 
 import { memoryBytesOf } from "@raftkv/core/internal";
 import type { KvRecord } from "@raftkv/core/kv";

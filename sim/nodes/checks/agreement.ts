@@ -1,8 +1,4 @@
-/**
- * The checks of a store after its faults: its members agree, and show its final state.
- *
- * @module
- */
+// The checks of a store after its faults: its members agree, and show its final state.
 
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { openKv } from "@raftkv/denokv";

@@ -1,8 +1,4 @@
-/**
- * Follows the scheduled backups on one disk. It knows their stores from the run, not from their names.
- *
- * @module
- */
+// Follows the scheduled backups on one disk. It knows their stores from the run, not from their names.
 
 import { basename } from "node:path/posix";
 import type { Drive } from "../world/drive.ts";

@@ -1,8 +1,4 @@
-/**
- * The check of progress: while a minority stays broken, a connected majority of the current voters serves.
- *
- * @module
- */
+// The check of progress: while a minority stays broken, a connected majority of the current voters serves.
 
 import { DEFAULT_TIMING, isVoter } from "@raftkv/core/raft";
 import { Failure } from "../clients/store_client.ts";

@@ -1,8 +1,4 @@
-/**
- * The real client of Deno KV's protocol, `@raftkv/denokv`.
- *
- * @module
- */
+// The real client of Deno KV's protocol, `@raftkv/denokv`.
 
 import { type DenoKv, type KvU64, openKv } from "@raftkv/denokv";
 import { connectOptionsOf } from "./native_client.ts";

@@ -1,8 +1,4 @@
-/**
- * A program that speaks etcd's gRPC to one node, without retries.
- *
- * @module
- */
+// A program that speaks etcd's gRPC to one node, without retries.
 
 import type { Outcome } from "@raftkv/client";
 import {

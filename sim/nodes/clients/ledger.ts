@@ -1,9 +1,5 @@
-/**
- * Keys that are written once each. The final state then shows the fate and the revision of every write,
- * and so judges each outcome, count and watch that a client was told.
- *
- * @module
- */
+// Keys that are written once each. The final state then shows the fate and the revision of every write,
+// and so judges each outcome, count and watch that a client was told.
 
 import type { Outcome } from "@raftkv/client";
 import type { Dice } from "../world/dice.ts";

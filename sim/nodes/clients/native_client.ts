@@ -1,8 +1,4 @@
-/**
- * The real client, `@raftkv/client`, over HTTP or WebSockets.
- *
- * @module
- */
+// The real client, `@raftkv/client`, over HTTP or WebSockets.
 
 import { type Client, connect, type ConnectOptions, put, type StoredEntry } from "@raftkv/client";
 import { HttpClient } from "../world/fetch.ts";

@@ -1,8 +1,4 @@
-/**
- * A program that speaks plain HTTP to one node, as `curl` does: without idempotency keys or retries.
- *
- * @module
- */
+// A program that speaks plain HTTP to one node, as `curl` does: without idempotency keys or retries.
 
 import type { StoredEntry } from "@raftkv/client";
 import type { FailureBody } from "@raftkv/core/api";

@@ -1,9 +1,5 @@
-/**
- * A watch of etcd's API on keys that seldom change. Like Go's client, it resumes after the last response that
- * it got, on any node.
- *
- * @module
- */
+// A watch of etcd's API on keys that seldom change. Like Go's client, it resumes after the last response that
+// it got, on any node.
 
 import type { Site } from "../site/site.ts";
 import { EtcdClient } from "./etcd_client.ts";

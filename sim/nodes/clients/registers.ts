@@ -1,8 +1,4 @@
-/**
- * A few keys that all clients overwrite and read. One order of the requests must explain each read.
- *
- * @module
- */
+// A few keys that all clients overwrite and read. One order of the requests must explain each read.
 
 import { linearize, type Model, type Operation, type Outcome } from "@raftkv/sim/history";
 import type { World } from "../world/world.ts";

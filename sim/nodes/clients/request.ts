@@ -1,8 +1,4 @@
-/**
- * One request of a client, with the checks that hold for every request.
- *
- * @module
- */
+// One request of a client, with the checks that hold for every request.
 
 import { KvError } from "@raftkv/client";
 import { STATE_VERSIONS } from "@raftkv/core/kv";

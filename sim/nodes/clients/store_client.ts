@@ -1,8 +1,4 @@
-/**
- * The requests of the workload to a client, whichever interface it speaks.
- *
- * @module
- */
+// The requests of the workload to a client, whichever interface it speaks.
 
 import type { Outcome, Timers } from "@raftkv/client";
 import type { Dice } from "../world/dice.ts";

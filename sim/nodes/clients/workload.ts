@@ -1,8 +1,4 @@
-/**
- * The programs that use a store while faults and procedures happen.
- *
- * @module
- */
+// The programs that use a store while faults and procedures happen.
 
 import type { Site } from "../site/site.ts";
 import type { Dice } from "../world/dice.ts";

@@ -1,8 +1,4 @@
-/**
- * The procedures that change many keys: rollbacks and imports.
- *
- * @module
- */
+// The procedures that change many keys: rollbacks and imports.
 
 import { importPairs, writerFor } from "@raftkv/cli/internal";
 import { type Client, put, rawJson, when } from "@raftkv/client";

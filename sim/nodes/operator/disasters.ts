@@ -1,9 +1,5 @@
-/**
- * The procedures that end a store and begin another: "Restore" in docs/backup.md, and "A lost majority"
- * in docs/operations.md.
- *
- * @module
- */
+// The procedures that end a store and begin another: "Restore" in docs/backup.md, and "A lost majority"
+// in docs/operations.md.
 
 import { loadBackupFrom, rebuildFrom, restoreBackup } from "@raftkv/cli/internal";
 import { findingsOf } from "@raftkv/core/api/findings";

@@ -1,8 +1,4 @@
-/**
- * The procedures that keep the members: restarts, upgrades, backups and a full store.
- *
- * @module
- */
+// The procedures that keep the members: restarts, upgrades, backups and a full store.
 
 import { loadBackupFrom } from "@raftkv/cli/internal";
 import { Failure, noResponse } from "../clients/store_client.ts";

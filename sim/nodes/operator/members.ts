@@ -1,8 +1,4 @@
-/**
- * The procedures that change the members: "Members" and "Lost volumes" in docs/operations.md.
- *
- * @module
- */
+// The procedures that change the members: "Members" and "Lost volumes" in docs/operations.md.
 
 import { isVoter } from "@raftkv/core/raft";
 import { Failure } from "../clients/store_client.ts";

@@ -1,8 +1,4 @@
-/**
- * The person who follows the manual: their shell, their patience, and their care not to lose a majority.
- *
- * @module
- */
+// The person who follows the manual: their shell, their patience, and their care not to lose a majority.
 
 import { type Client, connect, KvError } from "@raftkv/client";
 import { connectOptionsOf } from "../clients/native_client.ts";

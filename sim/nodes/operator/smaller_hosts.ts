@@ -1,9 +1,5 @@
-/**
- * "A host that is too small" in docs/sizing.md. It ends a run, since it leaves a store that is larger than
- * the other procedures expect.
- *
- * @module
- */
+// "A host that is too small" in docs/sizing.md. It ends a run, since it leaves a store that is larger than
+// the other procedures expect.
 
 import { findingsOf } from "@raftkv/core/api/findings";
 import { Failure, noResponse } from "../clients/store_client.ts";

@@ -1,9 +1,5 @@
-/**
- * The state machine of the simulated program, in three releases. Version 2 charges a fee and changes the
- * state to one that JSON cannot hold. Version 3 doubles the fee, and changes the state in place.
- *
- * @module
- */
+// The state machine of the simulated program, in three releases. Version 2 charges a fee and changes the
+// state to one that JSON cannot hold. Version 3 doubles the fee, and changes the state in place.
 
 import { type ApplyContext, type DefinedStateMachine, defineStateMachine } from "@raftkv/embed";
 

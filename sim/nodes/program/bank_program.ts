@@ -1,8 +1,4 @@
-/**
- * The program that embeds a node of the bank on every machine, and the checks of its versions.
- *
- * @module
- */
+// The program that embeds a node of the bank on every machine, and the checks of its versions.
 
 import { ApiError } from "@raftkv/core/api";
 import type { MachineResult, RunningMachine } from "@raftkv/embed";

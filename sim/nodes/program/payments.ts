@@ -1,8 +1,4 @@
-/**
- * The payments and queries of the program, and the judgement of their results.
- *
- * @module
- */
+// The payments and queries of the program, and the judgement of their results.
 
 import { isDeepStrictEqual } from "node:util";
 import type { Outcome } from "@raftkv/client";

@@ -1,9 +1,5 @@
-/**
- * The procedures that change the release of the program: "Upgrade a state machine" in
- * docs/guides/embedding.md.
- *
- * @module
- */
+// The procedures that change the release of the program: "Upgrade a state machine" in
+// docs/guides/embedding.md.
 
 import { shutDown } from "../operator/members.ts";
 import type { Job, Procedure } from "../operator/operator.ts";

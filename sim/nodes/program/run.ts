@@ -1,9 +1,5 @@
-/**
- * One run of a program with its own state machine: its nodes live through the faults and procedures of the
- * store's, and through upgrades. A second cluster may continue from a backup.
- *
- * @module
- */
+// One run of a program with its own state machine: its nodes live through the faults and procedures of the
+// store's, and through upgrades. A second cluster may continue from a backup.
 
 import { isDeepStrictEqual } from "node:util";
 import type { PlanLimits, SeedReport } from "@raftkv/sim";

@@ -1,8 +1,4 @@
-/**
- * The software that the machines of a site run: the key-value store, or a program with its own state machine.
- *
- * @module
- */
+// The software that the machines of a site run: the key-value store, or a program with its own state machine.
 
 import { startNodeOn, type StoreNode } from "@raftkv/server/internal";
 import type { PlainClient } from "../clients/plain_client.ts";

@@ -1,8 +1,4 @@
-/**
- * The configurations of a cluster that may decide an election, as an observer of all nodes knows them.
- *
- * @module
- */
+// The configurations of a cluster that may decide an election, as an observer of all nodes knows them.
 
 import { type Configuration, isJoint, type NodeId } from "@raftkv/core/raft";
 

@@ -1,8 +1,4 @@
-/**
- * A machine with a disk, settings and a service manager, on which a node runs again and again.
- *
- * @module
- */
+// A machine with a disk, settings and a service manager, on which a node runs again and again.
 
 import type { Configuration, NodeId } from "@raftkv/core/raft";
 import { loadNodeConfig, type NodeEvent } from "@raftkv/server";

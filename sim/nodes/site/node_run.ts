@@ -1,8 +1,4 @@
-/**
- * One process of a real node, from its start to its exit.
- *
- * @module
- */
+// One process of a real node, from its start to its exit.
 
 import type { NodeStatus } from "@raftkv/core/raft";
 import type { NodeConfig, NodeEvent } from "@raftkv/server";

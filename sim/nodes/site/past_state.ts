@@ -1,8 +1,4 @@
-/**
- * The state that a node had, and therefore owes to its readers after a start.
- *
- * @module
- */
+// The state that a node had, and therefore owes to its readers after a start.
 
 import type { Exit, NodeRun } from "./node_run.ts";
 

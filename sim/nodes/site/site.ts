@@ -1,8 +1,4 @@
-/**
- * The machines of a run, and the turns of those who act on them.
- *
- * @module
- */
+// The machines of a run, and the turns of those who act on them.
 
 import { configurationOf, type Member, type NodeId } from "@raftkv/core/raft";
 import { BACKUPS } from "../checks/backup_shelf.ts";

@@ -1,9 +1,5 @@
-/**
- * One store, from its first start or restore until the next disaster, as an observer of all its nodes
- * knows it.
- *
- * @module
- */
+// One store, from its first start or restore until the next disaster, as an observer of all its nodes
+// knows it.
 
 import { type Configuration, isVoter, type NodeId, type NodeStatus } from "@raftkv/core/raft";
 import type { World } from "../world/world.ts";

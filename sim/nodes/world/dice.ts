@@ -1,8 +1,4 @@
-/**
- * Random choices of one part of a run.
- *
- * @module
- */
+// Random choices of one part of a run.
 
 import { pcg32, type Random } from "@raftkv/core";
 import { logUniform, randomExponentialMs } from "@raftkv/sim/internal";

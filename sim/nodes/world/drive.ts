@@ -1,8 +1,4 @@
-/**
- * The disk of a machine: files in memory, whose operations take virtual time.
- *
- * @module
- */
+// The disk of a machine: files in memory, whose operations take virtual time.
 
 import { basename, dirname } from "node:path/posix";
 import type { Disk, FileReader, FileWriter } from "@raftkv/server/internal";

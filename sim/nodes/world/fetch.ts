@@ -1,8 +1,4 @@
-/**
- * `fetch` over the virtual network, with the behaviour and the errors of Deno's.
- *
- * @module
- */
+// `fetch` over the virtual network, with the behaviour and the errors of Deno's.
 
 import { concatBytes } from "@raftkv/core/bytes";
 import type { Network } from "./network.ts";

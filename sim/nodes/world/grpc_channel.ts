@@ -1,8 +1,4 @@
-/**
- * A client of gRPC over the virtual network: calls that share one HTTP/2 connection (RFC 9113).
- *
- * @module
- */
+// A client of gRPC over the virtual network: calls that share one HTTP/2 connection (RFC 9113).
 
 import { concatBytes } from "@raftkv/core/bytes";
 import { HpackDecoder } from "@raftkv/server/internal";

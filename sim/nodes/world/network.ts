@@ -1,8 +1,4 @@
-/**
- * The network between the machines of a run: ports, new connections, latency and partitions.
- *
- * @module
- */
+// The network between the machines of a run: ports, new connections, latency and partitions.
 
 import type { Dice } from "./dice.ts";
 import type { Process, Resource } from "./process.ts";

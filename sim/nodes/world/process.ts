@@ -1,8 +1,4 @@
-/**
- * A program in virtual time: one thread that runs its events in turn, and that can pause and die.
- *
- * @module
- */
+// A program in virtual time: one thread that runs its events in turn, and that can pause and die.
 
 import { WALL_AT_START_MS } from "@raftkv/sim/internal";
 import type { World } from "./world.ts";

@@ -1,8 +1,4 @@
-/**
- * One end of a TCP connection. Bytes arrive in order or not at all; a partition holds them back.
- *
- * @module
- */
+// One end of a TCP connection. Bytes arrive in order or not at all; a partition holds them back.
 
 import type { Process, Resource } from "./process.ts";
 import type { World } from "./world.ts";

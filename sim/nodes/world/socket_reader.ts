@@ -1,8 +1,4 @@
-/**
- * Reads lines and counted bytes from a socket, for the clients of HTTP, WebSocket and gRPC.
- *
- * @module
- */
+// Reads lines and counted bytes from a socket, for the clients of HTTP, WebSocket and gRPC.
 
 import { concatBytes } from "@raftkv/core/bytes";
 import type { Socket } from "./socket.ts";

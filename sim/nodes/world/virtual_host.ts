@@ -1,8 +1,4 @@
-/**
- * The host on which a real node runs in virtual time.
- *
- * @module
- */
+// The host on which a real node runs in virtual time.
 
 import { type Clock, type Host, PortTakenError, Scheduler } from "@raftkv/server/internal";
 import { WALL_AT_START_MS } from "@raftkv/sim/internal";

@@ -1,9 +1,5 @@
-/**
- * The dialling side of a WebSocket over the virtual network (RFC 6455). The accepting side is the
- * node's own.
- *
- * @module
- */
+// The dialling side of a WebSocket over the virtual network (RFC 6455). The accepting side is the
+// node's own.
 
 import { concatBytes } from "@raftkv/core/bytes";
 import type { Network } from "./network.ts";

@@ -1,11 +1,7 @@
-/**
- * The virtual time of a run, its trace, and its first broken promise.
- *
- * Promises and streams run in a fixed order. The world runs one event, lets all microtasks that it
- * caused drain, and only then runs the next one. One seed therefore gives one trace.
- *
- * @module
- */
+// The virtual time of a run, its trace, and its first broken promise.
+//
+// Promises and streams run in a fixed order. The world runs one event, lets all microtasks that it
+// caused drain, and only then runs the next one. One seed therefore gives one trace.
 
 import { crc32 } from "node:zlib";
 import { EventQueue, Marks, Trace, type Violation } from "@raftkv/sim";

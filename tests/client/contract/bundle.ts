@@ -1,8 +1,4 @@
-/**
- * Test programs bundled as one script each, for runtimes without TypeScript and this workspace.
- *
- * @module
- */
+// Test programs bundled as one script each, for runtimes without TypeScript and this workspace.
 
 import { fileURLToPath } from "node:url";
 import { runOrThrow } from "../../../tools/harness/run.ts";

@@ -1,8 +1,4 @@
-/**
- * One guarantee of a `Kv`, as a program that checks it.
- *
- * @module
- */
+// One guarantee of a `Kv`, as a program that checks it.
 
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { type Kv, KvError } from "@raftkv/client";

@@ -1,9 +1,5 @@
-/**
- * The behaviour of every `Kv`, in every runtime and over every transport: nothing here knows Deno,
- * so that the same cases run in Node and in a browser.
- *
- * @module
- */
+// The behaviour of every `Kv`, in every runtime and over every transport: nothing here knows Deno,
+// so that the same cases run in Node and in a browser.
 
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import {

@@ -1,9 +1,5 @@
-/**
- * All cases in sequence, in any runtime: the module is bundled for Node and for browsers, and
- * reports the result of each case.
- *
- * @module
- */
+// All cases in sequence, in any runtime: the module is bundled for Node and for browsers, and
+// reports the result of each case.
 
 import { connect } from "@raftkv/client";
 import { CASES } from "./cases.ts";

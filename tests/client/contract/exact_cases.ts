@@ -1,8 +1,4 @@
-/**
- * Cases for exact values: conditions compare the values read, and values are returned unchanged.
- *
- * @module
- */
+// Cases for exact values: conditions compare the values read, and values are returned unchanged.
 
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { get, parseRaw, put, rawJson, type RawValue, when } from "@raftkv/client";

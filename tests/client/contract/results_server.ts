@@ -1,9 +1,5 @@
-/**
- * Receives the results of cases that run in another process, and serves the page that runs them in
- * a browser.
- *
- * @module
- */
+// Receives the results of cases that run in another process, and serves the page that runs them in
+// a browser.
 
 import type { CaseReport } from "./everywhere.ts";
 

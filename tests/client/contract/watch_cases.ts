@@ -1,8 +1,4 @@
-/**
- * Cases for watches: a watch misses no event, wherever it begins.
- *
- * @module
- */
+// Cases for watches: a watch misses no event, wherever it begins.
 
 import { assert, assertEquals } from "@std/assert";
 import { type EventPlace, put, remove, type WatchEvent } from "@raftkv/client";

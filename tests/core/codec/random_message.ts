@@ -1,8 +1,4 @@
-/**
- * Random well-formed messages of every type, for tests of whatever carries them.
- *
- * @module
- */
+// Random well-formed messages of every type, for tests of whatever carries them.
 
 import { configurationOf } from "@raftkv/core/raft";
 import type {

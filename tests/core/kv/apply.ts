@@ -1,8 +1,4 @@
-/**
- * Short ways to feed a state machine in tests.
- *
- * @module
- */
+// Short ways to feed a state machine in tests.
 
 import { assert } from "@std/assert";
 import {

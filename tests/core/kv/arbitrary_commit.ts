@@ -1,8 +1,4 @@
-/**
- * Random commits over few keys, so that they meet, and shrink to the step that matters.
- *
- * @module
- */
+// Random commits over few keys, so that they meet, and shrink to the step that matters.
 
 import {
   type Compare,

@@ -1,8 +1,4 @@
-/**
- * States at the limits of the store, and the check that a node reads what it writes of them.
- *
- * @module
- */
+// States at the limits of the store, and the check that a node reads what it writes of them.
 
 import { Buffer } from "node:buffer";
 import { assert, assertEquals, assertLessOrEqual } from "@std/assert";

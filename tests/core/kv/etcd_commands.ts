@@ -1,8 +1,4 @@
-/**
- * Short forms of the commands of etcd's API.
- *
- * @module
- */
+// Short forms of the commands of etcd's API.
 
 import {
   type Command,

@@ -1,9 +1,5 @@
-/**
- * A program that fills stores in several ways. For each it prints the counted and the real memory, of the
- * store that applied the log and of a restored one. It needs `--v8-flags=--expose-gc`.
- *
- * @module
- */
+// A program that fills stores in several ways. For each it prints the counted and the real memory, of the
+// store that applied the log and of a restored one. It needs `--v8-flags=--expose-gc`.
 
 import {
   type Command,

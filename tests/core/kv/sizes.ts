@@ -1,8 +1,4 @@
-/**
- * Shared parts of the tests of memory.
- *
- * @module
- */
+// Shared parts of the tests of memory.
 
 import { KEY_FIRST, type KvStateMachine, type Operation } from "@raftkv/core/kv";
 

@@ -1,9 +1,5 @@
-/**
- * The leader's side of a change of the membership, and what every node makes of configurations in
- * its log. Letters and numbers in brackets name known bugs of other systems.
- *
- * @module
- */
+// The leader's side of a change of the membership, and what every node makes of configurations in
+// its log. Letters and numbers in brackets name known bugs of other systems.
 
 import { assert, assertEquals } from "@std/assert";
 import {

@@ -1,8 +1,4 @@
-/**
- * The configurations after each possible membership change, for clusters of up to four nodes.
- *
- * @module
- */
+// The configurations after each possible membership change, for clusters of up to four nodes.
 
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { InvariantViolation } from "@raftkv/core";

@@ -1,8 +1,4 @@
-/**
- * Operators' orders on their way through one replica.
- *
- * @module
- */
+// Operators' orders on their way through one replica.
 
 import { assert, assertEquals } from "@std/assert";
 import {

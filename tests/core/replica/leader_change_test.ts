@@ -1,8 +1,4 @@
-/**
- * Requests that are under way while the leader changes or its link breaks.
- *
- * @module
- */
+// Requests that are under way while the leader changes or its link breaks.
 
 import { assertEquals, assertThrows } from "@std/assert";
 import { InvariantViolation } from "@raftkv/core";

@@ -1,8 +1,4 @@
-/**
- * The drill of docs/security.md for the renewal of a certificate.
- *
- * @module
- */
+// The drill of docs/security.md for the renewal of a certificate.
 
 import { assertEquals } from "@std/assert";
 import { until } from "../../../tools/harness/until.ts";

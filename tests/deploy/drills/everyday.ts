@@ -1,8 +1,4 @@
-/**
- * The lines of docs/security.md, docs/monitoring.md and docs/backup.md for days without a fault.
- *
- * @module
- */
+// The lines of docs/security.md, docs/monitoring.md and docs/backup.md for days without a fault.
 
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { operate } from "../hosts.ts";

@@ -1,8 +1,4 @@
-/**
- * The drills of docs/backup.md: a deletion by mistake, and the loss of everything.
- *
- * @module
- */
+// The drills of docs/backup.md: a deletion by mistake, and the loss of everything.
 
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { put } from "@raftkv/client";

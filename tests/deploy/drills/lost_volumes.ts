@@ -1,8 +1,4 @@
-/**
- * The drills of docs/operations.md for lost volumes.
- *
- * @module
- */
+// The drills of docs/operations.md for lost volumes.
 
 import {
   assert,

@@ -1,8 +1,4 @@
-/**
- * The cluster of docs/deployment.md on the hosts of a scenario, with its operator and a load.
- *
- * @module
- */
+// The cluster of docs/deployment.md on the hosts of a scenario, with its operator and a load.
 
 import { assert, assertEquals } from "@std/assert";
 import { type Client, connect, KvError } from "@raftkv/client";

@@ -1,8 +1,4 @@
-/**
- * The checker of elections: only an injected fault may begin a term.
- *
- * @module
- */
+// The checker of elections: only an injected fault may begin a term.
 
 /** The terms that faults explain. */
 export class ElectionChecker {

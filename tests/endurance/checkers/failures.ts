@@ -1,8 +1,4 @@
-/**
- * The checker of failed requests and of the lines that nodes log.
- *
- * @module
- */
+// The checker of failed requests and of the lines that nodes log.
 
 import { KvError } from "@raftkv/client";
 import { LEVELS, parseReport } from "../../../cli/commands/cluster/node_report.ts";

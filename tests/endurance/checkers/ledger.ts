@@ -1,12 +1,8 @@
-/**
- * The record of what clients were told, and the checker of every read.
- *
- * The revision in an acknowledgement orders the writes of a key, so that no search for an order is
- * needed. A write without a known outcome stays open: it may take effect at any later revision,
- * also after writes that began later, until {@linkcode Ledger.settle} closes it.
- *
- * @module
- */
+// The record of what clients were told, and the checker of every read.
+//
+// The revision in an acknowledgement orders the writes of a key, so that no search for an order is
+// needed. A write without a known outcome stays open: it may take effect at any later revision,
+// also after writes that began later, until `Ledger.settle` closes it.
 
 import { createHash } from "node:crypto";
 import { assert, fail } from "@std/assert";

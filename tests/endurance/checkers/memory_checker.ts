@@ -1,8 +1,4 @@
-/**
- * The checker of memory: a node stays within the rule of `docs/sizing.md`.
- *
- * @module
- */
+// The checker of memory: a node stays within the rule of `docs/sizing.md`.
 
 import { assert } from "@std/assert";
 

@@ -1,8 +1,4 @@
-/**
- * The checker of the messages of a queue.
- *
- * @module
- */
+// The checker of the messages of a queue.
 
 import { assert } from "@std/assert";
 

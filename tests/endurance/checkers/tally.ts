@@ -1,8 +1,4 @@
-/**
- * The checker of a counter: each acknowledged addition counts once, each unknown one at most once.
- *
- * @module
- */
+// The checker of a counter: each acknowledged addition counts once, each unknown one at most once.
 
 import { assert } from "@std/assert";
 import { isNotApplied } from "./failures.ts";

@@ -1,8 +1,4 @@
-/**
- * The checker of a watch: its events are true, ordered, unique and complete.
- *
- * @module
- */
+// The checker of a watch: its events are true, ordered, unique and complete.
 
 import { assert } from "@std/assert";
 import type { DeleteEvent, PutEvent } from "@raftkv/client";

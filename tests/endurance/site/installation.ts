@@ -1,8 +1,4 @@
-/**
- * The program under test with its certificates, secret and root token.
- *
- * @module
- */
+// The program under test with its certificates, secret and root token.
 
 import { pathToFileURL } from "node:url";
 import { assert } from "@std/assert";

@@ -1,9 +1,5 @@
-/**
- * TCP relays on loopback that can delay and throttle what they carry. They have a thread of their
- * own: a busy client would otherwise hold up heartbeats, a fault that nobody injected.
- *
- * @module
- */
+// TCP relays on loopback that can delay and throttle what they carry. They have a thread of their
+// own: a busy client would otherwise hold up heartbeats, a fault that nobody injected.
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { Route } from "../../../tools/harness/network.ts";

@@ -1,9 +1,5 @@
-/**
- * The cluster of a run: three processes that reach each other through relays. It passes their logs,
- * elections and memory to the checkers.
- *
- * @module
- */
+// The cluster of a run: three processes that reach each other through relays. It passes their logs,
+// elections and memory to the checkers.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { assert } from "@std/assert";

@@ -1,8 +1,4 @@
-/**
- * Roles, tokens and bound certificates that are created, narrowed and revoked.
- *
- * @module
- */
+// Roles, tokens and bound certificates that are created, narrowed and revoked.
 
 import { assertEquals } from "@std/assert";
 import { connect, type ConnectOptions, KvError } from "@raftkv/client";

@@ -1,8 +1,4 @@
-/**
- * A script that writes and reads through `raftkv`.
- *
- * @module
- */
+// A script that writes and reads through `raftkv`.
 
 import { assert } from "@std/assert";
 import { KvError } from "@raftkv/client";

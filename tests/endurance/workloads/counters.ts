@@ -1,8 +1,4 @@
-/**
- * Bursts of additions to hot counters, by `increment` and by the `sum` of Deno KV.
- *
- * @module
- */
+// Bursts of additions to hot counters, by `increment` and by the `sum` of Deno KV.
 
 import { type KvU64, openKv } from "@raftkv/denokv";
 import { Tally } from "../checkers/tally.ts";

@@ -1,9 +1,5 @@
-/**
- * One program for Deno KV, through Deno's own client and through `@raftkv/denokv`, on the same
- * keys.
- *
- * @module
- */
+// One program for Deno KV, through Deno's own client and through `@raftkv/denokv`, on the same
+// keys.
 
 /// <reference lib="deno.unstable" />
 

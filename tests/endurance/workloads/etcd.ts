@@ -1,9 +1,5 @@
-/**
- * Programs of etcd, over gRPC and the gateway: they compare and put as Kubernetes does, watch, and hold
- * leases.
- *
- * @module
- */
+// Programs of etcd, over gRPC and the gateway: they compare and put as Kubernetes does, watch, and hold
+// leases.
 
 import { assert, assertEquals } from "@std/assert";
 import { bytesOf, toBinaryString } from "@raftkv/core/codec";

@@ -1,8 +1,4 @@
-/**
- * Keys that expire, by the `ttl` of the client and by the `expireIn` of Deno KV.
- *
- * @module
- */
+// Keys that expire, by the `ttl` of the client and by the `expireIn` of Deno KV.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { openKv } from "@raftkv/denokv";

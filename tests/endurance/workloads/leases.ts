@@ -1,8 +1,4 @@
-/**
- * Leases that their clients renew beyond their first term, and then revoke.
- *
- * @module
- */
+// Leases that their clients renew beyond their first term, and then revoke.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { assert, assertEquals } from "@std/assert";

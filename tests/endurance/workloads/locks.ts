@@ -1,8 +1,4 @@
-/**
- * A counter that only a lock protects.
- *
- * @module
- */
+// A counter that only a lock protects.
 
 import { put } from "@raftkv/client";
 import { Tally } from "../checkers/tally.ts";

@@ -1,9 +1,5 @@
-/**
- * Programs without the client library: raw bodies, and writes that they repeat under an
- * idempotency key.
- *
- * @module
- */
+// Programs without the client library: raw bodies, and writes that they repeat under an
+// idempotency key.
 
 import { assertEquals } from "@std/assert";
 import type { PutAnswer } from "@raftkv/client";

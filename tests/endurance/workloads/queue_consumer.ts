@@ -1,9 +1,5 @@
-/**
- * A consumer of the workload `queues`. It prints the number of each message, and `stalled` while
- * it has been unable to write for half of its lease.
- *
- * @module
- */
+// A consumer of the workload `queues`. It prints the number of each message, and `stalled` while
+// it has been unable to write for half of its lease.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { openKv } from "@raftkv/denokv";

@@ -1,8 +1,4 @@
-/**
- * Messages that pass three consumers, each a process of its own, while these are killed.
- *
- * @module
- */
+// Messages that pass three consumers, each a process of its own, while these are killed.
 
 import { assert } from "@std/assert";
 import { type DenoKv, openKv } from "@raftkv/denokv";

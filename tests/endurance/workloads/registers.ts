@@ -1,9 +1,5 @@
-/**
- * Puts, reads and deletions of a few keys that all users share, with keys and values up to their
- * limits.
- *
- * @module
- */
+// Puts, reads and deletions of a few keys that all users share, with keys and values up to their
+// limits.
 
 import { LIMITS } from "@raftkv/core";
 import { contentsOf } from "../checkers/ledger.ts";

@@ -1,8 +1,4 @@
-/**
- * An operator who spoils a prefix of their own, and rolls it back by the time before the mistake.
- *
- * @module
- */
+// An operator who spoils a prefix of their own, and rolls it back by the time before the mistake.
 
 import { assert, assertEquals } from "@std/assert";
 import { type Client, put } from "@raftkv/client";

@@ -1,8 +1,4 @@
-/**
- * Lists as lines, folders, searches and differences over the keys of the other workloads.
- *
- * @module
- */
+// Lists as lines, folders, searches and differences over the keys of the other workloads.
 
 import { assert, assertEquals } from "@std/assert";
 import type {

@@ -1,8 +1,4 @@
-/**
- * Transactions that replace all keys of a folder, up to the limits of operations, bytes and answers.
- *
- * @module
- */
+// Transactions that replace all keys of a folder, up to the limits of operations, bytes and answers.
 
 import { assert } from "@std/assert";
 import { put, range } from "@raftkv/client";

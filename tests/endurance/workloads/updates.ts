@@ -1,8 +1,4 @@
-/**
- * Concurrent updates of one document, which counts them.
- *
- * @module
- */
+// Concurrent updates of one document, which counts them.
 
 import type { StoredEntry } from "@raftkv/client";
 import { Tally } from "../checkers/tally.ts";

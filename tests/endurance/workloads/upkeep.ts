@@ -1,8 +1,4 @@
-/**
- * An operator who looks at the cluster, takes snapshots and compacts the history while it is busy.
- *
- * @module
- */
+// An operator who looks at the cluster, takes snapshots and compacts the history while it is busy.
 
 import { assertEquals } from "@std/assert";
 import type { Workload } from "../workload.ts";

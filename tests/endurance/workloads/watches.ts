@@ -1,8 +1,4 @@
-/**
- * Watches of keys, prefixes and ranges that other workloads write, among many that stay quiet.
- *
- * @module
- */
+// Watches of keys, prefixes and ranges that other workloads write, among many that stay quiet.
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { WatchEvent, WatchOptions } from "@raftkv/client";

@@ -1,8 +1,4 @@
-/**
- * The table of workloads. A new feature adds a file and a row.
- *
- * @module
- */
+// The table of workloads. A new feature adds a file and a row.
 
 import type { Workload } from "../workload.ts";
 import { ACCESS } from "./access.ts";

@@ -1,8 +1,4 @@
-/**
- * Responses of both stores in one form: the fields that both have.
- *
- * @module
- */
+// Responses of both stores in one form: the fields that both have.
 
 /** A key with the fields that both stores return. */
 export interface Kv {

@@ -1,8 +1,4 @@
-/**
- * etcd 3.4 behind its JSON gateway.
- *
- * @module
- */
+// etcd 3.4 behind its JSON gateway.
 
 import { unreachable } from "@raftkv/core";
 import type { Answer, Failure, Kv, OpAnswer } from "./answer.ts";

@@ -1,12 +1,8 @@
-/**
- * The same requests to RaftKV and to etcd, and the same answers, in every field that both have. The
- * one known difference is made up for: each commit of RaftKV takes a revision, one that changes nothing,
- * too, so that etcd then gets a change of a key that no request names.
- *
- * Further sequences: `deno task test:only tests/server/etcd -- --seed 7 --steps 5000`.
- *
- * @module
- */
+// The same requests to RaftKV and to etcd, and the same answers, in every field that both have. The
+// one known difference is made up for: each commit of RaftKV takes a revision, one that changes nothing,
+// too, so that etcd then gets a change of a key that no request names.
+//
+// Further sequences: `deno task test:only tests/server/etcd -- --seed 7 --steps 5000`.
 
 import { assert, assertEquals } from "@std/assert";
 import { parseArgs } from "@std/cli/parse-args";

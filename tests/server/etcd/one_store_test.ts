@@ -1,8 +1,4 @@
-/**
- * etcd's clients and the native API share one store.
- *
- * @module
- */
+// etcd's clients and the native API share one store.
 
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import type { Client } from "@raftkv/client";

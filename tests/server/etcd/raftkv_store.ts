@@ -1,8 +1,4 @@
-/**
- * RaftKV behind its HTTP interface.
- *
- * @module
- */
+// RaftKV behind its HTTP interface.
 
 import { unreachable } from "@raftkv/core";
 import type { Answer, Failure, Kv, OpAnswer } from "./answer.ts";

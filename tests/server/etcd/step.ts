@@ -1,9 +1,5 @@
-/**
- * Random requests that both stores support: a few keys, small values, and sometimes an invalid
- * revision, lease or compaction.
- *
- * @module
- */
+// Random requests that both stores support: a few keys, small values, and sometimes an invalid
+// revision, lease or compaction.
 
 import type { Random } from "../../../core/random.ts";
 

@@ -1,9 +1,5 @@
-/**
- * Sockets that the node does not want, and closes in the turn in which it gets them: one of the two
- * runtimes' sockets forgets a close that comes before it is open, and whoever dialed would wait.
- *
- * @module
- */
+// Sockets that the node does not want, and closes in the turn in which it gets them: one of the two
+// runtimes' sockets forgets a close that comes before it is open, and whoever dialed would wait.
 
 import { assert } from "@std/assert";
 import { dialWs } from "../../../transport/open_mesh.ts";

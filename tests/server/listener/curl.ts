@@ -1,8 +1,4 @@
-/**
- * Requests as a user sends them with curl.
- *
- * @module
- */
+// Requests as a user sends them with curl.
 
 import { Program, type ProgramOptions } from "../../../tools/harness/program.ts";
 

@@ -1,8 +1,4 @@
-/**
- * The releases of a program with its own state machine, and the places where its nodes run.
- *
- * @module
- */
+// The releases of a program with its own state machine, and the places where its nodes run.
 
 import { defineStateMachine, type OpenOptions } from "@raftkv/embed";
 import type { NodeEvent } from "@raftkv/server";

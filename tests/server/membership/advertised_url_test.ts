@@ -1,9 +1,5 @@
-/**
- * Members that come back under other URLs, told so by the settings of their start alone: real nodes
- * over real files and sockets, in one process.
- *
- * @module
- */
+// Members that come back under other URLs, told so by the settings of their start alone: real nodes
+// over real files and sockets, in one process.
 
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { copy } from "@std/fs/copy";

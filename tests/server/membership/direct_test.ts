@@ -1,8 +1,4 @@
-/**
- * Connections without a proxy, which still use TLS for https URLs.
- *
- * @module
- */
+// Connections without a proxy, which still use TLS for https URLs.
 
 import { assertEquals } from "@std/assert";
 import { askMembers } from "../../../server/membership/members_client.ts";

@@ -1,8 +1,4 @@
-/**
- * A node that is to join a cluster in which somebody is known by a URL that nobody can dial.
- *
- * @module
- */
+// A node that is to join a cluster in which somebody is known by a URL that nobody can dial.
 
 import { assert, assertEquals } from "@std/assert";
 import type { MemberJson } from "@raftkv/core/api";

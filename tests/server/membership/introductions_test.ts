@@ -1,8 +1,4 @@
-/**
- * The peers that a node admits by their introductions, and the URLs at which it introduces itself.
- *
- * @module
- */
+// The peers that a node admits by their introductions, and the URLs at which it introduces itself.
 
 import { assertEquals } from "@std/assert";
 import type { Peer } from "@raftkv/core";

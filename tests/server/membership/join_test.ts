@@ -1,9 +1,5 @@
-/**
- * Nodes that join a cluster, leave it, and come back in ways they should and should not: real nodes
- * over real files and sockets, in one process.
- *
- * @module
- */
+// Nodes that join a cluster, leave it, and come back in ways they should and should not: real nodes
+// over real files and sockets, in one process.
 
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { JoinRefusedError, NotAMemberError, type RunningNode } from "@raftkv/server";

@@ -1,8 +1,4 @@
-/**
- * Real nodes that join each other, over real files and sockets in one process, and requests to them.
- *
- * @module
- */
+// Real nodes that join each other, over real files and sockets in one process, and requests to them.
 
 import type { FailureBody, MemberJson, MembersAnswer, MembersBody } from "@raftkv/core/api";
 import { loadNodeConfig, type NodeEvent, type RunningNode, startNode } from "@raftkv/server";

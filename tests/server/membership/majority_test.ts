@@ -1,9 +1,5 @@
-/**
- * Majorities of which one member has missed a change, and the others are down: real nodes over real
- * files and sockets, in one process.
- *
- * @module
- */
+// Majorities of which one member has missed a change, and the others are down: real nodes over real
+// files and sockets, in one process.
 
 import { assertEquals } from "@std/assert";
 import type { MembersAnswer } from "@raftkv/core/api";

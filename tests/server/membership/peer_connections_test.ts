@@ -1,8 +1,4 @@
-/**
- * The peers that a node connects to while its log catches up with the membership.
- *
- * @module
- */
+// The peers that a node connects to while its log catches up with the membership.
 
 import { assertEquals } from "@std/assert";
 import type { Transport } from "@raftkv/core";

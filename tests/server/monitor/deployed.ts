@@ -1,8 +1,4 @@
-/**
- * The files for Prometheus and Grafana, and their page of the manual.
- *
- * @module
- */
+// The files for Prometheus and Grafana, and their page of the manual.
 
 import { parse } from "yaml";
 

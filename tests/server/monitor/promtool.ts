@@ -1,8 +1,4 @@
-/**
- * The checker that comes with Prometheus.
- *
- * @module
- */
+// The checker that comes with Prometheus.
 
 import { runOrThrow } from "../../../tools/harness/run.ts";
 

@@ -1,8 +1,4 @@
-/**
- * Requests to a node, and its metrics as numbers.
- *
- * @module
- */
+// Requests to a node, and its metrics as numbers.
 
 import { assertEquals } from "@std/assert";
 

@@ -1,8 +1,4 @@
-/**
- * Values that are seen before they were requested are refused, in answers and watches.
- *
- * @module
- */
+// Values that are seen before they were requested are refused, in answers and watches.
 
 import { assertEquals } from "@std/assert";
 import {

@@ -1,22 +1,18 @@
-/**
- * Crashes random workloads at every operation, recovers every disk that the crash may leave, and
- * crashes some of the recoveries again.
- *
- * Checks of each disk, by the names of the invariants:
- * - *I31* the log recovered holds all that was promised and nothing that was not written, without a
- *   gap; *I32* so do term and vote, which belong to the same moment as the log.
- * - *I33* a sync that fails is a crash before that sync: nothing follows it (failing_disk_test.ts), and
- *   nothing that the next start finds rests on it.
- * - *I34* of a call refused for a full disk no trace is recovered.
- * - *I35* the directory opens, its newest snapshot is the promised one, and the log reaches it;
- *   nothing in it reads as rot, which recovery would get over.
- * - *I36* it opens as the node that wrote it, as no other, and in one process at a time.
- *
- * Some disks are set back: an older copy of the directory is put over the newer one. It is refused, or
- * gives a log, a term and a vote that the node once held.
- *
- * @module
- */
+// Crashes random workloads at every operation, recovers every disk that the crash may leave, and
+// crashes some of the recoveries again.
+//
+// Checks of each disk, by the names of the invariants:
+// - *I31* the log recovered holds all that was promised and nothing that was not written, without a
+//   gap; *I32* so do term and vote, which belong to the same moment as the log.
+// - *I33* a sync that fails is a crash before that sync: nothing follows it (failing_disk_test.ts), and
+//   nothing that the next start finds rests on it.
+// - *I34* of a call refused for a full disk no trace is recovered.
+// - *I35* the directory opens, its newest snapshot is the promised one, and the log reaches it;
+//   nothing in it reads as rot, which recovery would get over.
+// - *I36* it opens as the node that wrote it, as no other, and in one process at a time.
+//
+// Some disks are set back: an older copy of the directory is put over the newer one. It is refused, or
+// gives a log, a term and a vote that the node once held.
 
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import type { Storage } from "@raftkv/core";

@@ -1,10 +1,6 @@
-/**
- * The disks that a crash may leave: each un-synced write is kept, lost or torn at sector ends, each
- * un-synced growth has its bytes or zeros, and each un-synced change of names is kept or lost, in
- * any combination.
- *
- * @module
- */
+// The disks that a crash may leave: each un-synced write is kept, lost or torn at sector ends, each
+// un-synced growth has its bytes or zeros, and each un-synced change of names is kept or lost, in
+// any combination.
 
 import { crc32 } from "node:zlib";
 import type { Random } from "@raftkv/core/random";

@@ -1,13 +1,9 @@
 // Methods are async so that what they throw becomes a rejection.
 // deno-lint-ignore-file require-await
 
-/**
- * A disk that records every operation with its bytes, from which legal_disks.ts derives the disks
- * after a crash. It shares no code with `MemoryVfs`, so that the two models of a crash check each
- * other.
- *
- * @module
- */
+// A disk that records every operation with its bytes, from which legal_disks.ts derives the disks
+// after a crash. It shares no code with `MemoryVfs`, so that the two models of a crash check each
+// other.
 
 import { type Directory, type File, type Lock, NoSpaceError, type Vfs } from "@raftkv/storage";
 

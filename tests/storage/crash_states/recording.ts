@@ -1,8 +1,4 @@
-/**
- * Runs a workload on a recorded disk, and notes after each operation what a crash may leave.
- *
- * @module
- */
+// Runs a workload on a recorded disk, and notes after each operation what a crash may leave.
 
 import { assertEquals } from "@std/assert";
 import { type Storage, StorageFullError } from "@raftkv/core";

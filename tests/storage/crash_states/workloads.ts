@@ -1,8 +1,4 @@
-/**
- * Random workloads of a store: all calls that a correct replica may make, in any order.
- *
- * @module
- */
+// Random workloads of a store: all calls that a correct replica may make, in any order.
 
 import type { Random } from "@raftkv/core/random";
 import type { Entry, HardState } from "@raftkv/core/raft";

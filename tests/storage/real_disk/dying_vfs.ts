@@ -1,8 +1,4 @@
-/**
- * A file system under which the process dies at a named operation, as if `kill -9` had struck there.
- *
- * @module
- */
+// A file system under which the process dies at a named operation, as if `kill -9` had struck there.
 
 import type { Directory, File, Vfs } from "@raftkv/storage";
 

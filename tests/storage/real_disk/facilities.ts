@@ -1,9 +1,5 @@
-/**
- * Disks that fail, become full or lose unsynced writes, built from features of this machine. A test
- * is skipped if a feature is missing, with the reason.
- *
- * @module
- */
+// Disks that fail, become full or lose unsynced writes, built from features of this machine. A test
+// is skipped if a feature is missing, with the reason.
 
 import { fileURLToPath } from "node:url";
 import { type Need, probe } from "../../support/needs.ts";

@@ -1,13 +1,9 @@
-/**
- * A process that writes to a store until it is ended, and says on standard output what was promised:
- * `holds N` once, when the store is open, `acked N` after each batch, `full` when the disk is, and
- * `failed REASON` before it ends because the store has.
- *
- * Its failpoints are the operations of the file system: `--die before|after:KIND:NUMBER` ends it with
- * SIGKILL around the so-manieth operation of a kind. The store itself knows nothing of that.
- *
- * @module
- */
+// A process that writes to a store until it is ended, and says on standard output what was promised:
+// `holds N` once, when the store is open, `acked N` after each batch, `full` when the disk is, and
+// `failed REASON` before it ends because the store has.
+//
+// Its failpoints are the operations of the file system: `--die before|after:KIND:NUMBER` ends it with
+// SIGKILL around the so-manieth operation of a kind. The store itself knows nothing of that.
 
 import { assertEquals } from "@std/assert";
 import { parseArgs } from "@std/cli/parse-args";

@@ -1,8 +1,4 @@
-/**
- * A process of writer.ts, and its output.
- *
- * @module
- */
+// A process of writer.ts, and its output.
 
 import { fileURLToPath } from "node:url";
 

@@ -1,8 +1,5 @@
-/**
- * Compares the responses that programs received with the content of the store.
- *
- * @module
- */
+// Compares the responses that programs received with the content of the store.
+
 import type { Violation } from "@raftkv/sim";
 import type { WatchEvent } from "@raftkv/client";
 import type { Change, ClientHistory } from "./history.ts";

@@ -1,8 +1,5 @@
-/**
- * The content of the store at each revision, as the first node that reached it reports.
- *
- * @module
- */
+// The content of the store at each revision, as the first node that reached it reports.
+
 import { invariant } from "@raftkv/core";
 import { type Key, keyFromBytes, type KvEvent, type KvStateMachine } from "@raftkv/core/kv";
 import type { World } from "./http_adapter.ts";

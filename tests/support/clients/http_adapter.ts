@@ -1,8 +1,5 @@
-/**
- * The production HTTP interface of a simulated node, in virtual time.
- *
- * @module
- */
+// The production HTTP interface of a simulated node, in virtual time.
+
 import { invariant } from "@raftkv/core";
 import type { CommandResult, KvStateMachine } from "@raftkv/core/kv";
 import type { Input } from "@raftkv/core/replica";

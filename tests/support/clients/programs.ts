@@ -1,9 +1,6 @@
-/**
- * Programs with the production client: they write and read, watch the store, and compete for a
- * lock. Each records its responses and their times.
- *
- * @module
- */
+// Programs with the production client: they write and read, watch the store, and compete for a
+// lock. Each records its responses and their times.
+
 import type { Random } from "@raftkv/core";
 import {
   type EventPlace,

@@ -1,9 +1,6 @@
-/**
- * The queues of the production client in the simulator: producers and consumers that fail and die,
- * over a network that is slow and loses answers, while nodes and disks fail.
- *
- * @module
- */
+// The queues of the production client in the simulator: producers and consumers that fail and die,
+// over a network that is slow and loses answers, while nodes and disks fail.
+
 import { pcg32, type Random } from "@raftkv/core";
 import type { CommandResult } from "@raftkv/core/kv";
 import { type DenoKv, KvError, openKv } from "@raftkv/denokv";

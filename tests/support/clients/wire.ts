@@ -1,9 +1,6 @@
-/**
- * The network between the production client and simulated nodes: slow and unreliable. Requests and
- * responses are lost or late, and connections break with their node.
- *
- * @module
- */
+// The network between the production client and simulated nodes: slow and unreliable. Requests and
+// responses are lost or late, and connections break with their node.
+
 import type { Random } from "@raftkv/core";
 import type { Timers } from "@raftkv/client";
 import { HttpAdapter, type World } from "./http_adapter.ts";

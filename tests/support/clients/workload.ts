@@ -1,9 +1,6 @@
-/**
- * The production client in the simulator: programs that write, watch and lock through it, over a
- * network that is slow and loses answers, while nodes and disks fail.
- *
- * @module
- */
+// The production client in the simulator: programs that write, watch and lock through it, over a
+// network that is slow and loses answers, while nodes and disks fail.
+
 import { pcg32 } from "@raftkv/core";
 import type { CommandResult } from "@raftkv/core/kv";
 import { connect } from "@raftkv/client";

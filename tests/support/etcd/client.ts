@@ -1,9 +1,5 @@
-/**
- * A client of etcd's API that shares no code with the server. Messages have the form of the JSON gateway,
- * except that keys and values are binary strings instead of base64.
- *
- * @module
- */
+// A client of etcd's API that shares no code with the server. Messages have the form of the JSON gateway,
+// except that keys and values are binary strings instead of base64.
 
 /** The path of each method at the gateway, and its name in gRPC if the tests call it there. */
 export const METHODS = {

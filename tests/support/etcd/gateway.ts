@@ -1,8 +1,4 @@
-/**
- * etcd's JSON gateway, called with `fetch`.
- *
- * @module
- */
+// etcd's JSON gateway, called with `fetch`.
 
 import {
   CALL_MS_MAX,

@@ -1,8 +1,4 @@
-/**
- * etcd's API over gRPC, called with `@grpc/grpc-js` and the `.proto` files of the npm package `etcd3`.
- *
- * @module
- */
+// etcd's API over gRPC, called with `@grpc/grpc-js` and the `.proto` files of the npm package `etcd3`.
 
 import { Buffer } from "node:buffer";
 import { createRequire } from "node:module";

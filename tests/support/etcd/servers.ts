@@ -1,10 +1,6 @@
-/**
- * A cluster that speaks etcd's API: RaftKV, or etcd itself as the control of a test.
- *
- * `deno task test:only FILE -- --control` runs a test of an outside program against etcd.
- *
- * @module
- */
+// A cluster that speaks etcd's API: RaftKV, or etcd itself as the control of a test.
+//
+// `deno task test:only FILE -- --control` runs a test of an outside program against etcd.
 
 import { parseSubjects, writeCredentials } from "../../../cli/commands/certs/directory.ts";
 import { Cluster, electionTimeout } from "../../../tools/harness/cluster.ts";

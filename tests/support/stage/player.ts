@@ -1,9 +1,5 @@
-/**
- * One node of a scenario: the production replica of a journal, on a disk that survives its crashes.
- * The disk completes its batches at once, or only on request.
- *
- * @module
- */
+// One node of a scenario: the production replica of a journal, on a disk that survives its crashes.
+// The disk completes its batches at once, or only on request.
 
 import { InvariantViolation, pcg32 } from "@raftkv/core";
 import {

@@ -1,10 +1,6 @@
-/**
- * Several replicas controlled by a script: it decides which messages are sent and delivered, when
- * time passes, when disks complete their writes, and which nodes crash. Used by the scenarios in
- * `tests/core/raft/scenarios`.
- *
- * @module
- */
+// Several replicas controlled by a script: it decides which messages are sent and delivered, when
+// time passes, when disks complete their writes, and which nodes crash. Used by the scenarios in
+// `tests/core/raft/scenarios`.
 
 import type { Entry, Envelope, MembershipChange, NodeId } from "@raftkv/core/raft";
 import type { Input } from "@raftkv/core/replica";

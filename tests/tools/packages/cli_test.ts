@@ -1,8 +1,4 @@
-/**
- * The command line for users who have Deno and no checkout.
- *
- * @module
- */
+// The command line for users who have Deno and no checkout.
 
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { V8_FLAGS } from "../../../cli/program.ts";

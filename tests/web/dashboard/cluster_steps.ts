@@ -1,8 +1,4 @@
-/**
- * Steps of the browser test on the page of the cluster. The last ones destroy the cluster.
- *
- * @module
- */
+// Steps of the browser test on the page of the cluster. The last ones destroy the cluster.
 
 import { assertEquals, assertFalse } from "@std/assert";
 import { assertAccessible } from "../../process/accessibility.ts";

@@ -1,8 +1,4 @@
-/**
- * Steps of the browser test with data of Deno KV, histories, expiry, whole folders and large values.
- *
- * @module
- */
+// Steps of the browser test with data of Deno KV, histories, expiry, whole folders and large values.
 
 import { assert, assertEquals, assertFalse, assertLess } from "@std/assert";
 import { put } from "@raftkv/client";

@@ -1,8 +1,4 @@
-/**
- * A cluster of processes, and a browser with the dashboard of one of its nodes.
- *
- * @module
- */
+// A cluster of processes, and a browser with the dashboard of one of its nodes.
 
 import { put } from "@raftkv/client";
 import type { BrowserPage } from "../../process/browser_page.ts";

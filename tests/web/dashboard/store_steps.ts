@@ -1,8 +1,4 @@
-/**
- * Steps of the browser test on the pages of keys, changes and leases.
- *
- * @module
- */
+// Steps of the browser test on the pages of keys, changes and leases.
 
 import { assertEquals, assertFalse, assertMatch } from "@std/assert";
 import { put } from "@raftkv/client";

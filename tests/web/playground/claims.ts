@@ -1,8 +1,4 @@
-/**
- * Reads the text of a step as a reader does, and compares it with the picture.
- *
- * @module
- */
+// Reads the text of a step as a reader does, and compares it with the picture.
 
 import { assert, assertEquals, assertNotMatch } from "@std/assert";
 import type { Lesson } from "../../../web/playground/run/scenario.ts";

@@ -1,8 +1,4 @@
-/**
- * The lessons in a browser: what is on the page at each step.
- *
- * @module
- */
+// The lessons in a browser: what is on the page at each step.
 
 import { assert, assertEquals, assertLessOrEqual } from "@std/assert";
 import type { Step } from "../../../web/playground/run/scenario.ts";

@@ -1,8 +1,4 @@
-/**
- * The empty home of a new user, with a space in its path.
- *
- * @module
- */
+// The empty home of a new user, with a space in its path.
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { spawnSync } from "node:child_process";

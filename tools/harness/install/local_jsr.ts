@@ -1,9 +1,5 @@
-/**
- * A registry with JSR's protocol: `deno publish` stores packages, and `jsr:` specifiers load them.
- * It accepts every package, and stores it in files whose paths are those of JSR.
- *
- * @module
- */
+// A registry with JSR's protocol: `deno publish` stores packages, and `jsr:` specifiers load them.
+// It accepts every package, and stores it in files whose paths are those of JSR.
 
 import { createHash } from "node:crypto";
 import { cpSync, readdirSync } from "node:fs";

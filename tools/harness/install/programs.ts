@@ -1,8 +1,4 @@
-/**
- * Programs of a user of the packages. Each writes a value, reads it and prints `b`.
- *
- * @module
- */
+// Programs of a user of the packages. Each writes a value, reads it and prints `b`.
 
 /** A node inside the program. */
 export const EMBEDDED: string = `import { RaftKV } from "@raftkv/raftkv";

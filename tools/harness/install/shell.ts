@@ -1,8 +1,4 @@
-/**
- * Command lines of a shell, and the first steps with the command line.
- *
- * @module
- */
+// Command lines of a shell, and the first steps with the command line.
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { dirname } from "node:path";

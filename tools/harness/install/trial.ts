@@ -1,8 +1,4 @@
-/**
- * Follows a way to install RaftKV, from an empty home to the first response.
- *
- * @module
- */
+// Follows a way to install RaftKV, from an empty home to the first response.
 
 import { assert, assertEquals } from "@std/assert";
 import { V8_FLAGS } from "../../../cli/program.ts";

@@ -1,8 +1,4 @@
-/**
- * The ways to install RaftKV, with the lines that docs/index.md shows.
- *
- * @module
- */
+// The ways to install RaftKV, with the lines that docs/index.md shows.
 
 import project from "../../../deno.json" with { type: "json" };
 import { CLIENT, EMBEDDED } from "./programs.ts";

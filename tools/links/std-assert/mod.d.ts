@@ -1,9 +1,5 @@
-/**
- * The declared types of the assertions our tests use. Each is at most as permissive as the one in
- * the real package, so what compiles here compiles there.
- *
- * @module
- */
+// The declared types of the assertions our tests use. Each is at most as permissive as the one in
+// the real package, so what compiles here compiles there.
 
 type Constructor<T> = abstract new (...args: never[]) => T;
 

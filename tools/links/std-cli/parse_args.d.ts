@@ -1,10 +1,6 @@
-/**
- * The declared types of `parseArgs`. They give each flag the type the real package gives it, with
- * two simplifications, both on the strict side: dotted names stay `unknown`, and without any
- * declared flag everything is `unknown`, where the real package says `any`.
- *
- * @module
- */
+// The declared types of `parseArgs`. They give each flag the type the real package gives it, with
+// two simplifications, both on the strict side: dotted names stay `unknown`, and without any
+// declared flag everything is `unknown`, where the real package says `any`.
 
 /** A flag whose name nests (`a.b`) is left untyped; `_` has a type of its own. */
 type Flag<T> = Exclude<Extract<T, string>, "_" | `${string}.${string}`>;

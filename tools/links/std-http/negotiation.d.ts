@@ -1,8 +1,4 @@
-/**
- * The declared types of content negotiation, as far as our server uses it.
- *
- * @module
- */
+// The declared types of content negotiation, as far as our server uses it.
 
 /** Returns the one of `types` that `Accept` prefers; of equals, the first. */
 export declare function accepts(

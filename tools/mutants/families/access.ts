@@ -1,8 +1,5 @@
-/**
- * Bugs of tokens, roles and the audit. Runs of a single node find most of them soonest.
- *
- * @module
- */
+// Bugs of tokens, roles and the audit. Runs of a single node find most of them soonest.
+
 import type { Mutant } from "../mutant.ts";
 
 /** All of them. */

@@ -1,8 +1,5 @@
-/**
- * Bugs in what a program is told by its client: locks, leases, conditions and watches.
- *
- * @module
- */
+// Bugs in what a program is told by its client: locks, leases, conditions and watches.
+
 import type { Exempt, Mutant } from "../mutant.ts";
 
 const OUTAGE = "client/outage_test.ts";

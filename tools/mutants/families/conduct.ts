@@ -1,9 +1,6 @@
-/**
- * Bugs in whom a node believes: leaders that are deposed without cause, strangers that are let in; and
- * in what is bounded. The rows are those of the rules that must name them.
- *
- * @module
- */
+// Bugs in whom a node believes: leaders that are deposed without cause, strangers that are let in; and
+// in what is bounded. The rows are those of the rules that must name them.
+
 import type { Exempt, Mutant } from "../mutant.ts";
 
 /** All of them. */

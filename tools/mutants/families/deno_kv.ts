@@ -1,8 +1,5 @@
-/**
- * Bugs of atomic writes. Whichever read, watch or reply first meets the wrong value reports it.
- *
- * @module
- */
+// Bugs of atomic writes. Whichever read, watch or reply first meets the wrong value reports it.
+
 import type { Killer, Mutant } from "../mutant.ts";
 
 const SIMULATOR: Killer = {

@@ -1,8 +1,5 @@
-/**
- * Bugs in elections, terms and votes.
- *
- * @module
- */
+// Bugs in elections, terms and votes.
+
 import type { Exempt, Mutant } from "../mutant.ts";
 
 /** All of them. */

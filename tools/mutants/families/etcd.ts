@@ -1,8 +1,5 @@
-/**
- * Bugs of the commands of etcd's API. Whichever read, watch or reply first meets the wrong value reports it.
- *
- * @module
- */
+// Bugs of the commands of etcd's API. Whichever read, watch or reply first meets the wrong value reports it.
+
 import type { Killer, Mutant } from "../mutant.ts";
 
 const SIMULATOR: Killer = {

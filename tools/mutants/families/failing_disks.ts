@@ -1,8 +1,4 @@
-/**
- * Bugs in what becomes of a node whose disk fails or fills up.
- *
- * @module
- */
+// Bugs in what becomes of a node whose disk fails or fills up.
 
 import type { Exempt, Mutant } from "../mutant.ts";
 

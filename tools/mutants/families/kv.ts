@@ -1,8 +1,5 @@
-/**
- * Bugs in the store: its past, watches, leases, and what must be the same on every replica.
- *
- * @module
- */
+// Bugs in the store: its past, watches, leases, and what must be the same on every replica.
+
 import type { Exempt, Mutant } from "../mutant.ts";
 
 /** All of them. */

@@ -1,8 +1,5 @@
-/**
- * Bugs that show only at large sizes or in a full store.
- *
- * @module
- */
+// Bugs that show only at large sizes or in a full store.
+
 import type { Mutant } from "../mutant.ts";
 
 /** All of them. */

@@ -1,8 +1,5 @@
-/**
- * Bugs in what a node answers from its own state: too early in a turn, after its start, or cut off.
- *
- * @module
- */
+// Bugs in what a node answers from its own state: too early in a turn, after its start, or cut off.
+
 import type { Killer, Mutant } from "../mutant.ts";
 
 const test = (file: string, name: string): Killer => ({ harness: "test", file, name });

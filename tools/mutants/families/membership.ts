@@ -1,8 +1,5 @@
-/**
- * Bugs in changes of the membership.
- *
- * @module
- */
+// Bugs in changes of the membership.
+
 import type { Exempt, Mutant } from "../mutant.ts";
 
 const OWN_COMMIT =

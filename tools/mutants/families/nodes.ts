@@ -1,9 +1,6 @@
-/**
- * Bugs around the replica: in links, healing, the start of a node and the client. Random seeds of whole
- * nodes must find them. Where two checks guard against one bug, the mutant removes both.
- *
- * @module
- */
+// Bugs around the replica: in links, healing, the start of a node and the client. Random seeds of whole
+// nodes must find them. Where two checks guard against one bug, the mutant removes both.
+
 import type { Killer, Mutant } from "../mutant.ts";
 
 const seeds = (...rules: string[]): Killer => ({ harness: "nodes", seeds: 200, rules });

@@ -1,8 +1,5 @@
-/**
- * Bugs in proposing a write again after a change of leader.
- *
- * @module
- */
+// Bugs in proposing a write again after a change of leader.
+
 import type { Killer, Mutant } from "../mutant.ts";
 
 const FORWARDED = "core/replica/forwarded_requests.ts";

@@ -1,8 +1,5 @@
-/**
- * Bugs in reads, in repeated requests, and in what clients are told.
- *
- * @module
- */
+// Bugs in reads, in repeated requests, and in what clients are told.
+
 import type { Exempt, Mutant } from "../mutant.ts";
 
 const CONFIRMED =

@@ -1,9 +1,5 @@
-/**
- * Bugs in what is done about damage: naming what is lost, having it again, and promising nothing
- * meanwhile. The rows are those of the storage bugs that began this way.
- *
- * @module
- */
+// Bugs in what is done about damage: naming what is lost, having it again, and promising nothing
+// meanwhile. The rows are those of the storage bugs that began this way.
 
 import type { Exempt, Mutant } from "../mutant.ts";
 

@@ -1,8 +1,5 @@
-/**
- * Bugs in replication and commit.
- *
- * @module
- */
+// Bugs in replication and commit.
+
 import type { Exempt, Mutant } from "../mutant.ts";
 
 /** All of them. */

@@ -1,8 +1,4 @@
-/**
- * Bugs in what the disk keeps.
- *
- * @module
- */
+// Bugs in what the disk keeps.
 
 import type { Exempt, Mutant } from "../mutant.ts";
 

@@ -1,8 +1,5 @@
-/**
- * Bugs of deadlines, wrong clocks and upgrades.
- *
- * @module
- */
+// Bugs of deadlines, wrong clocks and upgrades.
+
 import type { Mutant } from "../mutant.ts";
 
 /** All of them. */

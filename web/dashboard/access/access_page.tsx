@@ -1,8 +1,4 @@
-/**
- * The page of tokens and roles.
- *
- * @module
- */
+// The page of tokens and roles.
 
 import type { JSX } from "preact";
 import { send } from "../api/store.ts";

@@ -1,8 +1,4 @@
-/**
- * The prefixes of a role as the lines of a text field. An edit must never widen one by accident.
- *
- * @module
- */
+// The prefixes of a role as the lines of a text field. An edit must never widen one by accident.
 
 import { printable, printableJson } from "@raftkv/core/api/printable";
 import { prefixOfText } from "../keys/names.ts";

@@ -1,8 +1,4 @@
-/**
- * The roles, and the dialogs that write and delete one.
- *
- * @module
- */
+// The roles, and the dialogs that write and delete one.
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";

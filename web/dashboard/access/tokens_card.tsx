@@ -1,8 +1,4 @@
-/**
- * The tokens, and the dialogs that create and revoke one.
- *
- * @module
- */
+// The tokens, and the dialogs that create and revoke one.
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";

@@ -1,9 +1,5 @@
-/**
- * Requests to the node that serves the page. Reads are stale, so that they work without a leader.
- * Writes are conditional, so that a stale read cannot lose a change.
- *
- * @module
- */
+// Requests to the node that serves the page. Reads are stale, so that they work without a leader.
+// Writes are conditional, so that a stale read cannot lose a change.
 
 import {
   KvError,

@@ -1,8 +1,4 @@
-/**
- * The token of the page. It stays in this tab, until the tab is closed.
- *
- * @module
- */
+// The token of the page. It stays in this tab, until the tab is closed.
 
 const ITEM = "raftkv-token";
 

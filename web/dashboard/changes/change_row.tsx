@@ -1,8 +1,4 @@
-/**
- * A key that differs between two revisions.
- *
- * @module
- */
+// A key that differs between two revisions.
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";

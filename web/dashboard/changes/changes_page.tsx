@@ -1,8 +1,4 @@
-/**
- * The page of the history: the latest revisions on one side, a difference on the other.
- *
- * @module
- */
+// The page of the history: the latest revisions on one side, a difference on the other.
 
 import type { JSX } from "preact";
 import { useRef } from "preact/hooks";

@@ -1,8 +1,4 @@
-/**
- * The difference of two revisions.
- *
- * @module
- */
+// The difference of two revisions.
 
 import type { JSX } from "preact";
 import { useEffect } from "preact/hooks";

@@ -1,8 +1,4 @@
-/**
- * Forms that ask for a moment of the history: how long ago, a date and time, or a revision.
- *
- * @module
- */
+// Forms that ask for a moment of the history: how long ago, a date and time, or a revision.
 
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";

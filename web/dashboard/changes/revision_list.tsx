@@ -1,8 +1,4 @@
-/**
- * The latest changes of a prefix, or of one key.
- *
- * @module
- */
+// The latest changes of a prefix, or of one key.
 
 import type { JSX } from "preact";
 import type { ChangesAnswer } from "@raftkv/core/api";

@@ -1,8 +1,4 @@
-/**
- * The dialogs that bring a prefix back to an earlier revision: the target, the plan and the result.
- *
- * @module
- */
+// The dialogs that bring a prefix back to an earlier revision: the target, the plan and the result.
 
 import type { JSX } from "preact";
 import { useRef, useState } from "preact/hooks";

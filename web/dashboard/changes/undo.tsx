@@ -1,8 +1,4 @@
-/**
- * The undo of changes: as one transaction, or as a rollback if they are too many.
- *
- * @module
- */
+// The undo of changes: as one transaction, or as a rollback if they are too many.
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";

@@ -1,8 +1,4 @@
-/**
- * Offers the undo of a change of many keys only while the history holds it.
- *
- * @module
- */
+// Offers the undo of a change of many keys only while the history holds it.
 
 import type { ComponentChildren, JSX } from "preact";
 import { useSession } from "../session.ts";

@@ -1,8 +1,4 @@
-/**
- * The difference of two values, line by line.
- *
- * @module
- */
+// The difference of two values, line by line.
 
 import { diffArrays } from "diff";
 import type { JSX } from "preact";

@@ -1,8 +1,4 @@
-/**
- * The samples of a node as the bars of a chart.
- *
- * @module
- */
+// The samples of a node as the bars of a chart.
 
 import type { SampleJson } from "@raftkv/core/api";
 

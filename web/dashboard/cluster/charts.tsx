@@ -1,8 +1,4 @@
-/**
- * Rates and latencies over time.
- *
- * @module
- */
+// Rates and latencies over time.
 
 import type { JSX } from "preact";
 import type { SampleJson } from "@raftkv/core/api";

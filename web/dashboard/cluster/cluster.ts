@@ -1,8 +1,4 @@
-/**
- * The cluster as one node sees it: status and membership, joined.
- *
- * @module
- */
+// The cluster as one node sees it: status and membership, joined.
 
 import type {
   ClusterStatusAnswer,

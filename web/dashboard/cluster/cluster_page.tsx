@@ -1,8 +1,4 @@
-/**
- * The first page: events, nodes, store and rates. One link leads to its explanation.
- *
- * @module
- */
+// The first page: events, nodes, store and rates. One link leads to its explanation.
 
 import type { JSX } from "preact";
 import { QueueNotice } from "../queues/queue_notice.tsx";

@@ -1,8 +1,4 @@
-/**
- * The events of a node in sentences.
- *
- * @module
- */
+// The events of a node in sentences.
 
 import type { EventJson } from "@raftkv/core/api";
 import { printable } from "@raftkv/core/api/printable";

@@ -1,8 +1,4 @@
-/**
- * The latest events of the node that serves the page.
- *
- * @module
- */
+// The latest events of the node that serves the page.
 
 import type { JSX } from "preact";
 import { duration } from "../format.ts";

@@ -1,8 +1,4 @@
-/**
- * The troubles of the cluster: what is wrong, since when, and what to do.
- *
- * @module
- */
+// The troubles of the cluster: what is wrong, since when, and what to do.
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";

@@ -1,8 +1,4 @@
-/**
- * The state of a cluster in sentences.
- *
- * @module
- */
+// The state of a cluster in sentences.
 
 import { type Finding, findingsOf } from "@raftkv/core/api/findings";
 import { counted, duration } from "../format.ts";

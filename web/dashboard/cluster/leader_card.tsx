@@ -1,8 +1,4 @@
-/**
- * The leader, and the reason that it leads.
- *
- * @module
- */
+// The leader, and the reason that it leads.
 
 import type { JSX } from "preact";
 import { counted } from "../format.ts";

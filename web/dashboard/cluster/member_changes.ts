@@ -1,9 +1,5 @@
-/**
- * The changes of members and leadership that make sense now, with their consequences.
- * The leader checks each again, as it does for the command line.
- *
- * @module
- */
+// The changes of members and leadership that make sense now, with their consequences.
+// The leader checks each again, as it does for the command line.
 
 import type { MembersBody, MoveLeaderBody } from "@raftkv/core/api";
 import { counted } from "../format.ts";

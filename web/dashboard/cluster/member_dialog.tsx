@@ -1,8 +1,4 @@
-/**
- * The dialog that changes members and leadership.
- *
- * @module
- */
+// The dialog that changes members and leadership.
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";

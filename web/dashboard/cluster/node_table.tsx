@@ -1,8 +1,4 @@
-/**
- * The members side by side, with what differs from the leader.
- *
- * @module
- */
+// The members side by side, with what differs from the leader.
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";

@@ -1,8 +1,4 @@
-/**
- * The steps that bring back a member that does not respond, the safest first.
- *
- * @module
- */
+// The steps that bring back a member that does not respond, the safest first.
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";

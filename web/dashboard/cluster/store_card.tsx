@@ -1,8 +1,4 @@
-/**
- * The size, the version and the last backup of the store.
- *
- * @module
- */
+// The size, the version and the last backup of the store.
 
 import type { ComponentChildren, JSX } from "preact";
 import type { ClusterStatusAnswer, HostJson, MemoryJson } from "@raftkv/core/api";

@@ -1,8 +1,4 @@
-/**
- * The health of the cluster at the top of every page.
- *
- * @module
- */
+// The health of the cluster at the top of every page.
 
 import type { JSX } from "preact";
 import { Icon } from "../ui/icon.tsx";

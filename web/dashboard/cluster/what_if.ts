@@ -1,8 +1,4 @@
-/**
- * The link that hands the state of the cluster to the playground.
- *
- * @module
- */
+// The link that hands the state of the cluster to the playground.
 
 import type { Cluster } from "./cluster.ts";
 

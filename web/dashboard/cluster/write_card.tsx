@@ -1,8 +1,4 @@
-/**
- * The last write of the page, step by step.
- *
- * @module
- */
+// The last write of the page, step by step.
 
 import type { JSX } from "preact";
 import { commit } from "../api/store.ts";

@@ -1,8 +1,4 @@
-/**
- * The steps of a write on one time line, from the times that the nodes measured.
- *
- * @module
- */
+// The steps of a write on one time line, from the times that the nodes measured.
 
 /** A step of a write. */
 export interface WriteStep {

@@ -1,8 +1,4 @@
-/**
- * The author of a key's last change, from the audit.
- *
- * @module
- */
+// The author of a key's last change, from the audit.
 
 import type { JSX } from "preact";
 import { send } from "../api/store.ts";

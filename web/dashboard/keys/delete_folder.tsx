@@ -1,8 +1,4 @@
-/**
- * The dialog that deletes all keys of a folder.
- *
- * @module
- */
+// The dialog that deletes all keys of a folder.
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";

@@ -1,8 +1,4 @@
-/**
- * The dialog that writes a key, unless somebody else has changed it meanwhile.
- *
- * @module
- */
+// The dialog that writes a key, unless somebody else has changed it meanwhile.
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";

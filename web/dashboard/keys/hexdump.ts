@@ -1,8 +1,4 @@
-/**
- * Bytes beside their readable characters, as `hexdump -Cv` prints them.
- *
- * @module
- */
+// Bytes beside their readable characters, as `hexdump -Cv` prints them.
 
 /** The bytes in a line of `hexdump -C`, which has 78 columns. */
 export const LINE_BYTES = 16;

@@ -1,8 +1,4 @@
-/**
- * One key: its value, its history and its lease.
- *
- * @module
- */
+// One key: its value, its history and its lease.
 
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";

@@ -1,8 +1,4 @@
-/**
- * The content of a folder by name or by size, or the result of a search.
- *
- * @module
- */
+// The content of a folder by name or by size, or the result of a search.
 
 import type { ComponentChildren, JSX } from "preact";
 import { useRef } from "preact/hooks";

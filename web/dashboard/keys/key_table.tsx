@@ -1,8 +1,4 @@
-/**
- * Folders and keys as rows: name, beginning of the value, size and age.
- *
- * @module
- */
+// Folders and keys as rows: name, beginning of the value, size and age.
 
 import type { JSX } from "preact";
 import type { FolderAnswer, FolderJson } from "@raftkv/core/api";

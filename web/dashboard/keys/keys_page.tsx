@@ -1,8 +1,4 @@
-/**
- * The page of the keys: a folder, and beside it the key that is open.
- *
- * @module
- */
+// The page of the keys: a folder, and beside it the key that is open.
 
 import { useState } from "preact/hooks";
 import type { JSX } from "preact";

@@ -1,8 +1,4 @@
-/**
- * The names under which keys and folders are shown, and the keys that people type.
- *
- * @module
- */
+// The names under which keys and folders are shown, and the keys that people type.
 
 import { printable } from "@raftkv/core/api/printable";
 import {

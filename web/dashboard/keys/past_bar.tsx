@@ -1,8 +1,4 @@
-/**
- * The controls that show the keys as they were.
- *
- * @module
- */
+// The controls that show the keys as they were.
 
 import type { JSX } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";

@@ -1,8 +1,4 @@
-/**
- * The memory of the whole store, below a list of sizes.
- *
- * @module
- */
+// The memory of the whole store, below a list of sizes.
 
 import type { JSX } from "preact";
 import { size } from "../format.ts";

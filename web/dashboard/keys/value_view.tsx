@@ -1,8 +1,4 @@
-/**
- * The value of a key, in a form that the reader chooses.
- *
- * @module
- */
+// The value of a key, in a form that the reader chooses.
 
 import type { JSX } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";

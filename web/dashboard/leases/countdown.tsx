@@ -1,8 +1,4 @@
-/**
- * The remaining time of a lease.
- *
- * @module
- */
+// The remaining time of a lease.
 
 import type { ResponseOf } from "@raftkv/core/api";
 import type { JSX } from "preact";

@@ -1,8 +1,4 @@
-/**
- * The page of locks and leases.
- *
- * @module
- */
+// The page of locks and leases.
 
 import type { JSX } from "preact";
 import { read } from "../api/store.ts";

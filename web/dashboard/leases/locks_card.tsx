@@ -1,8 +1,4 @@
-/**
- * The holders of locks and the leaders of elections.
- *
- * @module
- */
+// The holders of locks and the leaders of elections.
 
 import type { JSX } from "preact";
 import type { KeyJson } from "@raftkv/core/api";

@@ -1,8 +1,4 @@
-/**
- * Locks and elections, from the keys that their clients write.
- *
- * @module
- */
+// Locks and elections, from the keys that their clients write.
 
 import type { KeyJson } from "@raftkv/core/api";
 

@@ -1,8 +1,4 @@
-/**
- * The failed messages of a queue, with their errors.
- *
- * @module
- */
+// The failed messages of a queue, with their errors.
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";

@@ -1,8 +1,4 @@
-/**
- * Retries or discards failed messages, and asks first.
- *
- * @module
- */
+// Retries or discards failed messages, and asks first.
 
 import type { JSX } from "preact";
 import {

@@ -1,8 +1,4 @@
-/**
- * The line about failing or stuck queues on the page of the cluster.
- *
- * @module
- */
+// The line about failing or stuck queues on the page of the cluster.
 
 import type { JSX } from "preact";
 import { counted, duration } from "../format.ts";

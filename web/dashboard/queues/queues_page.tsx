@@ -1,8 +1,4 @@
-/**
- * The page of queues: their backlogs, and the messages of one of them.
- *
- * @module
- */
+// The page of queues: their backlogs, and the messages of one of them.
 
 import type { JSX } from "preact";
 import { oldestWaiting, type QueueState } from "@raftkv/denokv/queues/internal";

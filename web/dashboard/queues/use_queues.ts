@@ -1,8 +1,4 @@
-/**
- * The queues as the node that serves the page has them.
- *
- * @module
- */
+// The queues as the node that serves the page has them.
 
 import { listQueues, type QueueState, type QueueStore } from "@raftkv/denokv/queues/internal";
 import type { TypeOf } from "@raftkv/core/api";

@@ -1,8 +1,4 @@
-/**
- * A section of a page.
- *
- * @module
- */
+// A section of a page.
 
 import type { ComponentChildren, JSX } from "preact";
 

@@ -1,8 +1,4 @@
-/**
- * The question before a change.
- *
- * @module
- */
+// The question before a change.
 
 import type { ComponentChildren, JSX } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";

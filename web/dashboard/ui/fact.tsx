@@ -1,8 +1,4 @@
-/**
- * An item of a description list.
- *
- * @module
- */
+// An item of a description list.
 
 import type { ComponentChildren, JSX } from "preact";
 

@@ -1,8 +1,4 @@
-/**
- * Forms that the page handles itself.
- *
- * @module
- */
+// Forms that the page handles itself.
 
 import type { ComponentChildren, JSX } from "preact";
 import { useId } from "preact/hooks";

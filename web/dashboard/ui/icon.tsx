@@ -1,8 +1,4 @@
-/**
- * Icons as paths, since a font may lack a symbol.
- *
- * @module
- */
+// Icons as paths, since a font may lack a symbol.
 
 import type { JSX } from "preact";
 

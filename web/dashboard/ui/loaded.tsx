@@ -1,8 +1,4 @@
-/**
- * The three states of a query.
- *
- * @module
- */
+// The three states of a query.
 
 import type { ComponentChildren, JSX } from "preact";
 import type { Query } from "./use_query.ts";

@@ -1,8 +1,4 @@
-/**
- * The links below a page of a list.
- *
- * @module
- */
+// The links below a page of a list.
 
 import type { JSX } from "preact";
 import { hrefOf } from "../route.ts";

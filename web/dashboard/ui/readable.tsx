@@ -1,8 +1,4 @@
-/**
- * The way from a prefix that a token may not read to those that it may.
- *
- * @module
- */
+// The way from a prefix that a token may not read to those that it may.
 
 import type { ComponentChildren } from "preact";
 import { nameOfPrefix } from "../keys/names.ts";

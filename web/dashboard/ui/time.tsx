@@ -1,8 +1,4 @@
-/**
- * Times in the reader's zone.
- *
- * @module
- */
+// Times in the reader's zone.
 
 import type { JSX } from "preact";
 import { read } from "../api/store.ts";

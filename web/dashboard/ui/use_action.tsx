@@ -1,8 +1,4 @@
-/**
- * Runs a change that the user asks for, and says how it ended.
- *
- * @module
- */
+// Runs a change that the user asks for, and says how it ended.
 
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";

@@ -1,8 +1,4 @@
-/**
- * The progress of a change of many keys.
- *
- * @module
- */
+// The progress of a change of many keys.
 
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";

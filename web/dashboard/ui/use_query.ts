@@ -1,8 +1,4 @@
-/**
- * Loads what a component shows, and keeps it current.
- *
- * @module
- */
+// Loads what a component shows, and keeps it current.
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { useSession } from "../session.ts";

@@ -1,8 +1,4 @@
-/**
- * The part of `node:crypto` that the store uses, for browsers. Web Crypto has no synchronous digest.
- *
- * @module
- */
+// The part of `node:crypto` that the store uses, for browsers. Web Crypto has no synchronous digest.
 
 import { hmac } from "@noble/hashes/hmac.js";
 import { sha256 } from "@noble/hashes/sha2.js";

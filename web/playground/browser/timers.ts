@@ -1,8 +1,4 @@
-/**
- * The part of `node:timers` that the store uses, for browsers.
- *
- * @module
- */
+// The part of `node:timers` that the store uses, for browsers.
 
 const callbacks: (() => void)[] = [];
 const { port1, port2 } = new MessageChannel();

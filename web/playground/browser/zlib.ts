@@ -1,8 +1,4 @@
-/**
- * The part of `node:zlib` that the store and the frames of links use, for browsers.
- *
- * @module
- */
+// The part of `node:zlib` that the store and the frames of links use, for browsers.
 
 const TABLE = Uint32Array.from({ length: 256 }, (_, byte) => {
   let rest = byte;

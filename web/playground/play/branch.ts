@@ -1,8 +1,4 @@
-/**
- * One future of a scenario, with an index of the frames that the reader has seen.
- *
- * @module
- */
+// One future of a scenario, with an index of the frames that the reader has seen.
 
 import type { NodeView } from "../record/frame.ts";
 import type { Recording } from "../run/run.ts";

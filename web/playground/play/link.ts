@@ -1,9 +1,5 @@
-/**
- * Links to runs. The fragment of the URL names a scenario or a seed, the moves of the reader, a frame
- * and its digest. web/playground/README.md lists the fields.
- *
- * @module
- */
+// Links to runs. The fragment of the URL names a scenario or a seed, the moves of the reader, a frame
+// and its digest. web/playground/README.md lists the fields.
 
 import { NODES_MAX } from "../run/actions.ts";
 import { FRAMES_MAX, type Move, type Recording, Run } from "../run/run.ts";

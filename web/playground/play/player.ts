@@ -1,8 +1,4 @@
-/**
- * The position of the reader in the branches of a run, and the controls that move it.
- *
- * @module
- */
+// The position of the reader in the branches of a run, and the controls that move it.
 
 import { type Frame, linkOf, nodeOf } from "../record/frame.ts";
 import { FRAMES_MAX, type Recording } from "../run/run.ts";

@@ -1,8 +1,4 @@
-/**
- * The place of the reader in the steps of a story, and the parts of the page that it has reached.
- *
- * @module
- */
+// The place of the reader in the steps of a story, and the parts of the page that it has reached.
 
 import { ALL_PARTS, type Shown } from "../parts.ts";
 import type { Frame } from "../record/frame.ts";

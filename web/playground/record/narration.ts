@@ -1,8 +1,4 @@
-/**
- * Explains what a node did in an event, by comparing it with the frame before.
- *
- * @module
- */
+// Explains what a node did in an event, by comparing it with the frame before.
 
 import { isUpToDate, type LogPosition, type Message } from "@raftkv/core/raft";
 import type { RuleId } from "../rules.ts";

@@ -1,8 +1,4 @@
-/**
- * Copies the state of a simulated node into a frame.
- *
- * @module
- */
+// Copies the state of a simulated node into a frame.
 
 import { decodeConfiguration } from "@raftkv/core/codec";
 import { type Entry, isJoint, isVoter } from "@raftkv/core/raft";

@@ -1,8 +1,4 @@
-/**
- * Observes a simulated cluster and makes a frame of each event. It leaves the digest unchanged.
- *
- * @module
- */
+// Observes a simulated cluster and makes a frame of each event. It leaves the digest unchanged.
 
 import { decodeMessage } from "@raftkv/core/codec";
 import type { Input } from "@raftkv/core/replica";

@@ -1,8 +1,4 @@
-/**
- * Judges a frame: the state of the cluster in a sentence, and whether acknowledged writes are safe.
- *
- * @module
- */
+// Judges a frame: the state of the cluster in a sentence, and whether acknowledged writes are safe.
 
 import { type ClientRequest, type Frame, leaderOf, linkOf, type NodeView } from "./frame.ts";
 import { disksName, listOf } from "./wording.ts";

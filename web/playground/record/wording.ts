@@ -1,8 +1,4 @@
-/**
- * The names of roles, messages, entries and requests.
- *
- * @module
- */
+// The names of roles, messages, entries and requests.
 
 import type { Message } from "@raftkv/core/raft";
 import type { ClientRequest, NodeView } from "./frame.ts";

@@ -1,8 +1,4 @@
-/**
- * The actions of readers, scripts and links. Each changes the world and returns a sentence about it.
- *
- * @module
- */
+// The actions of readers, scripts and links. Each changes the world and returns a sentence about it.
 
 import type { MembershipChange, NodeId } from "@raftkv/core/raft";
 import type { SimulatedNode } from "@raftkv/sim/cluster";

@@ -1,8 +1,4 @@
-/**
- * The clients of the register, and the record of what each was told.
- *
- * @module
- */
+// The clients of the register, and the record of what each was told.
 
 import type { LogIndex } from "@raftkv/core/raft";
 import type { BaseCluster, RequestEnd, SimulatedNode } from "@raftkv/sim/cluster";

@@ -1,8 +1,4 @@
-/**
- * The state machine of the playground: one register `x` that holds a number.
- *
- * @module
- */
+// The state machine of the playground: one register `x` that holds a number.
 
 import type { Entry } from "@raftkv/core/raft";
 import type { StateMachine, StateRestorer } from "@raftkv/core/replica";

@@ -1,9 +1,5 @@
-/**
- * A run: the frames that follow from a scenario and the moves of the reader. Equal inputs give equal
- * frames, so a link holds only the inputs, and a move in the past plays the run again up to there.
- *
- * @module
- */
+// A run: the frames that follow from a scenario and the moves of the reader. Equal inputs give equal
+// frames, so a link holds only the inputs, and a move in the past plays the run again up to there.
 
 import type { Frame } from "../record/frame.ts";
 import { perform } from "./actions.ts";

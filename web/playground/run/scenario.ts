@@ -1,8 +1,4 @@
-/**
- * A scenario: the cluster at the start, and the script that plays until the reader acts.
- *
- * @module
- */
+// A scenario: the cluster at the start, and the script that plays until the reader acts.
 
 import type { Part } from "../parts.ts";
 import type { Frame } from "../record/frame.ts";

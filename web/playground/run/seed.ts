@@ -1,9 +1,5 @@
-/**
- * Records a seed of the simulator. The page loads this module on demand, since it brings the
- * key-value state machine, the production store and all faults.
- *
- * @module
- */
+// Records a seed of the simulator. The page loads this module on demand, since it brings the
+// key-value state machine, the production store and all faults.
 
 import { FAULT_CLASSES, KV, type PlanLimits, runSeed, type SeedReport } from "@raftkv/sim";
 import type { BaseCluster } from "@raftkv/sim/cluster";

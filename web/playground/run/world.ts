@@ -1,8 +1,4 @@
-/**
- * The simulated cluster of a scenario, with its clients and its recorder.
- *
- * @module
- */
+// The simulated cluster of a scenario, with its clients and its recorder.
 
 import {
   type BatchId,

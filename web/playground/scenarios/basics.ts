@@ -1,9 +1,5 @@
-/**
- * The first lesson. It assumes no knowledge of Raft, and each step adds one idea. A test reads each
- * sentence that names a node or a value, and compares it with the picture.
- *
- * @module
- */
+// The first lesson. It assumes no knowledge of Raft, and each step adds one idea. A test reads each
+// sentence that names a node or a value, and compares it with the picture.
 
 import type { Lesson, Script } from "../run/scenario.ts";
 import { answered, converged, holds, is, led, node, quiet, told } from "./conditions.ts";

@@ -1,9 +1,5 @@
-/**
- * The rules that the reader can take out. Each is a mutant of `tools/mutants/`, with a script that
- * does harm with the bug and none without it. No action of a script can be left out.
- *
- * @module
- */
+// The rules that the reader can take out. Each is a mutant of `tools/mutants/`, with a script that
+// does harm with the bug and none without it. No action of a script can be left out.
 
 import type { RuleId } from "../rules.ts";
 import type { Condition, Scenario, Script, Setup } from "../run/scenario.ts";

@@ -1,8 +1,4 @@
-/**
- * The conditions and setups of which scripts are made.
- *
- * @module
- */
+// The conditions and setups of which scripts are made.
 
 import { type ClientRequest, holdersOf, leaderOf, nodeOf, type NodeView } from "../record/frame.ts";
 import { isRoutine } from "../record/wording.ts";

@@ -1,8 +1,4 @@
-/**
- * The lessons after the first. The conditions of each script assert what its text claims.
- *
- * @module
- */
+// The lessons after the first. The conditions of each script assert what its text claims.
 
 import type { Part } from "../parts.ts";
 import { holdersOf, leaderOf } from "../record/frame.ts";

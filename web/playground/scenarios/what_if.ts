@@ -1,9 +1,5 @@
-/**
- * The scenario that begins from the state of a live cluster. It keeps names, votes, leader, term and
- * stopped nodes. Of the logs it keeps their order by how up to date they are, which decides elections.
- *
- * @module
- */
+// The scenario that begins from the state of a live cluster. It keeps names, votes, leader, term and
+// stopped nodes. Of the logs it keeps their order by how up to date they are, which decides elections.
 
 import { NODES_MAX } from "../run/actions.ts";
 import type { Condition, Scenario, Script } from "../run/scenario.ts";

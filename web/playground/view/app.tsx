@@ -1,8 +1,4 @@
-/**
- * The page: it opens the link in the address bar, and shows the run or the reason why it cannot.
- *
- * @module
- */
+// The page: it opens the link in the address bar, and shows the run or the reason why it cannot.
 
 import type { VNode } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";

@@ -1,8 +1,4 @@
-/**
- * The words in the picture of the cluster, limited to the parts that are shown.
- *
- * @module
- */
+// The words in the picture of the cluster, limited to the parts that are shown.
 
 import type { Message } from "@raftkv/core/raft";
 import type { Shown } from "../parts.ts";

@@ -1,8 +1,4 @@
-/**
- * The client in the picture of the cluster, with its latest request.
- *
- * @module
- */
+// The client in the picture of the cluster, with its latest request.
 
 import type { VNode } from "preact";
 import type { ClientRequest } from "../record/frame.ts";

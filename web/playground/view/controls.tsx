@@ -1,8 +1,4 @@
-/**
- * The buttons with which the reader acts.
- *
- * @module
- */
+// The buttons with which the reader acts.
 
 import type { VNode } from "preact";
 import type { Player } from "../play/player.ts";

@@ -1,8 +1,4 @@
-/**
- * A modal dialog.
- *
- * @module
- */
+// A modal dialog.
 
 import type { ComponentChildren, VNode } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";

@@ -1,8 +1,4 @@
-/**
- * The list of notable events, and their announcement to screen readers.
- *
- * @module
- */
+// The list of notable events, and their announcement to screen readers.
 
 import type { VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";

@@ -1,8 +1,4 @@
-/**
- * The positions of nodes and links in the picture of the cluster.
- *
- * @module
- */
+// The positions of nodes and links in the picture of the cluster.
 
 /** A point, with the centre of the ring as its origin. */
 export interface Point {

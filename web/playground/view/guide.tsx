@@ -1,8 +1,4 @@
-/**
- * The panel that tells the story of a run: its steps, its questions, and the verdict on its writes.
- *
- * @module
- */
+// The panel that tells the story of a run: its steps, its questions, and the verdict on its writes.
 
 import type { VNode } from "preact";
 import type { Session } from "../play/link.ts";

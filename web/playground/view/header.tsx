@@ -1,8 +1,4 @@
-/**
- * The bar at the top: the menus of scenarios, the switch for motion, and the link to the run.
- *
- * @module
- */
+// The bar at the top: the menus of scenarios, the switch for motion, and the link to the run.
 
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";

@@ -1,8 +1,4 @@
-/**
- * The key to the picture, the words and the keyboard.
- *
- * @module
- */
+// The key to the picture, the words and the keyboard.
 
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";

@@ -1,8 +1,4 @@
-/**
- * The hooks that connect views to the player, the keyboard, the address bar and the rule book.
- *
- * @module
- */
+// The hooks that connect views to the player, the keyboard, the address bar and the rule book.
 
 import { useEffect, useLayoutEffect, useReducer, useState } from "preact/hooks";
 import { linkTo, type Session } from "../play/link.ts";

@@ -1,8 +1,4 @@
-/**
- * The details of one node or of the messages in flight, and the faults that can befall them.
- *
- * @module
- */
+// The details of one node or of the messages in flight, and the faults that can befall them.
 
 import type { VNode } from "preact";
 import { describeMessage } from "@raftkv/sim/cluster";

@@ -1,8 +1,4 @@
-/**
- * The logs of all nodes side by side, and the requests of clients.
- *
- * @module
- */
+// The logs of all nodes side by side, and the requests of clients.
 
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";

@@ -1,8 +1,4 @@
-/**
- * One node in the picture of the cluster, with its value, its role and its timer.
- *
- * @module
- */
+// One node in the picture of the cluster, with its value, its role and its timer.
 
 import type { VNode } from "preact";
 import type { Shown } from "../parts.ts";

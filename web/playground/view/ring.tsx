@@ -1,8 +1,4 @@
-/**
- * The picture of the cluster: the client, nodes, links with their faults, messages in flight.
- *
- * @module
- */
+// The picture of the cluster: the client, nodes, links with their faults, messages in flight.
 
 import type { VNode } from "preact";
 import type { Shown } from "../parts.ts";

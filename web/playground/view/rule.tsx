@@ -1,8 +1,4 @@
-/**
- * Links to rules, the dialog with a rule and its code, and the patch of a bug.
- *
- * @module
- */
+// Links to rules, the dialog with a rule and its code, and the patch of a bug.
 
 import { type Context, createContext, type VNode } from "preact";
 import { useContext } from "preact/hooks";

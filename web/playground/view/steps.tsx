@@ -1,8 +1,4 @@
-/**
- * The text of the present step, the question before the next, and the buttons that move between them.
- *
- * @module
- */
+// The text of the present step, the question before the next, and the buttons that move between them.
 
 import type { ComponentChildren, VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";

@@ -1,8 +1,4 @@
-/**
- * The colours of terms. They repeat, so a number stands beside each.
- *
- * @module
- */
+// The colours of terms. They repeat, so a number stands beside each.
 
 /** Returns the class that sets the colour of a term. */
 export function termClass(term: number): string {

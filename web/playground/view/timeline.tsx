@@ -1,8 +1,4 @@
-/**
- * The roles and terms of all nodes over time. Branches stand below each other, on one scale.
- *
- * @module
- */
+// The roles and terms of all nodes over time. Branches stand below each other, on one scale.
 
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";

@@ -1,8 +1,4 @@
-/**
- * The controls of playback, and the present event.
- *
- * @module
- */
+// The controls of playback, and the present event.
 
 import type { VNode } from "preact";
 import type { Player } from "../play/player.ts";

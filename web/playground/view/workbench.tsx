@@ -1,8 +1,4 @@
-/**
- * The panels of an opened run.
- *
- * @module
- */
+// The panels of an opened run.
 
 import type { VNode } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";

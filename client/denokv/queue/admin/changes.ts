@@ -1,12 +1,8 @@
-/**
- * Retries and discards failed messages.
- *
- * Each message moves in a transaction of its own, on the condition that its key is unchanged. Of
- * several operators only one moves it, and a repeated request moves nothing. One request carries many
- * such transactions.
- *
- * @module
- */
+// Retries and discards failed messages.
+//
+// Each message moves in a transaction of its own, on the condition that its key is unchanged. Of
+// several operators only one moves it, and a repeated request moves nothing. One request carries many
+// such transactions.
 
 import type { KeyValueJson } from "@raftkv/core/api";
 import { failedEntry, retryableObjectOf } from "./messages.ts";

@@ -1,8 +1,4 @@
-/**
- * Reads single messages of a queue for people.
- *
- * @module
- */
+// Reads single messages of a queue for people.
 
 import type { KeyValueJson } from "@raftkv/core/api";
 import { printValue } from "@raftkv/core/deno-kv";

@@ -1,8 +1,4 @@
-/**
- * The keys of a queue as keys of the store, and the ids by which people name failed messages.
- *
- * @module
- */
+// The keys of a queue as keys of the store, and the ids by which people name failed messages.
 
 import { storedKeyOf } from "@raftkv/core/deno-kv";
 import { type Folder, QUEUE, SIGNAL_PART, timePart } from "../names.ts";

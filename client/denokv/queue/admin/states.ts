@@ -1,8 +1,4 @@
-/**
- * Finds the queues of a store, and counts their messages. No request reads the messages themselves.
- *
- * @module
- */
+// Finds the queues of a store, and counts their messages. No request reads the messages themselves.
 
 import { databaseOf } from "@raftkv/core/deno-kv";
 import type { Folder } from "../names.ts";

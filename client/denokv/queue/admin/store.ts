@@ -1,8 +1,4 @@
-/**
- * The requests that the tools for queues send.
- *
- * @module
- */
+// The requests that the tools for queues send.
 
 import type { KeyValueJson, RequestOf, ResponseOf } from "@raftkv/core/api";
 

@@ -1,8 +1,4 @@
-/**
- * Cases that run one after the other on a pair of stores, and the keys that they write.
- *
- * @module
- */
+// Cases that run one after the other on a pair of stores, and the keys that they write.
 
 import type { Request } from "../../../support/etcd/client.ts";
 import type { Pair } from "./pair.ts";

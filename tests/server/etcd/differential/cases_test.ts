@@ -1,8 +1,4 @@
-/**
- * Limits, streams, locks and elections, which random calls do not reach, in etcd and RaftKV.
- *
- * @module
- */
+// Limits, streams, locks and elections, which random calls do not reach, in etcd and RaftKV.
 
 import { assert, assertEquals } from "@std/assert";
 import { ALL_KEYS, prefix, type Request } from "../../../support/etcd/client.ts";

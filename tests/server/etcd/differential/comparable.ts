@@ -1,8 +1,4 @@
-/**
- * The parts of a response that are not compared. `docs/guides/etcd.md` lists the same differences.
- *
- * @module
- */
+// The parts of a response that are not compared. `docs/guides/etcd.md` lists the same differences.
 
 import { createHash } from "node:crypto";
 

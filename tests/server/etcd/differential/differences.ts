@@ -1,8 +1,4 @@
-/**
- * The intended differences between the responses of RaftKV and etcd. `docs/guides/etcd.md` lists each of these.
- *
- * @module
- */
+// The intended differences between the responses of RaftKV and etcd. `docs/guides/etcd.md` lists each of these.
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { ALL_KEYS, type Method, prefix, type Request } from "../../../support/etcd/client.ts";

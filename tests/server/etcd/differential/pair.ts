@@ -1,8 +1,4 @@
-/**
- * Sends each call to etcd and to RaftKV, and requires equal responses.
- *
- * @module
- */
+// Sends each call to etcd and to RaftKV, and requires equal responses.
 
 import { assert, assertEquals } from "@std/assert";
 import {

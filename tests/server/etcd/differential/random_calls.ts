@@ -1,8 +1,4 @@
-/**
- * Seeded calls with every option, on so few keys and leases that they meet each other.
- *
- * @module
- */
+// Seeded calls with every option, on so few keys and leases that they meet each other.
 
 import type { Draw } from "../../../endurance/draw.ts";
 import type { Method, Request } from "../../../support/etcd/client.ts";

@@ -1,10 +1,6 @@
-/**
- * Seeded calls and watches get the same responses from etcd and RaftKV.
- *
- * Further sequences: `deno task test:only tests/server/etcd/differential -- --seed 7 --rounds 200`.
- *
- * @module
- */
+// Seeded calls and watches get the same responses from etcd and RaftKV.
+//
+// Further sequences: `deno task test:only tests/server/etcd/differential -- --seed 7 --rounds 200`.
 
 import { assertEquals } from "@std/assert";
 import { parseArgs } from "@std/cli/parse-args";

@@ -1,8 +1,4 @@
-/**
- * The same watches in both stores, and the comparison of what they receive.
- *
- * @module
- */
+// The same watches in both stores, and the comparison of what they receive.
 
 import { assert, assertEquals } from "@std/assert";
 import {

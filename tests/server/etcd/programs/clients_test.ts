@@ -1,8 +1,4 @@
-/**
- * etcd's clients for Go, Python and Node, unchanged, against a cluster.
- *
- * @module
- */
+// etcd's clients for Go, Python and Node, unchanged, against a cluster.
 
 import { assertEquals } from "@std/assert";
 import { Program } from "../../../../tools/harness/program.ts";

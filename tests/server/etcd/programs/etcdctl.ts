@@ -1,8 +1,4 @@
-/**
- * etcd's command line.
- *
- * @module
- */
+// etcd's command line.
 
 import { assert } from "@std/assert";
 import { Program } from "../../../../tools/harness/program.ts";

@@ -1,8 +1,4 @@
-/**
- * `etcdctl`, unchanged, against a cluster.
- *
- * @module
- */
+// `etcdctl`, unchanged, against a cluster.
 
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { Site } from "../../../../tools/harness/site.ts";

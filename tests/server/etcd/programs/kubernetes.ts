@@ -1,8 +1,4 @@
-/**
- * The control plane of Kubernetes on loopback, with its state in a cluster that requires mutual TLS.
- *
- * @module
- */
+// The control plane of Kubernetes on loopback, with its state in a cluster that requires mutual TLS.
 
 import { assert } from "@std/assert";
 import { read } from "../../../../tools/harness/checkout.ts";

@@ -1,8 +1,4 @@
-/**
- * Keeps updating objects of Kubernetes while nodes of its store fail, and checks that nothing is lost.
- *
- * @module
- */
+// Keeps updating objects of Kubernetes while nodes of its store fail, and checks that nothing is lost.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { assert, assertEquals } from "@std/assert";

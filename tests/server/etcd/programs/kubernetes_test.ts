@@ -1,8 +1,4 @@
-/**
- * kube-apiserver and kube-controller-manager, unchanged, with their state in a cluster.
- *
- * @module
- */
+// kube-apiserver and kube-controller-manager, unchanged, with their state in a cluster.
 
 import { assert, assertEquals } from "@std/assert";
 import { until } from "../../../../tools/harness/until.ts";

@@ -1,8 +1,4 @@
-/**
- * The output of a program that must succeed.
- *
- * @module
- */
+// The output of a program that must succeed.
 
 import { assertEquals } from "@std/assert";
 import { Program } from "../../../../tools/harness/program.ts";

@@ -1,8 +1,4 @@
-/**
- * Patroni, unchanged, keeps two PostgreSQL servers, and its leader lock, in a cluster.
- *
- * @module
- */
+// Patroni, unchanged, keeps two PostgreSQL servers, and its leader lock, in a cluster.
 
 import { assertEquals } from "@std/assert";
 import { Ports } from "../../../../tools/harness/ports.ts";

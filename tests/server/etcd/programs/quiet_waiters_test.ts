@@ -1,8 +1,4 @@
-/**
- * Commands of `etcdctl` that wait on keys that nobody writes, while the cluster goes on.
- *
- * @module
- */
+// Commands of `etcdctl` that wait on keys that nobody writes, while the cluster goes on.
 
 import { assertEquals } from "@std/assert";
 import type { Program } from "../../../../tools/harness/program.ts";

@@ -1,8 +1,4 @@
-/**
- * Automatic compaction and a rolling restart, which each program meets sooner or later.
- *
- * @module
- */
+// Automatic compaction and a rolling restart, which each program meets sooner or later.
 
 import { assert, assertEquals } from "@std/assert";
 import { until } from "../../../../tools/harness/until.ts";

@@ -1,8 +1,4 @@
-/**
- * Runs Kubernetes under load while nodes of its store fail: `deno task stress kubernetes`.
- *
- * @module
- */
+// Runs Kubernetes under load while nodes of its store fail: `deno task stress kubernetes`.
 
 import { parseArgs } from "@std/cli/parse-args";
 import { isInstalled } from "../../../../tools/harness/installed.ts";

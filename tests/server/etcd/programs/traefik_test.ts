@@ -1,8 +1,4 @@
-/**
- * Traefik, unchanged, takes its routes from the keys of a cluster.
- *
- * @module
- */
+// Traefik, unchanged, takes its routes from the keys of a cluster.
 
 import { assertEquals } from "@std/assert";
 import { Ports } from "../../../../tools/harness/ports.ts";

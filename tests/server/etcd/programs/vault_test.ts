@@ -1,8 +1,4 @@
-/**
- * Two servers of Vault, unchanged, keep their data and the lock of the active one in a cluster.
- *
- * @module
- */
+// Two servers of Vault, unchanged, keep their data and the lock of the active one in a cluster.
 
 import { assert, assertEquals, assertNotMatch } from "@std/assert";
 import { Ports } from "../../../../tools/harness/ports.ts";
