@@ -55,13 +55,13 @@ export async function runExample(
   { project, stage }: Site,
 ): Promise<void> {
   const lines = texts.flatMap((text) => text.split("\n"))
-    .filter((line) => line.startsWith(" *     ") && line.includes("deno run "));
-  assert(lines.length > 0, `The module comment of ${path} shows no "deno run"`);
+    .filter((line) => line.startsWith("//     ") && line.includes("deno run "));
+  assert(lines.length > 0, `The first comment of ${path} shows no "deno run"`);
   await using stack = new AsyncDisposableStack();
   const env = { ...project.env, ...stage.env, PORT: "0" };
   const programs: Program[] = [];
   for (const line of lines) {
-    const command = await stage.placed(line.slice(" *".length).replace(/&$/, ""));
+    const command = await stage.placed(line.slice("//".length).replace(/&$/, ""));
     const script = `exec env ${command.replace("deno run", "deno run --quiet --no-prompt")}`;
     programs.push(stack.use(new Program("sh", ["-c", script], { cwd: project.path, env })));
   }
