@@ -29,7 +29,7 @@ interface Feed {
    * answer.
    */
   isProbed: boolean;
-  /** Whether a snapshot was sent last. */
+  /** Whether a snapshot is being sent. */
   isSnapshot: boolean;
   /** The leader counts at least this for acknowledged. */
   acknowledged: LogIndex;
@@ -64,7 +64,7 @@ export class ResentEntries implements Rule {
       if (feed?.isSnapshot === false) feed.cause = "other";
     } else if (input.kind === "chunk_read" && input.chunk === null) {
       const feed = feeds.get(input.to);
-      if (feed !== undefined) feed.cause = "other";
+      if (feed !== undefined) onSnapshotEnded(feed);
     }
   }
 
@@ -146,6 +146,12 @@ function newFeed(): Feed {
   };
 }
 
+/** No append need follow: the follower may acknowledge all entries in the same step. */
+function onSnapshotEnded(feed: Feed): void {
+  feed.isSnapshot = false;
+  feed.cause = "other";
+}
+
 function onResponse(feed: Feed, message: RaftMessage): void {
   switch (message.type) {
     case "append_accepted":
@@ -166,7 +172,7 @@ function onResponse(feed: Feed, message: RaftMessage): void {
       if (!feed.isSnapshot && feed.cause === "none") feed.cause = "other";
       return;
     case "snapshot_response":
-      if (message.installed) feed.cause = "other";
+      if (message.installed) onSnapshotEnded(feed);
       return;
     default:
   }

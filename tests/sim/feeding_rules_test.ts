@@ -132,6 +132,16 @@ refuses("what was acknowledged sent again", "I47 late answers move nothing: what
   scene.send(append(3, { previous: [3, 3], entries: [3] }));
 });
 
+Deno.test("a leader goes back for a link after a snapshot that no append has followed", () => {
+  const scene = feeding();
+  const { n1, n2 } = scene;
+  scene.send(chunk(3, { meta: snapshot([4, 3]) }));
+  scene.receive(n1, n2, chunkAnswer(3, { index: 4, next: 4, installed: true }));
+  scene.receive(n1, n2, accepted(3, 5)).step(n1).step(n1);
+  scene.tell(n1, { kind: "peer_up", peer: n2.id });
+  scene.step(n1).send(append(3, { previous: [5, 3] }));
+});
+
 Deno.test("a leader goes back for a refusal, damage, a link, a lost append, and after a snapshot", () => {
   const again = (before: (scene: Scene) => void, index = 4) => {
     const scene = feeding();
