@@ -95,7 +95,11 @@ export const MEMBERSHIP: readonly Mutant[] = [
     file: "core/replica/replica.ts",
     anchor: "    const configuration = this.#node.configurationAt(last.index);",
     replacement: "    const { configuration } = this.#node;",
-    killer: { harness: "sim", seeds: 100, rules: ["I16", "I18"] },
+    killer: {
+      harness: "sim",
+      seeds: 100,
+      rules: ["I16", "I18", "configurations follow each other in the log"],
+    },
   },
   {
     row: "M12",

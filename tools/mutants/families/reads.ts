@@ -102,7 +102,7 @@ export const READS: readonly Mutant[] = [
     file: "core/replica/read_index_requests.ts",
     anchor: "      if (granted.index > index) continue;",
     replacement: "",
-    killer: { harness: "sim", seeds: 50, rules: ["I24", "I25", "I23"] },
+    killer: { harness: "sim", seeds: 50, rules: ["I24", "I25", "I23", "I57"] },
   },
   {
     row: "own 6",
