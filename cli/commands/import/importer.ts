@@ -43,6 +43,8 @@ export interface ImportOptions {
   readonly after: Timers["after"];
   /** The number of pairs to skip because they are stored; 0 if not given. */
   readonly skip?: number;
+  /** The most transactions in flight; {@linkcode IMPORT_CONCURRENCY} if not given. */
+  readonly concurrency?: number;
   /** Ends the import after the current requests. */
   readonly signal?: AbortSignal;
   /** Called after each request that has stored pairs. */
@@ -136,9 +138,10 @@ class BatchSender {
   }
 
   #hasRoomFor(batch: Batch): boolean {
+    const { concurrency = IMPORT_CONCURRENCY } = this.#options;
     const others = [...this.#inFlight.keys()];
     const length = others.reduce((sum, other) => sum + other.length, batch.length);
-    return others.length === 0 || (others.length < IMPORT_CONCURRENCY && length <= IMPORT_BYTES &&
+    return others.length === 0 || (others.length < concurrency && length <= IMPORT_BYTES &&
       !others.some((other) => other.sharesKeyWith(batch)));
   }
 

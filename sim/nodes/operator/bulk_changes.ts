@@ -70,6 +70,9 @@ async function tryLock(kv: Client, key: string): Promise<boolean> {
   return succeeded;
 }
 
+/** Fewer than the command has, so that a small file does not fit into the transactions in flight. */
+const IMPORT_CONCURRENCY = 4;
+
 /** More than the transactions in flight take. */
 const IMPORTED_KEYS = 700;
 
@@ -90,6 +93,7 @@ async function importFile(job: Job): Promise<void> {
       const { failure } = await importPairs({
         pairs,
         skip,
+        concurrency: IMPORT_CONCURRENCY,
         after,
         writerOf: () => writer,
         signal: interrupt.signal,
