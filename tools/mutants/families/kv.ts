@@ -56,10 +56,10 @@ export const KV: readonly Mutant[] = [
   {
     row: "K6",
     bug: "a watch that is read too slowly goes on with the present",
-    file: "core/kv/mvcc/watch_cursor.ts",
-    anchor: "      const { compactRevision } = source;",
-    replacement: `      if (source.revision - this.#next > 3) this.#next = source.revision;
-      const { compactRevision } = source;`,
+    file: "server/service/range_watch.ts",
+    anchor: "      const { next: revision, kinds, previous, isCurrent } = watch;",
+    replacement: `      if (feed.revision - watch.next > 3) watch.next = feed.revision;
+      const { next: revision, kinds, previous, isCurrent } = watch;`,
     killer: {
       harness: "test",
       file: "server/http/watch_test.ts",
@@ -86,9 +86,9 @@ export const KV: readonly Mutant[] = [
   {
     row: "K7",
     bug: "a bookmark overtakes events",
-    file: "core/kv/mvcc/watch_cursor.ts",
-    anchor: '{ kind: "bookmark", revision: this.#next - 1 }',
-    replacement: '{ kind: "bookmark", revision }',
+    file: "server/http/watch_stream.ts",
+    anchor: "controller.enqueue(bookmark(next - 1))",
+    replacement: "controller.enqueue(bookmark(service.events.revision))",
     killer: {
       harness: "test",
       file: "server/http/watch_test.ts",
