@@ -153,12 +153,12 @@ Deno.test("a watch leaves a node that follows no leader any more", async () => {
         if (message?.["op"] !== "watch") return;
         const { id: watch } = message;
         socket.say({ id: watch, result: { watch, revision: 6 } });
-        if (isFirst) socket.say({ type: "leader", leaderId: null });
-        socket.say(
-          isFirst
-            ? { watch, type: "bookmark", revision: 5 }
-            : { watch, type: "events", revision: 6, events: [{ type: "delete", key: "a" }] },
-        );
+        if (isFirst) {
+          socket.say({ type: "leader", leaderId: null });
+          socket.say({ watch, type: "bookmark", revision: 5 });
+        }
+        // A watch that stayed would get this from the first node.
+        socket.say({ watch, type: "events", revision: 6, events: [{ type: "delete", key: "a" }] });
       });
     },
   });
