@@ -7,10 +7,7 @@ import { SIMULATORS } from "../sim/simulators.ts";
 import type { Killer } from "./mutant.ts";
 
 /** Options of a search. */
-export type SearchOptions = Exclude<Killer, { harness: "test" }> & {
-  /** The seed to begin with. */
-  readonly from?: number;
-};
+export type SearchOptions = Exclude<Killer, { harness: "test" }>;
 
 /** Broken rule, and the seed or the number of events that it took. */
 export interface Find {

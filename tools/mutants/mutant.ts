@@ -16,7 +16,9 @@ export type Killer =
   | {
     /** Simulated clusters with faults: of replicas, of whole nodes, or of those of a program's machine. */
     readonly harness: "sim" | "nodes" | "machine";
-    /** Most seeds that it may take, from 1 on. */
+    /** The first seed; 1 if not given. A rare bug begins near a seed that finds it. */
+    readonly from?: number;
+    /** Most seeds that it may take. */
     readonly seeds: number;
     /** Words of a plan of replicas, as "heavy": seeds whose plan lacks one are passed over. */
     readonly plan?: readonly string[];

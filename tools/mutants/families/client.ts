@@ -74,8 +74,8 @@ export const CLIENT: readonly Mutant[] = [
     replacement: "quietBookmarks < 0",
     killer: {
       harness: "test",
-      file: "sim/real_clients_test.ts",
-      name: "programs are told the truth by their client, and no lock or watch stands still",
+      file: "client/socket_test.ts",
+      name: "a watch leaves a node that follows no leader any more",
     },
   },
   {

@@ -25,7 +25,8 @@ export const FAILING_DISKS: readonly Mutant[] = [
     anchor: "    // Zeros after the last batch may take",
     replacement: `    const { salt: x, startBytes: y, end: z, header: h } = scan;
     const old = { ...h, name, file, salt: x, startBytes: y, end: z };
-    if (name !== "") return { active: old, isSplit: false };`,
+    if (name !== "") return { active: old, isSplit: false };
+    // Zeros after the last batch may take`,
     killer: CRASHES,
   },
   {
@@ -37,7 +38,8 @@ export const FAILING_DISKS: readonly Mutant[] = [
     await file.syncData();
     const { salt: x, startBytes: y, end: z, header: h } = scan;
     const old = { ...h, name, file, salt: x, startBytes: y, end: z };
-    if (name !== "") return { active: old, isSplit: false };`,
+    if (name !== "") return { active: old, isSplit: false };
+    // Zeros after the last batch may take`,
     killer: {
       harness: "test",
       file: "storage/rewrite_tail_test.ts",

@@ -13,7 +13,12 @@ export const MEMBERSHIP: readonly Mutant[] = [
     file: "core/raft/membership_change.ts",
     anchor: OWN_COMMIT,
     replacement: "  if (index > state.commitIndex) {\n    return { kind",
-    killer: { harness: "sim", seeds: 100, rules: ["I16"] },
+    killer: {
+      harness: "test",
+      file: "core/raft/membership_change_test.ts",
+      name: "refuses changes before it has committed an entry of its own term",
+      why: "it takes two leaders that change the members in a row, which few seeds have",
+    },
   },
   {
     row: "M1",
