@@ -24,7 +24,13 @@ export const LOCAL_STATE: readonly Mutant[] = [
     row: "own 171",
     bug: "a busy node serves a read before its slice is applied",
     ...BEFORE_ITS_SLICE,
-    killer: { harness: "sim", from: 180, seeds: 100, plan: ["slow_cpu"], rules: ["I24", "I25", "I57"] },
+    killer: {
+      harness: "sim",
+      from: 180,
+      seeds: 100,
+      plan: ["slow_cpu"],
+      rules: ["I24", "I25", "I57"],
+    },
   },
   {
     row: "own 172",

@@ -19,7 +19,13 @@ export const TIME: readonly Mutant[] = [
     file: "core/replica/member_reports.ts",
     anchor: "quorumValue(configuration, revisionOf)",
     replacement: "this.#machine.revision",
-    killer: { harness: "sim", from: 3_000, seeds: 3_000, plan: ["wrong_clock", "1 node"], rules: ["I52"] },
+    killer: {
+      harness: "sim",
+      from: 3_000,
+      seeds: 3_000,
+      plan: ["wrong_clock", "1 node"],
+      rules: ["I52"],
+    },
   },
   {
     row: "own 71",
