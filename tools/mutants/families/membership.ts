@@ -17,7 +17,7 @@ export const MEMBERSHIP: readonly Mutant[] = [
       harness: "test",
       file: "core/raft/membership_change_test.ts",
       name: "refuses changes before it has committed an entry of its own term",
-      why: "it takes two leaders that change the members in a row, which few seeds have",
+      why: "none of the first hundred seeds breaks a rule with it",
     },
   },
   {
