@@ -1,6 +1,6 @@
 /**
- * Inspects a data directory without changing or locking it: the content and state of each file, and
- * the result of opening the directory.
+ * Reads a data directory without changing or locking it. An inspection gives the state of each file
+ * and the result of opening the directory. A dump gives each record.
  *
  * A node may be using the directory. The lock is not tried, because a node that starts at that
  * moment would be refused. A running write looks like a torn one, as after a crash at that moment.

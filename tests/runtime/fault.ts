@@ -2,7 +2,8 @@
 // code that can go as soon as RaftKV requires that release of Deno.
 
 import { assert } from "@std/assert";
-import { Program } from "../../tools/harness/program.ts";
+import { Program, type ProgramEnd } from "../../tools/harness/program.ts";
+import type { Finished } from "../../tools/harness/run.ts";
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 
 /** The address of every server in these tests. */
@@ -36,19 +37,11 @@ export interface ScriptOptions {
   readonly limits?: string;
 }
 
-/** The exit status and the output of a script. */
-export interface ScriptEnd {
-  readonly code: number;
-  readonly signal: Deno.Signal | null;
-  readonly stdout: string;
-  readonly stderr: string;
-}
-
 /** Runs JavaScript in a process of its own, which may crash. */
 export async function runScript(
   script: string,
   { flags = [], env = {}, limits }: ScriptOptions = {},
-): Promise<ScriptEnd> {
+): Promise<ProgramEnd & Finished> {
   using files = new TemporaryDirectory();
   const args = ["run", "--no-config", "--no-prompt", ...flags, files.write("script.js", script)];
   const options = {

@@ -110,7 +110,8 @@ export class ClientCall<Name extends MethodName> {
 
 async function* messagesOf(stream: ClientHttp2Stream): AsyncGenerator<Uint8Array> {
   let parts: Buffer[] = [];
-  let [sizeBytes, neededBytes] = [0, 5];
+  let sizeBytes = 0;
+  let neededBytes = 5;
   for await (const part of stream) {
     parts.push(part);
     if ((sizeBytes += part.length) < neededBytes) continue;
@@ -119,6 +120,7 @@ async function* messagesOf(stream: ClientHttp2Stream): AsyncGenerator<Uint8Array
       yield new Uint8Array(rest.subarray(5, neededBytes));
       rest = rest.subarray(neededBytes);
     }
-    [parts, sizeBytes] = [[rest], rest.length];
+    parts = [rest];
+    sizeBytes = rest.length;
   }
 }
