@@ -133,26 +133,29 @@ async function bench(): Promise<number> {
   const quota = scale.keys > KEYS_WITHIN_QUOTA ? [`--quota-bytes=${scale.keys * 512}`] : [];
   await using site = new Site();
   const tables: Table[] = [];
-  try {
-    for (const { setup, rows: rowsOf } of questions) {
-      const starts = [
-        () => startRaftKv({ ...setup, site }, quota),
-        ..."etcd" in versions ? [() => startEtcd({ ...setup, site })] : [],
-        ..."redis" in versions && setup === PLAIN ? [startRedis] : [],
-      ];
-      const rows: Row[] = [];
-      tables.push({ setup, rows });
+  let exitCode = 0;
+  for (const { setup, rows: rowsOf } of questions) {
+    const starts = [
+      () => startRaftKv({ ...setup, site }, quota),
+      ..."etcd" in versions ? [() => startEtcd({ ...setup, site })] : [],
+      ..."redis" in versions && setup === PLAIN ? [startRedis] : [],
+    ];
+    const rows: Row[] = [];
+    tables.push({ setup, rows });
+    try {
       for await (const row of rowsOf({ starts, scale, onStep }, site)) rows.push(row);
+    } catch (error) {
+      // The other tables have clusters of their own, and take half an hour.
+      console.error(`Cannot finish the table "${setup.title}":`, error);
+      exitCode = 1;
     }
-  } finally {
-    // Keeps the rows measured so far if a later step fails: they take half an hour.
-    console.log(Object.entries(versions).map((each) => each.join(" ")).join(", "));
-    for (const { setup, rows } of tables) {
-      if (rows.length > 0) console.log(`\n${setup.title}\n\n${tableOf(rows)}`);
-    }
-    if (flags.out !== undefined) await write(flags.out, { tables, versions, scale });
   }
-  return 0;
+  console.log(Object.entries(versions).map((each) => each.join(" ")).join(", "));
+  for (const { setup, rows } of tables) {
+    if (rows.length > 0) console.log(`\n${setup.title}\n\n${tableOf(rows)}`);
+  }
+  if (flags.out !== undefined) await write(flags.out, { tables, versions, scale });
+  return exitCode;
 }
 
 /** Returns the version that a program reports, or null if it is not installed. */
