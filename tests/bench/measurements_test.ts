@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { setImmediate } from "node:timers/promises";
 import { writeSteadily } from "../../bench/compare/memory.ts";
 import { failover } from "../../bench/compare/outage.ts";
 import { clusterRows } from "../../bench/compare/suite.ts";
@@ -40,7 +41,26 @@ Deno.test("The writes before memory is measured are the same for all, with compa
   assertEquals([keys.length >= 20, new Set(keys).size], [true, keys.length]);
   assertEquals(kept, [100_000]);
   const broken = fakeNode("leader", () => Promise.reject(new Error("full")));
-  await assertRejects(() => writeSteadily(fakeSystem([broken]), 0.01), Error, "writes failed");
+  await assertRejects(() => writeSteadily(fakeSystem([broken]), 0.01), Error, "full");
+});
+
+Deno.test("A system that falls behind gets all steady writes, but only 64 at once", async () => {
+  let [nowMs, sent, inFlight, inFlightMax] = [0, 0, 0, 0];
+  const leader = fakeNode("leader", async () => {
+    sent += 1;
+    inFlightMax = Math.max(inFlightMax, ++inFlight);
+    await setImmediate();
+    inFlight -= 1;
+  });
+  const { now } = performance;
+  // Every write is overdue.
+  performance.now = () => nowMs += 1_000;
+  try {
+    await writeSteadily(fakeSystem([leader]), 1);
+  } finally {
+    performance.now = now;
+  }
+  assertEquals({ sent, inFlightMax }, { sent: 2_000, inFlightMax: 64 });
 });
 
 Deno.test("A load with a failed request is discarded with its reason, and the others count", async () => {
