@@ -1,7 +1,8 @@
 // The duties of a node about tokens that no request causes.
 
-import { ANONYMOUS, type AuthChange, authChangeIn, VOUCHED } from "@raftkv/core/kv";
+import { ANONYMOUS, type AuthChange, authChangeIn, STATE_VERSIONS, VOUCHED } from "@raftkv/core/kv";
 import { isLoopback } from "../config/listen_address.ts";
+import type { ClusterVersion } from "../service/cluster_version.ts";
 import type { KvService } from "../service/kv_service.ts";
 import type { NodeServiceOptions } from "./node_service.ts";
 
@@ -10,14 +11,16 @@ type AuthTaskOptions = Pick<NodeServiceOptions<unknown>, "config" | "store" | "o
 /** Holds the guard back after a restart, warns of an open node, and closes the cluster of a root token. */
 export class AuthTasks {
   readonly #service: KvService;
+  readonly #version: ClusterVersion;
   readonly #options: AuthTaskOptions;
   /** The last change of tokens in the log at the start. */
   #authIndex = 0;
   #owesWarning: boolean;
   #isWaiting = false;
 
-  constructor(service: KvService, options: AuthTaskOptions) {
+  constructor(service: KvService, version: ClusterVersion, options: AuthTaskOptions) {
     this.#service = service;
+    this.#version = version;
     this.#options = options;
     const { guard } = service;
     const { appliedIndex } = service.status();
@@ -34,23 +37,27 @@ export class AuthTasks {
     this.#owesWarning = !isLoopback(options.config.host);
   }
 
-  /** Follows the replica. `outdatedMembers` returns those that may not read tokens. */
-  onTurn(outdatedMembers: () => readonly string[]): void {
+  /** Follows the replica. */
+  onTurn(): void {
     const { guard, isStopping } = this.#service;
     if (guard.isBehind && this.#authIndex <= this.#service.status().appliedIndex) {
       guard.logged = null;
     }
-    const mustClose = guard.hasRootToken && !guard.auth.isEnabled;
+    const mustClose = this.#mustClose;
     if (this.#isWaiting || isStopping || !(mustClose || this.#owesWarning)) return;
-    if (
-      this.#service.status().leaderId === null || (mustClose && outdatedMembers().length > 0)
-    ) return;
+    if (this.#service.status().leaderId === null) return;
+    if (mustClose && this.#version.outdatedMembers().length > 0) return;
     this.#isWaiting = true;
     // Only the latest state says whether the cluster is open.
     this.#service.readThen({ consistency: "linearizable" }, LIMIT, {
       resolve: () => this.#onCaughtUp(),
       reject: this.#onEnd,
     });
+  }
+
+  get #mustClose(): boolean {
+    const { guard } = this.#service;
+    return guard.hasRootToken && !guard.auth.isEnabled;
   }
 
   #onCaughtUp(): void {
@@ -60,7 +67,15 @@ export class AuthTasks {
       this.#options.onEvent({ kind: "unprotected", lacks: "tokens" });
     }
     this.#owesWarning = false;
-    if (!guard.hasRootToken || guard.auth.isEnabled) return this.#onEnd();
+    if (!this.#mustClose || !this.#version.isUpgrading()) return this.#close();
+    // Closing takes the first revision of a new cluster. Before the upgrade it would get no time, and
+    // nobody could tell that the store was empty before it. An upgrade that takes long is not awaited.
+    const close = () => this.#close();
+    this.#version.await(STATE_VERSIONS.deadlines, LIMIT, { resolve: close, reject: close });
+  }
+
+  #close(): void {
+    if (!this.#mustClose) return this.#onEnd();
     // Members without the setting are closed, too, by this.
     this.#service.proposeThen(
       { kind: "auth", change: { kind: "settings", enabled: true, audit: null } },

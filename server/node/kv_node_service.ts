@@ -109,7 +109,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     });
     this.auditLog = directory === null ? null : new AuditLog({ host, directory, onError });
     machine.onAudited = (applied) => this.auditLog?.addCommand(applied);
-    this.#authTasks = new AuthTasks(this, options);
+    this.#authTasks = new AuthTasks(this, this.#version, options);
     monitor.quota = this.#quota = new OwnQuota(this, options);
     this.#feedMonitor(machine);
     if (config.logLevel === "debug") logRequests(this, machine, options.onEvent);
@@ -144,7 +144,7 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     return [
       ...super.parts(),
       { onTurn: (nowMs) => this.#reportMemory(nowMs) },
-      { onTurn: () => this.#authTasks.onTurn(this.#version.outdatedMembers) },
+      { onTurn: () => this.#authTasks.onTurn() },
       { onTurn: () => this.#quota.onTurn() },
       { drain: () => this.#atomicWrites.drain() },
       { onTurn: () => this.#etcd.onTurn(replica.leaderId), stop: () => this.#etcd.stop() },

@@ -1,0 +1,72 @@
+// A new cluster of three nodes, of which only the first has a root token.
+
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import type { DiffAnswer } from "@raftkv/core/api";
+import { STATE_VERSIONS } from "@raftkv/core/kv";
+import { PlainClient } from "../../../sim/nodes/clients/plain_client.ts";
+import { Failure } from "../../../sim/nodes/clients/store_client.ts";
+import { Operator } from "../../../sim/nodes/operator/operator.ts";
+import { planOf } from "../../../sim/nodes/run.ts";
+import { type Application, STORE } from "../../../sim/nodes/site/application.ts";
+import { Site } from "../../../sim/nodes/site/site.ts";
+import { World } from "../../../sim/nodes/world/world.ts";
+
+const SEEDS = 6;
+const SETTLE_MS = 5_000;
+const ROOT_TOKEN = "the-root-token-of-a-simulated-cluster";
+
+const FIRST_HAS_TOKEN: Application = {
+  ...STORE,
+  token: ROOT_TOKEN,
+  start: (machine, options) => {
+    const token = machine.name === "m1" ? { rootToken: ROOT_TOKEN } : {};
+    return STORE.start(machine, { ...options, config: { ...options.config, ...token } });
+  },
+};
+
+/**
+ * Starts a cluster whose second and third node lose contact for a time, once both have joined it. If
+ * one of them leads, the cluster version waits for the other, although the first node reaches both.
+ */
+async function startApart(site: Site, apartMs: number): Promise<void> {
+  const [, ...apart] = site.members;
+  const isApart = (address: string) => apart.some((machine) => machine.address === address);
+  const haveJoined = () => apart.every(({ run }) => !!run?.node);
+  site.network.cuts.add((from, to) => isApart(from) && isApart(to) && haveJoined());
+  for (const machine of site.members) machine.start();
+  await site.world.until(haveJoined);
+  await site.world.sleep(apartMs);
+}
+
+async function inEachSeed(script: (site: Site) => Promise<void>): Promise<void> {
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    const world = new World(seed);
+    const plan = { ...planOf(seed), founders: 3, versionMax: null, hasBackups: false };
+    await world.run(() => script(new Site(world, plan, FIRST_HAS_TOKEN)));
+    assertEquals(world.violation, null, `seed ${seed}`);
+  }
+}
+
+Deno.test("the revision that closes a new cluster has a time, although a link opens late", () =>
+  inEachSeed(async (site) => {
+    await startApart(site, 900);
+    site.endFaults();
+    await site.world.sleep(SETTLE_MS);
+    const [first] = site.members;
+    const client = new Operator(site).curl(first!);
+    const { timeMs } = await client.request<DiffAnswer>("GET", "/v1/diff?from=1&revision=2");
+    assert(timeMs !== undefined, "Revision 2 has no time");
+  }));
+
+Deno.test("a new cluster closes although a partition holds its version back", async () => {
+  let heldBack = 0;
+  await inEachSeed(async (site) => {
+    await startApart(site, SETTLE_MS);
+    const { url, run } = site.leader!;
+    if (run!.node!.service.clusterVersion < STATE_VERSIONS.deadlines) heldBack++;
+    const stranger = new PlainClient({ ...new Operator(site).programFor([url]), token: undefined });
+    const failure = await assertRejects(() => stranger.get("a"), Failure);
+    assertEquals(failure.code, "unauthenticated");
+  });
+  assert(heldBack > 0, "The version rose in every seed");
+});
