@@ -1,8 +1,9 @@
 // Runs the jobs of `deno task test` and `deno task test:system` side by side. It prints a line for
-// each job, the output of those that fail, and last the total: `N passed, N failed`.
+// each job and the output of those that fail. It ends with the causes of the failures, since the end
+// of a long log is what people see, and with the total: `N passed, N failed`.
 
 import { checkJobs, type Job, testJobs } from "./gate/jobs.ts";
-import { type Count, countOf, summaryOf } from "./gate/report.ts";
+import { causeOf, type Count, countOf, summaryOf } from "./gate/report.ts";
 import { Program } from "./harness/program.ts";
 import { SUBTASKS } from "./task/subtasks.ts";
 import { readTree } from "./tidy/tree.ts";
@@ -24,6 +25,7 @@ const total = queue.length + Number(endurance);
 // Many tests wait for other processes, so two more jobs keep the cores busy.
 const parallel = Number(Deno.env.get("DENO_JOBS")) || navigator.hardwareConcurrency + 2;
 const counts: Count[] = [];
+const causes: string[] = [];
 
 console.log(`Running ${total} jobs, ${parallel} at a time`);
 await Promise.all(Array.from({ length: Math.max(parallel, 1) }, async () => {
@@ -31,7 +33,7 @@ await Promise.all(Array.from({ length: Math.max(parallel, 1) }, async () => {
 }));
 // The endurance test needs idle cores.
 if (endurance) await run({ name: "endurance", args: SUBTASKS.stress.endurance[1].split(" ") });
-console.log(summaryOf(counts));
+console.log([...causes, summaryOf(counts)].join("\n\n"));
 if (counts.some(({ failed }) => failed > 0)) Deno.exit(1);
 
 async function run({ name, args, env = {} }: Job): Promise<void> {
@@ -44,7 +46,9 @@ async function run({ name, args, env = {} }: Job): Promise<void> {
   counts.push(count);
   if (!ok) {
     const variables = Object.entries(env).map((pair) => pair.join("="));
-    console.log(`${program.stdout}${program.stderr}\nRepeat:`, ...variables, "deno", ...args);
+    const output = program.stdout + program.stderr;
+    console.log(`${output}\nRepeat:`, ...variables, "deno", ...args);
+    causes.push(`${name} failed:\n${causeOf(output)}`);
   }
   console.log(
     `[${counts.length}/${total}]`.padStart(9),

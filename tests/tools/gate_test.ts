@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { checkJobs, testJobs } from "../../tools/gate/jobs.ts";
-import { countOf, summaryOf } from "../../tools/gate/report.ts";
+import { causeOf, countOf, summaryOf } from "../../tools/gate/report.ts";
 import { Program } from "../../tools/harness/program.ts";
 import { SUBTASKS } from "../../tools/task/subtasks.ts";
 import project from "../../deno.json" with { type: "json" };
@@ -38,6 +38,18 @@ Deno.test("no test at all is not a success of tests", () => {
     failed: 0,
     skipped: [],
   });
+});
+
+Deno.test("the cause of a failure is the last error, without frames and what follows the tests", () => {
+  const passed = "a test ... ok\n".repeat(50);
+  const failure = "error: Cannot connect\n    at file:///a.ts:1:1\n\n";
+  const lines = causeOf(`${passed}${failure}FAILED | 50 passed | 1 failed (1s)\nerror: Test failed`)
+    .split("\n");
+  assertEquals([lines.length, ...lines.slice(-2)], [20, "a test ... ok", "error: Cannot connect"]);
+  assertEquals(
+    causeOf("ok | 5 passed | 0 failed (1s)\nerror: leak").split("\n").at(-1),
+    "error: leak",
+  );
 });
 
 const TEST = { test: true, system: false };

@@ -1,4 +1,4 @@
-// Counts the passed, failed and skipped tests in the output of jobs.
+// Reads the output of jobs: the passed, failed and skipped tests, and the cause of a failure.
 
 /** Begins the name of each test of `deno task test:system`. */
 export const SYSTEM_TAG = "[system]";
@@ -26,6 +26,16 @@ export function countOf(output: string, ok: boolean): Count {
   const skipped = output.split("\n").filter((line) => line.includes(" ... ignored ("))
     .map((line) => line.split(" (skipped: ")[1]?.split(") ... ")[0] ?? "no reason given");
   return { passed: Number(passed), failed: Math.max(Number(failed), ok ? 0 : 1), skipped };
+}
+
+/** The most lines of a failed job that the end of the log repeats. */
+const CAUSE_LINES_MAX = 20;
+
+/** Returns the last lines of a failed job up to the summary of its tests, without stack frames. */
+export function causeOf(output: string): string {
+  const end = [...output.matchAll(SUMMARY)].findLast(([line]) => line.startsWith("FAILED"))?.index;
+  return output.slice(0, end).split("\n").filter((line) => !/^\s*$|^\s+at /.test(line))
+    .slice(-CAUSE_LINES_MAX).join("\n");
 }
 
 /** Returns a line for each reason to skip, and then the total. */
