@@ -1,5 +1,5 @@
 // Chooses the failure that explains why a request timed out. That of the last attempt often does not:
-// the attempt may have had only a millisecond left.
+// the attempt may have had too little time left.
 
 import type { AttemptFailure } from "./retry.ts";
 
@@ -28,6 +28,13 @@ export class FailedAttempts {
     this.#silent = this.#silent.filter((each) => each !== endpoint);
     if (silentMs !== undefined) this.#silent = [...this.#silent, endpoint];
     else if (explainsMore(attempt, this.#telling)) this.#telling = attempt;
+  }
+
+  /** Returns the message of the last failure, with the reason that a node gave earlier if that says more. */
+  explain(last: AttemptFailure): string {
+    const { endpoint, failure = last } = this.#telling ?? {};
+    if (failure === last || failure.kind !== "responded") return last.message;
+    return `${last.message} (an earlier response from ${endpoint}: ${failure.message})`;
   }
 
   /** Returns the end of the sentence "Gave up after …". */

@@ -246,7 +246,7 @@ export class Requester {
         case "give_up":
           throw errorOf(failure, "not_applied");
         case "unknown":
-          throw errorOf(failure, "unknown");
+          throw errorOf({ ...failure, message: history.failures.explain(failure) }, "unknown");
         case "timeout":
           throw timeoutOf(scope, history, decision.outcome);
         case "retry_in_new_session":

@@ -83,6 +83,9 @@ export type RetryDecision =
 const BACKOFF_BASE_MS = 25;
 /** The greatest bound of a retry delay. */
 const BACKOFF_MAX_MS = 1_000;
+/** The shortest time for which a change risks a retry, unless that is a large share of its time. */
+const RETRY_MS_MIN = 100;
+const RETRY_SHARE_MAX = 1 / 10;
 /** An attempt gets this share of the remaining time, so that there is time to try other nodes. */
 const ATTEMPT_SHARE = 1 / 3;
 /** The shortest time of an attempt, enough for an election or a slow disk. */
@@ -102,13 +105,16 @@ const UNFORWARDED: ReadonlySet<number> = new Set(
 
 /** Decides the next step after a failed attempt. */
 export function decideRetry(question: RetryQuestion): RetryDecision {
-  const { failure, request } = question;
+  const { failure, request, timeoutMs } = question;
   const unknown = request !== "read" &&
     (question.mayBeApplied || outcomeOf(failure) === "unknown");
   const verdict = verdictOf(question);
   if (verdict === "final") return { kind: unknown ? "unknown" : "give_up" };
   const afterMs = backoffMs(question.attempts, question.random);
-  if (question.elapsedMs + afterMs >= question.timeoutMs) {
+  // A retry that has no time for its response would only turn a certain outcome into an unknown one.
+  const isAtRisk = request !== "read" && !unknown;
+  const neededMs = isAtRisk ? Math.min(RETRY_MS_MIN, timeoutMs * RETRY_SHARE_MAX) : 0;
+  if (question.elapsedMs + afterMs + neededMs >= timeoutMs) {
     return { kind: "timeout", outcome: unknown ? "unknown" : "not_applied" };
   }
   return { kind: verdict, afterMs };

@@ -139,6 +139,16 @@ Deno.test("at the deadline a write is unknown if any attempt may have reached a 
   }
 });
 
+Deno.test("a change with a certain outcome risks no retry that has too little time", () => {
+  for (const request of ["write", "idempotent_write", "admin"] as const) {
+    assertEquals(decide(refused, { request, elapsedMs: 880 }).kind, "retry");
+    const late = decide(refused, { request, elapsedMs: 900 });
+    assertEquals(late, { kind: "timeout", outcome: "not_applied" });
+  }
+  assertEquals(decide(refused, { request: "read", elapsedMs: 980 }).kind, "retry");
+  assertEquals(decide(refused, { mayBeApplied: true, elapsedMs: 980 }).kind, "retry");
+});
+
 Deno.test("waits grow to a bound, and chance spreads each over its whole range", () => {
   assertEquals(backoffMs(1, 0), 0);
   assertEquals(backoffMs(1, 1), 25);

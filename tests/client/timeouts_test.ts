@@ -1,4 +1,4 @@
-import { assert, assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { connect, KvError } from "@raftkv/client";
 import type { ClaimStore } from "../../client/lease/claim_store.ts";
 import { claim } from "../../client/lease/mutex.ts";
@@ -173,6 +173,21 @@ Deno.test("a timeout keeps the reason of a node, although a later attempt has no
     return json({ error: { code, message: code, retryable: true, outcome: "not_applied" } }, 503);
   });
   await assertRejects(() => kv.get("a", { timeoutMs: 9_000 }), KvError, "members_outdated");
+});
+
+Deno.test("an administrative request that ends in doubt keeps the reason of a node", async () => {
+  const late = { code: "timeout", message: "Late.", retryable: true, outcome: "unknown" };
+  const outdated = { ...late, code: "members_outdated", message: "Old.", outcome: "not_applied" };
+  const endings = [() => json({ error: late }, 504), () => Promise.reject(new TypeError("reset"))];
+  for (const ending of endings) {
+    let attempts = 0;
+    await using kv = hurried((url) =>
+      url.includes("/roles") && ++attempts > 1 ? ending() : json({ error: outdated }, 503)
+    );
+    const { message, outcome } = await assertRejects(() => kv.auth.deleteRole("r"), KvError);
+    assertMatch(message, /. \(an earlier response from http:\/\/n\d\.test: Old\.\)$/);
+    assertEquals([attempts, outcome], [2, "unknown"]);
+  }
 });
 
 Deno.test("the only attempt of an administrative request has all its time", async () => {
