@@ -1,6 +1,6 @@
 // The comparison from end to end, with the systems that are installed.
 
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { largeStoreRows } from "../../bench/compare/bulk.ts";
 import { ETCD, startEtcd } from "../../bench/compare/etcd_system.ts";
 import { startRaftKv } from "../../bench/compare/raftkv_system.ts";
@@ -10,8 +10,11 @@ import { etcdApiRows, kubernetesWorks } from "../../bench/compare/etcd_api.ts";
 import { idleRows } from "../../bench/compare/idle.ts";
 import { KUBERNETES, PLAIN, SETUPS } from "../../bench/compare/setup.ts";
 import { clusterRows, memoryRows } from "../../bench/compare/suite.ts";
+import { CHECKOUT } from "../../tools/harness/checkout.ts";
+import { run } from "../../tools/harness/run.ts";
 import { Site } from "../../tools/harness/site.ts";
-import { needs } from "../support/needs.ts";
+import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { needs, slow } from "../support/needs.ts";
 
 const SYSTEMS = [
   { name: "RaftKV", start: startRaftKv, programs: ["h2load"], count: 30 },
@@ -61,4 +64,18 @@ needs(ETCD).test("The bench measures the commands, and the calls of Kubernetes",
   assertEquals([calls.length, commands.length], [3, 3]);
   for (const { work, figures } of calls) assert(figures.etcd!.median > 0, work);
   for (const { work, figures } of [...calls, ...commands]) assert(figures.RaftKV!.median > 0, work);
+});
+
+slow.test("The bench goes on after a table has failed, and exits with 1", async () => {
+  using programs = new TemporaryDirectory();
+  const failsEveryLoad = '#!/bin/sh\n[ "$1" = --version ]\n';
+  Deno.chmodSync(programs.write("h2load", failsEveryLoad), 0o755);
+  const { code, stdout, stderr } = await run(
+    Deno.execPath(),
+    ["run", "-A", "bench/compare.ts", "--short", "--alone"],
+    { cwd: CHECKOUT, env: { PATH: `${programs.path}:${Deno.env.get("PATH")}` } },
+  );
+  assertStringIncludes(stderr, 'Cannot finish the table "With TLS and tokens"');
+  assertStringIncludes(stdout, "The command line");
+  assertEquals(code, 1);
 });
