@@ -100,9 +100,22 @@ const ASKED_THIRD: readonly Asked[] = [
   ["snapshot take --json"],
 ];
 
+/** The commands and flags that the fourth release added. */
+const ASKED_FOURTH: readonly Asked[] = [
+  ["put db/main/host postgres.example --json"],
+  ["put db/port 5432 --json"],
+  ["search postgres --limit 5 --stale --json"],
+  ["search port db/ --skip-values --keys-only --json"],
+  ["du db/ --sort name --json"],
+  ["del db/ --prefix --yes --json"],
+  ["queue list --json"],
+  ["health --fail-on critical --json"],
+];
+
 /** Returns all runs that a release knows, in their order; `NODE` stands for the URL of the node. */
 export function commandLinesFor(commit: string): readonly CommandLine[] {
-  return knownTo(commit, [ASKED, ASKED_SECOND, ASKED_THIRD]).map(([line, rest = {}]) => ({
+  const added = [ASKED, ASKED_SECOND, ASKED_THIRD, ASKED_FOURTH];
+  return knownTo(commit, added).map(([line, rest = {}]) => ({
     args: line.split(" ").map((word) => word.replace("\t", " ")),
     ...rest,
   }));

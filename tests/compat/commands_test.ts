@@ -5,7 +5,7 @@ import { connect } from "@raftkv/client";
 import { parseCommandLine } from "../cli/parse.ts";
 import { Cluster } from "../../tools/harness/cluster.ts";
 import { assertRunsAsNoted, readNotedCommands } from "./noted_commands.ts";
-import { promisedBy, RELEASES } from "./release.ts";
+import { FOURTH_RELEASE, isBefore, promisedBy, RELEASES } from "./release.ts";
 
 /**
  * Corrects two results of imports. One that fails at its second line has stored the first, and the keys
@@ -33,13 +33,15 @@ for (const release of RELEASES) {
 
   Deno.test(`commands end and print as in ${release}, and may tell more`, async () => {
     const recorded = await Deno.readTextFile(promisedBy(release, "commands.ndjson"));
-    const all = readNotedCommands(corrected(recorded));
+    const hasOldImport = isBefore(release, FOURTH_RELEASE);
+    const all = readNotedCommands(hasOldImport ? corrected(recorded) : recorded);
     assertGreater(all.length, 40);
     await using cluster = await Cluster.start([], { size: 1 });
     const node = await cluster.leader();
     for (const noted of all) {
       await assertRunsAsNoted(node.url, noted);
-      if (noted.line.args[0] === "import" && noted.code === 0) await useUpRevision(node.url);
+      const hasImported = noted.line.args[0] === "import" && noted.code === 0;
+      if (hasOldImport && hasImported) await useUpRevision(node.url);
     }
   });
 }

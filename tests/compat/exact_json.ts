@@ -28,6 +28,7 @@ const PASSING: ReadonlySet<string> = new Set([
   ...["clusterVersion", "clusterVersionMax"],
   // These depend on the machine and its clock.
   ...["timeMs", "clockSkewMs", "usedBytes", "historyBytes", "quotaBytes", "host", "findings"],
+  ...["earliestMs", "memoryBytes"],
 ]);
 
 /** Reads JSON, numbers as they are written. */

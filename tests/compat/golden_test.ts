@@ -15,6 +15,7 @@ import { until } from "../../tools/harness/until.ts";
 import { assertDatabase } from "./golden_database.ts";
 import { GOLDEN, GOLDEN_PORTS, GOLDEN_SETS, unpack, unpackFile } from "./golden_set.ts";
 import { assertAsNoted, type Noted, readNoted } from "./noted.ts";
+import { RELEASES } from "./release.ts";
 import { slow } from "../support/needs.ts";
 
 const MEMBERS = ["n1", "n2", "n4"];
@@ -22,7 +23,7 @@ const MEMBERS = ["n1", "n2", "n4"];
 for (const format of GOLDEN_SETS) {
   const set = new URL(`${format}/`, GOLDEN);
   // Each set takes seconds of several processes.
-  const { test } = format === "v4/12989dbe" ? Deno : slow;
+  const { test } = format.endsWith(RELEASES.at(-1)!) ? Deno : slow;
 
   test(`${format}: three members' directories go on as the cluster that they were`, async () => {
     using _ports = await goldenPorts();

@@ -12,6 +12,7 @@ import { promisedBy, RELEASES } from "./release.ts";
  */
 const PASSING = [
   "clusterId",
+  "storeId",
   "incarnation",
   "url",
   "id",

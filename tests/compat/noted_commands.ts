@@ -73,6 +73,7 @@ export async function assertRunsAsNoted(
   const ran = { stdout: surroundings.stdout.text, stderr: surroundings.stderr.text };
   const passing = [
     "clusterId",
+    "storeId",
     "elapsedMs",
     "endpoint",
     "incarnation",

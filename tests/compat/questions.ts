@@ -236,9 +236,19 @@ const ASKED_THIRD: readonly Asked[] = [
   ["GET /v1/kv/encoded?revision=999"],
 ];
 
+/** The routes and parameters that the fourth release added. */
+const ASKED_FOURTH: readonly Asked[] = [
+  ["GET /v1/folder?prefix=shop/&details=true&collapse=true&sizes=true"],
+  ["GET /v1/folder?endBefore=shop/&limit=2"],
+  ["GET /v1/search?contains=o&endBefore=shop/b&details=true"],
+  [`GET /v1/sizes?prefix=shop/&delimiter=/&collapse=true&limit=5&${READ}`],
+  ["GET /v1/sizes?prefix=shop/a/&revision=1000"],
+];
+
 /** Returns all requests that a release knows, in their order. */
 export function questionsFor(commit: string): readonly Question[] {
-  return knownTo(commit, [ASKED, ASKED_SECOND, ASKED_THIRD]).map(([line, rest = {}]) => {
+  const added = [ASKED, ASKED_SECOND, ASKED_THIRD, ASKED_FOURTH];
+  return knownTo(commit, added).map(([line, rest = {}]) => {
     const [method = "", path = ""] = line.split(" ");
     return { method, path, ...rest };
   });

@@ -13,13 +13,34 @@ export const SECOND_RELEASE = "25ac5b1";
 /** The release that added deadlines, etcd's API and healing. */
 export const THIRD_RELEASE = "12989dbe";
 
+/** The release that added the ids of proposals and stores, and the versions of a program's machine. */
+export const FOURTH_RELEASE = "13c6f511";
+
+/** The newest cluster version that each release knows, oldest release first. */
+const CLUSTER_VERSIONS: ReadonlyMap<string, number> = new Map([
+  [FIRST_RELEASE, 2],
+  [SECOND_RELEASE, 2],
+  [THIRD_RELEASE, 4],
+  [FOURTH_RELEASE, 7],
+]);
+
 /** All earlier releases, oldest first. */
-export const RELEASES: readonly string[] = [FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE];
+export const RELEASES: readonly string[] = [...CLUSTER_VERSIONS.keys()];
 
 /** Returns all that a release knows, of a list with what each release added. */
 export function knownTo<T>(commit: string, added: readonly (readonly T[])[]): readonly T[] {
   if (!RELEASES.includes(commit)) throw new RangeError(`Cannot find the release: ${commit}`);
   return added.slice(0, RELEASES.indexOf(commit) + 1).flat();
+}
+
+/** Returns the newest cluster version that a release knows. */
+export function clusterVersionOf(commit: string): number {
+  return CLUSTER_VERSIONS.get(commit)!;
+}
+
+/** Whether a release is older than another. */
+export function isBefore(commit: string, other: string): boolean {
+  return RELEASES.indexOf(commit) < RELEASES.indexOf(other);
 }
 
 /** Returns a file with what a release exports, accepts or answers. */

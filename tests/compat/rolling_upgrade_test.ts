@@ -1,13 +1,13 @@
 // A cluster of an earlier release that is upgraded node by node while clients of both releases write.
 
-import { assertEquals, assertGreater, assertLess, assertRejects } from "@std/assert";
+import { assertEquals, assertGreater, assertLessOrEqual, assertRejects } from "@std/assert";
 import { connect } from "@raftkv/client";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { Cluster } from "../../tools/harness/cluster.ts";
 import { contentsOf } from "../process/contents.ts";
 import { MAIN, type ServedNode } from "../../tools/harness/served_node.ts";
 import { until } from "../../tools/harness/until.ts";
-import { FIRST_RELEASE, historyOf, RELEASES, withRelease } from "./release.ts";
+import { clusterVersionOf, FIRST_RELEASE, historyOf, RELEASES, withRelease } from "./release.ts";
 import { Writers } from "./writers.ts";
 import { openRemote } from "../../tools/harness/open_deno_kv.ts";
 import { needs } from "../support/needs.ts";
@@ -51,7 +51,7 @@ async function upgrade(main: string, release: string): Promise<void> {
   // The old member leads the new ones for a while.
   await until("the old member to lead", () => second.client.moveLeader(second.id));
   await writers.more(100);
-  assertLess(await versionAt(first), STATE_VERSIONS.latest);
+  assertLessOrEqual(await versionAt(first), clusterVersionOf(release));
   await beAway(second, { cluster, main: MAIN });
   await until("all members to read Deno KV", () => database.atomic().delete(["a"]).commit());
   await until("the latest version", async () => await versionAt(second) === STATE_VERSIONS.latest);

@@ -12,8 +12,20 @@ import { until } from "../../tools/harness/until.ts";
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 import { raftkv } from "../cli/fake_surroundings.ts";
 import { ask } from "./noted.ts";
-import { historyOf, THIRD_RELEASE, withRelease } from "./release.ts";
+import {
+  clusterVersionOf,
+  FOURTH_RELEASE,
+  historyOf,
+  isBefore,
+  RELEASES,
+  THIRD_RELEASE,
+  withRelease,
+} from "./release.ts";
 import { needs } from "../support/needs.ts";
+
+/** The releases that do not know the latest cluster version, oldest first. */
+export const OUTDATED_RELEASES: readonly string[] = RELEASES
+  .filter((commit) => clusterVersionOf(commit) < STATE_VERSIONS.latest);
 
 /** Registers a test that gets the program of a release. */
 export function testWith(
@@ -29,8 +41,12 @@ export function testWith(
 
 /** Returns the flags that keep the way back to a release open. */
 export function holdingFor(commit: string): readonly string[] {
-  const version = commit === THIRD_RELEASE ? STATE_VERSIONS.etcd : STATE_VERSIONS.extended;
-  return ["--cluster-version-max", String(version)];
+  return ["--cluster-version-max", String(clusterVersionOf(commit))];
+}
+
+/** Returns the version in the files of a new cluster of a release. */
+function formatOf(commit: string): number {
+  return isBefore(commit, THIRD_RELEASE) ? STATE_VERSIONS.first : clusterVersionOf(commit);
 }
 
 /** A node returns to the release while the upgrade is postponed, and is refused after it. */
@@ -57,8 +73,8 @@ export async function rollBack(main: string, commit: string): Promise<void> {
   await node.stop();
   assertEquals(
     hasRecord(),
-    false,
-    "the release leaves no outdated record of the last applied entry",
+    !isBefore(commit, FOURTH_RELEASE),
+    "only a release that updates the record of the last applied entry keeps it",
   );
 
   start(MAIN);
@@ -68,10 +84,9 @@ export async function rollBack(main: string, commit: string): Promise<void> {
   start(main);
   const { code, said } = await node.ended();
   assertEquals(code, EXIT.failed);
-  const known = commit === THIRD_RELEASE ? STATE_VERSIONS.etcd : 1;
   assertStringIncludes(
     said,
-    `Its format is ${STATE_VERSIONS.latest}, the newest known here is ${known}`,
+    `Its format is ${STATE_VERSIONS.latest}, the newest known here is ${formatOf(commit)}`,
   );
   assertEquals(digestsIn(files.path), before);
 }
@@ -107,7 +122,7 @@ export async function healAndGoBack(main: string, commit: string): Promise<void>
   );
   await healed.client.put("a", 1);
   const { stdout } = await raftkv(["status", "--node", first.url]);
-  const knowsHealing = commit === THIRD_RELEASE;
+  const knowsHealing = !isBefore(commit, THIRD_RELEASE);
   if (!knowsHealing) {
     assertStringIncludes(stdout, `${id} has healed: a release without --heal starts it`);
   }
@@ -141,7 +156,7 @@ export async function restoreAndGoBack(main: string, commit: string): Promise<vo
   await node.stop();
 
   const { stdout } = await raftkv(["snapshot", "inspect", backup]);
-  assertStringIncludes(stdout, `cluster version ${commit === THIRD_RELEASE ? 4 : 1}`);
+  assertStringIncludes(stdout, `cluster version ${formatOf(commit)}`);
   await Deno.remove(dataDir, { recursive: true });
   const env = { RAFTKV_DATA: dataDir, RAFTKV_ID: "n1", RAFTKV_CLUSTER: `n1=${url}` };
   const restored = await raftkv(["snapshot", "restore", backup], { env });

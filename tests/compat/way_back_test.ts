@@ -1,10 +1,10 @@
-// The last release on a directory of today's. tests/long has the other releases, and clusters.
+// The last release of an older cluster version on a directory of today's.
+// tests/long has the other releases, and clusters.
 
-import { THIRD_RELEASE } from "./release.ts";
-import { rollBack, testWith } from "./way_back.ts";
+import { OUTDATED_RELEASES, rollBack, testWith } from "./way_back.ts";
 
 testWith(
-  THIRD_RELEASE,
+  OUTDATED_RELEASES.at(-1)!,
   "a directory opens until the upgrade, and is then refused unchanged",
   rollBack,
 );

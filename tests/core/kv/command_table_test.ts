@@ -12,7 +12,7 @@ import {
 import { COMMANDS } from "../../../core/kv/commands/command_table.ts";
 import { PART_VERSIONS } from "../../../core/kv/commands/part_versions.ts";
 import { entryOf } from "../../../storage/testing/fixtures.ts";
-import { RELEASES, THIRD_RELEASE } from "../../compat/release.ts";
+import { clusterVersionOf, RELEASES } from "../../compat/release.ts";
 
 /** The kinds of each released version. These lists never change: a new kind needs a new version. */
 const RELEASED: readonly Readonly<Record<string, string>>[] = [
@@ -33,10 +33,17 @@ const RELEASED: readonly Readonly<Record<string, string>>[] = [
     etcdOperation: "put delete_range range commit",
     etcdCompare: "value version create mod lease",
   },
+  {},
+  { command: "set_store_id" },
+  {},
 ];
 
 Deno.test("a released version has the kinds of commands and parts that it had, and no others", () => {
-  assertEquals(RELEASES.at(-1), THIRD_RELEASE, "Add the versions of the new release to RELEASED");
+  assertEquals(
+    RELEASED.length,
+    clusterVersionOf(RELEASES.at(-1)!),
+    "Add the versions of the new release to RELEASED",
+  );
   const rows = Object.entries(COMMANDS);
   const command = Object.fromEntries(
     rows.map(([kind, row]) => [kind, STATE_VERSIONS[row.firstVersion]]),
