@@ -22,7 +22,8 @@ export type VersionName =
   | "etcd"
   | "proposalIds"
   | "storeId"
-  | "machineVersions";
+  | "machineVersions"
+  | "resumableWatches";
 
 /** All versions, oldest first. From `deadlines` on, the command `set_version` begins each. */
 export const VERSIONS: Readonly<Record<VersionName, Version>> = {
@@ -40,6 +41,8 @@ export const VERSIONS: Readonly<Record<VersionName, Version>> = {
   storeId: { state: 6, peer: 7 },
   /** The versions and the second snapshot format of a program's state machine. The store has no change. */
   machineVersions: { state: 7, peer: 8 },
+  /** The table of compacted deletions, by which etcd's watches resume from before a compaction. */
+  resumableWatches: { state: 8, peer: 9 },
 };
 
 /** The newest version that this release reads. */

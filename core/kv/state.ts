@@ -3,6 +3,7 @@
 import { AuthTable } from "./auth/auth_table.ts";
 import { Arena } from "./records/arena.ts";
 import { ChangeLog } from "./mvcc/change_log.ts";
+import { CompactedDeletions } from "./mvcc/compacted_deletions.ts";
 import { ReplicatedClock } from "./leases/clock.ts";
 import { RollingHash } from "./records/rolling_hash.ts";
 import { ArenaCompactor } from "./mvcc/arena_compactor.ts";
@@ -53,6 +54,10 @@ export interface KvState {
   sweptRevision: number;
   /** The last key for which this is done at the next revision, or empty. */
   sweptKey: Key;
+  /** The first revision at which a watch may resume after a compaction; infinite before version 8. */
+  resumeFloor: number;
+  /** The swept deletions from `resumeFloor` on. */
+  deletions: CompactedDeletions;
   /** The dates of the readable revisions; empty before version 4. */
   times: RevisionTimes;
   /** The replicated time of about one revision a minute, oldest first. Compaction by age uses it. */
@@ -93,6 +98,8 @@ export function emptyState(): KvState {
     etcdCompactRevision: 0,
     sweptRevision: 0,
     sweptKey: KEY_FIRST,
+    resumeFloor: Infinity,
+    deletions: new CompactedDeletions(),
     times: new RevisionTimes(),
     marks: [],
     appliedIndex: 0,

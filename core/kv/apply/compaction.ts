@@ -4,6 +4,7 @@
 
 import type { LeaderTime } from "../../replica/state_machine.ts";
 import { ChangeLog } from "../mvcc/change_log.ts";
+import { CompactedDeletions } from "../mvcc/compacted_deletions.ts";
 import { History } from "../mvcc/history.ts";
 import { type Key, KEY_FIRST, keyAfter } from "../records/key.ts";
 import { lowerBound } from "../records/tree_node.ts";
@@ -71,7 +72,7 @@ export function archiveVersion(state: KvState, key: Key, record: StoredRecord | 
 
 /** Returns the state at a later revision and without history. */
 export function withoutPast(state: KvState, revision: number): KvState {
-  return {
+  const later = {
     ...state,
     history: new History(state.arena),
     changes: new ChangeLog(),
@@ -82,6 +83,8 @@ export function withoutPast(state: KvState, revision: number): KvState {
     sweptRevision: revision,
     sweptKey: KEY_FIRST,
   };
+  raiseResumeFloor(later);
+  return later;
 }
 
 /** Makes all revisions before `revision` unreadable. */
@@ -90,9 +93,16 @@ export function compact(state: KvState, revision: number): void {
   state.marks = state.marks.filter((mark) => mark.revision > revision);
 }
 
+/** Lets no watch resume at a revision that is compacted by now. Only the leader's compaction omits this. */
+export function raiseResumeFloor(state: KvState): void {
+  if (state.version < STATE_VERSIONS.resumableWatches) return;
+  state.resumeFloor = state.compactRevision + 1;
+  state.deletions = new CompactedDeletions();
+}
+
 /** Drops unreadable versions, in at most `stepsMax` steps. */
 export function sweep(state: KvState, stepsMax: number): void {
-  const { changes, history } = state;
+  const { changes, history, records } = state;
   let left = stepsMax;
   while (left > 0 && state.sweptRevision < state.compactRevision) {
     const revision = state.sweptRevision + 1;
@@ -103,7 +113,11 @@ export function sweep(state: KvState, stepsMax: number): void {
       if (left <= 0) return;
       const key = keys[at]!;
       // What this revision ended can only be read before it.
-      history.drop(key, revision);
+      const ended = history.drop(key, revision);
+      if (ended !== undefined && revision >= state.resumeFloor) {
+        const written = history.at(key, revision) ?? records.get(key);
+        if (written?.modRevision !== revision) state.deletions.add(ended, revision);
+      }
       changes.onSwept(key);
       state.sweptKey = key;
     }

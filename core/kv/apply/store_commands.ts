@@ -7,7 +7,7 @@ import { smallestOf } from "../memory/member_quotas.ts";
 import { type ReplyBudget, replyBudgetOf } from "../sessions/reply_budget.ts";
 import type { KvState } from "../state.ts";
 import { STATE_VERSIONS } from "../state_version.ts";
-import { compact } from "./compaction.ts";
+import { compact, raiseResumeFloor } from "./compaction.ts";
 import { expireDeadlines } from "./lease_commands.ts";
 
 /** Opens a session. */
@@ -29,6 +29,7 @@ export function compactTo(state: KvState, compactRevision: number): CommandResul
     return { kind: "refused", reason: "compacted", revision: state.compactRevision };
   }
   compact(state, compactRevision);
+  raiseResumeFloor(state);
   return { kind: "compacted", compactRevision, revision };
 }
 
@@ -71,6 +72,8 @@ export function changeAuth(state: KvState, change: AuthChange): CommandResult | 
 /** Raises the version of the state, unless it is that high. */
 export function raiseVersion(state: KvState, version: number): void {
   state.version = Math.max(state.version, version);
+  // The earlier versions have swept deletions without a trace.
+  if (state.resumeFloor === Infinity) raiseResumeFloor(state);
 }
 
 /** Returns the budget of cached replies; null in the versions that have none. */

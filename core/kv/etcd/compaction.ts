@@ -1,7 +1,7 @@
 // Compaction by etcd's rules. etcd keeps the events of its compact revision, and the store needs the
 // revision before for them. So the store compacts to that one, and records the revision that was asked for.
 
-import { compact } from "../apply/compaction.ts";
+import { compact, raiseResumeFloor } from "../apply/compaction.ts";
 import type { CommandResult } from "../commands/result.ts";
 import type { KvState } from "../state.ts";
 
@@ -20,5 +20,6 @@ export function executeEtcdCompaction(state: KvState, target: number): CommandRe
   }
   state.etcdCompactRevision = target;
   if (target - 1 > state.compactRevision) compact(state, target - 1);
+  raiseResumeFloor(state);
   return { kind: "compacted", compactRevision: target, revision };
 }

@@ -1,6 +1,6 @@
 // Executes `raise_revision`.
 
-import { compact, sweep } from "../apply/compaction.ts";
+import { compact, raiseResumeFloor, sweep } from "../apply/compaction.ts";
 import type { CommandResult, RefusalReason } from "../commands/result.ts";
 import type { KvState } from "../state.ts";
 import { ETCD_LIMITS } from "./limits.ts";
@@ -11,9 +11,12 @@ export function raiseRevision(state: KvState, revision: number): CommandResult |
     const steps = state.changes.size + state.revision - state.sweptRevision;
     if (steps > ETCD_LIMITS.workMax) return "range_too_large";
     compact(state, state.revision);
+    // The sweep then spends no time on the table of deletions.
+    raiseResumeFloor(state);
     sweep(state, Infinity);
     state.revision = state.sweptRevision = revision;
     compact(state, revision);
+    raiseResumeFloor(state);
   }
   return { kind: "compacted", compactRevision: state.compactRevision, revision: state.revision };
 }

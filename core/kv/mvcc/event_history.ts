@@ -3,10 +3,12 @@
 // replicated state. Compaction and applying therefore never wait for a watch.
 
 import { LIMITS } from "../../limits.ts";
+import type { Steps } from "../../steps.ts";
 import { agingRevisionOf, type RetentionPolicy } from "../apply/compaction.ts";
 import { type Key, KEY_FIRST } from "../records/key.ts";
 import type { KvState } from "../state.ts";
 import { eventOf, type EventSource, type KvEvent } from "./events.ts";
+import { type CompactedWatch, type Resumption, resumptionOf } from "./resumption.ts";
 
 /** The key under which a store shows its history. */
 export const HISTORY: unique symbol = Symbol("history");
@@ -102,6 +104,11 @@ export class EventHistory {
       const event = eventOf(source, key, { revision, left });
       yield previous === "all" && event.isBeforeCut ? this.#uncut(event, revision) : event;
     }
+  }
+
+  /** Returns the way of a watch through compacted revisions, or null if it might miss an event. */
+  resumptionOf(watch: CompactedWatch): Steps<Resumption | null> {
+    return resumptionOf(this.#store[HISTORY].state, watch);
   }
 
   /** Returns the revision from which a client can resume a watch for a long time yet. */

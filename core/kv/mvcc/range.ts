@@ -259,7 +259,7 @@ function walkDescending(
 
 /** Returns the version of a key at a readable revision. */
 export function storedAt(
-  { history }: ReadSource,
+  { history }: Pick<ReadSource, "history">,
   of: { readonly key: Key; readonly live: StoredRecord | undefined; readonly revision: number },
 ): StoredRecord | undefined {
   const { key, live, revision } = of;

@@ -8,8 +8,10 @@ import { readAuthChange } from "../auth/auth_change.ts";
 import { AuthTable } from "../auth/auth_table.ts";
 import { readIdempotencyKey } from "../commands/request_key.ts";
 import { readLeaseEntry } from "../leases/lease.ts";
+import { readDeletedRange } from "../mvcc/compacted_deletions.ts";
 import { type Key, KEY_FIRST } from "../records/key.ts";
 import { readRecord, STORED_KEY_BYTES_MAX } from "../records/record.ts";
+import { countWhile } from "../records/sorted.ts";
 import { readCachedReply } from "../sessions/cached_reply.ts";
 import { firstSequenceOf, readSessionHead, readSessionReply } from "../sessions/session.ts";
 import { readMark, type SectionName, sectionsOf, type SnapshotHead } from "./snapshot_head.ts";
@@ -30,6 +32,7 @@ export class SectionReader {
   #replies = { session: 0, sequence: 1, highestSequence: 0 };
   #keyLast = KEY_FIRST;
   #pastLast = { key: KEY_FIRST, endRevision: 0 };
+  #deletedEnd: Key | null = KEY_FIRST;
 
   /** Reads the counts that end the head. */
   constructor(
@@ -91,6 +94,8 @@ export class SectionReader {
         const timeMs = reader.varint();
         return this.#builder?.addTime(timeMs);
       }
+      case "deletions":
+        return this.#readDeletedRange(reader);
       default:
         return unreachable(section);
     }
@@ -129,12 +134,16 @@ export class SectionReader {
     this.#builder?.addLease(lease);
   }
 
+  #hasLease(id: number): boolean {
+    return this.#leaseIds[countWhile(this.#leaseIds, (each) => each < id)] === id;
+  }
+
   #readRecord(reader: ByteReader, content: Uint8Array): void {
     const from = reader.offsetBytes;
     const record = readRecord(reader);
     if (record.key <= this.#keyLast) reader.fail("Records are not in order of their keys");
     if (record.modRevision > this.#head.revision) reader.fail("Record is newer than its snapshot");
-    if (record.lease !== undefined && !includes(this.#leaseIds, record.lease)) {
+    if (record.lease !== undefined && !this.#hasLease(record.lease)) {
       reader.fail("Lease of a record is unknown");
     }
     this.#keyLast = record.key;
@@ -156,6 +165,16 @@ export class SectionReader {
     this.#builder?.addPast(this.#pastLast, content.subarray(from, to));
   }
 
+  #readDeletedRange(reader: ByteReader): void {
+    const range = readDeletedRange(reader);
+    if (this.#deletedEnd === null || range.start < this.#deletedEnd) {
+      reader.fail("Ranges of deletions are not in order");
+    }
+    if (range.deleteRevision > this.#head.compactRevision) reader.fail("Deletion is not compacted");
+    this.#deletedEnd = range.end;
+    this.#builder?.addDeletedRange(range);
+  }
+
   #readAuth(reader: ByteReader): void {
     const change = readAuthChange(reader);
     // Prefixes are most of a role's size, and no refusal depends on them.
@@ -165,14 +184,4 @@ export class SectionReader {
     if (this.#auth.apply(bare) !== null) reader.fail("Tokens do not fit their roles");
     this.#builder?.addAuth(change);
   }
-}
-
-function includes(sorted: readonly number[], wanted: number): boolean {
-  let low = 0;
-  for (let high = sorted.length; low < high;) {
-    const middle = (low + high) >>> 1;
-    if (sorted[middle]! < wanted) low = middle + 1;
-    else high = middle;
-  }
-  return sorted[low] === wanted;
 }

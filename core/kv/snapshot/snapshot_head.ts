@@ -28,6 +28,7 @@ export type SnapshotHead = Pick<
   | "leaseLast"
   | "quotas"
   | "storeId"
+  | "resumeFloor"
 >;
 
 /** The sections in their order, each with the first version that has it. */
@@ -41,6 +42,7 @@ const SECTIONS = {
   authors: STATE_VERSIONS.extended,
   marks: STATE_VERSIONS.deadlines,
   times: STATE_VERSIONS.etcd,
+  deletions: STATE_VERSIONS.resumableWatches,
 };
 
 /** A run of frames with items of one kind. */
@@ -68,6 +70,7 @@ export function writeHead(writer: ByteWriter, head: SnapshotHead): void {
   if (head.version < STATE_VERSIONS.storeId) return;
   writer.flag(head.storeId !== null);
   if (head.storeId !== null) writeStoreId(writer, head.storeId);
+  if (head.version >= SECTIONS.deletions) writer.varint(head.resumeFloor);
 }
 
 /** Reads what {@linkcode writeHead} wrote. */
@@ -100,6 +103,7 @@ export function readHead(reader: ByteReader): SnapshotHead {
     quotas: version >= STATE_VERSIONS.deadlines ? readQuotas(reader) : [],
     etcdCompactRevision: version >= STATE_VERSIONS.etcd ? reader.varint() : 0,
     storeId: version >= STATE_VERSIONS.storeId && reader.flag() ? readStoreId(reader) : null,
+    resumeFloor: version >= SECTIONS.deletions ? reader.varint() : Infinity,
   };
 }
 

@@ -4,6 +4,7 @@
 import type { AuthChange } from "../auth/auth_change.ts";
 import type { Author } from "../auth/author_table.ts";
 import type { Lease } from "../leases/lease.ts";
+import type { DeletedRange } from "../mvcc/compacted_deletions.ts";
 import type { PastRecord } from "../mvcc/history.ts";
 import { RevisionTimes } from "../mvcc/revision_times.ts";
 import type { Key } from "../records/key.ts";
@@ -74,6 +75,10 @@ export class StateBuilder {
 
   addTime(timeMs: number): void {
     this.#timesMs.push(timeMs);
+  }
+
+  addDeletedRange(range: DeletedRange): void {
+    this.#state.deletions.restore(range);
   }
 
   /** Returns the state after the last item. */

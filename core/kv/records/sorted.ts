@@ -1,0 +1,12 @@
+// Binary search in a sorted array.
+
+/** Counts the items that meet a condition. They must all come before those that do not. */
+export function countWhile<Item>(items: readonly Item[], isMet: (item: Item) => boolean): number {
+  let low = 0;
+  for (let high = items.length; low < high;) {
+    const middle = (low + high) >>> 1;
+    if (isMet(items[middle]!)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
