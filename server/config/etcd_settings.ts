@@ -9,6 +9,7 @@ export const ETCD_DEFAULTS = {
   etcdTxnOpsMax: 128,
   etcdRequestBytesMax: LIMITS.requestBytesMax as number,
   etcdOpenMemberList: false,
+  etcdUnaskedProgress: false,
 };
 
 /** The settings of etcd's API, as fields of a node's configuration. */
@@ -21,6 +22,7 @@ export function readEtcdConfig(reader: SettingReader): EtcdConfig {
     etcdRequestBytesMax: reader.read(ETCD_SETTINGS.etcdRequestBytesMax) ??
       ETCD_DEFAULTS.etcdRequestBytesMax,
     etcdOpenMemberList: reader.read(ETCD_SETTINGS.etcdOpenMemberList) === "on",
+    etcdUnaskedProgress: reader.read(ETCD_SETTINGS.etcdUnaskedProgress) === "on",
   };
 }
 
@@ -43,5 +45,9 @@ export const ETCD_SETTINGS = {
   etcdOpenMemberList: onOrOff(
     "etcd-open-member-list",
     "on to give etcd's clients the members without a token (default off)",
+  ),
+  etcdUnaskedProgress: onOrOff(
+    "etcd-unasked-progress",
+    "on to send progress responses to all quiet watches of etcd (default off)",
   ),
 } as const;

@@ -120,6 +120,8 @@ export interface OpenOptions {
   readonly etcdRequestBytesMax?: number | `${number}${"KiB" | "MiB"}`;
   /** Whether etcd's clients get the members without a token; false if not given. */
   readonly etcdOpenMemberList?: boolean;
+  /** Whether etcd's quiet watches get progress responses without asking; false if not given. */
+  readonly etcdUnaskedProgress?: boolean;
 
   /**
    * The time limit of this program's own requests in milliseconds; if not given, 10,000, or 5,000 for

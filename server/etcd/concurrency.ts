@@ -282,9 +282,9 @@ class Queue {
     try {
       session.add({ id: 0, session, ...range, next: after + 1, ...ALL_EVENTS });
       while (!signal.aborted) {
-        const notice = await session.next(CHECK_MS);
-        if (notice.kind === "events") yield* notice.messages.flat();
-        else if (notice.kind !== "idle") break;
+        const notice = await session.next();
+        if (notice.kind !== "events") break;
+        yield* notice.messages.flat();
       }
       signal.throwIfAborted();
       if (session.isEnded) throw ETCD_ERRORS.stopped;
@@ -335,8 +335,6 @@ const ONE_RECORD = {
 const ALL_EVENTS = { kinds: ["put", "delete"], previous: "none", isCurrent: false } as const;
 const MODES = ["read", "write"] as const;
 const EMPTY = new Uint8Array(0);
-/** The time after which a call that waits checks its token again. */
-const CHECK_MS = 60_000;
 const LEADERLESS: readonly ApiError["code"][] = ["no_leader", "leadership_lost", "timeout"];
 const RETRY_MS = 100;
 const WINS_MAX = 4_096;

@@ -14,10 +14,13 @@ import { watchMethods } from "./watch_stream.ts";
 /** Returns the methods of a node. */
 export function createEtcdService(node: EtcdNode, config: Partial<EtcdConfig> = {}): EtcdService {
   const store = new EtcdStore(node);
-  const { etcdTxnOpsMax, etcdOpenMemberList } = { ...ETCD_DEFAULTS, ...config };
+  const { etcdTxnOpsMax, etcdOpenMemberList, etcdUnaskedProgress } = {
+    ...ETCD_DEFAULTS,
+    ...config,
+  };
   return {
     ...kvMethods(store, { txnOpsMax: etcdTxnOpsMax }),
-    ...watchMethods(store),
+    ...watchMethods(store, { hasUnaskedProgress: etcdUnaskedProgress }),
     ...leaseMethods(store),
     ...concurrencyMethods(store),
     ...clusterMethods(store, { isListOpen: etcdOpenMemberList }),

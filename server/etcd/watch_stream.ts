@@ -1,9 +1,13 @@
 // etcd's service Watch. A client creates and cancels watches on one stream, and pulls their responses.
 //
-// A client resumes a watch after the last response that it got. So a quiet watch gets a progress response,
-// though it has not asked for one, long before the store would compact that revision by itself.
+// A client resumes a quiet watch at a revision that the store may have compacted by itself. The watch goes on
+// if the node can prove that it misses no event (core/kv/mvcc/resumption.ts).
+//
+// Before the cluster version that allows the proof, and by a setting, the node instead moves such a client on
+// with progress responses that it has not asked for. etcd sends none, and some programs crash on them.
 
 import { ApiError } from "@raftkv/core/api";
+import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { type WatchNotice, WatchSession } from "../service/range_watch.ts";
 import type { RangeWatch } from "../service/revision_feed.ts";
 import {
@@ -17,17 +21,19 @@ import type { Call, EtcdService } from "./protocol/service.ts";
 import { ETCD_ERRORS } from "./protocol/status.ts";
 import { countOf, keyRangeOf } from "./requests.ts";
 import type { EtcdStore } from "./store.ts";
-import { eventFormat, fragmentsOf } from "./watcher.ts";
+import { eventFormat, eventOf, fragmentsOf } from "./watcher.ts";
 import type { Timer } from "../host/host.ts";
 
 /** The most watches of a node. Each KiB in the bounds of a range counts as one more. */
 const WATCHES_MAX = 100_000;
-/** The interval of `progress_notify`, and of the check for an expired token. etcd's is ten minutes. */
+/** The interval of `progress_notify`. etcd's is ten minutes. */
 const PROGRESS_MS = 60_000;
 /** The interval at which a node looks for streams that need a progress response. */
 const POLL_MS = 250;
 /** The id of a response that belongs to no watch, or to all. */
 const NO_WATCH = -1;
+/** The most compacted watches of a stream that its client can still cancel. */
+const COMPACTED_IDS_MAX = 1_024;
 const KINDS = ["put", "delete"] as const;
 
 /** The reasons for which a watch ends, as Go prints etcd's errors. */
@@ -37,12 +43,20 @@ const DENIALS: Partial<Record<ApiError["code"], string>> = {
 };
 
 /** Returns the method of the service Watch. */
-export function watchMethods(store: EtcdStore): Pick<EtcdService, "watch"> {
+export function watchMethods(
+  store: EtcdStore,
+  { hasUnaskedProgress }: { readonly hasUnaskedProgress: boolean },
+): Pick<EtcdService, "watch"> {
   const { service, service: { host: { clock }, events, monitor } } = store;
   const node: WatchNode = { store, streams: new Set(), watchesLeft: WATCHES_MAX, timer: null };
   const poll = () => {
-    const { quotaBytes } = service.memory;
-    const agingRevision = events.history.agingRevision({ idleMs: monitor.idleMs, quotaBytes });
+    const agingRevision =
+      hasUnaskedProgress || store.machine.version < STATE_VERSIONS.resumableWatches
+        ? events.history.agingRevision({
+          idleMs: monitor.idleMs,
+          quotaBytes: service.memory.quotaBytes,
+        })
+        : 0;
     const nowMs = clock.nowMs();
     for (const stream of node.streams) stream.onPoll(agingRevision, nowMs);
     node.timer = clock.setTimer(POLL_MS, poll);
@@ -65,7 +79,8 @@ interface WatchNode {
 }
 
 interface Watch extends RangeWatch {
-  readonly firstRevision: number;
+  /** The revision that its client has asked for, or 0. */
+  readonly startRevision: number;
   readonly mayFragment: boolean;
   readonly reportsProgress: boolean;
   /** The revision after which its client would resume it. */
@@ -79,6 +94,8 @@ class WatchStream {
   readonly #store: EtcdStore;
   readonly #call: Call;
   readonly #session: WatchSession<Event[], Watch>;
+  /** The watches that a compaction has ended. etcd still confirms their cancellation. */
+  readonly #compactedIds = new Set<Watch["id"]>();
   #idNext = 0;
   /** The share of its watches in the node's limit. */
   #weight = 0;
@@ -111,15 +128,14 @@ class WatchStream {
         const { createRequest, cancelRequest, progressRequest } = this.#request ?? {};
         if (this.#request !== null) this.#receive(requests);
         if (createRequest !== undefined) yield await this.#create(createRequest);
-        const watch = cancelRequest && session.watches.get(cancelRequest.watchId);
-        if (watch !== undefined) yield this.#cancel(watch);
+        if (cancelRequest !== undefined) yield* this.#onCancel(cancelRequest.watchId);
         if (
           progressRequest !== undefined || this.#isProgressDue ||
           this.#toldRevision < this.#agingRevision
         ) {
           yield* this.#reportProgress({ isRequested: progressRequest !== undefined });
         }
-        for (const response of this.#responsesTo(await session.next())) yield response;
+        for (const response of await this.#responsesTo(await session.next())) yield response;
       }
       throw this.#failure;
     } finally {
@@ -133,7 +149,6 @@ class WatchStream {
     if (nowMs >= this.#progressAtMs) {
       this.#progressAtMs = nowMs + PROGRESS_MS;
       this.#isProgressDue = true;
-      this.#session.recheck();
     }
     if (this.#isProgressDue || this.#toldRevision < agingRevision) this.#session.interrupt();
   }
@@ -202,7 +217,7 @@ class WatchStream {
       previous: request.prevKv ? "all" : "none",
       next,
       isCurrent: false,
-      firstRevision: next,
+      startRevision: countOf(startRevision),
       mayFragment: request.fragment,
       reportsProgress: request.progressNotify,
       // Go's client resumes a watch of new events at the revision of this response, not after it.
@@ -215,18 +230,42 @@ class WatchStream {
     return { header, watchId: watch.id, created: true };
   }
 
+  #onCancel(watchId: Watch["id"]): WatchResponse[] {
+    const watch = this.#session.watches.get(watchId);
+    const wasCompacted = this.#compactedIds.delete(watchId);
+    if (watch !== undefined) return [this.#cancel(watch)];
+    return wasCompacted ? [{ header: this.#store.header(), watchId, canceled: true }] : [];
+  }
+
   #cancel(watch: Watch, fields: WatchResponse = {}): WatchResponse {
     if (!this.#session.isEnded) this.#count(-1, -weightOf(watch));
     this.#session.remove(watch);
     return { header: this.#store.header(), watchId: watch.id, canceled: true, ...fields };
   }
 
-  #responsesTo(notice: WatchNotice<Event[], Watch>): WatchResponse[] {
+  /** Takes a watch past the compacted revisions, or ends it if it might miss an event. */
+  async #resume(watch: Watch): Promise<WatchResponse[]> {
     const store = this.#store;
-    if (notice.kind === "compacted") {
+    const { next: revision } = watch;
+    const needsPrevious = watch.previous !== "none";
+    const proof = store.service.events.history.resumptionOf({ ...watch, needsPrevious });
+    const resumption = await store.run(this.#call, proof);
+    const denial = this.#session.denialOf(watch);
+    if (denial !== null) return this.#responsesTo(denial);
+    if (resumption === null) {
+      if (this.#compactedIds.size < COMPACTED_IDS_MAX) this.#compactedIds.add(watch.id);
       const compactRevision = store.machine.compactRevision + 1;
-      return [this.#cancel(notice.watch, { header: store.header(0), compactRevision })];
+      return [this.#cancel(watch, { header: store.header(0), compactRevision })];
     }
+    this.#session.moveTo(watch, resumption.next);
+    if (resumption.events.length === 0) return [];
+    const events = resumption.events.map((change) => eventOf(change, { revision }));
+    return this.#responsesTo({ kind: "events", watch, messages: [events], revision });
+  }
+
+  #responsesTo(notice: WatchNotice<Event[], Watch>): WatchResponse[] | Promise<WatchResponse[]> {
+    const store = this.#store;
+    if (notice.kind === "compacted") return this.#resume(notice.watch);
     if (notice.kind === "denied") {
       return [this.#cancel(notice.watch, { cancelReason: denialOf(notice.denial) })];
     }
@@ -248,14 +287,16 @@ class WatchStream {
     const agingRevision = this.#agingRevision;
     const notices = this.#session.catchUp();
     let step = await notices.next();
-    for (; step.done !== true; step = await notices.next()) yield* this.#responsesTo(step.value);
+    for (; step.done !== true; step = await notices.next()) {
+      yield* await this.#responsesTo(step.value);
+    }
     const header = this.#store.header(step.value);
     const watches = [...this.#session.watches.values()];
     // A client resumes all its watches after a response to the whole stream, so none may be ahead of it.
     // Older clients resume at its revision, and would get the events of that revision again.
-    const mayTellAll = watches.every(({ firstRevision }) => firstRevision <= header.revision) &&
+    const mayTellAll = watches.every(({ startRevision }) => startRevision <= header.revision) &&
       (isRequested || this.#eventRevision < header.revision);
-    // Clients that do not resume ignore that response, while one with the id of a watch may surprise them.
+    // Python's client ignores that response, while one with the id of a watch may surprise its programs.
     const tellsAll = mayTellAll &&
       watches.some((watch) =>
         isRequested || (watch.toldRevision < agingRevision && !watch.reportsProgress)
@@ -265,7 +306,7 @@ class WatchStream {
     for (const watch of watches) {
       const isAging = watch.toldRevision < agingRevision && (watch.reportsProgress || !tellsAll);
       const isNotified = isDue && watch.reportsProgress && watch.isQuiet &&
-        watch.firstRevision <= header.revision;
+        watch.startRevision <= header.revision;
       if (isAging || isNotified) yield { header, watchId: watch.id };
       if (isAging || isNotified || tellsAll) watch.toldRevision = header.revision;
       watch.isQuiet ||= isDue;

@@ -1,5 +1,6 @@
 // The events of a watch in etcd's form.
 
+import type { Key, KvRecord } from "@raftkv/core/kv";
 import type { WatchFormat } from "../service/range_watch.ts";
 import type { RangeWatch } from "../service/revision_feed.ts";
 import { type Event, EventType } from "./protocol/messages.ts";
@@ -19,16 +20,25 @@ export function eventFormat({ machine }: EtcdStore): WatchFormat<Event[]> {
       const built: Event[] = [];
       for (const event of events) {
         const prevKv = hasPrevKv && event.before !== null ? keyValueOf(event.before) : undefined;
-        if (event.kind === "put") built.push({ kv: keyValueOf(event.record), prevKv });
-        else {
-          const kv = { key: event.key, modRevision: revision };
-          built.push({ type: EventType.DELETE, kv, prevKv });
-        }
+        const change = event.kind === "put"
+          ? { key: event.record.key, record: event.record }
+          : { key: event.key, record: null };
+        built.push(eventOf(change, { revision, prevKv }));
         yield 1;
       }
       return built;
     },
   };
+}
+
+/** Returns the event of a put, or without a record that of a deletion. */
+export function eventOf(
+  { key, record }: { readonly key: Key; readonly record: KvRecord | null },
+  { revision, prevKv }: { readonly revision: number; readonly prevKv?: Event["prevKv"] },
+): Event {
+  return record === null
+    ? { type: EventType.DELETE, kv: { key, modRevision: revision }, prevKv }
+    : { kv: keyValueOf(record), prevKv };
 }
 
 /** Splits events into parts that each fit in etcd's largest message. */

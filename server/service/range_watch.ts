@@ -3,18 +3,18 @@
 // feed, and costs nothing.
 
 import type { ApiError } from "@raftkv/core/api";
-import type { EventQuery } from "@raftkv/core/internal";
-import type { Caller, KvEvent } from "@raftkv/core/kv";
+import type { Caller, Key, KvEvent } from "@raftkv/core/kv";
 import { runSteps, STEP_WORK, type Steps, workOfBytes } from "../steps.ts";
 import type { KvService } from "./kv_service.ts";
 import { countBefore } from "./range_index.ts";
 import type { RangeWatch } from "./revision_feed.ts";
+import { WatchQueue } from "./watch_queue.ts";
 
 /** The form in which an interface sends events. */
 export interface WatchFormat<Message> {
   /** Names the form of a message. Watches of the same events in the same form share it. */
   nameOf(revision: number, watch: RangeWatch): string;
-  /** Whether a notice may have the messages of several revisions. */
+  /** Whether a watch that is behind gets the messages of several revisions in one notice. */
   readonly isBatched: boolean;
   /** Builds the message for the events of one revision. */
   build(events: readonly KvEvent[], revision: number, watch: RangeWatch): Steps<Message>;
@@ -35,16 +35,26 @@ export type WatchNotice<Message, Watch> =
   | { readonly kind: "denied"; readonly watch: Watch; readonly denial: ApiError }
   | { readonly kind: "idle" | "ended" };
 
-/** The watches of one client's stream. They take turns, and the client pulls one notice at a time. */
+/** The keys that a revision has changed. Those from `from` to before `to` are in the range of a watch. */
+interface Changes {
+  readonly revision: number;
+  readonly keys: readonly Key[];
+  readonly from: number;
+  readonly to: number;
+}
+
+/**
+ * The watches of one client's stream. The client pulls one notice at a time. The watches that are up to
+ * date share the order of revisions.
+ */
 export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
   /** The watches by their ids. */
   readonly watches = new Map<RangeWatch["id"], Watch>();
   readonly #node: KvService;
   #caller: Caller;
   readonly #format: WatchFormat<Message>;
-  /** The watches that are not asleep, and their turns. */
-  readonly #ready = new Set<Watch>();
-  #turns = this.#ready.values();
+  /** The watches that are not asleep. */
+  readonly #ready = new WatchQueue<Watch>();
   /** The watches whose permission is still to be checked. */
   #unchecked: Iterator<Watch, undefined> | null = null;
   /** The work since the session last waited. */
@@ -92,7 +102,15 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
 
   /** Lets all watches skip the revisions that they have not read. */
   skip(): void {
-    for (const watch of this.#ready) watch.next = this.#node.events.revision + 1;
+    for (const watch of this.#ready.watches()) this.moveTo(watch, this.#node.events.revision + 1);
+  }
+
+  /** Sets the next revision of a watch that is awake. */
+  moveTo(watch: Watch, next: number): void {
+    if (!this.#ready.has(watch)) return;
+    watch.next = next;
+    if (this.#node.events.maybeSleep(watch)) this.#ready.delete(watch);
+    else this.#enqueue(watch);
   }
 
   /** Returns the revision up to which a watch has had all its events. */
@@ -113,25 +131,38 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
     this.#resume();
   }
 
+  /** Returns the notice for a watch whose keys the caller may not read, or null. */
+  denialOf(watch: Watch): WatchNotice<Message, Watch> | null {
+    const denial = this.#node.guard.check(this.#caller, [{
+      kind: "range",
+      mode: "read",
+      range: watch,
+    }]);
+    return denial && { kind: "denied", watch, denial };
+  }
+
+  /** Ends the watches of a token that has expired. The feed calls it. */
+  checkToken(): void {
+    const { guard } = this.#node;
+    if (guard.isEnforced && guard.tokenOf(this.#caller) === undefined) this.recheck();
+  }
+
   /** Gives a watch a turn. The feed calls it. */
   onWoken(watch: Watch): void {
-    this.#ready.add(watch);
+    this.#enqueue(watch);
     this.#resume();
   }
 
-  /** Returns the next notice. After `idleMs` without one, it checks the permissions and returns `idle`. */
+  /** Returns the next notice. After `idleMs` without one, it returns `idle`. */
   async next(idleMs?: number): Promise<WatchNotice<Message, Watch>> {
     const { clock } = this.#node.host;
-    const timer = idleMs === undefined ? null : clock.setTimer(idleMs, () => {
-      this.recheck();
-      this.interrupt();
-    });
+    const timer = idleMs === undefined ? null : clock.setTimer(idleMs, () => this.interrupt());
     let notice: WatchNotice<Message, Watch> | null = null;
     while (notice === null && !this.isEnded) {
       if (this.#work >= STEP_WORK) await this.#pause();
       else if (this.#unchecked !== null) notice = this.#checkNext(this.#unchecked);
       else {
-        if (this.#ready.size > 0) notice = await this.#read(this.#nextTurn(), Infinity);
+        if (this.#ready.size > 0) notice = await this.#read(this.#ready.nextTurn(), Infinity);
         else if (!this.#isInterrupted) await this.#wait();
         if (this.#isInterrupted && this.#unchecked === null) notice ??= { kind: "idle" };
       }
@@ -147,7 +178,7 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
     const { revision } = events;
     events.wakeWatches();
     while (events.wokenRevision < revision) await scheduler.pause();
-    for (const watch of [...this.#ready]) {
+    for (const watch of this.#ready.watches()) {
       while (this.#ready.has(watch) && watch.next <= revision && !this.isEnded) {
         if (this.#work >= STEP_WORK) await this.#pause();
         const notice = await this.#read(watch, revision);
@@ -157,50 +188,81 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
     return revision;
   }
 
-  /** Reads some whole revisions up to `through`. There may be no notice, though more follow. */
+  #enqueue(watch: Watch): void {
+    this.#ready.set(watch, { isBehind: this.#isBehind(watch) });
+  }
+
+  /** Whether a watch has never been up to date, or needs batches to catch up again. */
+  #isBehind({ isCurrent, next }: Watch): boolean {
+    return !isCurrent || (this.#format.isBatched && this.#node.events.revision - next > LAG_MAX);
+  }
+
+  /** Takes the turn of a watch, up to the revision `through`. There may be no notice, though more follow. */
   async #read(watch: Watch, through: number): Promise<WatchNotice<Message, Watch> | null> {
     const { events: feed, host: { scheduler } } = this.#node;
-    const { nameOf, isBatched } = this.#format;
+    const isBehind = this.#isBehind(watch);
+    const isBatch = isBehind && this.#format.isBatched;
+    // Another watch may have events before any later revision, and so may one that is still to be woken.
+    const last = isBehind ? Infinity : Math.min(watch.next, feed.wokenRevision + 1);
+    const isEarly = watch.next > Math.min(last, feed.revision);
     const messages: Message[] = [];
+    let revision = 0;
+    let found: Changes | "none" | "compacted";
     this.#work += TURN_WORK;
-    while (watch.next <= Math.min(through, feed.revision) && this.#work < BATCH_WORK) {
-      const { next: revision, kinds, previous, isCurrent } = watch;
-      const all = isCurrent || revision > feed.compactRevision
-        ? feed.history.keysAt(revision)
-        : null;
-      if (all === null && messages.length === 0) return { kind: "compacted", watch };
-      if (all === null) break;
-      const from = countBefore(all, watch.start);
-      const to = countBefore(all, watch.end);
-      this.#work += Math.min(all.length, TURN_WORK) + 1;
-      if (from < to) {
-        const only = kinds.length === 1 ? kinds[0] : kinds.length;
-        const name = `${nameOf(revision, watch)} ${revision} ${from} ${to} ${only} ${previous}`;
-        const { result, work } = feed.shared.finished<Message[] | null>(name) ??
-          await feed.shared.run(
-            name,
-            this.#build(watch, { revision, previous, keys: all.slice(from, to) }),
-          );
-        this.#work += work;
-        // The client may have cancelled the watch meanwhile.
-        if (!this.#ready.has(watch)) return null;
-        if (result === null) continue;
-        messages.push(...result);
-      }
-      watch.next++;
-      if (messages.length > 0 && !isBatched) break;
+    while (typeof (found = this.#seek(watch, through)) === "object" && watch.next <= last) {
+      if (messages.length > 0 && !isBatch) break;
+      const name = this.#nameOf(watch, found);
+      const { result, work } = feed.shared.finished<Message[] | null>(name) ??
+        await feed.shared.run(name, this.#build(watch, found));
+      this.#work += work;
+      // The client may have cancelled the watch meanwhile.
+      if (!this.#ready.has(watch)) return null;
+      if (result === null) continue;
+      messages.push(...result);
+      revision = watch.next++;
     }
     if (this.isEnded) return null;
-    const revision = watch.next - 1;
-    if (feed.maybeSleep(watch)) this.#ready.delete(watch);
+    if (isBatch) revision = watch.next - 1;
+    this.moveTo(watch, watch.next);
+    if (messages.length > 0) {
+      return this.denialOf(watch) ?? { kind: "events", watch, messages, revision };
+    }
+    if (found === "compacted") return { kind: "compacted", watch };
     // The feed is still waking other watches.
-    else if (messages.length === 0 && watch.next > feed.revision) await scheduler.pause();
-    if (messages.length === 0) return null;
-    return this.#denialOf(watch) ?? { kind: "events", watch, messages, revision };
+    if (isEarly && this.#ready.has(watch)) await scheduler.pause();
+    return null;
+  }
+
+  /** Moves a watch to the next revision that has changed its range, as far as a notice's work allows. */
+  #seek(watch: Watch, throughMax: number): Changes | "none" | "compacted" {
+    const feed = this.#node.events;
+    const through = Math.min(throughMax, feed.revision);
+    while (watch.next <= through && this.#work < BATCH_WORK) {
+      const { next: revision } = watch;
+      const mayRead = watch.isCurrent || revision > feed.compactRevision;
+      const keys = mayRead ? feed.history.keysAt(revision) : null;
+      if (keys === null) return "compacted";
+      const from = countBefore(keys, watch.start);
+      const to = countBefore(keys, watch.end);
+      this.#work += Math.min(keys.length, TURN_WORK) + 1;
+      if (from < to) return { revision, keys, from, to };
+      const { next, work } = feed.changes.skip(watch, { from: revision + 1, through });
+      watch.next = next;
+      this.#work += work;
+    }
+    return "none";
+  }
+
+  /** Names a message. Watches that get the same name share it. */
+  #nameOf(watch: Watch, { revision, from, to }: Changes): string {
+    const { kinds, previous } = watch;
+    const only = kinds.length === 1 ? kinds[0] : kinds.length;
+    return `${this.#format.nameOf(revision, watch)} ${revision} ${from} ${to} ${only} ${previous}`;
   }
 
   /** Returns the message of a revision, none if the watch wants no event of it, or null if they are gone. */
-  *#build(watch: Watch, query: EventQuery): Steps<Message[] | null> {
+  *#build(watch: Watch, { revision, keys, from, to }: Changes): Steps<Message[] | null> {
+    const query = { revision, previous: watch.previous, keys: keys.slice(from, to) };
     const events: KvEvent[] = [];
     let leftCount = query.keys.length;
     for (const event of this.#node.events.history.events(query)) {
@@ -210,27 +272,14 @@ export class WatchSession<Message, Watch extends RangeWatch = RangeWatch> {
       yield EVENT_WORK + workOfBytes(valueBytes + (event.before?.value.length ?? 0));
     }
     if (leftCount > 0) return null;
-    return events.length === 0 ? [] : [yield* this.#format.build(events, query.revision, watch)];
+    return events.length === 0 ? [] : [yield* this.#format.build(events, revision, watch)];
   }
 
   #checkNext(unchecked: Iterator<Watch, undefined>): WatchNotice<Message, Watch> | null {
     const { value: watch } = unchecked.next();
     this.#work += EVENT_WORK;
     if (watch === undefined) this.#unchecked = null;
-    return watch === undefined ? null : this.#denialOf(watch);
-  }
-
-  #denialOf(watch: Watch): WatchNotice<Message, Watch> | null {
-    const denial = this.#node.guard.check(this.#caller, [{
-      kind: "range",
-      mode: "read",
-      range: watch,
-    }]);
-    return denial && { kind: "denied", watch, denial };
-  }
-
-  #nextTurn(): Watch {
-    return this.#turns.next().value ?? (this.#turns = this.#ready.values()).next().value!;
+    return watch === undefined ? null : this.denialOf(watch);
   }
 
   *#removeAll(): Steps<void> {
@@ -261,3 +310,5 @@ const TURN_WORK = 16;
 const EVENT_WORK = 4;
 /** The work after which a notice takes no further revision. */
 const BATCH_WORK = 4 * STEP_WORK;
+/** The most unread revisions with which a watch gets no batch. */
+const LAG_MAX = 1_024;

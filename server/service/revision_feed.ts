@@ -6,6 +6,7 @@ import type { Key, KvEvent, KvStateMachine, WatchScope } from "@raftkv/core/kv";
 import type { Host } from "../host/host.ts";
 import { seededRandom } from "../host/random.ts";
 import { type RunOptions, runSteps, STEP_WORK, type Steps } from "../steps.ts";
+import { ChangeIndex } from "./change_index.ts";
 import { RangeIndex } from "./range_index.ts";
 import { SharedWork } from "./shared_work.ts";
 
@@ -23,10 +24,12 @@ export interface RangeWatch extends WatchScope, Pick<EventQuery, "previous"> {
 /** The revisions that one state machine has applied. */
 export class MachineFeed {
   readonly history: EventHistory;
+  /** The pass over the history that watches share. */
+  readonly changes: ChangeIndex;
   /** The messages that watches share. */
   readonly shared: SharedWork;
   /** The streams of watches, which the feed interrupts when the tokens change or the node stops. */
-  readonly sessions = new Set<{ recheck(): void }>();
+  readonly sessions = new Set<{ recheck(): void; checkToken(): void }>();
   /** The last revision whose watches are awake. */
   wokenRevision: number;
   isStopped = false;
@@ -35,7 +38,7 @@ export class MachineFeed {
   readonly #reads = new Map<number, Set<() => void>>();
   /** The watches that are asleep. One that is woken stays, until a further revision finds it awake. */
   readonly #index: RangeIndex<RangeWatch>;
-  /** The watches that were asleep, and have revisions to read. */
+  /** The watches that have been up to date, and are not asleep. */
   readonly #awake = new Set<RangeWatch>();
   /** The last revision whose reads are awake. */
   #readRevision: number;
@@ -44,6 +47,7 @@ export class MachineFeed {
   #resumedCount = 0;
   #isWaking = false;
   #trimAtMs = 0;
+  #tokenCheckAtMs = 0;
 
   constructor(machine: KvStateMachine, host: Host, builds: Pick<RunOptions, "largeReads"> = {}) {
     this.#machine = machine;
@@ -53,6 +57,7 @@ export class MachineFeed {
     this.#authGeneration = machine.auth.generation;
     this.shared = new SharedWork({ scheduler: host.scheduler, ...builds });
     this.history = new EventHistory(machine, () => this.#currentReaders());
+    this.changes = new ChangeIndex(this.history);
     machine.onCompacted = () => this.history.onCompacted(host.clock.nowMs());
   }
 
@@ -106,8 +111,11 @@ export class MachineFeed {
   maybeSleep(watch: RangeWatch): boolean {
     if (watch.next <= this.revision) return false;
     this.wakeWatches();
-    if (this.wokenRevision + 1 < this.revision) return false;
     watch.isCurrent = true;
+    if (this.wokenRevision + 1 < this.revision) {
+      this.#awake.add(watch);
+      return false;
+    }
     this.#awake.delete(watch);
     this.#index.add(watch, watch);
     return true;
@@ -141,9 +149,14 @@ export class MachineFeed {
     this.wakeWatches();
     const nowMs = this.#host.clock.nowMs();
     this.history.release(nowMs);
+    if (nowMs >= this.#tokenCheckAtMs) {
+      this.#tokenCheckAtMs = nowMs + TOKEN_CHECK_MS;
+      for (const session of this.sessions) session.checkToken();
+    }
     if (nowMs < this.#trimAtMs) return;
     this.#trimAtMs = nowMs + SHARED_MS_MAX;
     this.shared.trim(0);
+    this.changes.clear();
   }
 
   /** Wakes all calls: the node stops. */
@@ -186,8 +199,10 @@ export class MachineFeed {
   }
 }
 
-/** The longest time for which a finished message is shared. */
+/** The longest time for which a finished message, or a pass over the history, is shared. */
 const SHARED_MS_MAX = 5_000;
+/** The interval of the check for expired tokens. */
+const TOKEN_CHECK_MS = 500;
 const RESUMED_AT_ONCE_MAX = 32;
 /** The watches that one step wakes. */
 const WOKEN_MAX = 256;

@@ -125,15 +125,12 @@ export class Connection {
     this.#end();
   }
 
-  /** Ends the watches of a client without a valid token, and after a while its connection. */
+  /** Ends the connection of a client that has had no valid token for a while. */
   checkToken(nowMs: number): void {
     const { guard } = this.#options.service;
     if (!guard.isEnforced || guard.tokenOf(this.#caller) !== undefined) this.#admittedMs = nowMs;
-    else {
-      this.#watches.recheck(this.#caller);
-      if (nowMs - this.#admittedMs > WITHOUT_TOKEN_MS_MAX) {
-        this.close(1008, "The socket has no valid token");
-      }
+    else if (nowMs - this.#admittedMs > WITHOUT_TOKEN_MS_MAX) {
+      this.close(1008, "The socket has no valid token");
     }
   }
 

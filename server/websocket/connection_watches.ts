@@ -1,27 +1,47 @@
 // The watches of one connection, by the id of the message that requested each. Their messages are pulled
-// from a session for as long as the client reads them.
+// from a session for as long as the client reads them. Watches of the same events at the same revision form a
+// group, which the session reads as one.
 
 import type { Caller } from "@raftkv/core/kv";
 import type { Timer } from "../host/host.ts";
 import { bookmarkJson, endJson, eventsMessage, type Watch } from "../operations/watch_message.ts";
 import type { KvService } from "../service/kv_service.ts";
-import { type WatchFormat, WatchSession } from "../service/range_watch.ts";
+import { type WatchFormat, type WatchNotice, WatchSession } from "../service/range_watch.ts";
 import type { RangeWatch } from "../service/revision_feed.ts";
+import { STEP_WORK, workOfBytes } from "../steps.ts";
 import type { Outgoing } from "./outgoing.ts";
 
 /** The messages for a client, as its watches use them. */
 export type WatchSink = Pick<Outgoing, "isCongested" | "drained" | "sendWithOthers">;
 
-interface SocketWatch extends Watch, RangeWatch {
+interface SocketWatch extends Pick<Watch, "bookmarkMs"> {
+  readonly id: number;
+  group: Group;
+  /** The revision after which it has joined its group. */
+  joinRevision: number;
   /** The time of its last message. */
   sentAtMs: number;
+}
+
+interface Group extends RangeWatch {
+  /** Names its keys and the form of its events. */
+  readonly scope: string;
+  readonly watches: Set<SocketWatch>;
 }
 
 /** The watches of one connection. */
 export class ConnectionWatches {
   readonly #service: KvService;
   readonly #outgoing: WatchSink;
-  readonly #session: WatchSession<string, SocketWatch>;
+  readonly #session: WatchSession<string, Group>;
+  readonly #watches = new Map<number, SocketWatch>();
+  /** The group of each scope that others may join. */
+  readonly #open = new Map<string, Group>();
+  #groupIdNext = 0;
+  /** The group in which some watches are still to get a message. */
+  #sending: Group | null = null;
+  /** The work of sending since the last pause. */
+  #work = 0;
   /** The ids of watches whose first revision the node does not know yet. */
   readonly #starting = new Set<number>();
   #bookmarks: { readonly timer: Timer; readonly atMs: number } | null = null;
@@ -33,12 +53,12 @@ export class ConnectionWatches {
   }
 
   get size(): number {
-    return this.#session.watches.size + this.#starting.size;
+    return this.#watches.size + this.#starting.size;
   }
 
   /** Whether a watch has this id. */
   has(id: number): boolean {
-    return this.#session.watches.has(id);
+    return this.#watches.has(id);
   }
 
   /** Counts a watch that the client has asked for. */
@@ -47,19 +67,35 @@ export class ConnectionWatches {
   }
 
   /** Starts an expected watch, unless the client has cancelled it since. */
-  start(id: number, asked: Watch): void {
+  start(id: number, { bookmarkMs, ...asked }: Watch): void {
     if (!this.#starting.delete(id)) return;
-    const session = this.#session;
+    const group: Group = {
+      id: this.#groupIdNext++,
+      session: this.#session,
+      scope: JSON.stringify([asked.start, asked.end, asked.kinds, asked.previous]),
+      watches: new Set(),
+      isCurrent: false,
+      ...asked,
+    };
     const sentAtMs = this.#service.host.clock.nowMs();
-    session.add({ id, session, sentAtMs, isCurrent: false, ...asked });
-    this.#planBookmarks(sentAtMs + asked.bookmarkMs);
+    const watch = { id, group, joinRevision: 0, bookmarkMs, sentAtMs };
+    group.watches.add(watch);
+    this.#watches.set(id, watch);
+    this.#session.add(group);
+    this.#merge(group);
+    this.#planBookmarks(sentAtMs + bookmarkMs);
   }
 
   /** Ends a watch. Returns whether there was one. */
   cancel(id: number): boolean {
-    const watch = this.#session.watches.get(id);
+    const watch = this.#watches.get(id);
     if (watch === undefined) return this.#starting.delete(id);
-    this.#session.remove(watch);
+    const { group } = watch;
+    this.#watches.delete(id);
+    group.watches.delete(watch);
+    if (group.watches.size > 0) return true;
+    this.#session.remove(group);
+    if (this.#open.get(group.scope) === group) this.#open.delete(group.scope);
     return true;
   }
 
@@ -71,6 +107,7 @@ export class ConnectionWatches {
   /** Ends all watches. */
   end(): void {
     this.#session.close();
+    this.#watches.clear();
     this.#starting.clear();
     this.#bookmarks?.timer.cancel();
   }
@@ -83,17 +120,58 @@ export class ConnectionWatches {
         continue;
       }
       const notice = await this.#session.next();
-      if (notice.kind === "events") this.#send(notice.watch, notice.messages[0]!);
+      if (notice.kind === "events") await this.#sendEvents(notice);
       else if (notice.kind === "compacted" || notice.kind === "denied") {
-        this.#session.remove(notice.watch);
-        this.#send(notice.watch, endJson(notice, this.#service.events));
+        const fields = fieldsOf(endJson(notice, this.#service.events));
+        for (const watch of notice.watch.watches) {
+          this.cancel(watch.id);
+          this.#send(watch, fields);
+        }
       }
     }
   }
 
-  #send(watch: SocketWatch, json: string): void {
-    watch.sentAtMs = this.#service.host.clock.nowMs();
-    this.#outgoing.sendWithOthers(`{"watch":${watch.id},${json.slice(1)}`);
+  async #sendEvents(
+    { watch: group, messages, revision }: WatchNotice<string, Group> & { kind: "events" },
+  ): Promise<void> {
+    const { clock, scheduler } = this.#service.host;
+    const nowMs = clock.nowMs();
+    const fields = fieldsOf(messages[0]!);
+    const work = MESSAGE_WORK + workOfBytes(fields.length);
+    this.#sending = group;
+    for (const watch of group.watches) {
+      if (watch.joinRevision >= revision) continue;
+      watch.sentAtMs = nowMs;
+      this.#send(watch, fields);
+      if ((this.#work += work) < STEP_WORK) continue;
+      this.#work = 0;
+      if (this.#outgoing.isCongested && !this.#session.isEnded) await this.#outgoing.drained();
+      if (scheduler.isSpent) await scheduler.pause();
+      if (this.#session.isEnded) return;
+    }
+    this.#sending = null;
+    this.#merge(group);
+  }
+
+  #send({ id }: SocketWatch, fields: string): void {
+    this.#outgoing.sendWithOthers(`{"watch":${id},${fields}`);
+  }
+
+  /** Moves the watches of an up-to-date group into another one that has their scope and their revision. */
+  #merge(group: Group): void {
+    const open = this.#open.get(group.scope);
+    if (open === group || !group.isCurrent || group.watches.size === 0) return;
+    const revision = this.#session.revisionOf(group);
+    if (open === undefined || this.#session.revisionOf(open) !== revision) {
+      this.#open.set(group.scope, group);
+      return;
+    }
+    for (const watch of group.watches) {
+      watch.group = open;
+      watch.joinRevision = revision;
+      open.watches.add(watch);
+    }
+    this.#session.remove(group);
   }
 
   #planBookmarks(dueMs: number): void {
@@ -113,11 +191,14 @@ export class ConnectionWatches {
     const { events, host: { clock } } = this.#service;
     const nowMs = clock.nowMs();
     let dueMs = Infinity;
-    for (const watch of this.#session.watches.values()) {
+    for (const watch of this.#watches.values()) {
       if (watch.sentAtMs + watch.bookmarkMs <= nowMs) {
-        const revision = this.#session.revisionOf(watch);
-        if (revision > events.revision || this.#outgoing.isCongested) watch.sentAtMs = nowMs;
-        else this.#send(watch, bookmarkJson(revision));
+        const revision = this.#session.revisionOf(watch.group);
+        const isTold = revision <= events.revision && watch.group !== this.#sending;
+        if (isTold && !this.#outgoing.isCongested) {
+          this.#send(watch, fieldsOf(bookmarkJson(revision)));
+        }
+        watch.sentAtMs = nowMs;
       }
       dueMs = Math.min(dueMs, watch.sentAtMs + watch.bookmarkMs);
     }
@@ -125,11 +206,19 @@ export class ConnectionWatches {
   }
 }
 
+/** Returns the text of an object after its opening brace. */
+function fieldsOf(json: string): string {
+  return json.slice(1);
+}
+
 const FORMAT: WatchFormat<string> = {
   nameOf: () => "json",
   isBatched: false,
   build: eventsMessage,
 };
+
+/** The work of sending a message, besides that for its bytes. */
+const MESSAGE_WORK = 2;
 
 /** The shortest time between two rounds of bookmarks. */
 const BOOKMARK_EVERY_MS = 100;

@@ -52,6 +52,7 @@ Deno.test("a node that is told nothing is a store of one, for this machine alone
     etcdTxnOpsMax: 128,
     etcdRequestBytesMax: 1_572_864,
     etcdOpenMemberList: false,
+    etcdUnaskedProgress: false,
   } as unknown);
 });
 
@@ -102,6 +103,7 @@ Deno.test("flags go before the environment, the environment before the file, for
     "etcd-txn-ops-max": ["1", "2", "3"],
     "etcd-request-bytes-max": ["100001", "100002", "100003"],
     "etcd-open-member-list": ["on", "off", "on"],
+    "etcd-unasked-progress": ["on", "off", "on"],
     "connections-max": ["1", "2", "3"],
     "header-bytes-max": ["20001", "20002", "20003"],
     "headers-ms-max": ["1", "2", "3"],
@@ -139,7 +141,7 @@ Deno.test("flags go before the environment, the environment before the file, for
     assertEquals(shown, alone, name);
     assertEquals(
       new Set([...shown, name.startsWith("tls-") ? JSON.stringify(load({})) : show({})]).size,
-      name === "heal" || name === "etcd-open-member-list"
+      ["heal", "etcd-open-member-list", "etcd-unasked-progress"].includes(name)
         ? 2
         : name === "secret" || name === "cluster-version-max"
         ? 3

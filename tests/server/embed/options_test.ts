@@ -56,6 +56,7 @@ const SAMPLES: { readonly [Name in SettingOption]: readonly [OpenOptions[Name], 
   etcdTxnOpsMax: [256, "256"],
   etcdRequestBytesMax: ["2MiB", "2097152"],
   etcdOpenMemberList: [true, "on"],
+  etcdUnaskedProgress: [true, "on"],
   logLevel: ["debug", "debug"],
 };
 

@@ -9,8 +9,11 @@ import { EtcdStore } from "../../../server/etcd/store.ts";
 import { Semaphore } from "../../../server/listener/semaphore.ts";
 import { FakeService } from "../fake_service.ts";
 import { type ClientCall, GrpcClient } from "../../../tools/harness/grpc_client.ts";
+import { until } from "../../../tools/harness/until.ts";
 
-async function startStore(settings: Record<string, number>) {
+const UNASKED = { "etcd-unasked-progress": "on" };
+
+async function startStore(settings: Record<string, number | string>) {
   const owned = new AsyncDisposableStack();
   const kv = await RaftKV.open({ listen: "127.0.0.1:0", settings });
   owned.defer(() => kv.close());
@@ -37,20 +40,39 @@ async function progressTo(stream: ClientCall<"watch">, revision: number) {
   }
 }
 
-Deno.test("a quiet watch learns a revision from which it can resume after a compaction", async () => {
+for (const setting of [UNASKED, { "cluster-version-max": 7 }]) {
+  Deno.test(`with ${Object.keys(setting)}, a quiet watch learns a revision to resume at`, async () => {
+    await using store = await startStore({ ...setting, "history-revisions-max": 100 });
+    const quiet = await store.watch({ key: "quiet" });
+    const asking = await store.watch({ key: "quiet", progressNotify: true });
+    const withFuture = await store.watch({ key: "quiet" }, { key: "late", startRevision: 9_000 });
+    const last = await store.write(300);
+    const told = await Promise.all(
+      [quiet, asking, withFuture].map((each) => progressTo(each, last - 25)),
+    );
+    // A response to the whole stream would set the watch of a later revision back.
+    assertEquals(told.map(({ watchId }) => watchId), [-1, 0, 0]);
+    const resumed = await store.watch({ key: "quiet", startRevision: told[0]!.revision + 1 });
+    await store.write(1, { key: "quiet" });
+    assertEquals((await resumed.next())!.events.length, 1);
+  });
+}
+
+Deno.test("a quiet watch gets only its events, and resumes after an automatic compaction", async () => {
   await using store = await startStore({ "history-revisions-max": 100 });
+  const revision = await store.write(1, { key: "quiet" });
   const quiet = await store.watch({ key: "quiet" });
-  const asking = await store.watch({ key: "quiet", progressNotify: true });
-  const withFuture = await store.watch({ key: "quiet" }, { key: "late", startRevision: 9_000 });
-  const last = await store.write(300);
-  const told = await Promise.all(
-    [quiet, asking, withFuture].map((each) => progressTo(each, last - 25)),
+  await store.write(300);
+  await until(
+    "a compaction",
+    () => store.grpc.call("range", { key: "quiet", revision }).then(() => false, () => true),
   );
-  // A response to the whole stream would set the watch of a later revision back.
-  assertEquals(told.map(({ watchId }) => watchId), [-1, 0, 0]);
-  const resumed = await store.watch({ key: "quiet", startRevision: told[0]!.revision + 1 });
-  await store.write(1, { key: "quiet" });
-  assertEquals((await resumed.next())!.events.length, 1);
+  const resumed = await store.watch({ key: "quiet", startRevision: revision });
+  const early = await store.watch({ key: "quiet", startRevision: revision - 1 });
+  const last = await store.write(1, { key: "quiet" });
+  const responses = [await quiet.next(), await resumed.next(), await resumed.next()];
+  assertEquals(responses.map((each) => each!.events[0]?.kv?.modRevision), [last, revision, last]);
+  assertEquals((await early.next())!.canceled, true);
 });
 
 Deno.test("a watch of a negative revision is refused, as by etcd from 3.5.24 on", async () => {
@@ -65,14 +87,14 @@ Deno.test("a watch of a negative revision is refused, as by etcd from 3.5.24 on"
 });
 
 Deno.test("a quiet watch gets progress when large values use up the history", async () => {
-  await using store = await startStore({ "history-bytes-max": 2 ** 20 });
+  await using store = await startStore({ ...UNASKED, "history-bytes-max": 2 ** 20 });
   const quiet = await store.watch({ key: "quiet" });
   await store.write(8, { value: "v".repeat(100_000) });
   await progressTo(quiet, 2);
 });
 
 Deno.test("a watch gets no progress that it does not need, also after a compaction by a client", async () => {
-  await using store = await startStore({ "history-revisions-max": 400 });
+  await using store = await startStore({ ...UNASKED, "history-revisions-max": 400 });
   const old = await store.watch({ key: "old" });
   await store.write(90);
   const young = await store.watch({ key: "young" });

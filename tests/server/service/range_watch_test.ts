@@ -47,11 +47,11 @@ class Node extends FakeService {
   }
 
   /** Opens a session with some watches of the prefix `k`. Its messages are the events. */
-  open({ count = 1, next = this.events.revision + 1 } = {}) {
+  open({ count = 1, next = this.events.revision + 1, isBatched = false } = {}) {
     const onBuild = () => this.builds++;
     const session = new WatchSession<readonly KvEvent[]>(this, ANONYMOUS, {
       nameOf: () => "events",
-      isBatched: false,
+      isBatched,
       *build(events) {
         yield onBuild();
         return events;
@@ -155,6 +155,49 @@ Deno.test("a client that does not read holds few views, and those for a limited 
   assertEquals([history.viewCount, node.events.compactRevision], [VIEWS_MAX, node.events.revision]);
   history.release(node.host.clock.nowMs() + VIEW_MS_MAX);
   assertEquals([history.viewCount, await nextOf(session)], [0, "compacted"]);
+});
+
+Deno.test("only a watch that is behind gets several revisions in one notice", async () => {
+  const node = new Node();
+  const current = node.open({ isBatched: true });
+  for (let count = 0; count < 3; count++) await node.put("k");
+  const sizesOf = async (session: typeof current) =>
+    (await Array.fromAsync(session.catchUp()))
+      .map((notice) => notice.kind === "events" ? notice.messages.length : 0);
+  assertEquals(await sizesOf(node.open({ isBatched: true, next: 1 })), [3]);
+  assertEquals(await sizesOf(current), [1, 1, 1]);
+  for (let count = 0; count < MANY; count++) await node.put("k");
+  assert((await sizesOf(current))[0]! > 1);
+});
+
+Deno.test("watches that resume together share one pass over the history", async () => {
+  const node = new Node();
+  const due = [];
+  for (let count = 0; count < 2 * MANY; count++) {
+    await node.put(`a${count}`, count % 1_023 === 0 ? "k" : "z");
+    if (count % 1_023 === 0) due.push(node.events.revision);
+  }
+  const { history } = node.events;
+  const keysAt = history.keysAt.bind(history);
+  let reads = 0;
+  history.keysAt = (revision) => (reads++, keysAt(revision));
+  for (let watch = 0; watch < 50; watch++) {
+    const next = 1 + (1_000 + watch * 997) % MANY;
+    const notices = await Array.fromAsync(node.open({ next }).catchUp());
+    assertEquals(
+      notices.map((notice) => notice.kind === "events" && notice.revision),
+      due.filter((revision) => revision >= next),
+    );
+  }
+  assert(reads < 2 * node.events.revision, `${reads} revisions were read`);
+});
+
+Deno.test("a quiet watch ends when its token has expired", async () => {
+  const node = new Node();
+  const notice = nextOf(node.open());
+  Object.defineProperty(node.guard, "isEnforced", { value: true });
+  node.advance(0);
+  assertEquals(await notice, "denied");
 });
 
 Deno.test("revisions age after a quarter of the time for which the history keeps them", async () => {

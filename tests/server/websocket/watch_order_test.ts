@@ -5,6 +5,7 @@ import { pcg32 } from "@raftkv/core";
 import type { Key } from "@raftkv/core/kv";
 import { isIn } from "../../../server/operations/browse/scan.ts";
 import type { Watch } from "../../../server/operations/watch_message.ts";
+import type { WatchSession } from "../../../server/service/range_watch.ts";
 import { spendBudget } from "../../support/spent_budget.ts";
 import { FakeService } from "../fake_service.ts";
 import { turnsUntil, WatchingClient } from "./watching_client.ts";
@@ -76,8 +77,11 @@ for (let seed = 1; seed <= 20; seed++) {
     const all = subjects.map((each) =>
       expected(service, each).slice(0, each.countAtCancel ?? Infinity)
     );
-    const open = subjects.filter(({ countAtCancel }) => countAtCancel === null);
-    await turnsUntil(() => service.events.waitingCount === open.length);
+    // Watches of the same events may sleep as one.
+    const sessions = [...service.events.sessions] as WatchSession<string>[];
+    await turnsUntil(() =>
+      service.events.waitingCount === sessions.reduce((sum, { watches }) => sum + watches.size, 0)
+    );
     await service.host.scheduler.pause();
     assertEquals(subjects.map(received), all);
   });
@@ -90,4 +94,46 @@ Deno.test("many watches that begin in one turn all get what comes next", async (
   await write(service, "put", "a" as Key);
   await turnsUntil(() => client.messages.length === 1_000);
   assertEquals(new Set(client.messages.map(({ watch }) => watch)).size, 1_000);
+  assertEquals(service.events.waitingCount, 1, "The node reads them as one");
+});
+
+Deno.test("the watches of a socket that are up to date share the order of revisions", async () => {
+  const random = pcg32(1n);
+  const service = new FakeService();
+  using _ = spendBudget();
+  using others = new WatchingClient(service);
+  using client = new WatchingClient(service);
+  // The feed wakes these in slices, and so falls behind the writes.
+  for (let id = 0; id < 600; id++) others.watch(id, { key: "a", revision: 1_000 + id });
+  KEYS.forEach((key, id) => client.watch(id, { key }));
+  const revisions = [];
+  for (let count = 0; count < 300; count++) {
+    await write(service, "put", KEYS[Math.floor(random() ** 2 * KEYS.length)]!);
+    revisions.push(service.events.revision);
+    if (random() < 0.05) client.isCongested = true;
+    if (random() < 0.1) client.drain();
+    if (random() < 0.3) await service.host.scheduler.pause();
+  }
+  client.drain();
+  await turnsUntil(() => client.messages.length === revisions.length);
+  assertEquals(client.messages.map(({ revision }) => revision), revisions);
+});
+
+Deno.test("watches may begin and end while an event waits for the rest of their like", async () => {
+  const service = new FakeService();
+  using client = new WatchingClient(service);
+  for (let id = 0; id < 200; id++) client.watch(id, { key: "a" });
+  client.isCongested = true;
+  await write(service, "put", "a" as Key);
+  await turnsUntil(() => client.messages.length > 0);
+  for (let turn = 0; turn < 10; turn++) await service.host.scheduler.pause();
+  assert(client.messages.length < 100, "The rest waits for the client");
+  client.watches.cancel(199);
+  client.watch(200, { key: "a" });
+  await write(service, "put", "a" as Key);
+  client.drain();
+  await turnsUntil(() => client.messages.some(({ watch }) => watch === 200));
+  const revisionsOf = (id: number) =>
+    client.messages.filter(({ watch }) => watch === id).map(({ revision }) => revision);
+  assertEquals([198, 199, 200].map(revisionsOf), [[2, 3], [], [3]]);
 });

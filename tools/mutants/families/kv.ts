@@ -57,9 +57,9 @@ export const KV: readonly Mutant[] = [
     row: "K6",
     bug: "a watch that is read too slowly goes on with the present",
     file: "server/service/range_watch.ts",
-    anchor: "      const { next: revision, kinds, previous, isCurrent } = watch;",
+    anchor: "      const { next: revision } = watch;",
     replacement: `      if (feed.revision - watch.next > 3) watch.next = feed.revision;
-      const { next: revision, kinds, previous, isCurrent } = watch;`,
+      const { next: revision } = watch;`,
     killer: {
       harness: "test",
       file: "server/http/watch_test.ts",

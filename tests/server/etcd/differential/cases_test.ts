@@ -173,7 +173,7 @@ const SEMANTICS: Cases = {
 const GRPC_STREAMS: Cases = {
   async "the watches of a stream get ids, report progress and are canceled"(pair) {
     using stream = await Watch.create(pair, { key: "a" });
-    const ask = (request: Request) => (stream.send(request), stream.next());
+    const ask = (request: Request) => stream.ask(request);
     assertEquals((await ask({ create_request: { key: "b", watch_id: "1" } })).watch_id, "1");
     assertEquals((await ask({ create_request: { key: "c" } })).watch_id, "2");
     assertEquals((await ask({ create_request: { key: "d", watch_id: "2" } })).canceled, true);

@@ -36,10 +36,10 @@ export class Pair implements AsyncDisposable {
   }
 
   /** Starts both stores. RaftKV gets its calls at a follower, which has to forward the writes. */
-  static async start(transport: Transport): Promise<Pair> {
+  static async start(transport: Transport, flags: readonly string[] = []): Promise<Pair> {
     await using owned = new AsyncDisposableStack();
     const etcd = owned.use(await Servers.start({ isEtcd: true, size: 1 }));
-    const raftkv = owned.use(await Servers.start({ isSteady: true }));
+    const raftkv = owned.use(await Servers.start({ isSteady: true, flags }));
     const leader = await raftkv.leader();
     const follower = raftkv.urls.find((url) => url !== leader.url) ?? "";
     return new Pair(transport, owned, [etcd.urls[0] ?? "", follower]);

@@ -45,6 +45,12 @@ export class Watch implements Disposable {
     for (const stream of this.#streams) stream.send(request);
   }
 
+  /** Sends a further request, and compares the next response. */
+  ask(request: Request): Promise<Reply> {
+    this.send(request);
+    return this.next();
+  }
+
   /** Compares the next response whole, and returns that of etcd. */
   async next(): Promise<Reply> {
     const [theirs, own] = await Promise.all(this.#streams.map((stream) => stream.next()));

@@ -3,11 +3,13 @@
 import { assertEquals } from "@std/assert";
 import { Program } from "../../../../tools/harness/program.ts";
 import { TemporaryDirectory } from "../../../../tools/harness/temporary_directory.ts";
+import { until } from "../../../../tools/harness/until.ts";
 import { NODE_CLIENT } from "../../../support/etcd/grpc.ts";
 import { Servers } from "../../../support/etcd/servers.ts";
 import { installLargePackage } from "../../../support/large_package.ts";
 import { needs, probe } from "../../../support/needs.ts";
 import { outputOf, whyFailing } from "./output.ts";
+import { call, compactAndRestart, startWithShortHistory } from "./restarts.ts";
 
 const HERE = import.meta.dirname;
 /** Debian's Go and Python, which find Debian's libraries. */
@@ -24,11 +26,31 @@ async function linesOf(program: Program): Promise<string[]> {
   return (await outputOf(program)).split("\n");
 }
 
+/** Compiles a Go program of this folder, and returns its path. */
+async function compile(name: string, directory: TemporaryDirectory): Promise<string> {
+  const binary = `${directory.path}/${name}`;
+  const env = { GOPATH, GO111MODULE: "off", CGO_ENABLED: "0" };
+  await outputOf(new Program(GO, ["build", "-o", binary, `${HERE}/${name}.go`], { env }));
+  return binary;
+}
+
+needs(GO, GO_CLIENT).test(
+  "Go's waiters and watches outlive a compaction and restarts",
+  async () => {
+    using directory = new TemporaryDirectory();
+    const binary = await compile("quiet", directory);
+    await using servers = await startWithShortHistory();
+    await using program = new Program(binary, servers.urls);
+    await until("the program to wait", () => program.hasEnded || program.stdout !== "");
+    await compactAndRestart(servers);
+    await call(servers, ["put", { key: "go", value: "now" }]);
+    assertEquals(await linesOf(program), ["waiting", "locked", "locked", "locked"]);
+  },
+);
+
 needs(GO, GO_CLIENT).test("Go's locks, elections and STM lose no update", async () => {
   using directory = new TemporaryDirectory();
-  const binary = `${directory.path}/concurrency`;
-  const env = { GOPATH, GO111MODULE: "off", CGO_ENABLED: "0" };
-  await outputOf(new Program(GO, ["build", "-o", binary, `${HERE}/concurrency.go`], { env }));
+  const binary = await compile("concurrency", directory);
   await using servers = await Servers.start({ isSteady: true });
   assertEquals(
     (await linesOf(new Program(binary, servers.urls))).toSorted(),

@@ -1,6 +1,6 @@
 // Automatic compaction and a rolling restart, which each program meets sooner or later.
 
-import { assert, assertEquals } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { until } from "../../../../tools/harness/until.ts";
 import { ask } from "../../../deploy/ask.ts";
 import type { Method, Reply, Request } from "../../../support/etcd/client.ts";
@@ -57,19 +57,4 @@ async function compact(servers: Servers): Promise<void> {
     const { message } = await gateway.call("range", { key: "unwatched", revision });
     return message?.includes("has been compacted");
   });
-  const latest = Number((await gateway.call("range", { key: "unwatched" })).header?.revision);
-  await Promise.all(servers.urls.map((url) => untilProgress(url, latest)));
-}
-
-/**
- * Waits until a node has looked for watches whose revision is old. It does so a few times a second,
- * and this short history can be over sooner.
- */
-async function untilProgress(url: string, latest: number): Promise<void> {
-  using gateway = new Gateway(url);
-  const old = { key: "unwritten", start_revision: latest - 0.8 * HISTORY_REVISIONS };
-  using watch = gateway.stream("watch", { create_request: old });
-  assertEquals((await watch.next())?.["created"], true);
-  const progress = await watch.next();
-  assert(Number(progress?.header?.revision) > old.start_revision, JSON.stringify(progress));
 }

@@ -1,0 +1,85 @@
+// Finds the next revision that has changed a range. The first watch that reads a span of the history sorts
+// its changes by key, and all others search those. So watches that resume together share one pass.
+
+import { countWhile, type EventHistory } from "@raftkv/core/internal";
+import type { Key, KeyRange } from "@raftkv/core/kv";
+import { STEP_WORK } from "../steps.ts";
+import { countBefore } from "./range_index.ts";
+
+/** The changes of some revisions in a row. */
+interface Span {
+  readonly first: number;
+  /** The revision after its last one. */
+  readonly end: number;
+  /** The key of each change, in order. */
+  readonly keys: readonly Key[];
+  /** The revision of each change. */
+  readonly revisions: readonly number[];
+}
+
+/** The outcome of a search. */
+export interface Skip {
+  /** No revision before this one has changed the range. */
+  readonly next: number;
+  readonly work: number;
+}
+
+/** The spans that watches have read lately. The quota counts their keys as those of the history. */
+export class ChangeIndex {
+  readonly #history: Pick<EventHistory, "keysAt">;
+  /** In the order of their revisions, and disjoint. */
+  #spans: Span[] = [];
+
+  constructor(history: Pick<EventHistory, "keysAt">) {
+    this.#history = history;
+  }
+
+  /**
+   * Skips revisions that have not changed a range, from `from` to at most `through`. It searches one span,
+   * and may skip none.
+   */
+  skip(
+    range: KeyRange,
+    { from, through }: { readonly from: number; readonly through: number },
+  ): Skip {
+    if (through - from < REVISIONS_MIN) return { next: from, work: 0 };
+    const at = countWhile(this.#spans, ({ end }) => end <= from);
+    let span = this.#spans[at];
+    let work = SEARCH_WORK;
+    if (span === undefined || span.first > from) {
+      span = this.#read(from, Math.min(span?.first ?? Infinity, through + 1));
+      if (span.end > from) this.#spans.splice(at, 0, span);
+      work += span.keys.length + span.end - from;
+    }
+    let next = Math.min(span.end, through + 1);
+    const { keys, revisions } = span;
+    const to = countBefore(keys, range.end);
+    for (let change = countBefore(keys, range.start); change < to; change++) {
+      if (revisions[change]! >= from) next = Math.min(next, revisions[change]!);
+    }
+    return { next, work };
+  }
+
+  /** Frees the spans. */
+  clear(): void {
+    this.#spans = [];
+  }
+
+  /** Reads a step's work of revisions. A larger revision is in no span: its own keys are in order. */
+  #read(first: number, endMax: number): Span {
+    const changes: { key: Key; revision: number }[] = [];
+    let revision = first;
+    for (; revision < Math.min(endMax, first + STEP_WORK); revision++) {
+      const keys = this.#history.keysAt(revision);
+      if (keys === null || changes.length + keys.length > STEP_WORK) break;
+      for (const key of keys) changes.push({ key, revision });
+    }
+    changes.sort((a, b) => a.key < b.key ? -1 : a.key > b.key ? 1 : 0);
+    const keys = changes.map(({ key }) => key);
+    return { first, end: revision, keys, revisions: changes.map(({ revision }) => revision) };
+  }
+}
+
+/** A watch with fewer revisions to read visits each of them. */
+const REVISIONS_MIN = 16;
+const SEARCH_WORK = 4;
