@@ -72,6 +72,7 @@ export const MARKS = [
   "a write is reported as not applied",
   "a watch delivers events",
   "a quiet watch resumes after its start was compacted",
+  "a quiet watch ends since its events were compacted",
   "a lock changes hands",
 ] as const;
 

@@ -29,12 +29,14 @@ interface KeyValue {
 }
 
 /** The fields that this client reads of any response. */
-interface EtcdResponse {
+export interface EtcdResponse {
   readonly header: { readonly revision: number };
   readonly kvs: readonly KeyValue[];
   readonly count: number;
   readonly created: boolean;
   readonly canceled: boolean;
+  readonly compactRevision: number;
+  readonly deleted: number;
   readonly events: readonly { readonly kv: KeyValue }[];
   readonly id: number;
   readonly key: Uint8Array;
@@ -66,6 +68,19 @@ export class EtcdClient implements StoreClient {
     return (await this.#call("put", request)).header.revision;
   }
 
+  /** Writes a key with a lease that nobody renews, and returns the revision. */
+  async putExpiring(key: string): Promise<number> {
+    const { id: lease } = await this.#call("leaseGrant", { ttl: 1 });
+    const request = { key: bytesOf(key), value: bytesOf("0"), lease };
+    return (await this.#call("put", request)).header.revision;
+  }
+
+  /** Deletes a key. Returns the revision, or 0 if the key was not there. */
+  async delete(key: string): Promise<number> {
+    const { deleted, header } = await this.#call("deleteRange", { key: bytesOf(key) });
+    return deleted > 0 ? header.revision : 0;
+  }
+
   async get(key: string): Promise<Entry | null> {
     const [found] = (await this.#call("range", { key: bytesOf(key) })).kvs;
     if (found === undefined) return null;
@@ -82,19 +97,16 @@ export class EtcdClient implements StoreClient {
     return { count: kvs.length, revision: header.revision };
   }
 
-  watch(prefix: string, signal: AbortSignal): AsyncGenerator<WatchMessage> {
-    return this.#watch(rangeOf(prefix), signal);
-  }
-
-  resume(
+  /** Watches a prefix from a revision on; 0 stands for the next one. */
+  watchResponses(
     prefix: string,
-    { after, signal }: { after: number; signal: AbortSignal },
-  ): AsyncGenerator<WatchMessage> {
-    return this.#watch({ ...rangeOf(prefix), startRevision: after + 1 }, signal);
+    { startRevision, signal }: { startRevision: number; signal: AbortSignal },
+  ): AsyncGenerator<EtcdResponse> {
+    return this.#stream("watch", { createRequest: { ...rangeOf(prefix), startRevision } }, signal);
   }
 
-  async *#watch(createRequest: object, signal: AbortSignal): AsyncGenerator<WatchMessage> {
-    const responses = this.#stream("watch", { createRequest }, signal);
+  async *watch(prefix: string, signal: AbortSignal): AsyncGenerator<WatchMessage> {
+    const responses = this.watchResponses(prefix, { startRevision: 0, signal });
     for await (const { created, canceled, header, events } of responses) {
       if (canceled) return;
       if (events.length === 0) {

@@ -29,8 +29,6 @@ export interface Count {
 /** The events of a watch since its start. */
 export interface Watched {
   readonly by: string;
-  /** The prefix of its keys, if that is longer than the ledger's. */
-  readonly prefix?: string;
   readonly startRevision: number;
   /** Each revision that it was told as its progress, with the number of its events by then. */
   readonly progress: { readonly revision: number; readonly count: number }[];
@@ -135,10 +133,8 @@ export class Ledger {
   }
 
   #judgeWatch(watch: Watched, history: readonly Entry[]): void {
-    const { by, prefix = "", startRevision, events, progress } = watch;
-    const due = history.filter(({ key, revision }) =>
-      revision > startRevision && key.startsWith(prefix)
-    );
+    const { by, startRevision, events, progress } = watch;
+    const due = history.filter(({ revision }) => revision > startRevision);
     for (const { revision, count } of progress) {
       if (due.filter((entry) => entry.revision <= revision).length === count) continue;
       this.#world.fail("watch", `${by} was told revision ${revision} after ${count} events`);

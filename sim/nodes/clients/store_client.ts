@@ -40,11 +40,6 @@ export interface StoreClient {
   count?(prefix: string, consistency: Consistency): Promise<{ count: number; revision: number }>;
   /** Watches a prefix from now on. After a compaction it starts again or ends. */
   watch?(prefix: string, signal: AbortSignal): AsyncGenerator<WatchMessage>;
-  /** Watches a prefix after a revision. It ends if that is compacted. */
-  resume?(
-    prefix: string,
-    options: { after: number; signal: AbortSignal },
-  ): AsyncGenerator<WatchMessage>;
   /** Waits for a lock, and calls `work` with a write that succeeds only while it holds the lock. */
   withLock?(work: (write: () => Promise<FencedWrite | null>) => Promise<void>): Promise<void>;
 }

@@ -82,7 +82,7 @@ export class Workload {
   /** Lets a random program send a random request. */
   async act(): Promise<void> {
     const user = this.#drawUser();
-    if (this.#quietWatch === null && user.client.resume !== undefined && !this.#isStormOver) {
+    if (this.#quietWatch === null && user.client instanceof EtcdClient && !this.#isStormOver) {
       this.#startQuietWatch(user);
     }
     const action = this.#dice.pick(this.#actions)!;
@@ -96,7 +96,7 @@ export class Workload {
   endWatches(): void {
     this.#isStormOver = true;
     for (const watch of this.#watches) this.#site.world.spawn(() => this.#drain(watch));
-    this.#site.world.spawn(async () => await this.#quietWatch?.drain());
+    this.#site.world.spawn(async () => await this.#quietWatch?.drain(this.ledger.revision));
   }
 
   /** Ends all programs. */
@@ -281,9 +281,10 @@ export class Workload {
   }
 
   /** Starts the one watch that lasts through the whole storm, if the store compacts in this run. */
-  #startQuietWatch(user: User): void {
+  #startQuietWatch({ program }: User): void {
     if (this.#site.plan.historyRevisions === null) return;
-    const watch = this.#quietWatch = new QuietWatch(this.#site, { user, ledger: this.ledger });
+    const prefix = `${this.#name}/quiet/`;
+    const watch = this.#quietWatch = new QuietWatch(this.#site, { program, prefix });
     this.#site.world.spawn(() => watch.run());
   }
 
