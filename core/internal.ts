@@ -26,6 +26,7 @@ export {
   REVISIONS_SLACK,
 } from "./kv/memory/history_room.ts";
 export { EventHistory, type EventQuery } from "./kv/mvcc/event_history.ts";
+export { eventsToResume, type QuietSpan, type RebuiltEvent } from "./kv/mvcc/resumption.ts";
 export { countWhile } from "./kv/records/sorted.ts";
 export { memoryBytesOf } from "./kv/memory/key_memory.ts";
 export { usedBytesOf } from "./kv/memory/usage.ts";

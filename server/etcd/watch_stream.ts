@@ -7,6 +7,7 @@
 // with progress responses that it has not asked for. etcd sends none, and some programs crash on them.
 
 import { ApiError } from "@raftkv/core/api";
+import { eventsToResume } from "@raftkv/core/internal";
 import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { type WatchNotice, WatchSession } from "../service/range_watch.ts";
 import type { RangeWatch } from "../service/revision_feed.ts";
@@ -248,18 +249,18 @@ class WatchStream {
     const store = this.#store;
     const { next: revision } = watch;
     const needsPrevious = watch.previous !== "none";
-    const proof = store.service.events.history.resumptionOf({ ...watch, needsPrevious });
-    const resumption = await store.run(this.#call, proof);
+    const span = await store.service.events.quietSpanOf(watch);
+    const rebuilt = eventsToResume(span, { next: revision, needsPrevious });
     const denial = this.#session.denialOf(watch);
     if (denial !== null) return this.#responsesTo(denial);
-    if (resumption === null) {
+    if (rebuilt === null) {
       if (this.#compactedIds.size < COMPACTED_IDS_MAX) this.#compactedIds.add(watch.id);
       const compactRevision = store.machine.compactRevision + 1;
       return [this.#cancel(watch, { header: store.header(0), compactRevision })];
     }
-    this.#session.moveTo(watch, resumption.next);
-    if (resumption.events.length === 0) return [];
-    const events = resumption.events.map((change) => eventOf(change, { revision }));
+    this.#session.moveTo(watch, span.next);
+    if (rebuilt.length === 0) return [];
+    const events = rebuilt.map((change) => eventOf(change, { revision }));
     return this.#responsesTo({ kind: "events", watch, messages: [events], revision });
   }
 

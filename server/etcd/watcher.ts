@@ -1,6 +1,6 @@
 // The events of a watch in etcd's form.
 
-import type { Key, KvRecord } from "@raftkv/core/kv";
+import type { RebuiltEvent } from "@raftkv/core/internal";
 import type { WatchFormat } from "../service/range_watch.ts";
 import type { RangeWatch } from "../service/revision_feed.ts";
 import { type Event, EventType } from "./protocol/messages.ts";
@@ -33,7 +33,7 @@ export function eventFormat({ machine }: EtcdStore): WatchFormat<Event[]> {
 
 /** Returns the event of a put, or without a record that of a deletion. */
 export function eventOf(
-  { key, record }: { readonly key: Key; readonly record: KvRecord | null },
+  { key, record }: RebuiltEvent,
   { revision, prevKv }: { readonly revision: number; readonly prevKv?: Event["prevKv"] },
 ): Event {
   return record === null

@@ -1,7 +1,7 @@
 // Wakes reads and watches when the store reaches a revision. A write costs only the calls that it wakes, and
 // wakes many of them in slices.
 
-import { EventHistory, type EventQuery } from "@raftkv/core/internal";
+import { EventHistory, type EventQuery, type QuietSpan } from "@raftkv/core/internal";
 import type { Key, KvEvent, KvStateMachine, WatchScope } from "@raftkv/core/kv";
 import type { Host } from "../host/host.ts";
 import { seededRandom } from "../host/random.ts";
@@ -35,6 +35,8 @@ export class MachineFeed {
   isStopped = false;
   readonly #machine: KvStateMachine;
   readonly #host: Host;
+  /** The spans that resumed watches share. Messages would displace them from `shared`. */
+  readonly #quietSpans: SharedWork;
   readonly #reads = new Map<number, Set<() => void>>();
   /** The watches that are asleep. One that is woken stays, until a further revision finds it awake. */
   readonly #index: RangeIndex<RangeWatch>;
@@ -56,6 +58,7 @@ export class MachineFeed {
     this.#readRevision = this.wokenRevision = machine.revision;
     this.#authGeneration = machine.auth.generation;
     this.shared = new SharedWork({ scheduler: host.scheduler, ...builds });
+    this.#quietSpans = new SharedWork({ scheduler: host.scheduler, ...builds });
     this.history = new EventHistory(machine, () => this.#currentReaders());
     this.changes = new ChangeIndex(this.history);
     machine.onCompacted = () => this.history.onCompacted(host.clock.nowMs());
@@ -80,6 +83,14 @@ export class MachineFeed {
   eventsAt(revision: number, isWanted: (key: Key) => boolean): Iterator<KvEvent, undefined> {
     const keys = this.history.keysAt(revision)?.filter(isWanted) ?? [];
     return this.history.events({ revision, keys, previous: "first" });
+  }
+
+  /** Returns the revisions around the compaction in which a scope has no event. Its watches share one scan. */
+  async quietSpanOf(scope: WatchScope): Promise<QuietSpan> {
+    const { history, compactRevision } = this;
+    const { start, end, kinds } = scope;
+    const name = JSON.stringify([history.resumeFloor, compactRevision, start, end, kinds]);
+    return (await this.#quietSpans.run(name, history.quietSpanOf(scope))).result;
   }
 
   /** Resolves when the node has applied a revision or stops, and at the latest after `waitMsMax`. */
@@ -156,6 +167,7 @@ export class MachineFeed {
     if (nowMs < this.#trimAtMs) return;
     this.#trimAtMs = nowMs + SHARED_MS_MAX;
     this.shared.trim(0);
+    this.#quietSpans.trim(0);
     this.changes.clear();
   }
 

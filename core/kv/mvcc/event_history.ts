@@ -8,7 +8,8 @@ import { agingRevisionOf, type RetentionPolicy } from "../apply/compaction.ts";
 import { type Key, KEY_FIRST } from "../records/key.ts";
 import type { KvState } from "../state.ts";
 import { eventOf, type EventSource, type KvEvent } from "./events.ts";
-import { type CompactedWatch, type Resumption, resumptionOf } from "./resumption.ts";
+import { type QuietSpan, quietSpanOf } from "./resumption.ts";
+import type { WatchScope } from "./watch_cursor.ts";
 
 /** The key under which a store shows its history. */
 export const HISTORY: unique symbol = Symbol("history");
@@ -106,9 +107,14 @@ export class EventHistory {
     }
   }
 
-  /** Returns the way of a watch through compacted revisions, or null if it might miss an event. */
-  resumptionOf(watch: CompactedWatch): Steps<Resumption | null> {
-    return resumptionOf(this.#store[HISTORY].state, watch);
+  /** The first revision at which a watch may resume after a compaction. */
+  get resumeFloor(): number {
+    return this.#store[HISTORY].state.resumeFloor;
+  }
+
+  /** Returns the revisions around the compaction in which a scope has no event. */
+  quietSpanOf(scope: WatchScope): Steps<QuietSpan> {
+    return quietSpanOf(this.#store[HISTORY].state, scope);
   }
 
   /** Returns the revision from which a client can resume a watch for a long time yet. */

@@ -13,129 +13,142 @@ import { type Key, keyAfter } from "../records/key.ts";
 import type { KvRecord } from "../records/record.ts";
 import type { StoredRecord } from "../records/stored_record.ts";
 import type { KvState } from "../state.ts";
-import type { DeletedRange } from "./compacted_deletions.ts";
-import type { HistoryReader } from "./history.ts";
 import { isOneKey, storedAt } from "./range.ts";
+import type { HistoryReader } from "./history.ts";
 import type { RecordReader } from "./record_table.ts";
 import type { WatchScope } from "./watch_cursor.ts";
 
-/** A watch whose next revision is compacted. */
-export interface CompactedWatch extends WatchScope {
+/** An event without the previous record. A deletion has no record. */
+export interface RebuiltEvent {
+  readonly key: Key;
+  readonly record: KvRecord | null;
+}
+
+/** The revisions around the compaction in which a scope has no event. All its watches can share it. */
+export interface QuietSpan {
+  /** The last compacted revision that may have events. */
+  readonly after: number;
+  /** The events of that revision, in the order of their keys; null if they are not certain. */
+  readonly events: readonly RebuiltEvent[] | null;
+  /** The first later revision that may have events. */
   readonly next: number;
-  /** Whether its events need the previous record. No trace has that. */
-  readonly needsPrevious: boolean;
 }
 
-/** The way of a watch through the compacted revisions. */
-export interface Resumption {
-  /** The events of its next revision, in the order of their keys. A deletion has no record. */
-  readonly events: readonly { readonly key: Key; readonly record: KvRecord | null }[];
-  /** The revision at which it goes on. It has no other event before that one. */
-  readonly next: number;
+/**
+ * Returns the events that a watch gets before it goes on at the end of a span. Returns null if it might miss
+ * an event, or a previous record that it needs.
+ */
+export function eventsToResume(
+  { after, events }: QuietSpan,
+  { next, needsPrevious }: { readonly next: number; readonly needsPrevious: boolean },
+): readonly RebuiltEvent[] | null {
+  if (next !== after) return next > after ? [] : null;
+  return needsPrevious && events?.some(({ record }) => record?.version !== 1) ? null : events;
 }
 
-/** Returns the way of a watch, or null if it might miss an event. The state may change between steps. */
-export function* resumptionOf(state: KvState, watch: CompactedWatch): Steps<Resumption | null> {
-  if (watch.next < state.resumeFloor) return null;
-  const proof = new Proof(state, watch);
-  const isProven = proof.checkDeletions() && (yield* proof.checkOldVersions()) &&
-    (yield* proof.checkRecords());
-  return isProven ? yield* proof.finish() : null;
+/** Reads the traces of a scope as they are at the first step. */
+export function* quietSpanOf(state: KvState, scope: WatchScope): Steps<QuietSpan> {
+  if (state.resumeFloor > state.compactRevision) {
+    return { after: state.compactRevision, events: null, next: state.compactRevision + 1 };
+  }
+  const traces = new Traces(state, scope);
+  traces.readDeletions(state);
+  yield* traces.readOldVersions();
+  yield* traces.readRecords();
+  return yield* traces.finish();
 }
 
-/** The traces in the range of one watch, at one moment. Each check returns whether the watch may go on. */
-class Proof {
-  readonly #watch: CompactedWatch;
+/** Narrows a span by each trace that it reads. */
+class Traces {
+  readonly #scope: WatchScope;
   readonly #compactRevision: number;
   readonly #records: RecordReader;
   readonly #history: HistoryReader;
-  readonly #deletions: readonly DeletedRange[];
-  /** The changes of the watch's next revision. */
-  readonly #changes = new Map<Key, StoredRecord | null>();
+  #after: number;
+  /** The changes of the revision `#after`; null if they are not certain. */
+  #changes: [Key, StoredRecord | null][] | null = null;
+  #next: number;
 
-  constructor(state: KvState, watch: CompactedWatch) {
-    this.#watch = watch;
+  constructor(state: KvState, scope: WatchScope) {
+    this.#scope = scope;
     this.#compactRevision = state.compactRevision;
     this.#records = state.records.view();
     this.#history = state.history.view();
-    this.#deletions = state.deletions.overlapping(watch);
+    this.#after = state.resumeFloor - 1;
+    this.#next = state.revision + 1;
   }
 
-  checkDeletions(): boolean {
-    const { start, next } = this.#watch;
-    // A key that has lived through these revisions was not deleted, however many of its neighbours were.
-    const only = isOneKey(this.#watch) ? this.#recordAt(start, this.#compactRevision) : undefined;
-    if (only !== undefined && only.createRevision <= next) return true;
-    return this.#deletions.every(({ start, deleteRevision, putRevision, isExact }) =>
-      !this.#isOwed("put", putRevision) &&
-      (isExact
-        ? this.#checkDeletion(start, deleteRevision)
-        : !this.#isOwed("delete", deleteRevision))
-    );
+  readDeletions({ deletions }: KvState): void {
+    const scope = this.#scope;
+    // A key was not deleted since its creation, however many of its neighbours were.
+    const only = isOneKey(scope) ? this.#recordAt(scope.start, this.#compactRevision) : undefined;
+    const revisionMax = (only?.createRevision ?? Infinity) - 1;
+    for (const { start, deleteRevision, putRevision, isExact } of deletions.overlapping(scope)) {
+      this.#addUncertain("put", Math.min(putRevision, revisionMax));
+      if (isExact) this.#addDeletion(start, deleteRevision);
+      else this.#addUncertain("delete", Math.min(deleteRevision, revisionMax));
+    }
   }
 
-  *checkOldVersions(): Steps<boolean> {
+  *readOldVersions(): Steps<void> {
     const history = this.#history;
-    let key = history.ceilingKey(this.#watch.start);
-    for (; key !== undefined && this.#isWatched(key); key = history.ceilingKey(keyAfter(key))) {
-      let past = history.last(key, this.#compactRevision);
+    const { start, end } = this.#scope;
+    let key = history.ceilingKey(start);
+    while (key !== undefined && (end === null || key < end)) {
+      let past = history.last(key, Infinity);
       for (; past !== undefined; past = history.last(key, past.record.modRevision - 1)) {
-        const isDeleted = this.#recordAt(key, past.endRevision) === undefined;
-        if (isDeleted && !this.#checkDeletion(key, past.endRevision)) return false;
-        if (!this.#checkPut(past.record)) return false;
-        yield LOOKUP_WORK;
+        const { record, endRevision } = past;
+        if (this.#recordAt(key, endRevision) === undefined) this.#addDeletion(key, endRevision);
+        this.#addPut(record);
+        yield VERSION_WORK;
       }
-      yield LOOKUP_WORK;
+      key = history.ceilingKey(keyAfter(key));
     }
-    return true;
   }
 
-  *checkRecords(): Steps<boolean> {
-    for (let { start } = this.#watch;;) {
+  *readRecords(): Steps<void> {
+    let { start } = this.#scope;
+    for (let left = this.#records.count(start, this.#scope.end); left > 0;) {
+      const size = Math.min(left, STEP_WORK);
       const page: StoredRecord[] = [];
-      this.#records.scan(
-        start,
-        (key, record) => this.#isWatched(key) && page.push(record) < STEP_WORK,
-      );
-      if (!page.every((record) => this.#checkPut(record))) return false;
-      if (page.length < STEP_WORK) return true;
+      this.#records.scanRecords(start, (record) => page.push(record) < size);
+      for (const record of page) this.#addPut(record);
       start = keyAfter(page.at(-1)!.key);
-      yield STEP_WORK;
+      left -= size;
+      yield size;
     }
   }
 
-  *finish(): Steps<Resumption> {
+  *finish(): Steps<QuietSpan> {
     const events = [];
-    for (const key of [...this.#changes.keys()].sort()) {
-      const record = this.#changes.get(key)?.toRecord() ?? null;
-      events.push({ key, record });
-      yield 1 + workOfBytes(record?.value.length ?? 0);
+    for (const [key, stored] of this.#changes?.sort(([a], [b]) => a < b ? -1 : 1) ?? []) {
+      events.push({ key, record: stored?.toRecord() ?? null });
+      yield 1 + workOfBytes(stored?.sizeBytes ?? 0);
     }
-    return { events, next: this.#compactRevision + 1 };
+    return { after: this.#after, events: this.#changes && events, next: this.#next };
   }
 
-  #checkPut(record: StoredRecord): boolean {
-    const { modRevision } = record;
-    if (!this.#isOwed("put", modRevision)) return true;
-    this.#changes.set(record.key, record);
-    const lacksPrevious = this.#watch.needsPrevious && record.createRevision < modRevision;
-    return modRevision === this.#watch.next && !lacksPrevious;
+  #addPut(record: StoredRecord): void {
+    if (this.#narrow("put", record.modRevision)) this.#changes?.push([record.key, record]);
   }
 
-  #checkDeletion(key: Key, revision: number): boolean {
-    if (!this.#isOwed("delete", revision)) return true;
-    this.#changes.set(key, null);
-    return revision === this.#watch.next && !this.#watch.needsPrevious;
+  #addDeletion(key: Key, revision: number): void {
+    if (this.#narrow("delete", revision)) this.#changes?.push([key, null]);
   }
 
-  /** Whether the watch must get such an event, and the history has lost it. */
-  #isOwed(kind: "put" | "delete", revision: number): boolean {
-    const { next, kinds } = this.#watch;
-    return revision >= next && revision <= this.#compactRevision && kinds.includes(kind);
+  #addUncertain(kind: "put" | "delete", revision: number): void {
+    if (this.#narrow(kind, revision)) this.#changes = null;
   }
 
-  #isWatched(key: Key): boolean {
-    return this.#watch.end === null || key < this.#watch.end;
+  /** Excludes the revision of an event from the span. Returns whether the span begins right after it. */
+  #narrow(kind: "put" | "delete", revision: number): boolean {
+    if (revision < this.#after || !this.#scope.kinds.includes(kind)) return false;
+    if (revision > this.#compactRevision) this.#next = Math.min(this.#next, revision);
+    else if (revision > this.#after) {
+      this.#after = revision;
+      this.#changes = [];
+    }
+    return revision === this.#after;
   }
 
   #recordAt(key: Key, revision: number): StoredRecord | undefined {
@@ -143,4 +156,4 @@ class Proof {
   }
 }
 
-const LOOKUP_WORK = 4;
+const VERSION_WORK = 4;

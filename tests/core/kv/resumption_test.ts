@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import fc from "fast-check";
-import { EventHistory, finishSteps } from "@raftkv/core/internal";
+import { EventHistory, eventsToResume, finishSteps } from "@raftkv/core/internal";
 import {
   type Command,
   type Key,
@@ -10,13 +10,13 @@ import {
   type Operation,
   prefixEnd,
   STATE_VERSIONS,
+  type WatchScope,
 } from "@raftkv/core/kv";
 import {
   BOUND_BYTES_MAX,
   CompactedDeletions,
   DELETED_RANGES_MAX,
 } from "../../../core/kv/mvcc/compacted_deletions.ts";
-import type { CompactedWatch } from "../../../core/kv/mvcc/resumption.ts";
 import { del, Log, put, restored, snapshotBytes } from "./apply.ts";
 
 const BOTH = ["put", "delete"] as const;
@@ -61,15 +61,15 @@ class Store {
     this.machine = restored(snapshotBytes(this.machine));
   }
 
-  proofOf(watch: KeyRange & Partial<CompactedWatch>, next: number) {
-    return new EventHistory(this.machine, () => [])
-      .resumptionOf({ kinds: BOTH, needsPrevious: false, next, ...watch });
+  spanOf(watch: KeyRange & Partial<WatchScope>) {
+    return new EventHistory(this.machine, () => []).quietSpanOf({ kinds: BOTH, ...watch });
   }
 
   /** Returns the events that a resumed watch gets, or null if it is refused. */
-  resume(watch: KeyRange & Partial<CompactedWatch>, next: number): string[] | null {
-    return finishSteps(this.proofOf(watch, next))?.events
-      .map(({ key, record }) => `${record === null ? "delete" : "put"} ${key}`) ?? null;
+  resume(watch: KeyRange & Partial<WatchScope> & { needsPrevious?: true }, next: number) {
+    const { needsPrevious = false } = watch;
+    return eventsToResume(finishSteps(this.spanOf(watch)), { next, needsPrevious })
+      ?.map(({ key, record }) => `${record === null ? "delete" : "put"} ${key}`) ?? null;
   }
 }
 
@@ -101,11 +101,16 @@ Deno.test("a watch resumes if and only if it has no compacted event after its fi
       const compactRevision = revisions[compactAt % revisions.length]!;
       store.apply({ kind: "maintain", compactRevision });
       for (const range of [oneKey("a"), oneKey("b"), prefix("a"), prefix("a/")]) {
-        for (const kinds of [BOTH, ["put"], ["delete"]] as CompactedWatch["kinds"][]) {
+        for (const kinds of [BOTH, ["put"], ["delete"]] as WatchScope["kinds"][]) {
+          const own = events.filter(({ key }) => key >= range.start && key < range.end!);
+          const later = own.find((each) =>
+            each.revision > compactRevision && kinds.includes(each.kind)
+          );
+          const span = finishSteps(store.spanOf({ ...range, kinds }));
+          assertEquals(span.next, later?.revision ?? store.machine.revision + 1);
           for (let next = 1; next <= compactRevision; next++) {
-            const lost = events.filter(({ key, revision }) =>
-              key >= range.start && key < range.end! && revision >= next &&
-              revision <= compactRevision
+            const lost = own.filter(({ revision }) =>
+              revision >= next && revision <= compactRevision
             );
             const owed = lost.filter(({ kind }) => kinds.includes(kind));
             const got = store.resume({ ...range, kinds }, next);
@@ -198,14 +203,13 @@ Deno.test("a replica that restores a snapshot during the sweep gets the same tab
 Deno.test("a proof reads a large range in steps, as it was at the first one", () => {
   const store = new Store();
   for (let index = 0; index < 3_000; index++) store.commit(put(`k${index}`, ""));
-  const next = store.commit();
-  store.commit(put("kz", ""));
+  const revision = store.commit(put("kz", ""));
   store.compact();
-  const proof = store.proofOf(prefix("k"), next);
+  const proof = store.spanOf(prefix("k"));
   assertEquals(proof.next().done, false);
   store.commit(del("kz"));
   store.compact();
-  assertEquals(finishSteps(proof), null);
+  assertEquals(finishSteps(proof).after, revision);
 });
 
 const RAISES: Readonly<Record<string, (store: Store) => void>> = {

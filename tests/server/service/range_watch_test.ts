@@ -192,6 +192,15 @@ Deno.test("watches that resume together share one pass over the history", async 
   assert(reads < 2 * node.events.revision, `${reads} revisions were read`);
 });
 
+Deno.test("watches of one scope share the proof that they may resume, until the next compaction", async () => {
+  const node = new Node();
+  const [first, second] = node.open({ count: 2 }).watches.values();
+  const span = await node.events.quietSpanOf(first!);
+  assert(await node.events.quietSpanOf(second!) === span);
+  await node.compact();
+  assertEquals((await node.events.quietSpanOf(second!)).after, node.events.compactRevision);
+});
+
 Deno.test("a quiet watch ends when its token has expired", async () => {
   const node = new Node();
   const notice = nextOf(node.open());

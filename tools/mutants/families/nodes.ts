@@ -134,8 +134,9 @@ export const NODES: readonly Mutant[] = [
     row: "own 231",
     bug: "a watch resumes from before a compacted put",
     file: "core/kv/mvcc/resumption.ts",
-    anchor: 'if (!this.#isOwed("put", modRevision)) return true;',
-    replacement: "if (modRevision !== this.#watch.next) return true;",
+    anchor: "for (const record of page) this.#addPut(record);",
+    replacement:
+      "for (const record of page) if (record.modRevision > this.#compactRevision) this.#addPut(record);",
     killer: seeds("I27"),
   },
   {
