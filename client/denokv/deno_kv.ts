@@ -311,6 +311,35 @@ export interface DenoKv extends Disposable, AsyncDisposable {
     handler: (value: any, delivery: KvDelivery) => unknown,
     options?: KvListenOptions,
   ): Promise<void>;
+  /**
+   * Also takes a handler whose second parameter has a default value, which it keeps. A second
+   * parameter without a default value gets the {@linkcode KvDelivery}, even an optional one.
+   *
+   * @example
+   * ```ts
+   * declare const db: DenoKv;
+   * const greet = (name: string, greeting = "Hello") => console.info(greeting, name);
+   * await db.listenQueue(greet, { signal: AbortSignal.timeout(100) });
+   * ```
+   */
+  listenQueue(
+    // deno-lint-ignore no-explicit-any -- the type of `Deno.Kv`, which handlers rely on
+    handler: ((value: any) => unknown) | ((value: any, delivery: KvDelivery) => unknown),
+    options?: KvListenOptions,
+  ): Promise<void>;
+  /**
+   * Repeats the first signature, because `Parameters` reads the last one.
+   *
+   * @example
+   * ```ts
+   * const handler: Parameters<DenoKv["listenQueue"]>[0] = (message) => console.info(message);
+   * ```
+   */
+  listenQueue(
+    // deno-lint-ignore no-explicit-any -- the type of `Deno.Kv`, which handlers rely on
+    handler: (value: any, delivery: KvDelivery) => unknown,
+    options?: KvListenOptions,
+  ): Promise<void>;
 
   /**
    * Extension: counts the messages of the queue.

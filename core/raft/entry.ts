@@ -53,7 +53,7 @@ export function isCorrupt(entry: StoredEntry): entry is CorruptEntry {
 
 /** Returns the size of an entry in flow control and limits: its payload and a fixed header. */
 export function entrySizeBytes(
-  entry: { readonly payload: { readonly length: number } },
+  entry: Entry | { readonly payload: { readonly length: number } },
 ): number {
   return ENTRY_OVERHEAD_BYTES + entry.payload.length;
 }

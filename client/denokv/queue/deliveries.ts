@@ -142,7 +142,7 @@ export class Deliveries {
     claimed?.held.expireIfOverdue();
     try {
       if (message.error !== undefined) throw new TypeError(message.error);
-      // A handler that was written for Deno KV may use an optional second parameter for something else.
+      // A handler that was written for Deno KV may have a second parameter with a default value.
       if (handler.length >= 2) await handler(message.value as never, delivery.context);
       else await (handler as (value: never) => unknown)(message.value as never);
     } catch (thrown) {
