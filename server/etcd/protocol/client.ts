@@ -150,8 +150,13 @@ export class EtcdClient implements Disposable {
     const chunks: Uint8Array[] = [];
     const headers: IncomingHttpHeaders = {};
     let sizeBytes = 0;
-    stream.on("response", (more) => Object.assign(headers, more));
-    stream.on("trailers", (more) => Object.assign(headers, more));
+    const onHeaders = (more: IncomingHttpHeaders) => {
+      Object.assign(headers, more);
+      // Deno never closes a stream that the server resets while a part of the request is unsent.
+      if ((headers["grpc-status"] ?? "0") !== "0") reject(grpcErrorIn(headers));
+    };
+    stream.on("response", onHeaders);
+    stream.on("trailers", onHeaders);
     stream.on("data", (chunk: Uint8Array) => {
       if ((sizeBytes += chunk.length) > RESPONSE_BYTES_MAX) reject(TOO_LARGE);
       else chunks.push(chunk);

@@ -11,6 +11,7 @@ import {
   requestSlab,
   type StreamOwner,
   TIGHT_WINDOW_BYTES,
+  WIDE_WINDOW_BYTES,
 } from "./stream.ts";
 
 /** Splits the request into messages. The window opens as the handler takes them, which paces the client. */
@@ -30,6 +31,8 @@ export class CallStream extends Http2Stream implements GrpcStream {
   /** The bytes that were read, less those that the window has got back. */
   #owedBytes = 0;
   #isRequestEnded = false;
+  /** Whether the client may send the rest of a refused message, which the connection discards. */
+  #isDiscarding = false;
   #isHeadSent = false;
   #onReceived: () => void = IGNORE;
 
@@ -81,7 +84,9 @@ export class CallStream extends Http2Stream implements GrpcStream {
     }
     if (this.#bytes[this.#start] !== 0) throw compressionFailure(this.headers);
     const sizeBytes = u32At(this.#bytes, this.#start + 1);
-    if (sizeBytes > SMALL_REQUEST_BYTES) await admit(sizeBytes);
+    if (sizeBytes > SMALL_REQUEST_BYTES) {
+      await admit(sizeBytes).catch((refusal) => this.#discard(sizeBytes, refusal));
+    }
     const wholeBytes = PREFIX_BYTES + sizeBytes;
     if (!this.#has(wholeBytes)) await this.#awaitMessage(wholeBytes);
     const message = this.#bytes.subarray(this.#start + PREFIX_BYTES, this.#start + wholeBytes);
@@ -112,7 +117,7 @@ export class CallStream extends Http2Stream implements GrpcStream {
     this.owner.output.head(this.id, block, { isLast: true });
     this.failure = failure;
     // The client is to send no more (RFC 9113, section 8.1).
-    if (this.#isRequestEnded) this.close();
+    if (this.#isRequestEnded || this.#isDiscarding) this.close();
     else this.reset(ERROR.none);
   }
 
@@ -134,6 +139,13 @@ export class CallStream extends Http2Stream implements GrpcStream {
 
   #has(sizeBytes: number): boolean {
     return this.#unreadBytes >= sizeBytes && this.failure === null;
+  }
+
+  /** Lets the client finish a refused message. In Deno, a stream that is reset before then never closes. */
+  #discard(sizeBytes: number, refusal: unknown): never {
+    this.#isDiscarding = !this.isClosed && !this.#isRequestEnded && sizeBytes < WIDE_WINDOW_BYTES;
+    if (this.#isDiscarding) this.widenWindow(WIDE_WINDOW_BYTES);
+    throw refusal;
   }
 
   /** Waits for the rest of a message. A large one first waits for room in the node's budget. */
