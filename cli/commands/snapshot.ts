@@ -24,6 +24,7 @@ export const snapshotCommand: Command = {
       "standard error. The backup is whole only if the exit code is 0.",
       "A backup with --stale may lack acknowledged writes. The file is marked, and inspect and " +
       "restore say so.",
+      "A backup of a newer release is kept if its checksum is right. A note says what was not checked.",
     ],
     examples: [{
       line: "raftkv snapshot save monday.backup",

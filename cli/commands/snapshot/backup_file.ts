@@ -1,9 +1,10 @@
 // Loads and describes backups.
 
 import { KvStateMachine } from "@raftkv/core/kv";
-import { type BackupSummary, readBackup } from "@raftkv/storage/backup";
+import type { BackupSummary } from "@raftkv/storage/backup";
 import type { CliContext } from "../../context.ts";
 import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
+import { checkBackup, describeNewer } from "./check_backup.ts";
 import { type SavedMachine, storeOrMachine } from "./saved_machine.ts";
 
 /** A backup in memory. */
@@ -16,6 +17,7 @@ export interface LoadedBackup<Machine = KvStateMachine | SavedMachine> {
  * Loads a backup as a node would. It reads once, so `path` may be a pipe, or `-` for standard input.
  *
  * @throws {BackupDamagedError} if it is incomplete, changed, or not a backup
+ * @throws {CommandFailure} if a newer release wrote it
  */
 export async function loadBackup(context: CliContext, path: string): Promise<LoadedBackup> {
   const pieces = path === "-" ? context.stdin : await openStream(path);
@@ -30,8 +32,13 @@ export async function loadBackupFrom(
   const store = new KvStateMachine();
   let machine: LoadedBackup["machine"] = store;
   const sink = storeOrMachine(store.restorer(), (saved) => machine = saved);
-  const summary = await readBackup(pieces, { name, sink });
-  return { summary, machine };
+  const backup = await checkBackup(pieces, { name, sink });
+  if (backup.kind === "decoded") return { summary: backup.summary, machine };
+  throw new CommandFailure(
+    `Cannot read backup "${name}": Its checksum is right, but only a newer release reads ` +
+      describeNewer(backup),
+    { code: "newer_release" },
+  );
 }
 
 /**

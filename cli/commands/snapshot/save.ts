@@ -1,10 +1,9 @@
-// `raftkv snapshot save`: receives a backup, and decodes it before it counts as saved.
+// `raftkv snapshot save`: receives a backup, and checks it before it counts as saved.
 
 import { KvError, type KvErrorCode } from "@raftkv/client";
 import { DecodeError } from "@raftkv/core/codec";
 import { KvStateMachine } from "@raftkv/core/kv";
 import { writeBackupFile } from "@raftkv/server/backup-files";
-import { type BackupSummary, readBackup } from "@raftkv/storage/backup";
 import type { Invocation } from "../../command.ts";
 import { connectFor } from "../../connect/connection.ts";
 import { type CliContext, OutputClosed } from "../../context.ts";
@@ -12,6 +11,7 @@ import { EXIT, type ExitCode } from "../../exit_code.ts";
 import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
 import { ProgressBar } from "../../terminal/progress.ts";
 import { fileFailure, jsonOfBackup, STALE_MARK } from "./backup_file.ts";
+import { checkBackup, type CheckedBackup, describeNewer, type Pieces } from "./check_backup.ts";
 import { storeOrMachine } from "./saved_machine.ts";
 import { stopSignal } from "../../stop_signal.ts";
 
@@ -26,21 +26,46 @@ export async function save(invocation: Invocation, path: string): Promise<ExitCo
     const hint = lacksMajority ? "\nIf a majority is down, --stale saves what one node has." : "";
     throw failure(`No node sent a backup: ${reasonOf(error)}${hint}`, "no_backup");
   });
-  const summary = await receive(context, body, target);
-  const { header, sizeBytes } = summary;
-  const { identity: { clusterId, nodeId }, revision, point: { last } } = header;
-  const json = { file: path, ...jsonOfBackup(summary) };
-  const text = `saved revision ${revision} (entry ${last.index} of term ${last.term}, ` +
-    `${sizeBytes} bytes) to ${target.name}\n` +
-    `of cluster ${clusterId}, from node ${nodeId}\n${
-      header.isStale ? `${STALE_MARK}\n` : ""
-    }SHA-256 ${summary.sha256}`;
+  const backup = await receive(context, body, target);
+  const report = reportOf(backup, target);
+  const { text } = report;
+  const json = { file: path, ...report.json };
   // A device may be standard output, where a report would become a part of the backup.
   if (target.kind === "stream") {
     await context.stderr.write(`${output.isJson ? JSON.stringify(json) : text}\n`);
   } else await output.result({ json, text });
   if (target.kind === "old_file") await output.note(`replaced the earlier ${path}`);
+  if (backup.kind !== "decoded") {
+    await output.note(
+      `a newer release wrote the backup: its checksum is right, but this release could not check ` +
+        `${describeNewer(backup)}; inspect and restore it with the release of the nodes`,
+    );
+  }
   return EXIT.ok;
+}
+
+function reportOf(
+  { kind, summary }: CheckedBackup,
+  { name }: Target,
+): { json: object; text: string } {
+  const checksum = `SHA-256 ${summary.sha256}`;
+  if (kind === "newer_header") {
+    return {
+      json: { ...summary, unchecked: ["header", "state"] },
+      text: `saved a backup to ${name}\n${checksum}`,
+    };
+  }
+  const { identity: { clusterId, nodeId }, revision, point: { last }, isStale } = summary.header;
+  return {
+    json: { ...jsonOfBackup(summary), unchecked: kind === "newer_state" ? ["state"] : undefined },
+    text: [
+      `saved revision ${revision} (entry ${last.index} of term ${last.term}, ` +
+      `${summary.sizeBytes} bytes) to ${name}`,
+      `of cluster ${clusterId}, from node ${nodeId}`,
+      ...isStale ? [STALE_MARK] : [],
+      checksum,
+    ].join("\n"),
+  };
 }
 
 const NO_MAJORITY: readonly KvErrorCode[] = ["no_leader", "timeout"];
@@ -50,14 +75,12 @@ const SILENCE_MS_MAX = 30_000;
 
 const BYTES_PER_MB = 1_000_000;
 
-type Pieces = AsyncIterable<Uint8Array>;
-
 /** The place of a backup. */
 interface Target {
   readonly kind: "new_file" | "old_file" | "stream";
   readonly name: string;
   /** Writes and verifies the backup. */
-  readonly write: (pieces: Pieces) => Promise<BackupSummary>;
+  readonly write: (pieces: Pieces) => Promise<CheckedBackup>;
 }
 
 /** Chooses how to write. Only a regular file is replaced: a link, a pipe and a device stay. */
@@ -90,7 +113,7 @@ async function targetOf({ stdout }: CliContext, path: string): Promise<Target> {
   };
 }
 
-async function writeDevice(pieces: Pieces, path: string): Promise<BackupSummary> {
+async function writeDevice(pieces: Pieces, path: string): Promise<CheckedBackup> {
   using device = await Deno.open(path, { write: true });
   const write = async (bytes: Uint8Array) => {
     for (let at = 0; at < bytes.length;) at += await device.write(bytes.subarray(at));
@@ -105,8 +128,8 @@ async function* copied(pieces: Pieces, write: (bytes: Uint8Array) => Promise<voi
   }
 }
 
-function verify(pieces: Pieces, name: string): Promise<BackupSummary> {
-  return readBackup(pieces, { name, sink: storeOrMachine(new KvStateMachine().verifier()) });
+function verify(pieces: Pieces, name: string): Promise<CheckedBackup> {
+  return checkBackup(pieces, { name, sink: storeOrMachine(new KvStateMachine().verifier()) });
 }
 
 /** Writes the body to the target, with progress, until it ends or the program is asked to stop. */
@@ -114,7 +137,7 @@ async function receive(
   context: CliContext,
   body: ReadableStream<Uint8Array>,
   target: Target,
-): Promise<BackupSummary> {
+): Promise<CheckedBackup> {
   const painter = new ProgressBar(context.stderr);
   const startedMs = performance.now();
   let bytes = 0;
