@@ -9,7 +9,7 @@ import { EXIT, type ExitCode } from "../exit_code.ts";
 import { readInput } from "../context.ts";
 import { keyIn } from "../parse/keys.ts";
 import { leaseIdIn } from "../parse/lease_id.ts";
-import { countIn, secondsIn } from "../parse/units.ts";
+import { counted, countIn, secondsIn } from "../parse/units.ts";
 import { printableKey } from "../terminal/printable.ts";
 import { decodeText } from "../parse/text_encoding.ts";
 
@@ -43,7 +43,8 @@ export const putCommand: Command = {
   details: [
     "VALUE is stored as a string, or as JSON with --value-json. A VALUE of - is read from " +
     "standard input. Put -- before a VALUE that starts with a dash.",
-    "Without VALUE, a pipe or a redirected file is stored as with --file, unless it is empty.",
+    "Without VALUE, a pipe or a redirected file is stored as with --file, unless it is empty. " +
+    "A note on standard error says so.",
     "--file stores any file: as a string if it is UTF-8, otherwise as bytes. get --raw returns it " +
     "unchanged.",
   ],
@@ -67,7 +68,9 @@ async function put(invocation: Invocation, argument: string): Promise<ExitCode> 
   const key = await keyIn(client, argument, { isWrite: true });
   const response = await client.put(key, value, await optionsOf(invocation));
   const text = `stored ${printableKey(key)} at revision ${response.revision}`;
-  await invocation.output.result({ json: response, text });
+  // With --json there are no notes.
+  const json = lacksValue(invocation) ? { ...response, source: "standard input" } : response;
+  await invocation.output.result({ json, text });
   if (response.version === 1 && isHiddenFromPrograms(key)) {
     await invocation.output.note(HIDDEN_KEY_WARNING);
   }
@@ -85,11 +88,16 @@ async function optionsOf({ flags }: Invocation): Promise<PutOptions> {
   };
 }
 
+/** Whether the command line names neither a value nor its source. */
+function lacksValue({ positionals: [, given], flags }: Invocation): boolean {
+  return given === undefined && flags.get("file") === undefined;
+}
+
 /** Returns the value to store: text, bytes, or JSON with all its digits. */
 async function valueOf(invocation: Invocation): Promise<string | Uint8Array | RawValue> {
   const { positionals: [, given], flags } = invocation;
   const path = flags.get("file");
-  const isImplicit = given === undefined && path === undefined;
+  const isImplicit = lacksValue(invocation);
   if (isImplicit && invocation.context.isInteractive) throw new UsageError(NO_VALUE);
   if (given !== undefined && path !== undefined) {
     throw new UsageError("Cannot use VALUE together with --file");
@@ -104,6 +112,11 @@ async function valueOf(invocation: Invocation): Promise<string | Uint8Array | Ra
     const bytes = await readInput(invocation.context, source);
     // An unset variable of the shell must not empty the key.
     if (isImplicit && bytes.length === 0) throw new UsageError(NO_VALUE);
+    // In a loop over a file, an unset variable makes the command take the rest of that file.
+    if (isImplicit) {
+      const size = counted(bytes.length, "byte");
+      await invocation.output.note(`read ${size} from standard input, because no VALUE was given`);
+    }
     if (parse !== null) return parse(decodeText(bytes));
     return given === "-" ? textOf(bytes) : exactTextOf(bytes) ?? bytes;
   } catch (error) {

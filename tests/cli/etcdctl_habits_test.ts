@@ -104,6 +104,21 @@ Deno.test("habits read and write, and none destroys more than with etcdctl", (t)
       assertEquals(JSON.parse((await command("get b -w json")).stderr).error.code, "key_not_found");
     });
 
+    await t.step("put says that it has read standard input, unless it was told to", async () => {
+      const given = { stdin: "b 2\nc 3\n" };
+      assertMatch(
+        (await command("put a", given)).stderr,
+        /^note: read 8 bytes from standard input/,
+      );
+      assertEquals(
+        JSON.parse((await command("put a --json", given)).stdout).source,
+        "standard input",
+      );
+      for (const line of ["put a -", "put a --file=-", "put a 1"]) {
+        assertEquals((await command(line, given)).stderr, "", line);
+      }
+    });
+
     await t.step("a range, or a switch that is off, deletes nothing else", async () => {
       for (const key of ["ab", "b", "c"]) await kv.put(key, 1);
       for (const line of ["del a c -w json", "del a --from-key", "del a --prefix=maybe"]) {
