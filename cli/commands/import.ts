@@ -1,7 +1,7 @@
 // `raftkv import`: imports keys and values from a file or a server.
 
 import { type Client, KvError } from "@raftkv/client";
-import { BadLine, clauseOf, CommandFailure, isInDoubt, reasonOf, UsageError } from "../failures.ts";
+import { BadLine, clauseOf, CommandFailure, reasonOf, UsageError } from "../failures.ts";
 import type { Command, Invocation } from "../command.ts";
 import { connectFor, timeoutMsOf } from "../connect/connection.ts";
 import { DATABASE_FLAG, isServerUrl, isSqlite } from "./deno_kv/location.ts";
@@ -14,6 +14,7 @@ import { type Format, FORMATS, type Pair } from "./import/pair.ts";
 import type { Input } from "./import/input.ts";
 import type { PairWriter } from "./import/batch.ts";
 import { type ImportFailure, importPairs, writerFor } from "./import/importer.ts";
+import { describeStop } from "./import/stop_report.ts";
 import { mayAsk } from "../terminal/confirm.ts";
 import { printable, shortened, shownPair } from "../terminal/printable.ts";
 import { ProgressBar } from "../terminal/progress.ts";
@@ -46,7 +47,7 @@ export const importCommand: Command = {
     `If the format is not detected, specify it with --format: ${FORMAT_NAMES.join(", ")}.`,
     "A file is written in transactions of up to 128 keys. The import stops at the first key that " +
     "cannot be stored, and at Ctrl-C. All keys before it are stored, and up to 2,047 after it " +
-    "may be. Continue with --skip, or run the whole import again.",
+    "may be: the error counts them. Continue with --skip, or run the whole import again.",
     "Keys of a file that had a lease are not imported, because nothing would delete them. " +
     "The same is true of the holders of locks and elections.",
     "If the history has no room for the import, so that no rollback could undo it, the command " +
@@ -190,7 +191,7 @@ async function store(invocation: Invocation, source: Source): Promise<ExitCode> 
     },
   });
   await painter.clear();
-  if (failure !== null) throw explainFailure(failure, { stored, signal });
+  if (failure !== null) throw explainFailure(failure, { stored, unknown: failure.unknown, signal });
   const elapsedMs = Math.round(performance.now() - startedMs);
   const outcome = stored === 0 ? {} : await check.conclude();
   const text = `stored ${counted(stored, "pair")} in ${describeSeconds(elapsedMs)}`;
@@ -259,7 +260,11 @@ async function openFile({ context }: Invocation, path: string) {
 /** Returns a failure that names the place in the input and how to continue. */
 function explainFailure(
   { before, pair, error }: ImportFailure,
-  { stored = 0, signal }: { readonly stored?: number; readonly signal: AbortSignal },
+  { stored = 0, unknown = 0, signal }: {
+    readonly stored?: number;
+    readonly unknown?: number;
+    readonly signal: AbortSignal;
+  },
 ): CommandFailure {
   const isStopped = signal.aborted && error === signal.reason;
   const what = isStopped
@@ -269,18 +274,12 @@ function explainFailure(
     : error instanceof BadLine
     ? `Cannot read line ${error.line}: ${error.message}`
     : `Cannot read further: ${reasonOf(error)}`;
-  const rest = before > 0
-    ? `${counted(before, "key")} done; continue with --skip ${before}`
-    : stored > 0
-    ? `${counted(stored, "key")} after it are stored`
-    : "nothing was stored";
-  const isUnknown = isInDoubt(error);
-  return new CommandFailure(isUnknown && before + stored === 0 ? what : `${what}; ${rest}`, {
+  return new CommandFailure(`${what}; ${describeStop({ done: before, stored, unknown })}`, {
     code: isStopped
       ? "interrupted"
       : error instanceof KvError || error instanceof CommandFailure
       ? error.code
       : "bad_line",
-    exitCode: isUnknown ? EXIT.unknown : EXIT.failed,
+    exitCode: unknown > 0 ? EXIT.unknown : EXIT.failed,
   });
 }

@@ -180,6 +180,17 @@ Deno.test("a transaction that fails for no fault of a pair is not sent again in 
   }
 });
 
+Deno.test("pairs in doubt are counted apart, also after an earlier pair that is refused", async () => {
+  const { stored, failure } = await importWith(async ([first]) => {
+    await turns(9_000);
+    if (first!.line === 1) throw new Error("No luck");
+    if (first!.line > 2 * BATCH_PAIRS_MAX) {
+      throw new KvError("No response", { code: "timeout", retryable: false, outcome: "unknown" });
+    }
+  }, { pairs: pairs(2 * BATCH_PAIRS_MAX + 5) });
+  assertEquals([failure?.before, stored, failure?.unknown], [0, BATCH_PAIRS_MAX, 5]);
+});
+
 Deno.test("an input that ends badly ends the import after the pairs before it", async () => {
   const result = await importWith(recorder([]), {
     pairs: (function* () {

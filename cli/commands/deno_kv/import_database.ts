@@ -3,9 +3,10 @@
 import type { Invocation } from "../../command.ts";
 import { connectFor } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
-import { UsageError } from "../../failures.ts";
+import { isInDoubt, UsageError } from "../../failures.ts";
 import { stopSignal } from "../../stop_signal.ts";
 import { counted, countIn, describeSeconds } from "../../parse/units.ts";
+import { describeStop, type ImportCounts } from "../import/stop_report.ts";
 import { UndoCheck } from "../undo/undo_check.ts";
 import { clusterPaths, databaseOf, RemoteDatabase } from "./remote_database.ts";
 import { copy, moveFailure } from "./copy.ts";
@@ -40,11 +41,7 @@ export async function importDatabase(invocation: Invocation, location: string): 
   try {
     await copy(source, { target: tally, stderr: context.stderr, signal });
   } catch (error) {
-    const done = isDry ? 0 : tally.done;
-    throw moveFailure(
-      error,
-      `${counted(done, "key")} done${done > 0 ? `; continue with --skip ${done}` : ""}`,
-    );
+    throw moveFailure(error, isDry ? "nothing was stored" : describeStop(tally));
   }
   const { stored, expired, firstKeys } = tally;
   const { queued = 0 } = source;
@@ -74,10 +71,11 @@ export async function importDatabase(invocation: Invocation, location: string): 
 }
 
 /** Passes on the entries that are neither skipped nor expired, and counts them. */
-class ImportTally implements Target {
+class ImportTally implements Target, ImportCounts {
   /** The number of entries that are stored, skipped or expired. */
   done = 0;
   stored = 0;
+  unknown = 0;
   expired = 0;
   hasExpiry = false;
   readonly firstKeys: string[] = [];
@@ -93,7 +91,12 @@ class ImportTally implements Target {
   async store(batch: readonly Entry[]): Promise<void> {
     const wanted = batch.slice(Math.max(0, this.#skip - this.done));
     const live = wanted.filter(({ expireAtMs }) => expireAtMs === 0 || expireAtMs > Date.now());
-    if (live.length > 0) await this.#target?.store(live);
+    try {
+      if (live.length > 0) await this.#target?.store(live);
+    } catch (error) {
+      if (isInDoubt(error)) this.unknown += live.length;
+      throw error;
+    }
     this.done += batch.length;
     this.stored += live.length;
     this.expired += wanted.length - live.length;

@@ -6,7 +6,13 @@ export interface CallLimits {
   readonly signal: AbortSignal;
 }
 
-const STATUS = { notFound: 5, resourceExhausted: 8, failedPrecondition: 9, unavailable: 14 };
+const STATUS = {
+  notFound: 5,
+  resourceExhausted: 8,
+  failedPrecondition: 9,
+  internal: 13,
+  unavailable: 14,
+};
 
 /** Whether a call has failed with a status of gRPC. */
 export function hasStatus(error: unknown, status: keyof typeof STATUS): boolean {

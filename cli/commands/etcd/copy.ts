@@ -1,6 +1,8 @@
 // Copies the keys of etcd: first those without a lease, then each lease with its keys.
 
 import type { EtcdPair } from "@raftkv/server/etcd-client";
+import { isInDoubt } from "../../failures.ts";
+import type { ImportCounts } from "../import/stop_report.ts";
 import { type EtcdSource, sizeOf } from "./source.ts";
 import { commandFailureOf, describeKey, type EtcdTarget } from "./target.ts";
 
@@ -9,10 +11,11 @@ const BATCH = { keysMax: 128, bytesMax: 1_048_576, keyBytesMax: 2_048 };
 const LEASES_AT_ONCE = 16;
 
 /** One import, and its counts. */
-export class EtcdCopy {
+export class EtcdCopy implements ImportCounts {
   /** The keys without a lease that are stored or skipped. They come first in the next attempt, too. */
   done = 0;
   stored = 0;
+  unknown = 0;
   leases = 0;
   /** The keys whose lease has ended before they were stored. */
   expired = 0;
@@ -34,11 +37,7 @@ export class EtcdCopy {
       await this.#store(batch);
       this.done += batch.length;
     }
-    const claims: EtcdPair[] = [];
-    const byLease = Map.groupBy(leased, ({ lease }) => lease).entries();
-    await Promise.all(Array.from({ length: LEASES_AT_ONCE }, async () => {
-      for (const [lease, pairs] of byLease) claims.push(...await this.#copyLease(lease, pairs));
-    }));
+    const claims = await this.#copyLeases(leased);
     // The oldest claim holds a lock, so each gets a revision of its own, in their order.
     claims.sort((a, b) => Number(a.createRevision) - Number(b.createRevision));
     for (const claim of claims) await this.#store([claim]);
@@ -55,6 +54,25 @@ export class EtcdCopy {
       } else if (this.done < skip) this.done += 1;
       else yield pair;
     }
+  }
+
+  /** Copies several leases at once. After a failure it awaits the others, so that the counts are final. */
+  async #copyLeases(leased: readonly EtcdPair[]): Promise<EtcdPair[]> {
+    const claims: EtcdPair[] = [];
+    const failures: unknown[] = [];
+    const byLease = Map.groupBy(leased, ({ lease }) => lease).entries();
+    await Promise.all(Array.from({ length: LEASES_AT_ONCE }, async () => {
+      for (const [lease, pairs] of byLease) {
+        try {
+          claims.push(...await this.#copyLease(lease, pairs));
+        } catch (error) {
+          failures.push(error);
+        }
+        if (failures.length > 0) return;
+      }
+    }));
+    if (failures.length > 0) throw failures.find(isInDoubt) ?? failures[0];
+    return claims;
   }
 
   /** Grants a lease and stores its keys, except the claims, which it returns. */
@@ -74,6 +92,7 @@ export class EtcdCopy {
 
   async #store(batch: readonly EtcdPair[]): Promise<void> {
     const isStored = await this.#target.put(batch).catch((error) => {
+      if (isInDoubt(error)) this.unknown += batch.length;
       const others = batch.length > 1 ? ` and the next ${batch.length - 1}` : "";
       throw commandFailureOf(error, `Cannot store ${describeKey(batch[0]!)}${others}: `);
     });

@@ -4,12 +4,13 @@ import { KvError } from "@raftkv/client";
 import type { Invocation } from "../../command.ts";
 import { connectFor } from "../../connect/connection.ts";
 import { EXIT, type ExitCode } from "../../exit_code.ts";
-import { isInDoubt, UsageError } from "../../failures.ts";
+import { UsageError } from "../../failures.ts";
 import { counted, countIn, describeSeconds, durationMsIn } from "../../parse/units.ts";
 import { stopSignal } from "../../stop_signal.ts";
 import { ProgressBar } from "../../terminal/progress.ts";
 import { moveFailure } from "../deno_kv/copy.ts";
 import { TIMEOUT_MS_DEFAULT } from "../deno_kv/remote_database.ts";
+import { describeStop } from "../import/stop_report.ts";
 import type { CallLimits } from "./calls.ts";
 import { EtcdCopy } from "./copy.ts";
 import { EtcdSource } from "./source.ts";
@@ -68,13 +69,7 @@ async function store(
     // A client that resumes at a revision of etcd finds it compacted, and reads again.
     if (target.revision > 0) await client.compact(target.revision, limits).catch(ignoreCompacted);
   } catch (error) {
-    const { stored, done } = copy;
-    const next = done > 0 ? `; continue with --skip ${done}` : "";
-    const isUntouched = stored === 0 && !isInDoubt(error);
-    throw moveFailure(
-      error,
-      isUntouched ? "nothing was stored" : `${counted(stored, "key")} stored${next}`,
-    );
+    throw moveFailure(error, describeStop(copy));
   } finally {
     await bar.clear();
   }

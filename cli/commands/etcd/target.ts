@@ -23,20 +23,37 @@ export class EtcdTarget implements Disposable {
   #current = 0;
 
   constructor(invocation: Invocation, limits: CallLimits) {
-    const options = { ...credentialsOf(invocation), ...limits };
+    // Ctrl-C ends no write that is in flight: its outcome would be unknown.
+    const options = {
+      ...credentialsOf(invocation),
+      ...limits,
+      signal: new AbortController().signal,
+    };
     this.#clients = endpointsOf(invocation).map((url) => new EtcdClient(url, options));
     this.#limits = limits;
   }
 
   /** Stores keys at one revision. Returns false if their lease has ended. */
   async put(pairs: readonly EtcdPair[]): Promise<boolean> {
+    let isUnknown = false;
     try {
-      const revision = await this.#call((client) => client.put(pairs));
+      const revision = await this.#call((client) =>
+        client.put(pairs).catch((error) => {
+          isUnknown ||= mayBeApplied(error);
+          throw error;
+        })
+      );
       this.revision = Math.max(this.revision, revision);
       return true;
     } catch (error) {
       if (hasStatus(error, "notFound")) return false;
-      throw commandFailureOf(error);
+      if (!isUnknown) throw commandFailureOf(error);
+      // Neither a refused retry nor Ctrl-C says what became of an earlier attempt.
+      const isStopped = error === this.#limits.signal.reason;
+      throw new CommandFailure(isStopped ? "Stopped" : printable(reasonOf(error)), {
+        code: isStopped ? "interrupted" : "server_failed",
+        exitCode: EXIT.unknown,
+      });
     }
   }
 
@@ -63,6 +80,7 @@ export class EtcdTarget implements Disposable {
     const { timeoutMs, signal } = this.#limits;
     const deadlineMs = performance.now() + timeoutMs;
     for (let attempt = 1;; attempt++) {
+      signal.throwIfAborted();
       const current = this.#current;
       try {
         return await call(this.#clients[current]!);
@@ -73,7 +91,6 @@ export class EtcdTarget implements Disposable {
         if (!isTransient || isOver) throw error;
         this.#current = (current + 1) % this.#clients.length;
         await delay(RETRY_MS);
-        signal.throwIfAborted();
       }
     }
   }
@@ -87,10 +104,14 @@ export function describeKey({ key }: EtcdPair): string {
 /** Returns the failure of the command, with what was tried before the reason. */
 export function commandFailureOf(error: unknown, what = ""): unknown {
   if (error instanceof DOMException) return error;
-  // A call that got no response has the same status as one that the cluster could not finish.
-  const mayBeApplied = isInDoubt(error) || hasStatus(error, "unavailable");
   return new CommandFailure(what + printable(reasonOf(error)), {
-    code: "server_failed",
-    exitCode: mayBeApplied ? EXIT.unknown : EXIT.failed,
+    code: error instanceof CommandFailure ? error.code : "server_failed",
+    exitCode: mayBeApplied(error) ? EXIT.unknown : EXIT.failed,
   });
+}
+
+/** A call without a response has the same status as one that never got a connection. */
+function mayBeApplied(error: unknown): boolean {
+  return isInDoubt(error) || hasStatus(error, "internal") ||
+    (hasStatus(error, "unavailable") && !reasonOf(error).includes("ECONNREFUSED"));
 }

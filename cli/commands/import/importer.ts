@@ -6,6 +6,7 @@ import { isInDoubt } from "../../failures.ts";
 import { Batch, type NumberedPair, type PairWriter } from "./batch.ts";
 import type { PlacedPair } from "./input.ts";
 import type { Pair } from "./pair.ts";
+import type { ImportCounts } from "./stop_report.ts";
 
 /** The transactions in flight: enough to hide round trips, few enough to leave room for others. */
 export const IMPORT_CONCURRENCY: number = 16;
@@ -22,7 +23,7 @@ export interface ImportResult {
   /** The number of pairs that were skipped because they had a lease. */
   readonly leased: number;
   /** The reason why it ended early; null if it is complete. */
-  readonly failure: ImportFailure | null;
+  readonly failure: ImportFailure & Pick<ImportCounts, "unknown"> | null;
 }
 
 /** The early end of an import. */
@@ -80,12 +81,15 @@ export async function importPairs(options: ImportOptions): Promise<ImportResult>
     sender.fail({ before: read, pair: undefined, error });
   }
   await sender.finish();
-  return { stored: sender.stored, leased, failure: sender.failure };
+  const { stored, unknown, failure } = sender;
+  return { stored, leased, failure: failure && { ...failure, unknown } };
 }
 
 /** Collects pairs into batches, and sends those in order. */
 class BatchSender {
   stored = 0;
+  /** The pairs of transactions whose outcome is unknown. */
+  unknown = 0;
   /** The failure that is first in the input. */
   failure: ImportFailure | null = null;
   readonly #options: ImportOptions;
@@ -154,6 +158,7 @@ class BatchSender {
     try {
       await writer(items.map((item) => item.pair));
     } catch (error) {
+      if (isInDoubt(error)) this.unknown += items.length;
       if (items.length === 1 || !mayBeCausedByOne(error)) return this.fail({ before, pair, error });
       // The pairs before the refused one must be stored, and the failure must name it.
       const half = items.length >> 1;

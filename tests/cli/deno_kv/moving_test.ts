@@ -262,3 +262,25 @@ Deno.test("an export that cannot be whole writes nothing", async () => {
   assertMatch(await exportTo(here.file), /^1 .*exists; name a new file/);
   assertEquals(Deno.readTextFileSync(here.file), "mine");
 });
+
+Deno.test("an import counts skipped keys, stored keys and those in doubt apart", async () => {
+  await using there = await interruptingServer(() => {});
+  await using kv = await RaftKV.openKv({ timeoutMs: 60_000 });
+  let writes = 0;
+  await using relay = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen() {} },
+    (request) =>
+      request.url.includes("/atomic_write") && ++writes > 1
+        ? Response.json({
+          error: { code: "internal", message: "Failed", retryable: false, outcome: "unknown" },
+        }, { status: 500 })
+        : kv.node.fetch(request),
+  );
+  const args = ["import", there.url, "--skip=20", "--node", `http://127.0.0.1:${relay.addr.port}`];
+  const context = new FakeSurroundings(args, WITH_TOKEN);
+  assertMatch(
+    `${await run(context)} ${context.stderr.text}`,
+    /^3 .*; 500 keys done; this run stored 480 keys; the outcome of 400 keys is unknown; continue/,
+  );
+  assertEquals(await kv.count({ prefix: [] }), 480);
+});
