@@ -53,11 +53,6 @@ export const EXCEPTIONS: readonly Exception[] = [{
   supply: ["DecodeError.name", "InvariantViolation.name"],
 }, {
   release: THIRD_RELEASE,
-  reason:
-    "The numbers are the same. They come from the table of versions, which has no literal types.",
-  read: ["VERSION_ETCD", "VERSION_EXTENDED", "VERSION_REPORTS"],
-}, {
-  release: THIRD_RELEASE,
   reason: "The tables of the API group their fields differently. The requests and responses fit.",
   read: [
     ...SHAPES.flatMap((row) => [`SHAPES.${row}`, `STORE_SHAPES.${row}`]),
