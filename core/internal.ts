@@ -49,7 +49,12 @@ export {
   machineSnapshotReader,
   stateHashOf,
 } from "./machine/snapshot.ts";
-export { readState, UnsavableValueError, writeState } from "./machine/tagged_json.ts";
+export {
+  type ReaderLimits,
+  readState,
+  UnsavableValueError,
+  writeState,
+} from "./machine/tagged_json.ts";
 export { AuthTable } from "./kv/auth/auth_table.ts";
 export { finishSteps, STEP_WORK, type Steps, workOfBytes } from "./steps.ts";
 export { type PagedRangeResult, pagingReader } from "./kv/etcd/paged_range.ts";

@@ -14,35 +14,32 @@
 // | `object`     | an object that has a property `$`         | the object                          |
 // | `dictionary` | an object without a prototype             | the object                          |
 // | `same`       | an object that the text has held before   | the number of objects before it     |
+//
+// Neither the writer nor the reader recurses, so a state may have any depth.
 
 import { DecodeError } from "../codec/decode_error.ts";
+import { ObjectNumbers } from "./object_numbers.ts";
+import { isPlainJson, PLAIN_DEPTH_MAX, propertyCountOf } from "./plain_json.ts";
 
-/** A state holds a value that would not come back equal. */
-export class UnsavableValueError extends Error {
-  /** The steps from the state to the value, such as `.users` and `[3]`. */
-  readonly path: string[] = [];
-  readonly #what: string;
+/** A state holds a value that would not come back equal. The message names its place. */
+export class UnsavableValueError extends Error {}
 
-  /** @param what The value, as in "a function". */
-  constructor(what: string) {
-    super();
-    this.#what = what;
-  }
-
-  override get message(): string {
-    return `state${this.path.join("")} is ${this.#what}`;
-  }
+/** The limits of those who will read a text. */
+export interface ReaderLimits {
+  /** Whether they read it with `JSON.parse`, so that the writer refuses a state that needs a tag. */
+  readonly isJsonOnly: boolean;
+  /** Whether they recurse, so that the writer refuses a state that could overflow their stack. */
+  readonly isRecursive?: boolean;
 }
 
 /**
  * Returns the text of a state.
  *
- * @param options With `isJsonOnly` it refuses a state that needs a tag, and `JSON.parse` reads the text.
  * @throws {UnsavableValueError} if the state would not come back equal
- * @throws {RangeError} if the state is nested too deeply, or too large for one string
+ * @throws {RangeError} if the state is too large for one string
  */
-export function writeState(state: unknown, options: { readonly isJsonOnly: boolean }): string {
-  return new StateWriter(options.isJsonOnly).textOf(state);
+export function writeState(state: unknown, limits: ReaderLimits): string {
+  return isPlainJson(state) ? JSON.stringify(state) : new StateWriter(limits).write(state);
 }
 
 /**
@@ -52,148 +49,241 @@ export function writeState(state: unknown, options: { readonly isJsonOnly: boole
  */
 export function readState(text: string): unknown {
   try {
-    return new StateReader().valueOf(JSON.parse(text));
+    return new StateReader().read(JSON.parse(text));
   } catch (error) {
     throw error instanceof SyntaxError ? new DecodeError(error.message, 0) : error;
   }
 }
 
-type Fields = Record<string, unknown>;
+/** The depth that the reader of cluster version 7 takes on Deno's default stack, even in nested Maps. */
+const RECURSIVE_DEPTH_MAX = 1_800;
 
+/** The most steps that an error shows of a place. */
+const SHOWN_STEPS_MAX = 20;
+
+type Fields = Record<string | number, unknown>;
+
+/** The text of a value; null if `JSON.stringify` returns that text. */
+type Text = string | null;
+
+/**
+ * Checks every value, but builds text only for tags and the containers around them. It leaves each plain
+ * part to one call of `JSON.stringify`.
+ */
 class StateWriter {
   readonly #isJsonOnly: boolean;
-  readonly #numbers = new Map<object, number>();
+  readonly #depthMax: number;
+  readonly #numbers = new ObjectNumbers();
+  /** The container of the value that the writer is at. */
+  #current: Container | null = null;
 
-  constructor(isJsonOnly: boolean) {
+  constructor({ isJsonOnly, isRecursive }: ReaderLimits) {
     this.#isJsonOnly = isJsonOnly;
+    this.#depthMax = isRecursive ? RECURSIVE_DEPTH_MAX : Infinity;
   }
 
-  textOf(value: unknown): string {
-    switch (typeof value) {
-      case "string":
-        return JSON.stringify(value);
-      case "boolean":
-        return `${value}`;
-      case "number":
-        if (Object.is(value, -0)) return this.#tag("number", '"-0"', "-0");
-        return Number.isFinite(value) ? `${value}` : this.#tag("number", `"${value}"`, `${value}`);
-      case "bigint":
-        return this.#tag("bigint", `"${value}"`);
-      case "undefined":
-        return this.#tag("undefined", null, "undefined");
-      case "object":
-        return value === null ? "null" : this.#objectOrReference(value);
-      default:
-        return refuse(`a ${typeof value}`);
+  write(state: unknown): string {
+    let text = this.#visit(state);
+    for (let container = this.#current; container !== null; container = this.#current) {
+      if (text !== null) container.writeItem(text);
+      if (++container.at < container.length) {
+        text = this.#visitItem(container);
+      } else {
+        this.#current = container.parent;
+        text = this.#close(container);
+      }
     }
+    return text ?? JSON.stringify(state);
   }
 
-  #objectOrReference(value: object): string {
-    const number = this.#numbers.get(value);
-    if (number !== undefined) {
-      return this.#tag("same", `${number}`, "an object that it holds twice");
+  #visitItem(container: Container): Text {
+    const { items, names, at } = container;
+    if (names !== null) {
+      const { value, get, set } = Object.getOwnPropertyDescriptor(items, names[at]!)!;
+      if (get ?? set) refuse(container.parent, `an object with the accessor ${names[at]}`);
+      return this.#visit(value);
     }
-    this.#numbers.set(value, this.#numbers.size);
-    if (Object.getOwnPropertySymbols(value).some((key) => isEnumerable(value, key))) {
-      refuse("an object with a symbol as a key");
+    const item = items[at];
+    if (item !== undefined || at in items) return this.#visit(item);
+    if (this.#isJsonOnly) refuse(container.parent, "sparse");
+    container.holes++;
+    return this.#tag("hole", null);
+  }
+
+  /** Returns the text of a value without items. Opens any other, and returns null. */
+  #visit(value: unknown): Text {
+    if (typeof value === "string" || typeof value === "boolean" || value === null) return null;
+    if (typeof value === "object") return this.#visitObject(value);
+    if (typeof value === "number") {
+      if (Object.is(value, -0)) return this.#tag("number", '"-0"', "-0");
+      return Number.isFinite(value) ? null : this.#tag("number", `"${value}"`, `${value}`);
     }
+    if (typeof value === "bigint") return this.#tag("bigint", `"${value}"`);
+    if (value === undefined) return this.#tag("undefined", null, "undefined");
+    return refuse(this.#current, `a ${typeof value}`);
+  }
+
+  #visitObject(value: object): Text {
+    const number = this.#numbers.meet(value);
+    if (number !== null) return this.#tag("same", `${number}`, "an object that it holds twice");
+    if (hasSymbolKey(value)) refuse(this.#current, "an object with a symbol as a key");
     const prototype = Object.getPrototypeOf(value);
-    if (prototype === Array.prototype) return this.#array(value as unknown[]);
-    if (prototype === null) return this.#tag("dictionary", this.#fields(value as Fields));
-    if (prototype !== Object.prototype) return this.#instance(value, prototype);
-    const text = this.#fields(value as Fields);
-    return this.#isJsonOnly || !Object.hasOwn(value, "$") ? text : this.#tag("object", text);
+    if (prototype === Array.prototype) return this.#open(value, null);
+    if (prototype === null) return this.#open(value, "dictionary");
+    if (prototype !== Object.prototype) return this.#visitInstance(value, prototype);
+    const looksTagged = !this.#isJsonOnly && "$" in value;
+    return this.#open(value, looksTagged ? "object" : null);
   }
 
-  #instance(value: object, prototype: object): string {
+  #visitInstance(value: object, prototype: object): Text {
     if (prototype === Uint8Array.prototype) {
       return this.#tag("Uint8Array", `"${(value as Uint8Array).toBase64()}"`);
     }
     const name = prototype.constructor?.name || "a class without a name";
     const isKnown = [Map, Set, Date].some((known) => prototype === known.prototype);
-    if (!isKnown) refuse(`an instance of ${name}`);
-    if (Object.keys(value).length > 0) refuse(`a ${name} with properties`);
-    if (value instanceof Date) return this.#tag("Date", this.textOf(value.getTime()));
-    const items = value instanceof Map
-      ? Array.from(value, ([key, item]) => this.#pair(key, item))
-      : Array.from(value as Set<unknown>, (item, at) => this.#within(at, item));
-    return this.#tag(name, `[${items.join()}]`);
+    if (!isKnown) refuse(this.#current, `an instance of ${name}`);
+    if (Object.keys(value).length > 0) refuse(this.#current, `a ${name} with properties`);
+    if (value instanceof Set) return this.#open([...value], "Set");
+    if (value instanceof Map) return this.#open(keysAndValuesOf(value), "Map");
+    const timeMs = (value as Date).getTime();
+    return this.#tag("Date", this.#visit(timeMs) ?? `${timeMs}`);
   }
 
-  #pair(key: unknown, item: unknown): string {
-    return `[${this.#within(KEY_STEP, key)},${this.#within({ key }, item)}]`;
-  }
-
-  #array(array: readonly unknown[]): string {
-    const items: string[] = [];
-    let count = 0;
-    for (let at = 0; at < array.length; at++) {
-      const isPresent = at in array;
-      items.push(isPresent ? this.#within(at, array[at]) : this.#tag("hole", null, "sparse"));
-      if (isPresent) count++;
+  #open(items: object, tag: Container["tag"]): null {
+    const container = new Container(items, tag, this.#current);
+    if (container.depth > this.#depthMax) {
+      refuse(this.#current, `nested more than ${this.#depthMax} levels deep`);
     }
-    if (Object.keys(array).length > count) {
-      refuse("an array with properties");
+    this.#current = container;
+    return null;
+  }
+
+  #close(container: Container): Text {
+    const { items, tag, length, holes } = container;
+    if (tag !== null) return this.#tag(tag, container.finish());
+    if (Array.isArray(items) && propertyCountOf(items) > length - holes) {
+      refuse(this.#current, "an array with properties");
     }
-    return `[${items.join()}]`;
+    return container.isPlain ? null : container.finish();
   }
 
-  #fields(fields: Fields): string {
-    const texts = Object.keys(fields).map((name) => {
-      const { value, get, set } = Object.getOwnPropertyDescriptor(fields, name)!;
-      if (get ?? set) refuse(`an object with the accessor ${name}`);
-      return `${JSON.stringify(name)}:${this.#within(name, value)}`;
-    });
-    return `{${texts.join()}}`;
-  }
-
-  #within(step: Step, value: unknown): string {
-    try {
-      return this.textOf(value);
-    } catch (error) {
-      if (error instanceof UnsavableValueError) error.path.unshift(describeStep(step));
-      throw error;
-    }
-  }
-
-  #tag(tag: string, content: string | null, what = `a ${tag}`): string {
-    if (this.#isJsonOnly) refuse(what);
+  #tag(tag: string, content: string | null, what?: string): string {
+    if (this.#isJsonOnly) refuse(this.#current, what ?? `a ${tag}`);
     return content === null ? `{"$":"${tag}"}` : `{"$":"${tag}","v":${content}}`;
   }
 }
 
-const KEY_STEP: unique symbol = Symbol("key of a Map");
+/** An object, array, Map or Set whose items the writer is visiting, and its text so far. */
+class Container {
+  /** The object or an array. That of a Map has each key before its value. */
+  readonly items: Fields;
+  /** The names of the items; null for an array. */
+  readonly names: readonly string[] | null;
+  readonly tag: "object" | "dictionary" | "Map" | "Set" | null;
+  readonly parent: Container | null;
+  readonly depth: number;
+  readonly length: number;
+  /** The index of the item that the writer is at. */
+  at = -1;
+  holes = 0;
+  #text = "";
+  /** The number of items in the text. */
+  #written = 0;
 
-/** The way to a part of a value: a property, an index, any key of a Map, or the value under a key. */
-type Step = string | number | typeof KEY_STEP | { readonly key: unknown };
-
-function describeStep(step: Step): string {
-  if (step === KEY_STEP) return ".keys()";
-  if (typeof step === "number") return `[${step}]`;
-  if (typeof step === "string") {
-    return /^[a-z_$][\w$]*$/i.test(step) ? `.${step}` : `[${JSON.stringify(step)}]`;
+  constructor(items: object, tag: Container["tag"], parent: Container | null) {
+    this.items = items as Fields;
+    this.names = Array.isArray(items) ? null : Object.keys(items);
+    this.tag = tag;
+    this.parent = parent;
+    this.depth = (parent?.depth ?? 0) + 1;
+    this.length = (this.names ?? items as unknown[]).length;
   }
-  const isShown = typeof step.key === "string" || typeof step.key === "number";
-  return `.get(${isShown ? JSON.stringify(step.key) : "…"})`;
+
+  /** Whether `JSON.stringify` can write its items. A `toJSON` may be there without being enumerable. */
+  get isPlain(): boolean {
+    return this.#written === 0 && this.depth <= PLAIN_DEPTH_MAX && !("toJSON" in this.items);
+  }
+
+  /** The way to the present item, such as `.users` or `[3]`. */
+  get step(): string {
+    const name = this.names?.[this.at];
+    if (name !== undefined) {
+      return /^[a-z_$][\w$]*$/i.test(name) ? `.${name}` : `[${JSON.stringify(name)}]`;
+    }
+    if (this.tag !== "Map") return `[${this.at}]`;
+    if (this.at % 2 === 0) return ".keys()";
+    const key = this.items[this.at - 1];
+    const isShown = typeof key === "string" || typeof key === "number";
+    return `.get(${isShown ? JSON.stringify(key) : "…"})`;
+  }
+
+  /** Writes the present item, after the plain items before it. */
+  writeItem(text: string): void {
+    this.#writePlainItems();
+    this.#append(text);
+  }
+
+  /** Returns the text of all items in their brackets. */
+  finish(): string {
+    this.#writePlainItems();
+    return this.names === null ? `[${this.#text}]` : `{${this.#text}}`;
+  }
+
+  #writePlainItems(): void {
+    while (this.#written < this.at) {
+      this.#append(JSON.stringify(this.items[this.names?.[this.#written] ?? this.#written]));
+    }
+  }
+
+  #append(text: string): void {
+    const at = this.#written++;
+    if (at > 0) this.#text += ",";
+    if (this.names !== null) this.#text += `${JSON.stringify(this.names[at])}:${text}`;
+    else if (this.tag === "Map") this.#text += at % 2 === 0 ? `[${text}` : `${text}]`;
+    else this.#text += text;
+  }
 }
 
-function refuse(what: string): never {
-  throw new UnsavableValueError(what);
+function keysAndValuesOf(map: ReadonlyMap<unknown, unknown>): unknown[] {
+  const items: unknown[] = [];
+  map.forEach((value, key) => items.push(key, value));
+  return items;
 }
 
-function isEnumerable(value: object, key: symbol): boolean {
-  return Object.prototype.propertyIsEnumerable.call(value, key);
+function hasSymbolKey(value: object): boolean {
+  for (const key of Object.getOwnPropertySymbols(value)) {
+    if (Object.prototype.propertyIsEnumerable.call(value, key)) return true;
+  }
+  return false;
+}
+
+/** Refuses the present item of a container, or without one the state itself. */
+function refuse(container: Container | null, what: string): never {
+  const steps: string[] = [];
+  for (let each = container; each !== null; each = each.parent) steps.push(each.step);
+  steps.reverse();
+  const hidden = steps.length - SHOWN_STEPS_MAX;
+  if (hidden > 0) steps.splice(SHOWN_STEPS_MAX / 2, hidden, "…");
+  throw new UnsavableValueError(`state${steps.join("")} is ${what}`);
 }
 
 /** Turns the result of `JSON.parse` into the state, in place. It numbers objects in the writer's order. */
 class StateReader {
   readonly #objects: object[] = [];
+  /** The work that is left. The reader does the last step first. */
+  readonly #steps: (() => void)[] = [];
 
-  valueOf(json: unknown): unknown {
+  read(json: unknown): unknown {
+    const state = this.#valueOf(json);
+    while (this.#steps.length > 0) this.#steps.pop()!();
+    return state;
+  }
+
+  /** Returns a value whose items later steps complete. */
+  #valueOf(json: unknown): unknown {
     if (typeof json !== "object" || json === null) return json;
-    if (Array.isArray(json)) return this.#array(json);
     const fields = json as Fields;
-    return Object.hasOwn(fields, "$") ? this.#tagged(fields.$, fields.v) : this.#fields(fields);
+    return Object.hasOwn(fields, "$") ? this.#tagged(fields.$, fields.v) : this.#plain(fields);
   }
 
   #tagged(tag: unknown, content: unknown): unknown {
@@ -205,7 +295,7 @@ class StateReader {
       case "bigint":
         return BigInt(content as string);
       case "Date":
-        return this.#numbered(new Date(this.valueOf(content) as number));
+        return this.#numbered(new Date(this.#valueOf(content) as number));
       case "Uint8Array":
         return this.#numbered(Uint8Array.fromBase64(content as string));
       case "Map":
@@ -213,9 +303,9 @@ class StateReader {
       case "Set":
         return this.#set(content as readonly unknown[]);
       case "object":
-        return this.#fields(content as Fields);
+        return this.#plain(content as Fields);
       case "dictionary":
-        return this.#fields(Object.setPrototypeOf(content, null));
+        return this.#plain(Object.setPrototypeOf(content, null));
       case "same":
         return this.#objects[content as number] ?? fail(`Object ${content} is unknown`);
       default:
@@ -223,32 +313,41 @@ class StateReader {
     }
   }
 
-  #array(array: unknown[]): unknown[] {
-    this.#numbered(array);
-    for (let at = 0; at < array.length; at++) {
-      if ((array[at] as Fields | null)?.$ === "hole") delete array[at];
-      else array[at] = this.valueOf(array[at]);
-    }
-    return array;
-  }
-
-  #fields(fields: Fields): Fields {
-    this.#numbered(fields);
-    // The property exists, so that even the name `__proto__` sets no prototype.
-    for (const name of Object.keys(fields)) fields[name] = this.valueOf(fields[name]);
-    return fields;
+  #plain(holder: object): object {
+    this.#scheduleItems(holder);
+    return this.#numbered(holder);
   }
 
   #map(pairs: readonly (readonly unknown[])[]): Map<unknown, unknown> {
     const map = this.#numbered(new Map());
-    for (const [key, item] of pairs) map.set(this.valueOf(key), this.valueOf(item));
+    this.#steps.push(() => pairs.forEach(([key, item]) => map.set(key, item)));
+    for (const pair of pairs.toReversed()) this.#scheduleItems(pair);
     return map;
   }
 
   #set(items: readonly unknown[]): Set<unknown> {
     const set = this.#numbered(new Set());
-    for (const item of items) set.add(this.valueOf(item));
+    this.#steps.push(() => items.forEach((item) => set.add(item)));
+    this.#scheduleItems(items);
     return set;
+  }
+
+  /** Adds the steps that replace the items of an object or array by their values. */
+  #scheduleItems(holder: object): void {
+    const items = holder as Fields;
+    const names = Array.isArray(holder) ? null : Object.keys(holder);
+    for (let at = (names ?? holder as unknown[]).length - 1; at >= 0; at--) {
+      const key = names?.[at] ?? at;
+      const json = items[key];
+      if (typeof json !== "object" || json === null) continue;
+      if (names === null && (json as Fields).$ === "hole") delete items[key];
+      else this.#scheduleItem(items, key);
+    }
+  }
+
+  #scheduleItem(items: Fields, key: string | number): void {
+    // The property exists, so that even the name `__proto__` sets no prototype.
+    this.#steps.push(() => items[key] = this.#valueOf(items[key]));
   }
 
   #numbered<Value extends object>(value: Value): Value {

@@ -88,3 +88,31 @@ Deno.test("for an older release, only what JSON keeps is written", () => {
     assertThrows(() => writeState({ value }, { isJsonOnly: true }), UnsavableValueError, ".value");
   }
 });
+
+Deno.test("a ring of any length comes back, through each kind of container", () => {
+  type Link = { next?: Map<number, Set<[Link]>> };
+  const first: Link = {};
+  let link = first;
+  for (let left = 10_000; left > 0; left--) {
+    const next = left === 1 ? first : {};
+    link.next = new Map([[0, new Set<[Link]>([[next]])]]);
+    link = next;
+  }
+  const links = new Set<Link>();
+  const copy = copyOf(first);
+  for (link = copy; !links.has(link); link = [...link.next!.get(0)!][0]![0]) links.add(link);
+  assertEquals([links.size, link === copy], [10_000, true]);
+});
+
+Deno.test("each snapshot of a large state finds shared objects and getters, and leaves no visible trace", () => {
+  const state = Array.from({ length: 10_100 }, (_, id) => id % 2 ? { id } : Object.freeze({ id }));
+  const last = state.at(-1)!;
+  assertEquals(writeState(state, { isJsonOnly: true }), JSON.stringify(state));
+  assertEquals(Reflect.ownKeys(last), ["id"]);
+  for (const at of [0, 10_098, 10_099]) {
+    const copy = copyOf([...state, state[at]]);
+    assertStrictEquals(copy.at(-1), copy[at]);
+  }
+  Object.defineProperty(last, "id", { get: () => 1 });
+  assertThrows(() => copyOf(state), UnsavableValueError, "state[10099] is an object with the acc");
+});
