@@ -39,6 +39,8 @@ export class Wording {
     if (!(error instanceof Error)) return error;
     const { message, stack } = error;
     for (const [field, text] of this.#changesOf(error)) Reflect.set(error, field, text);
+    const permission = missingPermissionOf(error);
+    if (permission !== null && !message.endsWith(permission)) error.message += `: ${permission}`;
     if (error.message !== message) error.stack = stack?.replace(message, () => error.message) ?? "";
     return error;
   }
@@ -57,6 +59,11 @@ export class Wording {
       if (reworded !== text) yield [field, reworded];
     }
   }
+}
+
+/** Returns Deno's words for the permission whose lack has caused an error; null for any other cause. */
+function missingPermissionOf({ cause }: Error): string | null {
+  return cause instanceof Error && cause.name === "NotCapable" ? cause.message : null;
 }
 
 /** The source of a `ConfigError`, with which its message begins. */

@@ -1,0 +1,33 @@
+// The permissions of Deno that an embedded node needs.
+
+import { fileURLToPath } from "node:url";
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { run } from "../../../tools/harness/run.ts";
+import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { slow } from "../../support/needs.ts";
+
+const ROOT = new URL("../../../", import.meta.url);
+
+const PROGRAM = `
+  import { RaftKV } from "@raftkv/raftkv";
+  await using kv = await RaftKV.open({ directory: "./data" });
+  await kv.put("written", true);
+`;
+
+async function errorsWith(flags: readonly string[]): Promise<string> {
+  using directory = new TemporaryDirectory();
+  const config = fileURLToPath(new URL("deno.json", ROOT));
+  const args = ["run", "--quiet", "--no-prompt", "--config", config, ...flags, "--ext=ts", "-"];
+  return (await run(Deno.execPath(), args, { cwd: directory.path, stdin: PROGRAM })).stderr;
+}
+
+slow.test("the permissions in the guide are enough", async () => {
+  const guide = await Deno.readTextFile(new URL("docs/guides/embedding.md", ROOT));
+  const command = guide.split("\n").find((line) => line.startsWith("deno run --allow"))!;
+  assertEquals(await errorsWith(command.match(/--allow[^ ']+/g)!), "");
+});
+
+slow.test("the error names the missing permission and its path", async () => {
+  const errors = await errorsWith(["--allow-env", "--allow-read=data", "--allow-write=data"]);
+  assertStringIncludes(errors, 'the permission: Requires read access to "."');
+});
