@@ -19,7 +19,7 @@ export function findingsOf(status: ClusterStatusAnswer): readonly Finding[] {
   const all = [
     ...[silentMembers, waitingLearners, versions, clocks, smallHosts, quota, backupFindings]
       .flatMap((check) => check(status)),
-    ...[certificate, credentials, disk, syncs, openPort].flatMap((check) =>
+    ...[certificate, credentials, disk, unsavedState, syncs, openPort].flatMap((check) =>
       machinesOf(status).flatMap(check)
     ),
   ];
@@ -247,6 +247,19 @@ function disk({ host, nodeId, shortOfRoom, shortOfRoomSince: since }: Machine): 
   const problem =
     `The disk of ${nodeId} has ${free} MiB free, and its files may grow by ${more} MiB.`;
   return [{ kind: "disk", level: "warning", problem, remedy, nodeId }];
+}
+
+function unsavedState({ host, nodeId }: Machine): readonly Finding[] {
+  if (host?.unsavedState === undefined) return [];
+  const { reason, isLost } = host.unsavedState;
+  return [{
+    kind: "backup",
+    level: isLost ? "critical" : "warning",
+    problem: `${nodeId} saves no snapshot or backup, and its log grows: ${reason}.`,
+    remedy: isLost
+      ? "Stop all members, correct the program, and start them again."
+      : "Correct the program, and restart the members one at a time.",
+  }];
 }
 
 function syncs({ host, nodeId }: Machine): readonly Finding[] {

@@ -3,6 +3,7 @@
 import { declaredVersionsOf, encodeMachineEntry } from "@raftkv/core/internal";
 import type { StateMachine } from "@raftkv/core/replica";
 import {
+  encodeCommand,
   type MachineResult,
   ProgramMachine,
   type StateMachineDefinition,
@@ -18,7 +19,11 @@ export type {
 
 /** A state machine, made by {@linkcode defineStateMachine}. */
 export interface DefinedStateMachine<State, Command, Result, Query, Answer> {
-  /** Converts a command into the bytes of its log entry, under version 1 if no other is given. */
+  /**
+   * Converts a command into the bytes of its log entry, under version 1 if no other is given.
+   *
+   * @throws {TypeError} if JSON cannot express the command, or would empty a part such as a `Set`
+   */
   encode(command: Command, options?: { readonly version?: number }): Uint8Array;
   /** Creates an instance with the initial state, for a node or for the simulator. */
   create(): RunningMachine<State, Result, Query, Answer>;
@@ -58,11 +63,9 @@ export function defineStateMachine<State, Command, Result, Query = void, Answer 
   declaredVersionsOf(definition);
   return {
     encode(command, { version = 1 } = {}) {
-      const json = encoder.encode(JSON.stringify(command));
+      const json = encodeCommand(command);
       return encodeMachineEntry({ kind: "command", version, json });
     },
     create: () => new ProgramMachine(definition),
   };
 }
-
-const encoder = new TextEncoder();

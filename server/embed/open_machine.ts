@@ -42,7 +42,8 @@ export interface ReplicatedStateMachine<Command, Result, Query, Answer> extends 
    * Replicates a command, applies it on all nodes, and resolves to its result.
    *
    * @throws {CommandRefused} if `apply` threw; the state has not changed
-   * @throws {TypeError} if `apply` returned the same state, and a result that is not JSON
+   * @throws {TypeError} if JSON would empty a part of the command, which the node then does not
+   *   propose; or if `apply` returned a result that is not JSON, and may have changed the state in place
    * @throws {ApiError} if there is no result in time; `outcome` says whether it may have been
    *   applied
    */

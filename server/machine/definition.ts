@@ -58,6 +58,6 @@ export type MachineResult<Result> =
     readonly message: string;
     /** Whether a later version began before the command was committed, so that `apply` never got it. */
     readonly isSuperseded?: true;
-    /** Whether `apply` returned the old state, which it may have changed, and a result that is not JSON. */
+    /** Whether `apply` returned a result that is not JSON, and may have changed the old state in place. */
     readonly mayHaveChanged?: true;
   };

@@ -5,5 +5,6 @@
  * @module
  */
 
+export { encodeCommand } from "./commands.ts";
 export type { Applied, ApplyContext, MachineResult, StateMachineDefinition } from "./definition.ts";
 export { ProgramMachine } from "./program_machine.ts";

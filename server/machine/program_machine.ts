@@ -3,8 +3,11 @@
 // It has two versions. The cluster version says which formats of RaftKV all members read, as in the store.
 // The version of the machine says which behaviour of `apply` they all have. A leader raises both with one
 // command, once every member has reported them.
+//
+// A mistake in the program's functions can lose the state. The entry has its usual effect even then, since
+// members of all releases must agree on it. But from then on only the log holds the state, so the instance
+// neither writes nor accepts a snapshot.
 
-import { isDeepStrictEqual } from "node:util";
 import { invariant } from "@raftkv/core";
 import { DecodeError, UnknownFormatError } from "@raftkv/core/codec";
 import {
@@ -19,6 +22,7 @@ import {
   type MachineSnapshot,
   machineSnapshotReader,
   MachineVersionError,
+  type ReaderLimits,
   readState,
   type SetVersion,
   stateHashOf,
@@ -29,6 +33,7 @@ import {
 import type { Entry, StoredEntry } from "@raftkv/core/raft";
 import type { LeaderTime, StateMachine, StateRestorer } from "@raftkv/core/replica";
 import type { ApplyContext, MachineResult, StateMachineDefinition } from "./definition.ts";
+import { areStatesEqual } from "./equal_states.ts";
 import {
   copyOf,
   decodeResult,
@@ -37,6 +42,7 @@ import {
   messageOf,
   parseJson,
 } from "./results.ts";
+import { copyOfBytes, dismissPromise, mistakeOfApply } from "./state_loss.ts";
 
 /** A machine with any types. */
 export type AnyProgramMachine = ProgramMachine<unknown, unknown, unknown, unknown, unknown>;
@@ -55,6 +61,9 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
   #head: MachineHead = FIRST_HEAD;
   #state: State;
   #savedBytes = 0;
+  #hasExecuted = false;
+  #loss: string | null = null;
+  #lastFailure: string | null = null;
 
   /** @throws {RangeError} if the versions are not valid */
   constructor(definition: StateMachineDefinition<State, Command, Result, Query, Answer>) {
@@ -97,6 +106,16 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
   /** The size of the state when it was last saved or restored. */
   get savedBytes(): number {
     return this.#savedBytes;
+  }
+
+  /** The first mistake of the program that has lost the state; null without one. Nothing clears it. */
+  get loss(): string | null {
+    return this.#loss;
+  }
+
+  /** The reason why the state was unsavable at the last attempt, or is lost; else null. */
+  get saveFailure(): string | null {
+    return this.#loss ?? this.#lastFailure;
   }
 
   maintenance({ stateVersion = 0, machineVersion = 0, random }: LeaderTime): Uint8Array | null {
@@ -161,11 +180,17 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
    * iteration throws a `DecodeError` if the state would not come back equal.
    */
   snapshot(): Iterable<Uint8Array> {
-    const isOld = this.isReadByOlderReleases && this.#isUnversioned;
+    const limits = {
+      isJsonOnly: this.isReadByOlderReleases && this.#isUnversioned,
+      isRecursive: this.isReadByOlderReleases && this.#head.clusterVersion <= VERSIONED,
+    };
     try {
-      return encodeMachineSnapshot(this.#save({ isJsonOnly: isOld }), isOld ? 1 : 2);
+      return encodeMachineSnapshot(this.#save(limits), limits.isJsonOnly ? 1 : 2);
     } catch (error) {
-      const reason = (isOld ? this.whyUnsavable() : null) ?? explain(error, { isJsonOnly: isOld });
+      const mayBeOfLimit = error instanceof UnsavableValueError && limits.isRecursive;
+      const reason = mayBeOfLimit
+        ? this.whyUnsavable() ?? explainLimit(error, limits)
+        : this.#noteFailure(error);
       return {
         [Symbol.iterator]: () => {
           throw new DecodeError(reason, 0);
@@ -181,21 +206,22 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
    */
   backup(): readonly Uint8Array[] {
     try {
-      const snapshot = this.#save({ isJsonOnly: false });
+      const snapshot = this.#save(NO_LIMITS);
       this.#restore(snapshot);
       return encodeMachineSnapshot(snapshot, 2);
     } catch (error) {
-      throw new DecodeError(explain(error, { isJsonOnly: false }), 0);
+      throw new DecodeError(this.#noteFailure(error), 0);
     }
   }
 
-  /** Returns the reason why the default snapshot cannot keep the state; null if it can, or is not used. */
+  /** Converts the state as a trial. Returns the reason why a snapshot cannot keep it; else null. */
   whyUnsavable(): string | null {
     try {
-      if (this.#hasDefaultSnapshot) this.#save({ isJsonOnly: false });
-      return null;
+      // The program's own function need not expect the initial state.
+      if (this.#hasDefaultSnapshot || this.#hasExecuted) this.#save(NO_LIMITS);
+      return this.saveFailure;
     } catch (error) {
-      return explain(error, { isJsonOnly: false });
+      return this.#noteFailure(error);
     }
   }
 
@@ -218,7 +244,18 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
     return { push: reader.push, finish };
   }
 
+  /** Checks a snapshot that is to replace the log. A peer of an older release saves even a lost state. */
   verifier(): StateRestorer {
+    const reader = this.backupVerifier();
+    const finish = () => {
+      if (this.#loss !== null) throw new DecodeError(this.#loss, 0);
+      reader.finish();
+    };
+    return { push: reader.push, finish };
+  }
+
+  /** Checks only that the program can restore a snapshot. */
+  backupVerifier(): StateRestorer {
     return machineSnapshotReader((snapshot) => {
       // Its writer has checked it. The restorer refuses it for its version, which says what to do.
       if (!this.versions.includes(snapshot.head.version)) return;
@@ -254,37 +291,61 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
   }
 
   #execute(json: Uint8Array, context: ApplyContext): MachineResult<Result> {
-    let isInPlace = false;
+    let mayHaveChanged = false;
     try {
       const command = parseJson(json) as Command;
-      const { state, result } = this.#definition.apply(this.#state, command, context);
-      isInPlace = typeof state === "object" && state === this.#state;
+      const returned = this.#definition.apply(this.#state, command, context);
+      if (returned === undefined || returned === null) throw nothingReturned(returned);
+      const { state, result } = returned;
+      // A new state may share its parts with the old one.
+      mayHaveChanged = typeof this.#state === "object" && this.#state !== null;
       // Throws for a result that JSON cannot express, before it could stop every node.
       JSON.stringify({ kind: "applied", result });
+      const mistake = mistakeOfApply(returned, this.#state);
+      if (mistake !== null) {
+        this.#noteLoss(`apply returned ${mistake} at log index ${context.index}`);
+      }
       this.#state = state;
+      this.#hasExecuted = true;
       return { kind: "applied", result };
     } catch (error) {
       // Every node gets the same error from the same command, and must continue.
       const refused = { kind: "refused", message: messageOf(error) } as const;
-      return isInPlace ? { ...refused, mayHaveChanged: true } : refused;
+      return mayHaveChanged ? { ...refused, mayHaveChanged } : refused;
     }
   }
 
-  #save(options: { readonly isJsonOnly: boolean }): MachineSnapshot {
+  /** Returns the reason to report. */
+  #noteLoss(mistake: string): string {
+    return this.#loss ??= `${mistake}, so only the log holds the state`;
+  }
+
+  /** Returns the reason to report. */
+  #noteFailure(error: unknown): string {
+    return this.#lastFailure = this.#loss ?? explain(error);
+  }
+
+  #save(limits: ReaderLimits): MachineSnapshot {
+    if (this.#loss !== null) throw new TypeError(this.#loss);
     const isDefault = this.#hasDefaultSnapshot;
-    const state = isDefault ? encoder.encode(writeState(this.#state, options)) : this.#ownBytes();
+    const state = isDefault ? encoder.encode(writeState(this.#state, limits)) : this.#ownBytes();
     this.#savedBytes = state.length;
+    this.#lastFailure = null;
     return { head: this.#head, state, isDefault };
   }
 
   #ownBytes(): Uint8Array {
     const { snapshot, restore } = this.#definition;
+    const returned: unknown = snapshot?.(this.#state) ??
+      encoder.encode(JSON.stringify(this.#state));
     // The program may return bytes that `apply` changes while they are written.
-    const bytes = new Uint8Array(
-      snapshot?.(this.#state) ?? encoder.encode(JSON.stringify(this.#state)),
-    );
+    const bytes = copyOfBytes(returned);
+    if (bytes === null) {
+      const what = typeof returned === "string" ? "a string" : "another value";
+      throw new TypeError(this.#noteLoss(`snapshot returned ${what} instead of bytes`));
+    }
     if (snapshot !== undefined && restore !== undefined) return bytes;
-    if (isDeepStrictEqual((restore ?? parseJson)(bytes), this.#state)) return bytes;
+    if (areStatesEqual(this.#state, this.#ownState(bytes))) return bytes;
     throw new TypeError("It would not come back equal: Define both snapshot and restore");
   }
 
@@ -295,7 +356,13 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
         "Cannot restore a snapshot that the program's own function wrote: Keep snapshot and restore",
       );
     }
-    return (this.#definition.restore ?? parseJson)(state) as State;
+    return this.#ownState(state);
+  }
+
+  #ownState(bytes: Uint8Array): State {
+    const state = (this.#definition.restore ?? parseJson)(bytes);
+    if (dismissPromise(state)) throw new TypeError("restore returned a promise instead of a state");
+    return state as State;
   }
 }
 
@@ -308,14 +375,28 @@ const SUPERSEDED: MachineResult<never> = {
   isSuperseded: true,
 };
 
+const NO_LIMITS: ReaderLimits = { isJsonOnly: false };
+
+/** Older releases hash the message of a refusal, so this one has the words that V8 gives them. */
+function nothingReturned(returned: null | undefined): TypeError {
+  return new TypeError(
+    `Cannot destructure property 'state' of 'this[#definition].apply(...)' as it is ${returned}.`,
+  );
+}
+
 /** Says why a state cannot be saved, and what helps. */
-function explain(error: unknown, { isJsonOnly }: { readonly isJsonOnly: boolean }): string {
+function explain(error: unknown): string {
   if (!(error instanceof UnsavableValueError)) return `The state does not convert: ${error}`;
-  return isJsonOnly
-    ? `${error.message}, and snapshots are JSON until every member has connected with a release ` +
-      `of RaftKV that agrees to cluster version ${VERSIONED}`
-    : `${error.message}, which would not come back equal: Keep plain data in the state, or ` +
-      "define snapshot and restore";
+  return `${error.message}, which would not come back equal: Keep plain data in the state, or ` +
+    "define snapshot and restore";
+}
+
+/** Says why a state cannot be saved while members may run an older release. */
+function explainLimit({ message }: UnsavableValueError, { isJsonOnly }: ReaderLimits): string {
+  const form = isJsonOnly ? "JSON" : "no deeper";
+  const version = isJsonOnly ? VERSIONED : VERSIONED + 1;
+  return `${message}, and snapshots are ${form} until every member has connected with a release ` +
+    `of RaftKV that agrees to cluster version ${version}`;
 }
 
 /** FNV-1a with 32 bits: detects accidental differences, not forgeries. */

@@ -1,6 +1,7 @@
 // The results of a program's state machine: as its caller gets them, as a leader sends them to the node that
 // has forwarded the command, and as nodes compare them.
 
+import { LIMITS } from "@raftkv/core";
 import { DecodeError } from "@raftkv/core/codec";
 import { readState, writeState } from "@raftkv/core/internal";
 import type { MachineResult } from "./definition.ts";
@@ -11,30 +12,44 @@ interface Readers {
   readonly isForOlderReleases: boolean;
 }
 
-/** The form of a result in tagged JSON. Any other is the plain JSON of a {@linkcode MachineResult}. */
+/** The form of a result in tagged JSON. */
 interface Exact<Result> {
   readonly exact: Result;
 }
 
+/** The form of a result in plain JSON. Older releases ignore `exactText`, the text of its other form. */
+type Plain = MachineResult<unknown> & { readonly exactText?: string };
+
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** Returns a copy. A result may be a part of the state, which changes before the caller reads it. */
+/**
+ * Returns a copy, as a node that has forwarded the command gets it. A result may be a part of the state,
+ * which changes before the caller reads it.
+ */
 export function copyOf<Result>(result: MachineResult<Result>): MachineResult<Result> {
+  if (result.kind !== "applied") return result;
   const text = exactTextOf(result);
-  return text === null ? result : resultIn(text);
+  if (text !== null) return resultIn(text);
+  return { kind: "applied", result: JSON.parse(JSON.stringify(result)).result };
 }
 
 /** Returns the bytes that a leader sends. */
 export function encodeResult(result: MachineResult<unknown>, readers: Readers): Uint8Array {
-  const text = readers.isForOlderReleases ? null : exactTextOf(result);
-  return encoder.encode(text ?? JSON.stringify(result));
+  const exactText = exactTextOf(result);
+  if (exactText !== null && !readers.isForOlderReleases) return encoder.encode(exactText);
+  if (exactText?.includes('{"$":')) {
+    const bothForms = encoder.encode(JSON.stringify({ ...result, exactText }));
+    if (bothForms.length <= LIMITS.payloadBytesMax) return bothForms;
+  }
+  return encoder.encode(JSON.stringify(result));
 }
 
 /** @throws {DecodeError} if the bytes hold no result */
 export function decodeResult(bytes: Uint8Array): MachineResult<unknown> {
-  const json = parseJson(bytes) as MachineResult<unknown> | Exact<unknown>;
-  return "exact" in json ? resultIn(decoder.decode(bytes)) : json;
+  const json = parseJson(bytes) as Plain | Exact<unknown>;
+  if ("exact" in json) return resultIn(decoder.decode(bytes));
+  return json.exactText === undefined ? json : resultIn(json.exactText);
 }
 
 /** Returns the bytes to hash. Older releases include the message of a refusal, which a program may reword. */
@@ -44,14 +59,19 @@ export function hashedBytesOf(result: MachineResult<unknown>, readers: Readers):
   return encoder.encode(JSON.stringify({ kind: result.kind, message }));
 }
 
-/** Returns the tagged JSON of a result that is an object; null for any other, and if it would not come back. */
+/** Returns the tagged JSON of a result; null if its plain JSON is as good, or if it would not come back. */
 function exactTextOf(result: MachineResult<unknown>): string | null {
-  if (result.kind !== "applied" || typeof result.result !== "object") return null;
+  if (result.kind !== "applied" || !mayNeedTag(result.result)) return null;
   try {
-    return writeState({ exact: result.result }, { isJsonOnly: false });
+    return writeState({ exact: result.result }, { isJsonOnly: false, isRecursive: true });
   } catch {
     return null;
   }
+}
+
+function mayNeedTag(value: unknown): boolean {
+  if (typeof value === "number") return !Number.isFinite(value) || Object.is(value, -0);
+  return typeof value === "object";
 }
 
 function resultIn<Result>(text: string): MachineResult<Result> {

@@ -11,6 +11,7 @@ import type {
   ReceivedReport,
   Replica,
   StateMachine,
+  StateRestorer,
 } from "@raftkv/core/replica";
 import { GrpcError, type GrpcStream, refuseCall, STATUS } from "../listener/grpc.ts";
 import type { HttpRequest } from "../listener/message.ts";
@@ -96,7 +97,7 @@ export abstract class NodeService<Result> implements ClusterService {
     this.monitor = options.monitor;
     this.requests = new ReplicaRequests(options.push, options.host.clock);
     this.monitor.hostReport = () => JSON.stringify(hostStatusOf(this));
-    this.#backups = startBackups(this, options);
+    this.#backups = startBackups(this, { ...options, verifier: () => this.backupVerifier() });
   }
 
   /** The HTTP API. */
@@ -281,6 +282,11 @@ export abstract class NodeService<Result> implements ClusterService {
   /** Returns the present state as a backup holds it. */
   protected backupSlices(): Iterable<Uint8Array> {
     return this.#options.machine.snapshot();
+  }
+
+  /** Begins to check the state in a backup; undefined if the machine cannot. */
+  protected backupVerifier(): StateRestorer | undefined {
+    return this.#options.machine.verifier?.();
   }
 
   async takeSnapshot(limit: TimeLimit): Promise<SnapshotMeta> {

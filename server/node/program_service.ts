@@ -2,9 +2,10 @@
 // cluster's version, reports a state that snapshots cannot keep, and saves a snapshot when the node stops.
 
 import { ApiError } from "@raftkv/core";
+import type { HostJson } from "@raftkv/core/api";
 import { DecodeError } from "@raftkv/core/codec";
 import { encodeMachineEntry, VERSIONS } from "@raftkv/core/internal";
-import { verifiedSlices } from "@raftkv/core/replica";
+import { type StateRestorer, verifiedSlices } from "@raftkv/core/replica";
 import { sleep } from "../host/clock.ts";
 import type { MachineResult } from "../machine/definition.ts";
 import type { AnyProgramMachine } from "../machine/program_machine.ts";
@@ -23,11 +24,14 @@ export interface ProgramServiceOptions extends NodeServiceOptions<Result> {
 /** The pause between two looks of a command that waits for a version. */
 const VERSION_POLL_MS = 10;
 
-/** After a trial of the default snapshot, the node waits this many times as long for the next. */
+/** After a trial of a snapshot, the node waits this many times as long for the next. */
 const TRIAL_REST_TIMES = 100;
 
 /** A larger state is checked by its snapshots alone, since a trial holds up the node. */
 const TRIAL_BYTES_MAX = 1_048_576;
+
+/** The reason of a failure may quote the program's data, and each report to a peer carries it. */
+const REASON_LENGTH_MAX = 500;
 
 /** Serves a {@linkcode ProgramMachine} through one replica. */
 export class ProgramService extends MachineService<Result> {
@@ -36,6 +40,7 @@ export class ProgramService extends MachineService<Result> {
   /** The revision of the snapshot from which the node has started. */
   readonly #firstRevision: number;
   #trial = { revision: -1, nextMs: -Infinity, hasFailed: false };
+  #isLossReported = false;
   /** Whether the node has applied all that was committed before its start. */
   #hasCaughtUp = false;
 
@@ -56,6 +61,12 @@ export class ProgramService extends MachineService<Result> {
 
   override get stateBytes(): number {
     return this.#machine.savedBytes;
+  }
+
+  get unsavedState(): HostJson["unsavedState"] {
+    const { saveFailure, loss } = this.#machine;
+    if (saveFailure === null) return undefined;
+    return { reason: saveFailure.slice(0, REASON_LENGTH_MAX), isLost: loss !== null };
   }
 
   /** Proposes the JSON of a command. If a later version begins first, it proposes it again under that. */
@@ -133,11 +144,26 @@ export class ProgramService extends MachineService<Result> {
     }
   }
 
-  override parts(): readonly NodePart[] {
-    return [...super.parts(), { onTurn: () => this.#maybeTrySnapshot() }];
+  protected override backupVerifier(): StateRestorer {
+    return this.#machine.backupVerifier();
   }
 
-  /** Reports a state that the default snapshot cannot keep, long before a snapshot is due. */
+  override parts(): readonly NodePart[] {
+    const onTurn = () => {
+      this.#maybeTrySnapshot();
+      this.#reportLoss();
+    };
+    return [...super.parts(), { onTurn }];
+  }
+
+  #reportLoss(): void {
+    const { loss } = this.#machine;
+    if (loss === null || this.#isLossReported) return;
+    this.#isLossReported = true;
+    this.#reportUnsaved(`${loss}: Stop all members, correct the program, and start them again`);
+  }
+
+  /** Reports a state that a snapshot cannot keep, long before one is due. */
   #maybeTrySnapshot(): void {
     if (this.#machine.revision === this.#trial.revision) return;
     const { clock } = this.host;
@@ -145,7 +171,8 @@ export class ProgramService extends MachineService<Result> {
     if (startMs < this.#trial.nextMs || this.stateBytes > TRIAL_BYTES_MAX) return;
     const reason = this.#machine.whyUnsavable();
     const tookMs = clock.nowMs() - startMs;
-    if (reason !== null && !this.#trial.hasFailed) this.#reportUnsaved(reason);
+    const isNews = !this.#trial.hasFailed && this.#machine.loss === null;
+    if (reason !== null && isNews) this.#reportUnsaved(reason);
     this.#trial = {
       revision: this.#machine.revision,
       nextMs: startMs + TRIAL_REST_TIMES * tookMs,

@@ -12,7 +12,8 @@ import type { NodeEvent } from "../monitor/node_events.ts";
 /** The parts of a node that its backups need, besides its service. */
 export interface BackupSources {
   readonly config: NodeConfig;
-  readonly machine: Pick<StateMachine<unknown>, "revision" | "verifier">;
+  readonly machine: Pick<StateMachine<unknown>, "revision">;
+  readonly verifier: () => StateRestorer | undefined;
   readonly onEvent: (event: NodeEvent) => void;
 }
 
@@ -22,7 +23,7 @@ const TRUSTING: StateRestorer = { push() {}, finish() {} };
 /** Starts the schedule; null if the node writes no backups. */
 export function startBackups(
   service: ClusterService,
-  { config, machine, onEvent }: BackupSources,
+  { config, machine, verifier, onEvent }: BackupSources,
 ): ScheduledBackups | null {
   if (config.backups === undefined) return null;
   const { host, monitor } = service;
@@ -39,7 +40,7 @@ export function startBackups(
     get storeId() {
       return service.storeId;
     },
-    verifier: () => machine.verifier?.() ?? TRUSTING,
+    verifier: () => verifier() ?? TRUSTING,
   };
   const backups = new ScheduledBackups({
     ...config.backups,

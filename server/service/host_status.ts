@@ -8,7 +8,7 @@ import type { ClusterService } from "./kv_service.ts";
 
 /** Returns the status of the node's machine, without waiting for its disk; null without gauges. */
 export function hostStatusOf(
-  { host, monitor, guard, isShortOfRoom, stateBytes }: ClusterService,
+  { host, monitor, guard, isShortOfRoom, stateBytes, unsavedState }: ClusterService,
 ): HostJson | null {
   const node = monitor.node?.();
   if (node === undefined) return null;
@@ -33,6 +33,7 @@ export function hostStatusOf(
     ...certificate === null ? {} : { certificate },
     ...disk === null ? {} : { disk: { ...disk, boundBytes } },
     ...syncMs === null ? {} : { syncMs },
+    ...unsavedState === undefined ? {} : { unsavedState },
     ...monitor.quota?.isRaised ? { fittingQuotaBytes: monitor.quota.fittingBytes } : {},
   };
 }

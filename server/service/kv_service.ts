@@ -15,7 +15,7 @@ import type { Consistency, ResponseInfo } from "./response_info.ts";
 import type { AuditLog } from "../auth/audit_log.ts";
 import type { Guard } from "../auth/guard.ts";
 import type { Monitor } from "../monitor/monitor.ts";
-import type { MemoryJson } from "@raftkv/core/api";
+import type { HostJson, MemoryJson } from "@raftkv/core/api";
 import type { ByteBudget } from "./byte_budget.ts";
 import type { MachineFeed } from "./revision_feed.ts";
 import type { Host } from "../host/host.ts";
@@ -126,6 +126,8 @@ export interface ClusterService {
   readonly clusterVersion: number;
   /** The version of a program's state machine; absent for any other. */
   readonly machineVersion?: number | undefined;
+  /** The reason why it cannot save the state of a program's machine; absent if it can. */
+  readonly unsavedState?: HostJson["unsavedState"];
   /** The id of the store; null until a leader has committed one. */
   readonly storeId: string | null;
   /** The latest reports of this node and its connected peers. */

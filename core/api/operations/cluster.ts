@@ -349,6 +349,14 @@ export const CLUSTER_SHAPES = {
     fittingQuotaBytes: "integer?",
     /** The history that it keeps when it leads; left out by earlier releases. */
     retention: "Retention?",
+    /** The state of a program's machine that it cannot save; left out if it can. */
+    unsavedState: "UnsavedState?",
+  },
+  UnsavedState: {
+    /** The cause, with the value or the function of the program. */
+    reason: "string",
+    /** Whether the program has lost the state, so that only a replay of the log brings it back. */
+    isLost: "boolean",
   },
   CertificateExpiry: {
     /** The subject of the certificate. */

@@ -5,7 +5,7 @@ import { defineStateMachine, RaftKV } from "@raftkv/embed";
 import { memberTokenOf } from "../../../server/auth/tokens.ts";
 import { until } from "../../../tools/harness/until.ts";
 import { raftkv } from "../../cli/fake_surroundings.ts";
-import { Places, SECRET } from "./releases.ts";
+import { Places, SECRET, shellAt } from "./releases.ts";
 
 const seats = defineStateMachine({
   versions: [1, 2],
@@ -16,12 +16,6 @@ const seats = defineStateMachine({
   }),
   query: (taken) => [...taken.values()],
 });
-
-/** Returns a shell that has the secret as its token. */
-function shellAt(url: string) {
-  const env = { RAFTKV_ENDPOINTS: url, RAFTKV_TOKEN: SECRET };
-  return (line: string) => raftkv(line.split(" "), { env });
-}
 
 const GUARDED = [
   "GET /cluster/status",

@@ -1,9 +1,12 @@
 // The releases of a program with its own state machine, and the places where its nodes run.
 
+import { encodeMachineEntry } from "@raftkv/core/internal";
+import type { Entry, LogIndex, Term } from "@raftkv/core/raft";
 import { defineStateMachine, type OpenOptions } from "@raftkv/embed";
 import type { NodeEvent } from "@raftkv/server";
 import { Ports } from "../../../tools/harness/ports.ts";
 import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { raftkv } from "../../cli/fake_surroundings.ts";
 
 /** Returns an account of 100 whose withdrawals cost a fee from version 2 on. */
 export function accountOf(versions: readonly number[]) {
@@ -18,8 +21,25 @@ export function accountOf(versions: readonly number[]) {
   });
 }
 
+/** Returns the log entry of a payload. */
+export function entryOf(payload: Uint8Array): Entry {
+  return { index: 1 as LogIndex, term: 1 as Term, kind: "command", timeMs: 1, payload };
+}
+
+/** Returns the log entry that begins a cluster version. */
+export function versionEntryOf(clusterVersion: number): Entry {
+  const storeId = "0".repeat(16);
+  return entryOf(encodeMachineEntry({ kind: "set_version", clusterVersion, version: 1, storeId }));
+}
+
 /** The secret of the clusters. */
 export const SECRET = "a-secret-of-the-cluster";
+
+/** Returns a shell that has the secret as its token. */
+export function shellAt(url: string) {
+  const env = { RAFTKV_ENDPOINTS: url, RAFTKV_TOKEN: SECRET };
+  return (line: string) => raftkv(line.split(" "), { env });
+}
 
 /** The directories and ports of three members and a newcomer. */
 export class Places extends AsyncDisposableStack {

@@ -1,22 +1,11 @@
 // The results and refusals of a program's own machine.
 
-import { assertEquals, assertNotEquals, assertRejects } from "@std/assert";
-import { encodeMachineEntry } from "@raftkv/core/internal";
-import type { Entry, LogIndex, Term } from "@raftkv/core/raft";
+import { assertEquals, assertNotEquals, assertRejects, assertStrictEquals } from "@std/assert";
+import type { Entry } from "@raftkv/core/raft";
 import { CommandRefused, defineStateMachine, RaftKV } from "@raftkv/embed";
+import { entryOf, versionEntryOf } from "./releases.ts";
 
-function entryOf(payload: Uint8Array): Entry {
-  return { index: 1 as LogIndex, term: 1 as Term, kind: "command", timeMs: 1, payload };
-}
-
-const SET_VERSION = entryOf(
-  encodeMachineEntry({
-    kind: "set_version",
-    clusterVersion: 7,
-    version: 1,
-    storeId: "0".repeat(16),
-  }),
-);
+const SET_VERSION = versionEntryOf(7);
 
 const tally = defineStateMachine({
   initial: () => ({ seen: new Set<number>() }),
@@ -66,4 +55,54 @@ Deno.test("nodes compare the message of a refusal only while older releases may 
   };
   assertEquals(hashOf("To little", [SET_VERSION]), hashOf("Too little", [SET_VERSION]));
   assertNotEquals(hashOf("To little", []), hashOf("Too little", []));
+});
+
+Deno.test("a change to a part that the new state shares is not reported as refused", async () => {
+  await using group = await RaftKV.openMachine(defineStateMachine({
+    initial: () => ({ list: [0] }),
+    apply: ({ list }, item: number) => ({ state: { list }, result: BigInt(list.push(item)) }),
+    query: ({ list }) => list,
+  }));
+  await assertRejects(() => group.propose(1), TypeError, "have taken effect");
+  assertEquals(await group.query(), [0, 1]);
+});
+
+class Ticket {
+  seats = [1];
+}
+
+Deno.test("leader and follower give the same copy of any result, under each cluster version", () => {
+  for (const before of [[], [SET_VERSION]]) {
+    const ticket = new Ticket();
+    const kept = [NaN, -0, undefined, "text", { $: 1 }, new Map([[1, new Date(2)]])];
+    const changed = [[ticket, { seats: [1] }], [() => 1, undefined]];
+    for (const [result, expected] of [...changed, ...kept.map((each) => [each, each])]) {
+      const apply = () => ({ state: null, result });
+      const defined = defineStateMachine({ initial: () => null, apply, query: () => null });
+      const leader = defined.create();
+      for (const entry of before) leader.apply(entry);
+      const own = leader.apply(entryOf(defined.encode(null)));
+      ticket.seats.push(2);
+      for (const each of [own, defined.create().decodeResult(leader.encodeResult(own))]) {
+        const got = each.kind === "applied" ? each.result : each;
+        assertStrictEquals(Deno.inspect(got), Deno.inspect(expected));
+      }
+    }
+  }
+});
+
+Deno.test("a command that JSON would empty is not proposed, and any other is", async () => {
+  await using group = await RaftKV.openMachine(defineStateMachine({
+    initial: (): unknown[] => [],
+    apply: (all, command: unknown) => ({ state: [...all, command], result: null }),
+    query: (all) => all,
+  }));
+  for (const part of [new Set([1]), new Map(), new ArrayBuffer(1), /a/, new Error("a")]) {
+    await assertRejects(() => group.propose(part), TypeError, "JSON would empty");
+    await assertRejects(() => group.propose([{ part }]), TypeError, 'at "part"');
+  }
+  await assertRejects(() => group.propose(undefined), TypeError, "JSON has no value");
+  const listed = Object.assign(new Set([1]), { toJSON: () => [1] });
+  await group.propose([{ note: undefined }, [], new class {}(), new Ticket(), listed, NaN]);
+  assertEquals(await group.query(), [[{}, [], {}, { seats: [1] }, [1], null]]);
 });

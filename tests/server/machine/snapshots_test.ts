@@ -12,17 +12,12 @@ import {
 import { concatBytes } from "@raftkv/core/bytes";
 import { DecodeError } from "@raftkv/core/codec";
 import { encodeMachineEntry } from "@raftkv/core/internal";
-import type { Entry, LogIndex, Term } from "@raftkv/core/raft";
 import { defineStateMachine, RaftKV, type StateMachineDefinition } from "@raftkv/embed";
 import { ProgramMachine } from "@raftkv/server/machine/internal";
 import { DirectoryUnusableError } from "@raftkv/server";
 import { run } from "../../../tools/harness/run.ts";
 import { until } from "../../../tools/harness/until.ts";
-import { Places } from "./releases.ts";
-
-function entryOf(payload: Uint8Array): Entry {
-  return { index: 1 as LogIndex, term: 1 as Term, kind: "command", timeMs: 1, payload };
-}
+import { entryOf, Places, versionEntryOf } from "./releases.ts";
 
 /** Returns a machine that keeps a value for each command, in place, and counts its calls of `apply`. */
 function collectorOf(valueOf: (command: number) => unknown, calls: number[] = []) {
@@ -224,4 +219,53 @@ Deno.test("a store and a machine refuse each other's directory, also without a s
   await assertRejects(() => RaftKV.open(places.alone(1)), DirectoryUnusableError, message);
   await using kv = await RaftKV.open(places.alone(0));
   assertEquals((await kv.get("name"))?.value, "kept");
+});
+
+Deno.test("with restore alone, an undefined field may come back missing, and nothing else may change", () => {
+  const restore = (bytes: Uint8Array) => JSON.parse(new TextDecoder().decode(bytes));
+  const slices = holderOf([{ id: 1, note: undefined }], { restore }).snapshot();
+  assertEquals(restoreInto(holderOf(null, { restore }), slices), [{ id: 1 }]);
+  for (const part of [new Seat(), [undefined], NaN, () => 1, new Map(), { [Symbol()]: 1 }]) {
+    const machine = holderOf({ note: undefined, part }, { restore });
+    assertThrows(() => [...machine.snapshot()], DecodeError, "Define both");
+  }
+});
+
+Deno.test("a node writes a deep snapshot once no member reads recursively", () => {
+  const machine = machineOnNode(() => JSON.parse("[".repeat(1_801) + "]".repeat(1_801)));
+  machine.apply(versionEntryOf(7));
+  assertThrows(() => [...machine.snapshot()], DecodeError, "cluster version 8");
+  assert(machine.backup().length > 0);
+  machine.apply(versionEntryOf(8));
+  assert([...machine.snapshot()].length > 0);
+});
+
+/** Returns a machine whose `snapshot` returns a value, whatever its type. */
+function returnerOf(returned: unknown) {
+  return holderOf(null, { ...AS_BYTES, snapshot: () => returned as Uint8Array });
+}
+
+Deno.test("snapshot may return its bytes in any form, but nothing else", () => {
+  const bytes = Uint8Array.of(1, 255);
+  const forms = [
+    bytes.buffer,
+    [1, 511],
+    bytes.values(),
+    { ...bytes, length: 2 },
+    Int8Array.of(1, -1),
+  ];
+  for (const form of forms) {
+    assertEquals(restoreInto(holderOf(null, AS_BYTES), returnerOf(form).snapshot()), bytes);
+  }
+  const view = new DataView(bytes.buffer);
+  for (
+    const other of ["", "12", 12, {}, ["a"], view, Promise.resolve(bytes), Float64Array.of(0.5)]
+  ) {
+    assertThrows(() => [...returnerOf(other).snapshot()], DecodeError, "instead of bytes");
+  }
+});
+
+Deno.test("a promise of restore does not become the state", () => {
+  const machine = holderOf(Uint8Array.of(1), { ...AS_BYTES, restore: () => Promise.resolve(1) });
+  assertThrows(() => restoreInto(machine, machine.snapshot()), TypeError, "a promise");
 });

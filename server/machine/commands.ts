@@ -1,0 +1,32 @@
+// Converts the commands of a program's state machine into JSON.
+
+import { types } from "node:util";
+
+const encoder = new TextEncoder();
+
+/**
+ * Returns the JSON of a command.
+ *
+ * @throws {TypeError} if JSON cannot express the command, or would empty a part of it
+ */
+export function encodeCommand(command: unknown): Uint8Array {
+  const text = JSON.stringify(command);
+  if (text === undefined) {
+    throw new TypeError(`Cannot encode a command: JSON has no value of the type ${typeof command}`);
+  }
+  // A replacer is slow, and each emptied part shows in the text.
+  if (text.includes("{}")) JSON.stringify(command, refuseEmptied);
+  return encoder.encode(text);
+}
+
+/** Refuses an object of a built-in type, such as a Set or an Error, of which JSON keeps nothing. */
+function refuseEmptied(name: string, part: unknown): unknown {
+  if (typeof part !== "object" || part === null || Object.keys(part).length > 0) return part;
+  if (Array.isArray(part) || types.isTypedArray(part) || types.isBoxedPrimitive(part)) return part;
+  const type = Object.prototype.toString.call(part).slice("[object ".length, -1);
+  if (type === "Object") return part;
+  const place = name === "" ? "" : ` at ${JSON.stringify(name)}`;
+  throw new TypeError(
+    `Cannot encode a command: JSON would empty the ${type}${place}. Use an array or a plain object`,
+  );
+}

@@ -1,0 +1,122 @@
+// A program whose `apply` or `snapshot` loses the state: its node keeps the log, and says so.
+
+import { assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
+import { DecodeError } from "@raftkv/core/codec";
+import { verifiedSlices } from "@raftkv/core/replica";
+import { defineStateMachine, RaftKV } from "@raftkv/embed";
+import type { AnyProgramMachine } from "../../../server/machine/program_machine.ts";
+import { until } from "../../../tools/harness/until.ts";
+import { entryOf, Places, SECRET, shellAt } from "./releases.ts";
+
+/** Returns a list of words. `mistakes` replace its functions, without a check of their types. */
+function listOf(mistakes: object = {}) {
+  return defineStateMachine({
+    initial: (): string[] => [],
+    apply: append,
+    snapshot: (words) => new TextEncoder().encode(JSON.stringify(words)),
+    restore: (bytes): string[] => JSON.parse(new TextDecoder().decode(bytes)),
+    query: (words) => words,
+    ...mistakes,
+  });
+}
+
+/** Hides a loss, since it begins a new list. */
+function append(words: unknown, word: string) {
+  return { state: [...Array.isArray(words) ? words : [], word], result: null };
+}
+
+/** Returns an `apply` that goes wrong for the word "slip". */
+function slipping(slip: () => unknown) {
+  return {
+    apply: (words: unknown, word: string) => word === "slip" ? slip() : append(words, word),
+  };
+}
+
+const NO_STATE = slipping(() => ({ result: null }));
+
+const MISTAKES = {
+  "apply returned no state": NO_STATE,
+  "apply returned a promise": slipping(() => Promise.reject(new Error("Late"))),
+  "apply returned a promise as the state": slipping(() => ({ state: Promise.resolve([]) })),
+  "snapshot returned a string": {
+    snapshot(words: string[]) {
+      const text = JSON.stringify(words);
+      return words.at(-1) === "slip" ? text : new TextEncoder().encode(text);
+    },
+  },
+};
+
+for (const [reason, mistakes] of Object.entries(MISTAKES)) {
+  Deno.test(`after ${reason}, the node saves nothing until a restart replays cleanly`, async () => {
+    await using places = new Places();
+    const shell = shellAt(places.urlOf(0));
+    {
+      await using group = await RaftKV.openMachine(listOf(), places.listening());
+      await group.propose("saved");
+    }
+    const snapshots = places.filesOf("snapshot");
+    {
+      await using group = await RaftKV.openMachine(listOf(mistakes), places.listening());
+      await group.propose("slip");
+      await until("the report", () => places.errors.length > 0);
+      await group.propose("later");
+      assertEquals(places.errors.map((error) => error.includes(reason)), [true]);
+      assertEquals(await takeSnapshot(group.node.url), 500);
+      assertStringIncludes((await shell(`snapshot save ${places.root}/backup`)).stderr, reason);
+      const health = await shell("health --fail-on critical");
+      assertEquals([health.code, health.stdout.includes(reason)], [1, true]);
+    }
+    assertEquals(places.filesOf("snapshot"), snapshots);
+    await using group = await RaftKV.openMachine(listOf(), places.listening());
+    assertEquals(await group.query(), ["saved", "slip", "later"]);
+    assertEquals(await takeSnapshot(group.node.url), 200);
+  });
+}
+
+async function takeSnapshot(url: string): Promise<number> {
+  const headers = { authorization: `Bearer ${SECRET}` };
+  const response = await fetch(`${url}/v1/snapshot`, { method: "POST", headers });
+  await response.arrayBuffer();
+  return response.status;
+}
+
+Deno.test("after a loss no snapshot of a peer replaces the log, and backups still count as sound", () => {
+  const machine = listOf(NO_STATE).create() as AnyProgramMachine;
+  const slices = [...listOf().create().snapshot()];
+  machine.apply(entryOf(listOf().encode("slip")));
+  assertThrows(() => [...verifiedSlices(slices, machine)], DecodeError, "only the log");
+  assertEquals([...verifiedSlices(slices, { verifier: () => machine.backupVerifier() })], slices);
+});
+
+Deno.test("an explicit undefined, a machine without state and a refusal are no loss", () => {
+  const lossAfter = (state: unknown, returned: unknown) => {
+    const defined = listOf({ initial: () => state, apply: () => returned });
+    const machine = defined.create() as AnyProgramMachine;
+    machine.apply(entryOf(defined.encode("")));
+    return machine.loss;
+  };
+  assertEquals(lossAfter([1], { state: undefined, result: 1 }), null);
+  assertEquals(lossAfter([1], undefined), null);
+  assertEquals(lossAfter([1], { result: 1n }), null);
+  for (const none of [undefined, null]) {
+    assertEquals(lossAfter(none, { result: 1 }), null);
+    assertMatch(lossAfter(none, { owner: "ada" })!, /no state/);
+    assertMatch(lossAfter(none, Promise.resolve({ state: 1 }))!, /a promise/);
+  }
+  assertMatch(lossAfter(0, { result: 1 })!, /no state/);
+});
+
+Deno.test("health warns of an instance of a class for as long as the state holds it", async () => {
+  class Draft {}
+  await using places = new Places();
+  const apply = (_: unknown, isDraft: boolean) => ({ state: isDraft ? new Draft() : 1, result: 1 });
+  const machine = defineStateMachine({ initial: (): unknown => 1, apply, query: () => 1 });
+  await using group = await RaftKV.openMachine(machine, places.listening());
+  const health = () => shellAt(group.node.url)("health --fail-on critical");
+  await group.propose(true);
+  await until("the report", () => places.errors.length > 0);
+  const { code, stdout } = await health();
+  assertMatch(`${code} ${stdout}`, /^0 [^]*n1 saves no snapshot.* an instance of Draft/);
+  await group.propose(false);
+  await until("the end of the warning", async () => !(await health()).stdout.includes("Draft"));
+});
