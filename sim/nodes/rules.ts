@@ -90,6 +90,7 @@ export const MACHINE_MARKS = [
   "the version of the machine is raised",
   "a command outlives the version of its node",
   "a release without the cluster's version stops",
+  "a corrected program gets its lost state back",
 ] as const;
 
 /** One of {@linkcode MARKS} and {@linkcode MACHINE_MARKS}. */

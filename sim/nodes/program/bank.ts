@@ -1,7 +1,13 @@
 // The state machine of the simulated program, in three releases. Version 2 charges a fee and changes the
-// state to one that JSON cannot hold. Version 3 doubles the fee, and changes the state in place.
+// state to one that JSON cannot hold. Version 3 doubles the fee, and changes the state in place. Until it is
+// corrected, every release loses its state over a refund, and then begins with empty books.
 
-import { type ApplyContext, type DefinedStateMachine, defineStateMachine } from "@raftkv/embed";
+import {
+  type Applied,
+  type ApplyContext,
+  type DefinedStateMachine,
+  defineStateMachine,
+} from "@raftkv/embed";
 
 /** The newest release. Each declares the versions up to its number. */
 export const RELEASE_MAX = 3;
@@ -9,6 +15,7 @@ export const RELEASE_MAX = 3;
 /** A payment that no other command repeats. */
 export interface Payment {
   readonly id: string;
+  /** Negative for a refund. */
   readonly amount: number;
 }
 
@@ -41,14 +48,28 @@ export function receiptsOf({ receipts }: Books): ReadonlyMap<string, Receipt> {
   return receipts instanceof Map ? receipts : new Map(Object.entries(receipts));
 }
 
-/** Returns a release, which shows `onApply` the context of each command. */
-export function bankOf(release: number, onApply: (context: ApplyContext) => void): Bank {
+/** Options of {@linkcode bankOf}. */
+export interface BankOptions {
+  /** Whether `apply` returns the state after a refund too. */
+  readonly isCorrected: boolean;
+  /** Gets the context of each command. */
+  readonly onApply: (context: ApplyContext) => void;
+  /** Is called when `apply` loses the state. */
+  readonly onLoss: () => void;
+}
+
+/** Returns a release. */
+export function bankOf(release: number, { isCorrected, onApply, onLoss }: BankOptions): Bank {
+  const initial = (): Books => ({ receipts: {}, total: 0 });
   return defineStateMachine({
     versions: Array.from({ length: release }, (_, at) => at + 1),
-    initial: (): Books => ({ receipts: {}, total: 0 }),
+    initial,
     apply(books, payment: Payment, context) {
       onApply(context);
-      return pay(books, payment, context);
+      const applied = pay(books ?? initial(), payment, context);
+      if (isCorrected || payment.amount >= 0) return applied;
+      onLoss();
+      return { result: applied.result } as Applied<Books, Receipt>;
     },
     query: (books) => books,
   });

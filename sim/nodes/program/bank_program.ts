@@ -1,7 +1,7 @@
 // The program that embeds a node of the bank on every machine, and the checks of its versions.
 
 import { ApiError } from "@raftkv/core/api";
-import type { MachineResult, RunningMachine } from "@raftkv/embed";
+import type { ApplyContext, MachineResult, RunningMachine } from "@raftkv/embed";
 import type { MachineNode } from "@raftkv/server";
 import { startMachineOn, type StoreNode } from "@raftkv/server/internal";
 import type { PlainClient } from "../clients/plain_client.ts";
@@ -31,6 +31,8 @@ export class BankProgram implements Application {
   readonly installed = new Map<Machine, number>();
   /** The highest version under which any node has applied a command. */
   version = 1;
+  /** Whether the next start on each machine runs a program that keeps its state after a refund. */
+  isCorrected = false;
   /** Returns the members whose release a new version needs. */
   members: () => Iterable<Machine> = () => [];
   readonly #world: World;
@@ -53,19 +55,28 @@ export class BankProgram implements Application {
     this.installed.set(host, release);
     this.#newest.set(host, Math.max(release, this.#newest.get(host) ?? 0));
     let lastVersion = 1;
-    const bank = bankOf(release, ({ version }) => {
+    const onApply = ({ version }: ApplyContext) => {
       if (version < lastVersion || version > release) {
         const what = `version ${version} after ${lastVersion}, with release ${release}`;
         this.#world.fail("machineVersion", `${host.name} applies ${what}`);
       }
       lastVersion = version;
       if (version > this.version && !host.isStray) this.#onNewVersion(version);
-    });
+    };
+    let hasLostState = false;
+    const onLoss = () => {
+      hasLostState = true;
+      host.expectedReport = "apply returned no state";
+    };
+    host.expectedReport = null;
+    const bank = bankOf(release, { isCorrected: this.isCorrected, onApply, onLoss });
     const machine = bank.create();
     const node = await startMachineOn(machine, options.config, options);
     this.#checkNoReplay(host, machine.revision);
     this.#processes.set(run, { run, release, bank, machine, node });
-    const onStopped = () => void this.#stoppedAt.set(past, machine.revision);
+    const onStopped = () => {
+      if (!hasLostState) this.#stoppedAt.set(past, machine.revision);
+    };
     node.node.finished.then(onStopped, () => {});
     return node.node;
   }

@@ -30,6 +30,8 @@ export class Payments implements Load {
   readonly open = new Set<{ readonly what: string }>();
   /** The number of calls that have succeeded. */
   answered = 0;
+  /** Whether some payments are refunds. Then there are no queries, which would see the lost state. */
+  hasRefunds = false;
   readonly #site: Site;
   readonly #program: BankProgram;
   readonly #name: string;
@@ -47,7 +49,7 @@ export class Payments implements Load {
   async act(): Promise<void> {
     const machine = this.#dice.pick([...this.#site.members].filter(({ isStray }) => !isStray));
     if (machine === undefined) return;
-    await (this.#dice.chance(0.75) ? this.#pay(machine) : this.#query(machine));
+    await (this.hasRefunds || this.#dice.chance(0.75) ? this.#pay(machine) : this.#query(machine));
   }
 
   endWatches(): void {}
@@ -76,7 +78,8 @@ export class Payments implements Load {
 
   async #pay(machine: Machine): Promise<void> {
     const id = `${this.#name} ${this.#attempts.size + 1}`;
-    const attempt: Attempt = { amount: Math.ceil(this.#dice.between(0, 100)), end: "unknown" };
+    const amount = Math.ceil(this.#dice.between(this.hasRefunds ? -10 : 0, 100));
+    const attempt: Attempt = { amount, end: "unknown" };
     this.#attempts.set(id, attempt);
     const process = this.#program.processOf(machine);
     const before = process?.machine.version ?? 0;
@@ -85,7 +88,7 @@ export class Payments implements Load {
     const hasIds = (process?.run.node?.service.clusterVersion ?? 0) >= STATE_VERSIONS.proposalIds;
     const result = await this.#call(
       `${machine.name} pays ${id}`,
-      this.#program.pay(machine, { id, amount: attempt.amount }, CALL_MS),
+      this.#program.pay(machine, { id, amount }, CALL_MS),
     );
     attempt.end = result instanceof Failure ? result.outcome : result;
     const { world } = this.#site;

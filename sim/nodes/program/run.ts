@@ -1,5 +1,6 @@
 // One run of a program with its own state machine: its nodes live through the faults and procedures of the
-// store's, and through upgrades. A second cluster may continue from a backup.
+// store's, and through upgrades. The program may lose its state and be corrected. A second cluster may
+// continue from a backup.
 
 import { isDeepStrictEqual } from "node:util";
 import type { PlanLimits, SeedReport } from "@raftkv/sim";
@@ -7,13 +8,13 @@ import { checkAgreement } from "../checks/agreement.ts";
 import { FAULTS } from "../faults.ts";
 import { restoreAll } from "../operator/disasters.ts";
 import { MAINTENANCE_PROCEDURES, saveBackup } from "../operator/maintenance.ts";
-import { MEMBER_PROCEDURES } from "../operator/members.ts";
+import { MEMBER_PROCEDURES, shutDown } from "../operator/members.ts";
 import type { Job } from "../operator/operator.ts";
 import { drawPlan, type Happening, type Plan } from "../plan.ts";
 import { Site } from "../site/site.ts";
 import { reportOf, type RunOptions, Storm } from "../storm.ts";
 import { World } from "../world/world.ts";
-import type { Books } from "./bank.ts";
+import { type Books, receiptsOf } from "./bank.ts";
 import { BankProgram } from "./bank_program.ts";
 import { Payments } from "./payments.ts";
 import { RELEASE_PROCEDURES } from "./releases.ts";
@@ -28,12 +29,19 @@ const RESTORE: Happening = {
   share: 0.25,
 };
 
+const LOST_STATE: Happening = {
+  name: "lost-state",
+  what: "the program loses its state, goes on under faults, and is corrected",
+  share: 0.25,
+};
+
 /** All that may happen in a run. */
 export const HAPPENINGS: readonly Happening[] = [
   ...FAULTS,
   ...SHARED_PROCEDURES,
   ...RELEASE_PROCEDURES,
   RESTORE,
+  LOST_STATE,
 ];
 
 /** Returns the plan of a seed. */
@@ -91,13 +99,33 @@ class Run {
     const payments = new Payments(this.#site, this.#program, name);
     await this.#storm.run(payments, { name, stormMs });
     await checkAgreement(this.#site);
+    if (this.#site.plan.faults.includes(LOST_STATE.name) && !this.#program.isCorrected) {
+      await this.#loseStateAndCorrect(payments, stormMs / 2);
+    }
     const books = await this.#storm.finish("inspection", async (job) => {
       await this.#awaitVersion(job);
       return await this.#read(job);
     });
     payments.judge(books);
+    if (receiptsOf(books).values().some(({ charged }) => charged < 0)) {
+      this.#site.world.hit("a corrected program gets its lost state back");
+    }
     this.answered += payments.answered;
     return books;
+  }
+
+  /** Follows "A lost state" in docs/guides/embedding.md, after a storm of faults without procedures. */
+  async #loseStateAndCorrect(payments: Payments, stormMs: number): Promise<void> {
+    const site = this.#site;
+    payments.hasRefunds = true;
+    await new Storm(site, []).run(payments, { name: LOST_STATE.name, stormMs });
+    await this.#storm.finish("correction", async (job) => {
+      for (const machine of site.members) await shutDown(job, machine);
+      this.#program.isCorrected = true;
+      for (const machine of site.members) machine.start();
+      for (const machine of site.members) await job.ready(machine);
+    });
+    await checkAgreement(site);
   }
 
   /** Waits until the members use the newest version that all of them have. */

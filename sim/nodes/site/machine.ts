@@ -59,6 +59,8 @@ export class Machine {
   past = new PastState(0);
   /** The names of the errors with which the operator expects its node to exit. */
   expectedErrors: readonly string[] = [];
+  /** The words of the failure that the operator expects its node to report, if any. */
+  expectedReport: string | null = null;
   /** Whether its node has a member's id without that member's data, so that nothing it holds counts. */
   isStray = false;
   /** Whether its last process has ended with such an error. */
@@ -175,6 +177,7 @@ export class Machine {
       kind === "damaged";
     if (!isUnexpected) return;
     const detail = "error" in event ? stackOf(event.error) : JSON.stringify(fields);
+    if (this.expectedReport !== null && detail.includes(this.expectedReport)) return;
     this.#site.world.fail("exception", `${this.name} reports ${kind}: ${detail}`);
   }
 

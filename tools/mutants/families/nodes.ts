@@ -215,7 +215,7 @@ export const NODES: readonly Mutant[] = [
     row: "own 220",
     bug: "the default snapshot of a machine is plain JSON",
     file: "core/machine/tagged_json.ts",
-    anchor: "return this.#tag(name, `[${items.join()}]`);",
+    anchor: "return this.#tag(tag, container.finish());",
     replacement: 'return "{}";',
     killer: machineSeeds("I20", "I22", "I24", "I45", "I61"),
   },
@@ -233,5 +233,13 @@ export const NODES: readonly Mutant[] = [
       },
     ],
     killer: machineSeeds("I61", "I66"),
+  },
+  {
+    row: "own 222",
+    bug: "the snapshot of a state that apply has lost replaces the log",
+    file: "server/machine/program_machine.ts",
+    anchor: "if (mistake !== null) {",
+    replacement: "if (false) {",
+    killer: machineSeeds("I20", "I45", "I61"),
   },
 ];
