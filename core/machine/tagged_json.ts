@@ -22,7 +22,15 @@ import { ObjectNumbers } from "./object_numbers.ts";
 import { isPlainJson, PLAIN_DEPTH_MAX, propertyCountOf } from "./plain_json.ts";
 
 /** A state holds a value that would not come back equal. The message names its place. */
-export class UnsavableValueError extends Error {}
+export class UnsavableValueError extends Error {
+  /**
+   * @param path The steps from the state to the value, such as `.users` and `[3]`.
+   * @param what The value, as in "a function".
+   */
+  constructor(path: readonly string[], what: string) {
+    super(`state${path.join("")} is ${what}`);
+  }
+}
 
 /** The limits of those who will read a text. */
 export interface ReaderLimits {
@@ -264,7 +272,7 @@ function refuse(container: Container | null, what: string): never {
   steps.reverse();
   const hidden = steps.length - SHOWN_STEPS_MAX;
   if (hidden > 0) steps.splice(SHOWN_STEPS_MAX / 2, hidden, "…");
-  throw new UnsavableValueError(`state${steps.join("")} is ${what}`);
+  throw new UnsavableValueError(steps, what);
 }
 
 /** Turns the result of `JSON.parse` into the state, in place. It numbers objects in the writer's order. */

@@ -1,7 +1,5 @@
 // Converts the commands of a program's state machine into JSON.
 
-import { types } from "node:util";
-
 const encoder = new TextEncoder();
 
 /**
@@ -22,7 +20,7 @@ export function encodeCommand(command: unknown): Uint8Array {
 /** Refuses an object of a built-in type, such as a Set or an Error, of which JSON keeps nothing. */
 function refuseEmptied(name: string, part: unknown): unknown {
   if (typeof part !== "object" || part === null || Object.keys(part).length > 0) return part;
-  if (Array.isArray(part) || types.isTypedArray(part) || types.isBoxedPrimitive(part)) return part;
+  if ("length" in part || JSON.stringify(part) !== "{}") return part;
   const type = Object.prototype.toString.call(part).slice("[object ".length, -1);
   if (type === "Object") return part;
   const place = name === "" ? "" : ` at ${JSON.stringify(name)}`;

@@ -295,7 +295,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
     try {
       const command = parseJson(json) as Command;
       const returned = this.#definition.apply(this.#state, command, context);
-      if (returned === undefined || returned === null) throw nothingReturned(returned);
+      if (returned === undefined || returned === null) return refusalOfNothing(returned);
       const { state, result } = returned;
       // A new state may share its parts with the old one.
       mayHaveChanged = typeof this.#state === "object" && this.#state !== null;
@@ -361,7 +361,9 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
 
   #ownState(bytes: Uint8Array): State {
     const state = (this.#definition.restore ?? parseJson)(bytes);
-    if (dismissPromise(state)) throw new TypeError("restore returned a promise instead of a state");
+    if (dismissPromise(state)) {
+      throw new TypeError("Cannot restore a snapshot: restore returned a promise");
+    }
     return state as State;
   }
 }
@@ -378,10 +380,10 @@ const SUPERSEDED: MachineResult<never> = {
 const NO_LIMITS: ReaderLimits = { isJsonOnly: false };
 
 /** Older releases hash the message of a refusal, so this one has the words that V8 gives them. */
-function nothingReturned(returned: null | undefined): TypeError {
-  return new TypeError(
-    `Cannot destructure property 'state' of 'this[#definition].apply(...)' as it is ${returned}.`,
-  );
+function refusalOfNothing(returned: null | undefined): MachineResult<never> {
+  const message =
+    `Cannot destructure property 'state' of 'this[#definition].apply(...)' as it is ${returned}.`;
+  return { kind: "refused", message };
 }
 
 /** Says why a state cannot be saved, and what helps. */

@@ -1,8 +1,6 @@
 // Recognizes the mistakes with which a program's functions lose its state. Their types forbid them, but
 // `deno run` checks no types.
 
-import { types } from "node:util";
-
 /** Returns the mistake in a return value of `apply`, as in "a promise"; null if it loses no state. */
 export function mistakeOfApply(returned: unknown, stateBefore: unknown): string | null {
   const fields = Object(returned);
@@ -17,13 +15,15 @@ export function mistakeOfApply(returned: unknown, stateBefore: unknown): string 
 
 /** Returns a copy of the bytes that `snapshot` has returned, in any form; null if they are no bytes. */
 export function copyOfBytes(returned: unknown): Uint8Array | null {
-  if (types.isUint8Array(returned)) return new Uint8Array(returned);
-  if (types.isAnyArrayBuffer(returned)) return new Uint8Array(returned).slice();
+  if (returned instanceof Uint8Array) return new Uint8Array(returned);
+  if (returned instanceof ArrayBuffer || returned instanceof SharedArrayBuffer) {
+    return new Uint8Array(returned).slice();
+  }
   if (typeof returned !== "object" || returned === null || dismissPromise(returned)) return null;
   if (!("length" in returned || Symbol.iterator in returned)) return null;
   const items = Array.from(returned as ArrayLike<unknown>, (item) => Number(item ?? 0));
   // A list such as `[count >> 8, count]` relies on the cut to eight bits. A Float64Array does not.
-  const isKept = types.isTypedArray(returned) ? fitsByte : Number.isFinite;
+  const isKept = ArrayBuffer.isView(returned) ? fitsByte : Number.isFinite;
   return items.every(isKept) ? new Uint8Array(items) : null;
 }
 
