@@ -6,9 +6,7 @@ import fc from "fast-check";
 import * as todaysCore from "@raftkv/core/internal";
 import { run } from "../../tools/harness/run.ts";
 import { needs } from "../support/needs.ts";
-import { historyOf, withRelease } from "./release.ts";
-
-const RELEASE = "13c6f511";
+import { FOURTH_RELEASE, historyOf, withRelease } from "./release.ts";
 
 type Codec = Pick<typeof todaysCore, "readState" | "writeState">;
 
@@ -88,10 +86,10 @@ async function outputIn(cwd: string | URL): Promise<string> {
   return stdout;
 }
 
-needs(historyOf(RELEASE)).test(
+needs(historyOf(FOURTH_RELEASE)).test(
   "an earlier release writes the same snapshots, and gives each entry the same effect",
   () =>
-    withRelease(RELEASE, async ({ directory }) => {
+    withRelease(FOURTH_RELEASE, async ({ directory }) => {
       compareCodecs(await import(pathToFileURL(`${directory}/core/machine/tagged_json.ts`).href));
       assertEquals(await outputIn(new URL("../..", import.meta.url)), await outputIn(directory));
     }),

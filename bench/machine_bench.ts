@@ -1,6 +1,6 @@
 // The CPU time of a machine's default snapshot, as a multiple of the time for the bytes of its JSON.
 //
-// Run it with `deno run -A bench/machine_snapshot.ts`.
+// Run it with `deno run -A bench/machine_bench.ts`.
 
 import process from "node:process";
 import { defineStateMachine } from "@raftkv/embed";
