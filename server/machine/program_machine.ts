@@ -57,6 +57,8 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
   readonly versions: readonly number[];
   /** Whether older releases of RaftKV must read its snapshots until the cluster version excludes them. */
   isReadByOlderReleases = false;
+  /** Whether its node is the only member. */
+  isSoleMember: () => boolean = () => false;
   readonly #definition: StateMachineDefinition<State, Command, Result, Query, Answer>;
   #head: MachineHead = FIRST_HEAD;
   #state: State;
@@ -160,7 +162,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
     const hashed = hashedBytesOf(result, { isForOlderReleases: this.#isUnversioned });
     const hash = mixed(mixed(this.#head.hash, payload), hashed);
     this.#head = { ...this.#head, version, revision: this.revision + 1, hash };
-    return copyOf(result);
+    return copyOf(result, this.isSoleMember);
   }
 
   query(query: Query): Answer {

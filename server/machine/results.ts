@@ -4,6 +4,7 @@
 import { LIMITS } from "@raftkv/core";
 import { DecodeError } from "@raftkv/core/codec";
 import { readState, writeState } from "@raftkv/core/internal";
+import { copyWithClasses } from "./copy_with_classes.ts";
 import type { MachineResult } from "./definition.ts";
 
 /** The readers of a result. */
@@ -27,10 +28,16 @@ const decoder = new TextDecoder();
  * Returns a copy, as a node that has forwarded the command gets it. A result may be a part of the state,
  * which changes before the caller reads it.
  */
-export function copyOf<Result>(result: MachineResult<Result>): MachineResult<Result> {
+export function copyOf<Result>(
+  result: MachineResult<Result>,
+  isSoleMember: () => boolean,
+): MachineResult<Result> {
   if (result.kind !== "applied") return result;
   const text = exactTextOf(result);
   if (text !== null) return resultIn(text);
+  try {
+    if (isSoleMember()) return { kind: "applied", result: copyWithClasses(result.result) };
+  } catch { /* A proxy may throw. Its JSON has been written once already. */ }
   return { kind: "applied", result: JSON.parse(JSON.stringify(result)).result };
 }
 

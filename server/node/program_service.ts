@@ -48,6 +48,7 @@ export class ProgramService extends MachineService<Result> {
     super(options);
     this.#options = options;
     this.#machine = options.machine;
+    this.#machine.isSoleMember = () => this.members().length === 1;
     this.#firstRevision = options.machine.revision;
   }
 

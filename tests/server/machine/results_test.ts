@@ -71,6 +71,27 @@ class Ticket {
   seats = [1];
 }
 
+Deno.test("at a sole member, the copy of a result keeps its classes", async () => {
+  class Secret {
+    #number = 7;
+    read(): number {
+      return this.#number;
+    }
+  }
+  const initial = () => new Map([["a", new Set([new Ticket(), new Date(1), new URL("a:b")])]]);
+  const kept = initial();
+  await using group = await RaftKV.openMachine(defineStateMachine({
+    initial: () => null,
+    apply: () => ({ state: null, result: { kept, secret: new Secret() } }),
+    query: () => null,
+  }));
+  const result = await group.propose(null);
+  assertEquals([Deno.inspect(result.kept), result.secret.read()], [Deno.inspect(kept), 7]);
+  const [ticket] = result.kept.get("a")!;
+  (ticket as Ticket).seats.push(2);
+  assertEquals(kept, initial());
+});
+
 Deno.test("leader and follower give the same copy of any result, under each cluster version", () => {
   for (const before of [[], [SET_VERSION]]) {
     const ticket = new Ticket();

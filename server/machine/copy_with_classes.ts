@@ -1,0 +1,45 @@
+// Copies a result for the caller at a sole member. No message carries that result, so instances keep their
+// classes, and programs call their methods.
+
+/** Returns a deep copy. An object whose content only its class can read is not copied. */
+export function copyWithClasses<Value>(root: Value): Value {
+  const copies = new Map<object, object>();
+  const copyOf = (value: unknown): unknown => {
+    if (typeof value !== "object" || value === null) return value;
+    if (value instanceof Uint8Array) return Uint8Array.prototype.slice.call(value);
+    const copy = copies.get(value) ?? emptyLike(value);
+    if (copy !== null) copies.set(value, copy);
+    return copy ?? value;
+  };
+  const result = copyOf(root);
+  // The loop also visits the objects that it adds.
+  for (const [value, copy] of copies) {
+    if (value instanceof Set) value.forEach((item) => (copy as typeof value).add(copyOf(item)));
+    if (value instanceof Map) {
+      value.forEach((item, key) => (copy as typeof value).set(copyOf(key), copyOf(item)));
+    }
+    for (const name of Reflect.ownKeys(value)) {
+      const field = Object.getOwnPropertyDescriptor(value, name)!;
+      if ("value" in field) field.value = copyOf(field.value);
+      Object.defineProperty(copy, name, field);
+    }
+    Object.setPrototypeOf(copy, Object.getPrototypeOf(value));
+  }
+  return result as Value;
+}
+
+function emptyLike(value: object): object | null {
+  if (mayHavePrivateFields(value)) return null;
+  if (Array.isArray(value)) return [];
+  if (value instanceof Map) return new Map();
+  if (value instanceof Set) return new Set();
+  if (value instanceof Date) return new Date(value);
+  return Object.prototype.toString.call(value) === "[object Object]" ? {} : null;
+}
+
+/** Only the source of a class shows its private fields. */
+function mayHavePrivateFields(value: object): boolean {
+  const prototype = Object.getPrototypeOf(value);
+  return prototype !== null &&
+    (String(prototype.constructor).includes(".#") || mayHavePrivateFields(prototype));
+}
