@@ -13,7 +13,7 @@ import { WebSocketConnections } from "../server/websocket/websocket_connections.
 import { Credentials } from "../server/auth/credentials.ts";
 import { Guard } from "../server/auth/guard.ts";
 import { Monitor } from "../server/monitor/monitor.ts";
-import { ByteBudget } from "../server/service/byte_budget.ts";
+import { ByteBudget } from "../server/flow/byte_budget.ts";
 import { systemHost } from "../server/host/system_host.ts";
 import { BUDGET_BYTES_MAX } from "../server/config/memory_limits.ts";
 

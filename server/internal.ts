@@ -40,7 +40,7 @@ export {
   type StoreSizes,
 } from "./node/start_node.ts";
 export { type EventLoop, type Lane, Scheduler } from "./scheduler.ts";
-export { ByteBudget as ClockedBudget } from "./service/byte_budget.ts";
+export { ByteBudget as ClockedBudget } from "./flow/byte_budget.ts";
 
 // Otherwise the first call of gRPC would wait for a file, in real time.
 await loadGrpc();

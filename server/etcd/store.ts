@@ -1,7 +1,7 @@
 // The node as the methods of etcd's API use it: writes, reads, long work and the header of a response.
 
 import type { Command, EtcdReader, KvStateMachine, Permission, Steps } from "@raftkv/core/kv";
-import type { Semaphore } from "../listener/semaphore.ts";
+import type { Semaphore } from "../flow/semaphore.ts";
 import { runSteps } from "../steps.ts";
 import { type Accepted, type ServiceCall, start } from "../service/service_call.ts";
 import type { KvService } from "../service/kv_service.ts";

@@ -36,7 +36,7 @@ import { patternOf } from "./operation_routes.ts";
 import { parseQuery } from "./query.ts";
 import { acceptsType, replyBytes, replyFailure } from "./response.ts";
 import { awaitRoom, replyInRoom } from "./room_for_read.ts";
-import type { Room } from "../service/response_room.ts";
+import type { Room } from "../flow/response_windows.ts";
 
 /** The databases of Deno KV on one node. */
 export interface DenoKvOptions {

@@ -25,7 +25,7 @@ import type { ApiContext, ApiEnv, ApiErrorHandler, ApiHandler, ClusterContext } 
 import { allow, measured, withBody } from "./middleware.ts";
 import { largeBody, type Recipient } from "./etcd_responses.ts";
 import { reply, replyBytes, replyFailure } from "./response.ts";
-import type { Room } from "../service/response_room.ts";
+import type { Room } from "../flow/response_windows.ts";
 
 /** Creates the sub-app of the gateway. Older clients use the paths of its previews. */
 export function etcdRoutes(dispatcher: Dispatcher): Hono<ApiEnv> {

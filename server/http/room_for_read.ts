@@ -2,7 +2,7 @@
 
 import { ApiError } from "@raftkv/core/api";
 import { type Executed, type ReadCall, repeatRead } from "../service/service_call.ts";
-import type { Room, RoomRequest } from "../service/response_room.ts";
+import type { Room, RoomRequest } from "../flow/response_windows.ts";
 import { messageOf } from "./adapter.ts";
 import type { ApiContext } from "./context.ts";
 

@@ -20,7 +20,7 @@ import {
   VOUCHED,
 } from "@raftkv/core/kv";
 import { type AtomicWriteOutput, STATUS } from "@raftkv/core/kv-connect";
-import { Semaphore } from "../listener/semaphore.ts";
+import { Semaphore } from "../flow/semaphore.ts";
 import { execute } from "../service/service_call.ts";
 import { type DatabaseCall, type DatabaseNode, read } from "./call.ts";
 import { versionstampOf } from "./entries.ts";

@@ -11,7 +11,7 @@ import { type Listener, LISTENER_LIMITS } from "./options.ts";
 import { Origins } from "../config/origins.ts";
 import { BUDGET_BYTES_MAX } from "../config/memory_limits.ts";
 import { systemHost } from "../host/system_host.ts";
-import { ByteBudget as ClockedBudget } from "../service/byte_budget.ts";
+import { ByteBudget as ClockedBudget } from "../flow/byte_budget.ts";
 
 export {
   isLoopback,
@@ -20,7 +20,7 @@ export {
   urlOfAddress,
 } from "../config/listen_address.ts";
 export type { Client, HttpHandler, HttpRequest, HttpResponse } from "./message.ts";
-export { type Reservation, SMALL_REQUEST_BYTES } from "../service/byte_budget.ts";
+export { type Reservation, SMALL_REQUEST_BYTES } from "../flow/byte_budget.ts";
 export type { Listener };
 
 /** The bytes of the large requests that a program works on. */

@@ -41,9 +41,9 @@ import { createEtcdService } from "../etcd/service.ts";
 import type { GrpcHandler, GrpcStream } from "../listener/grpc.ts";
 import { MemoryObserver } from "../monitor/memory_level.ts";
 import type { MemoryJson } from "@raftkv/core/api";
-import { WriteQueue } from "../service/write_queue.ts";
+import { WriteQueue } from "../flow/write_queue.ts";
 import { LARGE_READS_MAX } from "../steps.ts";
-import { Semaphore } from "../listener/semaphore.ts";
+import { Semaphore } from "../flow/semaphore.ts";
 
 /** Dependencies of the service of a store. */
 export interface KvNodeServiceOptions extends NodeServiceOptions<CommandResult> {

@@ -16,7 +16,7 @@ import type { AuditLog } from "../auth/audit_log.ts";
 import type { Guard } from "../auth/guard.ts";
 import type { Monitor } from "../monitor/monitor.ts";
 import type { HostJson, MemoryJson } from "@raftkv/core/api";
-import type { ByteBudget } from "./byte_budget.ts";
+import type { ByteBudget } from "../flow/byte_budget.ts";
 import type { MachineFeed } from "./revision_feed.ts";
 import type { Host } from "../host/host.ts";
 

@@ -19,7 +19,7 @@ import type { ClusterVersion } from "./cluster_version.ts";
 import type { Callbacks, CallOptions } from "./kv_service.ts";
 import type { ReplicaRequest, ReplicaRequests } from "./replica_requests.ts";
 import { writeSpans } from "./response_info.ts";
-import { type QueuedWrite, WINDOW_COST, type WriteQueue } from "./write_queue.ts";
+import { PROPOSED_COST_MAX, type QueuedWrite, type WriteQueue } from "../flow/write_queue.ts";
 
 /** The parts of a node that a command passes. */
 export interface ProposerOptions {
@@ -112,11 +112,11 @@ export class Proposer {
         resolve: (reply) => {
           const respond = () => {
             resolve(reply);
-            if (write.cost < 2 * WINDOW_COST || requests.isStopping) onEnd();
+            if (write.cost < 2 * PROPOSED_COST_MAX || requests.isStopping) onEnd();
             // The other nodes apply it only now. Without a rest, a cheap write would meet two such entries.
             else clock.setTimer(Math.min(clock.nowMs() - startMs, REST_MS_MAX), onEnd);
           };
-          if (write.cost < WINDOW_COST || requests.isStopping) respond();
+          if (write.cost < PROPOSED_COST_MAX || requests.isStopping) respond();
           // The response may be as much work as the entry that this turn has applied.
           else scheduler.defer(respond, "prompt");
         },

@@ -2,7 +2,7 @@
 
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { ApiError } from "@raftkv/core/api";
-import { ByteBudget, SMALL_REQUEST_BYTES } from "../../server/service/byte_budget.ts";
+import { ByteBudget, SMALL_REQUEST_BYTES } from "../../server/flow/byte_budget.ts";
 import { Site } from "../../tools/harness/site.ts";
 import { until } from "../../tools/harness/until.ts";
 import { ManualClock } from "../support/host.ts";

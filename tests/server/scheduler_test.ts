@@ -2,7 +2,7 @@
 
 import { assert, assertEquals } from "@std/assert";
 import { BUDGET_MS, Scheduler } from "../../server/scheduler.ts";
-import { Pacer } from "../../server/service/pacer.ts";
+import { Pacer } from "../../server/flow/pacer.ts";
 import { systemHost } from "../../server/host/system_host.ts";
 import { hostWithClock } from "../support/host.ts";
 

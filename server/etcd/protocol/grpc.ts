@@ -2,11 +2,11 @@
 
 import type { Caller } from "@raftkv/core/kv";
 import { type GrpcHandler, type GrpcStream, refuseCall } from "../../listener/grpc.ts";
-import { Semaphore } from "../../listener/semaphore.ts";
+import { Semaphore } from "../../flow/semaphore.ts";
 import type { Observation, RouteMonitor } from "../../monitor/route_monitor.ts";
 import { requireToken } from "../../service/service_call.ts";
-import { SMALL_REQUEST_BYTES } from "../../service/byte_budget.ts";
-import type { Room } from "../../service/response_room.ts";
+import { SMALL_REQUEST_BYTES } from "../../flow/byte_budget.ts";
+import type { Room } from "../../flow/response_windows.ts";
 import {
   type Dispatcher,
   type Implementation,

@@ -2,7 +2,7 @@
 
 import { ApiError } from "@raftkv/core/api";
 import { cancelBody, failureResponse, type HttpResponse } from "../message.ts";
-import { type Reservation, UNRESERVED_BYTES } from "../../service/byte_budget.ts";
+import { type Reservation, UNRESERVED_BYTES } from "../../flow/byte_budget.ts";
 import { type Connection, type ConnectionOptions, end, writeAll } from "../connection.ts";
 import { Http1Parser, type Http1Request } from "./parser.ts";
 import { chunkOf, LAST_CHUNK, ResponseWriter } from "./response.ts";

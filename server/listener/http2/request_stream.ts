@@ -5,7 +5,7 @@ import { ApiError } from "@raftkv/core/api";
 import { ByteWriter } from "@raftkv/core/codec";
 import { bodyBytesMaxOf, cancelBody, type HttpRequest, type HttpResponse } from "../message.ts";
 import { targetFailure, targetOf } from "../request_target.ts";
-import { type Reservation, UNRESERVED_BYTES } from "../../service/byte_budget.ts";
+import { type Reservation, UNRESERVED_BYTES } from "../../flow/byte_budget.ts";
 import { heldBytesMaxOf } from "../connection.ts";
 import { asciiQueryOf } from "../http1/parser.ts";
 import { ERROR, FLAG, type Frame } from "./frames.ts";

@@ -2,7 +2,7 @@
 
 import { ByteSlab } from "@raftkv/core/codec";
 import type { ConnectionOptions } from "../connection.ts";
-import type { Semaphore } from "../semaphore.ts";
+import type { Semaphore } from "../../flow/semaphore.ts";
 import { FLAG, FRAME, type Frame, PAYLOAD_BYTES_MAX } from "./frames.ts";
 import type { Http2Output } from "./output.ts";
 

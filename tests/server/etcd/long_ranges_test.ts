@@ -7,7 +7,7 @@ import { typeOf } from "../../../server/etcd/protocol/message_type.ts";
 import type { RangeRequest } from "../../../server/etcd/protocol/messages.ts";
 import { PagedList } from "../../../server/etcd/protocol/paged_list.ts";
 import { EtcdStore } from "../../../server/etcd/store.ts";
-import { Semaphore } from "../../../server/listener/semaphore.ts";
+import { Semaphore } from "../../../server/flow/semaphore.ts";
 import { Log } from "../../core/kv/apply.ts";
 import { put, txn } from "../../core/kv/etcd_commands.ts";
 import { FakeService } from "../fake_service.ts";

@@ -6,7 +6,7 @@ import { ANONYMOUS, type Command, type Key, KvStateMachine } from "@raftkv/core/
 import { RaftKV } from "@raftkv/embed";
 import { concurrencyMethods } from "../../../server/etcd/concurrency.ts";
 import { EtcdStore } from "../../../server/etcd/store.ts";
-import { Semaphore } from "../../../server/listener/semaphore.ts";
+import { Semaphore } from "../../../server/flow/semaphore.ts";
 import { FakeService } from "../fake_service.ts";
 import { type ClientCall, GrpcClient } from "../../../tools/harness/grpc_client.ts";
 import { until } from "../../../tools/harness/until.ts";

@@ -21,7 +21,7 @@ import {
   ByteBudget,
   HOLD_WAIT_MS_MAX,
   UNRESERVED_BYTES,
-} from "../../../server/service/byte_budget.ts";
+} from "../../../server/flow/byte_budget.ts";
 import { ManualClock } from "../../support/host.ts";
 import { runOrThrow } from "../../../tools/harness/run.ts";
 import { until } from "../../../tools/harness/until.ts";

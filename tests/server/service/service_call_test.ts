@@ -2,7 +2,7 @@
 
 import { assertEquals } from "@std/assert";
 import { hashOf, newToken } from "../../../server/auth/tokens.ts";
-import { ByteBudget } from "../../../server/service/byte_budget.ts";
+import { ByteBudget } from "../../../server/flow/byte_budget.ts";
 import { until } from "../../../tools/harness/until.ts";
 import { ManualClock } from "../../support/host.ts";
 import { appUnderTest } from "../app_under_test.ts";

@@ -14,7 +14,7 @@ import { BUDGET_BYTES_MAX } from "../../../server/config/memory_limits.ts";
 import { Origins } from "../../../server/config/origins.ts";
 import type { Clock } from "../../../server/host/host.ts";
 import { Monitor } from "../../../server/monitor/monitor.ts";
-import { ByteBudget } from "../../../server/service/byte_budget.ts";
+import { ByteBudget } from "../../../server/flow/byte_budget.ts";
 
 /** A cluster of stores. */
 export type World = Cluster<CommandResult>;

@@ -11,7 +11,7 @@ import type { KeyValue } from "../../../../server/etcd/protocol/messages.ts";
 import { PagedList } from "../../../../server/etcd/protocol/paged_list.ts";
 import { encodeInPieces } from "../../../../server/etcd/protocol/protobuf.ts";
 import type { Call, EtcdService } from "../../../../server/etcd/protocol/service.ts";
-import { BLOCKED_SECONDS_MAX } from "../../../../server/service/response_room.ts";
+import { BLOCKED_SECONDS_MAX } from "../../../../server/flow/response_windows.ts";
 import { framed, GrpcClient } from "../../../../tools/harness/grpc_client.ts";
 import { until } from "../../../../tools/harness/until.ts";
 import { ManualClock } from "../../../support/host.ts";

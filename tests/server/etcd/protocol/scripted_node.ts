@@ -13,7 +13,7 @@ import {
   LISTENER_LIMITS,
   type ListenerLimits,
 } from "../../../../server/listener/options.ts";
-import { ByteBudget } from "../../../../server/service/byte_budget.ts";
+import { ByteBudget } from "../../../../server/flow/byte_budget.ts";
 import { FakeService } from "../../fake_service.ts";
 import type { Clock } from "../../../../server/host/host.ts";
 import { systemHost } from "../../../../server/host/system_host.ts";

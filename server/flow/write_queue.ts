@@ -6,7 +6,7 @@
 
 import { ApiError } from "@raftkv/core/api";
 import type { CommandCopies } from "@raftkv/core/replica";
-import type { Pipeline } from "./kv_service.ts";
+import type { Pipeline } from "../service/kv_service.ts";
 import { Pacer } from "./pacer.ts";
 import type { Host } from "../host/host.ts";
 
@@ -79,7 +79,7 @@ export class WriteQueue {
     // A copy goes with its original, so that the leader appends the two once.
     const original = hash === null ? undefined : this.#originalOf(payload, hash);
     const cost = original === undefined
-      ? Math.min(Math.ceil(write.cost) + ENTRY_COST, WINDOW_COST)
+      ? Math.min(Math.ceil(write.cost) + ENTRY_COST, PROPOSED_COST_MAX)
       : 0;
     const before = this.#waitingOf.get(client) ?? { count: 0, finish: 0 };
     const finish = Math.max(before.finish, original?.finish ?? this.#virtualTime) + cost;
@@ -105,7 +105,7 @@ export class WriteQueue {
     if (nowMs >= this.#sweptAtMs + SWEEP_MS) this.#sweep(nowMs);
     for (let next; (next = this.#waiting[0]) !== undefined;) {
       const isDue = next.deadlineMs <= nowMs;
-      if (!isDue && next.cost > 0 && this.#proposedCost >= WINDOW_COST) return;
+      if (!isDue && next.cost > 0 && this.#proposedCost >= PROPOSED_COST_MAX) return;
       this.#waiting.shift();
       if (isDue) this.#expire([next]);
       else this.#propose(next);
@@ -179,6 +179,6 @@ const SWEEP_MS = 50;
 const CHEAP_COST_MAX = 10;
 const CHEAP_BYTES_MAX = 262_144;
 /** A node proposes no further costly write while those without a result cost this much. */
-export const WINDOW_COST = 2_048;
+export const PROPOSED_COST_MAX = 2_048;
 const WRITES_MAX = 10_000;
 const BYTES_MAX = 67_108_864;

@@ -4,7 +4,7 @@
 import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
 import type { Clock, Timer } from "../host/host.ts";
-import { ResponseRoom } from "./response_room.ts";
+import { ResponseRoom } from "./response_windows.ts";
 
 /** A request up to this size takes no budget, and is parsed at once. A head may be as large. */
 export const SMALL_REQUEST_BYTES = 16_384;

@@ -12,7 +12,7 @@ import {
   ByteBudget,
   HOLD_WAIT_MS_MAX,
   type Reservation,
-} from "../../../server/service/byte_budget.ts";
+} from "../../../server/flow/byte_budget.ts";
 import { until } from "../../../tools/harness/until.ts";
 import { ok } from "../../../tools/harness/raw_http.ts";
 import { ManualClock } from "../../support/host.ts";

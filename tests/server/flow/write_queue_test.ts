@@ -1,6 +1,10 @@
 import { assertEquals, assertLess } from "@std/assert";
 import { until } from "../../../tools/harness/until.ts";
-import { type QueuedWrite, WINDOW_COST, WriteQueue } from "../../../server/service/write_queue.ts";
+import {
+  PROPOSED_COST_MAX,
+  type QueuedWrite,
+  WriteQueue,
+} from "../../../server/flow/write_queue.ts";
 import { hostWithClock } from "../../support/host.ts";
 
 /** A queue of numbered writes. Those of one number are copies. */
@@ -20,7 +24,7 @@ class Subject {
     for (const id of ids) {
       this.queue.add({
         payload: Uint8Array.of(id),
-        cost: WINDOW_COST,
+        cost: PROPOSED_COST_MAX,
         client: undefined,
         deadlineMs: 100,
         propose: (onEnd) => {

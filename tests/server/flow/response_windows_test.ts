@@ -2,13 +2,13 @@
 
 import { assert, assertEquals } from "@std/assert";
 import { setImmediate } from "node:timers/promises";
-import { ByteBudget } from "../../../server/service/byte_budget.ts";
+import { ByteBudget } from "../../../server/flow/byte_budget.ts";
 import {
   BLOCKED_SECONDS_MAX,
   type Room,
   ROOM_WAIT_SECONDS_MAX,
   type RoomRequest,
-} from "../../../server/service/response_room.ts";
+} from "../../../server/flow/response_windows.ts";
 import { ManualClock } from "../../support/host.ts";
 
 /** A room of 100 bytes, and a trace of what happens to the responses that ask for it. */
