@@ -55,6 +55,7 @@ export {
   UnsavableValueError,
   writeState,
 } from "./machine/tagged_json.ts";
+export { READ_RANGE_OUTPUT } from "./kv_connect/messages.ts";
 export { AuthTable } from "./kv/auth/auth_table.ts";
 export { finishSteps, STEP_WORK, type Steps, workOfBytes } from "./steps.ts";
 export { type PagedRangeResult, pagingReader } from "./kv/etcd/paged_range.ts";

@@ -80,7 +80,8 @@ export interface ReadRangeOutput {
   readonly count?: number;
 }
 
-const READ_RANGE_OUTPUT = message<ReadRangeOutput>({
+/** Its codec. */
+export const READ_RANGE_OUTPUT: MessageCodec<ReadRangeOutput> = message<ReadRangeOutput>({
   values: [1, KV_ENTRY, Infinity],
   count: [100, "integer"],
 });

@@ -137,7 +137,7 @@ function* stepsOf(store: EtcdStore, range: EtcdRange): Steps<RangeAtRevision> {
   return { ...yield* rangeReaderOf(store)(store.view(), range), revision };
 }
 
-/** Returns the reader of one request's ranges. A response that will wait for room keeps few records. */
+/** Returns the reader of one request's ranges. A response that may wait for a window keeps few records. */
 function rangeReaderOf({ service }: EtcdStore): ReturnType<typeof pagingReader> {
   return pagingReader(service.budget.responses.isCrowded ? CROWDED_RECORDS_MAX : RECORDS_MAX);
 }

@@ -2,7 +2,9 @@
 
 import { ETCD_DIGEST_BYTES, withEtcdTrailer } from "@raftkv/storage/internal";
 import { beginBackup } from "../operations/backup.ts";
-import type { EtcdService } from "./protocol/service.ts";
+import { PacedPieces, viewPin } from "../flow/mod.ts";
+import type { Encodable, ResponseHeader } from "./protocol/messages.ts";
+import type { Call, EtcdService } from "./protocol/service.ts";
 import { type EtcdStore, timeoutOf } from "./store.ts";
 
 /** The most bytes of a backup in one response, far below the limit of any client. */
@@ -10,22 +12,11 @@ const BLOB_BYTES_MAX = 131_072;
 
 /** Returns the methods. */
 export function maintenanceMethods(store: EtcdStore): Pick<EtcdService, "snapshot" | "defragment"> {
-  const { service } = store;
   return {
     async *snapshot(_, call) {
-      const { scheduler } = service.host;
-      const backup = await beginBackup(service, call.caller, { timeoutMs: timeoutOf(call) });
-      const header = store.header(backup.header.revision);
-      for (const { bytes, isLast } of withEtcdTrailer(backup.pieces)) {
-        for (let at = 0; at < bytes.length; at += BLOB_BYTES_MAX) {
-          if (scheduler.isSpent) await scheduler.pause();
-          call.signal.throwIfAborted();
-          const denial = backup.check();
-          if (denial !== null) throw denial;
-          // The size is known only at the end. Some clients read until no bytes remain.
-          const remainingBytes = isLast ? 0 : ETCD_DIGEST_BYTES;
-          yield { header, remainingBytes, blob: bytes.subarray(at, at + BLOB_BYTES_MAX) };
-        }
+      for await (const response of await openBackup(store, call)) {
+        call.signal.throwIfAborted();
+        yield response;
       }
     },
 
@@ -37,4 +28,27 @@ export function maintenanceMethods(store: EtcdStore): Pick<EtcdService, "snapsho
         respond: () => ({ header: store.header() }),
       }),
   };
+}
+
+type SnapshotResponse = Encodable<"SnapshotResponse">;
+
+async function openBackup(store: EtcdStore, call: Call): Promise<AsyncIterable<SnapshotResponse>> {
+  const { service } = store;
+  const timeoutMs = timeoutOf(call);
+  const { header, pieces, check } = await beginBackup(service, call.caller, { timeoutMs });
+  const responses = responsesOf(pieces, store.header(header.revision));
+  return new PacedPieces(responses, { service, check }).open({ pin: viewPin(service), call });
+}
+
+function* responsesOf(
+  pieces: Iterable<Uint8Array>,
+  header: ResponseHeader,
+): Generator<SnapshotResponse> {
+  for (const { bytes, isLast } of withEtcdTrailer(pieces)) {
+    // The size is known only at the end. Some clients read until no bytes remain.
+    const remainingBytes = isLast ? 0 : ETCD_DIGEST_BYTES;
+    for (let at = 0; at < bytes.length; at += BLOB_BYTES_MAX) {
+      yield { header, remainingBytes, blob: bytes.subarray(at, at + BLOB_BYTES_MAX) };
+    }
+  }
 }

@@ -1,7 +1,7 @@
 // The node as the methods of etcd's API use it: writes, reads, long work and the header of a response.
 
 import type { Command, EtcdReader, KvStateMachine, Permission, Steps } from "@raftkv/core/kv";
-import type { Semaphore } from "../flow/semaphore.ts";
+import type { Semaphore } from "../flow/mod.ts";
 import { runSteps } from "../steps.ts";
 import { type Accepted, type ServiceCall, start } from "../service/service_call.ts";
 import type { KvService } from "../service/kv_service.ts";
@@ -67,6 +67,7 @@ export class EtcdStore {
    */
   propose(call: Call, command: Command): Promise<Accepted> {
     const timeoutMs = timeoutOf(call);
+    call.hasProposed = true;
     const respond = (result: Accepted) => result;
     return this.execute(call, { kind: "propose", command, timeoutMs, respond }).then(
       (result) =>

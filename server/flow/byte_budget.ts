@@ -1,10 +1,11 @@
-// Bounds the memory of the large requests and responses that a node works on. The other bounds of bytes
+// Bounds the memory of the large requests that a node works on. The other bounds of bytes
 // in flight follow from the size of this budget, which the manual calls the allowance.
 
 import { LIMITS } from "@raftkv/core";
 import { ApiError } from "@raftkv/core/api";
 import type { Clock, Timer } from "../host/host.ts";
-import { ResponseRoom } from "./response_windows.ts";
+import { ResponseWindows } from "./response_windows.ts";
+import { Semaphore } from "./semaphore.ts";
 
 /** A request up to this size takes no budget, and is parsed at once. A head may be as large. */
 export const SMALL_REQUEST_BYTES = 16_384;
@@ -15,11 +16,11 @@ export const UNRESERVED_BYTES = 65_536;
 /** The longest time for which a large body that has arrived waits for the budget. */
 export const HOLD_WAIT_MS_MAX = 10_000;
 
-/** Room for a request that is still arriving. */
+/** The bytes for a request that is still arriving. */
 export interface Reservation {
   /** Resolves when the rest may be read, or the reservation has ended. */
   readonly ready: Promise<void>;
-  /** Gives the room back, or stops waiting for it. Further calls do nothing. */
+  /** Gives the bytes back, or stops waiting for it. Further calls do nothing. */
   readonly end: () => void;
 }
 
@@ -31,22 +32,21 @@ export interface Reservation {
 export class ByteBudget {
   /** The size of the whole budget. */
   readonly sizeBytes: number;
-  /** The part that large responses hold until they are sent. */
-  readonly responses: ResponseRoom;
+  /** The windows of large responses. They have as much memory again, so that no request waits for a reader. */
+  readonly responses: ResponseWindows;
   readonly #clock: Clock;
-  #leftBytes: number;
+  readonly #bytes: Semaphore;
   /** The functions that grant the waiting reservations, oldest first. */
   readonly #waiting = new Set<() => void>();
-  /** The functions that start the work that waits for bytes, oldest first, and their sizes. */
-  readonly #queued = new Map<() => void, number>();
-  /** The memory that this work has already. */
+  /** The size of the requests that have arrived and wait for bytes. */
   #queuedBytes = 0;
 
   /** Creates a budget of which nothing is taken. */
   constructor(sizeBytes: number, clock: Clock) {
     this.#clock = clock;
-    this.sizeBytes = this.#leftBytes = sizeBytes;
-    this.responses = new ResponseRoom(this, clock);
+    this.sizeBytes = sizeBytes;
+    this.#bytes = new Semaphore(sizeBytes);
+    this.responses = new ResponseWindows(sizeBytes, clock);
   }
 
   /** Whether any request waits to be read. */
@@ -56,25 +56,24 @@ export class ByteBudget {
 
   /** Takes bytes that are in memory already, even if fewer are left. */
   take(sizeBytes: number): void {
-    this.#leftBytes -= sizeBytes;
+    this.#bytes.take(sizeBytes);
   }
 
   /** Takes bytes if so many are left, and returns whether it did. */
   maybeTake(sizeBytes: number): boolean {
-    if (sizeBytes > Math.max(0, this.#leftBytes)) return false;
-    this.#leftBytes -= sizeBytes;
+    if (sizeBytes > Math.max(0, this.#bytes.free)) return false;
+    this.#bytes.take(sizeBytes);
     return true;
   }
 
   /** Gives bytes back. */
   release(sizeBytes: number): void {
-    this.#leftBytes += sizeBytes;
-    if (this.#queued.size > 0) this.#startQueued();
+    this.#bytes.release(sizeBytes);
     if (this.#waiting.size > 0) this.#grant();
   }
 
   /**
-   * Reserves room for the largest request, as soon as half of the budget is free. The other half is for
+   * Reserves the bytes of the largest request, as soon as half of the budget is free. The other half is for
    * work that cannot wait. A reservation lapses, so that a slow client does not keep others waiting.
    */
   reserve(): Reservation {
@@ -104,7 +103,7 @@ export class ByteBudget {
    */
   async acquire(sizeBytes: number): Promise<void> {
     if (sizeBytes === 0) return;
-    const isTaken = this.#queued.size === 0 && this.maybeTake(sizeBytes);
+    const isTaken = this.#queuedBytes === 0 && this.maybeTake(sizeBytes);
     if (!isTaken && !await this.#takeInTurn(sizeBytes)) {
       throw new ApiError("overloaded", "The node is processing too many large requests.");
     }
@@ -127,32 +126,16 @@ export class ByteBudget {
   /** Waits for bytes, unless the waiting work has a budget's size already. Returns whether it took them. */
   async #takeInTurn(sizeBytes: number): Promise<boolean> {
     if (this.#queuedBytes + sizeBytes > this.sizeBytes) return false;
-    const { promise, resolve } = Promise.withResolvers<boolean>();
-    const start = () => resolve(true);
-    const timer = this.#clock.setTimer(HOLD_WAIT_MS_MAX, () => {
-      this.#queued.delete(start);
-      resolve(false);
-      this.#startQueued();
-    });
-    this.#queued.set(start, sizeBytes);
     this.#queuedBytes += sizeBytes;
-    const isTaken = await promise;
+    const limit = { clock: this.#clock, waitMsMax: HOLD_WAIT_MS_MAX };
+    const isTaken = await this.#bytes.acquireWithin(sizeBytes, limit);
     this.#queuedBytes -= sizeBytes;
-    timer.cancel();
     return isTaken;
-  }
-
-  #startQueued(): void {
-    for (const [start, sizeBytes] of this.#queued) {
-      if (!this.maybeTake(sizeBytes)) return;
-      this.#queued.delete(start);
-      start();
-    }
   }
 
   #grant(): void {
     for (const grant of this.#waiting) {
-      if (this.#leftBytes < this.sizeBytes / 2) return;
+      if (this.#bytes.free < this.sizeBytes / 2) return;
       this.#waiting.delete(grant);
       grant();
     }

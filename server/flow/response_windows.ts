@@ -1,79 +1,75 @@
-// The part of the allowance that large responses hold until they are sent.
-//
-// A response asks once for all that it needs, and waits only for other responses. So it cannot be in a
-// deadlock with them, or with requests that wait for the allowance.
+// Bounds the memory that large responses hold until their clients have read them.
 
 import { ApiError } from "@raftkv/core/api";
 import type { Clock, Timer } from "../host/host.ts";
+import { overPinned, type Pin } from "./pins.ts";
 
-/** A response that asks for room. */
-export interface RoomRequest {
-  /** The memory that it needs while it is sent. It counts for at most half of all room. */
+/** The window of a response that is sent in pieces: a piece and its copy. */
+export const WINDOW_BYTES = 131_072;
+
+/** The time after which a response that waits for a window fails. */
+export const WINDOW_WAIT_SECONDS_MAX = 60;
+
+/** The time after which a response whose client takes nothing is stalled, and after which a pin counts. */
+export const GRACE_SECONDS = 5;
+
+/** A response that asks for a window. */
+export interface WindowRequest {
+  /** The memory that it needs at a time. It counts for at most a quarter of the memory of all windows. */
   readonly sizeBytes: number;
+  /** The old data that it keeps alive, also while it waits. */
+  readonly pin?: Pin | undefined;
   /** Its connection, if that serves many requests at a time. */
   readonly connection?: object | undefined;
   /** The wait ends when its signal aborts. A response that need not wait does not ask for the signal. */
   readonly call?: { readonly signal: AbortSignal };
-  /** The longest wait, to about a second, if it is shorter than {@linkcode ROOM_WAIT_SECONDS_MAX}. */
+  /** The longest wait, to about a second, if it is shorter than {@linkcode WINDOW_WAIT_SECONDS_MAX}. */
   readonly waitMsMax?: number;
-  /** Ends the response: its client has stopped reading while others wait. */
+  /** Whether it takes its window without waiting. */
+  readonly overdraws?: boolean;
+  /** Ends the response and drops its data. */
   readonly onEvicted: () => void;
 }
 
-/** The room of one response. */
-export interface Room {
+/** The window of one response. */
+export interface ResponseWindow {
   /** Notes that the response waits for its client to take a piece. */
   readonly onBlocked: () => void;
   /** Notes that the client has taken the piece. */
   readonly onTaken: () => void;
-  /** Gives the room back. Further calls do nothing. */
+  /** Gives the window back. Further calls do nothing. */
   readonly release: () => void;
 }
 
-/** The budget that the room is a part of. */
-interface Budget {
+interface OpenResponse {
   readonly sizeBytes: number;
-  take(sizeBytes: number): void;
-  release(sizeBytes: number): void;
-}
-
-interface Place {
-  readonly sizeBytes: number;
+  readonly pin: Pin | undefined;
   readonly connection: object;
   readonly onEvicted: () => void;
-  /** The seconds for which it has waited for its client while others waited; null if it does not wait. */
+  ageSeconds: number;
+  /** The time for which it has waited for its client; null if it does not wait. */
   blockedSeconds: number | null;
 }
 
-interface Waiter {
-  readonly admit: () => void;
-  readonly refuse: (reason: unknown) => void;
-  secondsLeft: number;
+interface Waiter extends PromiseWithResolvers<ResponseWindow> {
+  readonly secondsMax: number;
 }
 
-/** The time after which a response that waits for room fails. */
-export const ROOM_WAIT_SECONDS_MAX = 60;
-
-/** The time for which a client may take nothing of its response while others wait. */
-export const BLOCKED_SECONDS_MAX = 5;
-
-/** Gives responses room in the order of their arrival. One connection gets at most half of it. */
-export class ResponseRoom {
-  readonly #budget: Budget;
-  readonly #clock: Clock;
+/** The windows of a node's responses. One that does not fit waits, and holds up none that fits. */
+export class ResponseWindows {
   readonly #sizeBytes: number;
-  #usedBytes = 0;
-  readonly #usedBytesOf = new Map<object, number>();
-  readonly #holders = new Set<Place>();
-  readonly #waiting = new Map<Place, Waiter>();
-  /** Runs while any response waits. */
+  readonly #clock: Clock;
+  readonly #memory: SharedMemory;
+  /** The responses that have a window or wait for one, oldest first. */
+  readonly #open = new Set<OpenResponse>();
+  readonly #waiting = new Map<OpenResponse, Waiter>();
+  /** Runs while a response waits, or a pin is about to count. */
   #timer: Timer | null = null;
 
-  /** Creates a room of a third of the budget. Large requests are read while half of the budget is free. */
-  constructor(budget: Budget, clock: Clock) {
-    this.#budget = budget;
+  constructor(sizeBytes: number, clock: Clock) {
+    this.#sizeBytes = sizeBytes;
     this.#clock = clock;
-    this.#sizeBytes = 2 * Math.floor(budget.sizeBytes / 6);
+    this.#memory = new SharedMemory(sizeBytes);
   }
 
   /** Whether any response waits. */
@@ -81,105 +77,156 @@ export class ResponseRoom {
     return this.#waiting.size > 0;
   }
 
-  /** Returns room if the response need not wait for it, and else null. */
-  maybeAcquire(request: RoomRequest): Room | null {
-    const place = this.#placeOf(request);
-    this.#waiting.set(place, { admit: IGNORE, refuse: IGNORE, secondsLeft: 0 });
-    this.#admit();
-    if (this.#holders.has(place)) return this.#roomOf(place);
-    this.#refuse(place, null);
-    return null;
+  /** Returns a window if memory is plentiful, so that three quarters stay free, and else null. */
+  maybeAcquire(request: WindowRequest): ResponseWindow | null {
+    if (this.#memory.freeBytes - request.sizeBytes < 0.75 * this.#sizeBytes) return null;
+    return this.#grant(this.#add(request));
   }
 
   /**
-   * Waits for room.
+   * Waits for a window.
    *
    * @throws {ApiError} `timeout`, or the reason for which the call ends first
    */
-  async acquire(request: RoomRequest): Promise<Room> {
-    const { call, waitMsMax = Infinity } = request;
-    const place = this.#placeOf(request);
-    const { promise, resolve: admit, reject: refuse } = Promise.withResolvers<void>();
-    const secondsLeft = Math.min(waitMsMax / SECOND_MS, ROOM_WAIT_SECONDS_MAX);
-    this.#waiting.set(place, { admit, refuse, secondsLeft });
-    this.#admit();
-    const signal = this.#waiting.has(place) ? call?.signal : undefined;
-    const onAbort = () => this.#refuse(place, signal?.reason);
+  async acquire(request: WindowRequest): Promise<ResponseWindow> {
+    const { call, waitMsMax = Infinity, overdraws = false } = request;
+    const response = this.#add(request);
+    if (overdraws || this.#memory.fits(response)) return this.#grant(response);
+    const secondsMax = Math.min(waitMsMax / SECOND_MS, WINDOW_WAIT_SECONDS_MAX);
+    const waiter = { ...Promise.withResolvers<ResponseWindow>(), secondsMax };
+    this.#waiting.set(response, waiter);
+    const signal = call?.signal;
+    const onAbort = () => this.#remove(response, signal?.reason);
     if (signal?.aborted) onAbort();
     signal?.addEventListener("abort", onAbort);
-    try {
-      await promise;
-    } finally {
-      signal?.removeEventListener("abort", onAbort);
-    }
-    return this.#roomOf(place);
+    return await waiter.promise.finally(() => signal?.removeEventListener("abort", onAbort));
   }
 
-  #placeOf({ sizeBytes: neededBytes, connection = {}, onEvicted }: RoomRequest): Place {
-    const sizeBytes = Math.min(Math.ceil(neededBytes), this.#sizeBytes / 2);
-    return { sizeBytes, connection, onEvicted, blockedSeconds: null };
+  #add({ sizeBytes: neededBytes, pin, connection = {}, onEvicted }: WindowRequest): OpenResponse {
+    const sizeBytes = Math.ceil(Math.min(neededBytes, this.#sizeBytes / 4));
+    const response = { sizeBytes, pin, connection, onEvicted, ageSeconds: 0, blockedSeconds: null };
+    this.#open.add(response);
+    this.#startTimer();
+    return response;
   }
 
-  #roomOf(place: Place): Room {
+  #grant(response: OpenResponse): ResponseWindow {
+    this.#memory.take(response);
     return {
-      onBlocked: () => place.blockedSeconds = 0,
-      onTaken: () => place.blockedSeconds = null,
-      release: () => this.#release(place),
+      onBlocked: () => response.blockedSeconds = 0,
+      onTaken: () => response.blockedSeconds = null,
+      release: () => {
+        this.#remove(response);
+        this.#admit(this.#waiting);
+      },
     };
   }
 
-  #admit(): void {
-    for (const [place, { admit }] of this.#waiting) {
-      const ownBytes = (this.#usedBytesOf.get(place.connection) ?? 0) + place.sizeBytes;
-      if (ownBytes > this.#sizeBytes / 2) continue;
-      if (this.#usedBytes + place.sizeBytes > this.#sizeBytes) break;
-      this.#waiting.delete(place);
-      this.#holders.add(place);
-      this.#usedBytesOf.set(place.connection, ownBytes);
-      this.#usedBytes += place.sizeBytes;
-      this.#budget.take(place.sizeBytes);
-      admit();
-    }
-    if (this.isCrowded) this.#timer ??= this.#clock.setTimer(SECOND_MS, () => this.#onSecond());
-    else {
-      this.#timer?.cancel();
-      this.#timer = null;
+  #admit(waiting: Iterable<[OpenResponse, Waiter]>): void {
+    for (const [response, { resolve }] of waiting) {
+      if (!this.#memory.fits(response)) continue;
+      this.#waiting.delete(response);
+      resolve(this.#grant(response));
     }
   }
 
-  #release(place: Place): void {
-    if (!this.#holders.delete(place)) return;
-    const { connection, sizeBytes } = place;
-    const ownBytes = (this.#usedBytesOf.get(connection) ?? 0) - sizeBytes;
-    if (ownBytes > 0) this.#usedBytesOf.set(connection, ownBytes);
-    else this.#usedBytesOf.delete(connection);
-    this.#usedBytes -= sizeBytes;
-    this.#budget.release(sizeBytes);
-    this.#admit();
+  /** Takes the window of a response back, or ends its wait with a failure. */
+  #remove(response: OpenResponse, failure?: unknown): void {
+    if (!this.#open.delete(response)) return;
+    this.#waiting.get(response)?.reject(
+      failure ?? new ApiError("timeout", "The node is sending too many large responses."),
+    );
+    if (!this.#waiting.delete(response)) this.#memory.release(response);
+    if (this.#open.size > 1) return;
+    this.#timer?.cancel();
+    this.#timer = null;
   }
 
-  #refuse(place: Place, reason: unknown): void {
-    this.#waiting.get(place)?.refuse(reason);
-    this.#waiting.delete(place);
-    this.#admit();
+  /** A response that is alone neither waits nor pins too much. */
+  #startTimer(): void {
+    if (this.#open.size <= 1) return;
+    this.#timer ??= this.#clock.setTimer(SECOND_MS, () => this.#onSecond());
   }
 
   /** Counts timers instead of reading the clock: a pause of the node is no fault of a client. */
   #onSecond(): void {
     this.#timer = null;
-    for (const place of this.#holders) {
-      if (place.blockedSeconds === null || ++place.blockedSeconds <= BLOCKED_SECONDS_MAX) continue;
-      place.onEvicted();
-      this.#release(place);
+    for (const response of this.#open) {
+      response.ageSeconds++;
+      if (response.blockedSeconds !== null) response.blockedSeconds++;
     }
-    for (const [place, waiter] of this.#waiting) {
-      if (--waiter.secondsLeft > 0) continue;
-      this.#waiting.delete(place);
-      waiter.refuse(new ApiError("timeout", "The node is sending too many large responses."));
+    this.#limitPins();
+    this.#evictStalled();
+    for (const [response, { secondsMax }] of this.#waiting) {
+      if (response.ageSeconds >= secondsMax) this.#remove(response);
     }
-    this.#admit();
+    if (this.isCrowded || !this.#open.values().every(isOld)) this.#startTimer();
+  }
+
+  #limitPins(): void {
+    for (;;) {
+      const pinning = overPinned([...this.#open].filter(isOld), this.#sizeBytes);
+      if (pinning.length === 0) return;
+      this.#evict(pinning.find(isStalled) ?? pinning[0]!);
+    }
+  }
+
+  /** Evicts stalled responses, the largest first, while another waits only because of them. */
+  #evictStalled(): void {
+    const stalled = [...this.#open].filter(isStalled).sort((a, b) => b.sizeBytes - a.sizeBytes);
+    while (stalled.length > 0 && this.#delayOthers(stalled)) this.#evict(stalled.shift()!);
+  }
+
+  /** Whether a waiting response would fit without the windows of these. */
+  #delayOthers(responses: readonly OpenResponse[]): boolean {
+    for (const response of responses) this.#memory.release(response);
+    const wouldFit = this.#waiting.keys().some((each) => this.#memory.fits(each));
+    for (const response of responses) this.#memory.take(response);
+    return wouldFit;
+  }
+
+  #evict(response: OpenResponse): void {
+    const hasWindow = !this.#waiting.has(response);
+    this.#remove(response);
+    // The newest go first: those that came with a stalled response are likely to stall too.
+    this.#admit([...this.#waiting].reverse());
+    if (hasWindow) response.onEvicted();
   }
 }
 
+/**
+ * Memory of which a connection gets less than half of what is free. So large windows leave space for smaller
+ * ones, and a busy connection for others. Network switches call this a dynamic threshold.
+ */
+class SharedMemory {
+  freeBytes: number;
+  readonly #heldBytes = new WeakMap<object, number>();
+
+  constructor(sizeBytes: number) {
+    this.freeBytes = sizeBytes;
+  }
+
+  fits({ sizeBytes, connection }: OpenResponse): boolean {
+    return (this.#heldBytes.get(connection) ?? 0) + sizeBytes < this.freeBytes / 2;
+  }
+
+  take({ sizeBytes, connection }: OpenResponse): void {
+    this.freeBytes -= sizeBytes;
+    this.#heldBytes.set(connection, (this.#heldBytes.get(connection) ?? 0) + sizeBytes);
+  }
+
+  release({ sizeBytes, connection }: OpenResponse): void {
+    this.freeBytes += sizeBytes;
+    this.#heldBytes.set(connection, this.#heldBytes.get(connection)! - sizeBytes);
+  }
+}
+
+function isOld({ ageSeconds }: OpenResponse): boolean {
+  return ageSeconds > GRACE_SECONDS;
+}
+
+function isStalled({ blockedSeconds }: OpenResponse): boolean {
+  return blockedSeconds !== null && blockedSeconds > GRACE_SECONDS;
+}
+
 const SECOND_MS = 1_000;
-const IGNORE = () => {};

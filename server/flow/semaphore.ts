@@ -16,13 +16,23 @@ export class Semaphore {
     this.#free = unitsMax;
   }
 
+  /** The units that are left; negative after an overdraft. */
+  get free(): number {
+    return this.#free;
+  }
+
+  /** Takes units, even if fewer are left. */
+  take(units: number): void {
+    this.#free -= units;
+  }
+
   /** Waits for units, which are at most all. */
   acquire(units = 1): Promise<void> {
     return new Promise((admit) => this.#enqueue({ units, admit }));
   }
 
   /** Waits for units, which are at most all. Returns whether they came in time. */
-  tryAcquire(
+  acquireWithin(
     units: number,
     { clock, waitMsMax }: { readonly clock: Clock; readonly waitMsMax: number },
   ): Promise<boolean> {
@@ -44,7 +54,7 @@ export class Semaphore {
   /** Gives units back. */
   release(units = 1): void {
     this.#free += units;
-    this.#admit();
+    if (this.#waiting.size > 0) this.#admit();
   }
 
   #enqueue(waiter: Waiter): void {

@@ -6,9 +6,14 @@
 
 import { ApiError } from "@raftkv/core/api";
 import type { CommandCopies } from "@raftkv/core/replica";
-import type { Pipeline } from "../service/kv_service.ts";
 import { Pacer } from "./pacer.ts";
 import type { Host } from "../host/host.ts";
+
+/** A connection with many calls under way. */
+export interface Pipeline {
+  /** The size of its pending requests. */
+  readonly pendingBytes: number;
+}
 
 /** A write that is not proposed yet. */
 export interface QueuedWrite {
@@ -33,7 +38,7 @@ export interface WriteQueueOptions {
   readonly budgetBytes?: number;
 }
 
-interface Place extends QueuedWrite {
+interface RankedWrite extends QueuedWrite {
   readonly hash: number | null;
   /** The virtual time at which it would end if all clients were served at once. */
   readonly finish: number;
@@ -45,10 +50,10 @@ export class WriteQueue {
   /** Thousands of writes may time out together. */
   readonly #pacer: Pacer;
   /** Ordered by `finish`. */
-  #waiting: Place[] = [];
+  #waiting: RankedWrite[] = [];
   #waitingBytes = 0;
   readonly #waitingOf = new Map<object | undefined, { count: number; finish: number }>();
-  readonly #proposed = new Set<Place>();
+  readonly #proposed = new Set<RankedWrite>();
   #proposedCost = 0;
   #virtualTime = 0;
   #term: number;
@@ -85,7 +90,7 @@ export class WriteQueue {
     const finish = Math.max(before.finish, original?.finish ?? this.#virtualTime) + cost;
     this.#waitingOf.set(client, { count: before.count + 1, finish });
     const follows = original !== undefined && before.count === 0;
-    const at = follows ? this.#waiting.lastIndexOf(original) + 1 : this.#placeAfter(finish);
+    const at = follows ? this.#waiting.lastIndexOf(original) + 1 : this.#positionAfter(finish);
     this.#waiting.splice(at, 0, { ...write, client, cost, hash, finish });
     this.#waitingBytes += payload.length;
     this.advance();
@@ -115,14 +120,14 @@ export class WriteQueue {
   /** Rejects all waiting writes: the node stops. */
   stop(): void {
     const failure = new ApiError("stopping");
-    for (const place of this.#waiting.splice(0)) {
-      this.#release(place);
-      place.reject(failure);
+    for (const ranked of this.#waiting.splice(0)) {
+      this.#release(ranked);
+      ranked.reject(failure);
     }
   }
 
   /** Returns the position after all waiting writes that end no later. */
-  #placeAfter(finish: number): number {
+  #positionAfter(finish: number): number {
     let low = 0;
     let high = this.#waiting.length;
     while (low < high) {
@@ -133,19 +138,19 @@ export class WriteQueue {
     return low;
   }
 
-  #originalOf(payload: Uint8Array, hash: number): Place | undefined {
-    const hasHash = (other: Place) => other.hash === hash;
+  #originalOf(payload: Uint8Array, hash: number): RankedWrite | undefined {
+    const hasHash = (other: RankedWrite) => other.hash === hash;
     const found = this.#proposed.values().find(hasHash) ?? this.#waiting.find(hasHash);
     return found && this.#options.copies.isCopy(payload, found.payload) ? found : undefined;
   }
 
-  #propose(place: Place): void {
-    this.#release(place);
-    this.#virtualTime = Math.max(this.#virtualTime, place.finish);
-    this.#proposed.add(place);
-    this.#proposedCost += place.cost;
-    place.propose(() => {
-      if (this.#proposed.delete(place)) this.#proposedCost -= place.cost;
+  #propose(ranked: RankedWrite): void {
+    this.#release(ranked);
+    this.#virtualTime = Math.max(this.#virtualTime, ranked.finish);
+    this.#proposed.add(ranked);
+    this.#proposedCost += ranked.cost;
+    ranked.propose(() => {
+      if (this.#proposed.delete(ranked)) this.#proposedCost -= ranked.cost;
       this.advance();
     });
   }
@@ -157,16 +162,16 @@ export class WriteQueue {
     if (due.length > 0) this.#expire(due);
   }
 
-  #expire(due: readonly Place[]): void {
+  #expire(due: readonly RankedWrite[]): void {
     const { leaderId } = this.#options.replica;
     const failure = new ApiError(leaderId === null ? "no_leader" : "overloaded");
-    for (const place of due) {
-      this.#release(place);
-      this.#pacer.run(() => place.reject(failure), this);
+    for (const ranked of due) {
+      this.#release(ranked);
+      this.#pacer.run(() => ranked.reject(failure), this);
     }
   }
 
-  #release({ payload, client }: Place): void {
+  #release({ payload, client }: RankedWrite): void {
     this.#waitingBytes -= payload.length;
     if (--this.#waitingOf.get(client)!.count === 0) this.#waitingOf.delete(client);
   }

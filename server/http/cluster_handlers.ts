@@ -13,7 +13,8 @@ import { type ClusterCall, execute } from "../service/service_call.ts";
 import type { ClusterService } from "../service/kv_service.ts";
 import { beginBackup } from "../operations/backup.ts";
 import { healthHandler, livezHandler, readyzHandler } from "./probes.ts";
-import { pacedStream } from "./paced_stream.ts";
+import { bodyInPieces, throwAsOverloaded } from "./large_response.ts";
+import { viewPin } from "../flow/mod.ts";
 import { TIMEOUT_MS_DEFAULT } from "../service/timeout.ts";
 
 type ClusterHandler = RouteHandler<ClusterService, unknown>;
@@ -46,11 +47,10 @@ export const auditHandler: RouteHandler = async (c, route) => {
   const { service, caller } = c.get("raftkv");
   const fields = auditLog.parse(await requestFields(c, route));
   await execute(service, readCall(fields, TO_AUDIT, () => null), caller);
-  const { scheduler } = service.host;
   const check = () => service.guard.check(caller, [TO_AUDIT]);
-  return replyBytes(c, pacedStream(service.auditLog?.read() ?? [], { scheduler, check }), {
-    type: "application/x-ndjson",
-  });
+  const pieces = service.auditLog?.read() ?? [].values();
+  const body = await bodyInPieces(c, pieces, { check }).catch(throwAsOverloaded);
+  return replyBytes(c, body, { type: "application/x-ndjson" });
 };
 
 /** Sends the whole state as a backup file. */
@@ -61,9 +61,10 @@ const backupHandler: ClusterHandler = async (c, route) => {
   );
   const { header, pieces, check } = await beginBackup(service, caller, { timeoutMs, consistency });
   const { revision, point } = header;
-  const { scheduler } = service.host;
   const name = `raftkv-${service.clusterId}-${point.last.index}.backup`;
-  return replyBytes(c, pacedStream(pieces, { scheduler, check }), {
+  const pin = viewPin(service);
+  const body = await bodyInPieces(c, pieces, { pin, check }).catch(throwAsOverloaded);
+  return replyBytes(c, body, {
     revision,
     headers: { "content-disposition": `attachment; filename="${name}"` },
   });

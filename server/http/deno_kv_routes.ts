@@ -23,7 +23,12 @@ import type { AtomicWrites } from "../kv_connect/atomic_writes.ts";
 import type { DatabaseCall, DatabaseNode } from "../kv_connect/call.ts";
 import { Database } from "../kv_connect/database.ts";
 import { metadataOf } from "../kv_connect/metadata.ts";
-import { rangesOf, snapshotRead, type WantedRange } from "../kv_connect/snapshot_read.ts";
+import {
+  type LargeRead,
+  rangesOf,
+  snapshotRead,
+  type WantedRange,
+} from "../kv_connect/snapshot_read.ts";
 import { openWatch } from "../kv_connect/watches.ts";
 import { commandOf } from "../kv_connect/write_command.ts";
 import { runSteps, type Steps, workOfBytes } from "../steps.ts";
@@ -35,8 +40,8 @@ import { allow, measured, withBody } from "./middleware.ts";
 import { patternOf } from "./operation_routes.ts";
 import { parseQuery } from "./query.ts";
 import { acceptsType, replyBytes, replyFailure } from "./response.ts";
-import { awaitRoom, replyInRoom } from "./room_for_read.ts";
-import type { Room } from "../flow/response_windows.ts";
+import { bodyInPieces, replyWhole, throwAsOverloaded, wholeRequest } from "./large_response.ts";
+import { viewPin, WINDOW_BYTES } from "../flow/mod.ts";
 
 /** The databases of Deno KV on one node. */
 export interface DenoKvOptions {
@@ -140,17 +145,26 @@ async function exchangeMetadata(c: ApiContext, call: DatabaseCall): Promise<Resp
 
 async function readRanges(c: ApiContext, call: DatabaseCall): Promise<Response> {
   const wanted = await runSteps(translateRead(call, c.get("raftkv").body), call.node.service.host);
-  let room: Room | undefined;
-  const bytes = await snapshotRead(call, wanted, async (sizeBytes) => {
-    await messageOf(c.req.raw)?.awaitRoom?.();
-    // The protocol has no time limit of its own, and a client repeats a read that is refused.
-    room = await awaitRoom(c, { sizeBytes, waitMsMax: Infinity });
-  }).catch((thrown) => {
-    room?.release();
-    throw thrown;
-  });
-  const respond = () => replyBytes(c, bytes, PROTOBUF);
-  return room === undefined ? respond() : replyInRoom(c, room, respond);
+  const read = await snapshotRead(call, wanted);
+  if (read instanceof Uint8Array) return replyBytes(c, read, PROTOBUF);
+  const window = call.node.service.budget.responses.maybeAcquire(wholeRequest(c, read.sizeBytes));
+  if (window === null) return replyInPieces(c, read, wanted);
+  return replyWhole(c, window, async () => replyBytes(c, await read.whole(), PROTOBUF));
+}
+
+async function replyInPieces(
+  c: ApiContext,
+  read: LargeRead,
+  wanted: readonly WantedRange[],
+): Promise<Response> {
+  const { service, caller } = c.get("raftkv");
+  // The protocol has no time limit of its own, and a client repeats a read that is refused.
+  const body = await bodyInPieces(c, await read.pieces(), {
+    sizeBytes: WINDOW_BYTES + read.valueBytesMax,
+    pin: viewPin(service),
+    check: () => service.guard.check(caller, wanted),
+  }).catch(throwAsOverloaded);
+  return replyBytes(c, body, PROTOBUF);
 }
 
 async function atomicWrite(

@@ -11,8 +11,8 @@ import {
 } from "../etcd/protocol/dispatcher.ts";
 import { jsonPieces, parseJson, splitJson } from "../etcd/protocol/json.ts";
 import {
-  heldBytesOf,
   type Message,
+  type MessageType,
   PIECE_BYTES,
   sizeOf,
   typeOf,
@@ -23,9 +23,11 @@ import { textOfBody } from "../json/request_body.ts";
 import { messageOf } from "./adapter.ts";
 import type { ApiContext, ApiEnv, ApiErrorHandler, ApiHandler, ClusterContext } from "./context.ts";
 import { allow, measured, withBody } from "./middleware.ts";
-import { largeBody, type Recipient } from "./etcd_responses.ts";
+import { bodyInPieces, wholeRequest } from "./large_response.ts";
 import { reply, replyBytes, replyFailure } from "./response.ts";
-import type { Room } from "../flow/response_windows.ts";
+import { piecesOfText } from "../flow/mod.ts";
+import { windowOf } from "../etcd/protocol/response_window.ts";
+import { beginChunk } from "../listener/http1/response.ts";
 
 /** Creates the sub-app of the gateway. Older clients use the paths of its previews. */
 export function etcdRoutes(dispatcher: Dispatcher): Hono<ApiEnv> {
@@ -80,8 +82,8 @@ export function startingEtcdRoutes(): Hono {
 
 const GATEWAY_PREFIXES = ["/v3", "/v3beta", "/v3alpha"];
 const VERSIONS = JSON.stringify({ etcdserver: ETCD_VERSION, etcdcluster: "3.5.0" });
-/** A line is in memory as pieces, and then as a whole. */
-const LINE_COPIES = 2;
+/** The node checks the permissions of a call when it reads, as etcd does. */
+const ALREADY_CHECKED = () => null;
 const JSON_TYPE = { type: "application/json" };
 
 function metadataOf({ req }: ApiContext): Metadata {
@@ -101,17 +103,19 @@ async function serve(c: ApiContext, dispatcher: Dispatcher, name: MethodName): P
       ? requestsOf(method, { text, call, dispatcher })
       : await requestOf(method, text, dispatcher);
     if (method.kind === "unary") {
-      return replyMessage(c, method, await implementation(request, call));
+      return replyMessage(c, await implementation(request, call), { method, call });
     }
     whenClientLeaves(c, () => isStreaming || call.end(ETCD_ERRORS.canceled));
     const result = implementation(request, call);
-    if (method.kind === "waiting") return replyMessage(c, method, await unlessEnded(call, result));
+    if (method.kind === "waiting") {
+      return replyMessage(c, await unlessEnded(call, result), { method, call });
+    }
     const responses = result[Symbol.asyncIterator]();
     call.whenEnded(() => void responses.return?.().catch(() => {}));
     const first = await unlessEnded(call, responses.next());
     isStreaming = true;
     const errorOf = (thrown: unknown) => dispatcher.errorOf(thrown, caller);
-    const lines = linesOf(method, { first, responses, call, errorOf, recipient: recipientOf(c) });
+    const lines = linesOf(c, { method, first, responses, call, errorOf });
     return replyBytes(c, lines, { ...JSON_TYPE, isEndless: true });
   } finally {
     if (!isStreaming) call.end(ETCD_ERRORS.canceled);
@@ -166,16 +170,20 @@ function unlessEnded<Value>({ signal }: OpenCall, promise: Promise<Value>): Prom
   });
 }
 
-async function replyMessage(c: ApiContext, method: Method, response: Message): Promise<Response> {
+async function replyMessage(
+  c: ApiContext,
+  response: Message,
+  { method, call }: { readonly method: Method; readonly call: OpenCall },
+): Promise<Response> {
   const type = typeOf(method.response);
   if (sizeOf(type, response) <= PIECE_BYTES) {
     return reply(c, [...jsonPieces(type, response)].join(""));
   }
-  return replyBytes(c, await largeBody(type, response, recipientOf(c)), JSON_TYPE);
-}
-
-function recipientOf(c: ApiContext): Recipient {
-  return { service: c.get("raftkv").service, connection: messageOf(c.req.raw)?.connection };
+  const body = await bodyInPieces(c, piecesOfText(jsonPieces(type, response)), {
+    ...windowOf(type, response, { service: c.get("raftkv").service, call }),
+    check: ALREADY_CHECKED,
+  });
+  return replyBytes(c, body, JSON_TYPE);
 }
 
 /** A stream whose first response has come. */
@@ -184,57 +192,76 @@ interface BegunStream {
   readonly responses: AsyncIterator<Message>;
   readonly call: OpenCall;
   readonly errorOf: (thrown: unknown) => GrpcError;
-  readonly recipient: Recipient;
+  readonly method: Method;
 }
 
 /** Sends each message as one line in one chunk: some clients parse each chunk by itself. */
 function linesOf(
-  { response: name }: Method,
-  { first, responses, call, errorOf, recipient: { service, connection } }: BegunStream,
+  c: ApiContext,
+  { method, first, responses, call, errorOf }: BegunStream,
 ): ReadableStream<Uint8Array> {
-  const { host: { scheduler }, budget } = service;
-  const type = typeOf(name);
-  /** The room of a large line. One that is evicted counts only among the bytes of its connection. */
-  let room: Room | undefined;
+  const type = typeOf(method.response);
   let ready: IteratorResult<Message> | null = first;
+  /** The rest of a line. */
+  let pieces: AsyncIterator<Uint8Array, undefined> | null = null;
   let isCanceled = false;
-  const nextLine = async (): Promise<Uint8Array | null> => {
-    room?.release();
+  const nextPiece = async (): Promise<Uint8Array | null> => {
+    const piece = (await pieces?.next())?.value;
+    if (piece !== undefined) return piece;
+    pieces = null;
     const { done, value } = ready ?? await unlessEnded(call, responses.next());
     ready = null;
     if (done) return null;
-    if (sizeOf(type, value) > PIECE_BYTES) {
-      const sizeBytes = LINE_COPIES * heldBytesOf(type, value);
-      room = await budget.responses.acquire({ sizeBytes, connection, call, onEvicted: () => {} });
-    }
-    const parts = [Buffer.from('{"result":')];
-    for (const piece of jsonPieces(type, value)) {
-      if (scheduler.isSpent) await scheduler.pause("prompt");
-      parts.push(Buffer.from(piece));
-    }
-    return Buffer.concat([...parts, Buffer.from("}\n")]);
+    pieces = linePieces(c, { type, message: value });
+    return nextPiece();
   };
   return new ReadableStream({
     pull: async (controller) => {
       let isLast = false;
-      const line = await nextLine().catch((thrown) => {
+      const piece = await nextPiece().catch((thrown) => {
         isLast = true;
         return errorLineOf(errorOf(thrown));
       });
-      if (isCanceled || isLast) room?.release();
       if (isCanceled) return;
-      room?.onBlocked();
-      if (line !== null) controller.enqueue(line);
-      if (line !== null && !isLast) return;
+      if (piece !== null) controller.enqueue(piece);
+      if (piece !== null && !isLast) return;
       controller.close();
       call.end(ETCD_ERRORS.canceled);
     },
     cancel: () => {
       isCanceled = true;
-      room?.release();
       call.end(ETCD_ERRORS.canceled);
     },
   }, { highWaterMark: 0 });
+}
+
+/** Yields a line. A long one is encoded twice, since a chunk begins with its size. */
+async function* linePieces(
+  c: ApiContext,
+  { type, message }: { readonly type: MessageType; readonly message: Message },
+): AsyncGenerator<Uint8Array, undefined> {
+  const { host: { scheduler }, budget } = c.get("raftkv").service;
+  async function* encode(): AsyncGenerator<Uint8Array> {
+    for (const piece of piecesOfText(['{"result":'], jsonPieces(type, message), ["}\n"])) {
+      if (scheduler.isSpent) await scheduler.pause("prompt");
+      if (typeof piece !== "number") yield piece;
+    }
+  }
+  if (sizeOf(type, message) <= PIECE_BYTES) {
+    if (scheduler.isSpent) await scheduler.pause("prompt");
+    yield Buffer.from(`{"result":${[...jsonPieces(type, message)].join("")}}\n`);
+    return;
+  }
+  let sizeBytes = 0;
+  for await (const { length } of encode()) sizeBytes += length;
+  if (messageOf(c.req.raw) !== undefined) {
+    yield beginChunk(sizeBytes);
+    yield* encode();
+    return;
+  }
+  // Another server would make a chunk of each piece.
+  const window = await budget.responses.acquire(wholeRequest(c, sizeBytes));
+  yield await Array.fromAsync(encode()).then(Buffer.concat).finally(window.release);
 }
 
 /** Has the fields of both generations of etcd's gateway. */

@@ -15,7 +15,7 @@ import {
   type Reservation,
   SMALL_REQUEST_BYTES,
   UNRESERVED_BYTES,
-} from "../flow/byte_budget.ts";
+} from "../flow/mod.ts";
 import type { ClusterService } from "../service/kv_service.ts";
 import { messageOf, rawTargetOf } from "./adapter.ts";
 import type { ApiEnv, ApiErrorHandler, ApiHandler, ClusterContext } from "./context.ts";

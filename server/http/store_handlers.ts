@@ -9,19 +9,28 @@ import type { ApiContext, RouteHandler } from "./context.ts";
 import { refuseCondition, requestFields } from "./request_fields.ts";
 import { finishSteps, runSteps } from "../steps.ts";
 import { ndjsonOf } from "../operations/ndjson.ts";
-import { execute, type Executed, type ServiceResponse } from "../service/service_call.ts";
+import {
+  execute,
+  type Executed,
+  needsOf,
+  type ReadCall,
+  repeatRead,
+  type ServiceResponse,
+} from "../service/service_call.ts";
 import {
   findCall,
   type FoundKey,
   get,
+  type GetRequest,
   keyResponse,
   rangeViewCall,
-  toRead,
+  viewOfKey,
   wholeRange,
 } from "../operations/read.ts";
-import { acceptsType, reply, replyBytes, replyEmpty } from "./response.ts";
-import { pacedStream } from "./paced_stream.ts";
-import { replyLarge } from "./room_for_read.ts";
+import { acceptsType, reply, replyBytes, replyEmpty, type ReplyOptions } from "./response.ts";
+import { bodyInPieces, replyWhole, throwAsOverloaded, wholeRequest } from "./large_response.ts";
+import { type Pieces, piecesOfText, viewPin, WINDOW_BYTES } from "../flow/mod.ts";
+import { getParts } from "../json/kv_json.ts";
 
 /** Executes an operation, and responds with its JSON. */
 export const operationHandler: RouteHandler = async (c, route) => {
@@ -36,8 +45,39 @@ export const operationHandler: RouteHandler = async (c, route) => {
   if (call.kind !== "read" || typeof executed.result.json === "string") {
     return replyExecuted(c, executed);
   }
-  return replyLarge(c, executed, { call, sizeBytes: LIMITS.listBytesMax, respond: replyExecuted });
+  const window = service.budget.responses.maybeAcquire(wholeRequest(c, LIMITS.listBytesMax));
+  if (window !== null) return replyWhole(c, window, () => replyExecuted(c, executed));
+  const { result: { parts, revision }, served } = executed;
+  if (parts === undefined) return readAgain(c, call);
+  return replyInPieces(c, piecesOfText(parts, "\n"), { call, revision, served, type: JSON_TYPE });
 };
+
+/** Repeats a read once its response has a window, so that it holds no result while it waits. */
+async function readAgain(c: ApiContext, call: ReadCall): Promise<Response> {
+  const { service, caller } = c.get("raftkv");
+  const request = { ...wholeRequest(c, LIMITS.listBytesMax), waitMsMax: call.timeoutMs };
+  const window = await service.budget.responses.acquire(request).catch(throwAsOverloaded);
+  return replyWhole(
+    c,
+    window,
+    async () => replyExecuted(c, await repeatRead(service, call, caller)),
+  );
+}
+
+/** Responds to a read with pieces that come from a view of the store. */
+async function replyInPieces(
+  c: ApiContext,
+  pieces: Pieces,
+  { call, ...options }: ReplyOptions & { readonly call: ReadCall<unknown> },
+): Promise<Response> {
+  const { service, caller } = c.get("raftkv");
+  const body = await bodyInPieces(c, pieces, {
+    pin: viewPin(service),
+    waitMsMax: call.timeoutMs,
+    check: () => service.guard.check(caller, needsOf(call)),
+  }).catch(throwAsOverloaded);
+  return replyBytes(c, body, options);
+}
 
 function replyExecuted(c: ApiContext, { result, served }: Executed): Response | Promise<Response> {
   const { json, revision, modRevision, replayed, valueBytes = 0 } = result;
@@ -45,7 +85,7 @@ function replyExecuted(c: ApiContext, { result, served }: Executed): Response | 
   const options = { revision, served, etag, headers: replayed && REPLAYED };
   if (typeof json === "string") return reply(c, json, options);
   const { host, budget } = c.get("raftkv").service;
-  // Without room to hold a value and its text until later slices, the node writes it now.
+  // Without the budget to hold a value and its text until later slices, the node writes it now.
   const heldBytes = 3 * valueBytes;
   if (!budget.maybeTake(heldBytes)) return reply(c, finishSteps(json), options);
   return runSteps(json, { scheduler: host.scheduler, hasBegun: true })
@@ -58,17 +98,40 @@ export const keyHandler: RouteHandler = async (c, route) => {
   const { service, caller } = c.get("raftkv");
   const fields = requestFields(c, route);
   const query = get.parse(fields instanceof Promise ? await fields : fields);
-  const call = findCall(query, (found) => ({ found, form: formOf(c, found) }));
+  const call = keyCall(c, query);
   const executed = await execute(service, call, caller);
-  const { found, form } = executed.result;
-  const sizeBytes = found.record.value.length;
-  if (sizeBytes <= ROOMLESS_BYTES_MAX || form === "unchanged") return replyKey(c, executed);
-  return replyLarge(c, executed, { call, sizeBytes, respond: replyKey });
+  const { result: { viewed, form }, served } = executed;
+  if (viewed === null || form === "unchanged") return replyKey(c, executed);
+  const { record, revision } = viewed;
+  const window = service.budget.responses.maybeAcquire(wholeRequest(c, record.value.length));
+  if (window !== null) return replyWhole(c, window, () => replyKey(c, executed));
+  const options = { call, revision, served, etag: etagOf(record.modRevision) };
+  return form === "bytes"
+    ? replyInPieces(c, piecesOfBytes(record.value), { ...options, headers: rawHeaders(record) })
+    : replyInPieces(c, piecesOfText(getParts(record, revision), "\n"), {
+      ...options,
+      type: JSON_TYPE,
+    });
 };
+
+/** Creates the read of a key. It stands apart from the handler, whose result its closure would keep alive. */
+function keyCall(c: ApiContext, query: GetRequest): ReadCall<KeyResult> {
+  return findCall(query, (found, reader) => ({
+    found,
+    viewed: found.record.value.length > WINDOW_BYTES ? viewOfKey(found, reader) : null,
+    form: formOf(c, found),
+  }));
+}
+
+/** Yields copies, since a program that mounts the app may change them. */
+function* piecesOfBytes(bytes: Uint8Array): Generator<Uint8Array> {
+  const pieceBytes = WINDOW_BYTES / 2;
+  for (let at = 0; at < bytes.length; at += pieceBytes) yield bytes.slice(at, at + pieceBytes);
+}
 
 function replyKey(
   c: ApiContext,
-  { result: { found, form }, served }: Executed<{ found: FoundKey; form: Form }>,
+  { result: { found, form }, served }: Executed<KeyResult>,
 ): Response | Promise<Response> {
   if (typeof form === "object") return replyExecuted(c, { result: form, served });
   const { record, revision } = found;
@@ -76,6 +139,13 @@ function replyKey(
   return form === "bytes"
     ? replyBytes(c, record.value, { ...options, headers: rawHeaders(record) })
     : replyEmpty(c, { ...options, status: 304, headers: { "cache-control": "no-store" } });
+}
+
+interface KeyResult {
+  readonly found: FoundKey;
+  /** The same without a copy of the value, if that is large. */
+  readonly viewed: FoundKey | null;
+  readonly form: Form;
 }
 
 type Form = "unchanged" | "bytes" | ServiceResponse;
@@ -103,17 +173,13 @@ export const rangeHandler: RouteHandler = async (c, route) => {
   if (query.countOnly === true) {
     return replyExecuted(c, await execute(service, wholeRange.call(query, service.host), caller));
   }
-  const { result: view, served } = await execute(service, rangeViewCall(query), caller);
+  const call = rangeViewCall(query);
+  const { result: view, served } = await execute(service, call, caller);
   const { revision } = view.range;
-  const body = pacedStream(ndjsonOf(view), {
-    scheduler: service.host.scheduler,
-    check: () => service.guard.check(caller, [toRead(view.range)]),
-  });
-  return replyBytes(c, body, { revision, served, type: LINES });
+  return replyInPieces(c, piecesOfText(ndjsonOf(view)), { call, revision, served, type: LINES });
 };
 
-/** The largest value whose response needs no room in the allowance. */
-const ROOMLESS_BYTES_MAX = 131_072;
+const JSON_TYPE = "application/json";
 const LINES = "application/x-ndjson";
 const REPLAYED = { "idempotent-replayed": "true" };
 

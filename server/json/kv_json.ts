@@ -11,19 +11,56 @@ export function getJson(record: KvRecord, revision: number): ChunkedText {
   return keyValueJson(record, `,"revision":${revision}`);
 }
 
+/** A `GetAnswer` in short parts. */
+export function getParts(record: KvRecord, revision: number): Iterable<string> {
+  return keyValueParts(record, `,"revision":${revision}`);
+}
+
+/** A page of a range, besides its records. */
+export interface ListedPage {
+  readonly cursor: string | null;
+  readonly revision: number;
+  readonly keysOnly?: boolean;
+}
+
 /** A `ListAnswer`. */
 export function* listJson(
   records: readonly KvRecord[],
-  page: {
-    readonly cursor: string | null;
-    readonly revision: number;
-    readonly keysOnly?: boolean;
-  },
+  page: ListedPage,
 ): TextChunks {
   const { keysOnly = false } = page;
   const items = yield* joined(records, (record) => itemJson(record, { keysOnly }));
-  const cursor = JSON.stringify(page.cursor);
-  return `{"items":[${items}],"cursor":${cursor},"revision":${page.revision}}`;
+  return `{"items":[${items}${listEnd(page)}`;
+}
+
+/** A `ListAnswer` in short parts. An empty one follows each slice of its records. */
+export function* listParts(
+  slices: Iterable<readonly KvRecord[]>,
+  page: ListedPage,
+): Generator<string> {
+  yield '{"items":[';
+  let count = 0;
+  for (const records of slices) {
+    for (const record of records) {
+      if (count++ > 0) yield ",";
+      yield* itemParts(record, page);
+    }
+    yield "";
+  }
+  yield listEnd(page);
+}
+
+function listEnd({ cursor, revision }: ListedPage): string {
+  return `],"cursor":${JSON.stringify(cursor)},"revision":${revision}}`;
+}
+
+/** A `KeyValueJson` in short parts, perhaps without its value. */
+export function itemParts(
+  record: KvRecord,
+  { keysOnly = false }: { readonly keysOnly?: boolean },
+): Iterable<string> {
+  if (record.value.length > PART_BYTES && !keysOnly) return keyValueParts(record, "");
+  return [itemJson(record, { keysOnly }) as string];
 }
 
 /** A `KeyValueJson`, perhaps without its value. */
@@ -43,6 +80,12 @@ function keyValueJson(record: KvRecord, moreFields: string): ChunkedText {
   ]);
 }
 
+function* keyValueParts(record: KvRecord, moreFields: string): Generator<string> {
+  yield `{"key":${keyJson(record.key)},`;
+  yield* valueParts(record);
+  yield `,${historyFields(record)}${moreFields}}`;
+}
+
 function historyFields({ createRevision, modRevision, version, lease }: KvRecord): string {
   return `"createRevision":${createRevision},"modRevision":${modRevision},"version":${version}` +
     leaseField(lease);
@@ -56,7 +99,7 @@ export function leaseField(lease: number | undefined): string {
 function valueFields({ value, encoding }: KvRecord): ChunkedText {
   switch (encoding) {
     case "text":
-      if (value.length > 2 * ESCAPED_BYTES) return longTextField(value);
+      if (value.length > LONG_TEXT_BYTES) return longTextField(value);
       return `"value":${JSON.stringify(textOf(value))}`;
     case "json":
       return `"value":${textOf(value)}`;
@@ -67,19 +110,30 @@ function valueFields({ value, encoding }: KvRecord): ChunkedText {
 
 /** Escapes a long string in pieces, since that takes ten times as long as copying it. */
 function* longTextField(value: Uint8Array): TextChunks {
-  let json = '"value":"';
-  for (let start = 0, end; start < value.length; start = end) {
+  let json = "";
+  for (const part of valueParts({ value, encoding: "text" })) {
     yield STEP_WORK;
-    end = start + ESCAPED_BYTES;
-    // A piece ends between two characters.
-    while (((value[end] ?? 0) & 0xc0) === 0x80) end--;
-    json += JSON.stringify(textOf(value.subarray(start, end))).slice(1, -1);
+    json += part;
   }
-  yield STEP_WORK;
-  return `${json}"`;
+  return json;
 }
 
-const ESCAPED_BYTES = 65_536;
+function* valueParts({ value, encoding }: Pick<KvRecord, "value" | "encoding">): Generator<string> {
+  yield encoding === "json" ? '"value":' : '"value":"';
+  for (let start = 0, end; start < value.length; start = end) {
+    end = start + PART_BYTES;
+    // A part ends between two characters.
+    while (encoding !== "bytes" && ((value[end] ?? 0) & 0xc0) === 0x80) end--;
+    const part = value.subarray(start, end);
+    if (encoding === "text") yield JSON.stringify(textOf(part)).slice(1, -1);
+    else yield encoding === "json" ? textOf(part) : part.toBase64();
+  }
+  if (encoding !== "json") yield encoding === "text" ? '"' : '","encoding":"base64"';
+}
+
+const LONG_TEXT_BYTES = 131_072;
+/** A multiple of three, so that base64 needs no padding. */
+const PART_BYTES = 49_152;
 
 /** A key as JSON. */
 export function keyJson(key: Key): string {

@@ -20,7 +20,7 @@ import {
   VOUCHED,
 } from "@raftkv/core/kv";
 import { type AtomicWriteOutput, STATUS } from "@raftkv/core/kv-connect";
-import { Semaphore } from "../flow/semaphore.ts";
+import { Semaphore } from "../flow/mod.ts";
 import { execute } from "../service/service_call.ts";
 import { type DatabaseCall, type DatabaseNode, read } from "./call.ts";
 import { versionstampOf } from "./entries.ts";
@@ -32,7 +32,7 @@ export class AtomicWrites {
   readonly #node: DatabaseNode;
   readonly #sessions: SessionPool;
   /** The bytes of large writes that may be proposed at a time. */
-  readonly #window = new Semaphore(WINDOW_BYTES);
+  readonly #largeWrites = new Semaphore(LARGE_WRITES_BYTES_MAX);
   /** The revision of the last result. A follower gets results before it applies their entries. */
   #revision = 0;
   #pending = 0;
@@ -62,7 +62,7 @@ export class AtomicWrites {
       await this.#admit(call, command, sendHead !== undefined && mayBeRefused(command));
       if (sendHead !== undefined) await this.#checkQuota(call, command);
       await sendHead?.();
-      const result = await this.#proposeInWindow(call, command)
+      const result = await this.#proposeInTurn(call, command)
         .catch((thrown) => this.#explain(call, command, thrown));
       this.#revision = Math.max(this.#revision, result.revision);
       return outputOf(result);
@@ -110,8 +110,8 @@ export class AtomicWrites {
     if (failure !== null) throw failure;
   }
 
-  /** Proposes a small write at once, and a large one when the window has room for it. */
-  async #proposeInWindow(call: DatabaseCall, command: AtomicWriteCommand): Promise<TxnResponse> {
+  /** Proposes a small write at once, and a large one in its turn. */
+  async #proposeInTurn(call: DatabaseCall, command: AtomicWriteCommand): Promise<TxnResponse> {
     const { caller, timeoutMs } = call;
     const propose = (timeoutMs: number) =>
       command.once === undefined
@@ -121,14 +121,19 @@ export class AtomicWrites {
     if (sizeBytes <= SMALL_BYTES) return await propose(timeoutMs);
     const { clock, scheduler } = this.#node.service.host;
     const endMs = clock.nowMs() + timeoutMs;
-    if (!await this.#window.tryAcquire(sizeBytes, { clock, waitMsMax: timeoutMs * WAIT_SHARE })) {
+    if (
+      !await this.#largeWrites.acquireWithin(sizeBytes, {
+        clock,
+        waitMsMax: timeoutMs * WAIT_SHARE,
+      })
+    ) {
       throw new ApiError("overloaded");
     }
     try {
       await scheduler.pause();
       return await propose(Math.max(1, endMs - clock.nowMs()));
     } finally {
-      this.#window.release(sizeBytes);
+      this.#largeWrites.release(sizeBytes);
     }
   }
 
@@ -223,7 +228,7 @@ const PASSING: ReadonlySet<string> = new Set([
 const ATTEMPT_MS = 2_000;
 const PAUSE_MS = 10;
 /** Small writes wait in the log behind no more than this. */
-const WINDOW_BYTES = 4_194_304;
+const LARGE_WRITES_BYTES_MAX = 4_194_304;
 const SMALL_BYTES = 16_384;
 /** The share of its time for which a write waits for the window. A later start risks an unknown outcome. */
 const WAIT_SHARE = 2 / 3;

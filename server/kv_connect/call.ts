@@ -5,7 +5,7 @@ import type { Caller, KvReader, KvStateMachine, Permission } from "@raftkv/core/
 import { execute } from "../service/service_call.ts";
 import type { KvService } from "../service/kv_service.ts";
 import type { Database } from "./database.ts";
-import type { Semaphore } from "../flow/semaphore.ts";
+import type { Semaphore } from "../flow/mod.ts";
 
 /** The node that serves the databases. */
 export interface DatabaseNode {

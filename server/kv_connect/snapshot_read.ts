@@ -1,7 +1,9 @@
 // Reads ranges of a database at one revision.
 
+import { ByteWriter } from "@raftkv/core/codec";
+import { READ_RANGE_OUTPUT } from "@raftkv/core/internal";
 import { ApiError } from "@raftkv/core/api";
-import type { KeyRange, KvReader, RangeRequest } from "@raftkv/core/kv";
+import type { KeyRange, KvReader, KvRecord, RangeRequest } from "@raftkv/core/kv";
 import {
   type KvEntry,
   type ReadRange,
@@ -13,6 +15,7 @@ import {
 } from "@raftkv/core/kv-connect";
 import { type DatabaseCall, read } from "./call.ts";
 import { entryOf, versionstampOf } from "./entries.ts";
+import { type Pieces, WINDOW_BYTES } from "../flow/mod.ts";
 import { runSteps, type Steps, workOfBytes } from "../steps.ts";
 
 /** A range of the store, which is also the permission to read it. */
@@ -48,118 +51,223 @@ export function* rangesOf(
   return wanted;
 }
 
+/** A read whose response is still to be encoded, from a view of the store. */
+export interface LargeRead {
+  /** The approximate size of the response. */
+  readonly sizeBytes: number;
+  /** The size of its largest value. */
+  readonly valueBytesMax: number;
+  /** Encodes the response. */
+  whole(): Promise<Uint8Array>;
+  /** Measures the response, and returns its pieces. Each range begins with its size, so it is encoded twice. */
+  pieces(): Promise<Pieces>;
+}
+
 /**
- * Reads ranges, and returns the encoded response.
+ * Reads ranges. Returns the encoded response if it is small.
  *
- * @param awaitRoom Waits until a large response of about this size may be built.
  * @throws {ApiError} if the values are too large, or the read fails
  */
 export function snapshotRead(
   call: DatabaseCall,
   wanted: readonly WantedRange[],
-  awaitRoom: (sizeBytes: number) => Promise<void>,
-): Promise<Uint8Array> {
-  const { service: { host: { scheduler } }, largeReads: places } = call.node;
-  const respond = (store: KvReader) => {
-    const reader = new RangeReader(call, store);
-    const largeReads = {
-      // In this order, a client that does not read holds no place of the node.
-      acquire: () => awaitRoom(reader.sizeBytesOf(wanted)).then(() => places.acquire()),
-      release: () => places.release(),
-    };
-    return runSteps(reader.steps(wanted), { scheduler, largeReads, onPause: reader.onPause });
-  };
+): Promise<Uint8Array | LargeRead> {
+  const respond = (store: KvReader) => new RangeReader(call, { store, wanted }).begin();
   return read(call, { needs: wanted, respond });
 }
 
+/** A record of the database, and its key there. */
+interface Found {
+  readonly key: string;
+  readonly record: KvRecord;
+}
+
 /** Reads the ranges of one request page by page, from a view of the store if it must wait. */
-class RangeReader {
+class RangeReader implements LargeRead {
+  sizeBytes = 0;
+  valueBytesMax = 0;
   readonly #call: DatabaseCall;
+  readonly #wanted: readonly WantedRange[];
   #reader: KvReader;
   #view: KvReader | undefined;
-  #sizeBytes = 0;
+  /** The ends of leases as the first pass saw them. A later write may end a lease. */
+  readonly #expiries = new Map<number, number | undefined>();
 
-  constructor(call: DatabaseCall, reader: KvReader) {
+  constructor(
+    call: DatabaseCall,
+    { store, wanted }: { readonly store: KvReader; readonly wanted: readonly WantedRange[] },
+  ) {
     this.#call = call;
-    this.#reader = reader;
+    this.#wanted = wanted;
+    this.#reader = store;
+  }
+
+  begin(): Promise<Uint8Array | LargeRead> {
+    return this.#run(this.#survey());
+  }
+
+  whole(): Promise<Uint8Array> {
+    return this.#run(this.#encode(this.#wanted.map((each) => this.#find(each))));
+  }
+
+  async pieces(): Promise<Pieces> {
+    return this.#encodeInPieces(await this.#run(this.#measure()));
+  }
+
+  #run<Result>(steps: Steps<Result>): Promise<Result> {
+    const { service: { host: { scheduler } }, largeReads } = this.#call.node;
+    return runSteps(steps, { scheduler, largeReads, onPause: this.#takeView });
   }
 
   /** Goes on with a view of the store. The view also keeps the bytes of the records that were read. */
-  readonly onPause = (): void => {
+  readonly #takeView = (): void => {
     this.#reader = this.#view ??= this.#reader.view();
   };
 
-  /** Estimates the size of the response. It reads no more records than a request may ask for. */
-  sizeBytesOf(wanted: readonly WantedRange[]): number {
-    let sizeBytes = 0;
-    for (const { range, asked } of wanted) {
-      const { limit = 0, reverse: descending = false, keysOnly = false, countOnly } = asked;
-      if (countOnly === true) continue;
-      const request = { ...range, limit, descending, keysOnly, asViews: true, bytesMax: Infinity };
-      for (const { key, value } of this.#reader.range(request).records) {
-        sizeBytes += RECORD_BYTES + key.length + value.length;
+  /** Finds the size of the response, and encodes it if it is small. */
+  *#survey(): Steps<Uint8Array | LargeRead> {
+    const ranges: Found[][] = [];
+    let valueBytes = 0;
+    for (const wanted of this.#wanted) {
+      const kept: Found[] = [];
+      ranges.push(kept);
+      for (const found of this.#find(wanted)) {
+        if (typeof found === "number") {
+          yield found;
+          continue;
+        }
+        const { length } = found.record.value;
+        valueBytes += length;
+        this.valueBytesMax = Math.max(this.valueBytesMax, length);
+        this.sizeBytes += RECORD_BYTES + found.key.length + length;
+        if (this.sizeBytes <= WINDOW_BYTES) kept.push(found);
       }
     }
-    return sizeBytes;
+    if (this.sizeBytes <= WINDOW_BYTES) return yield* this.#encode(ranges);
+    if (valueBytes > RESPONSE_BYTES_MAX) {
+      throw new ApiError(
+        "range_too_large",
+        "The values are larger than 128 MiB: use a smaller batchSize.",
+      );
+    }
+    this.#takeView();
+    return this;
   }
 
-  *steps(wanted: readonly WantedRange[]): Steps<Uint8Array> {
+  *#encode(records: readonly Iterable<Found | number>[]): Steps<Uint8Array> {
     const ranges: ReadRangeOutput[] = [];
-    for (const each of wanted) ranges.push(yield* this.#read(each));
-    const output = { ranges, readIsStronglyConsistent: true, status: STATUS.success };
-    return this.#sizeBytes > LARGE_BYTES
+    for (const [at, wanted] of this.#wanted.entries()) {
+      const values: KvEntry[] = [];
+      for (const found of records[at]!) {
+        if (typeof found === "number") yield found;
+        else values.push(yield* this.#entryOf(found, wanted));
+      }
+      ranges.push(wanted.asked.countOnly === true ? this.#countOf(wanted) : { values });
+    }
+    const output = { ranges, ...SUCCESS };
+    return this.sizeBytes > WINDOW_BYTES
       ? yield* SNAPSHOT_READ_OUTPUT.encodeInSteps(output)
       : SNAPSHOT_READ_OUTPUT.encode(output);
   }
 
-  *#read({ range: { start, end }, asked }: WantedRange): Steps<ReadRangeOutput> {
+  /** Returns the encoded size of each range. */
+  *#measure(): Steps<readonly number[]> {
+    const sizes: number[] = [];
+    for (const wanted of this.#wanted) {
+      let sizeBytes = 0;
+      for (const part of this.#partsOf(wanted)) {
+        if (typeof part === "number") yield part;
+        else sizeBytes += part.length;
+      }
+      sizes.push(sizeBytes);
+    }
+    return sizes;
+  }
+
+  *#encodeInPieces(sizes: readonly number[]): Generator<Uint8Array | number> {
+    let piece = new ByteWriter();
+    for (const [at, wanted] of this.#wanted.entries()) {
+      piece.u8(RANGE_TAG);
+      piece.varint(sizes[at]!);
+      for (const part of this.#partsOf(wanted)) {
+        if (typeof part === "number") {
+          yield part;
+          continue;
+        }
+        for (let start = 0; start < part.length; start += PIECE_BYTES) {
+          piece.raw(part.subarray(start, start + PIECE_BYTES));
+          if (piece.sizeBytes < PIECE_BYTES) continue;
+          yield piece.finish();
+          piece = new ByteWriter();
+        }
+      }
+    }
+    piece.raw(SNAPSHOT_READ_OUTPUT.encode(SUCCESS));
+    yield piece.finish();
+  }
+
+  /** Encodes a range entry by entry. Messages in a row are read as one with the fields of all. */
+  *#partsOf(wanted: WantedRange): Generator<Uint8Array | number> {
+    if (wanted.asked.countOnly === true) yield READ_RANGE_OUTPUT.encode(this.#countOf(wanted));
+    for (const found of this.#find(wanted)) {
+      if (typeof found === "number") yield found;
+      else yield READ_RANGE_OUTPUT.encode({ values: [yield* this.#entryOf(found, wanted)] });
+    }
+  }
+
+  #countOf({ range }: WantedRange): ReadRangeOutput {
+    return { count: range.start < range.end! ? this.#reader.count(range) : 0 };
+  }
+
+  *#entryOf({ key, record }: Found, { asked }: WantedRange): Steps<KvEntry> {
+    const entry = asked.keysOnly === true
+      ? { key, versionstamp: versionstampOf(record.modRevision) }
+      : yield* entryOf(key, record, this.#call);
+    const expireAtMs = record.lease && this.#expiries.get(record.lease);
+    return expireAtMs === undefined ? entry : { ...entry, expireAtMs };
+  }
+
+  /** Yields the records of a range, and the work of finding them. */
+  *#find({ range: { start, end }, asked }: WantedRange): Generator<Found | number> {
     const { database, node } = this.#call;
     const { limit = 0, reverse: descending = false, keysOnly = false, countOnly = false } = asked;
-    if (countOnly) return { count: start < end! ? this.#reader.count({ start, end }) : 0 };
-    const values: KvEntry[] = [];
+    if (countOnly) return;
     let request: RangeRequest = {
       start,
       end,
-      limit,
+      limit: Math.min(limit, PAGE_KEYS),
       descending,
       keysOnly,
       asViews: true,
       bytesMax: PAGE_BYTES,
     };
-    for (;;) {
+    for (let count = 0;;) {
       const { records, next } = this.#reader.range(request);
-      // A later write ends the lease, so its time is read with the page.
       const expiries = records.map(({ lease }) => lease && node.machine.expireAtMs(lease));
-      for (let at = 0; at < records.length && values.length < limit; at++) {
-        const record = records[at]!;
+      for (const [at, record] of records.entries()) {
         yield workOfBytes(RECORD_BYTES + record.key.length);
         const key = database.tupleOf(record.key);
         if (key === null) continue;
-        this.#count(record.value.length);
-        const entry = keysOnly
-          ? { key, versionstamp: versionstampOf(record.modRevision) }
-          : yield* entryOf(key, record, this.#call);
-        const expireAtMs = expiries[at];
-        values.push(expireAtMs === undefined ? entry : { ...entry, expireAtMs });
+        const { lease } = record;
+        if (lease !== undefined && !this.#expiries.has(lease)) {
+          this.#expiries.set(lease, expiries[at]);
+        }
+        yield { key, record };
+        if (++count === limit) return;
       }
-      if (next === null || values.length === limit) return { values };
+      if (next === null) return;
       // Any number of keys in the folder may be none of the database.
-      request = { ...request, after: next, limit: REQUEST_MAX.entries };
+      request = { ...request, after: next, limit: PAGE_KEYS };
     }
-  }
-
-  #count(sizeBytes: number): void {
-    if ((this.#sizeBytes += sizeBytes) <= RESPONSE_BYTES_MAX) return;
-    throw new ApiError(
-      "range_too_large",
-      "The values are larger than 128 MiB: use a smaller batchSize.",
-    );
   }
 }
 
+const SUCCESS = { readIsStronglyConsistent: true, status: STATUS.success };
+/** The tag of the field `ranges` of a response. */
+const RANGE_TAG = 0x0a;
 /** The work for a record besides its key and value. */
 const RECORD_BYTES = 64;
+const PAGE_KEYS = 256;
 const PAGE_BYTES = 262_144;
-/** The size from which a response is encoded in steps. */
-const LARGE_BYTES = 131_072;
+const PIECE_BYTES = WINDOW_BYTES / 4;
 const RESPONSE_BYTES_MAX = 134_217_728;

@@ -4,7 +4,7 @@ import type { ListenerLimits } from "../config/connection_limits.ts";
 import type { GrpcHandler } from "./grpc.ts";
 import type { HttpHandler } from "./message.ts";
 import { BUDGET_BYTES_MAX } from "../config/memory_limits.ts";
-import type { ByteBudget } from "../flow/byte_budget.ts";
+import type { ByteBudget } from "../flow/mod.ts";
 import { repeat } from "../host/clock.ts";
 import type { ByteStream, Clock, Host, Timer } from "../host/host.ts";
 

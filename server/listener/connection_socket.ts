@@ -2,7 +2,7 @@
 
 import { Buffer } from "node:buffer";
 import { Duplex } from "node:stream";
-import { type Reservation, UNRESERVED_BYTES } from "../flow/byte_budget.ts";
+import { type Reservation, UNRESERVED_BYTES } from "../flow/mod.ts";
 import { type Connection, type ConnectionOptions, end, writeAll } from "./connection.ts";
 import { ReadBuffer } from "./read_buffer.ts";
 import type { ByteStream } from "../host/host.ts";

@@ -7,7 +7,7 @@ import type { HttpHandler, HttpRequest } from "./message.ts";
 import type { Origins } from "../config/origins.ts";
 import type { ClientSocket } from "./client_socket.ts";
 import type { Credentials } from "../auth/credentials.ts";
-import type { ByteBudget } from "../flow/byte_budget.ts";
+import type { ByteBudget } from "../flow/mod.ts";
 import type { Host, PortAddress } from "../host/host.ts";
 
 export { LISTENER_LIMITS, type ListenerLimits } from "../config/connection_limits.ts";

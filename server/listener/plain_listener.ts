@@ -11,7 +11,7 @@ import { type Listener, LISTENER_LIMITS } from "./options.ts";
 import { Origins } from "../config/origins.ts";
 import { BUDGET_BYTES_MAX } from "../config/memory_limits.ts";
 import { systemHost } from "../host/system_host.ts";
-import { ByteBudget as ClockedBudget } from "../flow/byte_budget.ts";
+import { ByteBudget as ClockedBudget } from "../flow/mod.ts";
 
 export {
   isLoopback,

@@ -41,9 +41,8 @@ import { createEtcdService } from "../etcd/service.ts";
 import type { GrpcHandler, GrpcStream } from "../listener/grpc.ts";
 import { MemoryObserver } from "../monitor/memory_level.ts";
 import type { MemoryJson } from "@raftkv/core/api";
-import { WriteQueue } from "../flow/write_queue.ts";
+import { Semaphore, WriteQueue } from "../flow/mod.ts";
 import { LARGE_READS_MAX } from "../steps.ts";
-import { Semaphore } from "../flow/semaphore.ts";
 
 /** Dependencies of the service of a store. */
 export interface KvNodeServiceOptions extends NodeServiceOptions<CommandResult> {
@@ -199,6 +198,10 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
 
   get stateBytes(): number {
     return this.#options.machine.sizeBytes;
+  }
+
+  get freedBytes(): number {
+    return this.#options.machine.freedBytes;
   }
 
   get storeId(): string | null {

@@ -9,7 +9,7 @@ import type { Origins } from "../config/origins.ts";
 import type { Host } from "../host/host.ts";
 import type { Listener } from "../listener/options.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
-import type { ByteBudget } from "../flow/byte_budget.ts";
+import type { ByteBudget } from "../flow/mod.ts";
 import type { NodeService, NodeServiceOptions } from "./node_service.ts";
 
 /** The checks of a log at the start. */

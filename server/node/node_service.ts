@@ -47,7 +47,7 @@ import type { Origins } from "../config/origins.ts";
 import { runAt } from "../membership/members_client.ts";
 import type { Monitor } from "../monitor/monitor.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
-import type { ByteBudget } from "../flow/byte_budget.ts";
+import type { ByteBudget } from "../flow/mod.ts";
 import type { Host } from "../host/host.ts";
 import { ReplicaRequests } from "../service/replica_requests.ts";
 import type { NodePart } from "./node_parts.ts";

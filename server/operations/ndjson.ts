@@ -2,9 +2,8 @@
 // taken the last one, from a view that does not change. However large the range is, one slice is in
 // memory, and other requests are served between two slices.
 
-import type { Key, KvReader, RangePage, RangeRequest } from "@raftkv/core/kv";
-import { startText } from "../json/chunked_text.ts";
-import { itemJson } from "../json/kv_json.ts";
+import type { Key, KvReader, KvRecord, RangePage, RangeRequest } from "@raftkv/core/kv";
+import { itemParts } from "../json/kv_json.ts";
 import { STEP_WORK, type Steps } from "../steps.ts";
 
 /** A range at a revision, to be read in slices. */
@@ -14,10 +13,28 @@ export interface RangeView {
   readonly range: RangeRequest & { readonly revision: number };
 }
 
-/** Yields a line for each record, then one with the count and the revision. A slice may be empty. */
-export function* ndjsonOf({ view, range }: RangeView): Generator<Uint8Array> {
-  const encoder = new TextEncoder();
-  const { keysOnly = false, revision } = range;
+/** Yields a line for each record, then one with the count and the revision. An empty part ends a slice. */
+export function* ndjsonOf({ view, range }: RangeView): Generator<string> {
+  let count = 0;
+  let more = false;
+  for (const { records, next } of slicesOf({ view, range })) {
+    for (const record of records) {
+      yield* itemParts(record, range);
+      yield "\n";
+    }
+    count += records.length;
+    more = next !== null;
+    yield "";
+  }
+  yield `{"count":${count},"more":${more},"revision":${range.revision}}\n`;
+}
+
+/** Reads the records of a range in slices. A slice may be empty. */
+export function* recordsOf(range: RangeView): Generator<readonly KvRecord[]> {
+  for (const { records } of slicesOf(range)) yield records;
+}
+
+function* slicesOf({ view, range }: RangeView): Generator<RangePage> {
   let after: Key | null | undefined = range.after;
   let count = 0;
   while (after !== null && count < range.limit) {
@@ -28,36 +45,22 @@ export function* ndjsonOf({ view, range }: RangeView): Generator<Uint8Array> {
       limit: Math.min(SLICE_ITEMS, range.limit - count),
       bytesMax: SLICE_BYTES,
     });
-    let text = "";
-    for (const record of page.records) {
-      let line = itemJson(record, { keysOnly });
-      for (; typeof line !== "string"; line = startText(line)) yield new Uint8Array();
-      text += `${line}\n`;
-    }
     count += page.records.length;
     after = page.next;
-    yield encoder.encode(text);
+    yield page;
   }
-  yield encoder.encode(`{"count":${count},"more":${after !== null},"revision":${revision}}\n`);
 }
 
 /** Counts the keys of a range at a past revision, in steps. */
 export function* countAt({ view, range }: RangeView): Steps<number> {
   let count = 0;
-  for (let after: Key | null | undefined = range.after; after !== null;) {
-    const page = view.range({
-      ...range,
-      ...(after === undefined ? {} : { after }),
-      keysOnly: true,
-      limit: SLICE_ITEMS,
-      bytesMax: SLICE_BYTES,
-    });
-    count += page.records.length;
-    after = page.next;
+  const keys = { ...range, keysOnly: true, limit: Infinity };
+  for (const records of recordsOf({ view, range: keys })) {
+    count += records.length;
     yield STEP_WORK;
   }
   return count;
 }
 
-const SLICE_ITEMS = 500;
+const SLICE_ITEMS = 256;
 const SLICE_BYTES = 131_072;

@@ -3,10 +3,18 @@
 import { LIMITS } from "@raftkv/core";
 import { ApiError, CompactedFailure } from "@raftkv/core/api";
 import { ByteSlab } from "@raftkv/core/codec";
-import type { Key, KeyRange, KvReader, KvRecord, Permission, RangeRequest } from "@raftkv/core/kv";
-import { getJson, listJson } from "../json/kv_json.ts";
+import {
+  type Key,
+  keyAfter,
+  type KeyRange,
+  type KvReader,
+  type KvRecord,
+  type Permission,
+  type RangeRequest,
+} from "@raftkv/core/kv";
+import { getJson, listJson, listParts } from "../json/kv_json.ts";
 import type { ReadConsistency } from "../service/kv_service.ts";
-import { countAt, type RangeView } from "./ndjson.ts";
+import { countAt, type RangeView, recordsOf } from "./ndjson.ts";
 import { decodePageCursor, encodePageCursor } from "./page_cursor.ts";
 import { startText } from "../json/chunked_text.ts";
 import type { ReadCall, ServiceResponse } from "../service/service_call.ts";
@@ -88,10 +96,10 @@ export const get = operation("get", {
 /** Creates a read of a key whose response may be other than JSON. */
 export function findCall<Result>(
   request: GetRequest,
-  respond: (found: FoundKey) => Result,
+  respond: (found: FoundKey, reader: KvReader) => Result,
 ): ReadCall<Result> {
   const needs = { kind: "key", mode: "read", key: request.key } as const;
-  return readCall(request, needs, (reader) => respond(findKey(reader, request)));
+  return readCall(request, needs, (reader) => respond(findKey(reader, request), reader));
 }
 
 /** Creates the JSON response for a key. */
@@ -103,6 +111,12 @@ export function keyResponse({ record, revision }: FoundKey): ServiceResponse {
     revision,
     modRevision,
   };
+}
+
+/** Returns a key again, with a value that is a view of the store's memory instead of a copy. */
+export function viewOfKey({ record: { key }, revision }: FoundKey, reader: KvReader): FoundKey {
+  const range = { start: key, end: keyAfter(key), revision, limit: 1, bytesMax: Infinity };
+  return { record: reader.view().range({ ...range, asViews: true }).records[0]!, revision };
 }
 
 /** The memory of values until their responses are written. */
@@ -207,8 +221,11 @@ function pageOf(
   if (countOnly) return countOf(reader, request, scheduler);
   const { records, next } = reader.range(request);
   const cursor = next === null ? null : encodePageCursor({ ...request, last: next });
-  const json = startText(listJson(records, { cursor, revision, keysOnly: range.keysOnly }));
-  return { json, revision };
+  const page = { cursor, revision, keysOnly: range.keysOnly };
+  const json = startText(listJson(records, page));
+  if (typeof json === "string") return { json, revision };
+  const slices = recordsOf({ view: reader.view(), range: { ...request, limit: records.length } });
+  return { json, parts: listParts(slices, page), revision };
 }
 
 async function countOf(

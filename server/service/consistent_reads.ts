@@ -13,7 +13,7 @@ import type {
 } from "./kv_service.ts";
 import { stateLostFailure } from "./refusals.ts";
 import { readSpans, type ResponseInfo } from "./response_info.ts";
-import { Pacer } from "../flow/pacer.ts";
+import { Pacer } from "../flow/mod.ts";
 import type { Host } from "../host/host.ts";
 
 /** Dependencies of the reads of a node. */

@@ -16,7 +16,7 @@ import type { AuditLog } from "../auth/audit_log.ts";
 import type { Guard } from "../auth/guard.ts";
 import type { Monitor } from "../monitor/monitor.ts";
 import type { HostJson, MemoryJson } from "@raftkv/core/api";
-import type { ByteBudget } from "../flow/byte_budget.ts";
+import type { ByteBudget, Pipeline } from "../flow/mod.ts";
 import type { MachineFeed } from "./revision_feed.ts";
 import type { Host } from "../host/host.ts";
 
@@ -35,12 +35,6 @@ export interface ReadConsistency {
 export interface TimeLimit {
   /** Milliseconds from the call to its end. */
   readonly timeoutMs: number;
-}
-
-/** A connection with many calls under way. */
-export interface Pipeline {
-  /** The size of its pending requests. */
-  readonly pendingBytes: number;
 }
 
 /** Options of a call. */
@@ -122,6 +116,8 @@ export interface ClusterService {
   readonly memory?: MemoryJson;
   /** The approximate size of a snapshot of its state. */
   readonly stateBytes: number;
+  /** About how much memory its store has freed since the start; absent for any other state machine. */
+  readonly freedBytes?: number;
   /** The version of its state. */
   readonly clusterVersion: number;
   /** The version of a program's state machine; absent for any other. */

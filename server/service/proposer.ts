@@ -19,7 +19,7 @@ import type { ClusterVersion } from "./cluster_version.ts";
 import type { Callbacks, CallOptions } from "./kv_service.ts";
 import type { ReplicaRequest, ReplicaRequests } from "./replica_requests.ts";
 import { writeSpans } from "./response_info.ts";
-import { PROPOSED_COST_MAX, type QueuedWrite, type WriteQueue } from "../flow/write_queue.ts";
+import { PROPOSED_COST_MAX, type QueuedWrite, type WriteQueue } from "../flow/mod.ts";
 
 /** The parts of a node that a command passes. */
 export interface ProposerOptions {

@@ -18,19 +18,21 @@ import type {
   CallOptions,
   ClusterService,
   KvService,
-  Pipeline,
   ReadConsistency,
 } from "./kv_service.ts";
 import type { ResponseInfo } from "./response_info.ts";
 import type { ChunkedText } from "../json/chunked_text.ts";
 import type { Action } from "../auth/audit_log.ts";
 import type { Guard } from "../auth/guard.ts";
+import type { Pipeline } from "../flow/mod.ts";
 import { TIMEOUT_MS_DEFAULT } from "./timeout.ts";
 
 /** A response, the same over HTTP and WebSocket. */
 export interface ServiceResponse {
   /** The body over HTTP, and the `result` of a message. A large one is still to be written. */
   readonly json: ChunkedText;
+  /** The same text, if it is large and can be read part by part from a view of the store. */
+  readonly parts?: Iterable<string>;
   /** The size of the value that `json` holds until it is written, if it is that of one key. */
   readonly valueBytes?: number;
   /** The revision that it reflects; the node's present one if not given. */
@@ -189,11 +191,16 @@ function confirmPermissions(
   });
 }
 
-function denialOf(guard: Guard, call: ServiceCall<unknown>, caller: Caller): ApiError | null {
+function denialOf(
+  guard: Guard,
+  call: ServiceCall<unknown>,
+  caller: Caller,
+): ApiError | null {
   return guard.isEnforced ? guard.check(caller, needsOf(call)) : null;
 }
 
-function needsOf(call: ServiceCall<unknown>): readonly Permission[] {
+/** Returns the permissions that the caller of a call needs. */
+export function needsOf(call: ServiceCall<unknown>): readonly Permission[] {
   const needs = call.kind === "propose" ? permissionsOf(call.command) : call.needs;
   return "kind" in needs ? [needs] : needs;
 }

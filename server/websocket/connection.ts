@@ -20,6 +20,7 @@ import type { ClientSocket } from "../listener/client_socket.ts";
 import { budgetBytesOf, type Frame, Incoming } from "./incoming.ts";
 import type { WebSocketLimits } from "./limits.ts";
 import { SOCKET_OPERATIONS } from "../operations/routes.ts";
+import { DelayedReads, unreadFailure } from "./delayed_reads.ts";
 import { Outgoing } from "./outgoing.ts";
 import { ConnectionWatches } from "./connection_watches.ts";
 import type { Caller } from "@raftkv/core/kv";
@@ -34,8 +35,10 @@ export interface ConnectionOptions {
   /** The client, as its handshake names it. */
   readonly caller: Caller;
   readonly limits: WebSocketLimits;
-  /** Whether all clients together have so much unread that slow clients are refused. */
+  /** Whether all clients together have so much unread that the reads of slow clients wait. */
   readonly isCrowded: () => boolean;
+  /** The unread bytes above which the requests of this client are refused. */
+  readonly refusedAboveBytes: number;
   /** Receives unexpected errors. */
   readonly onInternalError: (thrown: unknown) => void;
   /** Called when the connection has ended. */
@@ -50,6 +53,7 @@ export class Connection {
   readonly #watches: ConnectionWatches;
   readonly #outgoing: Outgoing;
   readonly #incoming: Incoming;
+  readonly #delayedReads = new DelayedReads(() => this.#mustReadsWait());
   #caller: Caller;
   /** The last time at which the client had a valid token or needed none. */
   #admittedMs: number;
@@ -215,7 +219,7 @@ export class Connection {
    */
   #unlessUnread(call: ReadCall): ReadCall {
     const respond: ReadCall["respond"] = (reader, context) => {
-      if (this.#isEnded || this.#isUnread()) throw unread();
+      if (this.#mustReadsWait()) return this.#delayedReads.add(call, context);
       return call.respond(reader, context);
     };
     return { ...call, respond, client: this };
@@ -283,7 +287,7 @@ export class Connection {
     if (isTooMuch) {
       throw new ApiError("overloaded", "This socket has too many unanswered requests.");
     }
-    if (this.#isUnread()) throw unread();
+    if (this.#isUnread()) throw unreadFailure();
     const isNearly = this.#pending.size + 1 >= requestsMax ||
       this.#pendingBytes + sizeBytes >= requestBytesMax / 2;
     if (isNearly) this.#pause();
@@ -344,9 +348,18 @@ export class Connection {
 
   /** Whether the client has so much unread that its requests are refused. */
   #isUnread(): boolean {
-    const { limits, isCrowded } = this.#options;
+    return this.unreadBytes > this.#options.refusedAboveBytes;
+  }
+
+  /**
+   * Whether reads wait until the client has taken its earlier responses.
+   *
+   * @throws {ApiError} `overloaded` if they are refused
+   */
+  #mustReadsWait(): boolean {
+    if (this.#isEnded || this.#isUnread()) throw unreadFailure();
     const isBehind = this.#outgoing.isBehind || this.#writingBytes > LIMITS.valueBytesMax;
-    return this.unreadBytes > limits.unreadBytesMax / 4 || (isBehind && isCrowded());
+    return isBehind && this.#options.isCrowded();
   }
 
   #pause(): void {
@@ -381,10 +394,6 @@ const WAITING_SHARE = 4;
 const WRITING_MAX = 4;
 
 const WITHOUT_TOKEN_MS_MAX = 10_000;
-
-function unread(): ApiError {
-  return new ApiError("overloaded", "The client has not read enough of its responses.");
-}
 
 function isLarger(text: string, bytesMax: number): boolean {
   // UTF-8 takes at most three bytes for a UTF-16 unit.

@@ -3,7 +3,7 @@
 
 import { ApiError } from "@raftkv/core/api";
 import { JsonInput } from "../json/json_input.ts";
-import { type ByteBudget, SMALL_REQUEST_BYTES } from "../flow/byte_budget.ts";
+import { type ByteBudget, SMALL_REQUEST_BYTES } from "../flow/mod.ts";
 import type { Host } from "../host/host.ts";
 
 /** A frame that was parsed. */

@@ -154,4 +154,5 @@ export class Outgoing {
 const CONGESTED_BYTES = 1_048_576;
 /** The size at which a frame is sent before the turn ends. */
 const FRAME_BYTES = 262_144;
-const LOOK_EVERY_MS = 20;
+/** The pause between two checks of whether a client has read. */
+export const LOOK_EVERY_MS = 20;

@@ -6,7 +6,7 @@ import { apiErrorOf } from "../service/error_response.ts";
 import type { Observation, RouteMonitor } from "../monitor/route_monitor.ts";
 import type { PendingCall, ServiceResponse } from "../service/service_call.ts";
 import type { ResponseInfo } from "../service/response_info.ts";
-import type { Pipeline } from "../service/kv_service.ts";
+import type { Pipeline } from "../flow/mod.ts";
 
 /** The connection that sends the response. */
 export interface Responder extends Pipeline {

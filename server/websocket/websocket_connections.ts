@@ -12,7 +12,7 @@ export interface WebSocketConnectionsOptions {
   readonly onInternalError: (thrown: unknown) => void;
   /** The limits of one client. */
   readonly limits?: WebSocketLimits;
-  /** Most bytes that all clients together may leave unread before slow ones are refused. */
+  /** Most bytes that all clients together may leave unread before the reads of slow ones wait. */
   readonly allUnreadBytesMax?: number;
 }
 
@@ -58,6 +58,7 @@ export class WebSocketConnections {
       service: this.#service,
       caller,
       limits: this.#limits,
+      refusedAboveBytes: Math.min(this.#limits.unreadBytesMax / 4, this.#allUnreadBytesMax),
       isCrowded: () => this.unreadBytes > this.#allUnreadBytesMax,
       onInternalError: this.#options.onInternalError,
       onEnd: () => this.#connections.delete(connection),

@@ -51,6 +51,7 @@ export const MARKS = [
   "a small host stays a learner",
   "a full store takes writes again",
   "a store outgrows the memory of its hosts, and takes writes",
+  "a read passes slow readers",
   "a rollback ends",
   "a rollback meets a lock that was taken after its plan",
   "an import ends",

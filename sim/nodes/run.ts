@@ -10,6 +10,7 @@ import { type Disaster, DISASTERS } from "./operator/disasters.ts";
 import { BULK_PROCEDURES } from "./operator/bulk_changes.ts";
 import { MAINTENANCE_PROCEDURES } from "./operator/maintenance.ts";
 import { MEMBER_PROCEDURES } from "./operator/members.ts";
+import { SLOW_READERS } from "./operator/slow_readers.ts";
 import { SMALLER_HOSTS } from "./operator/smaller_hosts.ts";
 import { drawPlan, type Happening, type Plan } from "./plan.ts";
 import { Site } from "./site/site.ts";
@@ -24,6 +25,7 @@ export const HAPPENINGS: readonly Happening[] = [
   ...PROCEDURES,
   ...DISASTERS,
   SMALLER_HOSTS,
+  SLOW_READERS,
 ];
 
 /** Returns the plan of a seed. */
@@ -60,7 +62,7 @@ class Run {
     const before = await this.#live("first", site.plan.stormMs);
     const disaster = this.#world.diceFor("disaster").pick(this.#storm.planned(DISASTERS));
     if (disaster !== undefined) await this.#outlive(disaster, before);
-    for (const { name, run } of this.#storm.planned([SMALLER_HOSTS])) {
+    for (const { name, run } of this.#storm.planned([SLOW_READERS, SMALLER_HOSTS])) {
       await this.#storm.finish(name, run);
     }
   }

@@ -5,6 +5,7 @@ import { ApiError } from "@raftkv/core/api";
 import { ByteBudget, SMALL_REQUEST_BYTES } from "../../server/flow/byte_budget.ts";
 import { Site } from "../../tools/harness/site.ts";
 import { until } from "../../tools/harness/until.ts";
+import { takeAllWindows } from "./flow/take_windows.ts";
 import { ManualClock } from "../support/host.ts";
 import { spendBudget } from "../support/spent_budget.ts";
 import { appUnderTest } from "./app_under_test.ts";
@@ -73,9 +74,9 @@ Deno.test("large reads beyond the budget wait for a time, and small requests pas
   const budget = service.budget = new ByteBudget(1_100_000, clock);
   const outcomeOf = async (response: Promise<Response>) =>
     (await (await response).json()).error?.code ?? "ok";
-  const untilWaiting = () => until("a request to wait", () => clock.timerCount > 0);
+  const untilWaiting = () => until("a request to wait", () => budget.responses.isCrowded);
 
-  const rooms = [1, 2].map(() => budget.responses.maybeAcquire({ sizeBytes: 1e6, onEvicted() {} }));
+  const release = await takeAllWindows(budget);
   for (const path of ["/v1/kv", "/v1/kv/a"]) {
     const refused = outcomeOf(request(`${path}?timeout=2s`));
     await untilWaiting();
@@ -84,7 +85,7 @@ Deno.test("large reads beyond the budget wait for a time, and small requests pas
   }
   const burst = ["/v1/kv", "/v1/kv/a", "/v1/kv"].map((path) => outcomeOf(request(path)));
   assertEquals(await outcomeOf(request("/v1/kv/b")), "ok");
-  for (const room of rooms) room!.release();
+  release();
   assertEquals(await Promise.all(burst), ["ok", "ok", "ok"]);
   assert(budget.maybeTake(1_100_000));
 });
@@ -94,7 +95,8 @@ Deno.test("a long string is written in slices while the budget holds it, and els
   const value = "v".repeat(600_000);
   await put("/v1/kv/a", JSON.stringify({ value }));
   for (const [sizeBytes, isSliced] of [[3_000_000, true], [1_000_000, false]] as const) {
-    service.budget = new ByteBudget(sizeBytes, systemHost.clock);
+    service.budget = new ByteBudget(16_000_000, systemHost.clock);
+    service.budget.take(16_000_000 - sizeBytes);
     using spent = spendBudget();
     assert((await (await request("/v1/kv/a")).json()).value === value);
     assertEquals([spent.questions > 5, service.budget.maybeTake(sizeBytes)], [isSliced, true]);

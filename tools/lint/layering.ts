@@ -41,6 +41,7 @@ const SERVER_ORDER: readonly string[] = [
     "scheduler.ts",
     "steps.ts",
     "host",
+    "flow",
     "config",
     "proxy_bypass.ts",
     "json",

@@ -6,6 +6,9 @@ import { type EtcdReader, PAGE_KEYS, pagesOf, type Steps } from "./pages.ts";
 import { passes, readEtcdRange } from "./range.ts";
 import type { EtcdRange } from "./txn.ts";
 
+/** The records of a long range that stay in memory while its client reads. */
+const HELD_KEYS = 256;
+
 /** The result of a range. A long one has `pages` in place of its `records`. */
 export interface PagedRangeResult extends RangeResult {
   readonly pages?: RecordPages;
@@ -38,7 +41,7 @@ export function pagingReader(
         const more = count > limit && (yield* exceedsLimit(reader, range));
         const isSorted = range.sortTarget !== "key";
         const read = () => isSorted ? sorter.pages(reader, range) : pagesByKey(reader, range);
-        const heldCount = Math.min(count, limit, isSorted ? Infinity : PAGE_KEYS);
+        const heldCount = Math.min(count, limit, isSorted ? Infinity : HELD_KEYS);
         return { ...counted, more, pages: { read, heldCount } };
       }
     }
@@ -69,7 +72,7 @@ function* pagesByKey(reader: EtcdReader, range: EtcdRange): Generator<readonly K
     descending: range.sortOrder === "descend",
     keysOnly,
     limit: filter === null ? left : Infinity,
-  });
+  }, { pageKeys: HELD_KEYS });
   for (const { records } of pages) {
     const passed = filter === null ? records : records.filter(passes(filter)).slice(0, left);
     yield passed;

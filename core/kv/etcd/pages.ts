@@ -32,19 +32,20 @@ export interface Page {
 export function* pagesOf(
   reader: EtcdReader,
   request: Omit<RangeRequest, "after" | "asViews" | "bytesMax">,
+  { pageKeys = PAGE_KEYS }: { readonly pageKeys?: number } = {},
 ): Generator<Page, undefined> {
   const { start, end, revision = reader.revision, descending = false, keysOnly = false } = request;
   // A page of the past also visits keys that did not exist then.
   const mayHaveGaps = revision < reader.revision && !isOneKey(request);
   let left = request.limit;
-  const limit = Math.min(left, PAGE_KEYS);
+  const limit = Math.min(left, pageKeys);
   const first = { start, end, revision, descending, keysOnly, limit, asViews: true, bytesMax };
   for (let page = reader.range(first);;) {
     const { records, next: after } = page;
     yield { records, work: mayHaveGaps ? PAGE_KEYS : records.length + 1, isLast: after === null };
     left -= records.length;
     if (after === null || left === 0) return;
-    page = reader.range({ ...first, after, limit: Math.min(left, PAGE_KEYS) });
+    page = reader.range({ ...first, after, limit: Math.min(left, pageKeys) });
   }
 }
 

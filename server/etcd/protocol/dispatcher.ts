@@ -144,6 +144,7 @@ export class OpenCall implements Call {
   readonly caller: Caller;
   readonly timeoutMs: number | null;
   readonly requiresLeader: boolean;
+  hasProposed = false;
   readonly #clock: Clock;
   readonly #startMs: number;
   readonly #onSignaled: (call: OpenCall) => void;

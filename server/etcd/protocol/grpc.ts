@@ -2,27 +2,20 @@
 
 import type { Caller } from "@raftkv/core/kv";
 import { type GrpcHandler, type GrpcStream, refuseCall } from "../../listener/grpc.ts";
-import { Semaphore } from "../../flow/semaphore.ts";
+import { type ResponseWindow, Semaphore, SMALL_REQUEST_BYTES } from "../../flow/mod.ts";
 import type { Observation, RouteMonitor } from "../../monitor/route_monitor.ts";
 import { requireToken } from "../../service/service_call.ts";
-import { SMALL_REQUEST_BYTES } from "../../flow/byte_budget.ts";
-import type { Room } from "../../flow/response_windows.ts";
 import {
   type Dispatcher,
   type Implementation,
   type OpenCall,
   unimplemented,
 } from "./dispatcher.ts";
-import {
-  heldBytesOf,
-  type Message,
-  type MessageType,
-  PIECE_BYTES,
-  typeOf,
-} from "./message_type.ts";
+import { type Message, type MessageType, PIECE_BYTES, typeOf } from "./message_type.ts";
 import type { EmptyResponse } from "./messages.ts";
 import { type Method, type MethodName, METHODS } from "./methods.ts";
 import { decode, encode, encodeInPieces } from "./protobuf.ts";
+import { windowOf } from "./response_window.ts";
 import { GrpcError, httpStatusOf, STATUS } from "./status.ts";
 import type { Scheduler } from "../../scheduler.ts";
 
@@ -106,7 +99,7 @@ class Exchange {
     }
   }
 
-  /** Works on a large request in its turn. Further ones wait for its room in the budget before they are read. */
+  /** Works on a large request in its turn. Further ones wait for its bytes of the budget before they are read. */
   async #inTurn(sizeBytes: number, work: () => Promise<Message>): Promise<Message> {
     const { budget } = this.#dispatcher.service;
     const { largeRequests } = this.#route;
@@ -164,36 +157,37 @@ class Exchange {
   /**
    * Sends a response. Returns null if it has left, and else a promise for that.
    *
-   * @param call A unary call. Its response waits for room if it is large.
+   * @param call A unary call. Its response needs a window if it is large.
    */
   #send(response: Message, call?: OpenCall): Promise<void> | null {
     const bytes = encode(this.#route.response, response);
     if (bytes === null) {
-      return call === undefined ? this.#sendInPieces(response) : this.#sendInRoom(response, call);
+      return call === undefined ? this.#sendInPieces(response) : this.#sendInWindow(response, call);
     }
     this.#workBytes += bytes.length;
     return this.#stream.send(bytes);
   }
 
-  async #sendInRoom(response: Message, call: OpenCall): Promise<void> {
-    const room = await this.#dispatcher.service.budget.responses.acquire({
-      sizeBytes: heldBytesOf(this.#route.response, response),
+  async #sendInWindow(response: Message, call: OpenCall): Promise<void> {
+    const { service } = this.#dispatcher;
+    const window = await service.budget.responses.acquire({
+      ...windowOf(this.#route.response, response, { service, call }),
       connection: this.#stream.connection,
       call,
       onEvicted: () => this.#stream.end(STOPPED_READING),
     });
     try {
-      await this.#sendInPieces(response, room);
+      await this.#sendInPieces(response, window);
     } finally {
-      room.release();
+      window.release();
     }
   }
 
-  async #sendInPieces(response: Message, room?: Room): Promise<void> {
+  async #sendInPieces(response: Message, window?: ResponseWindow): Promise<void> {
     for (const piece of encodeInPieces(this.#route.response, response)) {
-      room?.onBlocked();
+      window?.onBlocked();
       if (piece !== null) await this.#stream.send(piece);
-      room?.onTaken();
+      window?.onTaken();
       if (this.#stream.failure !== null) return;
       if (this.#scheduler.isSpent) await this.#scheduler.pause();
     }

@@ -137,32 +137,6 @@ export function pagesOf(field: Field, value: unknown): Iterable<readonly unknown
   return [field.isList ? value as readonly unknown[] : [value]];
 }
 
-/** Estimates the memory that a large message needs while it is sent in pieces. */
-export function heldBytesOf(type: MessageType, message: Message): number {
-  // The encoder reads one paged list at a time.
-  let pagedCount = 0;
-  const bytesOf = (field: Pick<Field, "type">, value: unknown): number => {
-    if (field.type === null) return (value as { length?: number }).length ?? 0;
-    let sizeBytes = OBJECT_BYTES;
-    for (const each of field.type.fields) {
-      const inner = (value as Message)[each.name];
-      if (inner === undefined) continue;
-      if (inner instanceof PagedList) pagedCount = Math.max(pagedCount, inner.heldCount);
-      else if (!each.isList) sizeBytes += bytesOf(each, inner);
-      else {
-        const items = inner as readonly unknown[];
-        const stride = Math.ceil(items.length / SAMPLES_MAX);
-        for (let at = 0; at < items.length; at += stride) {
-          sizeBytes += stride * bytesOf(each, items[at]);
-        }
-      }
-    }
-    return sizeBytes;
-  };
-  const messageBytes = bytesOf({ type }, message);
-  return messageBytes + pagedCount * OBJECT_BYTES + PIECE_BYTES;
-}
-
 /** Returns an integer as decoded messages have it. */
 export function int64Of(value: bigint): number | bigint {
   const number = Number(value);
@@ -181,10 +155,6 @@ function integerBytes(value: number | bigint): number {
 
 /** The size that stands for a paged list, which only the encoder measures. */
 const PAGED_BYTES = 2 * PIECE_BYTES;
-/** The memory of a record or another message, besides its bytes. */
-const OBJECT_BYTES = 224;
-/** The items of a list that an estimate looks at. */
-const SAMPLES_MAX = 128;
 const PIECE = { sizeBytesMax: PIECE_BYTES };
 const NO_ITEMS = Object.freeze([]);
 const DEFAULTS = { int64: 0, uint64: 0, enum: 0, bool: false, string: "", bytes: new Uint8Array() };

@@ -20,6 +20,8 @@ export interface Call {
    * gets. It is created on first use.
    */
   readonly signal: AbortSignal;
+  /** Whether the method has proposed a write. Its response may then neither wait nor be refused. */
+  hasProposed?: boolean;
 }
 
 /** A method with one request and one response. */

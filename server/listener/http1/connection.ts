@@ -2,10 +2,10 @@
 
 import { ApiError } from "@raftkv/core/api";
 import { cancelBody, failureResponse, type HttpResponse } from "../message.ts";
-import { type Reservation, UNRESERVED_BYTES } from "../../flow/byte_budget.ts";
+import { type Reservation, UNRESERVED_BYTES } from "../../flow/mod.ts";
 import { type Connection, type ConnectionOptions, end, writeAll } from "../connection.ts";
 import { Http1Parser, type Http1Request } from "./parser.ts";
-import { chunkOf, LAST_CHUNK, ResponseWriter } from "./response.ts";
+import { ChunkFramer, LAST_CHUNK, ResponseWriter } from "./response.ts";
 import type { ByteStream } from "../../host/host.ts";
 
 /**
@@ -197,6 +197,7 @@ export class Http1Connection implements Connection {
     { takesChunks, isEndless }: { readonly takesChunks: boolean; readonly isEndless: boolean },
   ): Promise<boolean> {
     const reader = body.getReader();
+    const chunks = new ChunkFramer();
     let isLeft = false;
     const onLeft = () => {
       isLeft = true;
@@ -210,9 +211,9 @@ export class Http1Connection implements Connection {
         const { done, value } = await reader.read();
         if (isLeft) return false;
         if (done) break;
-        // An empty chunk would be the last.
-        if (value.length === 0) continue;
-        this.#writer.addBytes(takesChunks ? chunkOf(value) : value);
+        const bytes = takesChunks ? chunks.frame(value) : value;
+        if (bytes.length === 0) continue;
+        this.#writer.addBytes(bytes);
         await this.#write();
       }
       if (takesChunks) this.#writer.addBytes(LAST_CHUNK);

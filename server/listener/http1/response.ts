@@ -136,9 +136,29 @@ function headOf(status: number, headers: HttpResponse["headers"]): string {
   return head;
 }
 
-/** Frames a part of a body in chunks (RFC 9112, section 7.1). */
-export function chunkOf(bytes: Uint8Array): Uint8Array {
-  return Buffer.concat([Buffer.from(`${bytes.length.toString(16)}\r\n`), bytes, LINE_END]);
+/** Returns an empty part of a body, after which the next `sizeBytes` leave as one chunk. */
+export function beginChunk(sizeBytes: number): Uint8Array {
+  return Object.assign(new Uint8Array(), { chunkBytes: sizeBytes });
+}
+
+/** Frames the parts of a body in chunks (RFC 9112, section 7.1). */
+export class ChunkFramer {
+  /** The bytes that the open chunk lacks. */
+  #leftBytes = 0;
+
+  frame(part: Uint8Array & { readonly chunkBytes?: number }): Uint8Array {
+    const sizeBytes = part.chunkBytes ?? part.length;
+    // An empty chunk would be the last.
+    if (sizeBytes === 0) return part;
+    const framed = [part];
+    if (this.#leftBytes === 0) {
+      this.#leftBytes = sizeBytes;
+      framed.unshift(Buffer.from(`${sizeBytes.toString(16)}\r\n`));
+    }
+    this.#leftBytes -= part.length;
+    if (this.#leftBytes === 0) framed.push(LINE_END);
+    return framed.length === 1 ? part : Buffer.concat(framed);
+  }
 }
 
 /** The end of a body in chunks. */

@@ -1,6 +1,6 @@
 // One call of gRPC on an HTTP/2 connection.
 
-import { SMALL_REQUEST_BYTES, UNRESERVED_BYTES } from "../../flow/byte_budget.ts";
+import { SMALL_REQUEST_BYTES, UNRESERVED_BYTES } from "../../flow/mod.ts";
 import { heldBytesMaxOf } from "../connection.ts";
 import { GrpcError, type GrpcStream, PREFIX_BYTES, refuseCall, STATUS } from "../grpc.ts";
 import { ERROR, type Frame, u32At } from "./frames.ts";

@@ -24,7 +24,7 @@ import {
   TIGHT_WINDOW_BYTES,
 } from "./stream.ts";
 import { isGrpc } from "../grpc.ts";
-import { Semaphore } from "../../flow/semaphore.ts";
+import { Semaphore } from "../../flow/mod.ts";
 import type { ByteStream, Timer } from "../../host/host.ts";
 import { runSteps, type Steps } from "../../steps.ts";
 import { applySettings, settingsOf, WINDOW_BYTES_MAX } from "./settings.ts";

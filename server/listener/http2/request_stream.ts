@@ -5,7 +5,7 @@ import { ApiError } from "@raftkv/core/api";
 import { ByteWriter } from "@raftkv/core/codec";
 import { bodyBytesMaxOf, cancelBody, type HttpRequest, type HttpResponse } from "../message.ts";
 import { targetFailure, targetOf } from "../request_target.ts";
-import { type Reservation, UNRESERVED_BYTES } from "../../flow/byte_budget.ts";
+import { type Reservation, UNRESERVED_BYTES } from "../../flow/mod.ts";
 import { heldBytesMaxOf } from "../connection.ts";
 import { asciiQueryOf } from "../http1/parser.ts";
 import { ERROR, FLAG, type Frame } from "./frames.ts";
@@ -110,8 +110,11 @@ export class RequestStream extends Http2Stream {
         this.#begin({ status, headers }, isHead);
       }
       if (isHead) this.onSent();
-      else if (isStream) this.#sendStream(body).catch(() => this.reset(ERROR.internal));
-      else {
+      else if (isStream) {
+        // Watches that are not read must not hold up a response in pieces, nor that a small one.
+        this.reserveShare = response.isEndless === false ? 0.5 : 1;
+        this.#sendStream(body).catch(() => this.reset(ERROR.internal));
+      } else {
         const blocked = this.sendBody(body, true);
         if (blocked !== null) await blocked;
       }
@@ -205,10 +208,10 @@ export class RequestStream extends Http2Stream {
 
   async #sendStream(body: ReadableStream<Uint8Array>): Promise<void> {
     const reader = this.#reader = body.getReader();
-    this.isStreamed = true;
     for (;;) {
       const { done, value = NO_BYTES } = await reader.read();
       if (this.isClosed) return;
+      if (value.length === 0 && !done) continue;
       const blocked = this.sendBody(value, done);
       if (done) return;
       if (blocked !== null) await blocked;

@@ -2,7 +2,7 @@
 
 import { ByteSlab } from "@raftkv/core/codec";
 import type { ConnectionOptions } from "../connection.ts";
-import type { Semaphore } from "../../flow/semaphore.ts";
+import type { Semaphore } from "../../flow/mod.ts";
 import { FLAG, FRAME, type Frame, PAYLOAD_BYTES_MAX } from "./frames.ts";
 import type { Http2Output } from "./output.ts";
 
@@ -44,8 +44,8 @@ export abstract class Http2Stream {
   readonly id: number;
   protected readonly owner: StreamOwner;
   protected isClosed = false;
-  /** Whether the body may never be read, so that it leaves a part of the connection's window to others. */
-  protected isStreamed = false;
+  /** The share of the connection's reserved window that the body leaves to others, since it may never be read. */
+  protected reserveShare = 0;
   /** The time by which more of the request must have arrived. */
   protected receiveByMs = Infinity;
   #sendByMs = Infinity;
@@ -95,7 +95,7 @@ export abstract class Http2Stream {
     do {
       const unsent = this.#unsent;
       const room = Math.min(
-        output.windowBytes - (this.isStreamed ? output.reservedBytes : 0),
+        output.windowBytes - this.reserveShare * output.reservedBytes,
         output.streamWindowBytes + this.creditBytes,
         PAYLOAD_BYTES_MAX,
       );

@@ -95,7 +95,7 @@ Deno.test("a body that has arrived waits for the budget for a time, while few ot
 });
 
 for (const http2 of [false, true]) {
-  Deno.test(`HTTP/${http2 ? 2 : 1}: a large response holds its room until it is sent`, async () => {
+  Deno.test(`HTTP/${http2 ? 2 : 1}: a large response holds its window until it is sent`, async () => {
     const trace: string[] = [];
     const handle = ({ whenSent }: HttpRequest) => {
       whenSent!(() => trace.push("sent"));

@@ -1,26 +1,28 @@
-// Large responses hold a part of the allowance until they are sent, and the others wait for it.
+// The rules by which responses get windows, wait for them, and are evicted.
 
 import { assert, assertEquals } from "@std/assert";
 import { setImmediate } from "node:timers/promises";
 import { ByteBudget } from "../../../server/flow/byte_budget.ts";
 import {
-  BLOCKED_SECONDS_MAX,
-  type Room,
-  ROOM_WAIT_SECONDS_MAX,
-  type RoomRequest,
+  GRACE_SECONDS,
+  type ResponseWindow,
+  WINDOW_WAIT_SECONDS_MAX,
+  type WindowRequest,
 } from "../../../server/flow/response_windows.ts";
+import type { Pin } from "../../../server/flow/pins.ts";
+import { hasNoWindows } from "./take_windows.ts";
 import { ManualClock } from "../../support/host.ts";
 
-/** A room of 100 bytes, and a trace of what happens to the responses that ask for it. */
+/** Windows of 100 bytes in all, and a trace of what happens to the responses that ask for one. */
 function subject() {
   const clock = new ManualClock();
-  const budget = new ByteBudget(300, clock);
-  const rooms = new Map<string, Room>();
+  const budget = new ByteBudget(100, clock);
+  const windows = new Map<string, ResponseWindow>();
   const trace: string[] = [];
-  const ask = (name: string, sizeBytes: number, more: Partial<RoomRequest> = {}) => {
+  const ask = (name: string, sizeBytes: number, more: Partial<WindowRequest> = {}) => {
     const onEvicted = () => trace.push(`${name} evicted`);
     budget.responses.acquire({ sizeBytes, onEvicted, ...more }).then(
-      (room) => rooms.set(name, room) && trace.push(name),
+      (window) => windows.set(name, window) && trace.push(name),
       (thrown) => trace.push(`${name} ${thrown.code ?? thrown.message}`),
     );
   };
@@ -28,49 +30,75 @@ function subject() {
     await setImmediate();
     return trace.splice(0);
   };
-  return { clock, budget, rooms, ask, news };
+  return { clock, budget, windows, ask, news };
 }
 
-Deno.test("responses get room in their order, and it counts against the budget", async () => {
-  const { clock, budget, rooms, ask, news } = subject();
-  for (const [name, sizeBytes] of Object.entries({ a: 40, b: 40, c: 40, d: 1 })) {
-    ask(name, sizeBytes);
-  }
-  assertEquals([await news(), budget.maybeTake(221)], [["a", "b"], false]);
-  assertEquals(budget.responses.maybeAcquire({ sizeBytes: 1, onEvicted() {} }), null);
-  rooms.get("a")!.release();
-  assertEquals(await news(), ["c", "d"]);
-  for (const room of rooms.values()) room.release();
-  assertEquals([budget.maybeTake(300), budget.maybeTake(1), clock.timerCount], [true, false, 0]);
+Deno.test("large windows leave space for smaller ones, and take nothing from requests", async () => {
+  const { clock, budget, windows, ask, news } = subject();
+  for (const name of ["a", "b", "c"]) ask(name, 1e9);
+  ask("small", 10);
+  assertEquals(await news(), ["a", "b", "small"]);
+  assert(budget.maybeTake(100));
+  windows.get("a")!.release();
+  assertEquals(await news(), ["c"]);
+  for (const window of windows.values()) window.release();
+  assert(hasNoWindows(budget));
+  assertEquals(clock.timerCount, 0);
 });
 
-Deno.test("one connection gets half of the room, however large its responses are", async () => {
-  const { budget, ask, news } = subject();
+Deno.test("one connection gets a third of the memory, but a response that overdraws does not wait", async () => {
+  const { ask, news } = subject();
   const connection = {};
-  for (const name of ["a", "b"]) ask(name, 1e9, { connection });
-  ask("other", 1e9);
-  assertEquals(await news(), ["a", "other"]);
-  // Large requests are read while half of the budget is free.
-  assert(budget.maybeTake(150));
+  for (const name of ["a", "b", "c", "d"]) ask(name, 10, { connection });
+  ask("other", 10);
+  ask("write", 10, { connection, overdraws: true });
+  assertEquals(await news(), ["a", "b", "c", "other", "write"]);
 });
 
-Deno.test("a client that takes nothing is evicted, but only while another response waits", async () => {
-  const { clock, rooms, ask, news } = subject();
-  for (const name of ["stalled", "slow"]) ask(name, 50);
+Deno.test("a stalled response is evicted only if that lets another in, and the newest goes first", async () => {
+  const { clock, windows, ask, news } = subject();
+  for (const name of ["large", "slow"]) ask(name, 25);
+  ask("small", 1);
+  ask("older", 25);
+  ask("newer", 25);
   await news();
-  for (const room of rooms.values()) room.onBlocked();
-  clock.advance(3_600_000);
-  ask("next", 50);
-  ask("last", 50);
-  clock.advance(1_000 * BLOCKED_SECONDS_MAX);
+  windows.get("small")!.onBlocked();
+  clock.advance(20_000);
+  windows.get("slow")!.onBlocked();
+  windows.get("large")!.onBlocked();
+  clock.advance(1_000 * GRACE_SECONDS);
   assertEquals(await news(), []);
-  rooms.get("slow")!.onTaken();
-  rooms.get("slow")!.onBlocked();
+  windows.get("slow")!.onTaken();
+  windows.get("slow")!.onBlocked();
   clock.advance(1_000);
-  assertEquals(await news(), ["stalled evicted", "next"]);
+  assertEquals(await news(), ["large evicted", "newer"]);
 });
 
-Deno.test("a wait for room ends in time, and with its call", async () => {
+const viewAt = (freedBytes?: number): Pin => ({ kind: "view", stateBytes: 1_000, freedBytes });
+const values = (sizeBytes: number): Pin => ({ kind: "values", sizeBytes });
+
+const PINS: Record<string, readonly [pins: Pin[], evicted: number[]]> = {
+  "views of a quiet store cost nothing": [[7, 7, 7, 7].map(viewAt), []],
+  "two views may be any age": [[0, 1e9].map(viewAt), []],
+  "views may keep a copy and an allowance": [[0, 400, 1_100].map(viewAt), []],
+  "the view that keeps most is evicted": [[0, 400, 1_101].map(viewAt), [1]],
+  "the views of a program's machine are whole copies": [[viewAt(), viewAt(), viewAt()], [1]],
+  "the values of writes count": [[60, 30, 20].map(values), [0]],
+};
+
+for (const [rule, [pins, evicted]] of Object.entries(PINS)) {
+  Deno.test(`pins: ${rule}`, async () => {
+    const { clock, ask, news } = subject();
+    for (const [at, pin] of pins.entries()) ask(`${at}`, 1, { pin });
+    clock.advance(1_000 * GRACE_SECONDS);
+    assertEquals(await news(), Object.keys(pins));
+    clock.advance(1_000);
+    assertEquals(await news(), evicted.map((at) => `${at} evicted`));
+    assertEquals(clock.timerCount, 0);
+  });
+}
+
+Deno.test("a wait for a window ends in time, and with its call", async () => {
   const { clock, ask, news } = subject();
   const call = new AbortController();
   for (const name of ["a", "b", "patient"]) ask(name, 50);
@@ -80,6 +108,6 @@ Deno.test("a wait for room ends in time, and with its call", async () => {
   call.abort(new Error("canceled"));
   clock.advance(2_000);
   assertEquals((await news()).sort(), ["hurried timeout", "left canceled"]);
-  clock.advance(1_000 * ROOM_WAIT_SECONDS_MAX - 2_000);
+  clock.advance(1_000 * WINDOW_WAIT_SECONDS_MAX - 2_000);
   assertEquals([await news(), clock.timerCount], [["patient timeout"], 0]);
 });

@@ -4,6 +4,7 @@ import { assertEquals } from "@std/assert";
 import { hashOf, newToken } from "../../../server/auth/tokens.ts";
 import { ByteBudget } from "../../../server/flow/byte_budget.ts";
 import { until } from "../../../tools/harness/until.ts";
+import { takeAllWindows } from "../flow/take_windows.ts";
 import { ManualClock } from "../../support/host.ts";
 import { appUnderTest } from "../app_under_test.ts";
 
@@ -17,12 +18,12 @@ Deno.test("a change of the auth settings is decided after one read, and proposed
   }
 });
 
-Deno.test("a read that waits for room is refused if its caller loses the permission meanwhile", async () => {
+Deno.test("a read that waits for a window is refused if its caller loses the permission meanwhile", async () => {
   const { service, put, request } = appUnderTest();
   await put("/v1/kv/a", JSON.stringify({ value: "v".repeat(200_000) }));
   const clock = new ManualClock();
   const { responses } = service.budget = new ByteBudget(1_100_000, clock);
-  const rooms = [1, 2].map(() => responses.maybeAcquire({ sizeBytes: 1e6, onEvicted() {} }));
+  const release = await takeAllWindows(service.budget);
   const waiting = request("/v1/kv/a");
   await until("the read to wait", () => responses.isCrowded);
 
@@ -37,6 +38,6 @@ Deno.test("a read that waits for room is refused if its caller loses the permiss
       service.proposeThen({ kind: "auth", change }, { timeoutMs: 60_000 }, { resolve, reject })
     );
   }
-  for (const room of rooms) room!.release();
+  release();
   assertEquals((await (await waiting).json()).error?.code, "unauthenticated");
 });

@@ -5,6 +5,7 @@ import { assert, assertEquals } from "@std/assert";
 import type { ClientSocket, ClientSocketHandlers } from "../../../server/listener/client_socket.ts";
 import { WEBSOCKET_LIMITS } from "../../../server/websocket/limits.ts";
 import { WebSocketConnections } from "../../../server/websocket/websocket_connections.ts";
+import { until } from "../../../tools/harness/until.ts";
 import { FakeService } from "../fake_service.ts";
 
 const VALUE_BYTES = 400_000;
@@ -63,7 +64,7 @@ Deno.test("all who leave answers unread are bounded together, and who reads is s
   const sleepers = Array.from({ length: 10 }, () => new Sleeper());
   for (const sleeper of sleepers) {
     connections.accept(sleeper);
-    await sleeper.ask(...Array.from({ length: 30 }, (_, id) => get(id)));
+    await sleeper.ask(...Array.from({ length: 30 }, (_, id) => ({ ...get(id), timeout: "20ms" })));
   }
   const each = 1_048_576 + VALUE_BYTES;
   assert(
@@ -82,6 +83,34 @@ Deno.test("all who leave answers unread are bounded together, and who reads is s
   for (const sleeper of sleepers) sleeper.bufferedBytes = 0;
   await sleepers.at(-1)!.ask(get(99));
   assertEquals(sleepers.at(-1)!.codes.at(-1), "ok");
+  connections.close();
+});
+
+Deno.test("beside clients that read nothing, one that is behind for a moment is not refused", async () => {
+  const connections = new WebSocketConnections(new FakeService(), {
+    allUnreadBytesMax: ALL_MAX,
+    onInternalError: (thrown) => {
+      throw thrown;
+    },
+  });
+  const frozen = new Sleeper();
+  const reader = new Sleeper();
+  connections.accept(frozen);
+  connections.accept(reader);
+  await reader.ask({ id: 1, op: "put", key: "big", value: "v".repeat(VALUE_BYTES) });
+  frozen.bufferedBytes = ALL_MAX;
+  const gets = Array.from(
+    { length: 12 },
+    (_, id) => ({ id, op: "get", key: "big", timeout: "60s" }),
+  );
+  const asked = reader.ask(...gets);
+  await until("all responses", () => {
+    assert(reader.bufferedBytes < 6 * VALUE_BYTES, `${reader.bufferedBytes} bytes are unread`);
+    reader.bufferedBytes = 0;
+    return reader.codes.length > gets.length;
+  });
+  await asked;
+  assertEquals(new Set(reader.codes), new Set(["ok"]));
   connections.close();
 });
 

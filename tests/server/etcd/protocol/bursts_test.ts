@@ -11,11 +11,12 @@ import type { KeyValue } from "../../../../server/etcd/protocol/messages.ts";
 import { PagedList } from "../../../../server/etcd/protocol/paged_list.ts";
 import { encodeInPieces } from "../../../../server/etcd/protocol/protobuf.ts";
 import type { Call, EtcdService } from "../../../../server/etcd/protocol/service.ts";
-import { BLOCKED_SECONDS_MAX } from "../../../../server/flow/response_windows.ts";
+import { GRACE_SECONDS } from "../../../../server/flow/response_windows.ts";
 import { framed, GrpcClient } from "../../../../tools/harness/grpc_client.ts";
 import { until } from "../../../../tools/harness/until.ts";
 import { ManualClock } from "../../../support/host.ts";
 import { onEachSlice, spendBudget } from "../../../support/spent_budget.ts";
+import { hasNoWindows } from "../../flow/take_windows.ts";
 import { ScriptedNode } from "./scripted_node.ts";
 
 const MIB = 2 ** 20;
@@ -42,7 +43,7 @@ Deno.test("a paged list is encoded like a whole one, and a large value in pieces
   }
 });
 
-/** A node whose ranges have 40 pages and each take half of its room. Its budget has a clock of its own. */
+/** A node whose ranges have 40 pages and each take the largest window. Its budget has a clock of its own. */
 function nodeWithRanges() {
   const read = { pages: 0 };
   const page = [{ key: "k", value: new Uint8Array(50_000) }];
@@ -71,7 +72,7 @@ const STALLS = {
 };
 
 for (const [name, stall] of Object.entries(STALLS)) {
-  Deno.test(`${name}: a response holds room until it is sent, or its client blocks others`, async () => {
+  Deno.test(`${name}: a response holds its window until it is sent, or its client blocks others`, async () => {
     const { node, clock, read } = nodeWithRanges();
     await using _ = node;
     await using first = new GrpcClient(node.url);
@@ -79,7 +80,7 @@ for (const [name, stall] of Object.entries(STALLS)) {
     const { budget } = node.service;
 
     const finishFirst = await stall(first);
-    assert(read.pages < 50 && !budget.maybeTake(5 * MIB + 1), `${read.pages} pages were read`);
+    assert(read.pages < 50, `${read.pages} pages were read`);
     assertEquals((await node.grpc.call("range", {})).kvs.length, 40);
     const finishSecond = await stall(second);
     const waiting = node.grpc.call("range", {});
@@ -90,11 +91,11 @@ for (const [name, stall] of Object.entries(STALLS)) {
     const finishThird = await stall(first);
     const last = node.grpc.call("range", {});
     await until("a response to wait", () => budget.responses.isCrowded);
-    clock.advance(1_000 * (BLOCKED_SECONDS_MAX + 1));
+    clock.advance(1_000 * (GRACE_SECONDS + 1));
     assertEquals((await last).kvs.length, 40);
     await assertRejects(finishSecond);
     await finishThird().catch(() => {});
-    await until("all room to be free", () => budget.maybeTake(6 * MIB));
+    await until("all windows to be free", () => hasNoWindows(budget));
   });
 }
 

@@ -1,0 +1,46 @@
+// The window and the pin of a large response of etcd's API, over gRPC and the gateway.
+
+import { viewPin, WINDOW_BYTES, type WindowRequest } from "../../flow/mod.ts";
+import type { ClusterService } from "../../service/kv_service.ts";
+import { type Message, type MessageType, sizeOf } from "./message_type.ts";
+import { PagedList } from "./paged_list.ts";
+import type { Call } from "./service.ts";
+
+/** Returns what a response holds while it is sent in pieces. The values of a read stay in the store. */
+export function windowOf(
+  type: MessageType,
+  response: Message,
+  { service, call }: { readonly service: ClusterService; readonly call: Call },
+): Pick<WindowRequest, "sizeBytes" | "pin" | "overdraws"> {
+  const objectBytes = OBJECT_BYTES * objectCountOf(type, response);
+  if (call.hasProposed === true) {
+    const sizeBytes = objectBytes + sizeOf(type, response, { sizeBytesMax: Infinity });
+    return { sizeBytes: WINDOW_BYTES, pin: { kind: "values", sizeBytes }, overdraws: true };
+  }
+  // Half a window still fits when long responses have taken all whole ones.
+  const isShort = sizeOf(type, response, { sizeBytesMax: WINDOW_BYTES }) < WINDOW_BYTES;
+  const sizeBytes = objectBytes + (isShort ? WINDOW_BYTES / 2 : WINDOW_BYTES);
+  return { sizeBytes, pin: viewPin(service) };
+}
+
+/** Counts the messages that are in memory at a time. The encoder reads one paged list after the other. */
+function objectCountOf(type: MessageType, response: Message): number {
+  let count = 0;
+  let pagedCount = 0;
+  const visit = ({ fields }: MessageType, message: Message): void => {
+    count++;
+    for (const { name, type, isList } of fields) {
+      if (type === null) continue;
+      const value = message[name];
+      if (value instanceof PagedList) pagedCount = Math.max(pagedCount, value.heldCount);
+      else if (value !== undefined) {
+        for (const item of (isList ? value : [value]) as Message[]) visit(type, item);
+      }
+    }
+  };
+  visit(type, response);
+  return count + pagedCount;
+}
+
+/** The memory of a record or another message, besides its bytes. */
+const OBJECT_BYTES = 224;

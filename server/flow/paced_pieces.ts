@@ -1,0 +1,104 @@
+// Creates each piece of a long response once its client has taken the last one, in a slice of the scheduler.
+// So a slow client holds one piece, and a fast one delays no other.
+
+import { Buffer } from "node:buffer";
+import { ApiError } from "@raftkv/core/api";
+import type { Host } from "../host/host.ts";
+import type { ByteBudget } from "./byte_budget.ts";
+import { type ResponseWindow, WINDOW_BYTES, type WindowRequest } from "./response_windows.ts";
+
+/** The source of a response. It yields a number for a step of work that ends without a piece. */
+export type Pieces<Piece = Uint8Array> = Iterator<Piece | number> | AsyncIterator<Piece | number>;
+
+/** The node that sends a response, and the client's right to it. */
+export interface PaceOptions {
+  readonly service: { readonly host: Host; readonly budget: ByteBudget };
+  /** Returns the failure of a client that has lost its permission. The response then breaks off. */
+  readonly check: () => ApiError | null;
+}
+
+/** The pieces of a response that has a window. */
+export class PacedPieces<Piece extends object> implements AsyncIterableIterator<Piece> {
+  /** Null after the end, so that a connection that stays open keeps no view alive. */
+  #pieces: Pieces<Piece> | null;
+  readonly #options: PaceOptions;
+  #window: ResponseWindow | undefined;
+
+  constructor(pieces: Pieces<Piece>, options: PaceOptions) {
+    this.#pieces = pieces;
+    this.#options = options;
+  }
+
+  /**
+   * Waits for the window, which has {@linkcode WINDOW_BYTES} by default.
+   *
+   * @throws {ApiError} `timeout`, or the failure of the check
+   */
+  async open(request: Partial<Omit<WindowRequest, "onEvicted">>): Promise<this> {
+    this.#window = await this.#options.service.budget.responses.acquire({
+      sizeBytes: WINDOW_BYTES,
+      ...request,
+      onEvicted: () => void this.return(),
+    });
+    this.#window.onBlocked();
+    const denial = this.#options.check();
+    return denial === null ? this : await this.throw(denial);
+  }
+
+  /** @throws {ApiError} `overloaded` if the response was evicted, or the failure of the check */
+  async next(): Promise<IteratorResult<Piece>> {
+    const { service: { host: { scheduler } }, check } = this.#options;
+    this.#window?.onTaken();
+    try {
+      for (;;) {
+        if (scheduler.isSpent) await scheduler.pause();
+        if (this.#pieces === null) throw new ApiError("overloaded", "The client read too slowly.");
+        const { done, value } = await this.#pieces.next();
+        if (done) return await this.return();
+        if (typeof value === "number") continue;
+        const denial = check();
+        if (denial !== null) throw denial;
+        this.#window?.onBlocked();
+        return { value };
+      }
+    } catch (thrown) {
+      return await this.throw(thrown);
+    }
+  }
+
+  /** Ends the response. Further calls do nothing. */
+  async return(): Promise<IteratorResult<Piece>> {
+    const pieces = this.#pieces;
+    this.#pieces = null;
+    this.#window?.release();
+    await pieces?.return?.();
+    return { done: true, value: undefined };
+  }
+
+  /** Ends the response, and throws the reason. */
+  async throw(reason: unknown): Promise<never> {
+    await this.return();
+    throw reason;
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+}
+
+/** Joins the parts of a text to pieces. An empty part ends a piece, or a step of work. */
+export function* piecesOfText(
+  ...texts: readonly Iterable<string>[]
+): Generator<Uint8Array | number> {
+  let piece = "";
+  for (const parts of texts) {
+    for (const part of parts) {
+      piece += part;
+      if (part !== "" && piece.length < WINDOW_BYTES / 4) continue;
+      const bytes = Buffer.from(piece);
+      piece = "";
+      yield bytes.length > 0 ? bytes : 0;
+    }
+  }
+  if (piece !== "") yield Buffer.from(piece);
+}

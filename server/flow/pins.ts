@@ -1,0 +1,43 @@
+// The old data that responses keep alive until they are sent.
+//
+// A view costs nothing when it is taken. It then keeps what the store frees, up to the size that the store
+// had. Views share that memory: what is freed after the next view was taken counts for that one.
+
+/** The old data that a response keeps alive: a view of the state, or values of its own. */
+export type Pin =
+  | { readonly kind: "view"; readonly stateBytes: number; readonly freedBytes: number | undefined }
+  | { readonly kind: "values"; readonly sizeBytes: number };
+
+/** Returns the pin of a view that was just taken. Without `freedBytes`, a view counts as a whole copy. */
+export function viewPin(
+  { stateBytes, freedBytes }: { readonly stateBytes: number; readonly freedBytes?: number },
+): Pin {
+  return { kind: "view", stateBytes, freedBytes };
+}
+
+/**
+ * Returns the responses that keep memory alive, the largest share first, if they keep too much together.
+ * Beside the newest view, they may keep one copy of the state and `spareBytes`.
+ *
+ * @param responses In the order of their arrival.
+ */
+export function overPinned<Response extends { readonly pin: Pin | undefined }>(
+  responses: readonly Response[],
+  spareBytes: number,
+): Response[] {
+  const shares = new Map<Response, number>();
+  let stateBytesMax = 0;
+  let nextFreedBytes: number | null = null;
+  for (const response of responses.toReversed()) {
+    const { pin } = response;
+    if (pin?.kind === "values") shares.set(response, pin.sizeBytes);
+    if (pin?.kind !== "view") continue;
+    const freedBytes = nextFreedBytes === null ? 0 : nextFreedBytes - (pin.freedBytes ?? 0);
+    if (freedBytes > 0) shares.set(response, Math.min(freedBytes, pin.stateBytes));
+    stateBytesMax = Math.max(stateBytesMax, pin.stateBytes);
+    nextFreedBytes = pin.freedBytes ?? Infinity;
+  }
+  const pinnedBytes = shares.values().reduce((sum, each) => sum + each, 0);
+  if (pinnedBytes <= stateBytesMax + spareBytes) return [];
+  return [...shares.keys()].sort((a, b) => shares.get(b)! - shares.get(a)!);
+}

@@ -1,0 +1,53 @@
+// The reads of a socket that wait for its client to take earlier responses. They hold no result meanwhile.
+
+import { ApiError } from "@raftkv/core/api";
+import { sleep } from "../host/clock.ts";
+import {
+  type CallContext,
+  type ReadCall,
+  repeatRead,
+  type ServiceResponse,
+} from "../service/service_call.ts";
+import { LOOK_EVERY_MS } from "./outgoing.ts";
+
+/** Serves delayed reads one at a time, in the order of their arrival. */
+export class DelayedReads {
+  readonly #mustWait: () => boolean;
+  #last: Promise<unknown> = Promise.resolve();
+
+  /** @param mustWait Returns whether the client is still behind. It throws to refuse a read. */
+  constructor(mustWait: () => boolean) {
+    this.#mustWait = mustWait;
+  }
+
+  /**
+   * Delays a read for which the node's state is already fresh enough.
+   *
+   * @throws {ApiError} `overloaded` after its time limit
+   */
+  add(call: ReadCall, { service, caller }: CallContext): Promise<ServiceResponse> {
+    const { clock } = service.host;
+    const endMs = clock.nowMs() + call.timeoutMs;
+    const freshness = {
+      ...call.freshness,
+      consistency: "stale",
+      maxStalenessMs: Infinity,
+    } as const;
+    const response = this.#last.then(async () => {
+      while (this.#mustWait()) {
+        if (clock.nowMs() >= endMs) throw unreadFailure();
+        await sleep(clock, LOOK_EVERY_MS);
+      }
+      return (await repeatRead(service, { ...call, freshness }, caller)).result;
+    });
+    this.#last = response.then(IGNORE, IGNORE);
+    return response;
+  }
+}
+
+/** Returns the failure of a request whose client has too much unread. */
+export function unreadFailure(): ApiError {
+  return new ApiError("overloaded", "The client has not read enough of its responses.");
+}
+
+const IGNORE = () => {};

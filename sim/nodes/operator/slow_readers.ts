@@ -1,0 +1,62 @@
+// "Large responses" in docs/sizing.md. It runs after the storm, so that no fault explains a delay.
+
+import { Failure, noResponse } from "../clients/store_client.ts";
+import type { Machine } from "../site/machine.ts";
+import { HttpClient } from "../world/fetch.ts";
+import { type Job, orFailure, type Procedure } from "./operator.ts";
+
+const KEY = "slow/value";
+const VALUE = "x".repeat(200_000);
+/** A long response has the value so many times. */
+const COPIES = 20;
+
+/** The procedure. */
+export const SLOW_READERS: Procedure = {
+  name: "slow-readers",
+  what: "at the end, clients read long responses slowly while another reads and writes their key",
+  share: 0.05,
+  async run(job) {
+    const { site, operator, dice } = job;
+    const member = dice.pick([...site.members])!;
+    const curl = operator.curl(member);
+    await job.retry("a large write", () => curl.put(KEY, VALUE));
+    const bodies: ReadableStream<Uint8Array>[] = [];
+    while (bodies.length < 2) bodies.push(await job.retry("a long read", () => begin(job, member)));
+    // Without the leader, only the other readers could delay it.
+    const read = await orFailure(curl.request("GET", `/v1/kv/${KEY}?consistency=stale`));
+    if (read instanceof Failure) {
+      site.world.fail("majority", `Slow readers delay a read at ${member.name}: ${read.message}`);
+    }
+    await job.retry("a small write", () => curl.put(KEY, 1));
+    await Promise.all(bodies.map((body) => finish(job, body)));
+    site.world.hit("a read passes slow readers");
+  },
+};
+
+async function begin(
+  { operator }: Job,
+  { url }: Machine,
+): Promise<ReadableStream<Uint8Array> | Failure> {
+  const { network, process } = operator.programFor([url]);
+  const success = Array(COPIES).fill({ request_range: { key: btoa(KEY) } });
+  const init = { method: "POST", body: JSON.stringify({ success }) };
+  const response = await new HttpClient(network, process, "single").fetch(`${url}/v3/kv/txn`, init);
+  return response.ok ? response.body! : noResponse(await response.text());
+}
+
+/** Reads a body after a freeze and with pauses, and checks that it has the value of its start. */
+async function finish(
+  { site: { world }, dice }: Job,
+  body: ReadableStream<Uint8Array>,
+): Promise<void> {
+  await world.sleep(dice.logUniform(100, 10_000));
+  let text = "";
+  for await (const piece of body) {
+    text += new TextDecoder().decode(piece);
+    await world.sleep(dice.logUniform(1, 100));
+  }
+  const count = text.split(`"${btoa(VALUE)}"`).length - 1;
+  if (count !== COPIES) {
+    world.fail("serializable", `A slow reader got ${count} of ${COPIES} values`);
+  }
+}

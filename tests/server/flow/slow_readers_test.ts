@@ -1,0 +1,218 @@
+// A client that stops reading delays only itself, on each interface of a real node. The budget's clock stands
+// still, so no eviction can let a response in.
+
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import { SNAPSHOT_READ } from "@raftkv/core/kv-connect";
+import { loadNodeConfig } from "@raftkv/server";
+import { Buffer } from "node:buffer";
+import { once } from "node:events";
+import { connect } from "node:net";
+import { buffer } from "node:stream/consumers";
+import { ByteBudget } from "../../../server/flow/byte_budget.ts";
+import { systemHost } from "../../../server/host/system_host.ts";
+import { startNodeOn } from "../../../server/node/start_node.ts";
+import { GrpcClient } from "../../../tools/harness/grpc_client.ts";
+import { openRemote } from "../../../tools/harness/open_deno_kv.ts";
+import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { until } from "../../../tools/harness/until.ts";
+import { ManualClock } from "../../support/host.ts";
+import { hasNoWindows, takeAllWindows } from "./take_windows.ts";
+
+const MIB = 2 ** 20;
+const TEXT = 'é"\n😀 plain'.repeat(24_000);
+const BYTES = new Uint8Array(300_001).map((_, at) => at % 251);
+const RANGE = { key: "k/", rangeEnd: "k0" };
+
+/** Starts a node with a large value of each encoding, and a database of Deno KV. */
+async function startSubject() {
+  const owned = new AsyncDisposableStack();
+  const flags = { listen: "127.0.0.1:0", data: owned.use(new TemporaryDirectory()).path };
+  const node = await startNodeOn(systemHost, loadNodeConfig({ flags, env: {}, file: null }));
+  owned.defer(() => node.close());
+  const grpc = () => owned.use(new GrpcClient(node.url));
+  using kv = await openRemote(node.url);
+  const write = kv.atomic().set(["expiring"], 1, { expireIn: 3_600_000 });
+  for (let at = 0; at < 300; at++) write.set([at], { text: "v".repeat(2_000) });
+  await write.commit();
+  for (const [key, value] of Object.entries({ text: TEXT, json: [TEXT], small: 1 })) {
+    const body = JSON.stringify({ value });
+    await (await fetch(`${node.url}/v1/kv/k/${key}`, { method: "PUT", body })).bytes();
+  }
+  await grpc().call("put", { key: "k/bytes", value: BYTES });
+  const clock = new ManualClock();
+  const setBudget = (sizeBytes: number) =>
+    Object.assign(node.service, { budget: new ByteBudget(sizeBytes, clock) }).budget;
+  return { node, clock, owned, grpc, setBudget, [Symbol.asyncDispose]: () => owned.disposeAsync() };
+}
+
+type Subject = Awaited<ReturnType<typeof startSubject>>;
+
+/** Waits for the start of a response. Its result reads the rest, and fails if that is cut off. */
+type Reader = (subject: Subject) => Promise<() => Promise<Buffer>>;
+
+function overHttp2(
+  path: string,
+  { body, accept = "*/*" }: { body?: Uint8Array | string; accept?: string } = {},
+): Reader {
+  return async ({ grpc }) => {
+    const method = body === undefined ? "GET" : "POST";
+    const stream = grpc().session.request({ ":method": method, ":path": path, accept });
+    const [headers] = await once(stream.end(body).on("error", () => {}), "response");
+    if (headers[":status"] !== 200) throw new Error(`${await buffer(stream)}`);
+    return () => buffer(stream);
+  };
+}
+
+function overGrpc(method: "range" | "put" | "snapshot", request: object): Reader {
+  return async ({ grpc }) => {
+    const call = grpc().open(method).send(request).end();
+    await once(call.stream, "response");
+    return async () => {
+      const bytes = await buffer(call.stream);
+      assertEquals(await call.status(), "0");
+      return bytes;
+    };
+  };
+}
+
+function mounted(path: string, init: RequestInit = {}): Reader {
+  return async ({ node }) => {
+    const response = await node.fetch(new Request(node.url + path, init));
+    return async () => Buffer.from(await response.bytes());
+  };
+}
+
+const GATEWAY_RANGE = JSON.stringify({ key: btoa(RANGE.key), range_end: btoa(RANGE.rangeEnd) });
+const ALL = { start: "", end: "\xff" };
+const DENO_KV_RANGES = [
+  { ...ALL, limit: 500 },
+  { ...ALL, countOnly: true },
+  { start: "\x02a\x00", end: "\x02b\x00", limit: 1 },
+  { ...ALL, limit: 3, reverse: true, keysOnly: true },
+];
+
+const READS = {
+  "a string": overHttp2("/v1/kv/k/text"),
+  "a JSON value": overHttp2("/v1/kv/k/json"),
+  "a value in base64": overHttp2("/v1/kv/k/bytes"),
+  "a raw value": overHttp2("/v1/kv/k/bytes", { accept: "application/octet-stream" }),
+  "a page": overHttp2("/v1/kv?prefix=k/&limit=3&order=desc"),
+  "a list as lines": overHttp2("/v1/kv?prefix=k/", { accept: "application/x-ndjson" }),
+  "Deno KV": overHttp2("/deno/default/snapshot_read", {
+    body: SNAPSHOT_READ.encode({ ranges: DENO_KV_RANGES }),
+  }),
+  "gRPC": overGrpc("range", RANGE),
+  "the gateway": overHttp2("/v3/kv/range", { body: GATEWAY_RANGE }),
+  "a mounted app": mounted("/v3/kv/range", { method: "POST", body: GATEWAY_RANGE }),
+};
+const BACKUPS = {
+  "a backup": overHttp2("/v1/snapshot"),
+  "a backup over gRPC": overGrpc("snapshot", {}),
+};
+const WRITE = overGrpc("put", { key: "k/bytes", value: BYTES, prevKv: true });
+
+/** Resolves as a request does, but fails as soon as a response waits for memory. */
+async function withoutWaiting<Result>(
+  budget: ByteBudget,
+  request: Promise<Result>,
+): Promise<Result> {
+  let isSettled = false;
+  request.catch(() => {}).then(() => isSettled = true);
+  await until("a response", () => isSettled || budget.responses.isCrowded);
+  assert(isSettled, "A response waits for other clients");
+  return request;
+}
+
+for (const [name, read] of Object.entries(READS)) {
+  Deno.test(`frozen readers of ${name} delay no other, and get the state that they asked for`, async () => {
+    await using subject = await startSubject();
+    const expected = await (await read(subject))();
+    const budget = subject.setBudget(2 * MIB);
+    const frozen: (() => Promise<Buffer>)[] = [];
+    while (frozen.length < 6) frozen.push(await withoutWaiting(budget, read(subject)));
+    const other = subject.grpc();
+    await withoutWaiting(budget, other.call("range", RANGE));
+    const { header } = await other.call("deleteRange", { key: "\0", rangeEnd: "\0" });
+    await other.call("compact", { revision: header!.revision });
+    subject.clock.advance(60_000);
+    for (const finish of frozen) assert(expected.equals(await finish()));
+    await until("all windows to be free", () => hasNoWindows(budget));
+  });
+}
+
+for (const [name, read] of Object.entries({ ...READS, ...BACKUPS, "a write": WRITE })) {
+  Deno.test(`a stalled reader of ${name} is evicted when another needs its window`, async () => {
+    await using subject = await startSubject();
+    // It has space for two windows.
+    const budget = subject.setBudget(MIB / 4);
+    const stalled = [await read(subject), await read(subject)];
+    const waiting = subject.grpc().call("range", RANGE);
+    await until("a response to wait", () => budget.responses.isCrowded);
+    await until("an eviction", () => {
+      subject.clock.advance(2_000);
+      return !budget.responses.isCrowded;
+    });
+    await waiting;
+    const ends = await Promise.allSettled(stalled.map((finish) => finish()));
+    assertEquals(ends.map(({ status }) => status).sort(), ["fulfilled", "rejected"]);
+    await until("all windows to be free", () => hasNoWindows(budget));
+  });
+}
+
+Deno.test("the response to a write waits for no window", async () => {
+  await using subject = await startSubject();
+  const budget = subject.setBudget(2 * MIB);
+  await takeAllWindows(budget);
+  const finish = await withoutWaiting(budget, WRITE(subject));
+  assert((await finish()).includes(Buffer.from(BYTES)));
+});
+
+Deno.test("backups that pin more than two copies of the store are evicted, but not the newest", async () => {
+  await using subject = await startSubject();
+  subject.setBudget(MIB);
+  const writer = subject.grpc();
+  const frozen: (() => Promise<Buffer>)[] = [];
+  while (frozen.length < 3) {
+    for (let count = 0; count < 8; count++) {
+      const { header } = await writer.call("put", { key: "k/bytes", value: BYTES });
+      await writer.call("compact", { revision: header!.revision });
+    }
+    frozen.push(await mounted("/v1/snapshot")(subject));
+  }
+  subject.clock.advance(60_000);
+  await frozen.pop()!();
+  await assertRejects(() => Promise.all(frozen.map((finish) => finish())), Error, "too slowly");
+});
+
+Deno.test("frozen watchers at the gateway delay no other, whose long line is one chunk of HTTP/1.1", async () => {
+  await using subject = await startSubject();
+  const budget = subject.setBudget(2 * MIB);
+  const body = JSON.stringify({ create_request: { key: btoa("k/bytes"), start_revision: 1 } });
+  for (let count = 0; count < 6; count++) await overHttp2("/v3/watch", { body })(subject);
+  const socket = connect(Number(new URL(subject.node.url).port), "127.0.0.1");
+  subject.owned.defer(() => void socket.destroy());
+  let text = "";
+  socket.on("data", (bytes) => text += bytes);
+  socket.write(
+    `POST /v3/watch HTTP/1.1\r\nhost: localhost\r\ncontent-length: ${body.length}\r\n\r\n${body}`,
+  );
+  await withoutWaiting(
+    budget,
+    until("the event", () => text.length > BYTES.length && text.endsWith("}\n\r\n")),
+  );
+  const [size, line] = text.split("\r\n").slice(-3);
+  assertEquals(parseInt(size!, 16), line!.length);
+  assert(JSON.parse(line!).result.events[0].kv.value === BYTES.toBase64());
+});
+
+Deno.test("Deno's client reads a list in pieces beside watches that it does not read", async () => {
+  await using subject = await startSubject();
+  using kv = await openRemote(subject.node.url);
+  const keys = Array.from({ length: 10 }, () => ["watched"]);
+  for (let count = 0; count < 4; count++) await kv.watch(keys).getReader().read();
+  for (let count = 0; count < 8; count++) {
+    await kv.set(["watched"], new Uint8Array(60_000).fill(count));
+  }
+  subject.setBudget(2 * MIB);
+  assertEquals((await Array.fromAsync(kv.list({ prefix: [] }, { batchSize: 500 }))).length, 302);
+});
