@@ -94,7 +94,7 @@ export function* piecesOfText(
   for (const parts of texts) {
     for (const part of parts) {
       piece += part;
-      if (part !== "" && piece.length < WINDOW_BYTES / 4) continue;
+      if (part !== "" && piece.length < WINDOW_BYTES / 2) continue;
       const bytes = Buffer.from(piece);
       piece = "";
       yield bytes.length > 0 ? bytes : 0;

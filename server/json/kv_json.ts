@@ -132,8 +132,8 @@ function* valueParts({ value, encoding }: Pick<KvRecord, "value" | "encoding">):
 }
 
 const LONG_TEXT_BYTES = 131_072;
-/** A multiple of three, so that base64 needs no padding. */
-const PART_BYTES = 49_152;
+/** A multiple of three, so that base64 needs no padding. Escapes can make a part six times as long. */
+const PART_BYTES = 12_288;
 
 /** A key as JSON. */
 export function keyJson(key: Key): string {
