@@ -338,17 +338,31 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
 
   #ownBytes(): Uint8Array {
     const { snapshot, restore } = this.#definition;
-    const returned: unknown = snapshot?.(this.#state) ??
-      encoder.encode(JSON.stringify(this.#state));
+    const returned: unknown = snapshot?.(this.#state) ?? null;
+    if (returned === null) return this.#jsonBytes();
     // The program may return bytes that `apply` changes while they are written.
     const bytes = copyOfBytes(returned);
     if (bytes === null) {
       const what = typeof returned === "string" ? "a string" : "another value";
       throw new TypeError(this.#noteLoss(`snapshot returned ${what} instead of bytes`));
     }
-    if (snapshot !== undefined && restore !== undefined) return bytes;
+    return restore === undefined ? this.#requireEqual(bytes, DEFINE_BOTH) : bytes;
+  }
+
+  /** JSON stands in for a `snapshot` that is missing, or has returned nothing. */
+  #jsonBytes(): Uint8Array {
+    const bytes = encoder.encode(JSON.stringify(this.#state));
+    if (this.#definition.snapshot === undefined) return this.#requireEqual(bytes, DEFINE_BOTH);
+    const hasState = this.#state !== undefined && this.#state !== null;
+    return hasState
+      ? this.#requireEqual(bytes, "snapshot returned nothing instead of bytes")
+      : bytes;
+  }
+
+  /** Returns the bytes if the state comes back equal from them. */
+  #requireEqual(bytes: Uint8Array, hint: string): Uint8Array {
     if (areStatesEqual(this.#state, this.#ownState(bytes))) return bytes;
-    throw new TypeError("It would not come back equal: Define both snapshot and restore");
+    throw new TypeError(`It would not come back equal: ${hint}`);
   }
 
   #restore({ state, isDefault }: MachineSnapshot): State {
@@ -378,6 +392,8 @@ const SUPERSEDED: MachineResult<never> = {
   message: "A later version of the state machine has begun",
   isSuperseded: true,
 };
+
+const DEFINE_BOTH = "Define both snapshot and restore";
 
 const NO_LIMITS: ReaderLimits = { isJsonOnly: false };
 

@@ -269,3 +269,12 @@ Deno.test("a promise of restore does not become the state", () => {
   const machine = holderOf(Uint8Array.of(1), { ...AS_BYTES, restore: () => Promise.resolve(1) });
   assertThrows(() => restoreInto(machine, machine.snapshot()), TypeError, "a promise");
 });
+
+Deno.test("if snapshot returns nothing, JSON stands in only for a state that comes back equal", () => {
+  const functions = { snapshot: () => undefined as never, restore: () => ({}) };
+  const machine = holderOf(new Map([["a", 1]]), functions);
+  assertThrows(() => [...machine.snapshot()], DecodeError, "snapshot returned nothing");
+  for (const state of [{}, null, undefined]) {
+    assert([...holderOf(state, functions).snapshot()].length > 0);
+  }
+});
