@@ -1,6 +1,8 @@
 // Copies a result for the caller at a sole member. No message carries that result, so instances keep their
 // classes, and programs call their methods.
 
+import { mayHavePrivateMembers } from "./private_members.ts";
+
 /** Returns a deep copy. An object whose content only its class can read is not copied. */
 export function copyWithClasses<Value>(root: Value): Value {
   const copies = new Map<object, object>();
@@ -29,17 +31,10 @@ export function copyWithClasses<Value>(root: Value): Value {
 }
 
 function emptyLike(value: object): object | null {
-  if (mayHavePrivateFields(value)) return null;
+  if (mayHavePrivateMembers(value)) return null;
   if (Array.isArray(value)) return [];
   if (value instanceof Map) return new Map();
   if (value instanceof Set) return new Set();
   if (value instanceof Date) return new Date(value);
   return Object.prototype.toString.call(value) === "[object Object]" ? {} : null;
-}
-
-/** Only the source of a class shows its private fields. */
-function mayHavePrivateFields(value: object): boolean {
-  const prototype = Object.getPrototypeOf(value);
-  return prototype !== null &&
-    (String(prototype.constructor).includes(".#") || mayHavePrivateFields(prototype));
 }

@@ -127,3 +127,18 @@ Deno.test("a command that JSON would empty is not proposed, and any other is", a
   await group.propose([{ note: undefined }, [], new class {}(), new Ticket(), listed, NaN]);
   assertEquals(await group.query(), [[{}, [], {}, { seats: [1] }, [1], null]]);
 });
+
+Deno.test("at a sole member, a result keeps the fields that its class has in a WeakMap", async () => {
+  const amounts = new WeakMap<object, number>();
+  class Price {
+    constructor(amount: number) {
+      amounts.set(this, amount);
+    }
+  }
+  await using group = await RaftKV.openMachine(defineStateMachine({
+    initial: () => null,
+    apply: (state, amount: number) => ({ state, result: new Price(amount) }),
+    query: () => null,
+  }));
+  assertEquals(amounts.get(await group.propose(7)), 7);
+});

@@ -1,0 +1,23 @@
+// Recognizes instances with private members, which neither a copy nor JSON keeps. Only the source of their
+// class shows them.
+
+const FIELD = /\.#[\w$]+(?![\w$(])/;
+
+/** A field in a WeakMap, as programs write it and as compilers emit it for older targets. */
+const WEAK_FIELD = /(?:\.set|private\w*)\(this,/i;
+
+/** Whether an object may hold data that only its class can read. */
+export function mayHavePrivateFields(value: object): boolean {
+  return classSourcesOf(value).some((source) => FIELD.test(source) || WEAK_FIELD.test(source));
+}
+
+/** Whether an object may have private fields or private methods. */
+export function mayHavePrivateMembers(value: object): boolean {
+  return classSourcesOf(value).some((source) => source.includes(".#") || WEAK_FIELD.test(source));
+}
+
+function classSourcesOf(value: object): string[] {
+  const prototype = Object.getPrototypeOf(value);
+  if (prototype === null || prototype === Object.prototype) return [];
+  return [String(prototype.constructor), ...classSourcesOf(prototype)];
+}
