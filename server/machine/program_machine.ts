@@ -34,6 +34,7 @@ import type { Entry, StoredEntry } from "@raftkv/core/raft";
 import type { LeaderTime, StateMachine, StateRestorer } from "@raftkv/core/replica";
 import type { ApplyContext, MachineResult, StateMachineDefinition } from "./definition.ts";
 import { areStatesEqual } from "./equal_states.ts";
+import { mayHavePrivateFields } from "./private_members.ts";
 import {
   copyOf,
   decodeResult,
@@ -351,7 +352,7 @@ export class ProgramMachine<State, Command, Result, Query, Answer>
 
   /** JSON stands in for a `snapshot` that is missing, or has returned nothing. */
   #jsonBytes(): Uint8Array {
-    const bytes = encoder.encode(JSON.stringify(this.#state));
+    const bytes = encoder.encode(JSON.stringify(this.#state, refusePrivateFields));
     if (this.#definition.snapshot === undefined) return this.#requireEqual(bytes, DEFINE_BOTH);
     const hasState = this.#state !== undefined && this.#state !== null;
     return hasState
@@ -402,6 +403,12 @@ function refusalOfNothing(returned: null | undefined): MachineResult<never> {
   const message =
     `Cannot destructure property 'state' of 'this[#definition].apply(...)' as it is ${returned}.`;
   return { kind: "refused", message };
+}
+
+/** A replacer for `JSON.stringify`. No comparison would show that private fields are lost. */
+function refusePrivateFields(_name: string, part: unknown): unknown {
+  if (typeof part !== "object" || part === null || !mayHavePrivateFields(part)) return part;
+  throw new TypeError(`JSON lacks the private fields of ${part.constructor.name}: ${DEFINE_BOTH}`);
 }
 
 /** Says why a state cannot be saved, and what helps. */

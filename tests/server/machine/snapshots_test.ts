@@ -278,3 +278,30 @@ Deno.test("if snapshot returns nothing, JSON stands in only for a state that com
     assert([...holderOf(state, functions).snapshot()].length > 0);
   }
 });
+
+Deno.test("with restore alone, private fields are saved only through toJSON", () => {
+  class Account {
+    #balance = 0;
+    add(amount: number): number {
+      return this.#balance += amount;
+    }
+  }
+  class Listed extends Account {
+    toJSON(): number {
+      return this.add(0);
+    }
+  }
+  class Rounder {
+    #half(): number {
+      return 0.5;
+    }
+    round(amount: number): number {
+      return Math.floor(amount + this.#half());
+    }
+  }
+  const save = (Class: new () => object) => [
+    ...holderOf([new Class()], { restore: () => [new Class()] }).snapshot(),
+  ];
+  assertThrows(() => save(Account), DecodeError, "private fields of Account");
+  for (const Class of [Listed, Rounder]) assert(save(Class).length > 0);
+});
