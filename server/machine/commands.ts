@@ -1,5 +1,7 @@
 // Converts the commands of a program's state machine into JSON.
 
+import { mayHavePrivateFields } from "./private_members.ts";
+
 const encoder = new TextEncoder();
 
 /**
@@ -17,11 +19,13 @@ export function encodeCommand(command: unknown): Uint8Array {
   return encoder.encode(text);
 }
 
-/** Refuses an object of a built-in type, such as a Set or an Error, of which JSON keeps nothing. */
+/** Refuses an object of which JSON keeps nothing, such as a Set, an Error or one with only private fields. */
 function refuseEmptied(name: string, part: unknown): unknown {
   if (typeof part !== "object" || part === null || Object.keys(part).length > 0) return part;
   if ("length" in part || JSON.stringify(part) !== "{}") return part;
-  const type = Object.prototype.toString.call(part).slice("[object ".length, -1);
+  const type = mayHavePrivateFields(part)
+    ? part.constructor.name
+    : Object.prototype.toString.call(part).slice("[object ".length, -1);
   if (type === "Object") return part;
   const place = name === "" ? "" : ` at ${JSON.stringify(name)}`;
   throw new TypeError(

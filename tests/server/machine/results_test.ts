@@ -142,3 +142,19 @@ Deno.test("at a sole member, a result keeps the fields that its class has in a W
   }));
   assertEquals(amounts.get(await group.propose(7)), 7);
 });
+
+Deno.test("a command that has only private fields is not proposed", async () => {
+  class Step {
+    #size = 7;
+    get size(): number {
+      return this.#size;
+    }
+  }
+  await using group = await RaftKV.openMachine(defineStateMachine({
+    initial: () => 0,
+    apply: (sum, { size }: Step) => ({ state: sum + size, result: null }),
+    query: (sum) => sum,
+  }));
+  await assertRejects(() => group.propose(new Step()), TypeError, "JSON would empty the Step");
+  assertEquals(await group.query(), 0);
+});
