@@ -83,7 +83,7 @@ async function testWithoutStandIns(): Promise<void> {
   const config = { ...project, links: undefined, lock: false };
   Deno.writeTextFileSync(join(copy, "deno.json"), JSON.stringify(config));
   await deno(["fmt", "--quiet", "deno.json"], copy);
-  for (const task of ["test", "test:system"]) {
+  for (const task of ["ok", "test:system", "test:releases"]) {
     if (await deno(["task", task], copy)) continue;
     fail(`Cannot release: deno task ${task} fails with the standard library from JSR`);
   }

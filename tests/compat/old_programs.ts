@@ -4,7 +4,7 @@
 
 import { fileURLToPath } from "node:url";
 import { assert, assertMatch } from "@std/assert";
-import { historyOf, THIRD_RELEASE, withRelease } from "./release.ts";
+import { historyOf, withRelease } from "./release.ts";
 import { needs } from "../support/needs.ts";
 import { Cluster } from "../../tools/harness/cluster.ts";
 import { runOrThrow } from "../../tools/harness/run.ts";
@@ -29,7 +29,7 @@ const PROGRAM = `
   console.log(CASES.length);
 `;
 
-/** Registers the tests of one release. */
+/** Registers a test of the programs of a release that is too old for `old_tests/`. */
 export function testProgramsOf(release: string): void {
   needs(historyOf(release)).test(
     `programs that were written for ${release} need no change`,
@@ -42,15 +42,16 @@ export function testProgramsOf(release: string): void {
         assert(examples.length > 5);
         const flags = ["--quiet", "--config", CONFIG];
         await deno(directory, ["check", ...flags, ...examples, CASES]);
-        const tests = release === THIRD_RELEASE
-          ? ["tests/client/contract/transports_test.ts", "tests/server/embed"]
-          : ["tests/client/contract/doors_test.ts", "tests/embed"];
+        const tests = ["tests/client/contract/doors_test.ts", "tests/embed"];
         await expectOptionNames(`${directory}/${tests[1]}/raftkv_test.ts`);
         const output = await deno(directory, ["test", ...flags, "--no-check", "-A", ...tests]);
         assertMatch(output, /\| \d{2,} passed/);
       }),
   );
+}
 
+/** Registers a test of the client of a release. */
+export function testClientOf(release: string): void {
   needs(historyOf(release)).test(
     `the client of ${release} does all it did at a node of today`,
     () =>

@@ -3,6 +3,7 @@
 import { fileURLToPath } from "node:url";
 import { assert } from "@std/assert";
 import { succeeds } from "../storage/real_disk/facilities.ts";
+import { isInstalled } from "../../tools/harness/installed.ts";
 import { type Need, probe } from "../support/needs.ts";
 import { run } from "../../tools/harness/run.ts";
 
@@ -10,6 +11,8 @@ const NAMESPACES = ["--net", "--mount", "--pid", "--fork", "--kill-child", "--mo
 
 /** The need of a test that runs scenarios. */
 export const NETWORK_NAMESPACES: Need = await probe(async () => {
+  const missing = ["ip", "curl"].find((program) => !isInstalled(program));
+  if (missing !== undefined) return `${missing} is not installed`;
   const works = await succeeds("unshare", [
     ...[...NAMESPACES, "sh", "-ec"],
     `ip link add engine type bridge

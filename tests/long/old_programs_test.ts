@@ -1,5 +1,5 @@
-import { testProgramsOf } from "../compat/old_programs.ts";
-import { SECOND_RELEASE, THIRD_RELEASE } from "../compat/release.ts";
+import { testClientOf, testProgramsOf } from "../compat/old_programs.ts";
+import { RELEASES, SECOND_RELEASE } from "../compat/release.ts";
 
 testProgramsOf(SECOND_RELEASE);
-testProgramsOf(THIRD_RELEASE);
+for (const release of RELEASES.slice(1)) testClientOf(release);

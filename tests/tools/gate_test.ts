@@ -1,8 +1,14 @@
+import { existsSync } from "node:fs";
 import { assertEquals } from "@std/assert";
+import { HEAVY_FILES } from "../../tools/gate/heavy_files.ts";
 import { checkJobs, testJobs } from "../../tools/gate/jobs.ts";
-import { causeOf, countOf, summaryOf } from "../../tools/gate/report.ts";
-import { Program } from "../../tools/harness/program.ts";
+import { causeOf, countOf } from "../../tools/gate/report.ts";
+import { Runner } from "../../tools/gate/runner.ts";
+import { CHECKOUT, read } from "../../tools/harness/checkout.ts";
+import { run } from "../../tools/harness/run.ts";
+import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 import { SUBTASKS } from "../../tools/task/subtasks.ts";
+import { needs } from "../support/needs.ts";
 import project from "../../deno.json" with { type: "json" };
 
 Deno.test("a job without tests counts as one", () => {
@@ -52,27 +58,43 @@ Deno.test("the cause of a failure is the last error, without frames and what fol
   );
 });
 
-const TEST = { test: true, system: false };
-const SYSTEM = { test: false, system: true };
+const TEST = { test: true, ok: false, system: false };
+const OK = { test: false, ok: true, system: false };
+const SYSTEM = { test: false, ok: false, system: true };
 
 Deno.test("each test file is in one job, and each check in one task", () => {
   const files = Array.from({ length: 50 }, (_, n) => `tests/${n % 2 ? "sim" : "a/b"}/${n}_test.ts`);
   const jobs = testJobs([...files, "tests/long/a_test.ts", "tests/a/b/c.ts"], TEST);
   assertEquals(jobs.flatMap(({ env }) => env?.TEST_FILES?.split(",")).sort(), files.sort());
   assertEquals(
-    [TEST, SYSTEM].flatMap(checkJobs).map(({ name }) => name).sort(),
+    [OK, SYSTEM].flatMap(checkJobs).map(({ name }) => name).sort(),
     Object.keys(SUBTASKS.check).map((name) => `check ${name}`).sort(),
   );
 });
 
+Deno.test("only the task test leaves out the static checks and the heavy files, which exist", () => {
+  const heavy = [...HEAVY_FILES].sort();
+  assertEquals([...checkJobs(TEST), ...testJobs(heavy, TEST)], []);
+  for (const selection of [OK, SYSTEM]) {
+    const files = testJobs(heavy, selection).flatMap(({ env }) => env?.TEST_FILES?.split(","));
+    assertEquals(files.sort(), heavy);
+  }
+  assertEquals(heavy.filter((path) => !existsSync(CHECKOUT + path)), []);
+});
+
+/** Runs the sample tests as a job, and returns the last paragraph of the log. */
+async function summary(selection: typeof TEST, requiresInstalled = false): Promise<string[]> {
+  const job = testJobs(["tests/a_test.ts"], selection)[0]!;
+  const TEST_FILES = new URL("./sample_tests.ts", import.meta.url).href;
+  let last = "";
+  const runner = new Runner({ requiresInstalled, print: (text) => last = text });
+  await runner.run([{ ...job, env: { ...job.env, TEST_FILES } }]);
+  assertEquals(runner.finish(), last.endsWith(" 0 failed") ? 0 : 1);
+  return last.split("\n\n").at(-1)!.split("\n");
+}
+
 Deno.test("each test runs in one of the two tasks, or is counted with its reason", async () => {
-  const summary = async (selection: typeof TEST) => {
-    const { args, env } = testJobs(["tests/a_test.ts"], selection)[0]!;
-    const TEST_FILES = new URL("./sample_tests.ts", import.meta.url).href;
-    await using job = new Program(Deno.execPath(), args, { env: { ...env, TEST_FILES } });
-    const { code } = await job.ended;
-    return summaryOf([countOf(job.stdout, code === 0)]).split("\n");
-  };
+  assertEquals(await summary(OK), await summary(TEST));
   assertEquals(await summary(TEST), [
     "1 skipped: needs more than Deno, run by deno task test:system",
     "1 skipped: slow, run by deno task test:system",
@@ -82,6 +104,29 @@ Deno.test("each test runs in one of the two tasks, or is counted with its reason
     "2 skipped: no-such-program is not installed",
     "1 passed, 0 failed",
   ]);
+});
+
+Deno.test("where programs are required, a test that lacks one fails", async () => {
+  assertEquals(await summary(SYSTEM, true), ["1 passed, 2 failed"]);
+});
+
+needs("bash").test("CI tries an installation three times, and then fails", async () => {
+  const script = read(".ci/run");
+  const definition = script.slice(script.indexOf("attempt() {"), script.indexOf("\nattempt "));
+  const endAfter = async (failures: number) => {
+    using directory = new TemporaryDirectory();
+    const { code, stdout } = await run("bash", [
+      "-euc",
+      `${definition}
+      sleep() { :; }
+      flaky() { echo >>calls; [ "$(wc -l <calls)" -gt ${failures} ]; }
+      attempt flaky
+      echo installed`,
+    ], { cwd: directory.path });
+    return [code, stdout.trimEnd().split("\n").at(-1)];
+  };
+  assertEquals(await endAfter(2), [0, "installed"]);
+  assertEquals(await endAfter(3), [1, "0 passed, 1 failed"]);
 });
 
 Deno.test("no task limits --allow-run, which Deno refuses while LD_LIBRARY_PATH is set", () => {

@@ -4,7 +4,8 @@
 import { type Exports, exportsOf, programsOf } from "./packages.ts";
 import type { Problem, Tree } from "./tree.ts";
 
-type Graph = ReadonlyMap<string, readonly string[]>;
+/** The files that each module refers to. */
+export type Graph = ReadonlyMap<string, readonly string[]>;
 
 /** Ways to name another file: statements, dynamic imports, declared types, and spawned programs. */
 const REFERENCES: readonly RegExp[] = [
@@ -67,7 +68,8 @@ export function importsOfTests(tree: Tree): Problem[] {
   );
 }
 
-function graphOf(tree: Tree): Graph {
+/** Returns the references of all modules of a tree. */
+export function graphOf(tree: Tree): Graph {
   const exports = exportsOf(tree);
   const graph = new Map<string, readonly string[]>();
   for (const [path, text] of tree) {
@@ -91,7 +93,8 @@ function resolve({ path, specifier, exports }: Reference): string {
   return new URL(specifier, `file:///${path}`).pathname.slice(1);
 }
 
-function reachable(graph: Graph, entries: readonly string[]): ReadonlySet<string> {
+/** Returns `entries` and all files that they lead to. */
+export function reachable(graph: Graph, entries: readonly string[]): ReadonlySet<string> {
   const found = new Set<string>();
   const queue = [...entries];
   for (let path = queue.pop(); path !== undefined; path = queue.pop()) {

@@ -2,6 +2,7 @@
 // is skipped if a feature is missing, with the reason.
 
 import { fileURLToPath } from "node:url";
+import { isInstalled } from "../../../tools/harness/installed.ts";
 import { type Need, probe } from "../../support/needs.ts";
 
 /** A feature that this machine does not have. */
@@ -61,6 +62,7 @@ export async function succeeds(program: string, args: readonly string[]): Promis
 
 /** Checks that strace can make system calls fail. */
 export async function useStrace(): Promise<AsyncDisposable> {
+  if (!isInstalled("strace")) throw new MissingFacilityError("strace is not installed");
   const inject = "inject=fdatasync:error=EIO:when=1";
   if (!await succeeds("strace", ["-f", "-e", "trace=fdatasync", "-e", inject, "true"])) {
     throw new MissingFacilityError("strace cannot trace here");

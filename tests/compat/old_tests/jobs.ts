@@ -1,0 +1,71 @@
+// The jobs that run the tests of a release against a product, and check their types.
+
+import { fileURLToPath } from "node:url";
+import { batchesOf, type Job, TEST_FLAGS } from "../../../tools/gate/jobs.ts";
+import { SKIP_SYSTEM_TESTS } from "../../../tools/gate/report.ts";
+import { differencesIn, typeErrorsIn } from "./differences.ts";
+import type { Plan } from "./plan.ts";
+import type { OldTest } from "./selection.ts";
+import type { Release } from "./releases.ts";
+import { type Checkout, writeWorkspace } from "./workspace.ts";
+
+const LOADER = fileURLToPath(new URL("./load_tests.ts", import.meta.url));
+const TYPE_CHECK = fileURLToPath(new URL("./check_types.ts", import.meta.url));
+
+/** The product that the old tests judge, and the plan of those that run. */
+export interface OldTestOptions {
+  readonly product: Checkout;
+  readonly plan: Plan;
+}
+
+/** The jobs of a release. */
+export interface OldTestJobs {
+  /** Checks the types of the test files that run, and of the release's examples. */
+  readonly typeCheck: Job;
+  readonly tests: readonly Job[];
+}
+
+/** Writes a workspace beside the directory of a release, and returns the jobs that run there. */
+export function oldTestJobs(release: Release, { product, plan }: OldTestOptions): OldTestJobs {
+  const cwd = `${release.directory}-workspace`;
+  writeWorkspace(cwd, { product, release, borrowed: release.borrowed });
+  const { all = [], quick = [] } = Object.groupBy(release.tests, (test) => plan(test, release));
+  const tests = [
+    ...testJobsOf(release, all, { system: true }),
+    ...testJobsOf(release, quick, { system: false }),
+  ];
+  return {
+    typeCheck: { ...typeCheckOf(release, [...all, ...quick]), cwd },
+    tests: tests.map((job) => ({ ...job, cwd })),
+  };
+}
+
+function testJobsOf(
+  { commit }: Release,
+  tests: readonly OldTest[],
+  { system }: { readonly system: boolean },
+): Job[] {
+  const command = `deno task test:releases --release ${commit}${system ? "" : " --quick"}`;
+  return batchesOf(tests.map(({ path }) => path), { system }).map(({ name, files }) => ({
+    name: `${commit}${system ? "" : " quick"} ${name}`,
+    args: ["test", ...TEST_FLAGS, "--config=deno.json", LOADER],
+    env: {
+      TEST_FILES: files.join(","),
+      MAY_DIFFER: JSON.stringify(files.map((path) => differencesIn(`${commit}:${path}`))),
+      [SKIP_SYSTEM_TESTS]: system ? "0" : "1",
+    },
+    repeat: `${command} --no-check ${files.join(" ")}`,
+  }));
+}
+
+function typeCheckOf({ commit, tree }: Release, tests: readonly OldTest[]): Job {
+  const examples = [...tree.keys()].filter((path) => /^examples\/.*\.ts$/.test(path));
+  const expected = [...new Set(tests.flatMap(({ sources }) => sources))]
+    .flatMap((path) => typeErrorsIn(`${commit}:${path}`).map((place) => `${path}:${place}`));
+  return {
+    name: `${commit} types`,
+    args: ["run", "-Aq", TYPE_CHECK, ...examples, ...tests.map(({ path }) => path)],
+    env: { EXPECTED_ERRORS: JSON.stringify(expected) },
+    repeat: `deno task test:releases --release ${commit} --no-run`,
+  };
+}

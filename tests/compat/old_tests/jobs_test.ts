@@ -1,0 +1,84 @@
+// The old tests must notice a broken product, and the list of differences must hide nothing else.
+
+import { assertEquals, assertNotEquals, assertStringIncludes } from "@std/assert";
+import type { Job } from "../../../tools/gate/jobs.ts";
+import { CHECKOUT } from "../../../tools/harness/checkout.ts";
+import { run, runOrThrow } from "../../../tools/harness/run.ts";
+import { TemporaryDirectory } from "../../../tools/harness/temporary_directory.ts";
+import { needs } from "../../support/needs.ts";
+import { historyOf } from "../release.ts";
+import { oldTestJobs } from "./jobs.ts";
+import { LAST_RELEASES, unpackLastReleases } from "./releases.ts";
+import { readCheckout } from "./workspace.ts";
+
+const { test } = needs(...LAST_RELEASES.map(historyOf));
+
+test("the rule selects as many files as when the release was recorded", () => {
+  using directory = new TemporaryDirectory();
+  const counts = unpackLastReleases(directory.path).map((
+    { commit, tests },
+  ) => [commit, tests.length]);
+  assertEquals(counts, [["12989dbe", 159], ["13c6f511", 181]]);
+});
+
+test("old tests judge the product that they are given", async (t) => {
+  using directory = new TemporaryDirectory();
+  const last = unpackLastReleases(directory.path).at(-1)!;
+  // The examples would bring all packages into the type check.
+  const tree = new Map([...last.tree].filter(([path]) => !path.startsWith("examples/")));
+  const product = readCheckout(CHECKOUT);
+  const { typeCheck, tests: [job] } = oldTestJobs({ ...last, tree }, {
+    product,
+    plan: ({ path }) => path === "tests/core/random_test.ts" ? "quick" : "none",
+  });
+  const cwd = typeCheck.cwd!;
+
+  await t.step("the workspace has today's product and the release's tests", async () => {
+    const found = readCheckout(cwd).tree;
+    const differing = (expected: typeof found, folders: RegExp) =>
+      [...found.keys()].filter((path) =>
+        folders.test(path) && found.get(path) !== expected.get(path)
+      );
+    assertEquals(
+      differing(product.tree, /^(?:cli|client|core|server|sim|storage|transport)\/.*\.ts$/),
+      [],
+    );
+    assertEquals(differing(last.tree, /^(?:tests|tools\/harness)\//), []);
+    for (const { args, env = {} } of [job!, typeCheck]) {
+      await runOrThrow(Deno.execPath(), args, { cwd, env });
+    }
+  });
+
+  await t.step("an entry that names no test or type error fails", async () => {
+    assertStringIncludes(
+      await failureOf(job!, { MAY_DIFFER: '[["no such test"]]' }),
+      "no such test",
+    );
+    assertStringIncludes(
+      await failureOf(typeCheck, { EXPECTED_ERRORS: '["a.ts:1:1"]' }),
+      "a.ts:1:1",
+    );
+  });
+
+  await t.step("a removed export fails the tests and the type check", async () => {
+    const text = product.tree.get("core/random.ts")!;
+    Deno.writeTextFileSync(
+      `${cwd}/core/random.ts`,
+      text.replace("export function pcg32", "function pcg32"),
+    );
+    for (const each of [job!, typeCheck]) assertStringIncludes(await failureOf(each), "pcg32");
+  });
+
+  await t.step("a removed module fails the type check", async () => {
+    Deno.removeSync(`${cwd}/core/random.ts`);
+    assertStringIncludes(await failureOf(typeCheck), "core/random.ts");
+  });
+});
+
+/** Runs a job that must fail, and returns its output. */
+async function failureOf(job: Job, variables: Job["env"] = {}): Promise<string> {
+  const options = { cwd: job.cwd!, env: { ...job.env, ...variables } };
+  const { code, stdout, stderr } = await run(Deno.execPath(), job.args, options);
+  assertNotEquals(code, 0);
+  return stdout + stderr;
+}

@@ -1,0 +1,30 @@
+// Decides which of the selected tests of a release run.
+
+import type { Tree } from "../../../tools/tidy/tree.ts";
+import { RELEASES } from "../release.ts";
+import { differencesIn } from "./differences.ts";
+import type { OldTest } from "./selection.ts";
+
+/** The tests of a file that run. `quick` leaves out those declared with `slow` or `needs`. */
+export type Extent = "none" | "quick" | "all";
+
+/** Returns the extent of a file of a release. */
+export type Plan = (
+  test: OldTest,
+  release: { readonly commit: string; readonly tree: Tree },
+) => Extent;
+
+/**
+ * Returns the plan of the gate, which also runs the tests of `today`. A file whose sources are
+ * unchanged does not run twice. System tests take too long to repeat them all: they run for each
+ * file of the last release that has been edited or removed since.
+ */
+export function unlessCoveredBy(today: Tree): Plan {
+  return ({ path, sources }, { commit, tree }) => {
+    const hasChanged = (source: string) => today.get(source) !== tree.get(source);
+    if (commit === RELEASES.at(-1) && hasChanged(path)) return "all";
+    // Only loading a file shows whether the listed tests exist.
+    const isListed = differencesIn(`${commit}:${path}`).length > 0;
+    return isListed || sources.some(hasChanged) ? "quick" : "none";
+  };
+}

@@ -1,0 +1,69 @@
+// Selects the tests of a release that use only the command line, the network or public exports.
+// The selection reads nothing but the files of releases, so no change to today's code can shrink it.
+
+import { dirname } from "node:path/posix";
+import { type Graph, graphOf, reachable } from "../../../tools/tidy/imports.ts";
+import { exportsOf } from "../../../tools/tidy/packages.ts";
+import type { Tree } from "../../../tools/tidy/tree.ts";
+
+/** Tests of a published package or of its processes. The others test the repository. */
+const PRODUCT_TEST =
+  /^tests\/(?:cli|client|core|process|server|sim|storage|transport)\/.*_test\.ts$/;
+
+const PROGRAM = "cli/main.ts";
+
+/**
+ * Counts as an entry point, so that old tests get today's. The harness fails for a line of a node's log
+ * that this module does not know, and a release may add events.
+ */
+const LOG_PARSER = "cli/commands/cluster/node_report.ts";
+
+/** A test file of a release. */
+export interface OldTest {
+  readonly path: string;
+  /** The files that decide what it checks: itself, its imports outside of the product, and its data. */
+  readonly sources: readonly string[];
+}
+
+/** Whether a file uses the product, and is no part of it. `tools/links/` has the product's `@std`. */
+export function isTestCode(path: string): boolean {
+  return /^(?:bench|examples|tests|tools(?!\/links\/))\//.test(path);
+}
+
+/**
+ * Returns the private modules that the harness borrows to talk to a node, such as the codec of gRPC.
+ * An old test gets its release's copy of them, as it would bring its own client.
+ */
+export function borrowedModulesOf(tree: Tree): string[] {
+  const entryPoints = publicEntryPointsOf(tree);
+  return [...graphOf(tree)].filter(([path]) => path.startsWith("tools/harness/"))
+    .flatMap(([, imports]) => imports)
+    .filter((path) => path.endsWith(".ts") && !isTestCode(path) && !entryPoints.has(path));
+}
+
+/** Returns the tests that import public entry points, and no private module except `borrowed`. */
+export function selectTests(tree: Tree, borrowed: ReadonlySet<string>): OldTest[] {
+  const entryPoints = publicEntryPointsOf(tree);
+  const graph: Graph = new Map([...graphOf(tree)].filter(([path]) => isTestCode(path)));
+  return [...graph.keys()].filter((path) => PRODUCT_TEST.test(path)).sort().flatMap((path) => {
+    const reached = reachable(graph, [path]);
+    const modules = [...reached.difference(entryPoints)];
+    const isPublic = modules.every((each) => isTestCode(each) || borrowed.has(each));
+    // Without the program, a test that imports a borrowed module is the unit test of that module.
+    const usesProduct = graph.get(path)!.some((each) => borrowed.has(each))
+      ? reached.has(PROGRAM)
+      : !reached.isDisjointFrom(entryPoints);
+    return isPublic && usesProduct ? { path, sources: [...modules, ...dataOf(tree, path)] } : [];
+  });
+}
+
+function publicEntryPointsOf(tree: Tree): ReadonlySet<string> {
+  const entries = [...exportsOf(tree)].filter(([specifier]) => !specifier.endsWith("/internal"));
+  return new Set(entries.map(([, path]) => path)).add(LOG_PARSER);
+}
+
+/** Returns the files beside and below a test that are not modules. */
+function dataOf(tree: Tree, test: string): string[] {
+  const folder = `${dirname(test)}/`;
+  return [...tree.keys()].filter((path) => path.startsWith(folder) && !/\.tsx?$/.test(path));
+}

@@ -1,0 +1,66 @@
+import { assertEquals, assertThrows } from "@std/assert";
+import { RELEASES } from "../release.ts";
+import { unlessCoveredBy } from "./plan.ts";
+import { checkListedFiles } from "./releases.ts";
+import { borrowedModulesOf, selectTests } from "./selection.ts";
+
+const importing = (...specifiers: string[]) =>
+  specifiers.map((each) => `import "${each}";`).join("\n");
+
+const TREE = new Map(Object.entries({
+  "cli/deno.json": JSON.stringify({
+    name: "@raftkv/cli",
+    exports: { ".": "./mod.ts", "./main": "./main.ts", "./internal": "./internal.ts" },
+  }),
+  "cli/mod.ts": importing("./private.ts"),
+  "cli/main.ts": "",
+  "cli/internal.ts": "",
+  "cli/private.ts": "",
+  "cli/codec.ts": "",
+  "tools/harness/node.ts": importing("../../cli/main.ts", "../../cli/codec.ts"),
+  "tests/cli/fake.ts": importing("../../cli/private.ts"),
+  "tests/cli/expected.txt": "",
+  "tests/cli/public_test.ts": importing("@raftkv/cli"),
+  "tests/cli/node_test.ts": importing("../../tools/harness/node.ts", "../../cli/codec.ts"),
+  "tests/cli/codec_test.ts": importing("@raftkv/cli", "../../cli/codec.ts"),
+  "tests/cli/internal_test.ts": importing("@raftkv/cli", "@raftkv/cli/internal"),
+  "tests/cli/faked_test.ts": importing("@raftkv/cli", "./fake.ts"),
+  "tests/cli/unrelated_test.ts": "",
+  "tests/docs/manual_test.ts": importing("@raftkv/cli"),
+}));
+
+const TESTS = selectTests(TREE, new Set(borrowedModulesOf(TREE)));
+
+Deno.test("an old test is selected if it reaches the product, and only through public entry points", () => {
+  assertEquals(TESTS.map(({ path }) => path), [
+    "tests/cli/node_test.ts",
+    "tests/cli/public_test.ts",
+  ]);
+});
+
+Deno.test("the gate repeats an old test once anything that it is made of has changed", () => {
+  const extentsAfter = (edited: string) => {
+    const plan = unlessCoveredBy(new Map(TREE).set(edited, "edited"));
+    return RELEASES.slice(-2).map((commit) => plan(TESTS[0]!, { commit, tree: TREE }));
+  };
+  assertEquals(extentsAfter("cli/main.ts"), ["none", "none"]);
+  assertEquals(extentsAfter("tests/cli/node_test.ts"), ["quick", "all"]);
+  for (const source of ["tools/harness/node.ts", "cli/codec.ts", "tests/cli/expected.txt"]) {
+    assertEquals(extentsAfter(source), ["quick", "quick"], source);
+  }
+});
+
+Deno.test("a difference must name a selected file of one of the releases", () => {
+  const check = (field: string, file: string) =>
+    checkListedFiles(
+      [{ kind: "corrected wrong result", reason: "", [field]: { [file]: [""] } }],
+      [{ commit: "a", tests: TESTS }],
+    );
+  check("tests", "a:tests/cli/node_test.ts");
+  check("typeErrors", "a:tools/harness/node.ts");
+  for (const field of ["tests", "typeErrors"]) {
+    for (const file of ["b:tests/cli/node_test.ts", "a:tests/cli/faked_test.ts"]) {
+      assertThrows(() => check(field, file), Error, file);
+    }
+  }
+});

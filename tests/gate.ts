@@ -1,0 +1,54 @@
+// Runs the jobs of `deno task test`, `deno task ok` and `deno task test:system`, or of several of them.
+
+import { HEAVY_FILES } from "../tools/gate/heavy_files.ts";
+import { checkJobs, type Job, testJobs } from "../tools/gate/jobs.ts";
+import { Runner } from "../tools/gate/runner.ts";
+import { CHECKOUT } from "../tools/harness/checkout.ts";
+import { TemporaryDirectory } from "../tools/harness/temporary_directory.ts";
+import { SUBTASKS } from "../tools/task/subtasks.ts";
+import { oldTestJobs } from "./compat/old_tests/jobs.ts";
+import { unlessCoveredBy } from "./compat/old_tests/plan.ts";
+import { unpackLastReleases, whyNoReleases } from "./compat/old_tests/releases.ts";
+import { readCheckout } from "./compat/old_tests/workspace.ts";
+
+const WORDS = ["test", "ok", "test:system", "test:endurance", "--require-installed"];
+
+if (!Deno.args.every((arg) => WORDS.includes(arg))) {
+  console.error("Usage: deno task test [ok] [test:system] [test:endurance] [--require-installed]");
+  console.error("To run the tests of one file or folder: deno task test:only PATH");
+  Deno.exit(2);
+}
+
+const has = (word: string) => Deno.args.includes(word);
+const selection = { test: has("test"), ok: has("ok"), system: has("test:system") };
+const product = readCheckout(CHECKOUT);
+const runner = new Runner({ requiresInstalled: has("--require-installed") });
+using scratch = new TemporaryDirectory();
+
+if (!selection.ok && !selection.system) {
+  console.log(`Leaving the static checks and ${HEAVY_FILES.size} heavy test files to deno task ok`);
+}
+await runner.run([
+  ...checkJobs(selection),
+  ...testJobs(product.tree.keys(), selection),
+  ...selection.system ? jobsOfLastReleases() : [],
+]);
+// The endurance test needs idle cores.
+if (has("test:endurance")) {
+  await runner.run([{ name: "endurance", args: SUBTASKS.stress.endurance[1].split(" ") }]);
+}
+Deno.exitCode = runner.finish();
+
+function jobsOfLastReleases(): Job[] {
+  const reason = whyNoReleases();
+  if (reason !== null) {
+    runner.skip("the tests of the last releases", reason);
+    return [];
+  }
+  const plan = unlessCoveredBy(product.tree);
+  // The newer release has the longer jobs, so it starts first.
+  return unpackLastReleases(scratch.path).toReversed().flatMap((release) => {
+    const { typeCheck, tests } = oldTestJobs(release, { product, plan });
+    return [typeCheck, ...tests];
+  });
+}
