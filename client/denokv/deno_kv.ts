@@ -318,7 +318,7 @@ export interface DenoKv extends Disposable, AsyncDisposable {
    * @example
    * ```ts
    * declare const db: DenoKv;
-   * const greet = (name: string, greeting = "Hello") => console.info(greeting, name);
+   * const greet = (name = "you", greeting = "Hello") => console.info(greeting, name);
    * await db.listenQueue(greet, { signal: AbortSignal.timeout(100) });
    * ```
    */
