@@ -19,6 +19,22 @@ export interface Difference {
 export const DIFFERENCES: readonly Difference[] = [
   {
     kind: "corrected wrong result",
+    reason: "A watch got progress responses that etcd does not send. These tests wait for one " +
+      "before they restart the nodes. Today's copies lack only that wait.",
+    tests: {
+      "13c6f511:tests/server/etcd/programs/quiet_waiters_test.ts": [
+        "quiet waiters go on after a compaction and restarts",
+      ],
+      "13c6f511:tests/server/etcd/programs/traefik_test.ts": [
+        "Traefik follows its keys through a compaction and restarts",
+      ],
+      "13c6f511:tests/server/etcd/programs/vault_test.ts": [
+        "Vault's standby takes over after a compaction and restarts",
+      ],
+    },
+  },
+  {
+    kind: "corrected wrong result",
     reason: "A custom fetch may send a write twice. The client reported not_applied for a write " +
       "that was stored, and could apply one twice after its session had expired.",
     tests: {

@@ -17,12 +17,13 @@ export type Plan = (
 /**
  * Returns the plan of the gate, which also runs the tests of `today`. A file whose sources are
  * unchanged does not run twice. System tests take too long to repeat them all: they run for each
- * file of the last release that has been edited or removed since.
+ * file of the last release if it, or a source of it in `tests/`, has been edited or removed since.
  */
 export function unlessCoveredBy(today: Tree): Plan {
   return ({ path, sources }, { commit, tree }) => {
     const hasChanged = (source: string) => today.get(source) !== tree.get(source);
-    if (commit === RELEASES.at(-1) && hasChanged(path)) return "all";
+    const isEdited = sources.some((source) => source.startsWith("tests/") && hasChanged(source));
+    if (commit === RELEASES.at(-1) && isEdited) return "all";
     // Only loading a file shows whether the listed tests exist.
     const isListed = differencesIn(`${commit}:${path}`).length > 0;
     return isListed || sources.some(hasChanged) ? "quick" : "none";

@@ -45,7 +45,8 @@ Deno.test("the gate repeats an old test once anything that it is made of has cha
   };
   assertEquals(extentsAfter("cli/main.ts"), ["none", "none"]);
   assertEquals(extentsAfter("tests/cli/node_test.ts"), ["quick", "all"]);
-  for (const source of ["tools/harness/node.ts", "cli/codec.ts", "tests/cli/expected.txt"]) {
+  assertEquals(extentsAfter("tests/cli/expected.txt"), ["quick", "all"]);
+  for (const source of ["tools/harness/node.ts", "cli/codec.ts"]) {
     assertEquals(extentsAfter(source), ["quick", "quick"], source);
   }
 });
