@@ -16,7 +16,7 @@
 //   sent whole only while memory is plentiful. The response to a write takes its window without waiting.
 // - A *pin* keeps old data alive: a view of the store, or the previous values of a write.
 // - A response is *stalled* if its client has taken nothing for some seconds. The node *evicts* it if another
-//   needs its window. It also evicts responses that pin too much together.
+//   needs its window and the stalled ones hold much. It also evicts responses that pin too much together.
 //
 // A `Semaphore` narrows a row for one kind of work: the bodies of an HTTP/2 connection (1), the large requests
 // of gRPC and Deno KV (2), and the large reads that are being built (3). Watches and WebSockets have no window.

@@ -171,14 +171,18 @@ export class ResponseWindows {
     }
   }
 
-  /** Evicts stalled responses, the largest first, while another waits only because of them. */
+  /** Evicts stalled responses, the largest and longest stalled first, while another waits only because of them. */
   #evictStalled(): void {
-    const stalled = [...this.#open].filter(isStalled).sort((a, b) => b.sizeBytes - a.sizeBytes);
-    while (stalled.length > 0 && this.#delayOthers(stalled)) this.#evict(stalled.shift()!);
+    const stalled = [...this.#open].filter(isStalled).sort((a, b) =>
+      b.sizeBytes - a.sizeBytes || b.blockedSeconds! - a.blockedSeconds!
+    );
+    while (this.#delayOthers(stalled)) this.#evict(stalled.shift()!);
   }
 
-  /** Whether a waiting response would fit without the windows of these. */
+  /** Whether these hold more than their share, and a waiting response would fit without their windows. */
   #delayOthers(responses: readonly OpenResponse[]): boolean {
+    const heldBytes = responses.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+    if (heldBytes <= STALLED_SHARE * this.#sizeBytes) return false;
     for (const response of responses) this.#memory.release(response);
     const wouldFit = this.#waiting.keys().some((each) => this.#memory.fits(each));
     for (const response of responses) this.#memory.take(response);
@@ -229,4 +233,9 @@ function isStalled({ blockedSeconds }: OpenResponse): boolean {
   return blockedSeconds !== null && blockedSeconds > GRACE_SECONDS;
 }
 
+/**
+ * The share of the memory that stalled responses may keep. A slow client looks stalled while it reads the
+ * megabytes in its socket's buffers, and a burst of other responses must not end its backup.
+ */
+const STALLED_SHARE = 1 / 8;
 const SECOND_MS = 1_000;

@@ -74,6 +74,22 @@ Deno.test("a stalled response is evicted only if that lets another in, and the n
   assertEquals(await news(), ["large evicted", "newer"]);
 });
 
+Deno.test("a burst evicts no stalled response while those hold little, and else the one stalled longest", async () => {
+  const { clock, windows, ask, news } = subject();
+  for (const name of ["backup", "frozen"]) ask(name, 10);
+  for (let count = 0; count < 12; count++) ask("fast", 10);
+  await news();
+  windows.get("backup")!.onBlocked();
+  clock.advance(20_000);
+  assertEquals(await news(), []);
+  windows.get("backup")!.onTaken();
+  windows.get("frozen")!.onBlocked();
+  clock.advance(1_000);
+  windows.get("backup")!.onBlocked();
+  clock.advance(20_000);
+  assertEquals(await news(), ["frozen evicted", "fast"]);
+});
+
 const viewAt = (freedBytes?: number): Pin => ({ kind: "view", stateBytes: 1_000, freedBytes });
 const values = (sizeBytes: number): Pin => ({ kind: "values", sizeBytes });
 
