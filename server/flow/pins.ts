@@ -1,18 +1,30 @@
 // The old data that responses keep alive until they are sent.
 //
-// A view costs nothing when it is taken. It then keeps what the store frees, up to the size that the store
-// had. Views share that memory: what is freed after the next view was taken counts for that one.
+// A view costs nothing when it is taken. It then keeps those of its records that the store frees.
+// Views share that memory: what is freed after the next view was taken counts for that one.
 
 /** The old data that a response keeps alive: a view of the state, or values of its own. */
-export type Pin =
-  | { readonly kind: "view"; readonly stateBytes: number; readonly freedBytes: number | undefined }
-  | { readonly kind: "values"; readonly sizeBytes: number };
+export type Pin = ViewPin | { readonly kind: "values"; readonly sizeBytes: number };
+
+interface ViewPin {
+  readonly kind: "view";
+  readonly stateBytes: number;
+  /** All that the store had freed when the view was taken. */
+  readonly freedBytes: number | undefined;
+  /** Measures the records of the view that the store has freed since. It visits each block of the store. */
+  readonly keptBytes?: (() => number) | undefined;
+}
 
 /** Returns the pin of a view that was just taken. Without `freedBytes`, a view counts as a whole copy. */
 export function viewPin(
-  { stateBytes, freedBytes }: { readonly stateBytes: number; readonly freedBytes?: number },
+  store: {
+    readonly stateBytes: number;
+    readonly freedBytes?: number;
+    trackRecords?(): () => number;
+  },
 ): Pin {
-  return { kind: "view", stateBytes, freedBytes };
+  const { stateBytes, freedBytes } = store;
+  return { kind: "view", stateBytes, freedBytes, keptBytes: store.trackRecords?.() };
 }
 
 /**
@@ -33,7 +45,7 @@ export function overPinned<Response extends { readonly pin: Pin | undefined }>(
     if (pin?.kind === "values") shares.set(response, pin.sizeBytes);
     if (pin?.kind !== "view") continue;
     const freedBytes = nextFreedBytes === null ? 0 : nextFreedBytes - (pin.freedBytes ?? 0);
-    if (freedBytes > 0) shares.set(response, Math.min(freedBytes, pin.stateBytes));
+    if (freedBytes > 0) shares.set(response, shareOf(pin, freedBytes));
     stateBytesMax = Math.max(stateBytesMax, pin.stateBytes);
     nextFreedBytes = pin.freedBytes ?? Infinity;
   }
@@ -41,3 +53,12 @@ export function overPinned<Response extends { readonly pin: Pin | undefined }>(
   if (pinnedBytes <= stateBytesMax + spareBytes) return [];
   return [...shares.keys()].sort((a, b) => shares.get(b)! - shares.get(a)!);
 }
+
+/** Returns the most that a view keeps of the bytes that the store freed until the next view. */
+function shareOf({ stateBytes, keptBytes }: ViewPin, freedBytes: number): number {
+  const isMeasured = keptBytes !== undefined && freedBytes >= MEASURED_BYTES_MIN;
+  return Math.min(freedBytes, isMeasured ? keptBytes() : stateBytes);
+}
+
+/** A smaller share is not worth the time to measure it. */
+const MEASURED_BYTES_MIN = 1_048_576;

@@ -204,6 +204,10 @@ export class KvNodeService extends NodeService<CommandResult> implements KvServi
     return this.#options.machine.freedBytes;
   }
 
+  trackRecords(): () => number {
+    return this.#options.machine.trackRecords();
+  }
+
   get storeId(): string | null {
     return this.#options.machine.storeId;
   }

@@ -118,6 +118,8 @@ export interface ClusterService {
   readonly stateBytes: number;
   /** About how much memory its store has freed since the start; absent for any other state machine. */
   readonly freedBytes?: number;
+  /** Returns a function that measures how much of its store's present records is freed. */
+  trackRecords?(): () => number;
   /** The version of its state. */
   readonly clusterVersion: number;
   /** The version of a program's state machine; absent for any other. */

@@ -167,21 +167,37 @@ Deno.test("the response to a write waits for no window", async () => {
   assert((await finish()).includes(Buffer.from(BYTES)));
 });
 
-Deno.test("backups that pin more than two copies of the store are evicted, but not the newest", async () => {
-  await using subject = await startSubject();
+/** Stores 20 large values, and begins three backups. Before each, it overwrites the first keys 40 times in all. */
+async function backupsUnderWrites(subject: Subject, { keyCount }: { keyCount: number }) {
   subject.setBudget(MIB);
   const writer = subject.grpc();
-  const frozen: (() => Promise<Buffer>)[] = [];
-  while (frozen.length < 3) {
-    for (let count = 0; count < 8; count++) {
-      const { header } = await writer.call("put", { key: "k/bytes", value: BYTES });
+  const put = (at: number) =>
+    writer.call("put", { key: `k/${at}`, value: BYTES.subarray(150_000) });
+  for (let at = 0; at < 20; at++) await put(at);
+  const backups: (() => Promise<Buffer>)[] = [];
+  while (backups.length < 3) {
+    for (let count = 0; count < 40; count++) {
+      const { header } = await put(count % keyCount);
       await writer.call("compact", { revision: header!.revision });
     }
-    frozen.push(await mounted("/v1/snapshot")(subject));
+    backups.push(await mounted("/v1/snapshot")(subject));
   }
   subject.clock.advance(60_000);
-  await frozen.pop()!();
-  await assertRejects(() => Promise.all(frozen.map((finish) => finish())), Error, "too slowly");
+  return backups;
+}
+
+Deno.test("backups that pin more than two copies of the store are evicted, but not the newest", async () => {
+  await using subject = await startSubject();
+  const backups = await backupsUnderWrites(subject, { keyCount: 20 });
+  await backups.pop()!();
+  await assertRejects(() => Promise.all(backups.map((finish) => finish())), Error, "too slowly");
+});
+
+Deno.test("backups outlast many writes to one key, since they pin only one of its values", async () => {
+  await using subject = await startSubject();
+  for (const finish of await backupsUnderWrites(subject, { keyCount: 1 })) {
+    assert((await finish()).includes("k/19"));
+  }
 });
 
 Deno.test("frozen watchers at the gateway delay no other, whose long line is one chunk of HTTP/1.1", async () => {
