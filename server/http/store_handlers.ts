@@ -106,12 +106,12 @@ export const keyHandler: RouteHandler = async (c, route) => {
   const window = service.budget.responses.maybeAcquire(wholeRequest(c, record.value.length));
   if (window !== null) return replyWhole(c, window, () => replyKey(c, executed));
   const options = { call, revision, served, etag: etagOf(record.modRevision) };
-  return form === "bytes"
-    ? replyInPieces(c, piecesOfBytes(record.value), { ...options, headers: rawHeaders(record) })
-    : replyInPieces(c, piecesOfText(getParts(record, revision), "\n"), {
-      ...options,
-      type: JSON_TYPE,
-    });
+  if (form === "bytes") {
+    const headers = { ...rawHeaders(record), "content-length": `${record.value.length}` };
+    return replyInPieces(c, piecesOfBytes(record.value), { ...options, headers });
+  }
+  const pieces = piecesOfText(getParts(record, revision), "\n");
+  return replyInPieces(c, pieces, { ...options, type: JSON_TYPE });
 };
 
 /** Creates the read of a key. It stands apart from the handler, whose result its closure would keep alive. */

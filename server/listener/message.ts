@@ -49,7 +49,7 @@ export interface HttpRequest extends Client {
 export interface HttpResponse {
   /** The HTTP status. */
   readonly status: number;
-  /** Names are in lower case. */
+  /** Names are in lower case. The listener adds `content-length`, except to a stream, which may bring its own. */
   readonly headers: Record<string, string>;
   /** A stream is created while it is sent, and cancelled if the client leaves. */
   readonly body: string | Uint8Array | ReadableStream<Uint8Array> | null;

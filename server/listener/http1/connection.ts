@@ -177,11 +177,14 @@ export class Http1Connection implements Connection {
    * may serve further requests.
    */
   #send(request: Http1Request, response: HttpResponse): boolean | Promise<boolean> {
-    const { isHead, takesChunks } = request;
+    const { isHead } = request;
     const { body, isEndless = true } = response;
     const isStream = typeof body === "object" && body instanceof ReadableStream;
-    // Without chunks, the end of the connection is the end of the stream.
-    const keepsAlive = request.keepsAlive && (takesChunks || !isStream) && !this.#isClosing;
+    const isSizedStream = isStream && "content-length" in response.headers;
+    const takesChunks = request.takesChunks && !isSizedStream;
+    // Without chunks or a length, the end of the connection is the end of the stream.
+    const keepsAlive = request.keepsAlive && (takesChunks || isSizedStream || !isStream) &&
+      !this.#isClosing;
     const { dateText } = this.#options.clock;
     this.#writer.add(response, { isHead, takesChunks, keepsAlive, dateText });
     if (isHead) cancelBody(response);

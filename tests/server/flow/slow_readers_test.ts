@@ -159,6 +159,23 @@ for (const [name, read] of Object.entries({ ...READS, ...BACKUPS, "a write": WRI
   });
 }
 
+Deno.test("a raw value in pieces has its length, by which a client of HTTP/1.0 sees that it is whole", async () => {
+  await using subject = await startSubject();
+  subject.setBudget(2 * MIB);
+  const headers = { accept: "application/octet-stream" };
+  for (const method of ["HEAD", "GET"]) {
+    const response = await fetch(`${subject.node.url}/v1/kv/k/bytes`, { method, headers });
+    assertEquals((await response.bytes()).length, method === "GET" ? BYTES.length : 0);
+    assertEquals(response.headers.get("content-length"), `${BYTES.length}`);
+    assertEquals(response.headers.get("transfer-encoding"), null);
+  }
+  const socket = connect(Number(new URL(subject.node.url).port), "127.0.0.1");
+  socket.write(`GET /v1/kv/k/bytes HTTP/1.0\r\naccept: ${headers.accept}\r\n\r\n`);
+  const bytes = await buffer(socket);
+  assert(bytes.includes(`content-length: ${BYTES.length}\r\n`));
+  assert(bytes.subarray(bytes.indexOf("\r\n\r\n") + 4).equals(BYTES));
+});
+
 Deno.test("the response to a write waits for no window", async () => {
   await using subject = await startSubject();
   const budget = subject.setBudget(2 * MIB);
