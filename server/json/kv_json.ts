@@ -43,7 +43,9 @@ export function* listParts(
   for (const records of slices) {
     for (const record of records) {
       if (count++ > 0) yield ",";
-      yield* itemParts(record, page);
+      const item = itemParts(record, page);
+      if (typeof item === "string") yield item;
+      else yield* item;
     }
     yield "";
   }
@@ -54,13 +56,13 @@ function listEnd({ cursor, revision }: ListedPage): string {
   return `],"cursor":${JSON.stringify(cursor)},"revision":${revision}}`;
 }
 
-/** A `KeyValueJson` in short parts, perhaps without its value. */
+/** A `KeyValueJson`, perhaps without its value. A long one comes in short parts. */
 export function itemParts(
   record: KvRecord,
   { keysOnly = false }: { readonly keysOnly?: boolean },
-): Iterable<string> {
+): string | Generator<string> {
   if (record.value.length > PART_BYTES && !keysOnly) return keyValueParts(record, "");
-  return [itemJson(record, { keysOnly }) as string];
+  return itemJson(record, { keysOnly }) as string;
 }
 
 /** A `KeyValueJson`, perhaps without its value. */

@@ -19,8 +19,12 @@ export function* ndjsonOf({ view, range }: RangeView): Generator<string> {
   let more = false;
   for (const { records, next } of slicesOf({ view, range })) {
     for (const record of records) {
-      yield* itemParts(record, range);
-      yield "\n";
+      const item = itemParts(record, range);
+      if (typeof item === "string") yield `${item}\n`;
+      else {
+        yield* item;
+        yield "\n";
+      }
     }
     count += records.length;
     more = next !== null;
