@@ -198,6 +198,8 @@ Deno.test("a replica that restores a snapshot during the sweep gets the same tab
     }
   }
   assertEquals(snapshotBytes(restarted.machine), snapshotBytes(steady.machine));
+  // The digest of the snapshot. Every release must merge and write the table of version 8 alike.
+  assertEquals(snapshotBytes(steady.machine).subarray(-8).toHex(), "1ff054d84c3c5181");
 });
 
 Deno.test("a proof reads a large range in steps, as it was at the first one", () => {
