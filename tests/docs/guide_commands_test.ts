@@ -54,6 +54,11 @@ const ELSEWHERE: readonly (Commands & { readonly by: { file: string; says: strin
   { document: "docs/guides/deno-kv.md", has: "cat > app.ts", by: MOVED_PROGRAM },
   { document: "docs/guides/deno-kv.md", has: "raftkv import", by: MOVED_PROGRAM },
   { document: "docs/guides/deno-kv.md", has: "raftkv proxy", by: MOVED_PROGRAM },
+  {
+    document: "docs/guides/embedding.md",
+    has: "deno run --allow",
+    by: { file: "tests/server/embed/permissions_test.ts", says: "deno run --allow" },
+  },
 ];
 
 /** A line that starts a program, or sets a variable for one. */
