@@ -74,6 +74,11 @@ export function unpackRelease(commit: string, directory: string): string {
   return pathToFileURL(`${directory}/cli/main.ts`).href;
 }
 
+/** Makes a new directory a repository that reads this checkout's history and cannot change it. */
+export function shareHistory(directory: string): void {
+  check(git("clone", "--quiet", "--shared", "--no-checkout", ".", directory));
+}
+
 /** Unpacks a release into a folder that is gone when the work is done. */
 export async function withRelease(
   commit: string,

@@ -7,7 +7,7 @@ import { differencesIn, typeErrorsIn } from "./differences.ts";
 import type { Plan } from "./plan.ts";
 import type { OldTest } from "./selection.ts";
 import type { Release } from "./releases.ts";
-import { type Checkout, writeWorkspace } from "./workspace.ts";
+import { type Checkout, workspaceOf, writeWorkspace } from "./workspace.ts";
 
 const LOADER = fileURLToPath(new URL("./load_tests.ts", import.meta.url));
 const TYPE_CHECK = fileURLToPath(new URL("./check_types.ts", import.meta.url));
@@ -27,7 +27,7 @@ export interface OldTestJobs {
 
 /** Writes a workspace beside the directory of a release, and returns the jobs that run there. */
 export function oldTestJobs(release: Release, { product, plan }: OldTestOptions): OldTestJobs {
-  const cwd = `${release.directory}-workspace`;
+  const cwd = workspaceOf(release.directory);
   writeWorkspace(cwd, { product, release, borrowed: release.borrowed });
   const { all = [], quick = [] } = Object.groupBy(release.tests, (test) => plan(test, release));
   const tests = [

@@ -1,9 +1,9 @@
 // The last two releases, taken from the Git history, with their selected tests.
 
-import { historyOf, RELEASES, unpackRelease } from "../release.ts";
+import { historyOf, RELEASES, shareHistory, unpackRelease } from "../release.ts";
 import { type Difference, DIFFERENCES } from "./differences.ts";
 import { borrowedModulesOf, type OldTest, selectTests } from "./selection.ts";
-import { type Checkout, readCheckout } from "./workspace.ts";
+import { type Checkout, readCheckout, workspaceOf } from "./workspace.ts";
 
 /** The releases whose tests run, oldest first. */
 export const LAST_RELEASES: readonly string[] = RELEASES.slice(-2);
@@ -31,6 +31,8 @@ export function whyNoReleases(): string | null {
 export function unpackLastReleases(directory: string): Release[] {
   const checkouts = LAST_RELEASES.map((commit) => {
     unpackRelease(commit, `${directory}/${commit}`);
+    // Some old tests unpack still older releases.
+    shareHistory(workspaceOf(`${directory}/${commit}`));
     return { commit, ...readCheckout(`${directory}/${commit}`) };
   });
   const borrowed = new Set(checkouts.flatMap(({ tree }) => borrowedModulesOf(tree)));

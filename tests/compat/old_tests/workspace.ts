@@ -29,7 +29,12 @@ export function readCheckout(directory: string): Checkout {
   return { directory, tree: readTree(pathToFileURL(join(directory, "/"))) };
 }
 
-/** Writes a workspace into a new directory. */
+/** Returns the directory of the workspace for the release in a directory. */
+export function workspaceOf(releaseDirectory: string): string {
+  return `${releaseDirectory}-workspace`;
+}
+
+/** Writes a workspace into a directory. */
 export function writeWorkspace(directory: string, parts: WorkspaceParts): void {
   const { product, release } = parts;
   const place = (path: string) => {
