@@ -4,7 +4,7 @@
 const FIELD = /\.#[\w$]+(?![\w$(])/;
 
 /** A field in a WeakMap, as programs write it and as compilers emit it for older targets. */
-const WEAK_FIELD = /(?:\.set|private\w*)\(this,/i;
+const WEAK_FIELD = /(?:\.set|private\w{0,16})\(this,/i;
 
 /** Whether an object may hold data that only its class can read. */
 export function mayHavePrivateFields(value: object): boolean {
