@@ -26,7 +26,8 @@ Deno.test("a frame has at most one large reply of a session", () => {
 
 Deno.test("the times of a long history are in frames of the usual size", () => {
   const marks = Array.from({ length: 50_000 }, (_, at) => ({ revision: at, timeMs: at * 60_000 }));
-  const frames = [...snapshotOf({ ...emptyState(), version: STATE_VERSIONS.latest, marks })];
+  const state = { ...emptyState(), version: STATE_VERSIONS.latest, resumeFloor: 1, marks };
+  const frames = [...snapshotOf(state)];
   for (const { length } of frames) assertLess(length, FRAME_BYTES + 16);
   assertEquals(snapshotBytes(restored(joined(frames))), joined(frames));
 });

@@ -26,13 +26,12 @@ Deno.test("watches that nobody reads leave room for writes and lists", async () 
   await Promise.all(readers.map((reader) => reader.cancel()));
 });
 
-Deno.test("a large list counts against the allowance until it is sent", async () => {
+Deno.test("large lists that nobody reads delay no other list", async () => {
   await using site = new Site();
   const { url } = await site.start({ data: ":memory:", "memory-bytes": "512MiB" });
   using kv = await openRemote(url);
   await Promise.all(Array.from({ length: 50 }, (_, at) => kv.set([at], LARGE)));
   using sessions = new DisposableStack();
-  // Each of the two lists takes half of the room for responses.
   const unread = await Promise.all([1, 2].map(async () => {
     const session = sessions.adopt(connect(url), (session) => session.destroy());
     const stream = session.request({ ":method": "POST", ":path": "/deno/default/snapshot_read" });
@@ -40,11 +39,10 @@ Deno.test("a large list counts against the allowance until it is sent", async ()
     await once(stream, "response");
     return stream;
   }));
-  const refused = await (await fetch(`${url}/v1/kv?timeout=1s`)).json();
-  assertEquals(refused.error?.code, "overloaded");
-  const listed = Array.fromAsync(kv.list({ prefix: [] }));
+  const page = await (await fetch(`${url}/v1/kv`)).json();
+  assert(page.items.length > 0);
+  assertEquals((await Array.fromAsync(kv.list({ prefix: [] }))).length, 50);
   await Promise.all(unread.map((stream) => once(stream.resume(), "end")));
-  assertEquals((await listed).length, 50);
 });
 
 Deno.test("watches share the encoding of a large value, and many reads of it take several slices", async () => {
