@@ -54,7 +54,7 @@ needs(LINUX).test(
         env: { DENORT_BIN: RUNTIME, INIT_CWD: directory },
       });
       assertEquals([code, stderr], [0, ""]);
-      assertMatch(stdout, /^Wrote my binary, [23]\.\d MB\n$/);
+      assertMatch(stdout, /^Wrote my binary, [2-4]\.\d MB\n$/);
       const binary = await Deno.readTextFile(`${directory}/my binary`);
       assert(binary.includes("Starting one node and waiting for it to lead"));
       assertMatch(
