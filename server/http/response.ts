@@ -98,6 +98,7 @@ function addNodeHeaders(
   const status = service.status();
   headers["raftkv-node"] = service.nodeId;
   headers["raftkv-cluster"] = service.clusterId;
+  if (service.storeId !== null) headers["raftkv-store"] = service.storeId;
   headers["raftkv-term"] = `${status.term}`;
   if (status.leaderId !== null) headers["raftkv-leader"] = status.leaderId;
   const { consistency, stalenessMs, spans } = served ?? {};

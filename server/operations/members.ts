@@ -282,6 +282,7 @@ function membersResponse(
 ): MembersAnswer {
   return {
     clusterId: service.clusterId,
+    ...service.storeId === null ? {} : { storeId: service.storeId },
     leaderId: service.status().leaderId,
     index,
     joint: isJoint(configuration),

@@ -7,6 +7,7 @@ import type { NodeStatus } from "@raftkv/core/raft";
 export interface HealthSource {
   readonly nodeId: string;
   readonly clusterId: string;
+  readonly storeId: string | null;
   readonly isRemoved: boolean;
   readonly isStopping: boolean;
   readonly isStateLost: boolean;
@@ -18,11 +19,12 @@ export interface HealthSource {
 
 /** Returns the health of a node. Without `needsLeader`, it is enough that it can serve stale reads. */
 export function healthOf(node: HealthSource, { needsLeader = true } = {}): HealthAnswer {
-  const { nodeId, clusterId, isShortOfRoom } = node;
+  const { nodeId, clusterId, storeId, isShortOfRoom } = node;
   const { role, leaderId } = node.status();
   const fields = {
     nodeId,
     clusterId,
+    ...(storeId === null ? {} : { storeId }),
     role,
     leaderId,
     ...(isShortOfRoom ? { shortOfRoom: true } : {}),

@@ -142,6 +142,8 @@ export const CLUSTER_OPERATIONS = {
       nodeId: "string",
       /** The cluster it belongs to; nodes of earlier releases leave it out. */
       clusterId: "string?",
+      /** The id of its store, once the node knows one. */
+      storeId: "string?",
       /** Its role in its term. */
       role: "RaftRole",
       /** The leader that it follows, or null if it knows none. */
@@ -221,6 +223,8 @@ export const CLUSTER_SHAPES = {
   Members: {
     /** The cluster's id, the same for all its nodes. */
     clusterId: "string",
+    /** The id of the store, once the node knows one. */
+    storeId: "string?",
     /** The leader that the responding node follows, or null if it knows none. */
     leaderId: "string | null",
     /** The log index of this configuration. Pass it as `expectedIndex` with a change. */
