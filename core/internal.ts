@@ -5,7 +5,6 @@
  */
 
 export { isIncomingVoter } from "./raft/configuration.ts";
-export { areTwoStores } from "./raft/roster.ts";
 export {
   APPLIED_VERSION,
   appliedVersionOf,

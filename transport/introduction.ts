@@ -22,6 +22,7 @@ import {
   writeConfiguration,
   writeLogPosition,
 } from "@raftkv/core/codec";
+import { areTwoClusters } from "@raftkv/core/identity/internal";
 import type { Configuration, LogPosition, NodeId } from "@raftkv/core/raft";
 import { freshNonce, type Greeting, type Identity, transcriptOf } from "./handshake.ts";
 import type { HandshakeFrame, Refusal } from "./handshake_frame.ts";
@@ -50,6 +51,8 @@ export interface ProvenIntroduction extends Introduction {
 
 /** The part of a node that shows and reads introductions. */
 export interface IntroductionExchange {
+  /** Whether the node is empty, and so answers under the id of any cluster; false if not given. */
+  readonly acceptsAnyCluster?: boolean;
   /** The present introduction of the node. */
   readonly introduction: Introduction;
   /** Takes the introduction of another node. */
@@ -96,13 +99,14 @@ export function acceptIntroduction(
   exchange: IntroductionExchange,
   io: HandshakeIo,
 ): Handshake {
-  const { clusterId, nodeId, versions, prover } = self;
+  const { nodeId, versions, prover } = self;
   const session = new HandshakeSession(io);
 
   session.expect("introduce", async (hello) => {
     const peer = hello.from;
     const refuse = (refusal: Refusal) => session.end({ kind: "refused_peer", refusal, peer });
-    const refusal = refusalOf(self, hello);
+    const { clusterId } = exchange.acceptsAnyCluster === true ? hello : self;
+    const refusal = refusalOf({ ...self, clusterId }, hello);
     if (refusal !== null) return refuse(refusal);
     const version = Math.min(hello.versionMax, versions.max);
     const envelope = {
@@ -130,7 +134,7 @@ export function acceptIntroduction(
 const ANYBODY = "*";
 
 function refusalOf({ clusterId, nodeId, versions }: Identity, peer: Greeting): Refusal | null {
-  if (peer.clusterId !== clusterId) return "wrong_cluster";
+  if (areTwoClusters(peer, { clusterId })) return "wrong_cluster";
   if (peer.from === nodeId) return "wrong_node";
   const isSpoken = peer.versionMin <= versions.max && peer.versionMax >= versions.min;
   return isSpoken ? null : "protocol_unsupported";

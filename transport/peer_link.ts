@@ -2,11 +2,12 @@
 // timer.
 
 import { type NodeId, type Peer, type TransportEvents, unreachable } from "@raftkv/core";
+import { isOtherDirectory } from "@raftkv/core/identity/internal";
 import { Backoff } from "./backoff.ts";
 import { Channel, type ChannelContext } from "./channel.ts";
 import type { Handshake, HandshakeResult } from "./handshake_session.ts";
 import type { ClosingSockets } from "./closing_sockets.ts";
-import { dialHandshake, type Identity, isDifferentIncarnation } from "./handshake.ts";
+import { dialHandshake, type Identity } from "./handshake.ts";
 import { type LinkAction, type LinkEvent, type LinkPhase, stepLink } from "./link_state.ts";
 import { type DialPeer, type PeerSocket, peerUrlOf } from "./peer_socket.ts";
 
@@ -140,7 +141,7 @@ export class PeerLink {
 
   /** Whether the peer may connect with this data directory. */
   accepts(incarnation: string | null): boolean {
-    return !isDifferentIncarnation(this.#peer.incarnation ?? null, incarnation);
+    return !isOtherDirectory(this.#peer.incarnation, incarnation);
   }
 
   /** Dials the peer, if it is for this node to dial. */

@@ -6,8 +6,27 @@
  */
 
 export {
+  areTwoClusters,
   compareStores,
+  isOtherDirectory,
   type MemberDirectory,
   type Relation,
   type StoreIdentity,
 } from "./relation.ts";
+export {
+  areTwoStores,
+  continuesMembership,
+  isRestored,
+  type NodeView,
+  rosterOf,
+} from "./roster.ts";
+export {
+  isFromSelf,
+  isListedCluster,
+  mayBeEmptiedFounder,
+  type MemberList,
+  mustYield,
+  type OwnMembership,
+  type Standing,
+  standingIn,
+} from "./member_list.ts";

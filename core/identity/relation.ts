@@ -23,7 +23,7 @@ export type Relation = "same" | "other" | "unknown";
 
 /** Compares two stores by the strongest evidence that both give. */
 export function compareStores(a: StoreIdentity, b: StoreIdentity): Relation {
-  if (compareIds(a.clusterId, b.clusterId) === "other") return "other";
+  if (areTwoClusters(a, b)) return "other";
   const byStoreId = compareIds(a.storeId, b.storeId);
   if (byStoreId !== "unknown") return byStoreId;
   const byDirectory = (a.members ?? []).map(({ id, incarnation }) =>
@@ -31,6 +31,19 @@ export function compareStores(a: StoreIdentity, b: StoreIdentity): Relation {
   );
   if (byDirectory.includes("other")) return "other";
   return byDirectory.includes("same") ? "same" : "unknown";
+}
+
+/** Whether two cluster ids differ. A node has that id from its first start, before any other. */
+export function areTwoClusters(a: StoreIdentity, b: StoreIdentity): boolean {
+  return compareIds(a.clusterId, b.clusterId) === "other";
+}
+
+/** Whether a store has recorded the directory of a member, and a node shows another one or none. */
+export function isOtherDirectory(
+  recorded: string | null | undefined,
+  shown: string | null | undefined,
+): boolean {
+  return typeof recorded === "string" && recorded !== shown;
 }
 
 /** Compares two ids of one kind. A missing id is no difference. */

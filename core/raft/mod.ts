@@ -108,7 +108,12 @@ export type {
 } from "./repair_message.ts";
 export type { ChangeResult } from "./membership_change.ts";
 export type { ReadState } from "./pending_reads.ts";
-export { namesOtherDirectories, provesLoss, RESTORED_INDEX_MIN, type Roster } from "./roster.ts";
+export {
+  namesOtherDirectories,
+  provesLoss,
+  RESTORED_INDEX_MIN,
+  type Roster,
+} from "../identity/roster.ts";
 export type { SnapshotChunk, SnapshotMeta, SnapshotPoint } from "./snapshot.ts";
 export type {
   BackupReport,

@@ -6,11 +6,12 @@
 
 export {
   type EmptyNode,
-  healingChange,
   type HealingStep,
   nextHealingStep,
   type Survey,
-} from "./healing.ts";
+} from "../identity/empty_node.ts";
+export type { Fence, RosterAnswer } from "../identity/roster.ts";
+export { healingChange } from "./healing.ts";
 export type {
   Corruption,
   Input,
@@ -30,12 +31,7 @@ export type { ReplicaOptions, Reporting } from "./options.ts";
 export type { RaftView } from "./raft_view.ts";
 export { Replica } from "./replica.ts";
 export { StateDivergedError } from "../raft/errors.ts";
-export {
-  type Fence,
-  type RosterAnswer,
-  SecondStoreGuard,
-  type SecondStoreGuardOptions,
-} from "./second_store_guard.ts";
+export { SecondStoreGuard, type SecondStoreGuardOptions } from "./second_store_guard.ts";
 export type {
   Admission,
   CommandCopies,

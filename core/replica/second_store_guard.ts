@@ -2,29 +2,17 @@
 
 import type { Member } from "../raft/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
-import { hasName } from "../raft/member_name.ts";
-import { areTwoStores, provesLoss, RESTORED_INDEX_MIN, type Roster } from "../raft/roster.ts";
+import { objectionIn } from "../identity/empty_node.ts";
+import {
+  areTwoStores,
+  type Fence,
+  isRestored,
+  provesLoss,
+  type Roster,
+  type RosterAnswer,
+} from "../identity/roster.ts";
 import type { Input } from "./messages.ts";
 import type { Replica } from "./replica.ts";
-
-/** The reason why a node must not serve from its directory. */
-export interface Fence {
-  /**
-   * - `other_directory`: the witness knows the node by another directory.
-   * - `removed`: the node is empty, and the witness has removed it.
-   * - `restored`: the node is empty, and the witness belongs to a restored or recovered cluster.
-   * - `other_cluster`: the node is empty, and the witness has the data of some other cluster.
-   */
-  readonly kind: "other_directory" | "removed" | "restored" | "other_cluster";
-  /** The member that has the data. */
-  readonly witness: NodeId;
-}
-
-/** The response of a member to an empty node. */
-export interface RosterAnswer extends Roster {
-  /** The log index of the member's configuration; 0 if it is empty, too. */
-  readonly index: number;
-}
 
 /** Dependencies of a guard. */
 export interface SecondStoreGuardOptions {
@@ -85,7 +73,7 @@ export class SecondStoreGuard {
   /** Takes the response from the URL of a member that was asked; null if there was none. */
   onAnswer(member: NodeId, answer: RosterAnswer | null): void {
     const kind = answer === null ? null : objectionIn(answer, { member, own: this.roster });
-    if (kind !== null) return this.#fence({ kind, witness: member });
+    if (kind !== null) return this.fence({ kind, witness: member });
     this.#awaited.delete(member);
     if (this.#awaited.size === 0) this.onWaitOver();
   }
@@ -99,32 +87,17 @@ export class SecondStoreGuard {
   /** Takes the roster of a peer that has proven its identity. Returns whether the two may link. */
   onRoster(peer: Roster): boolean {
     const { roster } = this;
-    const isOnPurpose = this.#options.replica.configurationIndex >= RESTORED_INDEX_MIN;
+    const isOnPurpose = isRestored(this.#options.replica.configurationIndex);
     if (!isOnPurpose && provesLoss(peer, roster)) {
-      this.#fence({ kind: "other_directory", witness: peer.nodeId });
+      this.fence({ kind: "other_directory", witness: peer.nodeId });
     }
     return !areTwoStores(roster, peer);
   }
 
-  #fence(fence: Fence): void {
+  /** Fences the node: it gets no further message. */
+  fence(fence: Fence): void {
     if (this.#isFenced) return;
     this.#isFenced = true;
     this.#options.onFenced(fence);
   }
-}
-
-/** Returns the objection in the response from the URL of `member` to an empty node, or null. */
-function objectionIn(
-  answer: RosterAnswer,
-  { member, own }: { readonly member: NodeId; readonly own: Roster },
-): Fence["kind"] | null {
-  const isFromMember = hasName(answer.nodeId, member);
-  if (isFromMember && provesLoss({ ...answer, nodeId: member }, own)) return "other_directory";
-  if (answer.clusterId !== own.clusterId) {
-    if (answer.index >= RESTORED_INDEX_MIN) return "restored";
-    // An empty member with another list can still correct it.
-    return answer.index > 0 ? "other_cluster" : null;
-  }
-  if (!isFromMember || answer.members.some(({ id }) => id === own.nodeId)) return null;
-  return answer.members.some(({ id }) => hasName(id, own.nodeId)) ? "other_directory" : "removed";
 }

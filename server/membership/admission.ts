@@ -4,7 +4,12 @@
 // link with it. So a configuration is newer if its log is more up to date, as in a vote (§5.4.1).
 // That also orders a configuration that was overwritten, and one whose entry is compacted.
 
-import { areTwoStores } from "@raftkv/core/internal";
+import {
+  areTwoStores,
+  continuesMembership,
+  type NodeView,
+  rosterOf,
+} from "@raftkv/core/identity/internal";
 import {
   type Configuration,
   indexBefore,
@@ -14,7 +19,6 @@ import {
   type Member,
   type NodeId,
   POSITION_ZERO,
-  type Roster,
 } from "@raftkv/core/raft";
 import type { Replica } from "@raftkv/core/replica";
 import type { Introduction, ProvenIntroduction } from "@raftkv/transport/internal";
@@ -58,18 +62,13 @@ export function isBehind(replica: Replica<unknown>, position: LogPosition): bool
 
 /** Whether the sender knows a member, itself included, by another directory than the node does. */
 export function isOfOtherStore(node: AdmittingNode, sender: ProvenIntroduction): boolean {
-  const { from, url, configuration, incarnation } = sender;
-  const self = { id: from, url, ...incarnation === null ? {} : { incarnation } };
-  return areTwoStores(ownRosterOf(node), rosterOf(node.clusterId, self, configuration));
+  return areTwoStores(rosterOf(ownView(node)), rosterOf(senderView(node, sender)));
 }
 
 /** Whether the sender shows a newer configuration of the node's store that names both. */
 export function mayAdmit(node: AdmittingNode, sender: ProvenIntroduction): boolean {
-  const { configuration, position } = sender;
-  return isBehind(node.replica, position) &&
-    names(configuration, { id: sender.from, incarnation: sender.incarnation ?? undefined }) &&
-    names(configuration, { id: node.replica.id, incarnation: node.incarnation }) &&
-    !isOfOtherStore(node, sender) && sharesDirectory(node, configuration);
+  return isBehind(node.replica, sender.position) &&
+    continuesMembership(senderView(node, sender), ownView(node));
 }
 
 /**
@@ -89,35 +88,15 @@ function positionAt(replica: Replica<unknown>, index: LogIndex): LogPosition {
   return term === null ? POSITION_ZERO : { index, term };
 }
 
-/** Whether a configuration has this member, and knows no other directory of it. */
-function names(
-  configuration: Configuration,
-  { id, incarnation }: { readonly id: NodeId; readonly incarnation: string | undefined },
-): boolean {
-  const member = memberIn(configuration, id);
-  return member !== undefined && (member.incarnation ?? incarnation) === incarnation;
-}
-
-/**
- * Whether a configuration has a directory that the node knows, if its log knows any. A second store
- * that has replaced its founders contradicts the log in nothing, and would overwrite it.
- */
-function sharesDirectory(node: AdmittingNode, configuration: Configuration): boolean {
-  if (node.replica.members.every(({ incarnation }) => incarnation === undefined)) return true;
-  return ownRosterOf(node).members.some(({ id, incarnation }) =>
-    incarnation !== undefined && memberIn(configuration, id)?.incarnation === incarnation
-  );
-}
-
-function ownRosterOf({ clusterId, incarnation, url, replica }: AdmittingNode): Roster {
+function ownView({ clusterId, incarnation, url, replica }: AdmittingNode): NodeView {
   const self = { id: replica.id, url, ...incarnation === undefined ? {} : { incarnation } };
-  return rosterOf(clusterId, self, replica.configuration);
+  return { clusterId, self, members: replica.members };
 }
 
-/** Returns the roster of a node with its present directory, also if it is not a member. */
-function rosterOf(clusterId: string, self: Member, { members }: Configuration): Roster {
-  const others = members.filter(({ id }) => id !== self.id);
-  return { clusterId, nodeId: self.id, members: [...others, self] };
+function senderView({ clusterId }: AdmittingNode, sender: ProvenIntroduction): NodeView {
+  const { from, url, configuration, incarnation } = sender;
+  const self = { id: from, url, ...incarnation === null ? {} : { incarnation } };
+  return { clusterId, self, members: configuration.members };
 }
 
 function memberIn({ members }: Configuration, id: NodeId): Member | undefined {

@@ -2,6 +2,7 @@
 // cluster exists, and then replaces its former self.
 
 import type { MemberJson } from "@raftkv/core/api";
+import { areTwoClusters } from "@raftkv/core/identity/internal";
 import { hasName, type Member } from "@raftkv/core/raft";
 import { type EmptyNode, nextHealingStep, type Survey } from "@raftkv/core/replica";
 import type { NodeConfig } from "../config/config.ts";
@@ -20,8 +21,8 @@ export interface HealRequest
   extends Pick<JoinRequest, keyof MembersClientOptions | "run" | "onEvent"> {
   readonly node: EmptyNode;
   readonly config: NodeConfig;
-  /** The other members in its list. */
-  readonly others: readonly Member[];
+  /** Returns the other members in its list, or else the old peers that have dialled it. */
+  readonly others: () => readonly Member[];
 }
 
 /**
@@ -36,15 +37,17 @@ export async function healEmptyNode(request: HealRequest): Promise<Joined | null
   let reported = "";
   for (let round = 0;; round++) {
     const results = new Map<Member, MembersResult>();
-    const surveys = await Promise.all(others.map(async (member): Promise<Survey> => {
-      const result = await askMembers(member.url, {
-        ...request,
-        timeoutMs: REQUEST_MS,
-        isStale: true,
-      });
-      results.set(member, result);
-      return { member, answer: result.kind === "empty" ? "empty" : rosterIn(result) };
-    }));
+    const surveys = await Promise.all(
+      others().map(async (member): Promise<Survey> => {
+        const result = await askMembers(member.url, {
+          ...request,
+          timeoutMs: REQUEST_MS,
+          isStale: true,
+        });
+        results.set(member, result);
+        return { member, answer: result.kind === "empty" ? "empty" : rosterIn(result) };
+      }),
+    );
     const step = nextHealingStep(node, surveys);
     if (step.kind === "first_start") {
       checkListedUrl(request.config, node.id);
@@ -99,11 +102,11 @@ async function rejoin(
  * log may be behind, but a leader that does not know the node will not come to know it.
  */
 function checkNoOtherLeader(
-  { clusterId }: EmptyNode,
+  node: EmptyNode,
   results: ReadonlyMap<Member, MembersResult>,
 ): void {
   for (const [{ url }, result] of results) {
-    if (result.kind !== "responded" || result.response.clusterId === clusterId) continue;
+    if (result.kind !== "responded" || !areTwoClusters(result.response, node)) continue;
     if (result.from === null || result.response.leaderId !== result.from) continue;
     throw new JoinRefusedError(`${url}: ${whyWaiting(result)}`);
   }

@@ -31,6 +31,8 @@ export interface IntroductionsOptions extends AdmittingNode {
   readonly connections: PeerConnections;
   /** URLs of nodes that may know the members. */
   readonly urls: readonly string[];
+  /** Called with each introduction, also one of another store. */
+  readonly onHeard: (sender: ProvenIntroduction) => void;
 }
 
 /** A peer that has shown a newer configuration. */
@@ -55,7 +57,7 @@ export class Introductions implements IntroductionRounds {
 
   constructor(options: IntroductionsOptions) {
     this.#options = options;
-    this.pauseMs = Math.max(options.timing.electionTimeoutMsMin / 2, MESH_LIMITS.delayMsMax);
+    this.pauseMs = introductionPauseMs(options.timing);
   }
 
   get introduction(): Introduction {
@@ -79,7 +81,9 @@ export class Introductions implements IntroductionRounds {
 
   onIntroduction(sender: ProvenIntroduction): void {
     const { from: id, incarnation, position } = sender;
-    if (parseNodeId(id) === null || isOfOtherStore(this.#options, sender)) return;
+    if (parseNodeId(id) === null) return;
+    this.#options.onHeard(sender);
+    if (isOfOtherStore(this.#options, sender)) return;
     for (const url of sender.memberUrls) {
       if (this.#heardUrls.size < HEARD_URLS_MAX && isNodeUrl(url)) this.#heardUrls.add(url);
     }
@@ -118,6 +122,11 @@ export class Introductions implements IntroductionRounds {
   #connect(): void {
     this.#options.connections.setAdmitted([...this.#admitted.values()].map(({ member }) => member));
   }
+}
+
+/** Returns the pause between two rounds of introductions, in milliseconds. */
+export function introductionPauseMs({ electionTimeoutMsMin }: RaftTiming): number {
+  return Math.max(electionTimeoutMsMin / 2, MESH_LIMITS.delayMsMax);
 }
 
 function isNodeUrl(text: string): boolean {

@@ -1,11 +1,13 @@
 // Joins a cluster: a new node asks any member to add it and gets its id from the cluster.
 
 import type { MemberJson, MembersAnswer } from "@raftkv/core/api";
-import type { Member, NodeId } from "@raftkv/core/raft";
+import { type MemberDirectory, standingIn } from "@raftkv/core/identity/internal";
+import { configurationOf, type Member, type NodeId } from "@raftkv/core/raft";
 import { isDialable } from "../config/cluster_list.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import {
   askMembers,
+  memberListIn,
   type MembersClientOptions,
   membersIn,
   type MembersResult,
@@ -122,14 +124,14 @@ export async function askToHeal(
  * Returns the members of the cluster to a node that was added and has received no log entry yet, or
  * none if no leader confirms them. The node must start all the same: an election may need its vote.
  *
- * @throws {JoinRefusedError} if the nodes at these URLs are of another cluster
  * @throws {NotAMemberError} if the cluster has removed the node since
  */
 export async function findMembers(
-  { clusterId, nodeId }: { readonly clusterId: string; readonly nodeId: NodeId },
+  { clusterId, self }: { readonly clusterId: string; readonly self: MemberDirectory },
   request: Pick<JoinRequest, "urls" | keyof MembersClientOptions | "onEvent">,
 ): Promise<readonly Member[]> {
   const { urls, onEvent } = request;
+  const own = { clusterId, storeId: null, self, configuration: configurationOf([]), index: 0 };
   const results = await Promise.all(urls.map(async (url) => {
     return { url, result: await askMembers(url, { ...request, timeoutMs: FIND_MS }) };
   }));
@@ -138,14 +140,15 @@ export async function findMembers(
       onEvent({ kind: "joining", url, problem: problemOf(result) });
       continue;
     }
-    const { response } = result;
-    if (response.clusterId !== clusterId) {
-      throw new JoinRefusedError(
-        `The data directory belongs to cluster ${clusterId}, and ${url} to ${response.clusterId}`,
-      );
+    const list = memberListIn(result.response);
+    const standing = standingIn(list, own);
+    if (standing === "other_store") {
+      const problem =
+        `It belongs to cluster ${list.clusterId}, and the data directory to ${clusterId}`;
+      onEvent({ kind: "joining", url, problem });
     }
-    if (!response.members.some(({ id }) => id === nodeId)) throw removedError(nodeId);
-    return membersIn(response);
+    if (standing === "removed") throw removedError(self.id);
+    if (standing === "member") return list.members;
   }
   return [];
 }

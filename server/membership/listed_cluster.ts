@@ -3,17 +3,14 @@
 // its clients would see two stores.
 
 import { createHash } from "node:crypto";
-import {
-  hasName,
-  type Member,
-  type NodeId,
-  provesLoss,
-  RESTORED_INDEX_MIN,
-} from "@raftkv/core/raft";
+import { areTwoClusters, isListedCluster, isRestored } from "@raftkv/core/identity/internal";
+import { hasName, type Member, type NodeId } from "@raftkv/core/raft";
 import { clearUnusedLog, type NodeIdentity } from "@raftkv/storage";
 import type { NodeEvent } from "../monitor/node_events.ts";
+import type { NodeConfig } from "../config/config.ts";
+import { urlOfAddress } from "../config/listen_address.ts";
 import { ConfigError } from "../config/config_sources.ts";
-import { askMembers, type MembersClientOptions, membersIn } from "./members_client.ts";
+import { askMembers, type MembersClientOptions, rosterIn } from "./members_client.ts";
 import { sleep } from "../host/clock.ts";
 import type { Disk } from "../host/host.ts";
 
@@ -28,6 +25,25 @@ export function clusterIdOf(members: readonly Member[]): string {
   return createHash("sha256").update(lines).digest("hex").slice(0, 32);
 }
 
+/** Returns the id of the cluster that a node founds with these settings. */
+export function firstClusterId(config: NodeConfig, nodeId: NodeId): string {
+  if (config.members.length > 0) return clusterIdOf(config.members);
+  return clusterIdOf([{ id: nodeId, url: namedUrlOf(config, nodeId) ?? urlOfAddress(config) }]);
+}
+
+/** Returns the node's URL by the settings. The list may lack the node if its directory has another id. */
+export function namedUrlOf(
+  { url, isAdvertised, members }: NodeConfig,
+  nodeId: NodeId,
+): string | null {
+  return isAdvertised ? url : members.find(({ id }) => hasName(nodeId, id))?.url ?? null;
+}
+
+/** Whether a list of members would found another cluster than that of a directory. */
+export function foundsOtherCluster(listed: readonly Member[], directory: NodeIdentity): boolean {
+  return listed.length > 0 && areTwoClusters({ clusterId: clusterIdOf(listed) }, directory);
+}
+
 /**
  * Returns the owner of a data directory for this list of members. A directory whose list differs and
  * whose log no other node relies on is cleared and has no owner.
@@ -40,7 +56,7 @@ export async function ownerUnder(
     readonly found: NodeIdentity;
   },
 ): Promise<NodeIdentity | null> {
-  if (members.length === 0 || found.clusterId === clusterIdOf(members)) return found;
+  if (!foundsOtherCluster(members, found)) return found;
   return await clearUnusedLog(dataDirectory, { ...found, vfs: disk.vfs }) ? null : found;
 }
 
@@ -58,44 +74,30 @@ export interface KnownCluster {
 }
 
 /**
- * Asks the members for the id of their cluster if the list is not the one that the cluster began with.
- * It waits 1.5 s for their responses. A restored or recovered cluster differs on purpose.
- * Empty members do not stop the node: only its responses keep them from founding a store.
+ * Asks the listed members whether they have founded their cluster, if the node has run alone under
+ * other settings. It waits 1.5 s for their responses. Empty members do not stop the node: only its
+ * responses keep them from founding a store.
  *
- * @returns Whether the check is complete: a member answered, or the list is the first one
- * @throws {ConfigError} if members with data name another cluster, and none names this one
+ * @throws {ConfigError} if they have
  */
 export async function checkCluster(
   cluster: KnownCluster,
   client: MembersClientOptions,
-): Promise<boolean> {
-  if (!hasOtherList(cluster)) return true;
-  const { clusterId, listed, known, nodeId } = cluster;
-  const others = new Map([...listed, ...known].map((member) => [member.url, member]));
-  for (const { id, url } of [...listed, ...known]) if (hasName(nodeId, id)) others.delete(url);
-  const results = await Promise.all([...others.values()].map(async (member) => {
-    const result = await askMembers(member.url, {
-      ...client,
-      timeoutMs: REQUEST_MS,
-      isStale: true,
-    });
-    if (result.kind !== "responded") return [];
-    const { response } = result;
-    if (response.index === 0 && response.clusterId !== clusterId) return [];
-    const roster = {
-      clusterId: response.clusterId,
-      nodeId: member.id,
-      members: membersIn(response),
-    };
-    // Such a member lost its directory. It ends at its first handshake with this node.
-    if (provesLoss({ clusterId, nodeId, members: known }, roster)) return [];
-    return [{ member, clusterId: response.clusterId }];
-  }));
-  const responses = results.flat();
-  const [other] = responses;
-  if (other === undefined) return false;
-  if (responses.some((response) => response.clusterId === clusterId)) return true;
-  const { member, clusterId: theirs } = other;
+): Promise<void> {
+  if (!isAloneDespiteList(cluster)) return;
+  const { clusterId, listed, nodeId } = cluster;
+  const theirs = clusterIdOf(listed);
+  const others = listed.filter(({ id }) => !hasName(nodeId, id));
+  const responses = await Promise.all(
+    others.map(async ({ url }) =>
+      rosterIn(await askMembers(url, { ...client, timeoutMs: REQUEST_MS, isStale: true }))
+    ),
+  );
+  const at = responses.findIndex((response) =>
+    response !== null && isListedCluster(response, { clusterId: theirs, nodeId })
+  );
+  const member = others[at];
+  if (member === undefined) return;
   throw new ConfigError(
     "--cluster",
     `${member.id} at ${member.url} is of cluster ${theirs}, but the data of this node is of ` +
@@ -103,10 +105,12 @@ export async function checkCluster(
   );
 }
 
-/** Whether the list would found another cluster than that of the data, unless on purpose. */
-function hasOtherList({ clusterId, listed, snapshotIndex }: KnownCluster): boolean {
-  return listed.length > 0 && clusterId !== clusterIdOf(listed) &&
-    snapshotIndex < RESTORED_INDEX_MIN;
+/** Whether the node is the only member of another cluster than its list would found, unless on purpose. */
+function isAloneDespiteList(cluster: KnownCluster): boolean {
+  const { listed, known, snapshotIndex } = cluster;
+  return known.length === 1 && known[0]?.id === cluster.nodeId && listed.length > 1 &&
+    foundsOtherCluster(listed, cluster) &&
+    !isRestored(snapshotIndex);
 }
 
 /**
@@ -119,17 +123,14 @@ export async function watchListedCluster(
   cluster: () => KnownCluster,
   client: MembersClientOptions & { readonly onEvent: (event: NodeEvent) => void },
 ): Promise<void> {
-  const atStart = cluster();
-  if (hasOtherList(atStart) && atStart.known.length === 1 && atStart.listed.length > 1) {
-    const problem = `The node is the only member of its cluster. ${LIST_ONLY_FOUNDS}`;
-    client.onEvent({ kind: "list_ignored", problem });
-  }
+  if (!isAloneDespiteList(cluster())) return;
+  const problem = `The node is the only member of its cluster. ${LIST_ONLY_FOUNDS}`;
+  client.onEvent({ kind: "list_ignored", problem });
   const { clock } = client.host;
   const untilMs = clock.nowMs() + WATCH_MS;
-  let isComplete = false;
-  while (!isComplete && clock.nowMs() < untilMs) {
+  while (clock.nowMs() < untilMs) {
     await sleep(clock, PAUSE_MS, client.signal);
-    isComplete = await checkCluster(cluster(), client);
+    await checkCluster(cluster(), client);
   }
 }
 

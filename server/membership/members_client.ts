@@ -1,7 +1,8 @@
 // Reads or changes the members of a cluster over HTTP, for a node that no member is connected to.
 
 import type { FailureBody, MembersAnswer, MembersBody } from "@raftkv/core/api";
-import type { Member, NodeId } from "@raftkv/core/raft";
+import { isFromSelf, type MemberList } from "@raftkv/core/identity/internal";
+import type { Member, NodeId, Roster } from "@raftkv/core/raft";
 import type { RosterAnswer } from "@raftkv/core/replica";
 import * as z from "zod";
 import { parseBaseUrl, parseNodeId } from "../config/cluster_list.ts";
@@ -101,15 +102,14 @@ async function send(
   }
 }
 
-/** Returns whether the node with this id and cluster answers at a URL. */
+/** Returns whether the node of this roster, or a copy of it, answers at a URL. */
 export async function isNodeAt(
   url: string,
-  { clusterId, nodeId }: { readonly clusterId: string; readonly nodeId: NodeId },
+  node: Roster,
   client: MembersClientOptions & { readonly timeoutMs: number },
 ): Promise<boolean> {
-  const result = await askMembers(url, { ...client, isStale: true });
-  return result.kind === "responded" && result.from === nodeId &&
-    result.response.clusterId === clusterId;
+  const response = rosterIn(await askMembers(url, { ...client, isStale: true }));
+  return response !== null && isFromSelf(response, node);
 }
 
 /** Returns the roster in a result; null if the node did not send one. */
@@ -117,6 +117,11 @@ export function rosterIn(result: MembersResult): RosterAnswer | null {
   if (result.kind !== "responded" || result.from === null) return null;
   const { clusterId, index } = result.response;
   return { clusterId, nodeId: result.from, index, members: membersIn(result.response) };
+}
+
+/** Returns the list in the response to a linearizable read. */
+export function memberListIn(response: MembersAnswer): MemberList {
+  return { ...response, members: membersIn(response) };
 }
 
 /** Converts the members of a response to those of a configuration. */
@@ -151,6 +156,7 @@ function parseJson(text: string): unknown {
 
 const MEMBERS = z.object({
   clusterId: z.string().min(1).max(64),
+  storeId: z.string().max(64).optional(),
   leaderId: z.string().nullable(),
   joint: z.boolean(),
   index: z.int().min(0),

@@ -1,7 +1,7 @@
 // Background tasks that keep a node's place in its cluster.
 
 import type { Configuration, Member, NodeId, RaftTiming } from "@raftkv/core/raft";
-import type { Input, Replica } from "@raftkv/core/replica";
+import type { Fence, Input, Replica } from "@raftkv/core/replica";
 import type { SocketMesh } from "@raftkv/transport/internal";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import type { KvService } from "../service/kv_service.ts";
@@ -19,7 +19,10 @@ export interface MembershipTaskOptions extends MembersClientOptions {
   readonly clusterId: string;
   readonly replica: Replica<unknown>;
   readonly transport: SocketMesh;
-  readonly service: Pick<KvService, "changeMembership" | "clusterStatus" | "lacksMemory">;
+  readonly service: Pick<
+    KvService,
+    "changeMembership" | "clusterStatus" | "lacksMemory" | "storeId"
+  >;
   readonly timing: RaftTiming;
   /** Hands an input to the replica. */
   readonly push: (input: Input) => void;
@@ -44,6 +47,8 @@ export interface MembershipTaskOptions extends MembersClientOptions {
   readonly onOtherCluster: (error: unknown) => void;
   /** Called if the cluster has removed the node; may be called again until the node has ended. */
   readonly onRemoved: (error: NotAMemberError) => void;
+  /** Called if the node must yield to the members of its lost directory. */
+  readonly onFenced: (fence: Fence) => void;
 }
 
 /**
@@ -53,7 +58,7 @@ export interface MembershipTaskOptions extends MembersClientOptions {
  *   leader have changed.
  */
 export function startMembershipTasks(options: MembershipTaskOptions): () => void {
-  const { clusterId, replica, service, timing, isAdvertised, listed, signal, onEvent } = options;
+  const { clusterId, replica, service, isAdvertised, listed, signal, onEvent } = options;
   const { clock } = options.host;
   const timeoutMs = REQUEST_MS;
   const peers = new PeerConnections({
@@ -61,26 +66,20 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
     clock,
     onDropped: (peer) => options.push({ kind: "peer_down", peer }),
   });
-  // A node without a port has no peers, and the timer of the rounds would keep its program alive.
-  if (options.hasPort) {
-    options.transport.startIntroductions(new Introductions({ ...options, connections: peers }));
-  }
   const tasks = [
     peers,
-    new RemovalCheck({
-      ...options,
-      urls: [...options.urls, ...listed.map(({ url }) => url)],
-      waitMs: timing.electionTimeoutMsMax,
-      onMembers: (members) => peers.addMembers(members),
-      onFound: (member) => peers.addUrl(member),
-    }),
+    startRounds(options, peers),
     new AdvertisedUrlUpdater({
       clock,
       replica,
       url: options.url,
       isAdvertised,
       signal,
-      isOwn: (url) => isNodeAt(url, { clusterId, nodeId: replica.id }, { ...options, timeoutMs }),
+      isOwn: (url) =>
+        isNodeAt(url, { clusterId, nodeId: replica.id, members: replica.members }, {
+          ...options,
+          timeoutMs,
+        }),
       move: (self) => {
         const change = { add: [], remove: [], promote: [], move: [self] };
         return service.changeMembership({ change, expectedIndex: null }, { timeoutMs });
@@ -110,6 +109,28 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
   };
   onTurn();
   return onTurn;
+}
+
+/** Starts the rounds in which the node introduces itself and asks for the members. */
+function startRounds(options: MembershipTaskOptions, connections: PeerConnections): RemovalCheck {
+  const removal = new RemovalCheck({
+    ...options,
+    urls: [...options.urls, ...options.listed.map(({ url }) => url)],
+    pauseMs: options.timing.electionTimeoutMsMax,
+    onMembers: (members) => connections.addMembers(members),
+    onFound: (member) => connections.addUrl(member),
+  });
+  // A node without a port has no peers, and the timers would keep its program alive.
+  if (!options.hasPort) return removal;
+  options.transport.startIntroductions(
+    new Introductions({
+      ...options,
+      connections,
+      onHeard: (sender) => removal.onIntroduction(sender),
+    }),
+  );
+  removal.start();
+  return removal;
 }
 
 function learnerProgressOf(options: MembershipTaskOptions): LearnerProgressReporter {

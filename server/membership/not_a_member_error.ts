@@ -36,15 +36,6 @@ export function otherDirectoryError(nodeId: string, url: string): NotAMemberErro
   );
 }
 
-/** Returns the error of a node whose members have formed another store, in which it has no place. */
-export function otherStoreError(nodeId: string): NotAMemberError {
-  return new NotAMemberError(
-    nodeId,
-    "The other members serve another store from other data directories. Keep this directory: it " +
-      `may hold the only copy of its data. To continue with this data, run ${RECOVER} on it (${MANUAL})`,
-  );
-}
-
 /** Returns why a node must not serve, and the ways out. */
 export function explainFence({ kind, witness }: Fence, { id, url }: Member): string {
   switch (kind) {
@@ -76,3 +67,7 @@ const REMOVED = "It was removed, or replaced. To add it again, start it with --j
 /** The command that continues with a minority. */
 export const RECOVER = "raftkv recover --force-new-cluster";
 const MANUAL = 'see "Lost volumes" in operations.md';
+
+/** The reason why a node gets no link at a peer's URL, where a quorum serves another store. */
+export const OTHER_STORE = "Its URL leads to another store. Keep this directory: it may hold the " +
+  `only copy of its data (${MANUAL})`;

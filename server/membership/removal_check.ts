@@ -1,22 +1,34 @@
-// Finds out that the cluster has removed this node. A node that was away when it was removed gets no
-// connection to any member and no log entry that says so.
+// Finds out that a node has no place in its cluster. A node that was away when it was removed gets no
+// connection to any member and no log entry that says so. A founder that has lost its directory leads
+// a store of its own. Both have to ask, and no election waits for the response.
 
-import type { MembersAnswer } from "@raftkv/core/api";
-import { type Member, namesOtherDirectories } from "@raftkv/core/raft";
-import type { Replica } from "@raftkv/core/replica";
-import { askMembers, type MembersClientOptions, membersIn } from "./members_client.ts";
+import type { Transport } from "@raftkv/core";
+import {
+  mayBeEmptiedFounder,
+  type MemberList,
+  mustYield,
+  type OwnMembership,
+  standingIn,
+} from "@raftkv/core/identity/internal";
+import type { Member } from "@raftkv/core/raft";
+import type { Fence, Replica } from "@raftkv/core/replica";
+import type { ProvenIntroduction } from "@raftkv/transport/internal";
+import { askMembers, memberListIn, type MembersClientOptions } from "./members_client.ts";
 import {
   type NotAMemberError,
+  OTHER_STORE,
   otherDirectoryError,
-  otherStoreError,
   removedError,
 } from "./not_a_member_error.ts";
-import { sleep } from "../host/clock.ts";
+import type { NodeEvent } from "../monitor/node_events.ts";
+import { repeat } from "../host/clock.ts";
 
 /** Dependencies of the check. */
 export interface RemovalCheckOptions extends MembersClientOptions {
-  readonly replica: Pick<Replica<unknown>, "id" | "isRemoved" | "leaderId" | "peers">;
+  readonly replica: Replica<unknown>;
+  readonly transport: Pick<Transport, "isUp">;
   readonly clusterId: string;
+  readonly service: { readonly storeId: string | null };
   /** Identifies the node's data directory; undefined without one. */
   readonly incarnation: string | undefined;
   /** The URL under which others reach the node. */
@@ -25,107 +37,135 @@ export interface RemovalCheckOptions extends MembersClientOptions {
   readonly isAdvertised: boolean;
   /** URLs of nodes to ask besides the members in the log. */
   readonly urls: readonly string[];
-  /** The time without a leader after which the node asks, in milliseconds. */
-  readonly waitMs: number;
+  /** The pause between two rounds of requests, in milliseconds. */
+  readonly pauseMs: number;
   /** Ends the check when it is aborted. */
   readonly signal: AbortSignal;
-  /** Called with the members if the node is one of them. */
+  readonly onEvent: (event: NodeEvent) => void;
+  /** Called with the members if the node is one of them, and searches for a leader. */
   readonly onMembers: (members: readonly Member[]) => void;
-  /** Called with the id and URL of each node that answered. */
+  /** Called with the id and URL of each node that answered such a search. */
   readonly onFound: (member: Member) => void;
   /** Called if the node is not a member. */
   readonly onRemoved: (error: NotAMemberError) => void;
+  /** Called if the node must yield to the members of its lost directory. */
+  readonly onFenced: (fence: Fence) => void;
 }
 
 /**
- * Reports a removal that is in the node's own log. A node that has known no leader for a while asks the
- * members over HTTP. Their response is linearizable, and ids are never reused: a node that is not in it
- * was removed for good.
+ * Reports a removal that is in the node's own log, and asks each peer that it has no link with for
+ * the members. A leader proves nothing: a removed member can elect one together with a clone. A node
+ * that has lacked a leader for a whole pause asks at every URL that it knows.
  */
 export class RemovalCheck {
   readonly #options: RemovalCheckOptions;
-  /** Aborted when the node has a leader. */
-  #search: AbortController | null = null;
+  /** The URLs whose responses are pending. */
+  readonly #asking = new Set<string>();
+  /** The URLs whose last list was of another store. */
+  readonly #reported = new Set<string>();
+  #roundsWithoutLeader = 0;
 
   constructor(options: RemovalCheckOptions) {
     this.#options = options;
-    options.signal.addEventListener("abort", () => this.#search?.abort());
   }
 
-  /** Starts or ends the search for members; to be called when the leader or the members changed. */
+  /** Asks now, so that a removed member exits before its first election, and after each pause. */
+  start(): void {
+    const { host, pauseMs, signal } = this.#options;
+    const rounds = repeat(host.clock, pauseMs, () => this.#askRound());
+    signal.addEventListener("abort", () => rounds.cancel());
+    this.#askRound();
+  }
+
+  /** Follows the log; to be called when the leader or the members changed. */
   update(): void {
     const { replica, signal, onRemoved } = this.#options;
-    if (signal.aborted) return;
-    if (replica.isRemoved) return onRemoved(removedError(replica.id));
-    if (replica.leaderId !== null) {
-      this.#search?.abort();
-      this.#search = null;
-    } else if (this.#search === null) {
-      this.#search = new AbortController();
-      // It rejects when it is aborted.
-      this.#askMembers(this.#search.signal).catch(() => {});
-    }
+    if (replica.leaderId !== null) this.#roundsWithoutLeader = 0;
+    if (replica.isRemoved && !signal.aborted) onRemoved(removedError(replica.id));
   }
 
-  /** Asks the members again and again until one says whether this node belongs to them. */
-  async #askMembers(signal: AbortSignal): Promise<void> {
-    const { host, replica, waitMs, onFound } = this.#options;
-    for (;;) {
-      await sleep(host.clock, waitMs, signal);
-      for (const url of this.#urls()) {
-        const result = await askMembers(url, { ...this.#options, timeoutMs: REQUEST_MS, signal });
-        signal.throwIfAborted();
-        if (result.kind === "responded" && this.#isCurrent(result.response)) {
-          if (!this.#isMember(result.response)) return;
-          await this.#updateUrl(url, result.response);
-          break;
-        }
-        const from = "from" in result ? result.from : null;
-        if (from !== null && from !== replica.id) onFound({ id: from, url });
-      }
-    }
+  /** Asks an authenticated peer for its quorum if it knows this node by another directory. */
+  onIntroduction({ from: witness, url, configuration }: ProvenIntroduction): void {
+    if (!mayBeEmptiedFounder(this.#own, configuration.members)) return;
+    this.#ask(url, (list) => {
+      if (mustYield(this.#own, list)) this.#options.onFenced({ kind: "other_directory", witness });
+    });
   }
 
-  #urls(): readonly string[] {
-    const { replica, urls, url: own } = this.#options;
-    const all = new Set([...replica.peers.map(({ url }) => url), ...urls]);
-    all.delete(own);
-    return [...all];
+  get #isSearching(): boolean {
+    return this.#roundsWithoutLeader > 1;
   }
 
-  /** Whether the response is final: another cluster may have taken over the address. */
-  #isCurrent({ clusterId, committed }: MembersAnswer): boolean {
-    return clusterId === this.#options.clusterId && committed;
+  get #own(): OwnMembership {
+    const { clusterId, service: { storeId }, replica, url, incarnation } = this.#options;
+    return {
+      clusterId,
+      storeId,
+      self: { id: replica.id, url, incarnation },
+      configuration: replica.configuration,
+      index: Math.min(replica.configurationIndex, replica.status().commitIndex),
+    };
   }
 
-  /** Returns whether this node, with this data directory, is a member, and reports the result. */
-  #isMember(response: MembersAnswer): boolean {
-    const { replica: { id }, incarnation, url, onMembers, onRemoved } = this.#options;
-    const own = response.members.find((member) => member.id === id);
-    const isOther = own?.incarnation !== undefined && own.incarnation !== incarnation;
-    const isMember = own !== undefined && !isOther;
-    if (!isMember && this.#isOtherStore(response)) onRemoved(otherStoreError(id));
-    else if (own === undefined) onRemoved(removedError(id));
-    else if (isOther) onRemoved(otherDirectoryError(id, url));
-    else onMembers(membersIn(response));
-    return isMember;
+  #askRound(): void {
+    if (this.#options.replica.leaderId === null) this.#roundsWithoutLeader++;
+    for (const url of this.#urlsToAsk()) this.#ask(url, (list) => this.#onList(url, list));
   }
 
-  /** Whether the response names other directories of the node's peers than its log. */
-  #isOtherStore(response: MembersAnswer): boolean {
-    return namesOtherDirectories(this.#options.replica.peers, membersIn(response));
+  #urlsToAsk(): readonly string[] {
+    const { replica: { peers, configurationIndex }, transport, urls } = this.#options;
+    if (this.#isSearching) return [...peers.map(({ url }) => url), ...urls];
+    // The guard of an empty node asks already, and fences its directory.
+    if (configurationIndex === 0) return [];
+    return peers.filter(({ id }) => !transport.isUp(id)).map(({ url }) => url);
+  }
+
+  #ask(url: string, onList: (list: MemberList) => void): void {
+    const { replica, signal, onFound } = this.#options;
+    if (url === this.#options.url || this.#asking.has(url)) return;
+    this.#asking.add(url);
+    askMembers(url, { ...this.#options, timeoutMs: REQUEST_MS }).then((result) => {
+      this.#asking.delete(url);
+      if (signal.aborted) return;
+      if (result.kind === "responded") onList(memberListIn(result.response));
+      const from = "from" in result ? result.from : null;
+      if (this.#isSearching && from !== null && from !== replica.id) onFound({ id: from, url });
+    }, ignoreAbort);
+  }
+
+  #onList(memberUrl: string, list: MemberList): void {
+    const { replica: { id }, url, onMembers, onRemoved } = this.#options;
+    const standing = standingIn(list, this.#own);
+    if (standing === "other_store") return this.#reportOtherStore(memberUrl);
+    this.#reported.delete(memberUrl);
+    if (standing === "removed") return onRemoved(removedError(id));
+    if (standing === "other_directory") return onRemoved(otherDirectoryError(id, url));
+    if (standing === "unknown" || !this.#isSearching) return;
+    onMembers(list.members);
+    this.#updateUrl(memberUrl, list).catch(ignoreAbort);
+  }
+
+  #reportOtherStore(memberUrl: string): void {
+    const { replica, transport, onEvent } = this.#options;
+    const peer = replica.peers.find(({ id, url }) => url === memberUrl && !transport.isUp(id));
+    if (peer === undefined || this.#reported.has(memberUrl)) return;
+    this.#reported.add(memberUrl);
+    onEvent({ kind: "peer_down", peer: peer.id, reason: OTHER_STORE });
   }
 
   /**
    * Has the members connect to the node's present URL. Members of the first release need this request;
    * later ones also accept a connection from the node.
    */
-  async #updateUrl(memberUrl: string, { members }: MembersAnswer): Promise<void> {
-    const { replica: { id }, url, isAdvertised, signal } = this.#options;
+  async #updateUrl(memberUrl: string, { members }: MemberList): Promise<void> {
+    const { replica: { id }, url, isAdvertised } = this.#options;
     if (!isAdvertised || members.some((member) => member.id === id && member.url === url)) return;
     const body = { move: [{ id, url }] };
-    await askMembers(memberUrl, { ...this.#options, timeoutMs: REQUEST_MS, signal, body });
+    await askMembers(memberUrl, { ...this.#options, timeoutMs: REQUEST_MS, body });
   }
 }
+
+/** A request for the members rejects only when the node stops. */
+function ignoreAbort(): void {}
 
 const REQUEST_MS = 1_000;

@@ -1,7 +1,7 @@
 // Detects a second process of the same node, started on a copy of its data directory: the two could vote
 // twice in one term.
 
-import type { NodeId } from "@raftkv/core/raft";
+import type { NodeId, Roster } from "@raftkv/core/raft";
 import { isNodeAt, type MembersClientOptions } from "./members_client.ts";
 
 /** Another process, started earlier, is the same node. */
@@ -24,9 +24,7 @@ export class RunsTwiceError extends Error {
 }
 
 /** A node that does not serve yet. */
-export interface StartingNode {
-  readonly clusterId: string;
-  readonly nodeId: NodeId;
+export interface StartingNode extends Roster {
   /** The node's URL in the log. */
   readonly loggedUrl: string;
 }

@@ -1,5 +1,6 @@
 // The requests, timers and files of a `SecondStoreGuard`.
 
+import { areTwoClusters } from "@raftkv/core/identity/internal";
 import type { Member, RaftTiming } from "@raftkv/core/raft";
 import {
   type Fence,
@@ -63,7 +64,7 @@ async function rosterAt(
   options: SecondStoreOptions,
 ): Promise<RosterAnswer | null> {
   const result = await askMembers(url, { ...options, timeoutMs: REQUEST_MS, isStale: true });
-  if (result.kind !== "keeps_data" || result.clusterId === options.clusterId) {
+  if (result.kind !== "keeps_data" || !areTwoClusters(result, options)) {
     return rosterIn(result);
   }
   // The member has not read its log, and knows only that it has entries.

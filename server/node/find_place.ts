@@ -15,8 +15,15 @@ import type { Listener } from "../listener/options.ts";
 import { checkListedUrl } from "../membership/advertised_url.ts";
 import { healEmptyNode } from "../membership/heal.ts";
 import { joinCluster, type Joined } from "../membership/join.ts";
-import { clusterIdOf, LIST_ONLY_FOUNDS, ownerUnder } from "../membership/listed_cluster.ts";
+import {
+  firstClusterId,
+  foundsOtherCluster,
+  LIST_ONLY_FOUNDS,
+  namedUrlOf,
+  ownerUnder,
+} from "../membership/listed_cluster.ts";
 import { STARTING_HEADERS } from "../membership/members_client.ts";
+import { OldPeers } from "../membership/old_peers.ts";
 import { checkNotFenced } from "../membership/second_store.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
 import { sleep } from "../host/clock.ts";
@@ -52,6 +59,8 @@ export interface StartingState {
   readonly headers: Readonly<Record<string, string>>;
   /** The reason why the node waits, for operators. */
   problem?: string;
+  /** The receiver of the sockets of peers, which are refused without one. */
+  oldPeers?: OldPeers | undefined;
 }
 
 /** Opens the port. */
@@ -75,7 +84,9 @@ export async function findPlace(options: PlaceOptions, openPort: OpenPort | null
     return { ...place, listener: await warnFounders(options, { saved, openPort }) };
   }
   const { dataDirectory: directory, heals = false, members } = config;
-  const isHealing = heals && members.length > 1 && directory !== null;
+  // No old peer can find a node whose port changes with each start.
+  const mayHaveFounded = urls.length === 0 && openPort !== null && config.port !== 0;
+  const isHealing = heals && directory !== null && (members.length > 1 || mayHaveFounded);
   if (!isHealing) checkListedUrl(config, given);
   if (directory === null) return place;
   if (!isHealing && urls.length === 0) {
@@ -84,7 +95,7 @@ export async function findPlace(options: PlaceOptions, openPort: OpenPort | null
     return place;
   }
   if (openPort === null) throw new TypeError("Cannot join a cluster without a port: Give --listen");
-  if (!isHealing && members.length > 0) {
+  if (!heals && members.length > 0) {
     const reason = "Its node joins a cluster, but --cluster begins a new one";
     throw new DirectoryUnusableError(directory, reason);
   }
@@ -98,7 +109,7 @@ export async function findPlace(options: PlaceOptions, openPort: OpenPort | null
   };
   const listener = openPort({ state });
   const joined = isHealing
-    ? await heal({ ...options, onEvent }, { directory, name: given, run })
+    ? await heal({ ...options, onEvent }, { directory, name: given, run, state })
     : await join({ ...options, onEvent }, { directory, urls, listener, run });
   return { ...place, nodeId: joined?.nodeId ?? given, joined, listener };
 }
@@ -113,7 +124,7 @@ async function warnFounders(
   { host, config: { members, timing }, signal, onEvent }: PlaceOptions,
   { saved, openPort }: { readonly saved: NodeIdentity; readonly openPort: OpenPort | null },
 ): Promise<Listener | null> {
-  if (openPort === null || members.length < 2 || saved.clusterId === clusterIdOf(members)) {
+  if (openPort === null || members.length < 2 || !foundsOtherCluster(members, saved)) {
     return null;
   }
   const problem = `The directory has the data of ${saved.nodeId}. ${LIST_ONLY_FOUNDS}`;
@@ -160,18 +171,25 @@ async function join(
 /** Leaves the directory empty while the node waits, so that an operator can restore a backup into it. */
 async function heal(
   { config, ...client }: PlaceOptions,
-  { directory, name, run }: {
+  { directory, name, run, state }: {
+    readonly state: StartingState;
     readonly directory: string;
     readonly name: NodeId;
     readonly run: string;
   },
 ): Promise<Joined | null> {
-  const { members } = config;
-  const listedUrl = members.find(({ id }) => id === name)!.url;
-  const node = { id: name, url: config.url ?? listedUrl, clusterId: clusterIdOf(members) };
-  const others = members.filter(({ id }) => id !== name);
+  const url = config.url ?? namedUrlOf(config, name) ??
+    client.credentials.secured(urlOfAddress(config));
+  const node = { id: name, url, clusterId: firstClusterId(config, name) };
+  const listed = config.members.filter(({ id }) => id !== name);
+  await using oldPeers = listed.length === 0
+    ? new OldPeers({ ...client, node, timing: config.timing })
+    : undefined;
+  state.oldPeers = oldPeers;
+  await oldPeers?.listen();
+  const others = () => oldPeers?.members ?? listed;
   const joined = await healEmptyNode({ ...client, config, node, others, run });
   const { vfs } = client.host.disk;
-  if (joined !== null) await writeJoining(directory, others.map(({ url }) => url), { vfs });
+  if (joined !== null) await writeJoining(directory, others().map(({ url }) => url), { vfs });
   return joined;
 }

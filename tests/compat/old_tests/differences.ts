@@ -19,6 +19,18 @@ export interface Difference {
 export const DIFFERENCES: readonly Difference[] = [
   {
     kind: "corrected wrong result",
+    reason: "A member with data exited because the member list of another store lacked it.",
+    tests: {
+      "12989dbe:tests/server/membership/lost_volumes_test.ts": [
+        "neither a node without the secret nor a removed member stops a store",
+      ],
+      "13c6f511:tests/server/membership/lost_volumes_test.ts": [
+        "neither a node without the secret nor a removed member stops a store",
+      ],
+    },
+  },
+  {
+    kind: "corrected wrong result",
     reason: "A watch got progress responses that etcd does not send. These tests wait for one " +
       "before they restart the nodes. Today's copies lack only that wait.",
     tests: {

@@ -96,6 +96,7 @@ class Started implements Disposable {
       timing: DEFAULT_TIMING,
       connections,
       urls: [],
+      onHeard: () => {},
     });
   }
 

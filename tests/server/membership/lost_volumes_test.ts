@@ -100,7 +100,7 @@ Deno.test("neither a node without the secret nor a removed member stops a store"
   await hosts.client("n1").changeMembers({ remove: ["n2"] });
   await hosts.keysAt("n3");
   await hosts.start("n2");
-  await hosts.ended("n2", "Keep this directory");
+  await hosts.refusal("Keep this directory");
   for (const id of ["n1", "n3"]) assertEquals(await hosts.keysAt(id), ["new"]);
 });
 

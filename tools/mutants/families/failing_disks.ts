@@ -116,7 +116,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
   {
     row: "own 20",
     bug: "empty nodes found a second store while a member with data answers",
-    file: "core/replica/second_store_guard.ts",
+    file: "core/identity/empty_node.ts",
     anchor: "  if (isFromMember && provesLoss(",
     replacement: "  if (false && provesLoss(",
     killer: {
@@ -140,7 +140,7 @@ export const FAILING_DISKS: readonly Mutant[] = [
   {
     row: "own 120",
     bug: "healing nodes found a second store while the member with the data is silent",
-    file: "core/replica/healing.ts",
+    file: "core/identity/empty_node.ts",
     anchor: "if (answer === null) unknown ??= member;",
     replacement: "if (answer === null) continue;",
     killer: {

@@ -1,0 +1,87 @@
+// Lets an empty node hear from the members that it has forgotten. The first node of a cluster that has
+// grown has no other member in its settings, but the others keep introducing themselves at its URL.
+
+import { configurationOf, type Member, POSITION_ZERO, type RaftTiming } from "@raftkv/core/raft";
+import type { EmptyNode } from "@raftkv/core/replica";
+import { MESH_LIMITS, type PeerSocket } from "@raftkv/transport";
+import { type ProvenIntroduction, SocketMesh } from "@raftkv/transport/internal";
+import type { Credentials } from "../auth/credentials.ts";
+import { meshTimersOn, sleep } from "../host/clock.ts";
+import type { Host } from "../host/host.ts";
+import { seededRandom } from "../host/random.ts";
+import { introductionPauseMs } from "./introductions.ts";
+
+/** An empty node that listens. */
+export interface OldPeersOptions {
+  readonly host: Host;
+  readonly credentials: Credentials;
+  readonly node: EmptyNode;
+  readonly timing: RaftTiming;
+  readonly signal: AbortSignal;
+}
+
+/** Accepts the introductions of all nodes that know the secret, and links with none. */
+export class OldPeers implements AsyncDisposable {
+  readonly #options: OldPeersOptions;
+  readonly #mesh: SocketMesh;
+  readonly #heard = new AbortController();
+  /** By their URLs. */
+  readonly #members = new Map<string, Member>();
+
+  constructor(options: OldPeersOptions) {
+    const { host, credentials, node: { clusterId, id, url }, timing } = options;
+    this.#options = options;
+    this.#mesh = new SocketMesh({
+      clusterId,
+      nodeId: id,
+      random: seededRandom(host),
+      randomBytes: host.randomBytes,
+      timers: meshTimersOn(host.clock),
+      secrets: () => credentials.secrets,
+      dial: (url) => host.network.dialPeer(url, credentials.certificates),
+      events: { onMessage: () => {}, onPeerUp: () => {}, onPeerDown: () => {} },
+    });
+    this.#mesh.startIntroductions({
+      acceptsAnyCluster: true,
+      introduction: {
+        configuration: configurationOf([]),
+        position: POSITION_ZERO,
+        url,
+        memberUrls: [],
+      },
+      pauseMs: introductionPauseMs(timing),
+      nextRound: () => [],
+      onIntroduction: (sender) => this.#onIntroduction(sender),
+    });
+  }
+
+  /** The nodes that have shown a configuration with a member at this node's URL. */
+  get members(): readonly Member[] {
+    return [...this.#members.values()];
+  }
+
+  /** Takes the WebSocket of a node that has dialled this one. */
+  accept(socket: PeerSocket): void {
+    this.#mesh.acceptPeer(socket);
+  }
+
+  /** Resolves once an old peer has dialled, or one that runs would have. */
+  async listen(): Promise<void> {
+    const { host, timing, signal } = this.#options;
+    // An attempt that began while this host was silent has to time out first.
+    const waitMs = MESH_LIMITS.handshakeMsMax + 2 * introductionPauseMs(timing);
+    await sleep(host.clock, waitMs, AbortSignal.any([signal, this.#heard.signal]))
+      .catch(() => signal.throwIfAborted());
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#mesh.close();
+  }
+
+  #onIntroduction({ from: id, url, configuration }: ProvenIntroduction): void {
+    const ownUrl = this.#options.node.url;
+    if (url === ownUrl || !configuration.members.some((member) => member.url === ownUrl)) return;
+    this.#members.set(url, { id, url });
+    this.#heard.abort();
+  }
+}
