@@ -1,6 +1,7 @@
 // Finds the ranges that include given keys, at a cost that grows with the matches and with the
 // logarithm of the others. It is an interval tree on a treap.
 
+import { countWhile } from "@raftkv/core/internal";
 import type { Random } from "@raftkv/core";
 import type { Key, KeyRange } from "@raftkv/core/kv";
 
@@ -85,13 +86,7 @@ export class RangeIndex<Item> {
 
 /** Counts the keys before a bound; null is after all. The keys are in order. */
 export function countBefore(keys: readonly Key[], bound: Key | null): number {
-  let low = 0;
-  for (let high = keys.length; low < high;) {
-    const middle = (low + high) >>> 1;
-    if (isBefore(keys[middle], bound)) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return countWhile(keys, (key) => isBefore(key, bound));
 }
 
 function isBefore(key: Key | undefined, end: Key | null): boolean {

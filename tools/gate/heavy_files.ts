@@ -24,6 +24,7 @@ export const HEAVY_FILES: ReadonlySet<string> = new Set([
   "tests/server/json/json_input_test.ts",
   "tests/server/kv_connect/differential_test.ts",
   "tests/server/membership/advertised_url_test.ts",
+  "tests/server/membership/emptied_founder_test.ts",
   "tests/server/membership/join_test.ts",
   "tests/server/membership/lost_volumes_test.ts",
   "tests/server/membership/majority_test.ts",
