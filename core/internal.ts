@@ -4,6 +4,7 @@
  * @module
  */
 
+export { exchangeUrls } from "./raft/membership.ts";
 export { isIncomingVoter } from "./raft/configuration.ts";
 export {
   APPLIED_VERSION,

@@ -96,6 +96,18 @@ export function promotionOf({ id, replaces }: PendingVoter): MembershipChange {
 }
 
 /**
+ * Returns the moves that exchange two URLs: the members at each get the other one. A member takes
+ * another's URL in this way, so that each URL still names one machine.
+ */
+export function exchangeUrls(
+  members: readonly Member[],
+  [a, b]: readonly [string, string],
+): readonly Member[] {
+  return members.filter(({ url }) => url === a || url === b)
+    .map(({ id, url }) => ({ id, url: url === a ? b : a }));
+}
+
+/**
  * Returns `current` with the incarnations of members that have connected for the first time; null
  * if there are none. A known incarnation is never replaced.
  */
@@ -140,17 +152,17 @@ function refusalOf(
 
 /**
  * Whether two members would have one URL. Only a node that replaces a voter may have its URL: a
- * machine that lost its disk returns as a new node.
+ * machine that lost its disk returns as a new node. The two may move together.
  */
 function isUrlTaken({ members }: Configuration, { add, remove, move }: MembershipChange): boolean {
   const moved = new Map(move.map(({ id, url }) => [id, url]));
   const staying = members.filter(({ id }) => !remove.includes(id))
-    .map(({ id, url }) => ({ id, url: moved.get(id) ?? url }));
+    .map(({ id, url }) => ({ id, url: moved.get(id) ?? url, formerUrl: url }));
   const isTaken = (url: string, except: NodeId | null) =>
     staying.some((member) => member.url === url && member.id !== except);
   return new Set(add.map(({ url }) => url)).size < add.length ||
     add.some(({ url, replaces }) => isTaken(url, replaces)) ||
-    move.some(({ id, url }) => isTaken(url, id));
+    staying.some((a) => staying.some((b) => a.url === b.url && a.formerUrl !== b.formerUrl));
 }
 
 function candidatesAfter(current: Configuration, change: MembershipChange): PendingVoter[] {

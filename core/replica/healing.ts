@@ -4,7 +4,7 @@
 import type { Configuration, Member } from "../raft/configuration.ts";
 import type { NodeId } from "../raft/ids.ts";
 import { hasName, nameOf } from "../raft/member_name.ts";
-import type { MembershipChange } from "../raft/membership.ts";
+import { exchangeUrls, type MembershipChange } from "../raft/membership.ts";
 
 /**
  * Returns the change that puts a successor in the place of the members with its name or URL. A voter
@@ -12,9 +12,14 @@ import type { MembershipChange } from "../raft/membership.ts";
  * earlier attempts, or the member never had a vote.
  */
 export function healingChange(
-  { members, voters, learners, candidates }: Configuration,
+  configuration: Configuration,
   successor: Member,
 ): MembershipChange {
+  const { voters, learners, candidates } = configuration;
+  const move = missedMoves(configuration, successor);
+  const members = configuration.members.map((member) =>
+    move.find(({ id }) => id === member.id) ?? member
+  );
   const name = nameOf(successor.id);
   const former = [
     ...members.filter(({ url }) => url === successor.url),
@@ -25,5 +30,18 @@ export function healingChange(
   const replaces: NodeId | null = former.find((id) => voters.includes(id)) ?? pending?.replaces ??
     null;
   const votes = remove.length === 0 || pending !== undefined || replaces !== null;
-  return { add: [{ ...successor, votes, replaces }], remove, promote: [], move: [] };
+  return { add: [{ ...successor, votes, replaces }], remove, promote: [], move };
+}
+
+/**
+ * Returns the moves of a member that lost its directory before it could announce that it has the URL
+ * of another. That other member may still have its data, and must not be replaced.
+ */
+function missedMoves({ members, candidates }: Configuration, successor: Member): readonly Member[] {
+  const settled = members.filter(({ id }) => !candidates.some((each) => each.id === id));
+  const isNamesake = ({ id }: Member) => hasName(id, nameOf(successor.id));
+  const namesake = settled.find(isNamesake);
+  const holder = settled.find(({ url }) => url === successor.url);
+  if (namesake === undefined || holder === undefined || isNamesake(holder)) return [];
+  return exchangeUrls(members, [namesake.url, holder.url]);
 }

@@ -80,9 +80,9 @@ export function startMembershipTasks(options: MembershipTaskOptions): () => void
           ...options,
           timeoutMs,
         }),
-      move: (self) => {
-        const change = { add: [], remove: [], promote: [], move: [self] };
-        return service.changeMembership({ change, expectedIndex: null }, { timeoutMs });
+      move: (move, expectedIndex) => {
+        const change = { add: [], remove: [], promote: [], move };
+        return service.changeMembership({ change, expectedIndex }, { timeoutMs });
       },
       onRefused: (error) => onEvent({ kind: "internal_error", error }),
     }),

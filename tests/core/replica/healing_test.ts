@@ -1,6 +1,7 @@
-import { assertEquals } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
 import { configurationOf, type Member, type NodeId, RESTORED_INDEX_MIN } from "@raftkv/core/raft";
 import { healingChange, nextHealingStep, type Survey } from "@raftkv/core/replica";
+import { exchangeUrls, nextConfiguration } from "../../../core/raft/membership.ts";
 
 const memberOf = (id: string): Member => ({ id: id as NodeId, url: `http://${id.slice(0, 2)}` });
 const [N1, N2, N3] = [memberOf("n1"), memberOf("n2"), memberOf("n3")];
@@ -54,4 +55,19 @@ Deno.test("a successor takes the role of its former self, and ends its earlier a
   assertEquals(changeIn([N1, N2, N3], { replaces: N2.id }), [true, "n2", earlier.id]);
   assertEquals(changeIn([N1, N3], { replaces: N3.id }), [true, "n3", earlier.id]);
   assertEquals(changeIn([N1, N3], {}), [false, null, earlier.id]);
+});
+
+Deno.test("a successor at another member's URL replaces its former self, and the other stays", () => {
+  const successor = { ...memberOf("n2.00000001"), url: N3.url };
+  const current = configurationOf(MET);
+  const change = healingChange(current, successor);
+  const next = nextConfiguration(current, change, { hasCaughtUp: () => false });
+  assert(typeof next !== "string");
+  assertEquals(next.candidates, [{ id: successor.id, replaces: N2.id }]);
+  assertEquals(next.members.map(({ url }) => url), [N1.url, N3.url, N3.url, N2.url]);
+
+  const move = exchangeUrls(next.members, [N1.url, N3.url]);
+  const moved = nextConfiguration(next, { ...change, add: [], move }, { hasCaughtUp: () => false });
+  assert(typeof moved !== "string", "a member and its successor move together");
+  assertEquals(moved.members.map(({ url }) => url), [N3.url, N1.url, N1.url, N2.url]);
 });

@@ -82,7 +82,11 @@ class Movers implements AsyncDisposable {
 
   /** Waits until every member knows where each of them is, and takes a write. */
   async settled({ moved }: { readonly moved: readonly Id[] }): Promise<void> {
-    const places = IDS.map((id) => this.url(id, moved.includes(id)));
+    await this.settledAt(IDS.map((id) => this.url(id, moved.includes(id))));
+  }
+
+  /** The same for any URLs, in the order of the ids. */
+  async settledAt(places: readonly string[]): Promise<void> {
     for (const url of places) {
       await until(`the members to be known at ${url}`, async () => {
         const { members } = await membersAt(url);
@@ -218,4 +222,55 @@ Deno.test("a move that meets no leader, or has taken effect already, is no error
   }).update();
   assertEquals((await reported.promise as ApiError).code, "already_member");
   stop.abort();
+});
+
+Deno.test("three members rotate their addresses under a corrected list", async () => {
+  await using nodes = new Movers();
+  await nodes.begin();
+  await nodes.stop(...IDS);
+  const places = [nodes.url("n2"), nodes.url("n3"), nodes.url("n1")];
+  const cluster = IDS.map((id, at) => `${id}=${places[at]}`).join();
+  await Promise.all(IDS.map((id, at) => nodes.start(id, places[at]!, { id, cluster })));
+  await nodes.settledAt(places);
+  assertEquals(nodes.events.filter(({ kind }) => kind === "internal_error"), []);
+});
+
+Deno.test("a member takes the address of one that is down, which returns at a third", async () => {
+  await using nodes = new Movers();
+  await nodes.begin();
+  await nodes.stop("n2", "n3");
+  const [first, taken, third] = [nodes.url("n1"), nodes.url("n3"), nodes.url("n3", true)];
+  await nodes.start("n2", taken, { advertise: taken });
+  await until("the exchange", async () => (await membersAt(first)).members[1]?.url === taken);
+  await nodes.start("n3", third, { advertise: third });
+  await nodes.settledAt([first, taken, third]);
+  assertEquals(nodes.events.filter(({ kind }) => kind === "internal_error"), []);
+});
+
+/** Returns the requests of n1 for the URL of n2, which takes that URL back after the first. */
+async function contestedMoves({ isOwn }: { readonly isOwn: boolean }): Promise<readonly string[]> {
+  const members = IDS.map((id) => ({ id: id as NodeId, url: `http://${id}` }));
+  const replica = { id: "n1", leaderId: "n3", isConfigurationCommitted: true };
+  const requests: string[] = [];
+  const updater = new AdvertisedUrlUpdater({
+    clock: systemHost.clock,
+    replica: replica as unknown as Replica<unknown>,
+    url: "http://n2",
+    isAdvertised: true,
+    signal: new AbortController().signal,
+    isOwn: () => Promise.resolve(isOwn),
+    move: (moves, index) => Promise.resolve(requests.push(`${moves.map(({ id }) => id)} ${index}`)),
+    onRefused: () => {},
+  });
+  for (const configurationIndex of [1, 2]) {
+    Object.assign(replica, { configuration: configurationOf(members), configurationIndex });
+    updater.update();
+    await until("a request", () => requests.length === configurationIndex);
+  }
+  return requests;
+}
+
+Deno.test("a member displaces another only from a URL that leads to itself, and only once", async () => {
+  assertEquals(await contestedMoves({ isOwn: false }), ["n1 null", "n1 null"]);
+  assertEquals(await contestedMoves({ isOwn: true }), ["n1,n2 1", "n1 null"]);
 });
