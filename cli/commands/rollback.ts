@@ -21,6 +21,7 @@ export const rollbackCommand: Command = {
       value: "FILE|DIR",
       summary: "take the keys from a backup, or from a directory of scheduled backups",
     },
+    { name: "store", value: "ID", summary: "with --from DIR: read the backups of this store" },
     { name: "all", summary: "roll back all keys, in place of PREFIX" },
     {
       name: "include-leased",

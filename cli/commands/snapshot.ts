@@ -39,13 +39,16 @@ export const snapshotCommand: Command = {
     summary: "List the scheduled backups in a directory",
     usage: "[DIR]",
     arity: [0, 1],
-    flags: [{ name: "store", value: "ID", summary: "list only the backups of this store" }],
+    flags: [
+      { name: "store", value: "ID", summary: "list only the backups of this store" },
+      { name: "latest", summary: "print only the path of the latest sound backup" },
+    ],
     details: [
-      "The last line has the latest data. A store that began empty after another is listed before " +
-      "that one. DIR defaults to RAFTKV_BACKUP_DIR.",
+      "--latest skips and reports damaged files. If DIR has the backups of several stores, it " +
+      "names them and fails: choose one with --store. DIR defaults to RAFTKV_BACKUP_DIR.",
     ],
     examples: [{
-      line: "raftkv snapshot list /var/lib/raftkv-backups",
+      line: "raftkv snapshot list /var/lib/raftkv-backups --latest",
       meaning: "Find the backup to restore",
     }],
     run: async (invocation, directory) =>

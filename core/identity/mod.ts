@@ -5,6 +5,7 @@
  * @module
  */
 
+export { mayBeBackupOf, storesToRollBackFrom, storeToRestore } from "./backup_choice.ts";
 export {
   areTwoClusters,
   compareStores,

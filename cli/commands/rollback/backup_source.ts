@@ -4,13 +4,23 @@
 import { type Client, type PastEntry, RawValue } from "@raftkv/client";
 import { LIMITS } from "@raftkv/core";
 import { escapeBytes } from "@raftkv/core/codec";
+import {
+  mayBeBackupOf,
+  type StoreIdentity,
+  storesToRollBackFrom,
+} from "@raftkv/core/identity/internal";
 import { type Key, keyFromBytes, type KvRecord, type KvView, prefixEnd } from "@raftkv/core/kv";
-import type { ScheduledBackup, StoreBackups } from "@raftkv/server/backup-files";
-import type { CliContext } from "../../context.ts";
-import { CommandFailure } from "../../failures.ts";
+import type { Invocation } from "../../command.ts";
+import { CommandFailure, UsageError } from "../../failures.ts";
 import { describeTime, type Moment, type Point, pointOf } from "../../parse/moment.ts";
 import { loadStoreBackup } from "../snapshot/backup_file.ts";
-import { storesIn } from "../snapshot/list.ts";
+import {
+  allDamaged,
+  BackupChecker,
+  severalStores,
+  storeAmong,
+  storesIn,
+} from "../snapshot/backup_directory.ts";
 
 /** The keys of a prefix at one revision of a backup. */
 export interface BackupSource {
@@ -20,6 +30,8 @@ export interface BackupSource {
   /** The time of the state, if it is known. */
   readonly timeMs: number | undefined;
   readonly entries: Iterable<PastEntry>;
+  /** The damaged files that were skipped, if any. */
+  readonly damaged: readonly string[] | undefined;
 }
 
 /**
@@ -28,7 +40,7 @@ export interface BackupSource {
  * @throws {CommandFailure} if all of them begin later
  */
 export async function backupSource(
-  { context, client }: { readonly context: CliContext; readonly client: Client },
+  { invocation, client }: { readonly invocation: Invocation; readonly client: Client },
   { path, prefix, moment = { revision: Infinity } }: {
     readonly path: string;
     readonly prefix: string;
@@ -37,8 +49,11 @@ export async function backupSource(
 ): Promise<BackupSource> {
   const point = await pointOf(client, moment);
   const { clusterId, storeId = null } = await client.status();
-  for await (const from of candidatesFor(path, { point, running: { clusterId, storeId } })) {
-    const { summary: { header }, machine } = await loadStoreBackup(context, from);
+  const running = { clusterId, storeId };
+  const checker = new BackupChecker(invocation);
+  const name = invocation.flags.get("store");
+  for await (const from of candidatesFor(path, { point, running, name, checker })) {
+    const { summary: { header }, machine } = await loadStoreBackup(invocation.context, from);
     const view = machine.view();
     const isAfterEnd = "revision" in point
       ? point.revision >= header.revision
@@ -46,11 +61,11 @@ export async function backupSource(
     const revision = isAfterEnd ? header.revision : revisionIn(view, point);
     if (revision === undefined) continue;
     // A store that began anew after a loss has the same cluster id, and gives the same ids to other leases.
-    const isOwn =
-      mayBeOf({ clusterId, storeId }, { ...header.identity, storeId: machine.storeId }) &&
+    const isOwn = mayBeBackupOf(running, { ...header.identity, storeId: machine.storeId }) &&
       header.revision <= (await client.revisionAt({})).revision;
     const timeMs = isAfterEnd ? header.takenAtMs : view.times.timeOf(revision);
-    return { from, revision, timeMs, entries: entriesOf(view, { prefix, revision, isOwn }) };
+    const entries = entriesOf(view, { prefix, revision, isOwn });
+    return { from, revision, timeMs, entries, damaged: checker.damaged };
   }
   const what = "revision" in point ? `revision ${point.revision}` : describeTime(point.timeMs);
   const message =
@@ -58,44 +73,40 @@ export async function backupSource(
   throw new CommandFailure(message, { code: "compacted" });
 }
 
-type StoreIds = Pick<ScheduledBackup, "clusterId" | "storeId">;
-
-/** Whether a backup is of a store, or of its cluster from a time without the id of a store. */
-function mayBeOf(store: StoreIds, { clusterId, storeId }: StoreIds): boolean {
-  return clusterId === store.clusterId && (storeId === null || storeId === store.storeId);
-}
-
 /**
- * Yields the files that may have the point: those of the running store, then those of the one before it.
+ * Yields the files that may have the point: a store's first sound backup after it, whose history may
+ * reach back to it, then the last one before it.
  *
- * @throws {CommandFailure} if several stores came before it
+ * @throws {CommandFailure} if all are damaged, or the operator must choose a store
  */
 async function* candidatesFor(
   path: string,
-  { point, running }: { readonly point: Point; readonly running: StoreIds },
+  { point, running, name, checker }: {
+    readonly point: Point;
+    readonly running: StoreIdentity;
+    /** The store that the operator has chosen. */
+    readonly name: string | undefined;
+    readonly checker: BackupChecker;
+  },
 ): AsyncGenerator<string> {
   const found = path === "-" ? null : await Deno.stat(path).catch(() => null);
-  if (found?.isDirectory !== true) return yield path;
-  const stores = (await storesIn(path)).toSorted((a, b) => a.beginMs - b.beginMs);
-  const own = stores.filter(({ latest }) => mayBeOf(running, latest));
-  yield* around(point, own);
-  const beginMs = own[0]?.beginMs ?? Infinity;
-  const earlier = stores.filter((store) => !own.includes(store) && store.endMs <= beginMs);
-  const isOne = earlier.every(({ latest }) => mayBeOf(earlier.at(-1)!.latest, latest));
-  if (isOne) return yield* around(point, earlier);
-  const names = earlier.map(({ name }) => name).join(", ");
-  const message = `Cannot choose a backup in "${path}": It has those of the earlier stores ` +
-    `${names}; name a file from raftkv snapshot list`;
-  throw new CommandFailure(message, { code: "several_stores" });
-}
-
-/** Returns the first backup after the point, whose history may reach back to it, then the one before. */
-function around(point: Point, stores: readonly StoreBackups[]): readonly string[] {
+  if (found?.isDirectory !== true) {
+    if (name !== undefined) throw new UsageError(`Cannot use --store: "${path}" is no directory`);
+    return yield path;
+  }
+  const all = await storesIn(path);
+  const stores = name === undefined ? storesToRollBackFrom(all, running) : [storeAmong(all, name)];
   const backups = stores.flatMap((store) => store.backups);
-  const before = backups.findLastIndex(({ revision, takenAtMs }) =>
-    "revision" in point ? revision < point.revision : takenAtMs < point.timeMs
-  );
-  return [backups[before + 1], backups[before]].flatMap((backup) => backup?.path ?? []);
+  const beforeCount = 1 +
+    backups.findLastIndex(({ revision, takenAtMs }) =>
+      "revision" in point ? revision < point.revision : takenAtMs < point.timeMs
+    );
+  const after = await checker.firstSound(backups.slice(beforeCount));
+  if (after !== null) yield after.path;
+  const before = await checker.firstSound(backups.slice(0, beforeCount).reverse());
+  if (before !== null) yield before.path;
+  if (name === undefined && stores.length < all.length) throw severalStores(path, all);
+  if (after === null && before === null) throw allDamaged(path);
 }
 
 function revisionIn({ times, compactRevision }: KvView, point: Point): number | undefined {

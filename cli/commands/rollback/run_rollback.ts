@@ -28,6 +28,8 @@ import { noteFragile, rollbackLine } from "./command_line.ts";
 interface Target {
   readonly revision: number;
   readonly timeMs?: number | undefined;
+  /** The damaged backups that were skipped, if any. */
+  readonly damaged?: readonly string[] | undefined;
   /** The backup that has it, and its keys; the store's history has it otherwise. */
   readonly from?: string;
   readonly entries?: Iterable<PastEntry>;
@@ -47,6 +49,7 @@ export async function rollback(invocation: Invocation, argument = ""): Promise<E
   await using client = connectFor(invocation, { isLong: true, isBulk: true });
   const planned = await planOf(invocation, client, argument);
   const { prefix, target, plan } = planned;
+  const source = { to: target.revision, until: plan.until, damaged: target.damaged };
   const leased = plan.skipped.filter(({ reason }) => reason === "leased").length;
   if (leased > 0) {
     await output.note(
@@ -60,7 +63,7 @@ export async function rollback(invocation: Invocation, argument = ""): Promise<E
     if (warning !== null) await output.note(warning);
     const changes = plan.changes.map(({ key, kind }) => ({ key, kind }));
     await output.result({
-      json: { to: target.revision, until: plan.until, restored: 0, changes, skipped: plan.skipped },
+      json: { ...source, restored: 0, changes, skipped: plan.skipped },
       text: describePlan(planned, Infinity),
     });
     return EXIT.ok;
@@ -82,7 +85,7 @@ export async function rollback(invocation: Invocation, argument = ""): Promise<E
   const line = rollbackLine({ prefix, to: plan.revision, until: revision }, invocation.flags);
   const undo = { ...outcome, ...outcome.undoable === false ? {} : { undo: line } };
   await output.result({
-    json: { to: target.revision, until: plan.until, restored, skipped, revision, ...undo },
+    json: { ...source, restored, skipped, revision, ...undo },
     text: [
       ...skipped.map(describeSkipped),
       `rolled back ${
@@ -112,6 +115,9 @@ function checkUsage({ flags }: Invocation, argument: string): void {
   if (flags.get("to") === undefined && flags.get("from") === undefined) {
     throw new UsageError("Missing --to: The revision or time to go back to, such as 1200 or 10m");
   }
+  if (flags.get("store") !== undefined && flags.get("from") === undefined) {
+    throw new UsageError("Cannot use --store without --from DIR");
+  }
   if (flags.get("from") === "-" && !flags.has("yes") && !flags.has("dry-run")) {
     throw new UsageError("Cannot ask for confirmation with --from -: Add --yes or --dry-run");
   }
@@ -125,7 +131,7 @@ async function planOf(invocation: Invocation, client: Client, argument: string):
   const prefix = await prefixIn(client, argument, { isWrite: true });
   const target: Target = path !== undefined
     ? await (await import("./backup_source.ts"))
-      .backupSource({ context, client }, { path, prefix, moment })
+      .backupSource({ invocation, client }, { path, prefix, moment })
     : "revision" in moment!
     ? moment
     : await client.revisionAt(moment!);

@@ -56,6 +56,16 @@ export async function loadStoreBackup(
   throw new UsageError(`Cannot read keys from "${path}": It holds the state machine of a program`);
 }
 
+/**
+ * Checks that a file is a whole backup, without the memory that its state would take.
+ *
+ * @throws {BackupDamagedError} if it is not
+ */
+export async function checkBackupFile(path: string): Promise<void> {
+  const sink = { push: () => {}, finish: () => {} };
+  await checkBackup(await openStream(path), { name: path, sink });
+}
+
 function nameOf(path: string): string {
   return path === "-" ? "standard input" : path;
 }

@@ -7,7 +7,7 @@ import { CommandFailure, UsageError } from "../../failures.ts";
 import { counted } from "../../parse/units.ts";
 import { confirm } from "../../terminal/confirm.ts";
 import { fileFailure } from "./backup_file.ts";
-import { directoryOf, storeAmong, storesIn } from "./list.ts";
+import { directoryOf, storeAmong, storesIn } from "./backup_directory.ts";
 
 /** Deletes the backups of one store, after the user has agreed. */
 export async function remove(invocation: Invocation, given?: string): Promise<ExitCode> {

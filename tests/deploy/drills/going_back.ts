@@ -62,6 +62,7 @@ async function backUpFirstHost(revision: number): Promise<void> {
 /** All hosts lose their data and start an empty store. A scheduled backup brings the old one back. */
 export async function allVolumes(cluster: ManualCluster): Promise<void> {
   let revokedAfter = 0;
+  const { storeId } = JSON.parse(await operate("raftkv status --json"));
   const load = await cluster.underLoad(async () => {
     await using kv = cluster.root();
     await kv.auth.createToken("leaked", { roles: [] });
@@ -76,7 +77,15 @@ export async function allVolumes(cluster: ManualCluster): Promise<void> {
     until raftkv health | grep 'began empty'; do sleep 1; done
     if raftkv health --fail-on critical; then exit 1; fi`);
 
-  await cluster.follow("docs/backup.md", "> latest.backup");
+  const fetchBackup = (edit: (lines: string) => string) =>
+    cluster.follow("docs/backup.md", "> latest.backup", edit);
+  const refusal = await fetchBackup((lines) => `if {\n${lines}\n} 2>&1; then exit 1; fi`);
+  assertStringIncludes(refusal, `${storeId}: `);
+  await fetchBackup((lines) => lines.replace("--latest", `--latest --store ${storeId}`));
+  // The third host has the settings of one that joined, and the second a volume of its own.
+  await operate(`ssh root@10.0.0.3 "sed -i -e /^RAFTKV_ID=/d \\
+      -e 's|^RAFTKV_CLUSTER=.*|RAFTKV_JOIN=https://10.0.0.1:8001|' /etc/raftkv.env"
+    ssh root@10.0.0.2 mount --bind /var/lib/raftkv /var/lib/raftkv`);
   const output = await cluster.follow("docs/backup.md", "< latest.backup");
   const [, last] = /the last revision kept is (\d+), .*later writes may be gone/.exec(output) ?? [];
   assert(last !== undefined, output);

@@ -1,0 +1,114 @@
+// Finds the stores and the sound backups in a directory of scheduled backups.
+
+import {
+  listScheduled,
+  type ScheduledBackup,
+  type StoreBackups,
+  storesOf,
+} from "@raftkv/server/backup-files";
+import { BackupDamagedError } from "@raftkv/storage/backup";
+import type { Invocation } from "../../command.ts";
+import { EXIT } from "../../exit_code.ts";
+import { CommandFailure, UsageError } from "../../failures.ts";
+import { counted } from "../../parse/units.ts";
+import { checkBackupFile, fileFailure } from "./backup_file.ts";
+
+/**
+ * Returns the directory that a command names, or else that of the environment.
+ *
+ * @throws {UsageError} if there is neither
+ */
+export function directoryOf({ context }: Invocation, given: string | undefined): string {
+  const directory = given ?? context.env("RAFTKV_BACKUP_DIR");
+  if (directory === undefined) throw new UsageError("Missing DIR: The --backup-dir of a node");
+  return directory;
+}
+
+/**
+ * Returns the stores of the scheduled backups in a directory.
+ *
+ * @throws {CommandFailure} if it has none
+ */
+export async function storesIn(directory: string): Promise<readonly StoreBackups[]> {
+  const backups = await listScheduled(directory).catch((error) => {
+    throw fileFailure(error, `Cannot read "${directory}"`);
+  });
+  if (backups.length > 0) return storesOf(backups);
+  throw noBackup(`No scheduled backup in "${directory}": Name the --backup-dir of a node`);
+}
+
+/**
+ * Returns the store of a name.
+ *
+ * @throws {CommandFailure} if there is none
+ */
+export function storeAmong(stores: readonly StoreBackups[], name: string): StoreBackups {
+  const store = stores.find((each) => each.name === name);
+  if (store !== undefined) return store;
+  const names = stores.map((each) => each.name).join(", ");
+  throw noBackup(`No backup of the store "${name}": The directory has those of ${names}`);
+}
+
+function noBackup(message: string): CommandFailure {
+  return new CommandFailure(message, { code: "no_backup", exitCode: EXIT.notFound });
+}
+
+/** Returns a line for each store, by which the operator can choose. */
+export function describeStores(stores: readonly StoreBackups[]): string {
+  return stores.map(({ name, backups, latest }) => {
+    const times = backups.map(timeOf).sort();
+    return `  ${name}: ${counted(backups.length, "backup")} from ${times[0]} to ${times.at(-1)}, ` +
+      `up to revision ${latest.revision}`;
+  }).join("\n");
+}
+
+/** Returns the time of a backup, to the second. */
+export function timeOf({ takenAtMs }: ScheduledBackup): string {
+  return new Date(takenAtMs).toISOString().replace(".000", "");
+}
+
+/** Returns the failure of a command that would have to guess the store. */
+export function severalStores(directory: string, stores: readonly StoreBackups[]): CommandFailure {
+  const names = stores.map(({ name }) => name).sort().join(", ");
+  const message =
+    `Cannot choose a backup in "${directory}": It has those of the stores ${names}; ` +
+    `name a file, or a store with --store\n${describeStores(stores)}`;
+  return new CommandFailure(message, { code: "several_stores" });
+}
+
+/** Looks for sound backups, and reports each damaged one that it skips. */
+export class BackupChecker {
+  readonly #output: Invocation["output"];
+  readonly #damaged: string[] = [];
+
+  constructor({ output }: Invocation) {
+    this.#output = output;
+  }
+
+  /** The paths of the skipped files, for `--json`, which has no notes; undefined if there are none. */
+  get damaged(): readonly string[] | undefined {
+    return this.#damaged.length === 0 ? undefined : this.#damaged;
+  }
+
+  /** Returns the first of some backups whose checksum is right. */
+  async firstSound(backups: readonly ScheduledBackup[]): Promise<ScheduledBackup | null> {
+    for (const backup of backups) {
+      try {
+        await checkBackupFile(backup.path);
+        return backup;
+      } catch (error) {
+        if (!(error instanceof BackupDamagedError)) throw error;
+        this.#damaged.push(backup.path);
+        await this.#output.note(`skipped a damaged backup: ${error.message}`);
+      }
+    }
+    return null;
+  }
+}
+
+/** Returns the failure of a command that has skipped every backup of a store. */
+export function allDamaged(directory: string): CommandFailure {
+  const message =
+    `Cannot use "${directory}": Each backup of the store is damaged; try those of another host`;
+  return new CommandFailure(message, { code: "damaged", exitCode: EXIT.damaged });
+}

@@ -1,0 +1,38 @@
+import { assertEquals } from "@std/assert";
+import { storesToRollBackFrom, storeToRestore } from "@raftkv/core/identity/internal";
+
+/** Returns a store with one backup, from `REVISION-CLUSTER` or `REVISION-CLUSTER-STORE`. */
+function storeOf(name: string) {
+  const [revision, clusterId, storeId = null] = name.split("-");
+  const latest = { revision: Number(revision), clusterId, storeId };
+  return { name, latest, backups: [latest] };
+}
+
+Deno.test("a restore needs the operator's choice unless there is one store", () => {
+  assertEquals(storeToRestore([storeOf("9-c-a")])?.name, "9-c-a");
+  for (const other of ["2-c-b", "1000000009-d-b", "5-c"]) {
+    assertEquals(storeToRestore(["9-c-a", other].map(storeOf)), null, other);
+  }
+});
+
+Deno.test("a rollback reads the running store's backups or the only store's, in any order", () => {
+  const rows: readonly (readonly [running: string, found: string, read: string])[] = [
+    ["9-c-a", "9-c-a 20-c-b", "9-c-a"],
+    ["9-c-a", "5-c 9-c-a", "5-c 9-c-a"],
+    ["9-c-a", "20-c 9-c-a", "9-c-a"],
+    ["9-c-a", "5-c 2-c 9-c-a", "9-c-a"],
+    ["9-c-a", "5-d 9-c-a", "9-c-a"],
+    ["9-c-a", "5-d-b", "5-d-b"],
+    ["9-c-a", "2-d 5-d-b", "2-d 5-d-b"],
+    ["9-c-a", "5-c-b 7-c-e", ""],
+    ["9-c", "5-c 7-c-b", "5-c"],
+    ["9-c", "5-c 2-c", ""],
+  ];
+  for (const [running, found, read] of rows) {
+    const stores = found.split(" ").map(storeOf);
+    for (const order of [stores, stores.toReversed()]) {
+      const chosen = storesToRollBackFrom(order, storeOf(running).latest);
+      assertEquals(chosen.map(({ name }) => name).join(" "), read, found);
+    }
+  }
+});
