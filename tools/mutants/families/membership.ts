@@ -183,6 +183,30 @@ export const MEMBERSHIP: readonly Mutant[] = [
       name: "is followed by the voter with the longest log",
     },
   },
+  {
+    row: "own 270",
+    bug: "a member displaces another from a URL that does not lead to itself",
+    file: "server/membership/advertised_url.ts",
+    anchor: "!this.#hasExchanged && await isOwn(url)",
+    replacement: "!this.#hasExchanged",
+    killer: {
+      harness: "test",
+      file: "server/membership/advertised_url_test.ts",
+      name: "displaces another only",
+    },
+  },
+  {
+    row: "own 271",
+    bug: "a node that heals at another member's URL replaces that member",
+    file: "core/replica/healing.ts",
+    anchor: "return exchangeUrls(members, [namesake.url, holder.url]);",
+    replacement: "return [];",
+    killer: {
+      harness: "test",
+      file: "core/replica/healing_test.ts",
+      name: "at another member's URL",
+    },
+  },
 ];
 
 /** Rows without a mutant. */
