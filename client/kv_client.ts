@@ -67,6 +67,7 @@ import {
   type WatcherContext,
 } from "./watch/watcher.ts";
 import type { WatchEvent, WatchOptions } from "./watch/watch_event.ts";
+import { ownStoreWatch } from "./watch/own_store_watch.ts";
 import { httpWatch } from "./watch/watch_stream.ts";
 import { type Auth, authCalls } from "./auth.ts";
 import { transportOf } from "./http/transport.ts";
@@ -104,6 +105,7 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
       fallback: http,
       mayResend,
       isChosen: !!options.webSocket,
+      onAnnounced: (endpoint, from) => void this.#discovery.onResponse(endpoint, from),
     });
     const send = pool?.send ?? http;
     const closed = this.#closing.signal;
@@ -114,8 +116,11 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
       close();
       await options.onClose?.();
     };
+    const isLearning = options.discover !== false;
+    this.#discovery = new Discovery({ send, timers, endpoints, closed, isLearning });
+    const openWatch = pool === null ? httpWatch(fetch) : socketWatch(pool, httpWatch(fetch));
     this.#watching = {
-      open: pool === null ? httpWatch(fetch) : socketWatch(pool, httpWatch(fetch)),
+      open: ownStoreWatch(openWatch, { endpoints, discovery: this.#discovery }),
       endpoints,
       timers,
       random,
@@ -123,8 +128,6 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
       list: (watched) => this.#stateOf(watchedRange(watched), requestOf(watched)),
     };
     this.#endpoints = endpoints;
-    const isLearning = options.discover !== false;
-    this.#discovery = new Discovery({ send, timers, endpoints, closed, isLearning });
     const context = { send, timers, random, endpoints, discovery: this.#discovery, timeoutMs };
     this.#requester = new Requester({ ...context, mayResend, closed });
     const afterClose = new Requester({

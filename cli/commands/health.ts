@@ -1,20 +1,16 @@
 // `raftkv health`: checks each node.
 
-import type { HealthAnswer } from "@raftkv/core/api";
 import { describeOnset, type Finding } from "@raftkv/core/api/findings";
-import { type Client, KvError } from "@raftkv/client";
+import { describeStore } from "@raftkv/core/identity/internal";
 import type { Command, Invocation } from "../command.ts";
-import { type NodeResult, requestEach } from "../connect/connection.ts";
+import { endpointsOf, requestEach } from "../connect/connection.ts";
 import { CommandFailure, UsageError } from "../failures.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import type { Style } from "../terminal/style.ts";
-import {
-  findingsIn,
-  mergeFindings,
-  type View,
-  type WriteRefusal,
-  writeRefusalOf,
-} from "./health/views.ts";
+import { type Split, splitsIn } from "./health/splits.ts";
+import { survey, viewsIn } from "./health/survey.ts";
+import { judge, type NodeHealth } from "./health/verdict.ts";
+import { storeOf, type WriteRefusal } from "./health/views.ts";
 
 /** Checks every endpoint separately; fails unless all can serve requests. */
 export const healthCommand: Command = {
@@ -29,8 +25,8 @@ export const healthCommand: Command = {
     { name: "strict", summary: "the same as --fail-on warning" },
   ],
   details: [
-    "Exits with code 1 unless all nodes respond, can serve requests and belong to the same " +
-    "cluster. A cluster with a full disk or memory quota refuses writes, but still serves reads " +
+    "Exits with code 1 unless all nodes respond, can serve requests and belong to one store with " +
+    "one leader. A cluster with a full disk or memory quota refuses writes, but still serves reads " +
     "and deletes: to fail then too, use --fail-on critical.",
     "Then lists the findings, each with its remedy: silent members, cut links, versions, clocks, " +
     "certificates, quota, disks, slow syncs, backups and open ports. Findings cover all members, " +
@@ -49,30 +45,15 @@ export const healthCommand: Command = {
   run: health,
 };
 
-/** The health of a node, and its findings or the reason why it did not send its status. */
-type NodeHealth = NodeResult<
-  HealthAnswer & {
-    readonly findings: readonly Finding[];
-    readonly unchecked: string | undefined;
-    readonly refusesWrites: WriteRefusal | undefined;
-  }
->;
-
 async function health(invocation: Invocation): Promise<ExitCode> {
   const { output } = invocation;
   const failing = failingLevelsIn(invocation);
-  const results = await requestEach(invocation, examine);
-  const views = results.flatMap((result) => "error" in result ? [] : [result]);
-  const nodes = results.map((result): NodeHealth =>
-    "error" in result ? result : {
-      endpoint: result.endpoint,
-      ...result.health,
-      findings: findingsIn(result, views),
-      unchecked: result.unchecked,
-      refusesWrites: writeRefusalOf(result, views),
-    }
+  const responses = await survey(
+    endpointsOf(invocation),
+    (urls, request) => requestEach(invocation, request, { urls }),
   );
-  const findings = mergeFindings(nodes.flatMap((node) => "error" in node ? [] : node.findings));
+  const { nodes, findings } = judge(responses);
+  const views = viewsIn(responses.given);
   const reasons = new Set(views.flatMap(({ unchecked }) => unchecked ?? []));
   const lines = [
     ...nodes.map((node) => describeNodeHealth(node, output.style)),
@@ -80,7 +61,10 @@ async function health(invocation: Invocation): Promise<ExitCode> {
   ];
   await output.result({ json: nodes, text: lines.join("\n") });
   for (const reason of reasons) await output.note(`cannot look for findings: ${reason}`);
-  requireOneCluster(nodes);
+  // A split that is found elsewhere must not fail the probe of a sound node.
+  const [split] = splitsIn(views);
+  if (split?.kind === "stores") throw differentClusters(split);
+  if (split !== undefined) return EXIT.failed;
   const hasTrouble = reasons.size > 0 || findings.some(({ level }) => failing.includes(level)) ||
     nodes.some((node) => "status" in node && node.refusesWrites !== undefined);
   const isClean = failing.length === 0 || !hasTrouble;
@@ -97,35 +81,6 @@ function failingLevelsIn({ flags }: Invocation): readonly Finding["level"][] {
   return least === undefined ? [] : [least];
 }
 
-async function examine(client: Client): Promise<View & { readonly unchecked?: string }> {
-  const health = await client.health();
-  // A node that waits to join has no status yet.
-  if (health.reason === "joining") return { health };
-  try {
-    const status = await client.status();
-    const silent = status.nodes.filter(({ reachable }) => !reachable);
-    // A leader that has lost its majority takes an election timeout to notice.
-    const isInDoubt = status.leaderId !== null && 2 * silent.length >= status.nodes.length;
-    return isInDoubt && !await hasQuorum(client)
-      ? { health, status: await client.status(), lacksQuorum: true }
-      : { health, status };
-  } catch (error) {
-    if (!(error instanceof KvError)) throw error;
-    return { health, unchecked: error.message };
-  }
-}
-
-/** Whether a linearizable read succeeds. Every token may read the members. */
-async function hasQuorum(client: Client): Promise<boolean> {
-  try {
-    await client.members();
-    return true;
-  } catch (error) {
-    if (error instanceof KvError) return false;
-    throw error;
-  }
-}
-
 function describeFinding({ level, problem, remedy, since }: Finding, style: Style): string {
   const label = level === "critical" ? style.red(level) : style.yellow(level);
   const time = since && new Date(since.timeMs).toISOString().replace(/\.\d+/, "");
@@ -133,19 +88,14 @@ function describeFinding({ level, problem, remedy, since }: Finding, style: Styl
   return `${label}: ${problem}${onset}\n  ${remedy}`;
 }
 
-/**
- * Fails if the endpoints belong to different clusters: a client with all of them would be refused.
- */
-function requireOneCluster(nodes: readonly NodeHealth[]): void {
-  const members = nodes.flatMap((node) =>
-    "status" in node && node.clusterId !== undefined ? [node] : []
-  );
-  const [one] = members;
-  const other = members.find(({ clusterId }) => clusterId !== one?.clusterId);
-  if (one === undefined || other === undefined) return;
-  throw new CommandFailure(
-    `The nodes belong to different clusters: ${one.endpoint} to ${one.clusterId}, ` +
-      `${other.endpoint} to ${other.clusterId}`,
+/** Returns the failure that a client with all the endpoints would get. */
+function differentClusters({ sides }: Split): CommandFailure {
+  const one = sides[0]![0]!;
+  const other = sides[1]![0]!;
+  return new CommandFailure(
+    "The nodes belong to different clusters: " +
+      `${one.endpoint} to ${describeStore(storeOf(one), storeOf(other))}, ` +
+      `${other.endpoint} to ${describeStore(storeOf(other), storeOf(one))}`,
     { code: "different_clusters" },
   );
 }

@@ -65,19 +65,22 @@ export function connectFor(invocation: Invocation, options: ClientOptions = {}):
 /** The response of one node, or the reason why there is none. */
 export type NodeResult<T> = { readonly endpoint: string } & (T | { readonly error: string });
 
-/** Sends a request to each endpoint separately. */
+/** Sends a request to each endpoint separately, or to each of other URLs. */
 export function requestEach<T>(
   invocation: Invocation,
   request: (client: Client) => Promise<T>,
+  { urls = endpointsOf(invocation) }: { readonly urls?: readonly string[] } = {},
 ): Promise<NodeResult<T>[]> {
   const endpoints = endpointsOf(invocation);
-  let refusedCount = 0;
-  const onAllRefused = () => {
-    if (++refusedCount < endpoints.length) return;
+  const refusing = new Set<string>();
+  const onRefused = (endpoint: string) => {
+    refusing.add(endpoint);
+    if (!endpoints.every((each) => refusing.has(each))) return;
     void noteRefusal(invocation, { endpoints, timeoutMs: timeoutMsOf(invocation) });
   };
   return Promise.all(
-    endpoints.map(async (endpoint): Promise<NodeResult<T>> => {
+    urls.map(async (endpoint): Promise<NodeResult<T>> => {
+      const onAllRefused = () => onRefused(endpoint);
       await using client = connectFor(invocation, { endpoints: [endpoint], onAllRefused });
       try {
         return { endpoint, ...await request(client) };

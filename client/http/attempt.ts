@@ -1,6 +1,7 @@
 // Sends one request to one endpoint, without retries, and returns the response or a failure.
 
 import { type OperationName, specOf } from "@raftkv/core/api";
+import { encodeAcceptedStore, type StoreIdentity } from "@raftkv/core/identity/internal";
 import { isFailureBody, parseJson } from "./response_checks.ts";
 import { httpRequestOf, isTimed, type OperationRequest } from "./operation.ts";
 import { classifyNetworkError } from "./network_failure.ts";
@@ -18,6 +19,10 @@ export interface ResponseSource {
   readonly leaderId: string | null;
   /** The id of its cluster; null or undefined if it does not say. */
   readonly clusterId?: string | null;
+  /** The id of its store; null or undefined if it does not say. */
+  readonly storeId?: string | null;
+  /** The log index of its member list; null or undefined if it does not say. */
+  readonly membersIndex?: number | null;
 }
 
 /** The result of an attempt: the content of the response, or a failure. */
@@ -48,6 +53,8 @@ export interface Attempt {
   readonly request: RequestKind;
   readonly scope: RequestScope;
   readonly limitMs: number;
+  /** The store that it is meant for. A node of another store does not carry it out. */
+  readonly store?: StoreIdentity;
 }
 
 /**
@@ -99,13 +106,16 @@ function resendingSender(send: SendRequest): SendRequest {
 }
 
 function senderOn(fetch: Fetch): SendRequest {
-  return async (endpoint, { operation, scope, limitMs }) => {
+  return async (endpoint, { operation, scope, limitMs, store = {} }) => {
     const { op, fields } = operation;
     const timeout = isTimed(op) ? `${serverMs(limitMs)}ms` : undefined;
     const { target, ...init } = httpRequestOf({ ...operation, fields: { ...fields, timeout } });
+    const range = encodeAcceptedStore(store);
+    const headers = { ...init.headers };
+    if (range !== null) headers.accept += `, ${range}`;
     try {
       const result = await scope.limit(limitMs, async (signal) => {
-        return await resultOf(await fetch(endpoint + target, { ...init, signal }), op);
+        return await resultOf(await fetch(endpoint + target, { ...init, headers, signal }), op);
       });
       return result === TIMED_OUT ? noResponse(silence(limitMs)) : result;
     } catch (error) {
@@ -119,11 +129,7 @@ function senderOn(fetch: Fetch): SendRequest {
 export async function resultOf(response: Response, op: OperationName): Promise<AttemptResult> {
   const { media = {}, statuses = {} } = specOf(op);
   const { headers, ok, status } = response;
-  const from = {
-    nodeId: headers.get("RaftKV-Node"),
-    leaderId: headers.get("RaftKV-Leader"),
-    clusterId: headers.get("RaftKV-Cluster"),
-  };
+  const from = sourceOf(headers);
   const type = Object.keys(media).find((each) => headers.get("content-type")?.startsWith(each));
   if (ok && type !== undefined) {
     return { kind: "success", body: await contentOf(response, type), status, from };
@@ -136,6 +142,18 @@ export async function resultOf(response: Response, op: OperationName): Promise<A
     ? { ...body.error, kind: "responded" }
     : unrecognized(status);
   return { kind: "failure", failure, from };
+}
+
+/** Returns the node that the headers of a response name. */
+export function sourceOf(headers: Headers): ResponseSource {
+  const index = headers.get("RaftKV-Members-Index");
+  return {
+    nodeId: headers.get("RaftKV-Node"),
+    leaderId: headers.get("RaftKV-Leader"),
+    clusterId: headers.get("RaftKV-Cluster"),
+    storeId: headers.get("RaftKV-Store"),
+    membersIndex: index === null ? null : Number(index),
+  };
 }
 
 /** Reads text and single messages whole. Any other content may be large or endless. */

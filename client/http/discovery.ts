@@ -1,24 +1,33 @@
-// Finds the members of the cluster in the background, checks which of them respond, and that all
-// given endpoints belong to one cluster.
+// Finds the members of the cluster in the background, checks which of them respond, and whether
+// another store has replaced the client's.
 
 import { hasShape } from "./response_checks.ts";
-import type { AttemptResult, SendRequest } from "./attempt.ts";
-import type { EndpointPicker } from "./endpoint_picker.ts";
-import { type OperationName, OPERATIONS } from "@raftkv/core/api";
+import type { AttemptResult, ResponseSource, SendRequest } from "./attempt.ts";
+import type { EndpointPicker, QuorumReport } from "./endpoint_picker.ts";
+import { OPERATIONS } from "@raftkv/core/api";
+import { isOtherStore } from "@raftkv/core/identity/internal";
+import type { OperationRequest } from "./operation.ts";
 import { RequestScope } from "./request_scope.ts";
 import type { Timers } from "./timers.ts";
 import { aborted } from "./write_session.ts";
 
-/**
- * The time limit of a status request: the node asks the others, which takes longer if one is down.
- */
-const STATUS_MS_MAX = 3_000;
+/** The time limit of a question. It covers an election, and a status while a member is down. */
+const QUESTION_MS_MAX = 3_000;
 /** The time that the first write waits for the cluster ids of the endpoints, in milliseconds. */
 const INTRODUCTION_MS_MAX = 500;
-/** The interval of status requests. */
+/** The interval at which the client asks for the members. */
 const REFRESH_MS = 60_000;
-/** The interval while the leader's URL is not known. */
-const REFRESH_LEADER_MS = 2_000;
+/** The interval while the leader's URL is not known, or the list is known to be old. */
+const REFRESH_SOON_MS = 2_000;
+/** The interval at which the node of an HTTP stream is asked: just under that of its pings. */
+const STREAM_CHECK_MS = 4_500;
+
+const QUESTIONS = {
+  health: { op: "health", fields: {} },
+  status: { op: "status", fields: {} },
+  members: { op: "members", fields: { consistency: "stale" } },
+  quorum: { op: "members", fields: {} },
+} as const satisfies Record<string, OperationRequest>;
 
 /** The options of a {@linkcode Discovery}. */
 export interface DiscoveryContext {
@@ -34,11 +43,17 @@ export interface DiscoveryContext {
 /** Sends requests in the background, one of a kind to each endpoint at a time. */
 export class Discovery {
   readonly #context: DiscoveryContext;
-  readonly #underWay = new Map<string, Promise<void>>();
+  readonly #underWay = new Map<string, Promise<AttemptResult | null>>();
   /** Called when each given endpoint has responded or failed. */
   readonly #waiting: (() => void)[] = [];
   #patientUntilMs: number | null = null;
   #lastMs = -Infinity;
+  /** The last time at which a node of the client's store responded. */
+  #heardMs = -Infinity;
+  #streamCheckMs = -Infinity;
+  /** The log index of the newest member list that a node has named, and of the client's list. */
+  #membersIndex = { named: -1, learned: -1 };
+  #review: Promise<void> | null = null;
 
   constructor(context: DiscoveryContext) {
     this.#context = context;
@@ -48,15 +63,57 @@ export class Discovery {
   note(endpoint: string, result: AttemptResult): void {
     const { timers, endpoints } = this.#context;
     const { from } = result;
-    const isForeign = result.kind === "failure" && result.failure.kind === "unrecognized";
-    const isResponse = from !== null && !isForeign && endpoints.onResponse(endpoint, from);
-    if (!isResponse) endpoints.onNoResponse(endpoint, timers.nowMs());
-    // Another node may be able to serve the request.
-    else if (result.kind === "failure" && result.failure.kind === "responded") {
-      if (result.failure.retryable) endpoints.onUnavailable(endpoint, from);
+    const failure = result.kind === "failure" ? result.failure : null;
+    if (from === null || failure?.kind === "unrecognized") {
+      endpoints.onNoResponse(endpoint, timers.nowMs());
+      this.checkOthers();
+      this.#reviewStore();
+    } else if (this.onResponse(endpoint, from) && isUnavailable(result)) {
+      // Another node may be able to serve the request.
+      endpoints.onUnavailable(endpoint, from);
+      if (from.leaderId === null) this.#reviewStore();
     }
-    if (isResponse) this.#learnFrom(endpoint);
-    this.#tryOthers();
+  }
+
+  /**
+   * Records what a node says of itself, and sends the requests that are due.
+   *
+   * @returns Whether it belongs to the client's store.
+   */
+  onResponse(endpoint: string, from: ResponseSource): boolean {
+    const { timers, endpoints } = this.#context;
+    const isOurs = endpoints.onResponse(endpoint, from);
+    if (isOurs) {
+      this.#heardMs = timers.nowMs();
+      this.#learnFrom(endpoint, from.membersIndex ?? null);
+    } else {
+      endpoints.backOff(endpoint, timers.nowMs());
+      this.#reviewStore();
+    }
+    this.checkOthers();
+    return isOurs;
+  }
+
+  /**
+   * Sends the requests that are due while a stream delivers messages.
+   *
+   * @param options `isAnnounced`: whether the node tells of new members by itself.
+   */
+  onStreaming(endpoint: string, { isAnnounced }: { readonly isAnnounced: boolean }): void {
+    const { timers, endpoints, isLearning } = this.#context;
+    const nowMs = timers.nowMs();
+    const lacksId = !isAnnounced && endpoints.lacksStoreId(endpoint);
+    const lastMs = lacksId ? this.#streamCheckMs : Math.max(this.#streamCheckMs, this.#heardMs);
+    if (nowMs - lastMs < STREAM_CHECK_MS) return;
+    this.#streamCheckMs = nowMs;
+    if (isAnnounced) this.#learnFrom(endpoint, null);
+    else if (isLearning || lacksId) void this.check(endpoint);
+  }
+
+  /** Checks the endpoints that are new, or whose backoff is over. */
+  checkOthers(): void {
+    const { timers, endpoints } = this.#context;
+    for (const endpoint of endpoints.toTry(timers.nowMs())) void this.check(endpoint);
     if (endpoints.unasked.length > 0) return;
     this.#patientUntilMs = null;
     for (const go of this.#waiting.splice(0)) go();
@@ -77,7 +134,8 @@ export class Discovery {
 
   /** Asks all endpoints again and waits a short time, because a wrong one may have been corrected. */
   async recheck(scope: RequestScope): Promise<void> {
-    const asked = Promise.all(this.#context.endpoints.urls.map((endpoint) => this.check(endpoint)));
+    const asked = Promise.all(this.#context.endpoints.urls.map((endpoint) => this.check(endpoint)))
+      .then(() => this.#review);
     await scope.limit(
       Math.min(INTRODUCTION_MS_MAX, scope.remainingMs / 3),
       (signal) => Promise.race([asked, aborted(signal)]),
@@ -85,8 +143,8 @@ export class Discovery {
   }
 
   /** Asks an endpoint for its cluster and its leader. Resolves when it has responded or failed. */
-  check(endpoint: string): Promise<void> {
-    return this.#ask(endpoint, "health", (result) => this.note(endpoint, result));
+  async check(endpoint: string): Promise<void> {
+    await this.#ask(endpoint, "health");
   }
 
   /** Resolves when no request is in flight. */
@@ -94,52 +152,111 @@ export class Discovery {
     await Promise.all(this.#underWay.values());
   }
 
-  #learnFrom(endpoint: string): void {
+  /** Starts to find out whether the client's store is gone, if another has a member's URL. */
+  #reviewStore(): void {
+    if (this.#review !== null || !this.#context.endpoints.mayBeReplaced) return;
+    this.#review = this.#followSuccessor().finally(() => this.#review = null);
+  }
+
+  async #followSuccessor(): Promise<void> {
+    const { endpoints } = this.#context;
+    const asked = new Set<string>();
+    const reports: QuorumReport[] = [];
+    // The responses may name further members.
+    for (let urls = endpoints.urls; urls.length > 0;) {
+      for (const url of urls) asked.add(url);
+      const round = await Promise.all(urls.map((url) => this.#reportOf(url)));
+      reports.push(...round.filter((report) => report !== null));
+      urls = endpoints.urls.filter((url) => !asked.has(url));
+    }
+    // The questions of a closed client end without a response.
+    if (this.#context.closed.aborted || !endpoints.maybeChangeStore(reports)) return;
+    this.#membersIndex = { named: -1, learned: -1 };
+    this.#lastMs = -Infinity;
+    for (const { url, source } of reports) this.onResponse(url, source);
+  }
+
+  /** Asks a node for its store, and one of the client's store for a linearizable read. */
+  async #reportOf(url: string): Promise<QuorumReport | null> {
+    const { endpoints } = this.#context;
+    const { from = null } = await this.#ask(url, "health") ?? {};
+    if (from === null) return null;
+    const known = endpoints.foreignSourceOf(url);
+    if (known !== undefined) return { url, source: known, lacksQuorum: false };
+    // A proxy responds for a node that is down, and a node that is starting has no store yet.
+    if (from.nodeId === null && !from.clusterId) return null;
+    const read = await this.#ask(url, "quorum");
+    return { url, source: from, lacksQuorum: read !== null && showsNoQuorum(read) };
+  }
+
+  /** @param index The log index of the node's member list; null if it is not known. */
+  #learnFrom(endpoint: string, index: number | null): void {
     const { timers, endpoints, isLearning } = this.#context;
-    const intervalMs = endpoints.lacksLeaderUrl ? REFRESH_LEADER_MS : REFRESH_MS;
-    if (!isLearning || timers.nowMs() - this.#lastMs < intervalMs) return;
+    if (!isLearning) return;
+    const { named, learned } = this.#membersIndex;
+    const isNew = index !== null && index > named;
+    const intervalMs = endpoints.lacksLeaderUrl || learned < named ? REFRESH_SOON_MS : REFRESH_MS;
+    if (!isNew && timers.nowMs() - this.#lastMs < intervalMs) return;
     this.#lastMs = timers.nowMs();
-    void this.#ask(endpoint, "status", (result) => {
-      if (result.kind === "success" && hasShape(result.body, OPERATIONS.status.response)) {
-        endpoints.learnMembers(result.body.nodes, result.body.leaderId);
-        this.#tryOthers();
-      }
-    });
+    if (isNew) this.#membersIndex.named = index;
+    // The earliest releases list their members only in the status.
+    void this.#learn(endpoint, this.#membersIndex.named < 0 ? "status" : "members");
   }
 
-  #tryOthers(): void {
-    const { timers, endpoints } = this.#context;
-    for (const endpoint of endpoints.toTry(timers.nowMs())) void this.check(endpoint);
+  async #learn(endpoint: string, question: "status" | "members"): Promise<void> {
+    const { endpoints } = this.#context;
+    // A response that is under way may precede the latest change.
+    const earlier = this.#underWay.get(`members ${endpoint}`);
+    if (earlier !== undefined) await earlier;
+    const result = await this.#ask(endpoint, question);
+    if (result?.kind !== "success" || isOtherStore(endpoints.store, result.from)) return;
+    const { body } = result;
+    if (hasShape(body, OPERATIONS.members.response)) {
+      this.#membersIndex.learned = body.index;
+      endpoints.learnMembers(body.members, body.leaderId);
+    } else if (hasShape(body, OPERATIONS.status.response)) {
+      endpoints.learnMembers(body.nodes, body.leaderId);
+    }
+    this.checkOthers();
   }
 
-  async #ask(
-    endpoint: string,
-    op: OperationName,
-    onResult: (result: AttemptResult) => void,
-  ): Promise<void> {
-    const { send, closed } = this.#context;
-    const question = `${op} ${endpoint}`;
-    if (closed.aborted || this.#underWay.has(question)) return await this.#underWay.get(question);
-    const limitMs = STATUS_MS_MAX;
-    const asking = this.#within(async (scope) =>
-      onResult(
-        await send(endpoint, { operation: { op, fields: {} }, request: "read", scope, limitMs }),
-      )
-    );
-    this.#underWay.set(question, asking.finally(() => this.#underWay.delete(question)));
-    await asking;
+  /** Resolves to null if the client is closed. */
+  #ask(endpoint: string, question: keyof typeof QUESTIONS): Promise<AttemptResult | null> {
+    const key = `${question} ${endpoint}`;
+    const asking = this.#underWay.get(key) ??
+      this.#send(endpoint, QUESTIONS[question]).then((result) => {
+        this.#underWay.delete(key);
+        if (result !== null && question === "health") this.note(endpoint, result);
+        return result;
+      });
+    this.#underWay.set(key, asking);
+    return asking;
   }
 
-  /** Runs work that ends when the client is closed. */
-  async #within(work: (scope: RequestScope) => Promise<unknown>): Promise<void> {
-    const { timers, closed } = this.#context;
-    const scope = new RequestScope(timers, STATUS_MS_MAX, [closed]);
+  async #send(endpoint: string, operation: OperationRequest): Promise<AttemptResult | null> {
+    const { send, timers, closed } = this.#context;
+    if (closed.aborted) return null;
+    const scope = new RequestScope(timers, QUESTION_MS_MAX, [closed]);
     try {
-      await work(scope);
+      return await send(endpoint, { operation, request: "read", scope, limitMs: QUESTION_MS_MAX });
     } catch {
       // The client was closed.
+      return null;
     } finally {
       scope.dispose();
     }
   }
+}
+
+/** Whether a node has responded that it cannot serve a request now. */
+function isUnavailable(result: AttemptResult): boolean {
+  return result.kind === "failure" && result.failure.kind === "responded" &&
+    result.failure.retryable;
+}
+
+/** Whether a linearizable read shows that its node has no quorum. A refusal of the caller does not. */
+function showsNoQuorum(read: AttemptResult): boolean {
+  if (read.kind === "success") return false;
+  const { failure } = read;
+  return failure.kind !== "responded" || (failure.retryable && failure.code !== "overloaded");
 }

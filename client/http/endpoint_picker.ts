@@ -1,6 +1,12 @@
 // Picks the endpoint of the next attempt: the leader if it is known and responds, else any node
-// that responds. A learned URL is used only after it has responded as a member of the same cluster.
+// that responds. A learned URL is used only after it has responded as a member of the client's store.
 
+import {
+  describeStore,
+  isOtherStore,
+  type StoreIdentity,
+  successorOf,
+} from "@raftkv/core/identity/internal";
 import type { ResponseSource } from "./attempt.ts";
 import type { Preference } from "./operation.ts";
 
@@ -10,14 +16,25 @@ export interface KnownMember {
   readonly url: string;
 }
 
+/** The response of a node to the question whether the client's store still has a quorum. */
+export interface QuorumReport {
+  readonly url: string;
+  readonly source: ResponseSource;
+  readonly lacksQuorum: boolean;
+}
+
 interface Endpoint {
   readonly url: string;
   /** Whether it was given to `connect`. */
   readonly isGiven: boolean;
   nodeId: string | null;
-  /** The id of its cluster; null if it does not say, undefined if it has not responded yet. */
-  clusterId: string | null | undefined;
-  /** The number of attempts without a response since the last one. */
+  /** The last response that named its store, or else any; undefined if it has not responded yet. */
+  source: ResponseSource | undefined;
+  /** Whether it has ever responded for the store that the client then used. */
+  wasMember: boolean;
+  /** Whether its last attempt got a response, of any store. */
+  isUp: boolean;
+  /** The number of attempts since the last response of the client's store. */
   failures: number;
   /** Not used before this time, unless no other endpoint is left. */
   backoffUntilMs: number;
@@ -27,9 +44,13 @@ interface Endpoint {
 const BACKOFF_MS_FIRST = 500;
 const BACKOFF_MS_MAX = 30_000;
 
-/** Records which endpoints respond and which node is the leader. */
+/** Records which endpoints respond, for which store, and which node is the leader. */
 export class EndpointPicker {
-  readonly #endpoints: Endpoint[] = [];
+  #endpoints: Endpoint[] = [];
+  #members: readonly KnownMember[] = [];
+  #store: StoreIdentity = {};
+  #formerStore: StoreIdentity | null = null;
+  #generation = 0;
   #leaderId: string | null = null;
   /** The index of the endpoint to use while no leader is known; changes when it fails. */
   #home: number;
@@ -43,6 +64,43 @@ export class EndpointPicker {
     if (urls.length === 0) throw new TypeError("Cannot connect: No endpoint is given");
     for (const url of urls) this.#add(parseEndpoint(url), true);
     this.#home = Math.floor(random * this.#endpoints.length);
+  }
+
+  /** The store that the client uses: the first that has responded, until another replaces it. */
+  get store(): StoreIdentity {
+    return this.#store;
+  }
+
+  /** The number of times that the client has changed its store. */
+  get generation(): number {
+    return this.#generation;
+  }
+
+  /** Whether another store responds at the URL of a member. */
+  get mayBeReplaced(): boolean {
+    return this.#endpoints.some((each) => each.isUp && each.wasMember && this.#isForeign(each));
+  }
+
+  /** Whether every endpoint that could take a request belongs to another store. */
+  get isDeserted(): boolean {
+    return !this.#endpoints.some((each) => this.#isUsable(each));
+  }
+
+  /** Whether the node at a URL has last named another store than the client's. */
+  isOfOtherStore(url: string): boolean {
+    return this.foreignSourceOf(url) !== undefined;
+  }
+
+  /** Returns what the node at a URL has last said of itself, if it belongs to another store. */
+  foreignSourceOf(url: string): ResponseSource | undefined {
+    const endpoint = this.#find(url);
+    return endpoint !== undefined && this.#isForeign(endpoint) ? endpoint.source : undefined;
+  }
+
+  /** Whether the node at a URL names no store although its release would, if it had an id. */
+  lacksStoreId(url: string): boolean {
+    const { storeId = null, membersIndex = null } = this.#find(url)?.source ?? {};
+    return storeId === null && membersIndex !== null;
   }
 
   /** The known base URLs, the given ones first. */
@@ -79,7 +137,7 @@ export class EndpointPicker {
   }
 
   /**
-   * Returns the endpoint of the next attempt.
+   * Returns the endpoint of the next attempt. It belongs to another store only if all do.
    *
    * @param options `avoid`: the endpoint that has just failed; it is used only if there is no
    *   other.
@@ -88,7 +146,8 @@ export class EndpointPicker {
     { preference, avoid }: { readonly preference: Preference; readonly avoid?: string | undefined },
   ): string {
     const inTurn = [...this.#endpoints.slice(this.#home), ...this.#endpoints.slice(0, this.#home)]
-      .filter((each) => each.isGiven || hasResponded(each));
+      .filter((each) => this.#isUsable(each));
+    if (inTurn.length === 0) return this.#endpoints.toSorted(byBackoff)[0]!.url;
     const but = (each: Endpoint) => each.url !== avoid;
     const responsive = inTurn.filter(isResponsive);
     const leader = this.#leader();
@@ -110,46 +169,76 @@ export class EndpointPicker {
     const isServed = responded.some(isResponsive);
     return this.#endpoints.filter((each) => {
       if (each.backoffUntilMs > nowMs) return false;
+      if (this.#isForeign(each)) return true;
       // If no endpoint responds, the requests themselves try them.
       if (hasResponded(each)) return isServed && !isResponsive(each);
       return !each.isGiven || responded.length > 0;
     }).map(({ url }) => url);
   }
 
-  /** Describes given endpoints that belong to different clusters; null if there are none. */
+  /** Describes two endpoints of which the client cannot tell which is meant; null if there are none. */
   get split(): string | null {
-    const [one, ...others] = this.#endpoints.filter((each) => each.isGiven && each.clusterId);
-    const other = others.find(({ clusterId }) => clusterId !== one?.clusterId);
-    if (one === undefined || other === undefined) return null;
-    return `${one.url} belongs to cluster ${one.clusterId}, ${other.url} to ${other.clusterId}`;
+    const rival = this.#endpoints.find((each) => this.#isRival(each));
+    const store = rival?.source;
+    if (store === undefined) return null;
+    const other = this.#endpoints.find(({ source = {} }) => isOtherStore(source, store));
+    const [a, b] = this.#endpoints.filter((each) => each === rival || each === other);
+    if (a?.source === undefined || b?.source === undefined) return null;
+    return `${a.url} belongs to cluster ${describeStore(a.source, b.source)}, ` +
+      `${b.url} to ${describeStore(b.source, a.source)}`;
   }
 
-  /** Whether a given endpoint has been silent since it named its cluster. It may return in another one. */
+  /** Whether a split may pass: the store is being replaced, or a silent node may return in another. */
   get isSplitInDoubt(): boolean {
-    return this.#endpoints.some((each) => each.isGiven && each.clusterId && !isResponsive(each));
+    return this.mayBeReplaced ||
+      this.#endpoints.some((each) => each.isGiven && each.source?.clusterId && !each.isUp);
   }
 
   /**
    * Records a response of any kind.
    *
-   * @returns Whether it is of the right cluster: from here, a learned URL may lead to another one.
+   * @returns Whether it is of the client's store.
    */
-  onResponse(url: string, { nodeId, leaderId, ...said }: ResponseSource): boolean {
+  onResponse(url: string, source: ResponseSource): boolean {
     const endpoint = this.#find(url);
-    if (endpoint === undefined) return false;
-    // Nodes of earlier releases do not send it.
-    const clusterId = said.clusterId ?? endpoint.clusterId ?? null;
-    const meant = this.#endpoints.flatMap((each) => each.isGiven && each.clusterId || []);
-    const isOurs = clusterId === null || meant.length === 0 || meant.includes(clusterId);
-    if (!endpoint.isGiven && !isOurs) return false;
-    // The cluster was replaced, for example from a backup: the others must be asked again.
-    const isReplaced = (endpoint.clusterId ?? clusterId) !== clusterId;
-    if (isReplaced) this.#endpoints.forEach((each) => each.clusterId = undefined);
-    endpoint.clusterId = clusterId;
+    if (endpoint === undefined) return !isOtherStore(this.#store, source);
+    const { nodeId, leaderId, clusterId = null, storeId = null } = source;
+    endpoint.isUp = true;
+    // A node that is starting names no store.
+    if (clusterId !== null || !hasResponded(endpoint)) endpoint.source = source;
+    if (this.#isForeign(endpoint)) return false;
+    if (clusterId !== null) endpoint.wasMember = true;
+    // From here, a learned URL may lead to any cluster.
+    if (endpoint.isGiven || this.#store.clusterId) {
+      this.#store = {
+        clusterId: this.#store.clusterId ?? clusterId,
+        storeId: this.#store.storeId ?? storeId,
+      };
+    }
     endpoint.failures = 0;
     endpoint.backoffUntilMs = 0;
     if (nodeId !== null) endpoint.nodeId = nodeId;
     if (leaderId !== null) this.#leaderId = leaderId;
+    return true;
+  }
+
+  /**
+   * Changes to the store that has replaced the client's, if there is one.
+   *
+   * @param reports What all known nodes that respond have just said.
+   */
+  maybeChangeStore(reports: readonly QuorumReport[]): boolean {
+    const witnesses = reports.map(({ url, source, lacksQuorum }) => (
+      { store: source, lacksQuorum, wasMember: this.#find(url)?.wasMember === true }
+    ));
+    const successor = successorOf(this.#store, witnesses);
+    if (successor === null) return false;
+    this.#formerStore = this.#store;
+    this.#store = successor;
+    this.#generation += 1;
+    this.#leaderId = null;
+    this.#members = [];
+    for (const endpoint of this.#endpoints) endpoint.backoffUntilMs = 0;
     return true;
   }
 
@@ -162,32 +251,80 @@ export class EndpointPicker {
   /** Records an attempt without a response, and extends the endpoint's backoff. */
   onNoResponse(url: string, nowMs: number): void {
     const endpoint = this.#find(url);
+    if (endpoint !== undefined) endpoint.isUp = false;
+    this.backOff(url, nowMs);
+  }
+
+  /** Extends the backoff of an endpoint that is of no use for now. */
+  backOff(url: string, nowMs: number): void {
+    const endpoint = this.#find(url);
     if (endpoint === undefined) return;
     endpoint.backoffUntilMs = nowMs +
       Math.min(BACKOFF_MS_MAX, BACKOFF_MS_FIRST * 2 ** endpoint.failures);
+    if (endpoint === this.#leader()) this.#leaderId = null;
     endpoint.failures += 1;
-    if (endpoint.nodeId !== null && endpoint.nodeId === this.#leaderId) this.#leaderId = null;
     this.#moveHomeFrom(url);
+    this.#addMembers();
   }
 
   /**
-   * Adds the members in the cluster's status. Given endpoints always stay, because the URLs of the
-   * members may not be reachable from here.
+   * Replaces the learned URLs by those of the members. Given endpoints always stay, because the URLs
+   * of the members may not be reachable from here.
    */
   learnMembers(members: readonly KnownMember[], leaderId: string | null): void {
-    for (const member of members) {
-      if (this.#endpoints.some((endpoint) => endpoint.nodeId === member.id)) continue;
-      const url = tryParseEndpoint(member.url);
-      if (url === null) continue;
-      const endpoint = this.#find(url) ?? this.#add(url, false);
-      endpoint.nodeId ??= member.id;
+    this.#members = members.flatMap(({ id, url: text }) => {
+      const url = tryParseEndpoint(text);
+      return url === null ? [] : [{ id, url }];
+    });
+    if (leaderId !== null) {
+      this.#leaderId = leaderId;
+      // A node without a leader may have an old list.
+      this.#forgetFormerMembers();
     }
-    if (leaderId !== null) this.#leaderId = leaderId;
+    this.#addMembers();
+  }
+
+  #forgetFormerMembers(): void {
+    const listed = new Set(this.#members.map(({ url }) => url));
+    const kept = this.#endpoints.filter(({ url, isGiven }) => isGiven || listed.has(url));
+    // The client needs a way to the store until a new member has responded.
+    if (!kept.some((each) => hasResponded(each) && isResponsive(each))) return;
+    this.#home = Math.max(0, kept.indexOf(this.#endpoints[this.#home]!));
+    this.#endpoints = kept;
+  }
+
+  /** Adds the URL of each member that does not respond at a given endpoint. */
+  #addMembers(): void {
+    const given = this.#endpoints.filter((each) => each.isGiven && isResponsive(each));
+    for (const { id, url } of this.#members) {
+      if (!given.some(({ nodeId }) => nodeId === id)) this.#add(url, false).nodeId ??= id;
+    }
+  }
+
+  #isForeign({ source }: Endpoint): boolean {
+    return source !== undefined && isOtherStore(this.#store, source);
+  }
+
+  #isUsable(endpoint: Endpoint): boolean {
+    return (endpoint.isGiven || hasResponded(endpoint)) && !this.#isForeign(endpoint);
+  }
+
+  /**
+   * Whether an endpoint has another store that the program may mean: it was given and has never had
+   * the client's store, or the store that the client has left serves there again.
+   */
+  #isRival(endpoint: Endpoint): boolean {
+    const { source, isGiven, wasMember, isUp } = endpoint;
+    if (source === undefined || !this.#isForeign(endpoint)) return false;
+    const isFormer = this.#formerStore !== null && !isOtherStore(this.#formerStore, source);
+    return isFormer ? isUp && source.leaderId !== null : isGiven && !wasMember;
   }
 
   #leader(): Endpoint | undefined {
     if (this.#leaderId === null) return undefined;
-    return this.#endpoints.find((endpoint) => endpoint.nodeId === this.#leaderId);
+    // A member that has moved has two URLs.
+    const named = this.#endpoints.filter(({ nodeId }) => nodeId === this.#leaderId);
+    return named.find((each) => hasResponded(each) && isResponsive(each)) ?? named[0];
   }
 
   #find(url: string): Endpoint | undefined {
@@ -197,8 +334,16 @@ export class EndpointPicker {
   #add(url: string, isGiven: boolean): Endpoint {
     const known = this.#find(url);
     if (known !== undefined) return known;
-    const fresh = { nodeId: null, clusterId: undefined, failures: 0, backoffUntilMs: 0 };
-    const endpoint: Endpoint = { url, isGiven, ...fresh };
+    const endpoint: Endpoint = {
+      url,
+      isGiven,
+      nodeId: null,
+      source: undefined,
+      wasMember: false,
+      isUp: false,
+      failures: 0,
+      backoffUntilMs: 0,
+    };
     this.#endpoints.push(endpoint);
     return endpoint;
   }
@@ -209,14 +354,14 @@ export class EndpointPicker {
   }
 }
 
-/** Whether its last attempt got a response. */
+/** Whether its last attempt got a response of the client's store. */
 function isResponsive({ failures }: Endpoint): boolean {
   return failures === 0;
 }
 
 /** Whether it has ever responded. */
-function hasResponded({ clusterId }: Endpoint): boolean {
-  return clusterId !== undefined;
+function hasResponded({ source }: Endpoint): boolean {
+  return source !== undefined;
 }
 
 /**

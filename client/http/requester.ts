@@ -2,6 +2,7 @@
 // write a sequence number of the session.
 
 import type { Outcome } from "@raftkv/core/api";
+import { isOtherStore } from "@raftkv/core/identity/internal";
 import { isStream } from "./response_checks.ts";
 import { type AttemptResult, type SendRequest, unrecognized } from "./attempt.ts";
 import type { Discovery } from "./discovery.ts";
@@ -18,6 +19,7 @@ import {
   attemptLimitMs,
   decideRetry,
   lastAttemptLimitMs,
+  otherStore,
   outcomeOf,
   type RequestKind,
 } from "./retry.ts";
@@ -48,8 +50,24 @@ export interface RequesterContext {
  */
 interface SessionSlot {
   key(): string;
+  /** Whether the session is one of a store that the client has left. */
+  isOfFormerStore(): boolean;
   renew(): Promise<void>;
 }
+
+/** A sequence number, and the generation of the store that has its session. */
+interface Ticket extends SessionSequence {
+  readonly generation: number;
+}
+
+/** Ends a session with its store. In the next one, its id may be that of another client's session. */
+const STORE_REPLACED: AttemptFailure = {
+  kind: "responded",
+  code: "session_expired",
+  message: "The session has ended: Another store has replaced its store",
+  retryable: false,
+  outcome: "not_applied",
+};
 
 /** Returns the store's revision in a response; 0 if it has none. */
 function revisionIn(response: unknown): number {
@@ -75,6 +93,7 @@ const SESSION_PAUSE_MS_MAX = 60_000;
 /** The attempts of a request so far. */
 interface History {
   readonly request: RequestKind;
+  readonly slot: SessionSlot | undefined;
   attempts: number;
   /** Whether an attempt with the current idempotency key may have been applied. */
   mayBeApplied: boolean;
@@ -89,8 +108,10 @@ export class Requester {
   readonly #monitor: LeaderMonitor;
   readonly #session = new WriteSession();
   readonly #holds = new Set<PendingWatch>();
-  /** The highest revision in any response. */
+  /** The highest revision in any response of the store of `#revisionGeneration`. */
   #revision = 0;
+  #revisionGeneration = 0;
+  #sessionGeneration = 0;
   #pendingWrites = 0;
   #doubtMs = -Infinity;
   /** The last time at which a write succeeded, or a session was opened. */
@@ -171,7 +192,7 @@ export class Requester {
       await scope.limit(limitMs, (signal) => Promise.race([begun, aborted(signal)]));
     }
     const length = call.message?.length ?? lengthOf(call.fields);
-    const { timers, mayResend } = this.#context;
+    const { timers, endpoints, mayResend } = this.#context;
     if (mayResend && timers.nowMs() - this.#sessionUsedMs > SESSION_PAUSE_MS_MAX) {
       this.#session.leave();
     }
@@ -179,10 +200,12 @@ export class Requester {
     this.#pendingWrites++;
     try {
       await this.#context.discovery.introduce(scope);
+      this.#noteRevision(0);
       // Any earlier response has a revision below that of this write.
       for (const watch of this.#holds) watch.startFrom(this.#revision + 1);
       const response = await this.#repeat(scope, call, {
         key: () => ticket.idempotencyKey,
+        isOfFormerStore: () => ticket.generation !== endpoints.generation,
         renew: async () => {
           this.#session.forget(ticket.session);
           ticket.release();
@@ -203,9 +226,9 @@ export class Requester {
     }
   }
 
-  async #ticket(scope: RequestScope, length: number): Promise<SessionSequence> {
+  async #ticket(scope: RequestScope, length: number): Promise<Ticket> {
     const ticket = await this.#session.take(scope, () => this.#openSession(scope), length);
-    if (ticket !== null) return ticket;
+    if (ticket !== null) return { ...ticket, generation: this.#sessionGeneration };
     throw new KvError(
       `Gave up after ${scope.timeoutMs} ms: Earlier writes are still waiting for responses`,
       { code: "timeout", retryable: true, outcome: "not_applied" },
@@ -213,7 +236,8 @@ export class Requester {
   }
 
   async #openSession(scope: RequestScope): Promise<string> {
-    const { session } = await this.#repeat(scope, callOf("openSession", {}));
+    const onServed = () => this.#sessionGeneration = this.#context.endpoints.generation;
+    const { session } = await this.#repeat(scope, { ...callOf("openSession", {}), onServed });
     this.#sessionUsedMs = this.#context.timers.nowMs();
     return session;
   }
@@ -223,6 +247,7 @@ export class Requester {
     const request = slot !== undefined ? "write" : call.kind ?? "read";
     const history: History = {
       request,
+      slot,
       attempts: 0,
       mayBeApplied: false,
       endpoint: undefined,
@@ -266,11 +291,13 @@ export class Requester {
 
   async #attempt<T>(scope: RequestScope, call: Call<T>, history: History): Promise<Attempted<T>> {
     const { endpoints, discovery, send, attemptStepMs = Infinity } = this.#context;
-    if (endpoints.split !== null) await discovery.recheck(scope);
+    if (endpoints.split !== null || endpoints.isDeserted) await discovery.recheck(scope);
     this.#demandOneCluster(history.mayBeApplied ? "unknown" : "not_applied");
     const endpoint = endpoints.choose({ preference: call.prefer, avoid: history.endpoint });
     history.endpoint = endpoint;
     history.attempts += 1;
+    if (history.slot?.isOfFormerStore()) return { kind: "failure", failure: STORE_REPLACED };
+    if (endpoints.isDeserted) return { kind: "failure", failure: otherStore("not_applied") };
     // An administrative request gets no second attempt after a missing response.
     const limitMs = call.kind === "admin"
       ? lastAttemptLimitMs(scope.remainingMs)
@@ -278,18 +305,30 @@ export class Requester {
     if (call.kind !== "admin") this.#monitor.onSent(endpoint, scope);
     let result: AttemptResult | undefined;
     try {
-      result = await send(endpoint, { operation: call, request: history.request, scope, limitMs });
+      const { request } = history;
+      const { store } = endpoints;
+      result = await send(endpoint, { operation: call, request, scope, limitMs, store });
     } finally {
       this.#monitor.onEnded(endpoint, scope, { hasResponse: Boolean(result?.from) });
     }
     discovery.note(endpoint, result);
+    if (isOtherStore(endpoints.store, result.from ?? {})) return discarded(result);
     if (result.kind === "failure") return result;
     if (history.request === "read") this.#demandOneCluster("not_applied");
     if (call.check(result.body)) {
-      this.#revision = Math.max(this.#revision, revisionIn(result.body));
+      this.#noteRevision(revisionIn(result.body));
+      call.onServed?.(endpoint);
       return { kind: "success", response: result.body };
     }
     return { kind: "failure", failure: unrecognized(result.status) };
+  }
+
+  /** Raises the highest revision, and forgets that of a former store. */
+  #noteRevision(revision: number): void {
+    const { generation } = this.#context.endpoints;
+    if (generation !== this.#revisionGeneration) this.#revision = 0;
+    this.#revisionGeneration = generation;
+    this.#revision = Math.max(this.#revision, revision);
   }
 
   /**
@@ -309,6 +348,13 @@ export class Requester {
 type Attempted<T> =
   | { readonly kind: "success"; readonly response: T }
   | { readonly kind: "failure"; readonly failure: AttemptFailure };
+
+/** Turns the response of another store into a failure. A node of an earlier release does not refuse. */
+function discarded(result: AttemptResult): Attempted<never> {
+  if (result.kind === "success" && isStream(result.body)) result.body.cancel().catch(() => {});
+  const outcome = result.kind === "success" ? "unknown" : outcomeOf(result.failure);
+  return { kind: "failure", failure: otherStore(outcome) };
+}
 
 function withKey<T>(call: Call<T>, slot: SessionSlot | undefined): Call<T> {
   if (slot === undefined) return call;

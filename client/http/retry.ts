@@ -52,6 +52,12 @@ export function silence(limitMs: number): AttemptFailure {
   };
 }
 
+/** Returns the failure of an attempt at a node of another store. */
+export function otherStore(outcome: Outcome): AttemptFailure {
+  const message = "The node belongs to another store";
+  return { kind: outcome === "unknown" ? "lost" : "refused", message };
+}
+
 /** The state of a request after a failed attempt. */
 export interface RetryQuestion {
   readonly failure: AttemptFailure;

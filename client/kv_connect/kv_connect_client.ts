@@ -42,6 +42,8 @@ export class KvConnectClient implements AsyncDisposable {
   /** Returns random numbers in [0, 1). */
   readonly random: () => number;
   readonly #closing = new AbortController();
+  readonly #endpoints: EndpointPicker;
+  readonly #discovery: Discovery;
   readonly #requesterOn: (fetch: Fetch) => Requester;
   readonly #requester: Requester;
   readonly #timeoutMs: number;
@@ -67,6 +69,8 @@ export class KvConnectClient implements AsyncDisposable {
     const limiter = () => new Limiter({ timers, places: IN_FLIGHT_MAX });
     this.timers = timers;
     this.random = random;
+    this.#endpoints = endpoints;
+    this.#discovery = discovery;
     this.#timeoutMs = timeoutMs;
     this.#requesterOn = (fetch) =>
       new Requester({
@@ -166,14 +170,18 @@ export class KvConnectClient implements AsyncDisposable {
     { requester, scope }: { readonly requester: Requester; readonly scope: RequestScope },
   ): AsyncGenerator<Uint8Array, void, undefined> {
     const { signal } = scope;
+    let endpoint = "";
+    const onServed = (url: string) => endpoint = url;
     const open = (limitMs: number) =>
       this.#limiters.watches.run(
         { timeoutMs: limitMs, signal },
-        (timeoutMs) => requester.read(call, { signal, timeoutMs }),
+        (timeoutMs) => requester.read({ ...call, onServed }, { signal, timeoutMs }),
       );
     let failures = 0;
     for (let stream = await open(this.#timeoutMs);; stream = await open(Infinity)) {
       for await (const frame of framesOf(stream, { signal, timers: this.timers })) {
+        if (this.#endpoints.isOfOtherStore(endpoint)) break;
+        this.#discovery.onStreaming(endpoint, { isAnnounced: false });
         failures = 0;
         yield frame;
       }

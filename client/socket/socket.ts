@@ -37,6 +37,14 @@ const FRAME_MESSAGES_MAX = 1_000;
  */
 const FRAME_LENGTH_MAX = 520_000;
 
+/** The options of a {@linkcode Socket}. */
+export interface SocketContext {
+  readonly open: OpenSocket;
+  readonly timers: Timers;
+  /** Called when a node announces a new leader, new members or the id of its store. */
+  readonly onAnnounced: (endpoint: string, from: ResponseSource) => void;
+}
+
 /** A connection to a node. */
 export class Socket {
   /** Resolves to whether the connection was established and the node sent its `hello`. */
@@ -51,10 +59,10 @@ export class Socket {
   #ids = 0;
   #isEnded = false;
   #heardMs: number;
-  #from: Required<ResponseSource> = { nodeId: null, leaderId: null, clusterId: null };
+  #from: ResponseSource = { nodeId: null, leaderId: null };
 
   /** Connects to the node at a base URL. */
-  constructor(endpoint: string, open: OpenSocket, timers: Timers) {
+  constructor(endpoint: string, { open, timers, onAnnounced }: SocketContext) {
     this.#timers = timers;
     this.#heardMs = timers.nowMs();
     const socket = open(endpoint.replace(/^http/, "ws") + OPERATIONS.webSocket.path, PROTOCOL);
@@ -68,6 +76,7 @@ export class Socket {
       for (const message of messagesIn(data)) {
         if (message["type"] === "hello") resolveOpened(true);
         this.#onMessage(message);
+        if (message["type"] === "leader") onAnnounced(endpoint, this.#from);
       }
     });
     // The close event follows every error.
@@ -138,7 +147,7 @@ export class Socket {
   }
 
   #onMessage(message: SocketMessage): void {
-    const { type, id, watch } = message;
+    const { type, id, watch, membersIndex } = message;
     if (typeof watch === "number") this.#watches.get(watch)?.(message);
     else if (typeof id === "number") {
       const listener = this.#listeners.get(id);
@@ -147,7 +156,9 @@ export class Socket {
     } else if (type === "hello" || type === "leader") {
       this.#from = {
         nodeId: textIn(message, "nodeId") ?? this.#from.nodeId,
-        clusterId: textIn(message, "clusterId") ?? this.#from.clusterId,
+        clusterId: textIn(message, "clusterId") ?? this.#from.clusterId ?? null,
+        storeId: textIn(message, "storeId"),
+        membersIndex: typeof membersIndex === "number" ? membersIndex : null,
         leaderId: textIn(message, "leaderId"),
       };
     }

@@ -4,6 +4,7 @@
 // use HTTP, whose connections the runtime keeps without that effect.
 
 import { isSocketOperation } from "@raftkv/core/api";
+import { isOtherStore } from "@raftkv/core/identity/internal";
 import { isFailure } from "../http/response_checks.ts";
 import {
   type Attempt,
@@ -14,14 +15,11 @@ import {
 } from "../http/attempt.ts";
 import { isTimed } from "../http/operation.ts";
 import { TIMED_OUT } from "../http/request_scope.ts";
-import { type OpenSocket, Socket, type SocketMessage } from "./socket.ts";
-import { silence } from "../http/retry.ts";
-import type { Timers } from "../http/timers.ts";
+import { Socket, type SocketContext, type SocketMessage } from "./socket.ts";
+import { otherStore, silence } from "../http/retry.ts";
 
 /** The options of a {@linkcode SocketPool}. */
-export interface SocketPoolContext {
-  readonly open: OpenSocket;
-  readonly timers: Timers;
+export interface SocketPoolContext extends SocketContext {
   /** Sends the requests that cannot use a socket. */
   readonly fallback: SendRequest;
   /** Whether HTTP may send a change twice. A socket then carries even an occasional one. */
@@ -100,7 +98,7 @@ export class SocketPool {
   }
 
   async #opened(endpoint: string): Promise<Socket | null> {
-    const { open, timers } = this.#context;
+    const { timers } = this.#context;
     const pooled: PooledSocket = this.#sockets.get(endpoint) ??
       { socket: null, backoffUntilMs: -Infinity, usedMs: 0, isResting: false };
     pooled.usedMs = timers.nowMs();
@@ -108,7 +106,7 @@ export class SocketPool {
     if (pooled.socket?.isEnded === true) pooled.socket = null;
     if (pooled.socket === null) {
       if (this.#isClosed || timers.nowMs() < pooled.backoffUntilMs) return null;
-      pooled.socket = new Socket(endpoint, open, timers);
+      pooled.socket = new Socket(endpoint, this.#context);
       pooled.isResting = false;
       this.#closeWhenIdle(pooled);
     }
@@ -165,8 +163,11 @@ export class SocketPool {
   /** Sends an operation over a socket; resolves to null if it does not fit into a frame. */
   async #ask(
     socket: Socket,
-    { operation, scope, limitMs }: Attempt,
+    { operation, scope, limitMs, store = {} }: Attempt,
   ): Promise<AttemptResult | null> {
+    if (isOtherStore(store, socket.from)) {
+      return { kind: "failure", failure: otherStore("not_applied"), from: socket.from };
+    }
     const { op, fields } = operation;
     const timeout = isTimed(op) ? { timeout: serverMs(limitMs) } : {};
     const sentMs = this.#context.timers.nowMs();

@@ -5,7 +5,7 @@ import { unrecognized } from "../http/attempt.ts";
 import type { Socket, SocketMessage } from "./socket.ts";
 import type { SocketPool } from "./socket_pool.ts";
 import type { WatchMessage } from "../watch/watch_event.ts";
-import { openedAt, type OpenWatch, WatchBroken, type WatchFields } from "../watch/watch_stream.ts";
+import { type OpenWatch, WatchBroken, type WatchFields } from "../watch/watch_stream.ts";
 
 /**
  * The greatest number of messages for a slow consumer; with more, the watch is opened again later.
@@ -44,7 +44,7 @@ class SocketWatch {
     try {
       const first = await this.#next();
       if (first === null) throw broken();
-      yield openedAt(this.#socket.from.clusterId);
+      yield { type: "opened", from: this.#socket.from, isAnnounced: true };
       const begun = startOf(first);
       yield begun;
       if (begun.type === "compacted") return;

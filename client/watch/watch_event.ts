@@ -1,5 +1,6 @@
 // The options and events of a watch.
 
+import type { ResponseSource } from "../http/attempt.ts";
 import type { Json, TypeOf } from "@raftkv/core/api";
 import type { Selection } from "../txn/selection.ts";
 import type { StoredEntry } from "../txn/txn_operation.ts";
@@ -105,7 +106,12 @@ export interface WatchOptions extends Selection {
 
 /** A message of a node to a watch. */
 export type WatchMessage =
-  | { readonly type: "opened"; readonly clusterId: string | null }
+  | {
+    readonly type: "opened";
+    readonly from: ResponseSource;
+    /** Whether the node announces each change of `from` on this connection. */
+    readonly isAnnounced: boolean;
+  }
   | {
     readonly type: "events";
     readonly revision: number;

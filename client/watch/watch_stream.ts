@@ -1,7 +1,7 @@
 // Watches over HTTP: one line of JSON for each message.
 
 import { isFailureBody, isWatchMessage, parseJson } from "../http/response_checks.ts";
-import { type Fetch, unrecognized } from "../http/attempt.ts";
+import { type Fetch, sourceOf, unrecognized } from "../http/attempt.ts";
 import { classifyNetworkError } from "../http/network_failure.ts";
 import { httpRequestOf } from "../http/operation.ts";
 import type { AttemptFailure } from "../http/retry.ts";
@@ -38,8 +38,15 @@ export function httpWatch(fetch: Fetch): OpenWatch {
       const url = endpoint + httpRequestOf({ op: "watch", fields }).target;
       const headers = { accept: "application/x-ndjson" };
       const response = await fetch(url, { headers, signal });
-      if (!response.ok || response.body === null) throw await broken(response);
-      yield openedAt(response.headers.get("RaftKV-Cluster"));
+      const from = sourceOf(response.headers);
+      const opened = { type: "opened", from, isAnnounced: false } as const;
+      if (!response.ok || response.body === null) {
+        const refusal = await broken(response);
+        // The refusal of another store must not end the watch.
+        if (from.clusterId !== null) yield opened;
+        throw refusal;
+      }
+      yield opened;
       for await (const line of linesOf(response.body, signal)) {
         yield messageOf(line, response.status);
       }
@@ -48,11 +55,6 @@ export function httpWatch(fetch: Fetch): OpenWatch {
       throw new WatchBroken(classifyNetworkError(error));
     }
   };
-}
-
-/** Returns the first message of a watch, with the cluster id of the node. */
-export function openedAt(clusterId: string | null = null): WatchMessage {
-  return { type: "opened", clusterId };
 }
 
 async function broken(response: Response): Promise<WatchBroken> {

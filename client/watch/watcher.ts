@@ -101,14 +101,20 @@ export async function* follow(
 ): AsyncGenerator<WatchEvent, void, undefined> {
   const { endpoints, timers, random, closed, left } = context;
   const scope = new RequestScope(timers, Infinity, [closed, left, options.signal]);
-  const position = positionOf(options);
+  const position = positionOf(options, endpoints.generation);
   let attempts = 0;
   let endpoint: string | undefined;
   try {
     for (;;) {
+      if (position.generation !== endpoints.generation) {
+        position.generation = endpoints.generation;
+        // The revisions of one store mean nothing in another.
+        position.isBehind ||= (position.next ?? context.latest?.revision) !== undefined;
+        position.handled = { revision: 0, key: undefined };
+      }
       if (position.isBehind) {
         const state = await listed(context, options);
-        if (state === null) {
+        if (state === null || position.generation !== endpoints.generation) {
           await scope.sleep(backoffMs(++attempts, random()));
           continue;
         }
@@ -158,24 +164,27 @@ interface WatchPosition {
   next: number | undefined;
   /** Whether the next revision was compacted. */
   isBehind: boolean;
-  /** The id of the cluster; null if it is not known. */
-  clusterId: string | null;
+  /** The generation of the client's store to which the revisions belong. */
+  generation: number;
   /** The last event that the caller has handled. */
-  readonly handled: { readonly revision: number; readonly key: string | undefined };
+  handled: { readonly revision: number; readonly key: string | undefined };
 }
 
-function positionOf({ initial = false, revision, after }: WatchOptions): WatchPosition {
+function positionOf(
+  { initial = false, revision, after }: WatchOptions,
+  generation: number,
+): WatchPosition {
   const key = after?.entry?.key ?? after?.key;
   const handled = { revision: after?.revision ?? 0, key };
   if ((after ?? null) === null) {
-    return { next: revision, isBehind: initial, clusterId: null, handled };
+    return { next: revision, isBehind: initial, generation, handled };
   }
   if (revision !== undefined) {
     throw new TypeError("Cannot watch: Use either after or revision, not both");
   }
   // Other events of the same revision may not have been handled, so it is read again.
   const next = handled.revision + (key === undefined ? 1 : 0);
-  return { next, isBehind: false, clusterId: null, handled };
+  return { next, isBehind: false, generation, handled };
 }
 
 /** Yields the events of one connection until it ends, or the next revision was compacted. */
@@ -200,20 +209,10 @@ async function* connect(
         endpoints.onUnavailable(endpoint, { nodeId: null, leaderId: null });
         return;
       }
+      if (position.generation !== endpoints.generation) return;
       switch (message.type) {
-        case "opened": {
-          const clusterId = message.clusterId ?? position.clusterId;
-          endpoints.onResponse(endpoint, {
-            nodeId: null,
-            leaderId: null,
-            clusterId: message.clusterId,
-          });
-          // A restored store has other revisions.
-          position.isBehind = position.clusterId !== null && position.clusterId !== clusterId;
-          position.clusterId = clusterId;
-          if (position.isBehind) return;
+        case "opened":
           break;
-        }
         case "events":
           quietBookmarks = 0;
           position.next = message.revision + 1;

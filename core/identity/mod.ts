@@ -6,6 +6,14 @@
  */
 
 export { mayBeBackupOf, storesToRollBackFrom, storeToRestore } from "./backup_choice.ts";
+export { decodeAcceptedStore, encodeAcceptedStore } from "./accepted_store.ts";
+export {
+  describeStore,
+  groupByStore,
+  isOtherStore,
+  successorOf,
+  type Witness,
+} from "./endpoints.ts";
 export {
   areTwoClusters,
   compareStores,

@@ -4,6 +4,7 @@
 import type { Context, Handler, MiddlewareHandler, Next } from "hono";
 import { ApiError } from "@raftkv/core/api";
 import { ByteWriter } from "@raftkv/core/codec";
+import { decodeAcceptedStore, isOtherStore } from "@raftkv/core/identity/internal";
 import type { Caller } from "@raftkv/core/kv";
 import { bearerIn, requestIdOf } from "../auth/tokens.ts";
 import { bodyBytesMaxOf } from "../listener/message.ts";
@@ -34,8 +35,9 @@ export function both(
 }
 
 /**
- * Identifies the caller by its bearer token or its certificate, and refuses a malformed request. Permissions depend on the
- * keys in a request, so `execute` checks them, for WebSockets too.
+ * Identifies the caller by its bearer token or its certificate, and refuses a request that is malformed or
+ * meant for another store. Permissions depend on the keys in a request, so `execute` checks them, for
+ * WebSockets too.
  */
 export function authenticate(
   service: ClusterService,
@@ -52,11 +54,18 @@ export function authenticate(
     const base = baseOf(c, target.path);
     const path = target.path.slice(base.length);
     c.set("raftkv", { service, caller, base, path, query: target.query, body: NO_BYTES });
-    const failure = message === undefined ? targetFailure(path) : message.failure;
+    const failure = (message === undefined ? targetFailure(path) : message.failure) ??
+      storeFailure(service, (message ?? raw).headers.get("accept") ?? "");
     if (failure === null) return next();
     c.res = refuse(c, failure);
     return Promise.resolve();
   };
+}
+
+/** Refuses a request for another store: this node cannot reach that store's leader. */
+function storeFailure({ clusterId, storeId }: ClusterService, accept: string): ApiError | null {
+  if (!isOtherStore({ clusterId, storeId }, decodeAcceptedStore(accept))) return null;
+  return new ApiError("no_leader", "This node belongs to another store than the request names.");
 }
 
 /** Returns the caller of a request. */

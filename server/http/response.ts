@@ -99,6 +99,7 @@ function addNodeHeaders(
   headers["raftkv-node"] = service.nodeId;
   headers["raftkv-cluster"] = service.clusterId;
   if (service.storeId !== null) headers["raftkv-store"] = service.storeId;
+  headers["raftkv-members-index"] = `${service.membership().index}`;
   headers["raftkv-term"] = `${status.term}`;
   if (status.leaderId !== null) headers["raftkv-leader"] = status.leaderId;
   const { consistency, stalenessMs, spans } = served ?? {};

@@ -25,6 +25,8 @@ export class WebSocketConnections {
   readonly #connections = new Set<Connection>();
   #leaderId: string | null = null;
   #term = 0;
+  #hasStoreId = false;
+  #membersIndex = 0;
   #checkedMs = 0;
 
   constructor(service: KvService, options: WebSocketConnectionsOptions) {
@@ -53,7 +55,7 @@ export class WebSocketConnections {
 
   /** Takes over a client's socket. Call it in the same turn in which the socket was created. */
   accept(socket: ClientSocket, caller: Caller = ANONYMOUS): void {
-    if (this.#connections.size === 0) this.#noteLeader();
+    if (this.#connections.size === 0) this.#maybeNoteChange();
     const connection: Connection = new Connection(socket, this.#hello(), {
       service: this.#service,
       caller,
@@ -66,14 +68,11 @@ export class WebSocketConnections {
     this.#connections.add(connection);
   }
 
-  /** Checks the tokens, and sends a message to all clients if the leader has changed. */
+  /** Checks the tokens, and tells all clients of a new leader, new members or the store's id. */
   onTurn(): void {
     if (this.#connections.size === 0) return;
     this.#checkTokens();
-    const { leaderId, term } = this.#service.status();
-    if (leaderId === this.#leaderId && term === this.#term) return;
-    this.#leaderId = leaderId;
-    this.#term = term;
+    if (!this.#maybeNoteChange()) return;
     const message = `{"type":"leader",${this.#leaderFields()}}`;
     for (const connection of this.#connections) connection.announce(message);
   }
@@ -99,16 +98,25 @@ export class WebSocketConnections {
       `"revision":${revision},"limits":${JSON.stringify(this.#limits)}}`;
   }
 
-  #noteLeader(): void {
+  #maybeNoteChange(): boolean {
     const { leaderId, term } = this.#service.status();
+    const hasStoreId = this.#service.storeId !== null;
+    const { index } = this.#service.membership();
+    const isChanged = leaderId !== this.#leaderId || term !== this.#term ||
+      hasStoreId !== this.#hasStoreId || index !== this.#membersIndex;
     this.#leaderId = leaderId;
     this.#term = term;
+    this.#hasStoreId = hasStoreId;
+    this.#membersIndex = index;
+    return isChanged;
   }
 
   #leaderFields(): string {
     const { leaderId, term } = this.#service.status();
     const leaderUrl = this.#service.members().find(({ id }) => id === leaderId)?.url ?? null;
-    return JSON.stringify({ leaderId, leaderUrl, term }).slice(1, -1);
+    const storeId = this.#service.storeId ?? undefined;
+    const membersIndex = this.#service.membership().index;
+    return JSON.stringify({ leaderId, leaderUrl, term, storeId, membersIndex }).slice(1, -1);
   }
 }
 

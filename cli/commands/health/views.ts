@@ -3,6 +3,7 @@
 
 import type { ClusterStatusAnswer, HealthAnswer } from "@raftkv/core/api";
 import { type Finding, findingsOf } from "@raftkv/core/api/findings";
+import { isOtherStore, type StoreIdentity } from "@raftkv/core/identity/internal";
 
 /** The responses of one node. */
 export interface View {
@@ -11,6 +12,13 @@ export interface View {
   readonly status?: ClusterStatusAnswer;
   /** Whether a linearizable read has failed. */
   readonly lacksQuorum?: boolean;
+  /** The reason why the node did not send its status. */
+  readonly unchecked?: string;
+}
+
+/** Returns the store of a node. Earlier releases name its id only in the status. */
+export function storeOf({ health, status }: View): StoreIdentity {
+  return { clusterId: health.clusterId, storeId: health.storeId ?? status?.storeId };
 }
 
 /** The reason why writes fail, by its error code. */
@@ -22,7 +30,7 @@ export function writeRefusalOf(view: View, all: readonly View[]): WriteRefusal |
   const { leaderId } = view.status ?? view.health;
   if (leaderId === null || view.lacksQuorum === true) return "no_leader";
   if (view.health.quotaFull || view.status?.memory?.level === "full") return "quota_exceeded";
-  return lacksDiskSpace(viewsOfCluster(view, all), leaderId) ? "storage_full" : undefined;
+  return lacksDiskSpace(viewsOfStore(view, all), leaderId) ? "storage_full" : undefined;
 }
 
 /** Whether the leader's disk is full, or full disks leave it no majority. */
@@ -48,7 +56,7 @@ function lacksDiskSpace(views: readonly View[], leaderId: string): boolean {
 export function findingsIn(view: View, all: readonly View[]): readonly Finding[] {
   const { status } = view;
   if (status === undefined) return [];
-  const statuses = viewsOfCluster(view, all).flatMap((each) => each.status ?? []);
+  const statuses = viewsOfStore(view, all).flatMap((each) => each.status ?? []);
   const running = new Map(
     statuses.flatMap(({ nodes }) => nodes.filter(({ reachable }) => reachable))
       .map((node) => [node.id, node]),
@@ -87,8 +95,10 @@ function betterDated(one: Finding, other: Finding): Finding {
   return (a.isExact ? a.ageMs < b.ageMs : a.ageMs > b.ageMs) ? one : other;
 }
 
-function viewsOfCluster({ health }: View, all: readonly View[]): readonly View[] {
-  return all.filter((other) => other.health.clusterId === health.clusterId);
+function viewsOfStore(view: View, all: readonly View[]): readonly View[] {
+  return all.filter((other) =>
+    other.health.reason !== "joining" && !isOtherStore(storeOf(other), storeOf(view))
+  );
 }
 
 function cutLink(ends: readonly string[], level: Finding["level"]): Finding {

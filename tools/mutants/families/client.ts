@@ -46,8 +46,8 @@ export const CLIENT: readonly Mutant[] = [
     row: "C3",
     bug: "a node that answers for another cluster is written to",
     file: "client/http/endpoint_picker.ts",
-    anchor: "    if (!endpoint.isGiven && !isOurs) return false;",
-    replacement: "    if (!endpoint.isGiven && !isOurs) endpoint.failures = 0;",
+    anchor: "    return source !== undefined && isOtherStore(this.#store, source);",
+    replacement: "    return source !== undefined && isOtherStore({}, source);",
     killer: {
       harness: "test",
       file: "client/endpoints_test.ts",

@@ -1,0 +1,98 @@
+// Asks the nodes for what `raftkv health` judges.
+
+import { type Client, KvError } from "@raftkv/client";
+import { type NodeView, ownUrlOf, rivalLeadersIn } from "./splits.ts";
+import type { View } from "./views.ts";
+
+/** An endpoint that did not respond, and the reason. */
+export interface Silence {
+  readonly endpoint: string;
+  readonly error: string;
+}
+
+/** The responses of all nodes. */
+export interface Survey {
+  /** Those of the endpoints, in their order. */
+  readonly given: readonly (NodeView | Silence)[];
+  /** Those from the URLs of members that an endpoint does not reach. */
+  readonly found: readonly NodeView[];
+}
+
+/** Runs a request with a client of each endpoint alone. A `KvError` counts as silence. */
+export type RequestEach = (
+  endpoints: readonly string[],
+  request: (client: Client) => Promise<View>,
+) => Promise<readonly (NodeView | Silence)[]>;
+
+/** The wait for a member that is not among the endpoints, and probably down. */
+const PROBE_MS_MAX = 500;
+
+/** Examines the endpoints. It asks further only if a member is missed, or several leaders are named. */
+export async function survey(
+  endpoints: readonly string[],
+  requestEach: RequestEach,
+): Promise<Survey> {
+  const given = await requestEach(endpoints, examine);
+  const probe = (client: Client) => examine(client, { timeoutMs: PROBE_MS_MAX });
+  const found = viewsIn(await requestEach(missedUrlsIn(given), probe));
+  const rivals = rivalLeadersIn([...viewsIn(given), ...found]).flat(2);
+  // These reads begin after all leaders were seen, so one that an election has deposed fails its read.
+  const later = viewsIn(await requestEach(rivals.map(({ endpoint }) => endpoint), readQuorum));
+  const withQuorum = (view: NodeView): NodeView => {
+    const { status } = later.find(({ endpoint }) => endpoint === view.endpoint) ?? {};
+    const isConfirmed = status !== undefined && status.term === view.status?.term;
+    return isConfirmed ? { ...view, isLeaderConfirmed: true } : view;
+  };
+  return {
+    given: given.map((each) => "error" in each ? each : withQuorum(each)),
+    found: found.map(withQuorum),
+  };
+}
+
+/** Returns the views of the nodes that have responded. */
+export function viewsIn(results: Survey["given"]): readonly NodeView[] {
+  return results.flatMap((result) => "error" in result ? [] : [result]);
+}
+
+function missedUrlsIn(given: Survey["given"]): readonly string[] {
+  const views = viewsIn(given);
+  const asked = new Set([...given.map(({ endpoint }) => endpoint), ...views.map(ownUrlOf)]);
+  const missed = views.flatMap(({ status }) => status?.nodes ?? [])
+    .filter(({ reachable, url }) => !reachable && /^https?:/.test(url));
+  return [...new Set(missed.map(({ url }) => url)).difference(asked)];
+}
+
+async function examine(client: Client, first: { readonly timeoutMs?: number } = {}): Promise<View> {
+  const health = await client.health(first);
+  // A node that waits to join has no status yet.
+  if (health.reason === "joining") return { health };
+  try {
+    const status = await client.status();
+    const silent = status.nodes.filter(({ reachable }) => !reachable);
+    // A leader that has lost its majority takes an election timeout to notice.
+    const isInDoubt = status.leaderId !== null && 2 * silent.length >= status.nodes.length;
+    return isInDoubt && !await hasQuorum(client)
+      ? { health, status: await client.status(), lacksQuorum: true }
+      : { health, status };
+  } catch (error) {
+    if (!(error instanceof KvError)) throw error;
+    return { health, unchecked: error.message };
+  }
+}
+
+/** Returns a view with the status after a linearizable read, or without one if the read fails. */
+async function readQuorum(client: Client): Promise<View> {
+  const health = await client.health();
+  return await hasQuorum(client) ? { health, status: await client.status() } : { health };
+}
+
+/** Whether a linearizable read succeeds. Every token may read the members. */
+async function hasQuorum(client: Client): Promise<boolean> {
+  try {
+    await client.members();
+    return true;
+  } catch (error) {
+    if (error instanceof KvError) return false;
+    throw error;
+  }
+}

@@ -1,0 +1,34 @@
+// Keeps a watch within the client's store, and lets the client learn from it as from a request.
+
+import type { Discovery } from "../http/discovery.ts";
+import type { EndpointPicker } from "../http/endpoint_picker.ts";
+import { type OpenWatch, WatchBroken } from "./watch_stream.ts";
+
+/** Opens watches that end as soon as their node proves to belong to another store. */
+export function ownStoreWatch(
+  open: OpenWatch,
+  { endpoints, discovery }: { readonly endpoints: EndpointPicker; readonly discovery: Discovery },
+): OpenWatch {
+  return async function* (endpoint, fields, signal) {
+    let isAnnounced = false;
+    let hasEvents = false;
+    try {
+      for await (const message of open(endpoint, fields, signal)) {
+        if (message.type === "opened") {
+          isAnnounced = message.isAnnounced;
+          if (!discovery.onResponse(endpoint, message.from)) return;
+        } else if (message.type === "events" && !hasEvents) {
+          hasEvents = true;
+          // A new store may have accepted the watch before it had an id.
+          if (!isAnnounced && endpoints.lacksStoreId(endpoint)) await discovery.check(endpoint);
+        }
+        if (endpoints.isOfOtherStore(endpoint)) return;
+        discovery.onStreaming(endpoint, { isAnnounced });
+        yield message;
+      }
+    } catch (error) {
+      if (error instanceof WatchBroken && !signal.aborted) discovery.checkOthers();
+      throw error;
+    }
+  };
+}
