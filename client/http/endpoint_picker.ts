@@ -315,9 +315,9 @@ export class EndpointPicker {
    */
   #isRival(endpoint: Endpoint): boolean {
     const { source, isGiven, wasMember, isUp } = endpoint;
-    if (source === undefined || !this.#isForeign(endpoint)) return false;
+    if (source === undefined || !isUp || !this.#isForeign(endpoint)) return false;
     const isFormer = this.#formerStore !== null && !isOtherStore(this.#formerStore, source);
-    return isFormer ? isUp && source.leaderId !== null : isGiven && !wasMember;
+    return isFormer ? source.leaderId !== null : isGiven && !wasMember;
   }
 
   #leader(): Endpoint | undefined {

@@ -16,7 +16,9 @@ export function ownStoreWatch(
       for await (const message of open(endpoint, fields, signal)) {
         if (message.type === "opened") {
           isAnnounced = message.isAnnounced;
-          if (!discovery.onResponse(endpoint, message.from)) return;
+          // The other endpoints cannot be compared with a node that names no cluster.
+          const recorder = message.from.clusterId ? discovery : endpoints;
+          if (!recorder.onResponse(endpoint, message.from)) return;
         } else if (message.type === "events" && !hasEvents) {
           hasEvents = true;
           // A new store may have accepted the watch before it had an id.

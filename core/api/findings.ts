@@ -77,7 +77,7 @@ function silentMembers(
       kind: "member",
       level: "critical",
       problem: `There is no majority without ${silent.map(({ id }) => id).join(", ")}.`,
-      remedy: "Start the members, or if their data is lost, " +
+      remedy: "Start the members, or check the network to them. Only if their data is lost, " +
         (machineVersion === undefined
           ? "run raftkv recover on one that has it."
           : "run raftkv snapshot save --stale at one that has it, and restore that."),
@@ -214,7 +214,7 @@ function quota({ memory, nodes, since }: ClusterStatusAnswer): readonly Finding[
     kind: "quota",
     level: memory.level === "full" ? "critical" : "warning",
     problem: `The ${describeMemory(memory).split(":")[0]}.`,
-    remedy: "Delete keys (raftkv du shows the largest), or raise " +
+    remedy: "Look for keys that you can spare with raftkv du and delete them, or raise " +
       `--quota-bytes${whereQuotaIsSet(nodes, memory.quotaBytes)}.`,
     ...since?.memory && { since: since.memory },
   }];

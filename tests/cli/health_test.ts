@@ -52,7 +52,7 @@ Deno.test("health lists a node's findings, which need a token and fail it only w
 
 Deno.test("health does not say ok of a leader that has not noticed the loss of its majority", async () => {
   const leader = { nodeId: "n1", clusterId: "c1", leaderId: "n1" };
-  const nodes = IDS.map((id) => ({ id, url: `http://${id}.test`, reachable: id === "n1" }));
+  const nodes = IDS.map((id) => ({ id, url: "", reachable: id === "n1" }));
   const error = { code: "timeout", message: "Too late", retryable: false, outcome: "not_applied" };
   const responses: Readonly<Record<string, object>> = {
     "/health": { ...leader, status: "ok", role: "leader" },

@@ -107,3 +107,13 @@ Deno.test("endpoints must be http or https URLs, and there must be one", () => {
   assertThrows(() => new EndpointPicker(["ftp://x"], 0), TypeError, "ftp://x");
   assertEquals(new EndpointPicker(["http://a:1/base/"], 0).urls, ["http://a:1/base"]);
 });
+
+Deno.test("a member's new URL replaces its learned one, and stands in for a given one that fails", () => {
+  const cache = new EndpointPicker([A], 0);
+  cache.onResponse(A, { nodeId: "n1", leaderId: "n1" });
+  cache.learnMembers([{ id: "n1", url: A }, { id: "n2", url: B }], "n1");
+  cache.learnMembers([{ id: "n1", url: "http://d:1" }, { id: "n2", url: C }], "n1");
+  assertEquals(cache.urls, [A, C]);
+  cache.onNoResponse(A, 0);
+  assertEquals(cache.urls, [A, C, "http://d:1"]);
+});

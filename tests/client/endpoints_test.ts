@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { connect, type ConnectOptions, type Fetch, KvError } from "@raftkv/client";
-import { FakeCluster } from "./fake_cluster.ts";
+import { failure, FakeCluster } from "./fake_cluster.ts";
 import { VirtualTime } from "./virtual_time.ts";
 
 /** Returns a cluster with URLs of its own. */
@@ -150,5 +150,45 @@ Deno.test("an endpoint that swallows what it is sent holds up the first write fo
     assertEquals(time.nowMs() - startMs, 0);
     await pause(time, 10_000);
   }
+  await kv.close();
+});
+
+Deno.test("a client follows a recovery once the old cluster has no quorum, and notices its return", async () => {
+  const old = clusterAt("site", { size: 3 });
+  const recovered = clusterAt("site", { clusterId: "recovered" });
+  let route = network(old);
+  const { time, kv } = connected({ endpoints: old.urls, fetch: (url, init) => route(url, init) });
+  await time.run(kv.put("x", 1));
+  route = network(recovered, old);
+  await time.run(kv.put("x", 2));
+  await pause(time, 60_000);
+  assertEquals((await time.run(kv.get("x")))?.value, 2);
+
+  old.fault = () => {
+    const response = failure("no_leader");
+    response.headers.set("RaftKV-Cluster", "site");
+    return response;
+  };
+  await time.run(kv.put("x", 3));
+  assertEquals([old.applied.length, recovered.applied.length], [2, 1]);
+
+  old.fault = () => null;
+  await pause(time, 60_000);
+  await time.run(kv.get("x"));
+  await assertRejects(() => time.run(kv.put("x", 4)), KvError, "different clusters");
+  await kv.close();
+});
+
+Deno.test("a write whose response was lost is not repeated in the next store", async () => {
+  const cluster = new FakeCluster(1);
+  const { time, kv } = connected({ endpoints: cluster.urls, fetch: cluster.fetch });
+  await time.run(kv.put("x", 1));
+  cluster.fault = () => {
+    cluster.clusterId = "restored";
+    cluster.fault = () => null;
+    return "lose_reply";
+  };
+  const error = await assertRejects(() => time.run(kv.put("x", 2)), KvError);
+  assertEquals([error.outcome, cluster.applied.length], ["unknown", 2]);
   await kv.close();
 });

@@ -6,6 +6,7 @@ Deno.test("a node whose disk is nearly full is healthy, and its answer says so",
   const node = {
     nodeId: "n1",
     clusterId: "c",
+    storeId: null,
     isRemoved: false,
     isStopping: false,
     isStateLost: false,

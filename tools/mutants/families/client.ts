@@ -90,6 +90,79 @@ export const CLIENT: readonly Mutant[] = [
       name: "what a client writes before a slow node has taken its watch is told all the same",
     },
   },
+  {
+    row: "own 260",
+    bug: "a node applies a request that names another store",
+    file: "server/http/middleware.ts",
+    anchor: "decodeAcceptedStore(accept)",
+    replacement: "decodeAcceptedStore(accept.slice(0, 0))",
+    killer: {
+      harness: "test",
+      file: "client/stores_test.ts",
+      name: "another store at a member's URL applies no change",
+    },
+  },
+  {
+    row: "own 261",
+    bug: "a client sends a change over the socket of another store",
+    file: "client/socket/socket_pool.ts",
+    anchor: "isOtherStore(store, socket.from)",
+    replacement: "isOtherStore(store, {})",
+    killer: {
+      harness: "test",
+      file: "client/stores_test.ts",
+      name: "another store at a member's URL applies no change",
+    },
+  },
+  {
+    row: "own 262",
+    bug: "a client takes its session into the next store",
+    file: "client/http/requester.ts",
+    anchor: "ticket.generation !== endpoints.generation",
+    replacement: "ticket.generation > endpoints.generation",
+    killer: {
+      harness: "test",
+      file: "client/stores_test.ts",
+      name: "a client follows a new start, in a new session",
+    },
+  },
+  {
+    row: "own 263",
+    bug: "a watch takes its revision into the next store",
+    file: "client/watch/watcher.ts",
+    anchor: "position.isBehind ||= (",
+    replacement: "position.isBehind &&= (",
+    killer: {
+      harness: "test",
+      file: "client/stores_test.ts",
+      name: "a watch follows a new start with a reset",
+    },
+  },
+  {
+    row: "own 264",
+    bug: "a client leaves a store that has a quorum",
+    file: "client/http/discovery.ts",
+    anchor: "read !== null && showsNoQuorum(read)",
+    replacement: "read !== null || showsNoQuorum(read!)",
+    killer: {
+      harness: "test",
+      file: "client/endpoints_test.ts",
+      name:
+        "a client follows a recovery once the old cluster has no quorum, and notices its return",
+    },
+  },
+  {
+    row: "own 265",
+    bug: "health takes an election for two leaders",
+    file: "cli/commands/health/survey.ts",
+    anchor: " && status.term === view.status?.term",
+    replacement: "",
+    killer: {
+      harness: "test",
+      file: "cli/health_splits_test.ts",
+      name: "a leader that an election has deposed is no second leader",
+    },
+  },
 ];
 
 /** Nothing is left out. */

@@ -1,0 +1,50 @@
+import { assertEquals } from "@std/assert";
+import {
+  decodeAcceptedStore,
+  encodeAcceptedStore,
+  groupByStore,
+  type StoreIdentity,
+  successorOf,
+  type Witness,
+} from "@raftkv/core/identity/internal";
+
+const OWN = { clusterId: "c", storeId: "own" };
+const ANEW = { clusterId: "c", storeId: "anew" };
+const RESTORED = { clusterId: "d", storeId: "restored" };
+const NO_ID = { clusterId: "c" };
+
+const serving = (store: StoreIdentity): Witness => ({ store, wasMember: true, lacksQuorum: false });
+const LEFT_OVER = { ...serving(OWN), lacksQuorum: true };
+
+Deno.test("a client changes its store only for one that has replaced it", () => {
+  const table: readonly [string, Witness[], StoreIdentity | null][] = [
+    ["an outage", [], null],
+    ["a new start of all", [serving(ANEW)], ANEW],
+    ["a new start of most", [serving(ANEW), serving(ANEW), LEFT_OVER], ANEW],
+    ["a recovery", [serving(RESTORED), LEFT_OVER, LEFT_OVER], RESTORED],
+    ["a quorum remains", [serving(RESTORED), serving(RESTORED), serving(OWN)], null],
+    ["a quorum of an earlier release remains", [serving(RESTORED), serving(NO_ID)], null],
+    ["a lost disk during a restart", [serving(ANEW), LEFT_OVER], null],
+    ["a stranger", [{ ...serving(RESTORED), wasMember: false }], null],
+    ["two equal candidates", [serving(ANEW), serving(RESTORED)], null],
+    ["a larger candidate", [serving(ANEW), serving(RESTORED), serving(RESTORED)], RESTORED],
+  ];
+  for (const [name, witnesses, expected] of table) {
+    assertEquals(successorOf(OWN, witnesses), expected, name);
+  }
+});
+
+Deno.test("a node without a store id neither is a store of its own nor joins two", () => {
+  assertEquals(groupByStore([NO_ID, OWN, ANEW], (store) => store), [[OWN, NO_ID], [ANEW]]);
+});
+
+Deno.test("a store is read from its own media range alone", () => {
+  assertEquals(decodeAcceptedStore(`a/b;store=x, ${encodeAcceptedStore(OWN)}`), OWN);
+  assertEquals(
+    decodeAcceptedStore(`${encodeAcceptedStore(NO_ID)}, a/b;store=x`).storeId,
+    undefined,
+  );
+  assertEquals(decodeAcceptedStore('application/vnd.raftkv; store="own"; cluster=c'), OWN);
+  assertEquals(decodeAcceptedStore("application/json;store=x"), {});
+  assertEquals(encodeAcceptedStore({ clusterId: "a, b", storeId: null }), null);
+});
