@@ -214,7 +214,7 @@ function quota({ memory, nodes, since }: ClusterStatusAnswer): readonly Finding[
     kind: "quota",
     level: memory.level === "full" ? "critical" : "warning",
     problem: `The ${describeMemory(memory).split(":")[0]}.`,
-    remedy: "Look for keys that you can spare with raftkv du and delete them, or raise " +
+    remedy: "Delete keys that you can spare (raftkv du shows the largest), or raise " +
       `--quota-bytes${whereQuotaIsSet(nodes, memory.quotaBytes)}.`,
     ...since?.memory && { since: since.memory },
   }];

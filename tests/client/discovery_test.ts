@@ -7,9 +7,9 @@ import { RaftKV } from "@raftkv/embed";
 import { Ports } from "../../tools/harness/ports.ts";
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 import { until } from "../../tools/harness/until.ts";
-import { slow } from "../support/sets.ts";
+import { slow } from "../support/needs.ts";
 
-Deno.test("every kind of call outlives the only member that it was given", slow, async () => {
+slow.test("every kind of call outlives the only member that it was given", async () => {
   using root = new TemporaryDirectory();
   using ports = new Ports();
   const settingsOf = (n: number) => ({
