@@ -73,7 +73,7 @@ function otherStore(found: readonly Found[], { hasId }: { readonly hasId: boolea
       kind: "backup",
       level: "critical",
       problem: `The store began empty, beside the backups of the store ${store} (${newest}).`,
-      remedy:
+      remedy: "First save the running store with raftkv snapshot save FILE. " +
         `If the data was lost, stop all nodes and run raftkv snapshot restore ${file} for each, ` +
         `with --data, --id and --cluster; the file is on ${nodeId}. If not, ${removal}`,
     };
