@@ -173,6 +173,7 @@ export const DIFFERENCES: readonly Difference[] = [
     reason: "The size of the client's code, which grows with its features.",
     tests: {
       "12989dbe:tests/client/package_test.ts": ["the client is under 90 KB when minified"],
+      "13c6f511:tests/client/package_test.ts": ["the client is under 97 KB when minified"],
     },
   },
   {
