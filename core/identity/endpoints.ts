@@ -1,6 +1,6 @@
 // Decides which store a client uses, and which of several nodes belong together.
 
-import { compareIds, compareStores, type StoreIdentity } from "./relation.ts";
+import { areTwoClusters, compareStores, type StoreIdentity } from "./relation.ts";
 
 /** Whether two stores are proven to differ. */
 export function isOtherStore(a: StoreIdentity, b: StoreIdentity): boolean {
@@ -9,13 +9,9 @@ export function isOtherStore(a: StoreIdentity, b: StoreIdentity): boolean {
 
 /** Names a store by the id that tells it from another one. */
 export function describeStore(store: StoreIdentity, other: StoreIdentity): string {
-  return isOtherCluster(store, other)
+  return areTwoClusters(store, other)
     ? `${store.clusterId}`
     : `${store.clusterId} (store ${store.storeId})`;
-}
-
-function isOtherCluster(a: StoreIdentity, b: StoreIdentity): boolean {
-  return compareIds(a.clusterId, b.clusterId) === "other";
 }
 
 /** The response of a node that a client has asked whether its store is still there. */
@@ -45,7 +41,7 @@ export function successorOf(
   const { store } = nodes[0];
   // A restore and a recovery change the cluster id. A node that has lost its disk keeps it, and
   // must not take over the clients while the others restart.
-  return isOtherCluster(own, store) || nodes.length > remaining.length ? store : null;
+  return areTwoClusters(own, store) || nodes.length > remaining.length ? store : null;
 }
 
 /**
