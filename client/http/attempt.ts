@@ -7,23 +7,11 @@ import { httpRequestOf, isTimed, type OperationRequest } from "./operation.ts";
 import { classifyNetworkError } from "./network_failure.ts";
 import { type RequestScope, TIMED_OUT } from "./request_scope.ts";
 import { afterResending } from "./resending.ts";
+import { type ResponseSource, sourceOf } from "./response_source.ts";
 import { type AttemptFailure, attemptLimitMs, type RequestKind, silence } from "./retry.ts";
 
 /** The part of `fetch` that the client uses; any implementation will do. */
 export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
-
-/** The node that sent a response. */
-export interface ResponseSource {
-  readonly nodeId: string | null;
-  /** The leader it follows. */
-  readonly leaderId: string | null;
-  /** The id of its cluster; null or undefined if it does not say. */
-  readonly clusterId?: string | null;
-  /** The id of its store; null or undefined if it does not say. */
-  readonly storeId?: string | null;
-  /** The log index of its member list; null or undefined if it does not say. */
-  readonly membersIndex?: number | null;
-}
 
 /** The result of an attempt: the content of the response, or a failure. */
 export type AttemptResult =
@@ -142,18 +130,6 @@ export async function resultOf(response: Response, op: OperationName): Promise<A
     ? { ...body.error, kind: "responded" }
     : unrecognized(status);
   return { kind: "failure", failure, from };
-}
-
-/** Returns the node that the headers of a response name. */
-export function sourceOf(headers: Headers): ResponseSource {
-  const index = headers.get("RaftKV-Members-Index");
-  return {
-    nodeId: headers.get("RaftKV-Node"),
-    leaderId: headers.get("RaftKV-Leader"),
-    clusterId: headers.get("RaftKV-Cluster"),
-    storeId: headers.get("RaftKV-Store"),
-    membersIndex: index === null ? null : Number(index),
-  };
 }
 
 /** Reads text and single messages whole. Any other content may be large or endless. */

@@ -2,12 +2,13 @@
 // another store has replaced the client's.
 
 import { hasShape } from "./response_checks.ts";
-import type { AttemptResult, ResponseSource, SendRequest } from "./attempt.ts";
+import type { AttemptResult, SendRequest } from "./attempt.ts";
 import type { EndpointPicker, QuorumReport } from "./endpoint_picker.ts";
 import { OPERATIONS } from "@raftkv/core/api";
 import { isOtherStore } from "@raftkv/core/identity/internal";
 import type { OperationRequest } from "./operation.ts";
 import { RequestScope } from "./request_scope.ts";
+import type { ResponseSource } from "./response_source.ts";
 import type { Timers } from "./timers.ts";
 import { aborted } from "./write_session.ts";
 

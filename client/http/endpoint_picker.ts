@@ -7,7 +7,7 @@ import {
   type StoreIdentity,
   successorOf,
 } from "@raftkv/core/identity/internal";
-import type { ResponseSource } from "./attempt.ts";
+import type { ResponseSource } from "./response_source.ts";
 import type { Preference } from "./operation.ts";
 
 /** A member in the cluster's status. */

@@ -3,7 +3,7 @@
 import { OPERATIONS } from "@raftkv/core/api";
 import { endOfString } from "@raftkv/core/api/json-scanner";
 import { parseJson } from "../http/response_checks.ts";
-import type { ResponseSource } from "../http/attempt.ts";
+import type { ResponseSource } from "../http/response_source.ts";
 import { messageText } from "../http/raw_json.ts";
 import type { Timers } from "../http/timers.ts";
 

@@ -1,9 +1,10 @@
 // Watches over HTTP: one line of JSON for each message.
 
 import { isFailureBody, isWatchMessage, parseJson } from "../http/response_checks.ts";
-import { type Fetch, sourceOf, unrecognized } from "../http/attempt.ts";
+import { type Fetch, unrecognized } from "../http/attempt.ts";
 import { classifyNetworkError } from "../http/network_failure.ts";
 import { httpRequestOf } from "../http/operation.ts";
+import { sourceOf } from "../http/response_source.ts";
 import type { AttemptFailure } from "../http/retry.ts";
 import type { WatchMessage } from "./watch_event.ts";
 

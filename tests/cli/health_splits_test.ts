@@ -10,7 +10,7 @@ interface Node {
   readonly term?: number;
   readonly members?: readonly string[];
   readonly misses?: readonly string[];
-  /** What a linearizable read leads to, if not a plain success. */
+  /** The result of a linearizable read, if not a plain success. */
   readonly read?: "failure" | "next term";
 }
 

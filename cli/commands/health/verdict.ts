@@ -16,7 +16,7 @@ export type NodeHealth =
     readonly refusesWrites: WriteRefusal | undefined;
   };
 
-/** What `raftkv health` reports. */
+/** The report of `raftkv health`. */
 export interface Verdict {
   /** The endpoints, in their order. */
   readonly nodes: readonly NodeHealth[];
