@@ -23,7 +23,8 @@ export type VersionName =
   | "proposalIds"
   | "storeId"
   | "machineVersions"
-  | "resumableWatches";
+  | "resumableWatches"
+  | "logHistory";
 
 /** All versions, oldest first. From `deadlines` on, the command `set_version` begins each. */
 export const VERSIONS: Readonly<Record<VersionName, Version>> = {
@@ -43,6 +44,8 @@ export const VERSIONS: Readonly<Record<VersionName, Version>> = {
   machineVersions: { state: 7, peer: 8 },
   /** The table of compacted deletions, by which etcd's watches resume from before a compaction. */
   resumableWatches: { state: 8, peer: 9 },
+  /** The beginning of the log and of its recent terms, in the headers of snapshots. The store has no change. */
+  logHistory: { state: 9, peer: 10 },
 };
 
 /** The newest version that this release reads. */

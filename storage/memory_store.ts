@@ -137,8 +137,7 @@ export class MemoryStore implements Storage {
     }
     await this.#turn();
     const state = concatBytes(chunks);
-    const { last, configuration } = point;
-    const meta = { last, configuration, sizeBytes: state.length, digest: hash.digest("hex") };
+    const meta = { ...point, sizeBytes: state.length, digest: hash.digest("hex") };
     this.#keep({ meta, state });
     return meta;
   }

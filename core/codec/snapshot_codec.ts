@@ -1,13 +1,15 @@
 // The encoding of a snapshot's description and chunks.
 //
 // ```text
-// point  last position (index varint, term varint), configuration
-// meta   point, sizeBytes varint, SHA-256 digest (32 bytes)
-// chunk  meta, offsetBytes varint, data bytes
+// point    last position (index varint, term varint), [history], configuration
+// history  marker u8 = 128, sinceMs varint, count varint, and for each term its first position and
+//          timeMs varint; from version 9 of the state on
+// meta     point, sizeBytes varint, SHA-256 digest (32 bytes)
+// chunk    meta, offsetBytes varint, data bytes
 // ```
 
 import { toHex } from "../bytes.ts";
-import type { SnapshotChunk, SnapshotMeta, SnapshotPoint } from "../raft/snapshot.ts";
+import type { LogHistory, SnapshotChunk, SnapshotMeta, SnapshotPoint } from "../raft/snapshot.ts";
 import type { ByteReader } from "./byte_reader.ts";
 import type { ByteWriter } from "./byte_writer.ts";
 import { readConfiguration, writeConfiguration } from "./configuration_codec.ts";
@@ -16,6 +18,7 @@ import { readLogPosition, writeLogPosition } from "./ids_codec.ts";
 /** Writes the position of a snapshot and its configuration. */
 export function writeSnapshotPoint(writer: ByteWriter, point: SnapshotPoint): void {
   writeLogPosition(writer, point.last);
+  if (point.history !== undefined) writeHistory(writer, point.history);
   writeConfiguration(writer, point.configuration);
 }
 
@@ -26,7 +29,24 @@ export function writeSnapshotPoint(writer: ByteWriter, point: SnapshotPoint): vo
  */
 export function readSnapshotPoint(reader: ByteReader): SnapshotPoint {
   const last = readLogPosition(reader);
-  return { last, configuration: readConfiguration(reader) };
+  const history = reader.skip(HISTORY_MARKER) ? readHistory(reader) : null;
+  return { last, configuration: readConfiguration(reader), ...history && { history } };
+}
+
+function writeHistory(writer: ByteWriter, { sinceMs, terms }: LogHistory): void {
+  writer.u8(HISTORY_MARKER);
+  writer.varint(sinceMs);
+  writer.varint(terms.length);
+  for (const start of terms) {
+    writeLogPosition(writer, start);
+    writer.varint(start.timeMs);
+  }
+}
+
+function readHistory(reader: ByteReader): LogHistory {
+  const sinceMs = reader.varint();
+  const readStart = () => ({ ...readLogPosition(reader), timeMs: reader.varint() });
+  return { sinceMs, terms: reader.list(TERM_START_BYTES_MIN, readStart) };
 }
 
 /**
@@ -51,10 +71,10 @@ export function writeSnapshotMeta(writer: ByteWriter, meta: SnapshotMeta): void 
  * @throws {DecodeError} if there is none
  */
 export function readSnapshotMeta(reader: ByteReader): SnapshotMeta {
-  const { last, configuration } = readSnapshotPoint(reader);
+  const point = readSnapshotPoint(reader);
   const sizeBytes = reader.varint();
   const digest = toHex(String.fromCharCode(...reader.raw(DIGEST_BYTES)));
-  return { last, configuration, sizeBytes, digest };
+  return { ...point, sizeBytes, digest };
 }
 
 /** Writes one chunk of a snapshot. */
@@ -81,3 +101,6 @@ export function readSnapshotChunk(reader: ByteReader): SnapshotChunk {
 }
 
 const DIGEST_BYTES = 32;
+/** No configuration begins with this byte. */
+const HISTORY_MARKER = 128;
+const TERM_START_BYTES_MIN = 3;

@@ -50,10 +50,26 @@ export class CommitForgottenError extends StateDivergedError {
     super({ index, own: `of term ${term}`, heard: new Map([[leader, `of term ${theirs}`]]) });
     this.message =
       `Cannot continue with this log: Entry ${index} was committed in term ${term}, but the leader ` +
-      `${leader} has one of term ${theirs} there. Some member was rolled back to an earlier state, and ` +
-      "this node may be the only one with entries that were acknowledged since";
+      `${leader} has one of term ${theirs} there. ${LAST_COPY}`;
   }
 }
+
+/** A member's snapshot contradicts the entries that this node has committed. */
+export class SnapshotConflictError extends CommitForgottenError {
+  /** Takes the last committed entry, and the last one of the snapshot. */
+  constructor(
+    committed: LogPosition,
+    { sender, last }: { readonly sender: NodeId; readonly last: LogPosition },
+  ) {
+    super(committed, { leader: sender, theirs: last.term });
+    this.message =
+      `Cannot continue with this log: Entry ${committed.index} was committed in term ${committed.term}, ` +
+      `but the snapshot of ${sender} at entry ${last.index} has another history. ${LAST_COPY}`;
+  }
+}
+
+const LAST_COPY = "Some member was rolled back to an earlier state, and this node may be the " +
+  "only one with entries that were acknowledged since";
 
 /**
  * The leader's commit index shows that this node has acknowledged entries that its log lacks. The

@@ -146,6 +146,18 @@ export class RaftLog {
     return this.#base;
   }
 
+  /** Returns the index of the first entry of a term after `term`, which must be in the log. */
+  firstIndexAfterTerm(term: Term): LogIndex {
+    let low = indexAfter(this.#base.index);
+    let high = this.lastIndex;
+    while (low < high) {
+      const middle = indexAfter(low, Math.floor((high - low) / 2));
+      if (this.termAt(middle)! > term) high = middle;
+      else low = indexAfter(middle);
+    }
+    return low;
+  }
+
   /** Returns the first index from which the entries up to `through` take at most `bytesMax`. */
   firstIndexWithin(bytesMax: number, through: LogIndex): LogIndex {
     let at = through - this.#base.index;

@@ -114,7 +114,13 @@ export {
   RESTORED_INDEX_MIN,
   type Roster,
 } from "../identity/roster.ts";
-export type { SnapshotChunk, SnapshotMeta, SnapshotPoint } from "./snapshot.ts";
+export type {
+  LogHistory,
+  SnapshotChunk,
+  SnapshotMeta,
+  SnapshotPoint,
+  TermStart,
+} from "./snapshot.ts";
 export type {
   BackupReport,
   BackupState,

@@ -2,8 +2,11 @@
 // it needs next, so that a broken transfer resumes.
 
 import { invariant } from "../assert.ts";
+import { compareHistories } from "../identity/history.ts";
 import { placedConfigurationOf } from "./configuration_history.ts";
+import { SnapshotConflictError } from "./errors.ts";
 import { indexAfter, type LogIndex, type LogPosition, type NodeId } from "./ids.ts";
+import { committedPointAt } from "./log_history.ts";
 import type { SnapshotRequest, SnapshotResponse } from "./message.ts";
 import type { Progress, SnapshotProgress } from "./progress.ts";
 import { becomeFollower, onLeaderContact } from "./roles.ts";
@@ -105,6 +108,7 @@ export function onSnapshotRequest<Token>(
 ): void {
   onLeaderContact(state, from);
   const { meta } = request.chunk;
+  checkHistory(state, from, meta);
   if (meta.last.index <= state.commitIndex) {
     respond(state, from, { last: meta.last, nextOffsetBytes: meta.sizeBytes, installed: true });
     return;
@@ -118,6 +122,17 @@ export function onSnapshotRequest<Token>(
     return;
   }
   state.outbox.tasks.push({ kind: "stage_chunk", from, chunk: request.chunk });
+}
+
+/**
+ * Checks that a snapshot agrees with the entries that are committed here, as far as its record reaches.
+ *
+ * @throws {SnapshotConflictError} if it contradicts them
+ */
+function checkHistory(state: NodeState<unknown>, from: NodeId, meta: SnapshotMeta): void {
+  const committed = committedPointAt(state, state.commitIndex);
+  if (committed === null || compareHistories(committed, meta) !== "other") return;
+  throw new SnapshotConflictError(committed.last, { sender: from, last: meta.last });
 }
 
 /** Requests the chunk at `nextOffsetBytes`, or installs the snapshot if it is complete. */
@@ -134,6 +149,8 @@ export function onChunkStaged(
     respond(state, from, { last: meta.last, nextOffsetBytes, installed: false });
     return;
   }
+  // The chunks of a repair arrive without a snapshot request.
+  checkHistory(state, from, meta);
   // A snapshot from a member that does not lead may be of a later term. Its entries are committed.
   // The leader of an earlier term may have others in their place, and must not count this node any
   // more.

@@ -61,6 +61,14 @@ export function explainFence({ kind, witness }: Fence, { id, url }: Member): str
   }
 }
 
+/** Returns why a node must not serve from a directory that was set back, and the ways out. */
+export function explainSetBack({ id, url }: Member): string {
+  return "Its data directory was rolled back, and lacks entries that it has acknowledged. Start " +
+    `${id} on the newer directory if that exists. Otherwise replace the node, with an empty ` +
+    `directory: raftkv serve --join URL --replaces ${id} --advertise ${url}. If no other member ` +
+    `has its data, run ${RECOVER} on this one`;
+}
+
 const REMOVED = "It was removed, or replaced. To add it again, start it with --join and an empty " +
   "directory; with --heal on, an empty directory is enough";
 

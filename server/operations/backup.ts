@@ -29,7 +29,7 @@ export async function beginBackup(
   options: CaptureOptions,
 ): Promise<OnlineBackup> {
   const isStale = options.consistency === "stale";
-  const { result: { point, revision, slices } } = await execute(service, {
+  const { result: { point: { last, configuration }, revision, slices } } = await execute(service, {
     kind: "node",
     needs: NEEDS,
     ...isStale ? {} : { confirmMs: options.timeoutMs },
@@ -37,6 +37,8 @@ export async function beginBackup(
     respond: () => service.capture(options),
   }, caller);
   const identity = { clusterId: service.clusterId, nodeId: service.nodeId as NodeId };
+  // The history stays out: only the schedule needs it, and older clients cannot read it.
+  const point = { last, configuration };
   const taken = { identity, takenAtMs: service.host.clock.dateMs(), revision, point };
   const header: BackupHeader = isStale ? { ...taken, isStale } : taken;
   return {

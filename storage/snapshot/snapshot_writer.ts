@@ -63,13 +63,7 @@ export class SnapshotWriter {
 
   /** Returns position, size and digest of the complete state. */
   finish(): SnapshotMeta {
-    const { last, configuration } = this.#point;
-    return {
-      last,
-      configuration,
-      sizeBytes: this.#sizeBytes,
-      digest: this.#hash.digest("hex"),
-    };
+    return { ...this.#point, sizeBytes: this.#sizeBytes, digest: this.#hash.digest("hex") };
   }
 
   /**

@@ -8,7 +8,7 @@
  *   taken at     u64      that member's clock, in milliseconds since 1970
  *   revision     u64      of the store
  *   point        as in core/codec/snapshot_codec.ts
- *   stale        flag     only in version 2, which only a stale backup has
+ *   stale        flag     from version 2 on. Only a stale backup has 2, and only a point with a history 3
  * chunk          length u32 from 1 to 16 MiB, that many bytes of the state     as often as it takes
  * end            u32 = 0
  * size           u64      of the state
@@ -93,7 +93,7 @@ export interface BackupSummary {
 
 /** Encodes a backup piece by piece; `slices` are read on demand. */
 export function* encodeBackup(
-  { identity, takenAtMs, revision, point, isStale }: BackupHeader,
+  header: BackupHeader,
   slices: Iterable<Uint8Array>,
 ): Generator<Uint8Array> {
   const hash = createHash("sha256");
@@ -101,14 +101,16 @@ export function* encodeBackup(
     hash.update(bytes);
     return bytes;
   };
+  const { identity, takenAtMs, revision, point, isStale = false } = header;
+  const version = versionFor(header);
   yield digested(encodeFileHeader(MAGIC, (writer) => {
     writer.text(identity.clusterId);
     writer.text(identity.nodeId);
     writer.u64(takenAtMs);
     writer.u64(revision);
     writeSnapshotPoint(writer, point);
-    if (isStale) writer.flag(true);
-  }, { version: isStale ? STALE_VERSION : FORMAT_VERSION }));
+    if (version >= STALE_VERSION) writer.flag(isStale);
+  }, { version }));
   let sizeBytes = 0;
   for (const slice of slices) {
     for (let at = 0; at < slice.length; at += CHUNK_BYTES_MAX) {
@@ -214,7 +216,7 @@ export class BackupReader {
     const header = parseFileHeader(bytes, { magic: MAGIC, readFields, versions: VERSIONS });
     if (header.kind === "newer") {
       const { version } = header;
-      throw new UnsupportedFormatError(this.#name, { version, versionMax: STALE_VERSION });
+      throw new UnsupportedFormatError(this.#name, { version, versionMax: HISTORY_VERSION });
     }
     if (header.kind === "damaged") return this.#refuse(header.reason, header.offsetBytes);
     this.#header = header.fields;
@@ -307,6 +309,12 @@ export async function readBackup(
   return summary;
 }
 
+/** Returns the oldest version of the format that can hold a header. */
+function versionFor({ point, isStale }: BackupHeader): number {
+  if (point.history !== undefined) return HISTORY_VERSION;
+  return isStale ? STALE_VERSION : FORMAT_VERSION;
+}
+
 function readFields(reader: ByteReader, version: number): BackupHeader {
   const identity = { clusterId: reader.text(), nodeId: reader.text() as NodeId };
   const takenAtMs = reader.u64();
@@ -323,7 +331,8 @@ const UNEXPECTED_DATA = "Unexpected data after its end";
 const MAGIC = "RaftKVbk";
 /** A release that cannot show the mark of a stale backup refuses this version. */
 const STALE_VERSION = 2;
-const VERSIONS = [FORMAT_VERSION, STALE_VERSION];
+const HISTORY_VERSION = 3;
+const VERSIONS = [FORMAT_VERSION, STALE_VERSION, HISTORY_VERSION];
 const ENVELOPE_BYTES = 16;
 const SIZE_OFFSET_BYTES = 12;
 const LENGTH_BYTES = 4;

@@ -1,0 +1,40 @@
+// The record of recent terms, which outlives their entries. Each snapshot continues the record of the
+// one before it.
+
+import type { CommittedPoint } from "../identity/history.ts";
+import { indexAfter, type LogIndex, type LogPosition, POSITION_ZERO } from "./ids.ts";
+import type { RaftLog } from "./log.ts";
+import type { TermStart } from "./snapshot.ts";
+import type { NodeState } from "./state.ts";
+
+/** The most terms that a snapshot records. */
+export const RECORDED_TERMS_MAX = 128;
+
+/**
+ * Returns the position of a committed entry and the history up to it. Returns null if the log does not
+ * lead from the newest snapshot to that entry.
+ */
+export function committedPointAt(
+  { snapshot, log }: Pick<NodeState<unknown>, "snapshot" | "log">,
+  index: LogIndex,
+): CommittedPoint | null {
+  const from: CommittedPoint = snapshot ?? { last: POSITION_ZERO };
+  if (index === from.last.index) return from;
+  if (index < from.last.index || index > log.intactIndex || !log.matches(from.last)) return null;
+  const last = { index, term: log.entry(index).term };
+  const sinceMs = from.history?.sinceMs ?? log.entry(indexAfter(from.last.index)).timeMs;
+  const terms = [...from.history?.terms ?? [], ...termStartsIn(log, { after: from.last, last })];
+  return { last, history: { sinceMs, terms: terms.slice(-RECORDED_TERMS_MAX) } };
+}
+
+function* termStartsIn(
+  log: RaftLog,
+  { after, last }: { readonly after: LogPosition; readonly last: LogPosition },
+): Generator<TermStart> {
+  let previous = after;
+  while (previous.term < last.term) {
+    const { index, term, timeMs } = log.entry(log.firstIndexAfterTerm(previous.term));
+    yield { index, term, timeMs };
+    previous = { index, term };
+  }
+}
