@@ -3,10 +3,13 @@
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { copy } from "@std/fs/copy";
+import { existsSync } from "node:fs";
 import { EXIT } from "../../cli/exit_code.ts";
 import { Cluster } from "../../tools/harness/cluster.ts";
 import { Ports } from "../../tools/harness/ports.ts";
 import { ServedNode } from "../../tools/harness/served_node.ts";
+import { until } from "../../tools/harness/until.ts";
+import { raftkv } from "../cli/fake_surroundings.ts";
 import { slow } from "../support/needs.ts";
 
 slow.test("a member that comes back with an older directory ends, and says that it must be replaced", async () => {
@@ -30,6 +33,17 @@ slow.test("a member that comes back with an older directory ends, and says that 
   assertEquals(code, EXIT.lost);
   assertStringIncludes(said, "must be replaced");
   assertEquals((await leader.client.get("a"))?.value, "newer");
+
+  // The fence outlasts the leader that had the proof.
+  await Promise.all(cluster.nodes.filter((node) => node !== member).map((node) => node.kill()));
+  member.start();
+  const fenced = await member.ended();
+  assertEquals(fenced.code, EXIT.notAMember);
+  assertStringIncludes(fenced.said, "Its data directory was rolled back");
+  const recover = ["recover", "--force-new-cluster", "--yes", "--data", member.dataDir];
+  assertEquals((await raftkv(recover)).code, 0);
+  member.start();
+  assertEquals((await until("a read", () => member.client.get("a"))).value, "old");
 });
 
 slow.test("of members that have forgotten what another remembers the majority goes on, and the other one ends", async () => {
@@ -58,6 +72,7 @@ slow.test("of members that have forgotten what another remembers the majority go
   await leader.client.put("b", 1);
   keeper.resume();
   assertEquals((await keeper.ended()).code, EXIT.diverged);
+  assertEquals(existsSync(`${keeper.dataDir}/fenced`), false);
   assertEquals([member.isRunning, away.isRunning], [true, true]);
   await leader.client.put("b", 2);
 });
