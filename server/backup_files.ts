@@ -36,7 +36,7 @@ export async function writeBackupFile<Verified>(
   return await writeBackup(pieces, { disk: systemDisk, path, draft, verify });
 }
 
-/** Lists the scheduled backups in a directory, store by store, and the one to restore last. */
+/** Lists the scheduled backups in a directory, store by store. */
 export async function listScheduled(directory: string): Promise<ScheduledBackup[]> {
   const names = await Array.fromAsync(Deno.readDir(directory), ({ name }) => name);
   return storesOf(scheduledAmong(names, directory)).flatMap(({ backups }) => backups);

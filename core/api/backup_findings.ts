@@ -6,7 +6,7 @@ import type { ClusterStatusAnswer } from "./json.ts";
 
 /** Returns the findings about backups in the status of a cluster. */
 export function backupFindings(status: ClusterStatusAnswer): readonly Finding[] {
-  return [...otherStores(status), ...schedule(status), ...cutShort(status)];
+  return [...otherStores(status), ...schedule(status), ...damaged(status), ...cutShort(status)];
 }
 
 const WARNING = { kind: "backup", level: "warning" } as const;
@@ -31,6 +31,19 @@ function schedule({ backups, nodes, leaderId }: ClusterStatusAnswer): readonly F
   return [{ ...WARNING, level: "critical", problem, remedy }, ...failures];
 }
 
+function damaged({ nodes }: ClusterStatusAnswer): readonly Finding[] {
+  return nodes.flatMap(({ id, host }) => {
+    if (host?.backups?.damaged === undefined) return [];
+    const { count, file } = host.backups.damaged;
+    const what = count === 1 ? "a damaged backup:" : `${count} damaged backups, the latest being`;
+    return [{
+      ...WARNING,
+      problem: `${id} skips ${what} ${file}.`,
+      remedy: "Check that disk, and delete the damaged files. The log of the node names each.",
+    }];
+  });
+}
+
 function cutShort({ nodes }: ClusterStatusAnswer): readonly Finding[] {
   return nodes.flatMap(({ id, host }) => {
     if (host?.backups?.shortOfRoom !== true) return [];
@@ -53,7 +66,7 @@ function otherStores({ nodes, storeId }: ClusterStatusAnswer): readonly Finding[
   const all = nodes.flatMap(({ id: nodeId, host }): readonly Found[] => {
     if (host?.backups === undefined) return [];
     const { others, path: directory } = host.backups;
-    // The store to restore comes first.
+    // Lost stores come first.
     return others.toReversed().map((other) => ({ ...other, nodeId, directory }));
   });
   return Array.from(
@@ -63,7 +76,7 @@ function otherStores({ nodes, storeId }: ClusterStatusAnswer): readonly Finding[
 }
 
 function otherStore(found: readonly Found[], { hasId }: { readonly hasId: boolean }): Finding {
-  const { store, kind, nodeId, directory, file, revision, ageMs } = found
+  const { store, kind, setBack, nodeId, directory, file, revision, ageMs } = found
     .reduce((latest, each) => each.revision > latest.revision ? each : latest);
   const holders = found.map((each) => each.nodeId).join(", ");
   const newest = `up to revision ${revision}, ${describeAge(ageMs)} old`;
@@ -72,7 +85,9 @@ function otherStore(found: readonly Found[], { hasId }: { readonly hasId: boolea
     return {
       kind: "backup",
       level: "critical",
-      problem: `The store began empty, beside the backups of the store ${store} (${newest}).`,
+      problem: setBack
+        ? `The store was set back, and has lost the history of the backups ${store} (${newest}).`
+        : `The store began empty, beside the backups of the store ${store} (${newest}).`,
       remedy:
         `If the data was lost, stop all nodes and run raftkv snapshot restore ${file} for each, ` +
         `with --data, --id and --cluster; the file is on ${nodeId}. If not, ${removal}`,

@@ -31,3 +31,11 @@ export {
   type Standing,
   standingIn,
 } from "./member_list.ts";
+export {
+  compareWithBackup,
+  EMPTY_REVISION,
+  kindOfStore,
+  namesStore,
+  provesStoreLost,
+  type RunningStore,
+} from "./backups.ts";

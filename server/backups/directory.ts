@@ -1,7 +1,15 @@
-// The directory of a node's scheduled backups. It knows which files are of the node's store, and deletes
-// only those.
+// The directory of a node's scheduled backups. It knows which files are of the node's store and its
+// history, and deletes only those.
 
+import { join } from "node:path";
 import { DecodeError } from "@raftkv/core/codec";
+import {
+  compareWithBackup,
+  namesStore,
+  provesStoreLost,
+  type Relation,
+} from "@raftkv/core/identity/internal";
+import type { SnapshotPoint } from "@raftkv/core/raft";
 import type { StateRestorer } from "@raftkv/core/replica";
 import {
   BackupDamagedError,
@@ -10,15 +18,18 @@ import {
   readBackup,
 } from "@raftkv/storage/backup";
 import type { Host } from "../host/host.ts";
+import type { StoreView } from "../service/kv_service.ts";
 import {
+  LOST_SUFFIX,
+  markedAmong,
   piecesOf,
   prepareDraft,
+  readHeader,
   scheduledAmong,
   type ScheduledBackup,
   scheduledPath,
   writeBackup,
 } from "./files.ts";
-import { provesLoss } from "./stores.ts";
 
 /** The state machine whose backups the directory holds. */
 export interface BackedUpMachine {
@@ -41,12 +52,29 @@ export interface BackupDirectoryOptions {
   readonly onDamaged: (error: Error) => void;
 }
 
+/** The verifier of a state that the node cannot check: the digest of a backup decides. */
+export const TRUSTING: StateRestorer = { push() {}, finish() {} };
+
+/** What a node has learned about a file. */
+interface Examined {
+  /** The point in its header; undefined if that is damaged. */
+  readonly point: SnapshotPoint | undefined;
+  /** Its relation to the history of the node's store, once the node has compared them. */
+  relation?: Relation;
+  /** Its size when it last loaded. */
+  soundBytes?: number;
+}
+
 /** The scheduled backups in one directory. Its asynchronous methods are called one at a time. */
 export class BackupDirectory {
   readonly #options: BackupDirectoryOptions;
   #listed: readonly ScheduledBackup[] = [];
   /** The files that this process wrote while the store had no id. */
   readonly #written = new Set<string>();
+  /** The files whose headers the node has read, by path. */
+  readonly #examined = new Map<string, Examined>();
+  /** The paths of the backups that the directory marks as of a lost history. */
+  #marked: ReadonlySet<string> = new Set();
   readonly #damaged = new Set<string>();
   /** The file that was read and found good since the last listing. */
   #verified: string | null = null;
@@ -63,16 +91,18 @@ export class BackupDirectory {
 
   /**
    * The own backups that later ones replace. The first one stays while it proves that backups without an id
-   * are of a lost store: nothing else does once this store has passed their revision.
+   * are of a lost store: nothing else does once this store has passed their revision. A file that the node
+   * cannot read stays, too.
    */
   get rotated(): readonly ScheduledBackup[] {
-    const { own, others } = this;
-    return own.length > 0 && others.some((other) => provesLoss(own[0]!, other))
+    const { others } = this;
+    const own = this.own.filter(({ path }) => this.#examined.has(path));
+    return own.length > 0 && others.some((other) => provesStoreLost(own[0]!, other))
       ? own.slice(1)
       : own;
   }
 
-  /** The backups of other stores, and those whose store is uncertain. */
+  /** The backups of other stores, of a lost history, and those whose store is uncertain. */
   get others(): readonly ScheduledBackup[] {
     return this.#listed.filter((backup) => !this.#isOfStore(backup));
   }
@@ -82,17 +112,82 @@ export class BackupDirectory {
     return this.#damaged.has(path);
   }
 
-  /** Reads the names of the files. */
+  /** Returns the beginning of its store that a backup records. */
+  sinceMsOf({ path }: ScheduledBackup): number | undefined {
+    return this.#examined.get(path)?.point?.history?.sinceMs;
+  }
+
+  /** Reads the names of the files, and the headers of new ones. */
   async list(): Promise<void> {
     const { host, directory, onProgress } = this.#options;
     this.#verified = null;
     try {
-      this.#listed = scheduledAmong(await host.disk.list(directory) ?? [], directory);
+      const names = await host.disk.list(directory) ?? [];
+      onProgress();
+      const listed = scheduledAmong(names, directory);
+      for (const { path } of listed) await this.#examine(path);
+      this.#listed = listed.map((backup) => this.#withRelation(backup));
+      this.#marked = new Set(markedAmong(names).values().map((name) => join(directory, name)));
     } catch (error) {
       this.#listed = [];
       throw error;
     }
-    onProgress();
+    const paths = new Set(this.#listed.map(({ path }) => path));
+    for (const path of new Set(this.#examined.keys()).difference(paths)) {
+      this.#examined.delete(path);
+      this.#damaged.delete(path);
+    }
+  }
+
+  /** Whether a backup with the store's id awaits {@linkcode BackupDirectory.compareWith}. */
+  get needsComparison(): boolean {
+    return this.#uncompared.length > 0;
+  }
+
+  /** Compares new backups with the store's state after a linearizable read that followed the listing. */
+  compareWith(store: StoreView): void {
+    for (const { path, revision } of this.#uncompared) {
+      const examined = this.#examined.get(path)!;
+      examined.relation = compareWithBackup(store, { point: examined.point, revision });
+    }
+    this.#listed = this.#listed.map((backup) => this.#withRelation(backup));
+  }
+
+  /**
+   * Marks the backups of a lost history, and deletes all other marks. The proof does not last: the store
+   * passes their revision, and records only its recent terms.
+   */
+  async updateMarks(): Promise<void> {
+    const { host: { disk }, directory, onProgress } = this.#options;
+    const lost = new Set(
+      this.#listed.filter((each) => each.isOfLostHistory).map(({ path }) => path),
+    );
+    for (const path of lost.difference(this.#marked)) {
+      using mark = await disk.openWriter(path + LOST_SUFFIX, "replace");
+      await mark.sync();
+      await disk.syncDirectory(directory);
+      onProgress();
+    }
+    for (const path of this.#marked.difference(lost)) await disk.remove(path + LOST_SUFFIX);
+    this.#marked = lost;
+  }
+
+  /** Reads backups from the last one back until one loads. It reads a file again if its size changes. */
+  async verifyLatest(backups: readonly ScheduledBackup[]): Promise<void> {
+    for (const backup of backups.toReversed()) {
+      const examined = this.#examined.get(backup.path);
+      if (examined === undefined || this.isDamaged(backup)) continue;
+      // Another member may have deleted it.
+      const sizeBytes = (await this.#options.host.disk.stat(backup.path))?.sizeBytes;
+      if (sizeBytes === undefined) continue;
+      // A file that cannot be read now must not prevent the next backup.
+      const isGood = sizeBytes === examined.soundBytes ||
+        await this.#isGood(backup).catch(() => false);
+      this.#options.signal.throwIfAborted();
+      if (!isGood) continue;
+      examined.soundBytes = sizeBytes;
+      return;
+    }
   }
 
   /** Creates the directory if it is missing, and returns the path for the next backup's draft. */
@@ -109,16 +204,20 @@ export class BackupDirectory {
       readonly draft: string;
     },
   ): Promise<string> {
-    const { directory, host: { disk } } = this.#options;
+    const { directory, machine, host: { disk } } = this.#options;
     const path = scheduledPath(directory, header, { storeId });
+    if (this.#marked.has(path)) throw new Error("Skipped: A backup of a lost history has its name");
     await writeBackup(this.#paced(encodeBackup(header, slices)), {
       disk,
       path,
       draft,
-      verify: (written) => this.#verify(path, written),
+      verify: (written) =>
+        readBackup(this.#paced(written), { name: path, sink: machine.verifier() }),
     });
     if (storeId === null) this.#written.add(path);
     this.#damaged.delete(path);
+    const soundBytes = await this.sizeBytesOf({ path });
+    this.#examined.set(path, { point: header.point, relation: "same", soundBytes });
     await this.list();
     this.#verified = path;
     return path;
@@ -151,33 +250,70 @@ export class BackupDirectory {
   }
 
   /** Returns the size of a backup; 0 if another member has deleted it. */
-  async sizeBytesOf({ path }: ScheduledBackup): Promise<number> {
+  async sizeBytesOf({ path }: Pick<ScheduledBackup, "path">): Promise<number> {
     const status = await this.#options.host.disk.stat(path);
     this.#options.onProgress();
     return status?.sizeBytes ?? 0;
   }
 
-  #isOfStore({ storeId, path }: ScheduledBackup): boolean {
-    return storeId === null ? this.#written.has(path) : storeId === this.#options.machine.storeId;
+  #isOfStore(backup: ScheduledBackup): boolean {
+    if (backup.isOfLostHistory) return false;
+    return this.#written.has(backup.path) || namesStore(backup, this.#options.machine.storeId);
   }
 
-  async #isGood({ path }: ScheduledBackup): Promise<boolean> {
+  get #uncompared(): readonly ScheduledBackup[] {
+    const { storeId } = this.#options.machine;
+    return this.#listed.filter((backup) => {
+      const examined = this.#examined.get(backup.path);
+      return namesStore(backup, storeId) && examined !== undefined &&
+        examined.relation === undefined;
+    });
+  }
+
+  /** Lets a proof overrule the mark of a backup: the operator may have brought the newer disk back. */
+  #withRelation(backup: ScheduledBackup): ScheduledBackup {
+    const relation = this.#examined.get(backup.path)?.relation ?? "unknown";
+    return relation === "unknown" ? backup : { ...backup, isOfLostHistory: relation === "other" };
+  }
+
+  async #examine(path: string): Promise<void> {
+    const { host: { disk }, onProgress } = this.#options;
+    if (this.#examined.get(path)?.point !== undefined) return;
+    try {
+      const { point } = await readHeader(disk, path);
+      this.#examined.set(path, { point });
+      this.#damaged.delete(path);
+    } catch (error) {
+      // The file is gone, or is of another user or a later release. The next listing tries again.
+      if (!(error instanceof BackupDamagedError) || this.#examined.has(path)) return;
+      this.#examined.set(path, { point: undefined });
+      this.#onDamaged(path, error);
+    } finally {
+      onProgress();
+    }
+  }
+
+  async #isGood(backup: ScheduledBackup): Promise<boolean> {
+    const { path } = backup;
+    const { host: { disk }, machine } = this.#options;
     if (path === this.#verified) return true;
     if (this.#damaged.has(path)) return false;
     try {
-      await this.#verify(path, piecesOf(this.#options.host.disk, path));
+      // Another store may have another state machine.
+      const sink = this.#isOfStore(backup) ? machine.verifier() : TRUSTING;
+      await readBackup(this.#paced(piecesOf(disk, path)), { name: path, sink });
     } catch (error) {
       if (!(error instanceof BackupDamagedError || error instanceof DecodeError)) throw error;
-      this.#damaged.add(path);
-      this.#options.onDamaged(error);
+      this.#onDamaged(path, error);
       return false;
     }
     this.#verified = path;
     return true;
   }
 
-  async #verify(name: string, pieces: AsyncIterable<Uint8Array>): Promise<void> {
-    await readBackup(this.#paced(pieces), { name, sink: this.#options.machine.verifier() });
+  #onDamaged(path: string, error: Error): void {
+    this.#damaged.add(path);
+    this.#options.onDamaged(error);
   }
 
   /** Lets the node encode or decode each piece in a slice of the scheduler. */

@@ -1,7 +1,7 @@
 // Backups on a disk: writes a file that is whole or absent, and names and lists the files of a schedule.
 
 import { dirname, join } from "node:path";
-import type { BackupHeader } from "@raftkv/storage/backup";
+import { type BackupHeader, BackupReader } from "@raftkv/storage/backup";
 import type { Disk, Host } from "../host/host.ts";
 
 /**
@@ -60,6 +60,25 @@ export async function* piecesOf(disk: Disk, path: string): AsyncGenerator<Uint8A
   }
 }
 
+/**
+ * Reads the header of a backup.
+ *
+ * @throws {BackupDamagedError} if it is damaged
+ */
+export async function readHeader(disk: Disk, path: string): Promise<BackupHeader> {
+  const reader = new BackupReader(path, () => {});
+  try {
+    for await (const piece of piecesOf(disk, path)) {
+      reader.push(piece);
+      if (reader.header !== null) break;
+    }
+  } catch (error) {
+    // The header has a checksum of its own, so damage after it does not count.
+    if (reader.header === null) throw error;
+  }
+  return reader.header ?? reader.finish().header;
+}
+
 const PIECE_BYTES = 65_536;
 
 /** One sync of a whole backup would hold up the syncs of a log on the same disk. */
@@ -77,6 +96,18 @@ export interface ScheduledBackup {
   readonly takenAtMs: number;
   /** The last revision in it. */
   readonly revision: number;
+  /** Whether a node has found that its store was set back, and does not continue this backup. */
+  readonly isOfLostHistory?: boolean;
+}
+
+/** An empty file with this suffix after the name of a backup marks it as of a lost history. */
+export const LOST_SUFFIX = ".lost";
+
+/** Returns the names of the backups that have a mark among `names`, whether or not they still exist. */
+export function markedAmong(names: readonly string[]): Set<string> {
+  const marked = names.filter((name) => name.endsWith(LOST_SUFFIX))
+    .map((name) => name.slice(0, -LOST_SUFFIX.length));
+  return new Set(marked.filter((name) => SCHEDULED_NAME.test(name)));
 }
 
 /**
@@ -96,6 +127,7 @@ export function scheduledPath(
 /** Returns the scheduled backups among the names in a directory, in the order of their revisions. */
 export function scheduledAmong(names: readonly string[], directory: string): ScheduledBackup[] {
   const backups: ScheduledBackup[] = [];
+  const marked = markedAmong(names);
   for (const name of names) {
     const [, time = "", revision, clusterId, storeId = null] = SCHEDULED_NAME.exec(name) ?? [];
     const takenAtMs = Date.parse(time.replace(/^(.{4})(..)(.{5})(..)/, "$1-$2-$3:$4:"));
@@ -106,6 +138,7 @@ export function scheduledAmong(names: readonly string[], directory: string): Sch
       storeId,
       takenAtMs,
       revision: Number(revision),
+      ...marked.has(name) && { isOfLostHistory: true },
     });
   }
   return backups.sort(byRevision);

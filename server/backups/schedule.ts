@@ -6,7 +6,8 @@
 
 import { resolve } from "node:path";
 import { ApiError, type BackupDirectoryJson } from "@raftkv/core/api";
-import { type BackupState, type NodeId, RESTORED_INDEX_MIN } from "@raftkv/core/raft";
+import { areTwoClusters, isRestored, type RunningStore } from "@raftkv/core/identity/internal";
+import type { BackupState, NodeId } from "@raftkv/core/raft";
 import { NoSpaceError } from "@raftkv/storage";
 import { isOutOfSpace } from "@raftkv/storage/internal";
 import type { BackupConfig } from "../config/backup_settings.ts";
@@ -17,6 +18,7 @@ import { type BackedUpMachine, BackupDirectory } from "./directory.ts";
 import { byRevision, type ScheduledBackup } from "./files.ts";
 import { describeOthers } from "./other_stores.ts";
 import { type DataNeeds, spareBytesIn } from "./room.ts";
+import { storesOf } from "./stores.ts";
 
 /** Dependencies of the schedule. */
 export interface ScheduledBackupsOptions extends BackupConfig {
@@ -39,7 +41,7 @@ export class ScheduledBackups {
   /** The time between the turns of two members, and between two attempts. */
   readonly #turnMs: number;
   /** Null until the node has caught up with a majority. Before that it may not know its store's id. */
-  #origin: { readonly isRestored: boolean } | null = null;
+  #origin: Pick<RunningStore, "isRestored" | "sinceMs"> | null = null;
   #failure: string | null = null;
   /** Whether backups were deleted for lack of space, and the directory has had too few since. */
   #isCutShort = false;
@@ -76,19 +78,27 @@ export class ScheduledBackups {
     if (this.#origin === null) return null;
     const { service: { clusterId }, machine, directory, keep, host: { clock } } = this.#options;
     const { own } = this.#directory;
-    const running = { ...this.#origin, clusterId, revision: machine.revision, backups: own };
+    const { storeId, revision } = machine;
+    const running = { ...this.#origin, clusterId, storeId, revision, backups: own };
     // Without an id, those are the backups of the members that share the directory.
     const isOfPeer = (backup: ScheduledBackup) =>
-      machine.storeId === null && backup.storeId === null && backup.clusterId === clusterId &&
+      storeId === null && backup.storeId === null && !areTwoClusters(backup, running) &&
       backup.takenAtMs >= this.#startedMs;
     const others = this.#directory.others.filter((backup) => !isOfPeer(backup));
+    const damaged = own.filter((backup) => this.#directory.isDamaged(backup));
+    const latestDamaged = damaged.at(-1);
     return {
       // An operator's shell may be in another working directory.
       path: resolve(directory),
       count: own.length,
       keep,
       shortOfRoom: this.#isCutShort,
-      others: describeOthers(others, { running, dateMs: clock.dateMs() }),
+      others: describeOthers(others, {
+        running,
+        directory: this.#directory,
+        dateMs: clock.dateMs(),
+      }),
+      ...latestDamaged && { damaged: { count: damaged.length, file: resolve(latestDamaged.path) } },
     };
   }
 
@@ -117,10 +127,7 @@ export class ScheduledBackups {
   /** Saves a backup if one is due. Returns whether it did; a failure becomes a part of the state. */
   async maybeSave(): Promise<boolean> {
     try {
-      await this.#directory.list();
-      // The log may have grown into the space of the backups, with or without a quorum.
-      if (this.#directory.own.length > 1) await this.#makeRoom(0);
-      if (this.#origin === null) await this.#capture();
+      await this.#review();
       const isSaved = this.#isDue && await this.#save();
       if (isSaved || this.#hasCurrent) {
         await this.#prune();
@@ -138,14 +145,30 @@ export class ScheduledBackups {
     }
   }
 
+  /** Finds out which backups the directory has, whether the store continues them, and which one loads. */
+  async #review(): Promise<void> {
+    await this.#directory.list();
+    try {
+      if (this.#origin === null || this.#directory.needsComparison) await this.#capture();
+    } finally {
+      // The log may have grown into the space of the backups, with or without a quorum.
+      if (this.#directory.own.length > 1) await this.#makeRoom(0);
+    }
+    await this.#directory.updateMarks();
+    await this.#directory.verifyLatest(this.#counted);
+    for (const { backups } of storesOf(this.#directory.others)) {
+      await this.#directory.verifyLatest(backups);
+    }
+  }
+
   /** The backups that satisfy the schedule. A store without an id takes those of its cluster on trust. */
   get #counted(): readonly ScheduledBackup[] {
-    const { service, machine } = this.#options;
+    const { service: { clusterId }, machine } = this.#options;
     const { own, others } = this.#directory;
     const trusted = machine.storeId !== null
       ? []
-      : others.filter(({ clusterId, revision }) =>
-        clusterId === service.clusterId && revision <= machine.revision
+      : others.filter((backup) =>
+        !areTwoClusters(backup, { clusterId }) && backup.revision <= machine.revision
       );
     return [...trusted, ...own].filter((backup) => !this.#directory.isDamaged(backup))
       .sort(byRevision);
@@ -168,9 +191,12 @@ export class ScheduledBackups {
     return turn >= 0 && waitedMs >= turn * this.#turnMs && !this.#hasCurrent;
   }
 
+  /** Returns the state after a linearizable read, and compares the listed backups with it. */
   async #capture(): Promise<StoreView> {
     const view = await this.#options.service.capture({ timeoutMs: CAPTURE_MS_MAX });
-    this.#origin ??= { isRestored: view.point.last.index >= RESTORED_INDEX_MIN };
+    const { last, history } = view.point;
+    this.#origin = { isRestored: isRestored(last.index), sinceMs: history?.sinceMs };
+    this.#directory.compareWith(view);
     return view;
   }
 
@@ -225,6 +251,8 @@ export class ScheduledBackups {
   }
 
   async #prune(): Promise<void> {
+    // A file has appeared while the node wrote its own. The next look compares it.
+    if (this.#directory.needsComparison) return;
     const excess = this.#directory.rotated.length - this.#options.keep;
     if (excess >= 0) this.#isCutShort = false;
     if (excess <= 0) return;

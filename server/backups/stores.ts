@@ -1,11 +1,12 @@
 // Sorts the scheduled backups of a directory by their stores. A directory has several after a restore, a
 // recovery, or the loss of all data directories.
 
+import { areTwoClusters, EMPTY_REVISION, provesStoreLost } from "@raftkv/core/identity/internal";
 import type { ScheduledBackup } from "./files.ts";
 
 /**
  * The backups of one store. Those of a cluster that lack the id of a store count as one store, for as long
- * as their revisions do not fall.
+ * as their revisions do not fall. Those of a history that a store has lost count as another, `ID.lost`.
  */
 export interface StoreBackups {
   /** The id of the store; without one, `unknown-` and the start of the cluster's id, then `.2` after a fall. */
@@ -20,15 +21,6 @@ export interface StoreBackups {
   readonly endMs: number;
 }
 
-/** The revision of a store to which nothing was written. */
-export const EMPTY_REVISION = 1;
-
-/** Whether a backup proves that the store of one without an id was lost: revisions never fall. */
-export function provesLoss(later: ScheduledBackup, earlier: ScheduledBackup): boolean {
-  return earlier.storeId === null && later.clusterId === earlier.clusterId &&
-    later.takenAtMs >= earlier.takenAtMs && later.revision < earlier.revision;
-}
-
 /** Returns the names under which people see and choose the stores of backups. */
 function storeNamesOf(backups: readonly ScheduledBackup[]): Map<ScheduledBackup, string> {
   const names = new Map<ScheduledBackup, string>();
@@ -36,11 +28,13 @@ function storeNamesOf(backups: readonly ScheduledBackup[]): Map<ScheduledBackup,
   for (const backup of backups.toSorted((a, b) => a.takenAtMs - b.takenAtMs)) {
     const { storeId, clusterId } = backup;
     if (storeId !== null) {
-      names.set(backup, storeId);
+      names.set(backup, backup.isOfLostHistory ? `${storeId}.lost` : storeId);
       continue;
     }
     const last = lasts.get(clusterId);
-    const count = last === undefined ? 1 : last.count + Number(provesLoss(backup, last.backup));
+    const count = last === undefined
+      ? 1
+      : last.count + Number(provesStoreLost(backup, last.backup));
     lasts.set(clusterId, { backup, count });
     names.set(backup, `unknown-${clusterId.slice(0, 8)}${count === 1 ? "" : `.${count}`}`);
   }
@@ -48,8 +42,8 @@ function storeNamesOf(backups: readonly ScheduledBackup[]): Map<ScheduledBackup,
 }
 
 /**
- * Returns the stores of backups, the one to restore last. That is the one with the highest revision, since
- * a restore raises it. A store that began empty after another does not count, whatever its revision.
+ * Returns the stores of backups in the order of their revisions, after those that seem to have begun empty
+ * in the place of another. The order comes from the remaining files, and proves nothing.
  *
  * @param backups Those of each store in the order of their revisions.
  */
@@ -71,11 +65,11 @@ export function storesOf(backups: readonly ScheduledBackup[]): StoreBackups[] {
 
 /** Whether a store came after another with data, and does not continue it. */
 function beganAnewAfter(store: StoreBackups, earlier: StoreBackups): boolean {
-  const { clusterId, storeId, revision } = earlier.latest;
+  const { storeId, revision } = earlier.latest;
   if (store === earlier || store.beginMs < earlier.endMs || revision === EMPTY_REVISION) {
     return false;
   }
   // A restore and a recovery change the id of the cluster. An upgrade only adds that of the store.
   const first = store.backups[0]!;
-  return first.revision < revision || (first.clusterId === clusterId && storeId !== null);
+  return first.revision < revision || (!areTwoClusters(first, earlier.latest) && storeId !== null);
 }

@@ -1,7 +1,7 @@
 // Connects the schedule of backups to the state, the data directory and the monitor of a node.
 
 import type { StateMachine, StateRestorer } from "@raftkv/core/replica";
-import type { BackedUpMachine } from "../backups/directory.ts";
+import { type BackedUpMachine, TRUSTING } from "../backups/directory.ts";
 import type { DataNeeds } from "../backups/room.ts";
 import { ScheduledBackups } from "../backups/schedule.ts";
 import { diskBoundBytesOf } from "../service/host_status.ts";
@@ -16,9 +16,6 @@ export interface BackupSources {
   readonly verifier: () => StateRestorer | undefined;
   readonly onEvent: (event: NodeEvent) => void;
 }
-
-/** The verifier of a machine that has none: the digest of a backup decides. */
-const TRUSTING: StateRestorer = { push() {}, finish() {} };
 
 /** Starts the schedule; null if the node writes no backups. */
 export function startBackups(

@@ -70,6 +70,10 @@ const TROUBLES: readonly (readonly [Partial<ClusterStatusAnswer>, RegExp])[] = [
     withOther("lost"),
     /^backup critical The store began empty.* snapshot restore \/b\/f .* is on n2/,
   ],
+  [
+    withDirectory({ damaged: { count: 2, file: "/b/f" } }),
+    /^backup warning n2 skips 2 damaged .*\/b\/f/,
+  ],
   [withOther("other"), /^backup warning .* another store, ab,.* remove \/b --store ab on n2/],
   [withOther("uncertain"), /^backup warning Backups that name no store .* reach version 6/],
   [{ ...withOther("uncertain"), storeId: "cd" }, /^backup warning .* --store ab on n2/],

@@ -370,12 +370,22 @@ export const STORE_SHAPES = {
     shortOfRoom: "boolean",
     /** The backups that the node does not delete, by store; of eight stores at most. */
     others: "OtherBackups[]",
+    /** The backups of this store that the node has found damaged, if there are any. */
+    damaged: "DamagedBackups?",
+  },
+  DamagedBackups: {
+    /** Their number. */
+    count: "integer",
+    /** The path of the latest. */
+    file: "string",
   },
   OtherBackups: {
     /** The store, as `raftkv snapshot list` names it. */
     store: "string",
     /** `lost` if the running store began empty in its place; `uncertain` if it may be the running one. */
     kind: "'other' | 'lost' | 'uncertain'",
+    /** With `lost`: they are of the running store, which was set back and does not continue them. */
+    setBack: "boolean?",
     /** The number of its backups. */
     count: "integer",
     /** The path of the one with the latest data. */

@@ -167,8 +167,8 @@ export const NODES: readonly Mutant[] = [
     row: "own 214",
     bug: "an empty store prunes the backups of the lost store that had its cluster id",
     file: "server/backups/directory.ts",
-    anchor: "storeId === this.#options.machine.storeId",
-    replacement: 'storeId !== ""',
+    anchor: "namesStore(backup, this.#options.machine.storeId)",
+    replacement: "backup.storeId !== null",
     killer: seeds("I64", "I59"),
   },
   {
