@@ -10,8 +10,10 @@ import { systemDisk } from "./host/system_disk.ts";
 import { systemRandomBytes } from "./host/system_random.ts";
 import {
   prepareDraft,
+  readHeader,
   scheduledAmong,
   type ScheduledBackup,
+  withBeginning,
   writeBackup,
 } from "./backups/files.ts";
 import { storesOf } from "./backups/stores.ts";
@@ -39,7 +41,12 @@ export async function writeBackupFile<Verified>(
 /** Lists the scheduled backups in a directory, store by store. */
 export async function listScheduled(directory: string): Promise<ScheduledBackup[]> {
   const names = await Array.fromAsync(Deno.readDir(directory), ({ name }) => name);
-  return storesOf(scheduledAmong(names, directory)).flatMap(({ backups }) => backups);
+  const all = await Array.fromAsync(scheduledAmong(names, directory), async (backup) => {
+    // A file that cannot be read is listed by its name.
+    const header = await readHeader(systemDisk, backup.path).catch(() => null);
+    return withBeginning(backup, header?.point);
+  });
+  return storesOf(all).flatMap(({ backups }) => backups);
 }
 
 /**

@@ -3,12 +3,14 @@
 import { type CommittedPoint, compareHistories } from "./history.ts";
 import { areTwoClusters, compareIds, type Relation } from "./relation.ts";
 
-/** What the name of a backup shows. */
+/** What the name and the header of a backup show. */
 export interface NamedBackup {
   readonly clusterId: string;
   readonly storeId: string | null;
   readonly takenAtMs: number;
   readonly revision: number;
+  /** The time since which its store exists, by the record of the log. */
+  readonly sinceMs?: number;
 }
 
 /** The backups of one store in a directory, and the record of its beginning. */
@@ -16,7 +18,7 @@ export interface BackedUpStore {
   /** The one with the latest data comes last. */
   readonly backups: readonly NamedBackup[];
   /** The time since which its log records that it exists; undefined before cluster version 9. */
-  readonly sinceMs: number | undefined;
+  readonly sinceMs?: number | undefined;
 }
 
 /** The store of a node that has caught up with its cluster. */
@@ -28,7 +30,7 @@ export interface RunningStore extends BackedUpStore {
 }
 
 /** The revision of a store to which nothing was written. */
-export const EMPTY_REVISION = 1;
+const EMPTY_REVISION = 1;
 
 /** Whether a backup has the id of a store. */
 export function namesStore(backup: NamedBackup, storeId: string | null): boolean {
@@ -85,7 +87,21 @@ export function kindOfStore(
   return isReplaced ? "lost" : "other";
 }
 
+/** Whether a store came after another with data, and does not continue it. */
+export function beganAnewAfter(store: BackedUpStore, earlier: BackedUpStore): boolean {
+  const first = store.backups[0]!;
+  const latest = earlier.backups.at(-1)!;
+  if (store === earlier || latest.revision === EMPTY_REVISION) return false;
+  const sinceMs = existsSinceMs(store);
+  const cameAfter = latest.sinceMs === undefined
+    ? earlier.backups.every(({ takenAtMs }) => takenAtMs <= sinceMs)
+    : existsSinceMs(earlier) < sinceMs;
+  // A restore and a recovery change the id of the cluster. An upgrade only adds that of the store.
+  const hasOtherId = !areTwoClusters(first, latest) && latest.storeId !== null;
+  return cameAfter && (first.revision < latest.revision || hasOtherId);
+}
+
 /** Returns the earliest time at which a store is known to exist. An upgraded one is older than its record. */
 function existsSinceMs({ sinceMs = Infinity, backups }: BackedUpStore): number {
-  return backups.reduce((least, { takenAtMs }) => Math.min(least, takenAtMs), sinceMs);
+  return backups.reduce((least, each) => Math.min(least, each.sinceMs ?? each.takenAtMs), sinceMs);
 }

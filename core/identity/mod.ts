@@ -32,8 +32,8 @@ export {
   standingIn,
 } from "./member_list.ts";
 export {
+  beganAnewAfter,
   compareWithBackup,
-  EMPTY_REVISION,
   kindOfStore,
   namesStore,
   provesStoreLost,

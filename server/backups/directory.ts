@@ -28,6 +28,7 @@ import {
   scheduledAmong,
   type ScheduledBackup,
   scheduledPath,
+  withBeginning,
   writeBackup,
 } from "./files.ts";
 
@@ -112,11 +113,6 @@ export class BackupDirectory {
     return this.#damaged.has(path);
   }
 
-  /** Returns the beginning of its store that a backup records. */
-  sinceMsOf({ path }: ScheduledBackup): number | undefined {
-    return this.#examined.get(path)?.point?.history?.sinceMs;
-  }
-
   /** Reads the names of the files, and the headers of new ones. */
   async list(): Promise<void> {
     const { host, directory, onProgress } = this.#options;
@@ -126,7 +122,10 @@ export class BackupDirectory {
       onProgress();
       const listed = scheduledAmong(names, directory);
       for (const { path } of listed) await this.#examine(path);
-      this.#listed = listed.map((backup) => this.#withRelation(backup));
+      this.#listed = listed.map((backup) =>
+        withBeginning(backup, this.#examined.get(backup.path)?.point)
+      )
+        .map((backup) => this.#withRelation(backup));
       this.#marked = new Set(markedAmong(names).values().map((name) => join(directory, name)));
     } catch (error) {
       this.#listed = [];

@@ -98,6 +98,8 @@ export interface ScheduledBackup {
   readonly revision: number;
   /** Whether a node has found that its store was set back, and does not continue this backup. */
   readonly isOfLostHistory?: boolean;
+  /** The time since which its store exists, if its header was read and records that. */
+  readonly sinceMs?: number;
 }
 
 /** An empty file with this suffix after the name of a backup marks it as of a lost history. */
@@ -142,6 +144,14 @@ export function scheduledAmong(names: readonly string[], directory: string): Sch
     });
   }
   return backups.sort(byRevision);
+}
+
+/** Adds the beginning of its store to a backup, if the point in its header records one. */
+export function withBeginning(
+  backup: ScheduledBackup,
+  point?: BackupHeader["point"],
+): ScheduledBackup {
+  return point?.history === undefined ? backup : { ...backup, sinceMs: point.history.sinceMs };
 }
 
 /** Orders backups by revision and then by time: a clock may be wrong. */

@@ -15,7 +15,7 @@ export function describeOthers(
   others: readonly ScheduledBackup[],
   { running, directory, dateMs }: {
     readonly running: RunningStore & { readonly storeId: string | null };
-    readonly directory: Pick<BackupDirectory, "isDamaged" | "sinceMsOf">;
+    readonly directory: Pick<BackupDirectory, "isDamaged">;
     readonly dateMs: number;
   },
 ): OtherBackupsJson[] {
@@ -29,10 +29,7 @@ export function describeOthers(
       ageMs: Math.max(0, dateMs - sound.takenAtMs),
     };
     if (namesStore(latest, running.storeId)) return { ...described, kind: "lost", setBack: true };
-    const sinceMs = backups.map((backup) => directory.sinceMsOf(backup)).find((each) =>
-      each !== undefined
-    );
-    return { ...described, kind: kindOfStore({ backups, sinceMs }, { running, others }) };
+    return { ...described, kind: kindOfStore({ backups }, { running, others }) };
   });
   const rank = ({ kind }: OtherBackupsJson) => kind === "lost" ? 1 : 0;
   return stores.sort((a, b) => rank(a) - rank(b)).slice(-STORES_MAX);

@@ -1,7 +1,7 @@
 // Sorts the scheduled backups of a directory by their stores. A directory has several after a restore, a
 // recovery, or the loss of all data directories.
 
-import { areTwoClusters, EMPTY_REVISION, provesStoreLost } from "@raftkv/core/identity/internal";
+import { beganAnewAfter, provesStoreLost } from "@raftkv/core/identity/internal";
 import type { ScheduledBackup } from "./files.ts";
 
 /**
@@ -43,7 +43,7 @@ function storeNamesOf(backups: readonly ScheduledBackup[]): Map<ScheduledBackup,
 
 /**
  * Returns the stores of backups in the order of their revisions, after those that seem to have begun empty
- * in the place of another. The order comes from the remaining files, and proves nothing.
+ * in the place of another. The order does not prove which one to restore.
  *
  * @param backups Those of each store in the order of their revisions.
  */
@@ -61,15 +61,4 @@ export function storesOf(backups: readonly ScheduledBackup[]): StoreBackups[] {
   ).sort((a, b) => a.latest.revision - b.latest.revision || a.endMs - b.endMs);
   const beganAnew = stores.filter((store) => stores.some((other) => beganAnewAfter(store, other)));
   return [...beganAnew, ...stores.filter((store) => !beganAnew.includes(store))];
-}
-
-/** Whether a store came after another with data, and does not continue it. */
-function beganAnewAfter(store: StoreBackups, earlier: StoreBackups): boolean {
-  const { storeId, revision } = earlier.latest;
-  if (store === earlier || store.beginMs < earlier.endMs || revision === EMPTY_REVISION) {
-    return false;
-  }
-  // A restore and a recovery change the id of the cluster. An upgrade only adds that of the store.
-  const first = store.backups[0]!;
-  return first.revision < revision || (!areTwoClusters(first, earlier.latest) && storeId !== null);
 }

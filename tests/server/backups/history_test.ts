@@ -98,6 +98,7 @@ Deno.test("only the store that began later has replaced the other, whichever fil
   for (let left = 2; left > 0; left--) {
     assertEquals((await run(site, accidental, 4)).directory?.others[0]?.kind, "lost");
     assertEquals(othersOf(await run(site, real, 4)), [`other ${SECOND} 3`]);
+    assertEquals((await listScheduled(site.directory)).at(-1)?.storeId, FIRST);
   }
 });
 

@@ -104,10 +104,10 @@ export const FAILING_DISKS: readonly Mutant[] = [
   },
   {
     row: "own 253",
-    bug: "the oldest remaining backup counts as the beginning of the running store",
-    file: "server/backups/schedule.ts",
-    anchor: "sinceMs: history?.sinceMs",
-    replacement: "sinceMs: history && undefined",
+    bug: "the oldest remaining backup counts as the beginning of a store",
+    file: "core/identity/backups.ts",
+    anchor: "each.sinceMs ?? each.takenAtMs",
+    replacement: "each.takenAtMs",
     killer: {
       harness: "test",
       file: "server/backups/history_test.ts",
