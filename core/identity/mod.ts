@@ -39,3 +39,11 @@ export {
   type Standing,
   standingIn,
 } from "./member_list.ts";
+export {
+  beganAnewAfter,
+  compareWithBackup,
+  kindOfStore,
+  namesStore,
+  provesStoreLost,
+  type RunningStore,
+} from "./backups.ts";
