@@ -1,6 +1,7 @@
 // Decides whose backups a command may read when the operator has named no store. Neither times nor
 // revisions show which of two stores is the real one.
 
+import { type BackedUpStore, existsSinceMs } from "./backups.ts";
 import { compareStores, type StoreIdentity } from "./relation.ts";
 
 /** A backup, as far as it identifies a store. */
@@ -38,7 +39,22 @@ export function storesToRollBackFrom<S extends Store>(
   running: StoreIdentity,
 ): readonly S[] {
   const own = historyOf(running, stores);
-  if (own.length > 0) return own;
+  return own.length > 0 ? own : onlyHistoryOf(stores);
+}
+
+/** Returns the only history that had ended when `own` began, as before a restore; else none. */
+export function predecessorOf<S extends Store & BackedUpStore>(
+  own: readonly S[],
+  stores: readonly S[],
+): readonly S[] {
+  if (own.length === 0) return [];
+  const sinceMs = Math.min(...own.map(existsSinceMs));
+  const hadEnded = ({ backups }: BackedUpStore) =>
+    backups.every(({ takenAtMs }) => takenAtMs <= sinceMs);
+  return onlyHistoryOf(stores.filter((store) => !own.includes(store) && hadEnded(store)));
+}
+
+function onlyHistoryOf<S extends Store>(stores: readonly S[]): readonly S[] {
   return stores.map(({ latest }) => historyOf(latest, stores))
     .find(({ length }) => length === stores.length) ?? [];
 }

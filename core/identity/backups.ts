@@ -102,6 +102,6 @@ export function beganAnewAfter(store: BackedUpStore, earlier: BackedUpStore): bo
 }
 
 /** Returns the earliest time at which a store is known to exist. An upgraded one is older than its record. */
-function existsSinceMs({ sinceMs = Infinity, backups }: BackedUpStore): number {
+export function existsSinceMs({ sinceMs = Infinity, backups }: BackedUpStore): number {
   return backups.reduce((least, each) => Math.min(least, each.sinceMs ?? each.takenAtMs), sinceMs);
 }

@@ -2,10 +2,52 @@
  * Decides how another node, a response or a backup relates to a store, and what follows from that.
  * These names may change in any release.
  *
+ * Raft assumes that disks keep their data. Nodes that lose theirs found a second store with the same
+ * settings, and an old disk begins a second history. Four facts tell them apart, in this order:
+ *
+ * | Fact                    | Origin                    | If it differs   | If it is equal |
+ * | ----------------------- | ------------------------- | --------------- | -------------- |
+ * | cluster id              | digest of the first list  | another store   | cannot tell    |
+ * | store id                | random, from version 6    | another store   | the same store |
+ * | directories of a member | random, one for each      | another store   | the same store |
+ * | beginning of a term     | its entry, from version 9 | another history | one history    |
+ *
+ * A missing fact is no difference. Only the proofs below stop a node, and no node deletes its files.
+ *
+ * | Who judges    | Evidence                                               | What follows           |
+ * | ------------- | ------------------------------------------------------ | ---------------------- |
+ * | an empty node | a listed member, or a peer that dials it, has the data | it heals, or is fenced |
+ * |               | a listed member is silent                              | with healing, it waits |
+ * | a member      | a peer of another store, or with another directory     | no link; both run      |
+ * |               | a later committed list of the same store lacks it      | it exits               |
+ * |               | a member that it never met knows its former directory  | it is fenced (1)       |
+ * |               | the leader knows that it has acknowledged more         | it is fenced           |
+ * |               | the leader has another history                         | it exits               |
+ * |               | a process with its id and directory runs at its URL    | it does not start      |
+ * | a sole voter  | peers with a quorum know its former directory          | it is fenced (1)       |
+ * |               | the cluster in its settings exists without it          | it exits (1)           |
+ * | any node      | a request names another store                          | it refuses             |
+ * | a client      | another store at an endpoint that never had its own    | `different_clusters`   |
+ * |               | another store at a member's URL; its own has a quorum  | it avoids that URL     |
+ * |               | the same; its own has none, and was replaced (2)       | it changes its store   |
+ * | `health`      | two stores, or two leaders that each confirm a quorum  | critical               |
+ * | the schedule  | a backup of its store, and not of another history      | it may rotate          |
+ * |               | one of another history, or of a lost store             | it stays; critical     |
+ * |               | any other                                              | it stays; a warning    |
+ * | a restore     | backups of several stores                              | the operator chooses   |
+ *
+ * 1. Unless its store was restored or recovered, which an operator does on purpose.
+ * 2. The other store has a new cluster id, or more of the members respond for it.
+ *
  * @module
  */
 
-export { mayBeBackupOf, storesToRollBackFrom, storeToRestore } from "./backup_choice.ts";
+export {
+  mayBeBackupOf,
+  predecessorOf,
+  storesToRollBackFrom,
+  storeToRestore,
+} from "./backup_choice.ts";
 export { decodeAcceptedStore, encodeAcceptedStore } from "./accepted_store.ts";
 export {
   describeStore,

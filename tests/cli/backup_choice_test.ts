@@ -47,10 +47,10 @@ Deno.test("list --latest and rollback skip and report damaged backups, and fail 
     for (const line of [list, rollback]) assertEquals((await node.command(line)).code, 5);
   }));
 
-Deno.test("list --latest and rollback take another store's backup only by its name", () =>
+Deno.test("list --latest and rollback take a later store's backup only by its name", () =>
   withNode(async (node) => {
     using folder = new TemporaryDirectory();
-    const other = await save(node, { folder, day: 1, store: OTHER });
+    const other = await save(node, { folder, day: 3, store: OTHER });
     const revision = /Z-(\d+)-/.exec(other)![1];
     await save(node, { folder, day: 2 });
     const list = `snapshot list ${folder.path} --latest`;
@@ -58,7 +58,7 @@ Deno.test("list --latest and rollback take another store's backup only by its na
     for (const line of [list, rollback]) {
       const { code, stdout, stderr } = await node.command(line);
       assertEquals([code, stdout], [1, ""]);
-      assertStringIncludes(stderr, `\n  ${OTHER}: 1 backup from 2000-01-01`);
+      assertStringIncludes(stderr, `\n  ${OTHER}: 1 backup from 2000-01-03`);
     }
     for (const source of [`--from ${other}`, "--to now"]) {
       assertEquals((await node.command(`rollback --all ${source} --store ${OTHER} --yes`)).code, 2);
@@ -67,5 +67,15 @@ Deno.test("list --latest and rollback take another store's backup only by its na
 
     assertEquals((await node.command(`${list} --store ${OTHER}`)).stdout, `${other}\n`);
     await node.command(`${rollback} --store ${OTHER}`);
+    assertEquals((await node.kv.get("k"))?.value, 3);
+  }));
+
+Deno.test("a rollback reaches back into the store before the running one", () =>
+  withNode(async (node) => {
+    using folder = new TemporaryDirectory();
+    const earlier = await save(node, { folder, day: 1, store: OTHER });
+    const revision = /Z-(\d+)-/.exec(earlier)![1];
+    await save(node, { folder, day: 2 });
+    await node.command(`rollback --all --from ${folder.path} --to ${revision} --yes`);
     assertEquals((await node.kv.get("k"))?.value, 1);
   }));

@@ -6,10 +6,12 @@ import { LIMITS } from "@raftkv/core";
 import { escapeBytes } from "@raftkv/core/codec";
 import {
   mayBeBackupOf,
+  predecessorOf,
   type StoreIdentity,
   storesToRollBackFrom,
 } from "@raftkv/core/identity/internal";
 import { type Key, keyFromBytes, type KvRecord, type KvView, prefixEnd } from "@raftkv/core/kv";
+import type { StoreBackups } from "@raftkv/server/backup-files";
 import type { Invocation } from "../../command.ts";
 import { CommandFailure, UsageError } from "../../failures.ts";
 import { describeTime, type Moment, type Point, pointOf } from "../../parse/moment.ts";
@@ -74,8 +76,7 @@ export async function backupSource(
 }
 
 /**
- * Yields the files that may have the point: a store's first sound backup after it, whose history may
- * reach back to it, then the last one before it.
+ * Yields the files that may have the point: those of the running store, then those of the one before it.
  *
  * @throws {CommandFailure} if all are damaged, or the operator must choose a store
  */
@@ -95,7 +96,25 @@ async function* candidatesFor(
     return yield path;
   }
   const all = await storesIn(path);
-  const stores = name === undefined ? storesToRollBackFrom(all, running) : [storeAmong(all, name)];
+  const own = name === undefined ? storesToRollBackFrom(all, running) : [storeAmong(all, name)];
+  const earlier = name === undefined ? predecessorOf(own, all) : [];
+  const hasOwn = yield* around(point, own, checker);
+  const hasEarlier = yield* around(point, earlier, checker);
+  if (name === undefined && own.length + earlier.length < all.length) {
+    throw severalStores(path, all);
+  }
+  if (!hasOwn && !hasEarlier) throw allDamaged(path);
+}
+
+/**
+ * Yields the first sound backup after the point, whose history may reach back to it, then the last one
+ * before it. Returns whether there was any.
+ */
+async function* around(
+  point: Point,
+  stores: readonly StoreBackups[],
+  checker: BackupChecker,
+): AsyncGenerator<string, boolean> {
   const backups = stores.flatMap((store) => store.backups);
   const beforeCount = 1 +
     backups.findLastIndex(({ revision, takenAtMs }) =>
@@ -105,8 +124,7 @@ async function* candidatesFor(
   if (after !== null) yield after.path;
   const before = await checker.firstSound(backups.slice(0, beforeCount).reverse());
   if (before !== null) yield before.path;
-  if (name === undefined && stores.length < all.length) throw severalStores(path, all);
-  if (after === null && before === null) throw allDamaged(path);
+  return after !== null || before !== null;
 }
 
 function revisionIn({ times, compactRevision }: KvView, point: Point): number | undefined {

@@ -1,5 +1,9 @@
 import { assertEquals } from "@std/assert";
-import { storesToRollBackFrom, storeToRestore } from "@raftkv/core/identity/internal";
+import {
+  predecessorOf,
+  storesToRollBackFrom,
+  storeToRestore,
+} from "@raftkv/core/identity/internal";
 
 /** Returns a store with one backup, from `REVISION-CLUSTER` or `REVISION-CLUSTER-STORE`. */
 function storeOf(name: string) {
@@ -35,4 +39,18 @@ Deno.test("a rollback reads the running store's backups or the only store's, in 
       assertEquals(chosen.map(({ name }) => name).join(" "), read, found);
     }
   }
+});
+
+Deno.test("a rollback goes on to the only store that had ended at the recorded beginning", () => {
+  const taken = (storeId: string, times: { sinceMs: number; takenAtMs: number }) => {
+    const latest = { revision: 9, clusterId: "c", storeId, ...times };
+    return { latest, backups: [latest] };
+  };
+  const first = taken("a", { sinceMs: 10, takenAtMs: 20 });
+  const second = taken("b", { sinceMs: 30, takenAtMs: 40 });
+  const running = taken("c", { sinceMs: 50, takenAtMs: 90 });
+  const accidental = taken("d", { sinceMs: 60, takenAtMs: 70 });
+  assertEquals(predecessorOf([running], [second, running, accidental]), [second]);
+  assertEquals(predecessorOf([running], [running, accidental]), []);
+  assertEquals(predecessorOf([running], [first, second, running]), []);
 });
