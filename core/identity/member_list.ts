@@ -7,6 +7,7 @@ import {
   compareStores,
   isOtherDirectory,
   type MemberDirectory,
+  type Relation,
   type StoreIdentity,
 } from "./relation.ts";
 import { isRestored, type Roster, type RosterAnswer } from "./roster.ts";
@@ -40,8 +41,11 @@ export type Standing = "member" | "removed" | "other_directory" | "other_store" 
 
 /** Returns what a list proves about a node. Ids are never reused, so a removal is final. */
 export function standingIn(list: MemberList, own: OwnMembership): Standing {
-  if (isOfOtherStore(list, own)) return "other_store";
-  if (!list.committed) return "unknown";
+  const relation = relationOf(list, own);
+  if (relation === "other") return isEmptiedMember(own, list) ? "other_directory" : "other_store";
+  // A node whose log records no directory has no data to lose, and can get no better proof.
+  const hasData = own.configuration.members.some(({ incarnation }) => incarnation !== undefined);
+  if (!list.committed || (relation === "unknown" && hasData)) return "unknown";
   const listed = list.members.find(({ id }) => id === own.self.id);
   if (listed === undefined) return isOutdated(list, own) ? "unknown" : "removed";
   return isOtherDirectory(listed.incarnation, own.self.incarnation) ? "other_directory" : "member";
@@ -66,7 +70,7 @@ export function mayBeEmptiedFounder(own: OwnMembership, members: readonly Member
 export function mustYield(own: OwnMembership, list: MemberList): boolean {
   if (areTwoClusters(own, list) || !mayBeEmptiedFounder(own, list.members)) return false;
   // Indexes compare only within one store.
-  return isOfOtherStore(list, own) || !isOutdated(list, own);
+  return relationOf(list, own) === "other" || !isOutdated(list, own);
 }
 
 /** Whether a response comes from this node itself, or from a process on a copy of its directory. */
@@ -87,8 +91,22 @@ export function isListedCluster(
     response.members.some(({ id }) => hasName(id, listed.nodeId));
 }
 
-function isOfOtherStore(list: MemberList, own: OwnMembership): boolean {
-  return compareStores({ ...own, members: own.configuration.members }, list) === "other";
+function relationOf(list: MemberList, own: OwnMembership): Relation {
+  return compareStores({ ...own, members: own.configuration.members }, list);
+}
+
+/**
+ * Whether a list knows the node by another directory, and has met a founder that the node's store has
+ * not. This is `provesLoss` for a founder that has healed, and so gets no handshake.
+ */
+function isEmptiedMember(own: OwnMembership, list: MemberList): boolean {
+  if (areTwoClusters(own, list) || isRestored(own.index)) return false;
+  const isMetByList = (name: string) =>
+    list.members.some(({ id, incarnation }) => hasName(id, name) && incarnation !== undefined);
+  return compareStores({ members: [own.self] }, list) === "other" &&
+    own.configuration.members.some(({ id, incarnation }) =>
+      incarnation === undefined && isMetByList(id)
+    );
 }
 
 /** Whether the node's log has a later membership, as when the list comes from an old disk. */

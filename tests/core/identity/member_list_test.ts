@@ -67,12 +67,13 @@ Deno.test("two stores compare by the strongest evidence that both give", () => {
   }
 });
 
-Deno.test("a member leaves only by a committed and later list that is not of another store", () => {
+Deno.test("a member leaves only by a committed and later list of its own store", () => {
   const cases = [
     [list("n1=A n2=B"), "member"],
     [list("n2=B n3=C"), "removed"],
     [list("n2=B n3=C", { storeId: null }), "removed"],
-    [list("n4=D n5=E", { storeId: null }), "removed"],
+    [list("n4=D n5=E", { storeId: null }), "unknown"],
+    [list("n4=D n5=E"), "removed"],
     [list("n2=B n3=C", { committed: false }), "unknown"],
     [list("n2=B n3=C", { clusterId: "d" }), "other_store"],
     [list("n4=D", { storeId: "t" }), "other_store"],
@@ -89,6 +90,16 @@ Deno.test("an emptied member, and one whose own log lacks it, leave by any list 
   const emptied = own("n1 n2 n3", { storeId: null, index: 0 });
   assertEquals(standingIn(list("n1=X n2=B n3=C"), emptied), "other_directory");
   assertEquals(standingIn(list("n2=B n3=C", { index: 5 }), own("n2=B n3=C")), "removed");
+});
+
+Deno.test("a member of a second store leaves only for a store that has met a founder which its own has not", () => {
+  const healed = list("n1=X n2=Y n3.0123abcd=Z", { storeId: "t" });
+  assertEquals(standingIn(healed, own("n1=A n2=B n3")), "other_directory");
+  assertEquals(standingIn(healed, own("n1=A n2=B n3=C")), "other_store");
+  assertEquals(
+    standingIn(list("n1=X n2=Y n3", { storeId: "t" }), own("n1=A n2=B n3")),
+    "other_store",
+  );
 });
 
 Deno.test("only a sole voter yields, and only to members that know it by another directory", () => {
