@@ -3,7 +3,7 @@
 import { type CommittedPoint, compareHistories } from "./history.ts";
 import { areTwoClusters, compareIds, type Relation } from "./relation.ts";
 
-/** What the name and the header of a backup show. */
+/** A backup, as its name and its header describe it. */
 export interface NamedBackup {
   readonly clusterId: string;
   readonly storeId: string | null;

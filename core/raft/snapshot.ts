@@ -9,7 +9,7 @@ export interface TermStart extends LogPosition {
   readonly timeMs: number;
 }
 
-/** What a snapshot records of the entries that it replaces. */
+/** The record that a snapshot keeps of the entries that it replaces. */
 export interface LogHistory {
   /** The time of the first recorded entry. That is the store's first, unless the store was upgraded. */
   readonly sinceMs: number;

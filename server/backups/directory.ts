@@ -56,7 +56,7 @@ export interface BackupDirectoryOptions {
 /** The verifier of a state that the node cannot check: the digest of a backup decides. */
 export const TRUSTING: StateRestorer = { push() {}, finish() {} };
 
-/** What a node has learned about a file. */
+/** The facts that a node has learned about a file. */
 interface Examined {
   /** The point in its header; undefined if that is damaged. */
   readonly point: SnapshotPoint | undefined;
