@@ -14,6 +14,7 @@ function reasonOf(nodeId: NodeId, roles: Partial<Configuration>): Promise<string
   const node = {
     nodeId,
     clusterId: "c1",
+    storeId: null,
     isRemoved: false,
     isStopping: false,
     isStateLost: false,
