@@ -30,7 +30,8 @@ export const watchHandler: RouteHandler = async (c, route) => {
     caller,
     encode: isLines ? encodeLine : encodeEvent,
   });
-  const type = isLines ? "application/x-ndjson" : "text/event-stream";
+  // Python's `requests` reads any `text/*` without a charset as Latin-1.
+  const type = isLines ? "application/x-ndjson" : "text/event-stream; charset=utf-8";
   return replyBytes(c, stream, { type, isEndless: true });
 };
 

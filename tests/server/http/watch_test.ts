@@ -200,7 +200,7 @@ Deno.test("as server-sent events, each message carries the id from which a brows
   await put(app, "a");
   const read = async (init: RequestInit) => {
     const answer = await app.request("/v1/watch?key=a&revision=2", init);
-    assertEquals(answer.headers.get("content-type"), "text/event-stream");
+    assertEquals(answer.headers.get("content-type"), "text/event-stream; charset=utf-8");
     assertEquals(answer.headers.get("x-accel-buffering"), "no");
     const reader = answer.body!.pipeThrough(new TextDecoderStream()).getReader();
     const [first, second] = [(await reader.read()).value, (await reader.read()).value];
