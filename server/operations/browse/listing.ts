@@ -64,7 +64,7 @@ async function detailedJson(
   const one = { start: key, end: keyAfter(key), revision, asViews: true, limit: 1, bytesMax: 1 };
   const record = view.range(one).records[0]!;
   const details = JSON.stringify({
-    preview: previewOf(record, indexIn?.(record.value)),
+    preview: previewOf(record, indexIn),
     sizeBytes: record.value.length,
     memoryBytes: memoryBytesOf(record),
     timeMs: view.times.timeOf(record.modRevision),

@@ -1,5 +1,5 @@
 // Decides whether a record contains a string: in its stored bytes, or in the text that people see for
-// a key or value of Deno KV.
+// JSON with escapes and for a key or value of Deno KV.
 
 import {
   databaseOf,
@@ -16,6 +16,7 @@ import {
 import { decodeUtf8 } from "@raftkv/core/codec";
 import { type Key, keyToBytes, type KvRecord } from "@raftkv/core/kv";
 import { keyText } from "../../json/kv_json.ts";
+import { readableJsonOf } from "./readable_json.ts";
 import type { Scan } from "./scan.ts";
 
 /** The subject of a search. */
@@ -51,10 +52,14 @@ export class Matcher {
     this.#sharedParts = Math.max(0, folders - 2);
   }
 
-  /** Whether the stored bytes contain the string. */
-  matchesStored({ key, value }: KvRecord): boolean {
+  /** Whether the stored bytes contain the string, with or without the escapes of JSON. */
+  matchesStored(record: KvRecord): boolean {
     const { prefix, contains, values } = this.#wanted;
-    return key.includes(contains, prefix.length) || (values && this.#isFoundIn(value));
+    if (record.key.includes(contains, prefix.length)) return true;
+    if (!values) return false;
+    if (this.#isFoundIn(record.value)) return true;
+    const readable = readableJsonOf(record);
+    return readable !== null && this.#isFoundIn(readable);
   }
 
   /** Whether {@linkcode matchesShown} may find what {@linkcode matchesStored} does not. */
@@ -112,8 +117,12 @@ export function finderOf(part: Uint8Array): (value: Uint8Array) => number {
   }
   for (let at = 1; at < part.length; at++) fallbacks[at + 1] = extend(fallbacks[at]!, part[at]!);
   return (value) => {
+    const first = part[0];
+    const { length } = value;
     let matched = 0;
-    for (let at = 0; at < value.length; at++) {
+    for (let at = 0; at < length; at++) {
+      // Most bytes begin no match.
+      if (matched === 0 && value[at] !== first) continue;
       matched = extend(matched, value[at]!);
       if (matched === part.length) return at + 1 - matched;
     }

@@ -4,6 +4,7 @@ import { denoKeyOf, piecesOfValue } from "@raftkv/core/deno-kv";
 import type { KvRecord } from "@raftkv/core/kv";
 import { keyText } from "../../json/kv_json.ts";
 import { PARSED_BYTES_MAX } from "./matcher.ts";
+import { ESCAPE_BYTES, readableJsonOf } from "./readable_json.ts";
 
 const LENGTH_MAX = 120;
 /** Enough for the longest preview, also of characters with four bytes. */
@@ -21,16 +22,29 @@ const UNREADABLE = /[\x00-\x08\x0e-\x1f\x7f-\x9f\ufffd]/;
 const decoder = new TextDecoder();
 
 /**
- * Returns text and JSON as stored, a value of Deno KV as programs see it, and of binary data the readable
- * parts or else the first bytes. It ends with `…` if the value has more.
+ * Returns text as stored, JSON without needless escapes, a value of Deno KV as programs see it, and of
+ * binary data the readable parts or else the first bytes. It ends with `…` if the value has more.
  *
- * @param matchAt The place of a search's match in the stored value, which the preview includes; -1 for none.
+ * @param indexIn Finds the match of a search in a value. The preview includes it.
  */
-export function previewOf(record: KvRecord, matchAt = -1): string {
-  const { value } = record;
+export function previewOf(record: KvRecord, indexIn?: (value: Uint8Array) => number): string {
   const notation = notationOf(record);
   if (notation !== "") return lineOf(notation, { isCut: false });
-  if (matchAt <= 2 * CONTEXT_BYTES) return sampleOf(value, { hasMatch: matchAt >= 0 });
+  const { value, encoding } = record;
+  if (indexIn === undefined) {
+    const start = value.subarray(0, (SAMPLE_BYTES + 1) * ESCAPE_BYTES);
+    return sampleOf(readableJsonOf({ value: start, encoding }) ?? value, { hasMatch: false });
+  }
+  const readable = readableJsonOf(record);
+  for (const form of readable === null ? [value] : [readable, value]) {
+    const matchAt = indexIn(form);
+    if (matchAt >= 0) return sampleAround(form, matchAt);
+  }
+  return sampleOf(readable ?? value, { hasMatch: false });
+}
+
+function sampleAround(value: Uint8Array, matchAt: number): string {
+  if (matchAt <= 2 * CONTEXT_BYTES) return sampleOf(value, { hasMatch: true });
   let start = matchAt - CONTEXT_BYTES;
   while (start < matchAt && (value[start]! & 0xc0) === 0x80) start++;
   return `…${sampleOf(value.subarray(start), { hasMatch: true })}`;
