@@ -1,7 +1,7 @@
 // The HTTP API of a node as a Hono app. docs/HTTP.md describes it.
 
 import { type Context, Hono } from "hono";
-import { ApiError, type OperationName } from "@raftkv/core/api";
+import { ApiError, FAILURES, type OperationName } from "@raftkv/core/api";
 import { Origins } from "../config/origins.ts";
 import type { Dispatcher } from "../etcd/protocol/dispatcher.ts";
 import { failureResponse } from "../listener/message.ts";
@@ -48,6 +48,9 @@ const HANDLERS: Partial<Record<OperationName, RouteHandler>> = {
   auditLog: auditHandler,
 };
 
+const AT_ROOT = `${FAILURES.route_not_found.meaning} Keys are at /v1/kv/KEY, and /reference ` +
+  "lists all routes. A browser gets the dashboard here.";
+
 /** Creates the app of a key-value store. */
 export function createApp(
   service: KvService,
@@ -72,7 +75,7 @@ export function createApp(
     // It asks about the server as a whole (RFC 9110, section 9.3.7).
     c.req.method === "OPTIONS" && c.req.path === "*"
       ? replyEmpty(c)
-      : replyFailure(c, new ApiError("route_not_found"))
+      : replyFailure(c, new ApiError("route_not_found", c.req.path === "/" ? AT_ROOT : undefined))
   );
   app.onError((error, c: Context) => onError(error, c));
   return app;

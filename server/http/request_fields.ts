@@ -117,6 +117,9 @@ function addBodyFields(
   const given = fieldsOf(body);
   for (const name of Object.keys(given)) {
     if (locations.get(name) === "body") continue;
+    if (locations.get(name) === "query") {
+      throw new ApiError("invalid_body", `Put ${name} in the query, not in the body.`);
+    }
     const unknown = JSON.stringify(name.slice(0, 40));
     throw new ApiError("invalid_body", `The body has an unknown field: ${unknown}.`);
   }

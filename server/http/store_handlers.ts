@@ -15,6 +15,7 @@ import {
   needsOf,
   type ReadCall,
   repeatRead,
+  type ServiceCall,
   type ServiceResponse,
 } from "../service/service_call.ts";
 import {
@@ -38,8 +39,13 @@ export const operationHandler: RouteHandler = async (c, route) => {
   const { schema } = route;
   invariant("parseCall" in schema, "a route without a call has a handler of its own");
   if (route.method !== "get") refuseCondition(c, schema);
-  const fields = requestFields(c, route);
-  const call = schema.parseCall(fields instanceof Promise ? await fields : fields, service.host);
+  let call: ServiceCall;
+  try {
+    const fields = requestFields(c, route);
+    call = schema.parseCall(fields instanceof Promise ? await fields : fields, service.host);
+  } catch (error) {
+    throw route.name === "put" ? withFormOfPut(error) : error;
+  }
   const executed = await execute(service, call, caller);
   // A write has taken effect, so that its response can neither wait nor be refused.
   if (call.kind !== "read" || typeof executed.result.json === "string") {
@@ -51,6 +57,14 @@ export const operationHandler: RouteHandler = async (c, route) => {
   if (parts === undefined) return readAgain(c, call);
   return replyInPieces(c, piecesOfText(parts, "\n"), { call, revision, served, type: JSON_TYPE });
 };
+
+/** Adds the right form to the refusal of a body. Other stores take the bare value. */
+function withFormOfPut(error: unknown): unknown {
+  if (!(error instanceof ApiError)) return error;
+  if (error.code !== "invalid_json" && error.code !== "invalid_body") return error;
+  const form = 'Send {"value": ...}, and check that your shell keeps the double quotes.';
+  return new ApiError(error.code, `${error.message} ${form}`);
+}
 
 /** Repeats a read once its response has a window, so that it holds no result while it waits. */
 async function readAgain(c: ApiContext, call: ReadCall): Promise<Response> {

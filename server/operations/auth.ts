@@ -153,7 +153,7 @@ const NEW_TOKEN = {
   timeout,
   name,
   roles: listOf(name, ROLES_MAX).meta({ description: "The names of its roles." }),
-  ttl: integer(1, TEN_YEARS_SECONDS).optional().meta({
+  ttl: integer(1, TEN_YEARS_SECONDS, { unit: "seconds" }).optional().meta({
     description: "Seconds until it expires; by default it does not.",
   }),
 };

@@ -62,9 +62,13 @@ export const bound: z.ZodType<Key, string> = text.transform((value, context) => 
 });
 
 /** Creates the schema of an integer within bounds, as a number or a string. */
-export function integer(min: number, max = Number.MAX_SAFE_INTEGER): z.ZodType<number> {
+export function integer(
+  min: number,
+  max = Number.MAX_SAFE_INTEGER,
+  { unit }: { readonly unit?: string } = {},
+): z.ZodType<number> {
   // Each part has the rule, since a union reports the error of the closest part.
-  const whole = rule(`must be an integer from ${min} to ${max}`);
+  const whole = rule(`must be an integer from ${min} to ${max}${unit ? `, in ${unit}` : ""}`);
   const isWithin = (value: number) => Number.isSafeInteger(value) && value >= min && value <= max;
   const digits = z.string(whole).regex(/^\d{1,16}$/, whole).transform(Number)
     .refine(isWithin, whole);
@@ -85,7 +89,9 @@ export const int64: z.ZodType<bigint> = z.unknown().transform((given, context) =
 }).meta({ override: { type: ["integer", "string"], format: "int64", pattern: "^-?\\d{1,19}$" } });
 
 /** A boolean. */
-export const flag: z.ZodType<boolean, boolean> = z.boolean(rule("must be true or false"));
+export const flag: z.ZodType<boolean, boolean> = z.boolean(
+  rule("must be true or false, in lower case and without quotes"),
+);
 
 /** Creates the schema of one of several names. */
 export function choice<const Name extends string>(names: readonly Name[]): z.ZodType<Name> {
@@ -161,6 +167,6 @@ export const revision: z.ZodType<number | undefined> = integer(1).optional().met
 export const leaseId: z.ZodType<number> = integer(1);
 
 /** A time to live in seconds. */
-export const ttlSeconds: z.ZodType<number> = integer(1, TTL_SECONDS_MAX);
+export const ttlSeconds: z.ZodType<number> = integer(1, TTL_SECONDS_MAX, { unit: "seconds" });
 
 const encoder = new TextEncoder();
