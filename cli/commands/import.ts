@@ -37,8 +37,8 @@ export const importCommand: Command = {
     ...ETCD_FLAGS,
   ],
   details: [
-    "Reads what raftkv export, etcdctl (JSON) and consul kv export write, CSV, .env files, and " +
-    "a JSON object whose names are the keys. Text must be UTF-8, or UTF-16 with a byte-order " +
+    "Reads what raftkv export, etcdctl (JSON) and consul kv export write, CSV, .env and " +
+    ".properties files, and a JSON object whose names are the keys. Text must be UTF-8, or UTF-16 with a byte-order " +
     "mark. docs/guides/moving.md shows how to move from each store.",
     "It also reads the SQLite file of Deno.openKv, and the URL of a Deno KV server, whose token " +
     "is DENO_KV_ACCESS_TOKEN. Their keys go into the database that --database names.",
@@ -66,6 +66,10 @@ export const importCommand: Command = {
       meaning: "Continue after 612 keys",
     },
   ],
+  mistakes: {
+    "--prefix": "keys are stored as the file names them; for an export, use " +
+      `jq -c '.key = "app/" + .key' FILE | raftkv import -`,
+  },
   run: importFile,
 };
 
@@ -104,12 +108,14 @@ async function importFile(invocation: Invocation): Promise<ExitCode> {
   const { openInput } = await import("./import/input.ts");
   let input: Input;
   try {
-    input = await openInput(content, { format, sizeBytes });
+    input = await openInput(content, { format, path, sizeBytes });
   } catch (error) {
     throw explainFailure({ before: 0, pair: undefined, error }, { signal });
   }
   for (const note of input.notes ?? []) await invocation.output.note(note);
-  const reopen = async () => await openInput((await openFile(invocation, path)).stream, { format });
+  if (input.warning !== undefined) await invocation.output.note(input.warning);
+  const reopen = async () =>
+    await openInput((await openFile(invocation, path)).stream, { format, path });
   return flags.has("dry-run")
     ? await show(invocation, { input, signal })
     : await store(invocation, { input, skip, signal, reopen: sizeBytes ? reopen : null });
@@ -166,7 +172,8 @@ async function store(invocation: Invocation, source: Source): Promise<ExitCode> 
     return owned.use(new EtcdTarget(invocation, { timeoutMs: timeoutMsOf(invocation), signal }));
   };
   const { output } = invocation;
-  const putAll = writerFor(client);
+  let replaced = 0;
+  const putAll = writerFor(client, (count) => replaced += count);
   const native: PairWriter = (pairs) => output.track(putAll(pairs));
   const viaEtcd: PairWriter = async (pairs) => {
     const target = await (etcd ??= openEtcd());
@@ -199,6 +206,11 @@ async function store(invocation: Invocation, source: Source): Promise<ExitCode> 
     json: { stored, leased, format, notes, elapsedMs, ...outcome },
     text: `${text}, read as ${format}${skipped(leased)}`,
   });
+  if (replaced > 0) {
+    // The writer for etcd's API does not count.
+    const bound = etcd === undefined ? "" : "at least ";
+    await output.note(`replaced ${bound}${counted(replaced, "value")}`);
+  }
   return EXIT.ok;
 }
 

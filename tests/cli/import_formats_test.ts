@@ -313,3 +313,30 @@ Deno.test("a title or another delimiter in the values does not cost an error for
     assertEquals(errorsIn(head + rows + rows), errorsIn(head + rows), head);
   }
 });
+
+Deno.test("properties have the separators, escapes and continued lines of Java", async () => {
+  const lines = ["! c", "a\\ b : x\\=\\u00df #1 ", 'c "${d}"', "e=1,\\", "   2", "f"];
+  const pairs = ["properties", 'a b="x=ß #1 "', 'c="\\"${d}\\""', 'e="1,2"', 'f=""'];
+  for (const end of ["\n", "\r\n", "\r"]) {
+    assertEquals(await read(lines.join(end), "properties"), pairs);
+  }
+  await refuses("# \\u\na=\\\\u\nb=C:\\users", 3, "four hexadecimal digits", "properties");
+  await refuses("a=1\n=2", 2, "key is empty", "properties");
+});
+
+Deno.test("properties are ISO-8859-1 unless they are UTF-8, or seem to be something else", async () => {
+  const file = (...value: number[]) => Uint8Array.of(0x61, 0x3d, ...value);
+  assertEquals(await read(file(0xe4), "properties"), ["properties", 'a="ä"']);
+  assertEquals(await read(file(0xc3, 0xa4), "properties"), ["properties", 'a="ä"']);
+  await refuses(file(0x80), 1, "not UTF-8", "properties");
+  await refuses(file(0xc3, 0xa4, 0xe4), 1, "not UTF-8", "properties");
+});
+
+Deno.test("properties are known by the name of the file, and in a pipe they get a note", async () => {
+  const text = "a=b\\:c\n";
+  const given = { stdin: text, files: { "x.properties": text } };
+  const run = (...args: string[]) => raftkv(["import", "--dry-run", ...args], given);
+  assertStringIncludes((await run("x.properties")).stdout, "a = b:c");
+  assertStringIncludes((await run("x.properties", "--format", "env")).stdout, "a = b\\:c");
+  assertStringIncludes((await run("-")).stderr, "--format properties");
+});

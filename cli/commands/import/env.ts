@@ -73,7 +73,8 @@ function plainValue(text: string, line: number): string {
 function checkVariables(value: string, line: number): void {
   const [variable] = /(?<!\\)\$(?:\w+|\{[^}]*\}?)/.exec(value) ?? [];
   if (variable === undefined) return;
-  throw new BadLine(line, `${variable} may refer to a variable: put the value in single quotes`);
+  const advice = "put the value in single quotes to store it as it is, or write what it stands for";
+  throw new BadLine(line, `${variable} may refer to a variable: ${advice}`);
 }
 
 function match(pattern: RegExp, text: string, at: number): RegExpExecArray | null {

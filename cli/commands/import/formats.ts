@@ -6,6 +6,7 @@ import { readEtcdSimple } from "./etcd_simple.ts";
 import { readJson } from "./json_text.ts";
 import { BadLine } from "../../failures.ts";
 import type { Format, Pairs } from "./pair.ts";
+import { readProperties } from "./properties.ts";
 import { isLikeRedis, readRedis } from "./redis.ts";
 
 /** The pairs of a text, and its format. */
@@ -20,13 +21,23 @@ export interface ReadText extends Pairs {
  * @throws {BadLine} if it has another format, or the format is not clear
  */
 export function readText(text: string, format?: Format): ReadText {
-  if (format === undefined && /^\s*(?:[{[]|$)/.test(text)) return readJson(text);
+  if (format === undefined && isLikeIni(text)) {
+    const advice = "write each line as SECTION.NAME=VALUE, and remove the [SECTION] lines";
+    throw new BadLine(1, `INI and TOML are not supported: ${advice}`);
+  }
+  if (format === undefined && isLikeJson(text)) return readJson(text);
   const known = format ?? formatOf(text);
   switch (known) {
     case "csv":
       return { format: known, ...readCsv(text) };
     case "env":
-      return { format: known, pairs: readEnv(text) };
+      return {
+        format: known,
+        pairs: readEnv(text),
+        warning: format ? undefined : javaWarning(text),
+      };
+    case "properties":
+      return { format: known, pairs: readProperties(text) };
     case "redis":
       return { format: known, pairs: readRedis(text) };
     case "etcd-simple":
@@ -34,6 +45,27 @@ export function readText(text: string, format?: Format): ReadText {
     default:
       return readJson(text, known);
   }
+}
+
+/** Whether a text begins as an object or array does, or is blank. */
+export function isLikeJson(text: string): boolean {
+  return /^\s*(?:[{[]|$)/.test(text);
+}
+
+/** Whether the first line that is not a comment begins a section. */
+function isLikeIni(text: string): boolean {
+  const lines = text.split("\n", INI_LINES_MAX).map((line) => line.trim());
+  const first = lines.find((line) => /^[^#;]/.test(line)) ?? "";
+  return /^\[[a-z_][\w .:"/-]*\]$/i.test(first);
+}
+
+/** The lines in which the first section is looked for. */
+const INI_LINES_MAX = 1_000;
+
+/** Only its name tells a `.properties` file from a `.env` file, and a pipe has none. */
+function javaWarning(text: string): string | undefined {
+  if (!/\\(?:[:=]|u[\da-fA-F]{4})/.test(text)) return undefined;
+  return "escapes such as \\: and \\u00e9 stay as they are; for a file of Java, add --format properties";
 }
 
 const YAML = /^\s*(?:#[^\n]*\n\s*)*(?:---|%YAML|- |["']?[\w./-]+["']?:(?:\s|$))/;

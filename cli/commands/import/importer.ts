@@ -52,13 +52,19 @@ export interface ImportOptions {
   readonly onStored?: (stored: number, place: number) => void;
 }
 
-/** Returns the writer for the native API. */
-export function writerFor(kv: Kv): PairWriter {
-  return async (pairs) =>
+/**
+ * Returns the writer for the native API.
+ *
+ * @param onReplaced Called after each write with the number of its keys that had a value.
+ */
+export function writerFor(kv: Kv, onReplaced?: (count: number) => void): PairWriter {
+  return async (pairs) => {
     // The refusal of a put speaks of its key and value, not of an operation.
-    pairs.length === 1
-      ? await kv.put(pairs[0]!.key, pairs[0]!.value)
+    const { results } = pairs.length === 1
+      ? { results: [await kv.put(pairs[0]!.key, pairs[0]!.value)] }
       : await kv.txn().then(...pairs.map(({ key, value }) => put(key, value))).commit();
+    onReplaced?.(results.filter(({ version }) => version > 1).length);
+  };
 }
 
 /**

@@ -4,10 +4,11 @@
 import { concatBytes } from "@raftkv/core/bytes";
 import { decodeText, utf16Of } from "../../parse/text_encoding.ts";
 import { LINE_BYTES_MAX, readLines } from "./lines.ts";
-import { readText } from "./formats.ts";
+import { isLikeJson, type ReadText, readText } from "./formats.ts";
 import { fieldsOf, pairOf, type Writer, writerOf } from "./json_pairs.ts";
 import { BadLine } from "../../failures.ts";
 import type { Format, Pair, Pairs } from "./pair.ts";
+import { decodeProperties } from "./properties.ts";
 
 /** A pair, and its position in the input. */
 export interface PlacedPair {
@@ -17,7 +18,7 @@ export interface PlacedPair {
 }
 
 /** An input with its format. */
-export interface Input extends Pick<Pairs, "notes"> {
+export interface Input extends Pick<Pairs, "notes" | "warning"> {
   readonly format: Format;
   readonly pairs: AsyncIterable<PlacedPair> | Iterable<PlacedPair>;
   /** The position of its end; undefined if it is not known, as for standard input. */
@@ -30,12 +31,13 @@ const TEXT_BYTES_MAX = 268_435_456;
 /**
  * Detects the format of an input.
  *
- * @param options `format` and `sizeBytes`, if they are known.
+ * @param options `format`, `path` and `sizeBytes`, if they are known.
  * @throws {BadLine} if the format is unknown, or the input is wrong
  */
 export async function openInput(
   stream: ReadableStream<Uint8Array>,
-  { format, sizeBytes }: {
+  { format, path = "", sizeBytes }: {
+    readonly path?: string;
     readonly format?: Format | undefined;
     readonly sizeBytes?: number | undefined;
   } = {},
@@ -46,10 +48,30 @@ export async function openInput(
   if (writer !== null) {
     return { format: writer, pairs: pairsIn(rest(head, chunks), writer), end: sizeBytes };
   }
-  const text = decodeText(await readAll(head, chunks));
-  const read = readText(text, format);
+  const start = new TextDecoder().decode(head);
+  if (start.startsWith(BACKUP_START)) {
+    throw new BadLine(
+      1,
+      "This is a backup: raftkv rollback PREFIX --from FILE brings back its keys, and " +
+        "raftkv snapshot restore the whole store",
+    );
+  }
+  const isProperties = /\.properties$/i.test(path) && !isLikeJson(start);
+  const read = readWhole(
+    await readAll(head, chunks),
+    format ?? (isProperties ? "properties" : undefined),
+  );
   const pairs = read.pairs.map((pair, index) => ({ pair, place: index + 1 }));
   return { ...read, pairs, end: pairs.length };
+}
+
+/** The first bytes of a file of `raftkv snapshot save`. */
+const BACKUP_START = "RaftKVbk";
+
+function readWhole(bytes: Uint8Array, format: Format | undefined): ReadText {
+  if (format !== "properties") return readText(decodeText(bytes), format);
+  const { text, ...decoding } = decodeProperties(bytes);
+  return { ...readText(text, format), ...decoding };
 }
 
 async function* pairsIn(

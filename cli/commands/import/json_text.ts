@@ -6,13 +6,12 @@ import { checkJson } from "../../parse/json_check.ts";
 import { endOfValue, jsonParts, skipSpace } from "@raftkv/core/api/json-scanner";
 import { type Fields, fieldsOf, pairOf, type Writer, writerOf } from "./json_pairs.ts";
 import { BadLine } from "../../failures.ts";
-import { LineCounter, type Pair } from "./pair.ts";
+import { LineCounter, type Pair, type Pairs } from "./pair.ts";
 
 /** The pairs of a JSON text. */
-export interface JsonPairs {
+export interface JsonPairs extends Pairs {
   /** `json` if the names of one object are the keys. */
   readonly format: Writer | "json";
-  readonly pairs: readonly Pair[];
 }
 
 interface Item {
@@ -43,7 +42,14 @@ export function readJson(text: string, format?: JsonPairs["format"]): JsonPairs 
   const items = texts.flatMap(itemsOf);
   const writer = format ?? writerOfAll(items, first);
   const pairs = items.map(({ json, line }) => pairOf(fieldsOf(json, line), { writer, line }));
-  return { format: writer, pairs };
+  const isPartial = writer === "etcd" && hasMore(texts.at(-1)!);
+  return { format: writer, pairs, warning: isPartial ? PARTIAL : undefined };
+}
+
+const PARTIAL = "etcd has more keys than this file: run etcdctl get without --limit";
+
+function hasMore({ json }: Item): boolean {
+  return jsonParts(json).some((part) => part.name === "more" && part.json === "true");
 }
 
 /**

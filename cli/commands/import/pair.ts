@@ -12,6 +12,7 @@ export const FORMATS = [
   "redis",
   "csv",
   "env",
+  "properties",
 ] as const;
 
 /** The name of a text format. */
@@ -22,6 +23,8 @@ export interface Pairs {
   readonly pairs: readonly Pair[];
   /** Notes for the user on how the file was read. */
   readonly notes?: readonly string[];
+  /** A sign that the file is not what the user takes it for. It is no part of the result. */
+  readonly warning?: string | undefined;
 }
 
 /** A key and value to store. */
