@@ -13,7 +13,12 @@ import { printableKey } from "../terminal/printable.ts";
 import { withProgress } from "../terminal/progress.ts";
 import { notFound } from "./get.ts";
 import { noteWildcard } from "./list.ts";
-import { noteFragile, type RollbackLine, rollbackLine } from "./rollback/command_line.ts";
+import {
+  lineToPaste,
+  noteFragile,
+  type RollbackLine,
+  rollbackLine,
+} from "./rollback/command_line.ts";
 
 /** Deletes keys; the exit code is 4 if none exists. */
 export const delCommand: Command = {
@@ -169,7 +174,9 @@ async function deletePrefixes(
     json: { ...response, ...outcome, ...undo },
     text: `deleted ${counted(deleted, "key")} at revision ${revision}`,
   });
-  if (isOffered) { for (const line of lines) await check.offer(outcome, line); }
+  if (isOffered) {
+    for (const rollback of rollbacks) await check.offer(outcome, lineToPaste(rollback, invocation));
+  }
   if (outcome.undoable !== false) await noteFragile(output, fragile);
   return EXIT.ok;
 }

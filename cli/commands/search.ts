@@ -7,8 +7,7 @@ import { UsageError } from "../failures.ts";
 import { DENO_KEY_HELP } from "../parse/keys.ts";
 import { AT_FLAG, STALE_FLAG } from "../parse/read_options.ts";
 import { countIn } from "../parse/units.ts";
-import { responseJson } from "../terminal/output.ts";
-import { printable, printableKey } from "../terminal/printable.ts";
+import { printable, printableJson, printableKey } from "../terminal/printable.ts";
 import { planScan, SCAN_HELP } from "./scan.ts";
 
 /** Lists the keys that contain a text, or whose values do. */
@@ -48,7 +47,7 @@ async function search(invocation: Invocation, contains: string, argument = ""): 
   await using client = connectFor(invocation, { isLong: true });
   const { prefixes, options } = await planScan(invocation, { client, argument });
   const wanted = { ...options, contains, values: !flags.has("skip-values"), details };
-  const line = output.isJson ? responseJson : lineOf;
+  const line = output.isJson ? printableJson : lineOf;
   let count = 0;
   for (const prefix of prefixes) {
     for (let position = {}; count < countMax;) {

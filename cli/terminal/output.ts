@@ -2,6 +2,7 @@
 
 import { KvError, RawValue } from "@raftkv/client";
 import { FAILURES } from "@raftkv/core/api";
+import { printableJsonText } from "@raftkv/core/api/printable";
 import { CommandFailure, isInDoubt, reasonOf, saysRefused, UsageError } from "../failures.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import { REMEDIES } from "./remedies.ts";
@@ -41,9 +42,10 @@ export class Output {
     }
   }
 
-  /** Writes lines unchanged. */
+  /** Writes lines. JSON for a terminal gets escapes for the characters that could control it. */
   async write(lines: string): Promise<void> {
-    await this.#context.stdout.write(`${lines}\n`);
+    const { stdout } = this.#context;
+    await stdout.write(`${this.isJson && stdout.isTerminal ? printableJsonText(lines) : lines}\n`);
   }
 
   /** Writes a note for a person, while the command continues. */

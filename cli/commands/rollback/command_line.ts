@@ -1,8 +1,9 @@
 // Writes the command lines that resume or undo a change of many keys.
 
-import type { FlagValues } from "../../command.ts";
+import type { FlagValues, Invocation } from "../../command.ts";
 import { counted } from "../../parse/units.ts";
 import type { Output } from "../../terminal/output.ts";
+import { printable } from "../../terminal/printable.ts";
 
 /** The arguments of a rollback. */
 export interface RollbackLine {
@@ -38,6 +39,22 @@ export function rollbackLine(
   return `raftkv rollback ${prefix === "" ? "--all" : quoted(prefix)} ${flags}`;
 }
 
+/**
+ * Returns the command for a person to paste. It also names the nodes of `RAFTKV_ENDPOINTS`, which may
+ * have been set for one command only.
+ */
+export function lineToPaste(
+  rollback: RollbackLine,
+  { flags, context }: Pick<Invocation, "flags" | "context">,
+): string {
+  const endpoints = context.env("RAFTKV_ENDPOINTS")?.trim() ?? "";
+  const isNamed = (flags.get("endpoints") ?? flags.get("node")) !== undefined;
+  if (isNamed || endpoints === "") return rollbackLine(rollback, flags);
+  return rollbackLine(rollback, {
+    all: (name) => name === "endpoints" ? [endpoints] : flags.all(name),
+  });
+}
+
 /** Says how many of the replaced values an undo may not bring back. */
 export async function noteFragile(output: Output, count: number): Promise<void> {
   if (count === 0) return;
@@ -48,5 +65,14 @@ export async function noteFragile(output: Output, count: number): Promise<void> 
 }
 
 function quoted(word: string): string {
-  return /^[\w./:@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+  return /^[\w./:@-]+$/.test(word) ? word : `'${Array.from(word, withinQuotes).join("")}'`;
+}
+
+/** Spells a character between single quotes. The shell computes one that could control a terminal. */
+function withinQuotes(character: string): string {
+  if (character === "'") return "'\\''";
+  // A substitution would drop a line feed, and older shells lack `$'…'`.
+  if (character === "\n" || printable(character) === character) return character;
+  const octal = Array.from(new TextEncoder().encode(character), (byte) => `\\${byte.toString(8)}`);
+  return `'"$(printf '${octal.join("")}')"'`;
 }

@@ -22,7 +22,7 @@ import { printableKey } from "../../terminal/printable.ts";
 import { withProgress } from "../../terminal/progress.ts";
 import { measureRollback } from "../undo/footprints.ts";
 import { UndoCheck } from "../undo/undo_check.ts";
-import { noteFragile, rollbackLine } from "./command_line.ts";
+import { lineToPaste, noteFragile, rollbackLine } from "./command_line.ts";
 
 /** The state to go back to. */
 interface Target {
@@ -82,7 +82,8 @@ export async function rollback(invocation: Invocation, argument = ""): Promise<E
     mayResume,
   });
   const outcome = await check.conclude({ to: plan.revision, until: revision });
-  const line = rollbackLine({ prefix, to: plan.revision, until: revision }, invocation.flags);
+  const reverse = { prefix, to: plan.revision, until: revision };
+  const line = rollbackLine(reverse, invocation.flags);
   const undo = { ...outcome, ...outcome.undoable === false ? {} : { undo: line } };
   await output.result({
     json: { ...source, restored, skipped, revision, ...undo },
@@ -94,7 +95,7 @@ export async function rollback(invocation: Invocation, argument = ""): Promise<E
     ].join("\n"),
   });
   if (restored === 0 || outcome.undoable === false) return EXIT.ok;
-  await check.offer(outcome, line);
+  await check.offer(outcome, lineToPaste(reverse, invocation));
   const kept = restoredWithLease(plan, skipped);
   // With --include-leased the undo could free a lock that was taken during this rollback.
   if (kept > 0) await output.note(`that skips the ${counted(kept, "restored key")} with a lease`);
@@ -159,7 +160,10 @@ async function apply(
   },
 ): Promise<RollbackResult> {
   const includeLeased = flags.has("include-leased");
-  const resume = rollbackLine({ prefix, to, until: plan.until, from, includeLeased }, flags);
+  const resume = lineToPaste({ prefix, to, until: plan.until, from, includeLeased }, {
+    flags,
+    context,
+  });
   // The plan has the values, but a second run would read them from a history that this one compacts.
   await output.note(
     mayResume
