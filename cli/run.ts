@@ -9,6 +9,7 @@ import {
   splitLine,
   splitTimeWarning,
 } from "./parse/arguments.ts";
+import { ignoredAddressWarning } from "./parse/foreign_habits.ts";
 import type { Invocation, LeafCommand } from "./command.ts";
 import { COMMAND_NAMES, loadCommands } from "./commands.ts";
 import { EXIT } from "./exit_code.ts";
@@ -90,7 +91,7 @@ async function dispatch(
   if (command.ignoresArgument && parsed.positionals.length > 0) {
     await output.note(`${found.path} takes no argument; "${parsed.positionals[0]}" is ignored`);
   }
-  const warning = await splitTimeWarning(command, rest);
+  const warning = ignoredAddressWarning(rest) ?? await splitTimeWarning(command, rest);
   if (warning !== null) await output.note(warning);
   const invocation = { ...parsed, output, context, loadCommands };
   try {

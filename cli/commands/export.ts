@@ -9,6 +9,7 @@ import { DATABASE_FLAG } from "./deno_kv/location.ts";
 import { CommandFailure, UsageError } from "../failures.ts";
 import { anyAborted, stopSignal } from "../stop_signal.ts";
 import { counted } from "../parse/units.ts";
+import { printable } from "../terminal/printable.ts";
 
 /** Writes keys and values in the format that `import` reads. */
 export const exportCommand: Command = {
@@ -34,6 +35,7 @@ export const exportCommand: Command = {
     { line: "raftkv export db. --at 10m", meaning: "Export them as they were ten minutes ago" },
     { line: "raftkv export --deno-kv copy.sqlite3", meaning: "Write a file for Deno.openKv" },
   ],
+  mistakes: { arguments: "to write a file, use raftkv export [PREFIX] > FILE" },
   run: async (invocation) => {
     const location = invocation.flags.get("deno-kv");
     if (location === undefined) return await exportPairs(invocation);
@@ -67,6 +69,12 @@ async function exportPairs(invocation: Invocation): Promise<ExitCode> {
   if (stop.signal.aborted) {
     const message = `Interrupted after at most ${counted(count, "key")}: The export is incomplete`;
     throw new CommandFailure(message, { code: "interrupted" });
+  }
+  const [prefix = ""] = invocation.positionals;
+  if (count === 0 && prefix !== "") {
+    await invocation.output.note(
+      `no key starts with ${printable(prefix)}; to write a file, use raftkv export > FILE`,
+    );
   }
   return EXIT.ok;
 }

@@ -74,7 +74,22 @@ async function put(invocation: Invocation, argument: string): Promise<ExitCode> 
   if (response.version === 1 && isHiddenFromPrograms(key)) {
     await invocation.output.note(HIDDEN_KEY_WARNING);
   }
+  const slip = slipIn(invocation, value);
+  if (slip !== null) await invocation.output.note(slip);
   return EXIT.ok;
+}
+
+/** Returns a note if the stored value is probably not the one that was meant; null otherwise. */
+function slipIn(
+  { positionals: [, given = ""] }: Invocation,
+  value: unknown,
+): string | null {
+  if (given === "-" && value === "") {
+    return "standard input was empty, so the value is empty; without the -, put refuses empty input";
+  }
+  // Consul and curl read the file.
+  if (!given.startsWith("@")) return null;
+  return "the value is the text with its @; to store a file, use raftkv put KEY --file FILE";
 }
 
 async function optionsOf({ flags }: Invocation): Promise<PutOptions> {

@@ -44,6 +44,9 @@ export interface Holding {
  */
 export async function runWhileHolding(invocation: Invocation, holding: Holding): Promise<number> {
   const { output, context } = invocation;
+  if (hasFlagsAfter(holding.program, context.args)) {
+    await output.note("flags after PROGRAM go to raftkv; to pass them on, put -- before PROGRAM");
+  }
   using stop = stopSignal(context);
   await using client = connectFor(invocation, { isLong: true });
   // The claim waits through any outage. At the start, a wrong address is more likely.
@@ -68,6 +71,12 @@ export async function runWhileHolding(invocation: Invocation, holding: Holding):
     if (code === EXIT.ok) throw unconfirmed(holding.what, error);
   }
   return code;
+}
+
+/** Whether the parser has taken flags from behind the name of the program. */
+function hasFlagsAfter(program: readonly string[], args: readonly string[]): boolean {
+  const words = args.includes("--") ? args.toSpliced(args.indexOf("--"), 1) : args;
+  return program.some((word, at) => word !== words.at(at - program.length));
 }
 
 /** A claim that the command holds. */

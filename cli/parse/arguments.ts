@@ -16,6 +16,7 @@ import { closestString } from "@raftkv/core/closest-string/internal";
 import { parseDuration } from "@raftkv/core/duration/internal";
 import { closestCommand } from "./closest_command.ts";
 import { COMMON_FLAGS } from "./common_flags.ts";
+import { adviceOnCommand, adviceOnOption } from "./foreign_habits.ts";
 
 /** A command line, split into the name of the command and the rest. */
 export interface SplitLine {
@@ -81,7 +82,9 @@ export async function findCommand(
 }
 
 function unknownCommand(name: string, names: readonly string[], path = name): UsageError {
-  const near = closestCommand(name, names);
+  const advice = path === name ? adviceOnCommand(name) : undefined;
+  if (advice !== undefined) return new UsageError(`Unknown command "${name}"; ${advice}`);
+  const near = closestCommand(name.toLowerCase(), names);
   const choices = path === name ? "" : `: Expected ${names.join(", ")}`;
   return new UsageError(`Unknown command "${path}"${near ? `; did you mean ${near}?` : choices}`);
 }
@@ -100,7 +103,8 @@ export async function parseLine(
   const { values, words, unknown } = parse(args, { flags: known, stopEarly: false });
   if (unknown !== undefined) {
     const [flag] = unknown.split("=");
-    const advice = command.subcommands === undefined ? command.mistakes?.[flag!] : undefined;
+    const mistakes = command.subcommands === undefined ? command.mistakes : undefined;
+    const advice = mistakes?.[flag!] ?? adviceOnOption(path, flag!);
     if (advice !== undefined) throw new UsageError(`Unknown flag "${flag}"; ${advice}`);
     const isOfSibling = parent && (await flagsOf(parent)).some(({ name }) => flag === `--${name}`);
     throw isOfSibling
@@ -136,7 +140,8 @@ export function checkArity(found: FoundCommand, positionals: readonly string[]):
   if (extra === undefined) return command;
   const advice = positionals.slice(1).some(endsTime) || endsTime(extra)
     ? QUOTE_TIME
-    : command.mistakes?.arguments ?? (max === 0 ? null : "put arguments with spaces in quotes");
+    : command.mistakes?.arguments ?? adviceOnOption(found.path, extra) ??
+      (max === 0 ? null : "put arguments with spaces in quotes");
   const hint = advice === null ? "" : `; ${advice}`;
   throw new UsageError(`Unexpected argument "${extra}"${hint}`);
 }
@@ -254,7 +259,11 @@ function flagValues(parsed: Readonly<Record<string, unknown>>): FlagValues {
 function unknownFlag(flag: string, known: readonly Flag[], { advice = "" } = {}): UsageError {
   const name = /^--([^=]*)/.exec(flag)?.[1];
   if (name === undefined) {
-    return new UsageError(`Unknown flag "${flag}"; put -- before arguments that start with a dash`);
+    const meant = known.find((each) => flag.split("=")[0] === `-${each.name}`);
+    const hint = meant
+      ? `did you mean --${meant.name}?`
+      : "put -- before arguments that start with a dash";
+    return new UsageError(`Unknown flag "${flag}"; ${hint}`);
   }
   if (name === "token") {
     const reason = "other users of the machine could read it";

@@ -1,0 +1,58 @@
+// Advice for the commands and options of `consul` and `redis-cli`. It is only printed, so it
+// changes the meaning of no line.
+
+const WITH_TTL = "use raftkv put KEY VALUE --ttl 30s";
+const ENDPOINTS = "use --endpoints URL";
+const IF_ABSENT = "use raftkv put KEY VALUE --if-revision 0";
+
+type Advice = readonly (readonly [words: readonly string[], advice: string])[];
+
+const COMMANDS: Advice = [
+  [["kv"], "leave out kv, as in raftkv get KEY, raftkv put KEY VALUE and raftkv del KEY"],
+  [["agent"], "raftkv serve runs one node, and raftkv cluster three"],
+  [["operator"], "use raftkv status or raftkv member list"],
+  [["setex", "psetex", "expire", "pexpire"], WITH_TTL],
+  [["setnx"], IF_ABSENT],
+  [["ttl", "pttl"], "raftkv get KEY --json names the lease, and raftkv lease show ID its time"],
+  [["persist"], "raftkv put KEY VALUE without --ttl keeps the key"],
+  [["exists"], "raftkv get KEY exits with 4 if there is no such key"],
+  [["mget", "hgetall"], "raftkv list PREFIX reads several keys"],
+  [["mset"], "raftkv import FILE and raftkv txn FILE write several keys"],
+  [["incrby", "decr", "decrby"], "use raftkv increment KEY --by N, where N may be negative"],
+  [["dbsize"], "use raftkv count"],
+  [["flushdb", "flushall"], "raftkv del --prefix PREFIX deletes many keys"],
+  [["subscribe", "psubscribe", "monitor"], "use raftkv watch PREFIX"],
+];
+
+/** Each is a command of ours, and a flag of Consul or an argument of Redis. */
+const OPTIONS: Advice = [
+  [["get recurse"], "use raftkv list PREFIX"],
+  [["list recurse"], "leave it out, since raftkv list reads all levels"],
+  [["del recurse"], "use raftkv del --prefix PREFIX"],
+  [["get keys"], "use raftkv list PREFIX --keys-only"],
+  [["get detailed"], "use raftkv get KEY --json"],
+  [["put cas", "put modify-index"], "use raftkv put KEY VALUE --if-revision REV"],
+  [["put ex", "put px"], WITH_TTL],
+  [["put nx"], IF_ABSENT],
+];
+
+/** Returns our form of a command of another store. */
+export function adviceOnCommand(name: string): string | undefined {
+  return lookUp(COMMANDS, name);
+}
+
+/** Returns our form of a flag or an argument that another store has for one of our commands. */
+export function adviceOnOption(command: string, option: string): string | undefined {
+  const name = option.replace(/^--?/, "");
+  return name === "http-addr" ? ENDPOINTS : lookUp(OPTIONS, `${command} ${name}`);
+}
+
+/** Returns a warning for `-http-addr=HOST`, which the parser accepts as a form of `-h`; else null. */
+export function ignoredAddressWarning(args: readonly string[]): string | null {
+  const found = args.find((arg) => arg === "--" || arg.startsWith("-http-addr="));
+  return found === undefined || found === "--" ? null : `-http-addr is ignored; ${ENDPOINTS}`;
+}
+
+function lookUp(table: Advice, word: string): string | undefined {
+  return table.find(([words]) => words.includes(word.toLowerCase()))?.[1];
+}
