@@ -64,6 +64,7 @@ export function App(): JSX.Element {
         <Account name={refusal ? undefined : node?.tokenName} />
       </header>
       <main class="stack" data-page={page}>
+        {!("toHex" in Uint8Array.prototype) && <OldBrowser />}
         {refusal && <SignIn refusal={refusal.message} />}
         {!refusal && !node && <Summary cluster={cluster} isLive={isLive} isBrief />}
         {!refusal && node && (
@@ -79,6 +80,14 @@ export function App(): JSX.Element {
         )}
       </main>
     </>
+  );
+}
+
+function OldBrowser(): JSX.Element {
+  return (
+    <p class="notice bad" role="alert">
+      Update this browser: without <code>Uint8Array.toHex</code>, it cannot show or edit bytes.
+    </p>
   );
 }
 

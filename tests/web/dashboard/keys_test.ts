@@ -8,6 +8,7 @@ import { hrefOfKey } from "../../../web/dashboard/route.ts";
 import { assertAccessible } from "../../process/accessibility.ts";
 import { BrowserPage } from "../../process/browser_page.ts";
 import { needs } from "../../support/needs.ts";
+import { CLOSED } from "./scene.ts";
 
 interface Scene {
   readonly kv: Client;
@@ -104,6 +105,52 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     await kv.compact((await kv.put("later", 1)).revision);
     await show("keys");
     await page.shows("#folder tbody", /mode\s+second\s+6 B\s+over \d+ (?:s|min)/);
+  },
+
+  async "a draft outlasts Escape, another page and its key, and keeps CRLF"({ kv, page, show }) {
+    const asksToStay = () =>
+      page.evaluate(`!dispatchEvent(new Event("beforeunload", { cancelable: true }))`);
+    await kv.put("hosts", "one\r\n");
+    await show(hrefOfKey("hosts"));
+    await page.click("Edit");
+    await page.fill("Value", "one\ntwo\n");
+    await page.press("Escape");
+    await page.shows("#key", /unsaved draft/);
+    await page.click("Leases");
+    assert(await asksToStay());
+    await kv.delete("hosts");
+    await show(hrefOfKey("hosts"));
+    for (const name of ["Edit", "Let my value replace it", "Save"]) await page.click(name);
+    await page.waitFor(CLOSED);
+    assertEquals((await kv.get("hosts"))?.value, "one\r\ntwo\r\n");
+    assertFalse(await asksToStay());
+  },
+
+  async "the editor refuses a lossy form and a taken name, and Cancel discards"({ page }) {
+    await page.click("New key");
+    await page.fill("Key", "hosts");
+    await page.click("Bytes");
+    await page.fill("Value", "ff");
+    await page.click("Text");
+    await page.shows("dialog", /would change some of its bytes/);
+    await page.shows("dialog label:has(:checked)", /Bytes/);
+    await page.click("Save");
+    await page.shows("dialog", /This key exists/);
+    await page.click("Cancel");
+    await page.waitFor(`!document.querySelector("textarea")`);
+    await page.click("New key");
+    await page.waitFor(`document.querySelector("textarea")?.value === ""`);
+    await page.click("Cancel");
+  },
+
+  async "an old browser is told so, and saves text"({ page }) {
+    await page.evaluate("delete Uint8Array.prototype.toHex");
+    await page.shows("main", /Update this browser/);
+    await page.click("Edit");
+    await page.fill("Value", "three");
+    await page.click("Save");
+    await page.shows("#key pre", /three/);
+    await page.goto(await page.evaluate("location.href"));
   },
 
   async "the large folder of a full store is found and deleted, and writes succeed"(scene) {

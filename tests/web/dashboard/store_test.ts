@@ -11,6 +11,8 @@ import {
   parseDraft,
   valueFields,
 } from "../../../web/dashboard/keys/value.ts";
+import { convert } from "../../../web/dashboard/keys/conversion.ts";
+import { nameWithin } from "../../../web/dashboard/keys/names.ts";
 import { queuesOf } from "../../../web/dashboard/leases/queues.ts";
 import { coveredParts } from "../../../web/dashboard/permissions.ts";
 import { hrefOfKey, parseRoute } from "../../../web/dashboard/route.ts";
@@ -27,15 +29,16 @@ Deno.test("a value that is edited without a change is stored as it was", async (
     fc.string({ unit: fc.constantFrom(...'a"\\\r\n\t\0\ufeff\u202e') }).map(stored("text")),
     fc.json().map((json) => `{"b":${json},"1":1e400,"b":12345678901234567890}`).map(stored("json")),
     fc.constant(stored("json")('{"a":[1.5,"é"]}')),
+    fc.constant(stored("json")('["\u2028","\\u00e9\\/"]')),
     fc.uint8Array({ size: "medium" }).map((bytes) => ({ bytes, encoding: "bytes" as const })),
   );
   await fc.assert(
     fc.asyncProperty(values, fc.constantFrom("a", "deno/a/'b'"), async (value, key) => {
-      const { text, form } = draftOf(value, key);
+      const { text, ...rest } = draftOf(value, key);
       // A text area changes line breaks.
       await put(
         "/v1/kv/a",
-        `{${valueFields(parseDraft({ text: text.replace(/\r\n?/g, "\n"), form }))}}`,
+        `{${valueFields(parseDraft({ text: text.replace(/\r\n?/g, "\n"), ...rest }))}}`,
       );
       const response = await request("/v1/kv/a", {
         headers: { accept: "application/octet-stream" },
@@ -43,6 +46,49 @@ Deno.test("a value that is edited without a change is stored as it was", async (
       assertEquals(await response.bytes(), value.bytes);
       assertEquals(response.headers.get("raftkv-encoding"), value.encoding);
     }),
+  );
+});
+
+Deno.test("another form shows the same value, or is refused", () => {
+  const table: [Encoding, string, Encoding, string | undefined][] = [
+    ["bytes", "hi", "text", "hi"],
+    ["text", "12", "bytes", "31 32"],
+    ["text", "a\r\n", "bytes", "61 0d 0a"],
+    ["text", "a\r\n", "json", '"a\\r\\n"'],
+    ["text", '"a"', "json", '"\\"a\\""'],
+    ["text", "12", "json", "12"],
+    ["json", "[1,2]", "text", "[1,2]"],
+    ["text", "a\r\nb\n", "text", undefined],
+    ["bytes", "\0", "text", undefined],
+  ];
+  for (const [from, text, to, shown] of table) {
+    const value = stored(from)(text);
+    assertEquals(convert({ draft: draftOf(value, "a"), stored: value }, to)?.text, shown);
+  }
+});
+
+Deno.test("typed JSON and digits may get their form afterwards, and never become text", () => {
+  const table: [Encoding, string, Encoding, string | undefined][] = [
+    ["text", "[1,", "json", "[1,"],
+    ["text", "00 ff", "bytes", "00 ff"],
+    ["text", "hi", "bytes", "68 69"],
+    ["json", '"a\\nb"', "text", "a\nb"],
+    ["bytes", "68 69", "text", "hi"],
+    ["bytes", "ff", "text", undefined],
+  ];
+  for (const [form, text, to, shown] of table) {
+    assertEquals(convert({ draft: { text, form }, stored: null }, to)?.text, shown);
+  }
+});
+
+Deno.test("JSON is shown without needless escapes", () => {
+  assertEquals(display(stored("json")('["\\u00e9\\/"]')), '[\n  "é/"\n]');
+});
+
+Deno.test("names that differ only in white space look different", () => {
+  assertEquals(
+    ["a b", "a ", " a", "a  b", "a\u00a0b"].map((name) => nameWithin("f/", `f/${name}`)),
+    ["a b", '"a "', '" a"', '"a\\u0020 b"', '"a\\u00a0b"'],
   );
 });
 

@@ -106,7 +106,11 @@ export async function commit(writes: readonly Write[], idempotencyKey: string): 
   // A follower answers before it has applied the write, which the next reads should see.
   const applied = { prefix: writes[0]?.key, countOnly: true, minRevision: revision, timeout: 500 };
   if (writes.length > 0) await read("range", applied).catch(() => {});
-  if (!succeeded) throw new Error("Nothing was written: Another write to the key came first");
+  if (!succeeded) {
+    const isCreation = writes.length === 1 && writes[0]!.expected === 0;
+    const reason = isCreation ? "This key exists" : "Another write to the key came first";
+    throw new Error(`Nothing was written: ${reason}`);
+  }
   return {
     revision,
     timing: headers.get("server-timing") ?? "",

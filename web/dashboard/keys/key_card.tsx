@@ -18,6 +18,7 @@ import { useStoreQuery } from "../ui/use_query.ts";
 import { Author } from "./author.tsx";
 import { Editor } from "./editor.tsx";
 import { nameOfKey } from "./names.ts";
+import { isUnsaved } from "./unsaved.ts";
 import { ENCODINGS } from "./value.ts";
 import { ValueView } from "./value_view.tsx";
 
@@ -52,13 +53,22 @@ function OpenKey({ name }: { readonly name: string }): JSX.Element {
   const entry = query.value ?? null;
   const mayWrite = entry !== null && revision === undefined && covers(node.permissions.write, name);
   const mayEdit = mayWrite && entry.bytes.length <= VALUE_BYTES_MAX;
+  // A draft outlasts the deletion of its key.
+  const hasDraft = query.value !== undefined && revision === undefined &&
+    isUnsaved({ name, isNew: false });
   const controls = (
     <div class="row">
       <a href={hrefOf({ ...route, key: undefined })}>Close</a>
       <a href={hrefOf({ page: "changes", key: name })}>History</a>
       {mayWrite && <button type="button" onClick={() => setToDelete(entry)}>Delete</button>}
-      {mayEdit && (
-        <button type="button" class="primary" onClick={() => setEditing(true)}>Edit</button>
+      {(mayEdit || hasDraft) && (
+        <button
+          type="button"
+          class="primary"
+          onClick={() => setEditing(true)}
+        >
+          Edit
+        </button>
       )}
     </div>
   );
@@ -70,10 +80,18 @@ function OpenKey({ name }: { readonly name: string }): JSX.Element {
             ? <EntryView name={name} entry={entry} />
             : <p class="quiet">This key does not exist{revision && " at this revision"}.</p>}
       </Loaded>
+      {hasDraft && !isEditing && <p class="notice warning">Edit opens your unsaved draft.</p>}
       {entry && isHiddenFromPrograms(name) && <p class="notice warning">{HIDDEN_KEY_WARNING}</p>}
       {mayWrite && !mayEdit && <p class="quiet">The dashboard edits values of up to 1 MiB.</p>}
       {entry && revision === undefined && <Author name={name} modRevision={entry.modRevision} />}
-      {isEditing && <Editor name={name} latest={entry} onClose={() => setEditing(false)} />}
+      {isEditing && (
+        <Editor
+          name={name}
+          isNew={false}
+          latest={entry}
+          onClose={() => setEditing(false)}
+        />
+      )}
       {toDelete && (
         <Dialog
           title={`Delete ${nameOfKey(name)}?`}

@@ -61,6 +61,7 @@ export function KeysPage(): JSX.Element {
       {isCreating && (
         <Editor
           name={writable ?? prefix}
+          isNew
           latest={null}
           onClose={() => setCreating(false)}
         />

@@ -1,6 +1,6 @@
 // The names under which keys and folders are shown, and the keys that people type.
 
-import { printable } from "@raftkv/core/api/printable";
+import { printable, printableJson } from "@raftkv/core/api/printable";
 import {
   databaseOf,
   denoKeyOf,
@@ -17,13 +17,13 @@ const NAME_LENGTH_MAX = 300;
 
 /** Returns the whole name of a key. */
 export function nameOfKey(key: string): string {
-  return shortened(printKey(key), NAME_LENGTH_MAX);
+  return shortened(denoKeyOf(key) === null ? distinct(key) : printKey(key), NAME_LENGTH_MAX);
 }
 
 /** Returns the whole name of a prefix: `deno/app/["users", …]` for one of Deno KV. */
 export function nameOfPrefix(prefix: string): string {
   const isOfDeno = prefix.endsWith("/") && denoKeyOf(prefix.slice(0, -1)) !== null;
-  const name = isOfDeno ? `${printKey(prefix.slice(0, -1)).slice(0, -1)}, …]` : printable(prefix);
+  const name = isOfDeno ? `${printKey(prefix.slice(0, -1)).slice(0, -1)}, …]` : distinct(prefix);
   return shortened(name, NAME_LENGTH_MAX);
 }
 
@@ -31,7 +31,7 @@ export function nameOfPrefix(prefix: string): string {
 export function nameWithin(prefix: string, key: string, { isFolder = false } = {}): string {
   const database = databaseOf(prefix);
   if (denoKeyOf(isFolder ? key.slice(0, -1) : key) === null) {
-    return shortened(printable(key.slice(folderOf(prefix).length) || key), NAME_LENGTH_MAX);
+    return shortened(distinct(key.slice(folderOf(prefix).length) || key), NAME_LENGTH_MAX);
   }
   const name = isFolder ? nameOfPrefix(key) : nameOfKey(key);
   return database === null ? name : name.slice(name.indexOf("["));
@@ -46,7 +46,7 @@ export function crumbsOf(prefix: string): { readonly prefix: string; readonly na
     if (end < 0) end = prefix.length;
     const name = parts
       ? printParts(parts.slice(-1)).slice(1, -1)
-      : printable(prefix.slice(start, end));
+      : distinct(prefix.slice(start, end));
     crumbs.push({ prefix: prefix.slice(0, end), name: shortened(name, NAME_LENGTH_MAX) });
   }
   return crumbs;
@@ -86,4 +86,14 @@ export function prefixOfText(text: string): string {
   } catch {
     return text;
   }
+}
+
+/** Spaces at the edge of a name or in a row, and characters that look like a space or like nothing. */
+const UNSEEN = /^ | $| (?= )|[^\S ]|[\u00ad\u200b\u2060]/g;
+
+/** Returns a name, as a JSON string if a page would otherwise show it like another name. */
+function distinct(name: string): string {
+  if (name.search(UNSEEN) < 0) return printable(name);
+  const escape = (unseen: string) => `\\u${unseen.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  return printableJson(name).replace(UNSEEN, escape);
 }

@@ -25,6 +25,8 @@ export type ValueForm = Encoding | "deno";
 export interface Draft {
   readonly text: string;
   readonly form: ValueForm;
+  /** Parts of the text that stand for something that a field would change or hide, and what each is. */
+  readonly standIns?: readonly (readonly [shown: string, stored: string])[];
 }
 
 /** Returns the names of the forms to offer. */
@@ -58,7 +60,9 @@ export function display(
     const readable = isBinary(value) ? start.replace(/[\p{Cc}\ufffd]/gu, "·") : start;
     return readable.replace(/[^\n\t]+/g, printable);
   }
-  return jsonErrorOf(text) === null ? printableJsonText(indent(text)) : printableJson(text);
+  return jsonErrorOf(text) === null
+    ? printableJsonText(indent(text, withFewestEscapes))
+    : printableJson(text);
 }
 
 /** Returns the value of a key for editing. Text that a field would change or hide becomes JSON. */
@@ -75,9 +79,24 @@ export function draftOf(value: Value, key: string): Draft {
     );
     return { text, form };
   }
-  const text = display(value, form);
-  if (form !== "text" || text === decode(bytes)) return { text, form };
-  return { text: printableJson(decode(bytes)), form: "json" };
+  if (form === "deno") return { text: display(value, form), form };
+  return form === "json" ? draftOfJson(decode(bytes)) : draftOfText(decode(bytes));
+}
+
+function draftOfText(stored: string): Draft {
+  // A field ends each line with a line feed alone.
+  const isCrlf = stored.includes("\r\n") && !/(?<!\r)\n/.test(stored);
+  const text = isCrlf ? stored.replaceAll("\r\n", "\n") : stored;
+  if (text.replace(/[^\n\t]+/g, printable) !== text) {
+    return { text: printableJson(stored), form: "json" };
+  }
+  return { text, form: "text", standIns: isCrlf ? [["\n", "\r\n"]] : [] };
+}
+
+function draftOfJson(stored: string): Draft {
+  const standIns = Array.from(new Set(stored), (each) => [printableJsonText(each), each] as const)
+    .filter(([shown, character]) => shown !== character && !stored.includes(shown));
+  return { text: printableJsonText(indent(stored)), form: "json", standIns };
 }
 
 /**
@@ -85,7 +104,8 @@ export function draftOf(value: Value, key: string): Draft {
  *
  * @throws {SyntaxError} if it is not of its form
  */
-export function parseDraft({ text, form: encoding }: Draft): Value {
+export function parseDraft({ text: typed, form: encoding, standIns = [] }: Draft): Value {
+  const text = standIns.reduce((all, [shown, stored]) => all.replaceAll(shown, stored), typed);
   if (encoding === "deno") {
     const stored = parseValue(text);
     return { bytes: stored.value, encoding: stored.encoding };
@@ -121,7 +141,8 @@ function displayForDeno({ bytes, encoding }: Value, lengthMax: number): string |
   return printValue({ value: bytes, encoding }, { columns: COLUMNS, lengthMax });
 }
 
-function decode(bytes: Uint8Array): string {
+/** Decodes UTF-8, and keeps a byte-order mark. */
+export function decode(bytes: Uint8Array): string {
   return new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
 }
 
@@ -135,14 +156,18 @@ function jsonErrorOf(text: string): string | null {
 }
 
 /** Indents valid JSON. Parsing it would round numbers, and reorder or drop fields. */
-function indent(json: string): string {
+function indent(json: string, spell = (token: string) => token): string {
   let depth = 0;
   const newLine = (step: number) => `\n${"  ".repeat(Math.min(depth += step, INDENT_LEVELS_MAX))}`;
   return Array.from(jsonTokens(json), (token) => {
     if (token === "{" || token === "[") return token + newLine(1);
     if (token === "}" || token === "]") return newLine(-1) + token;
-    return token === "," ? token + newLine(0) : token === ":" ? ": " : token;
+    return token === "," ? token + newLine(0) : token === ":" ? ": " : spell(token);
   }).join("");
+}
+
+function withFewestEscapes(token: string): string {
+  return token.includes("\\") ? JSON.stringify(JSON.parse(token)) : token;
 }
 
 /** Tab, line feed, form feed, carriage return and escape. */

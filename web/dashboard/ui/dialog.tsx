@@ -7,18 +7,24 @@ import { Form, type FormFields } from "./form.tsx";
 import { useAction } from "./use_action.tsx";
 
 /** Shows a modal form, which closes once its change has succeeded. Without a change it only informs. */
-export function Dialog({ title, verb, change, staysOpen, onClose, children }: {
+export function Dialog({ title, verb, change, staysOpen, onCancel, onClose, children }: {
   readonly title: string;
   /** The text of the button that makes the change. */
   readonly verb?: string;
   readonly change?: (idempotencyKey: string, fields: FormFields) => Promise<Commit | undefined>;
   /** Whether it stays after its change, for its owner to show the next step. */
   readonly staysOpen?: boolean;
+  /** Called before `onClose` for the button that cancels, but not for Escape. */
+  readonly onCancel?: () => void;
   readonly onClose: () => void;
   readonly children: ComponentChildren;
 }): JSX.Element {
   const dialog = useRef<HTMLDialogElement>(null);
   const close = () => dialog.current?.close();
+  function cancel(): void {
+    onCancel?.();
+    close();
+  }
   const { run, dropRepeat, outcome } = useAction(staysOpen ? undefined : close);
   useLayoutEffect(() => dialog.current?.showModal(), []);
   return (
@@ -28,7 +34,7 @@ export function Dialog({ title, verb, change, staysOpen, onClose, children }: {
         {children}
         {outcome}
         <div class="row end">
-          <button type="button" onClick={close}>{change ? "Cancel" : "Close"}</button>
+          <button type="button" onClick={cancel}>{change ? "Cancel" : "Close"}</button>
           {change && <button type="submit" class="primary">{verb}</button>}
         </div>
       </Form>

@@ -58,7 +58,7 @@ export function useAction(onDone: () => void = () => {}): Action {
   return {
     run: (change) => {
       // `randomUUID` exists only over TLS and on localhost.
-      if (!isRunning) attempt(change, crypto.getRandomValues(new Uint8Array(16)).toHex());
+      if (!isRunning) attempt(change, crypto.getRandomValues(new Uint32Array(4)).join("-"));
     },
     dropRepeat: () => setMayRepeat(false),
     outcome: (

@@ -1,0 +1,58 @@
+// Converts the editor's draft when the user chooses another form, so that neither the quotes of a JSON
+// string nor the digits of bytes become a part of the value.
+
+import { printableJson } from "@raftkv/core/api/printable";
+import { decode, type Draft, draftOf, parseDraft, type Value, type ValueForm } from "./value.ts";
+
+/** The draft that was last opened or typed. Each conversion begins with it, so that none adds up. */
+export interface Source {
+  readonly draft: Draft;
+  /** The value that it shows; null once the user has typed. */
+  readonly stored: Value | null;
+}
+
+/** Returns the draft in a form; null if that form cannot show the value. */
+export function convert({ draft, stored }: Source, form: ValueForm): Draft | null {
+  if (form === draft.form) return draft;
+  const value = stored ?? maybeValue(draft);
+  const asTyped = { text: draft.text, form };
+  if (value === null) return asTyped;
+  // People type JSON or hexadecimal digits first, and choose their form afterwards.
+  const isEncoded = draft.form === "bytes" || (draft.form !== "text" && value.encoding === "text");
+  const mayBeMeant = form !== "bytes" || maybeValue(asTyped) !== null;
+  return stored === null && !isEncoded && mayBeMeant ? asTyped : draftAs(value, form);
+}
+
+function draftAs(value: Value, form: ValueForm): Draft | null {
+  const { bytes } = value;
+  if (form === "bytes") return draftOf({ bytes, encoding: form }, PLAIN_KEY);
+  if (form === "deno") return ifOfForm(draftOf(value, DENO_KEY), form);
+  const text = decode(bytes);
+  const isUtf8 = new TextEncoder().encode(text).every((byte, at) => byte === bytes[at]);
+  if (!isUtf8) return null;
+  if (form === "text") return ifOfForm(draftOf({ bytes, encoding: form }, PLAIN_KEY), form);
+  const isDocument = maybeValue({ text, form })?.encoding === "json";
+  return isDocument
+    ? draftOf({ bytes, encoding: form }, PLAIN_KEY)
+    : { text: printableJson(text), form };
+}
+
+function ifOfForm(draft: Draft, form: ValueForm): Draft | null {
+  return draft.form === form ? draft : null;
+}
+
+/** Returns the value as the store would keep it, for which a JSON string is text; null if malformed. */
+function maybeValue(draft: Draft): Value | null {
+  try {
+    const value = parseDraft(draft);
+    const parsed: unknown = draft.form === "json" ? JSON.parse(draft.text) : null;
+    const isText = typeof parsed === "string" && parsed.isWellFormed();
+    return isText ? parseDraft({ text: parsed, form: "text" }) : value;
+  } catch {
+    return null;
+  }
+}
+
+/** Keys for which a value opens in its encoding, and in the notation of Deno KV. */
+const PLAIN_KEY = "key";
+const DENO_KEY = "deno/database/'key'";
