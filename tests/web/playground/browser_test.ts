@@ -26,6 +26,8 @@ const STEPS: Readonly<Record<string, (page: BrowserPage) => Promise<void>>> = {
   "a newcomer kills the leader and is told why nothing was lost": async (page) => {
     await page.goto(await page.evaluate("location.origin"));
     await page.click("Playground");
+    await page.shows("nav [aria-current=true]", /Lessons/);
+    await page.goto(`${await page.evaluate("location.href")}#`);
     await page.shows("#headline", /^n1 leads term 1\. The cluster can lose 2 more nodes/);
     await page.select("Speed", "16");
     await page.click("Write");

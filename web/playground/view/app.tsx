@@ -43,7 +43,7 @@ export function App(): VNode {
         <main class="message">
           <h2>Cannot open this link</h2>
           <p role="alert">{state.reason}.</p>
-          <a class="button primary" href="#">Open the sandbox</a>
+          <a class="button primary" href="#nodes=5">Open the sandbox</a>
         </main>
       )}
     </>
@@ -54,13 +54,15 @@ function useLink(): State {
   const [state, setState] = useState<State>({ kind: "loading" });
   useLayoutEffect(() => {
     const open = async () => {
-      const { hash } = location;
+      const { hash, href } = location;
+      // An empty fragment is a link to the sandbox.
+      const link = href.includes("#") ? hash : `#lesson=${FIRST_LESSON}`;
       setState({ kind: "loading" });
-      const opened = await openLink(hash).then<State, State>(
+      const opened = await openLink(link).then<State, State>(
         (session) => ({ kind: "open", session }),
         (error: Error) => ({ kind: "failed", reason: error.message }),
       );
-      if (location.hash === hash) setState(opened);
+      if (location.href === href) setState(opened);
     };
     open();
     addEventListener("hashchange", open);
