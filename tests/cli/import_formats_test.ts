@@ -340,3 +340,8 @@ Deno.test("properties are known by the name of the file, and in a pipe they get 
   assertStringIncludes((await run("x.properties", "--format", "env")).stdout, "a = b\\:c");
   assertStringIncludes((await run("-")).stderr, "--format properties");
 });
+
+Deno.test("properties in quotes get a note, since a .env file would lose them", async () => {
+  const args = ["import", "-", "--dry-run", "--format", "properties"];
+  assertStringIncludes((await raftkv(args, { stdin: 'a=1\nb="2"' })).stderr, "quotes in line 2");
+});

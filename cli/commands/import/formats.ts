@@ -37,7 +37,7 @@ export function readText(text: string, format?: Format): ReadText {
         warning: format ? undefined : javaWarning(text),
       };
     case "properties":
-      return { format: known, pairs: readProperties(text) };
+      return { format: known, ...readProperties(text) };
     case "redis":
       return { format: known, pairs: readRedis(text) };
     case "etcd-simple":

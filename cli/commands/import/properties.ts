@@ -5,7 +5,7 @@ import { Properties } from "properties-file/parser";
 import { toBinaryString } from "@raftkv/core/codec";
 import { BadLine } from "../../failures.ts";
 import { decodeText } from "../../parse/text_encoding.ts";
-import { type Pair, type Pairs, textValue } from "./pair.ts";
+import { type Pairs, textValue } from "./pair.ts";
 
 /**
  * Decodes a file. One that is not UTF-8 is ISO-8859-1, as for Java's resource bundles.
@@ -30,11 +30,17 @@ export function decodeProperties(
  *
  * @throws {BadLine} if an escape is malformed, or a key is empty
  */
-export function readProperties(text: string): readonly Pair[] {
-  return parse(text).getProperties().map(({ key, value, startingLineNumber: line }) => {
+export function readProperties(text: string): Pairs {
+  const properties = parse(text).getProperties();
+  const pairs = properties.map(({ key, value, startingLineNumber: line }) => {
     if (key === "") throw new BadLine(line, "The key is empty");
     return { key, value: textValue(value), line };
   });
+  const quoted = properties.find(({ value }) => /^(?:"[^"]*"|'[^']*')$/.test(value));
+  if (quoted === undefined) return { pairs };
+  const warning = `the quotes in line ${quoted.startingLineNumber} belong to the value, as in ` +
+    "Java; --format env removes them";
+  return { pairs, warning };
 }
 
 function parse(text: string): Properties {
