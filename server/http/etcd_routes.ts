@@ -84,6 +84,7 @@ const GATEWAY_PREFIXES = ["/v3", "/v3beta", "/v3alpha"];
 const VERSIONS = JSON.stringify({ etcdserver: ETCD_VERSION, etcdcluster: "3.5.0" });
 /** The node checks the permissions of a call when it reads, as etcd does. */
 const ALREADY_CHECKED = () => null;
+const LATE_MESSAGE_MS = 5_000;
 const JSON_TYPE = { type: "application/json" };
 
 function metadataOf({ req }: ApiContext): Metadata {
@@ -105,7 +106,7 @@ async function serve(c: ApiContext, dispatcher: Dispatcher, name: MethodName): P
     if (method.kind === "unary") {
       return replyMessage(c, await implementation(request, call), { method, call });
     }
-    whenClientLeaves(c, () => isStreaming || call.end(ETCD_ERRORS.canceled));
+    using _ = whenClientLeaves(c, () => isStreaming || call.end(ETCD_ERRORS.canceled), method);
     const result = implementation(request, call);
     if (method.kind === "waiting") {
       return replyMessage(c, await unlessEnded(call, result), { method, call });
@@ -154,10 +155,27 @@ async function* requestsOf(
   call.signal.throwIfAborted();
 }
 
-function whenClientLeaves({ req: { raw } }: ApiContext, onLeft: () => void): void {
+/**
+ * Calls back if the client leaves before its response begins.
+ *
+ * Under another server only the request's signal tells that, and `Deno.serve` prints a warning once a
+ * handler has read it. So the node reads it for a stream only if the first message is late. For a lock
+ * or a campaign it reads it at once, since a client that has left must not win.
+ */
+function whenClientLeaves(c: ApiContext, onLeft: () => void, { kind }: Method): Disposable | null {
+  const { raw } = c.req;
   const watchClient = messageOf(raw)?.watchClient;
-  if (watchClient === undefined) raw.signal.addEventListener("abort", onLeft);
-  else watchClient(onLeft);
+  const listen = () => raw.signal.aborted ? onLeft() : raw.signal.addEventListener("abort", onLeft);
+  if (watchClient !== undefined) {
+    watchClient(onLeft);
+    return null;
+  }
+  if (kind === "waiting") {
+    listen();
+    return null;
+  }
+  const timer = c.get("raftkv").service.host.clock.setTimer(LATE_MESSAGE_MS, listen);
+  return { [Symbol.dispose]: () => timer.cancel() };
 }
 
 /** Waits for a promise, or throws the reason for which the call ends first. */

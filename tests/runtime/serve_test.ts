@@ -87,6 +87,20 @@ Deno.test("Deno.upgradeWebSocket neither refuses nor upgrades the copy of a requ
   assertFault(isIgnored, { "server/http/websocket_routes.ts": "isCopy can go" });
 });
 
+Deno.test("Deno.serve prints a warning if a handler reads the signal of its request", async () => {
+  const { code, stderr } = await runScript(
+    `const options = { hostname: "127.0.0.1", port: 0, onListen() {} };
+    const server = Deno.serve(options, ({ signal }) => Response.json(signal.aborted));
+    await (await fetch("http://127.0.0.1:" + server.addr.port)).text();
+    await server.shutdown();`,
+    { flags: ["--allow-net=127.0.0.1"], env: { NO_PROXY: "127.0.0.1" } },
+  );
+  assert(code === 0, stderr);
+  assertFault(stderr.includes("request.signal"), {
+    "server/http/etcd_routes.ts": "whenClientLeaves needs no timer",
+  });
+});
+
 Deno.test("an upgraded WebSocket ignores a close before it is open", async () => {
   await using server = Deno.serve(QUIET, (request) => {
     const { socket, response } = Deno.upgradeWebSocket(request);

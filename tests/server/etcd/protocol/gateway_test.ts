@@ -5,6 +5,7 @@ import { ApiError } from "@raftkv/core/api";
 import type { Call, EtcdService } from "../../../../server/etcd/protocol/service.ts";
 import { rawConnect } from "../../../../tools/harness/raw_http.ts";
 import { until } from "../../../../tools/harness/until.ts";
+import { ManualClock } from "../../../support/host.ts";
 import { endOf, ScriptedNode } from "./scripted_node.ts";
 
 const put: EtcdService["put"] = ({ key, value, lease }) =>
@@ -127,5 +128,40 @@ Deno.test("a call that waits ends when its client leaves", async () => {
     if (body !== "") await response;
     leaving.abort();
     assertEquals(await endOf(call), "1 context canceled");
+  }
+});
+
+Deno.test("under another server, only a call that waits reads the signal of its request", async () => {
+  const calls: Call[] = [];
+  await using node = new ScriptedNode({
+    lock: (_, call) => new Promise(() => calls.push(call)),
+    observe: async function* ({ name }, call) {
+      if (name.length > 0) return yield {};
+      calls.push(call);
+      await endOf(call);
+    },
+  });
+  const clock = new ManualClock();
+  node.service.host = { ...node.service.host, clock };
+  let reads = 0;
+  const send = async (path: string, body: string, signal: AbortSignal) => {
+    const request = new Request(`${node.url}/v3/${path}`, { method: "POST", body });
+    Object.defineProperty(request, "signal", { get: () => (reads++, signal) });
+    return await (await node.app.fetch(request)).text();
+  };
+  assertMatch(
+    await send("election/observe", '{"name":"YQ=="}', new AbortController().signal),
+    /result/,
+  );
+  clock.advance(60_000);
+  assertEquals(reads, 0);
+  for (const [path, delayMs] of [["lock/lock", 0], ["election/observe", 5_000]] as const) {
+    const leaving = new AbortController();
+    const response = send(path, "", leaving.signal);
+    const call = await until("the call", () => calls.pop());
+    leaving.abort();
+    clock.advance(delayMs);
+    assertEquals(call.signal.aborted, true);
+    assertMatch(await response, /context canceled/);
   }
 });
