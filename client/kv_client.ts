@@ -145,7 +145,7 @@ class KvClient implements Omit<Client, keyof PlainMethods> {
     });
     this.#updater = new Updater({ store: this, timers, random, timeoutMs, closed });
     this.auth = authCalls(this.#requester);
-    this.#leases = new Leases({ requester: this.#requester, timers, closed });
+    this.#leases = new Leases({ ...context, requester: this.#requester, closed });
     const leases = this.#leases;
     const hasSockets = pool !== null;
     this.#claims = new ClaimStore({ kv: this, leases, places, timers, random, hasSockets });

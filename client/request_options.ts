@@ -16,6 +16,12 @@ export interface RequestOptions {
   readonly requestId?: string;
 }
 
+/** The options of a request that names a lease of this client. */
+export interface LeaseRequestOptions extends RequestOptions {
+  /** Ends the request like `signal`: in the next store, the id may be that of another client's lease. */
+  readonly storeLost?: AbortSignal | undefined;
+}
+
 /**
  * Returns the time limit of a request.
  *

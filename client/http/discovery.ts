@@ -5,7 +5,8 @@ import { hasShape } from "./response_checks.ts";
 import type { AttemptResult, SendRequest } from "./attempt.ts";
 import type { EndpointPicker, QuorumReport } from "./endpoint_picker.ts";
 import { OPERATIONS } from "@raftkv/core/api";
-import { isOtherStore } from "@raftkv/core/identity/internal";
+import { beganEmpty, isOtherStore } from "@raftkv/core/identity/internal";
+import { KvError } from "../kv_error.ts";
 import type { OperationRequest } from "./operation.ts";
 import { RequestScope } from "./request_scope.ts";
 import type { ResponseSource } from "./response_source.ts";
@@ -55,9 +56,15 @@ export class Discovery {
   /** The log index of the newest member list that a node has named, and of the client's list. */
   #membersIndex = { named: -1, learned: -1 };
   #review: Promise<void> | null = null;
+  #storeLost = new AbortController();
 
   constructor(context: DiscoveryContext) {
     this.#context = context;
+  }
+
+  /** Aborted when the client next changes to a store that began empty, which reuses the ids of leases. */
+  get storeLost(): AbortSignal {
+    return this.#storeLost.signal;
   }
 
   /** Records the result of an attempt, and sends the requests that are due. */
@@ -170,11 +177,21 @@ export class Discovery {
       reports.push(...round.filter((report) => report !== null));
       urls = endpoints.urls.filter((url) => !asked.has(url));
     }
+    const former = endpoints.store;
     // The questions of a closed client end without a response.
     if (this.#context.closed.aborted || !endpoints.maybeChangeStore(reports)) return;
     this.#membersIndex = { named: -1, learned: -1 };
     this.#lastMs = -Infinity;
-    for (const { url, source } of reports) this.onResponse(url, source);
+    const served = reports.filter(({ url, source }) => this.onResponse(url, source));
+    // A node that is joining a restored store has no log yet, so one response is no proof.
+    if (served.every(({ source }) => beganEmpty(source, former))) this.#endLeases();
+  }
+
+  #endLeases(): void {
+    const lost = this.#storeLost;
+    this.#storeLost = new AbortController();
+    const detail = { code: "lease_not_found", retryable: false, outcome: "not_applied" } as const;
+    lost.abort(new KvError("The lease has ended with its store", detail));
   }
 
   /** Asks a node for its store, and one of the client's store for a linearizable read. */

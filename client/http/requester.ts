@@ -12,7 +12,7 @@ import { KvError } from "../kv_error.ts";
 import { LeaderMonitor } from "./leader_monitor.ts";
 import { type Call, callOf, type OperationFields } from "./operation.ts";
 import type { EndpointPicker } from "./endpoint_picker.ts";
-import { type RequestOptions, timeoutMsOf } from "../request_options.ts";
+import { type LeaseRequestOptions, type RequestOptions, timeoutMsOf } from "../request_options.ts";
 import { RequestScope } from "./request_scope.ts";
 import {
   type AttemptFailure,
@@ -171,12 +171,12 @@ export class Requester {
   }
 
   async #within<T>(
-    options: RequestOptions,
+    options: LeaseRequestOptions,
     work: (scope: RequestScope) => Promise<T>,
   ): Promise<T> {
     const { timers, timeoutMs, closed } = this.#context;
     const budgetMs = timeoutMsOf(options, timeoutMs);
-    const scope = new RequestScope(timers, budgetMs, [closed, options.signal]);
+    const scope = new RequestScope(timers, budgetMs, [closed, options.signal, options.storeLost]);
     try {
       scope.signal.throwIfAborted();
       return await work(scope);

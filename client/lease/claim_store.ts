@@ -49,8 +49,8 @@ export class ClaimStore {
     return this.#leases.grantWithoutKeepAlive({ ttl, ...options });
   }
 
-  leaseContext(id: string): LeaseContext {
-    return this.#leases.contextOf(id);
+  leaseContext(term: LeaseTerm): LeaseContext {
+    return this.#leases.contextOf(term);
   }
 
   async hasLease(id: string, options: RequestOptions): Promise<boolean> {

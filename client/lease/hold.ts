@@ -8,7 +8,7 @@ import type { RequestOptions } from "../request_options.ts";
 import type { Entry } from "../txn/txn_operation.ts";
 import { ClaimLostError } from "./claim_lost_error.ts";
 import type { ClaimStore } from "./claim_store.ts";
-import { KeepAlive, type LeaseTerm } from "./keep_alive.ts";
+import { inStoreOf, KeepAlive, type LeaseTerm } from "./keep_alive.ts";
 import type { LeaseContext } from "./lease.ts";
 
 /** A key that is the first in its queue. */
@@ -43,7 +43,7 @@ export class Hold {
     this.token = place.token;
     this.#store = store;
     this.#place = place;
-    this.#lease = store.leaseContext(place.term.id);
+    this.#lease = store.leaseContext(place.term);
     const renew = (options: RequestOptions) =>
       Promise.all([this.#lease.renew(options), this.#read(options)]);
     this.#keepAlive = new KeepAlive(place.term, { ...this.#lease, renew }, {
@@ -69,10 +69,13 @@ export class Hold {
     this.#keepAlive.end(new DOMException(`The ${this.#place.what} was released`, "AbortError"));
     if (this.#released !== undefined) return this.#released;
     const { places } = this.#store;
-    const { id } = this.#place.term;
+    const { term, term: { id, storeLost } } = this.#place;
+    const request = inStoreOf(term, options);
+    // A place with this id would be one in the next store.
+    if (storeLost?.aborted) return this.#released = this.#release(request);
     // A client that closes meanwhile abandons this request, and gives up its places instead.
     places.add(id);
-    return this.#released = this.#release(options).catch((error) => {
+    return this.#released = this.#release(request).catch((error) => {
       if (!(error instanceof ClaimLostError)) this.#released = undefined;
       throw error;
     }).finally(() => places.delete(id));

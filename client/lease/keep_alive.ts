@@ -2,7 +2,7 @@
 
 import { KvError } from "../kv_error.ts";
 import { onAbort } from "../http/request_scope.ts";
-import type { RequestOptions } from "../request_options.ts";
+import type { LeaseRequestOptions, RequestOptions } from "../request_options.ts";
 import type { Timers } from "../http/timers.ts";
 
 /** A lease as of its grant or a renewal. */
@@ -16,6 +16,13 @@ export interface LeaseTerm {
    * later time, so the lease never ends earlier than counted from here.
    */
   readonly sentMs: number;
+  /** Aborted when an empty store has replaced the one that granted it. */
+  readonly storeLost?: AbortSignal;
+}
+
+/** Returns the options of a request that fails with `lease_not_found` once the lease's store is lost. */
+export function inStoreOf({ storeLost }: LeaseTerm, options: RequestOptions): LeaseRequestOptions {
+  return { ...options, storeLost };
 }
 
 /** The functions of the client that renew a lease. */
@@ -52,7 +59,7 @@ export class KeepAlive {
   readonly #ended = new AbortController();
   readonly #expiresLocally: boolean;
   readonly #errorOf: (loss: LeaseLoss) => Error;
-  readonly #unlisten: () => void;
+  readonly #unlisteners: (() => void)[] = [];
   #term: LeaseTerm;
   /** Whether a renewal was sent after the last successful one. */
   #hasAsked = false;
@@ -65,9 +72,8 @@ export class KeepAlive {
     this.#context = context;
     this.#expiresLocally = options.expiresLocally;
     this.#errorOf = options.errorOf ?? ((loss) => lostLease(term.id, loss));
-    const { closed } = context;
-    this.#unlisten = onAbort(closed, () => this.end(closed.reason));
-    if (closed.aborted) this.end(closed.reason);
+    this.#endWith(context.closed, () => context.closed.reason);
+    this.#endWith(term.storeLost, () => this.#errorOf("lease_ended"));
     this.#schedule(this.#renewalMs - context.timers.nowMs());
   }
 
@@ -85,7 +91,7 @@ export class KeepAlive {
   end(reason: unknown): void {
     if (this.signal.aborted) return;
     this.#cancel();
-    this.#unlisten();
+    for (const unlisten of this.#unlisteners) unlisten();
     this.#ended.abort(reason);
     this.#underWay?.abort(reason);
   }
@@ -97,6 +103,12 @@ export class KeepAlive {
     // A process that runs has asked for a renewal, and notices the end on time.
     const hasRun = this.#hasAsked && overdueMs < this.#term.ttl * 1_000 * RENEW_SHARE;
     this.end(this.#errorOf(hasRun ? "unreachable" : "paused"));
+  }
+
+  #endWith(signal: AbortSignal | undefined, reasonOf: () => unknown): void {
+    if (signal === undefined || this.signal.aborted) return;
+    if (signal.aborted) this.end(reasonOf());
+    else this.#unlisteners.push(onAbort(signal, () => this.end(reasonOf())));
   }
 
   get #renewalMs(): number {
@@ -115,7 +127,6 @@ export class KeepAlive {
 
   async #renew(): Promise<void> {
     const { timers, renew } = this.#context;
-    const { id, ttl } = this.#term;
     const sentMs = timers.nowMs();
     const leftMs = this.#leftMs;
     if (leftMs <= 0) return this.endIfOverdue();
@@ -124,7 +135,7 @@ export class KeepAlive {
     this.#underWay = underWay;
     try {
       await renew({ timeoutMs: leftMs, signal: underWay.signal });
-      this.#term = { id, ttl, sentMs };
+      this.#term = { ...this.#term, sentMs };
       this.#hasAsked = false;
       this.#schedule(this.#renewalMs - timers.nowMs());
     } catch (error) {

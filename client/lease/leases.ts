@@ -1,9 +1,10 @@
 // The leases of a client: grants, adopts and reads them.
 
+import type { Discovery } from "../http/discovery.ts";
 import { callOf } from "../http/operation.ts";
 import { orNull } from "../kv_error.ts";
 import type { LeaseTime } from "../kv.ts";
-import { type LeaseTerm, withTimeLeft } from "./keep_alive.ts";
+import { inStoreOf, type LeaseTerm, withTimeLeft } from "./keep_alive.ts";
 import { Lease, type LeaseContext } from "./lease.ts";
 import { type LeaseOptions, readFields, type ReadOptions } from "../options.ts";
 import type { RequestOptions } from "../request_options.ts";
@@ -13,6 +14,7 @@ import type { Timers } from "../http/timers.ts";
 /** The options of {@linkcode Leases}. */
 export interface LeasesContext {
   readonly requester: Requester;
+  readonly discovery: Pick<Discovery, "storeLost">;
   readonly timers: Timers;
   /** Aborted when the client is closed. */
   readonly closed: AbortSignal;
@@ -32,27 +34,28 @@ export class Leases {
 
   /** Grants a lease and does not renew it. */
   async grantWithoutKeepAlive({ ttl, ...options }: LeaseOptions): Promise<LeaseTerm> {
-    const { requester, timers } = this.#context;
+    const { requester, discovery, timers } = this.#context;
     const sentMs = timers.nowMs();
     const { lease } = await requester.write(callOf("leaseGrant", { ttl }), options);
-    return { id: lease, ttl, sentMs };
+    return { id: lease, ttl, sentMs, storeLost: discovery.storeLost };
   }
 
   async adopt(id: string, options: RequestOptions): Promise<Lease> {
     const sentMs = this.#context.timers.nowMs();
     await this.#change("leaseKeepAlive", id, options);
+    const { storeLost } = this.#context.discovery;
     const { grantedTtl } = await this.#time(id, options);
-    return await this.#leaseOf({ id, ttl: grantedTtl, sentMs }, options);
+    return await this.#leaseOf({ id, ttl: grantedTtl, sentMs, storeLost }, options);
   }
 
   /** Returns the functions that renew and revoke a lease. */
-  contextOf(id: string): LeaseContext {
+  contextOf(term: LeaseTerm): LeaseContext {
     const { timers, closed } = this.#context;
     return {
       timers,
       closed,
-      renew: (limit) => this.#change("leaseKeepAlive", id, limit),
-      revoke: (limit) => this.#change("leaseRevoke", id, limit),
+      renew: (limit) => this.#change("leaseKeepAlive", term.id, inStoreOf(term, limit)),
+      revoke: (limit) => this.#change("leaseRevoke", term.id, inStoreOf(term, limit)),
     };
   }
 
@@ -95,7 +98,7 @@ export class Leases {
   }
 
   async #leaseOf(term: LeaseTerm, options: RequestOptions): Promise<Lease> {
-    const context = this.contextOf(term.id);
+    const context = this.contextOf(term);
     return new Lease(await withTimeLeft(term, context, options), context);
   }
 }

@@ -8,7 +8,7 @@
 import type { ClaimOptions } from "./claim.ts";
 import type { ClaimStore } from "./claim_store.ts";
 import { Hold, isOverwritten } from "./hold.ts";
-import { KeepAlive, type LeaseTerm, withTimeLeft } from "./keep_alive.ts";
+import { inStoreOf, KeepAlive, type LeaseTerm, withTimeLeft } from "./keep_alive.ts";
 import { KvError } from "../kv_error.ts";
 import type { LeaseContext } from "./lease.ts";
 import { type RequestOptions, timeoutMsOf } from "../request_options.ts";
@@ -42,9 +42,10 @@ export async function tryClaim(
 ): Promise<Hold | null> {
   const { ttl = TTL_SECONDS_DEFAULT, ...request } = options;
   const term = await store.grant(ttl, request);
-  return await inPlace(store, { lease: term.id, isBusy }, async (context) => {
+  return await inPlace(store, { term, isBusy }, async (context) => {
     const key = keyOf(prefix, term);
-    const token = await store.putFirst(prefix, { key, value, lease: term.id }, request);
+    const place = { key, value, lease: term.id };
+    const token = await store.putFirst(prefix, place, inStoreOf(term, request));
     if (token === null) return null;
     const inTime = await withTimeLeft(term, context, request);
     return new Hold(store, { what, key, token, revision: token, term: inTime });
@@ -94,7 +95,7 @@ async function joinQueue(
   const { what, value, options, isBusy = false } = asked;
   const { ttl = TTL_SECONDS_DEFAULT } = options;
   const term = await store.grant(ttl, { signal: waitLimit.signal, timeoutMs: Infinity });
-  return await inPlace(store, { lease: term.id, isBusy }, async (context) => {
+  return await inPlace(store, { term, isBusy }, async (context) => {
     // During an outage no time passes at the store, so a waiting client keeps its position.
     const waiting = new KeepAlive(term, context, { expiresLocally: false });
     const scope = new RequestScope(store.timers, Infinity, [waitLimit.signal, waiting.signal]);
@@ -115,10 +116,11 @@ async function joinQueue(
 /** Keeps a place in a queue while `take` runs, and gives it up unless that returns a hold. */
 async function inPlace<Taken extends Hold | null>(
   store: ClaimStore,
-  { lease, isBusy }: { readonly lease: string; readonly isBusy: boolean },
+  { term, isBusy }: { readonly term: LeaseTerm; readonly isBusy: boolean },
   take: (context: LeaseContext) => Promise<Taken>,
 ): Promise<Taken> {
-  const context = store.leaseContext(lease);
+  const lease = term.id;
+  const context = store.leaseContext(term);
   let isHeld = false;
   store.places.add(lease);
   try {

@@ -1,6 +1,7 @@
 // Decides which store a client uses, and which of several nodes belong together.
 
 import { areTwoClusters, compareStores, type StoreIdentity } from "./relation.ts";
+import { isRestored } from "./roster.ts";
 
 /** Whether two stores are proven to differ. */
 export function isOtherStore(a: StoreIdentity, b: StoreIdentity): boolean {
@@ -42,6 +43,19 @@ export function successorOf(
   // A restore and a recovery change the cluster id. A node that has lost its disk keeps it, and
   // must not take over the clients while the others restart.
   return areTwoClusters(own, store) || nodes.length > remaining.length ? store : null;
+}
+
+/**
+ * Whether the store that has replaced another is proven to have begun without its data.
+ *
+ * @param successor `membersIndex` is the log index of its member list, if it names one.
+ */
+export function beganEmpty(
+  successor: StoreIdentity & { readonly membersIndex?: number | null },
+  former: StoreIdentity,
+): boolean {
+  const { membersIndex = null } = successor;
+  return membersIndex === null ? !areTwoClusters(successor, former) : !isRestored(membersIndex);
 }
 
 /**

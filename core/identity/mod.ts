@@ -37,7 +37,8 @@
  * | a restore     | backups of several stores                              | the operator chooses   |
  *
  * 1. Unless its store was restored or recovered, which an operator does on purpose.
- * 2. The other store has a new cluster id, or more of the members respond for it.
+ * 2. The other store has a new cluster id, or more of the members respond for it. If it began empty, the
+ *    client's leases and locks end.
  *
  * @module
  */
@@ -50,6 +51,7 @@ export {
 } from "./backup_choice.ts";
 export { decodeAcceptedStore, encodeAcceptedStore } from "./accepted_store.ts";
 export {
+  beganEmpty,
   describeStore,
   groupByStore,
   isOtherStore,

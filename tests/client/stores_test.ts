@@ -1,7 +1,14 @@
 // Clients of real stores with equal cluster ids, which take each other's place at a URL.
 
 import { assertEquals, assertRejects } from "@std/assert";
-import { connect, type ConnectOptions, type Fetch, KvError } from "@raftkv/client";
+import {
+  ClaimLostError,
+  connect,
+  type ConnectOptions,
+  type Fetch,
+  type Kv,
+  KvError,
+} from "@raftkv/client";
 import { openKv } from "@raftkv/denokv";
 import { RaftKV } from "@raftkv/embed";
 import { Ports } from "../../tools/harness/ports.ts";
@@ -88,6 +95,29 @@ for (const transport of ["HTTP", "WebSocket"] as const) {
     await stores.leadToSecond(A, B);
     await kv.put("x", "new");
     assertEquals((await stores.second.get("x"))?.value, "new");
+  });
+
+  Deno.test(`a new start ends leases and locks, and spares their namesakes (${transport})`, async () => {
+    await using stores = await twoStores(transport);
+    await using kv = connect(stores.options);
+    const take = async (client: Kv) => ({
+      lease: await client.lease({ ttl: 600 }),
+      released: await client.lock("released", { ttl: 600 }),
+      kept: await client.lock("kept", { ttl: 600 }),
+    });
+    const mine = await take(kv);
+    const theirs = await take(stores.second);
+    assertEquals([mine.kept.key, mine.kept.token], [theirs.kept.key, theirs.kept.token]);
+    await stores.leadToSecond(A, B);
+    await assertRejects(() => mine.released.release({ confirm: true }), ClaimLostError);
+    assertEquals([mine.lease.signal.aborted, mine.kept.signal.aborted], [true, true]);
+    await mine.lease.revoke();
+    await mine.kept.release();
+    await kv.withLock("later", () => {}, { ttl: 600 });
+    await kv.close();
+    assertEquals((await stores.second.leaseTime(theirs.lease.id))?.grantedTtl, 600);
+    await theirs.released.release({ confirm: true });
+    await theirs.kept.release({ confirm: true });
   });
 
   Deno.test(`a watch follows a new start with a reset (${transport})`, async () => {

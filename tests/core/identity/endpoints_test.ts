@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import {
+  beganEmpty,
   decodeAcceptedStore,
   encodeAcceptedStore,
   groupByStore,
@@ -47,4 +48,17 @@ Deno.test("a store is read from its own media range alone", () => {
   assertEquals(decodeAcceptedStore('application/vnd.raftkv; store="own"; cluster=c'), OWN);
   assertEquals(decodeAcceptedStore("application/json;store=x"), {});
   assertEquals(encodeAcceptedStore({ clusterId: "a, b", storeId: null }), null);
+});
+
+Deno.test("a successor began empty by its log index, or else by an unchanged cluster id", () => {
+  const cases = [
+    { clusterId: "a", membersIndex: 3, isEmpty: true },
+    { clusterId: "b", membersIndex: 3, isEmpty: true },
+    { clusterId: "b", membersIndex: 1_000_000_000, isEmpty: false },
+    { clusterId: "a", membersIndex: null, isEmpty: true },
+    { clusterId: "b", membersIndex: null, isEmpty: false },
+  ];
+  for (const { isEmpty, ...successor } of cases) {
+    assertEquals(beganEmpty(successor, { clusterId: "a" }), isEmpty, JSON.stringify(successor));
+  }
 });

@@ -22,8 +22,9 @@ export const CLIENT: readonly Mutant[] = [
     row: "C2",
     bug: "a lease counts from the answer to its grant, so that a lock has two holders",
     file: "client/lease/leases.ts",
-    anchor: "return { id: lease, ttl, sentMs };",
-    replacement: "return { id: lease, ttl, sentMs: timers.nowMs() };",
+    anchor: "return { id: lease, ttl, sentMs, storeLost: discovery.storeLost };",
+    replacement:
+      "return { id: lease, ttl, sentMs: timers.nowMs(), storeLost: discovery.storeLost };",
     killer: {
       harness: "test",
       file: OUTAGE,
@@ -34,8 +35,8 @@ export const CLIENT: readonly Mutant[] = [
     row: "C2",
     bug: "a lease counts from the answer to its renewal",
     file: "client/lease/keep_alive.ts",
-    anchor: "this.#term = { id, ttl, sentMs };",
-    replacement: "this.#term = { id, ttl, sentMs: timers.nowMs() };",
+    anchor: "this.#term = { ...this.#term, sentMs };",
+    replacement: "this.#term = { ...this.#term, sentMs: timers.nowMs() };",
     killer: {
       harness: "test",
       file: OUTAGE,
