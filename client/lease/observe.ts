@@ -27,7 +27,9 @@ export async function* leadersOf<T>(
     else {
       if (event.type === "reset") queue = new Map(event.entries.map((each) => [each.key, each]));
       const first = firstOf([...queue.values()]);
-      const isSame = first?.key === last?.key && first?.modRevision === last?.modRevision;
+      // Another store may have the same key at the same revision.
+      const isSame = first?.key === last?.key && first?.modRevision === last?.modRevision &&
+        (event.type !== "reset" || JSON.stringify(first?.value) === JSON.stringify(last?.value));
       if (last !== undefined && isSame) continue;
       last = first;
       yield electedOf(first);

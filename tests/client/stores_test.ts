@@ -135,6 +135,19 @@ for (const transport of ["HTTP", "WebSocket"] as const) {
   });
 }
 
+Deno.test("an observer sees the leader of a new store that has the key of the old one", async () => {
+  await using stores = await twoStores("WebSocket");
+  await using kv = connect(stores.options);
+  const old = await stores.first.elect("e", { value: "old", ttl: 600 });
+  const namesake = await stores.second.elect("e", { value: "new", ttl: 600 });
+  assertEquals([old.key, old.token], [namesake.key, namesake.token]);
+  const leaders = kv.observe("e", { signal: AbortSignal.timeout(60_000) });
+  assertEquals((await leaders.next()).value?.value, "old");
+  await stores.leadToSecond(A, B);
+  assertEquals((await leaders.next()).value?.value, "new");
+  await leaders.return();
+});
+
 Deno.test("a client of Deno KV stays with its store", async () => {
   await using stores = await twoStores("HTTP");
   using kv = await openKv(stores.options);
