@@ -5,7 +5,7 @@ const grantsFor = (dataDir: string) =>
   nodePermissions(dataDir).filter((flag) => /^--allow-(?:read|write)=/.test(flag));
 
 Deno.test("a node may touch its data directory, and what it takes to make it", async () => {
-  const directory = await Deno.makeTempDir();
+  const directory = await Deno.realPath(await Deno.makeTempDir());
   try {
     assertEquals(grantsFor(directory), [`--allow-read=${directory}`, `--allow-write=${directory}`]);
     assertEquals(grantsFor(`${directory}/a/b`), [
@@ -18,7 +18,7 @@ Deno.test("a node may touch its data directory, and what it takes to make it", a
 });
 
 Deno.test("a data directory that nobody can look at is left to the node to report", async () => {
-  const file = await Deno.makeTempFile();
+  const file = await Deno.realPath(await Deno.makeTempFile());
   try {
     const dataDir = `${file}/data`;
     assertEquals(grantsFor(dataDir), [`--allow-read=${dataDir}`, `--allow-write=${dataDir}`]);
