@@ -3,6 +3,7 @@
 import { HEAVY_FILES } from "../tools/gate/heavy_files.ts";
 import { checkJobs, type Job, testJobs } from "../tools/gate/jobs.ts";
 import { Runner } from "../tools/gate/runner.ts";
+import { RUNTIME_TESTS, whyNoRuntimeTests } from "../tools/gate/runtime_faults.ts";
 import { CHECKOUT } from "../tools/harness/checkout.ts";
 import { TemporaryDirectory } from "../tools/harness/temporary_directory.ts";
 import { SUBTASKS } from "../tools/task/subtasks.ts";
@@ -30,7 +31,7 @@ if (!selection.ok && !selection.system) {
 }
 await runner.run([
   ...checkJobs(selection),
-  ...testJobs(product.tree.keys(), selection),
+  ...testJobs(pathsForThisDeno(), selection),
   ...selection.system ? jobsOfLastReleases() : [],
 ]);
 // The endurance test needs idle cores.
@@ -38,6 +39,13 @@ if (has("test:endurance")) {
   await runner.run([{ name: "endurance", args: SUBTASKS.stress.endurance[1].split(" ") }]);
 }
 Deno.exitCode = runner.finish();
+
+function pathsForThisDeno(): Iterable<string> {
+  const reason = whyNoRuntimeTests(Deno.version.deno, { isStrict: has("--require-installed") });
+  if (reason === null) return product.tree.keys();
+  runner.skip(RUNTIME_TESTS, reason);
+  return product.tree.keys().filter((path) => !path.startsWith(RUNTIME_TESTS));
+}
 
 function jobsOfLastReleases(): Job[] {
   const reason = whyNoReleases();

@@ -62,7 +62,8 @@ export class Runner {
   /** Returns the job's line of the log. */
   async #runJob({ name, args, repeat, ...options }: Job): Promise<string> {
     const startedMs = performance.now();
-    const program = new Program(Deno.execPath(), args, options);
+    const env = { NO_PROXY: hostsWithoutProxy(), ...options.env };
+    const program = new Program(Deno.execPath(), args, { ...options, env });
     const timer = setTimeout(() => program.signal("SIGKILL"), JOB_MS_MAX);
     const ok = (await program.ended).code === 0;
     clearTimeout(timer);
@@ -92,4 +93,10 @@ export class Runner {
     this.#counts.push(count);
     return count;
   }
+}
+
+/** Adds this machine to the user's `NO_PROXY`: a proxy cannot reach the servers of a test. */
+function hostsWithoutProxy(): string {
+  const own = Deno.env.get("NO_PROXY") || Deno.env.get("no_proxy");
+  return [...own ? [own] : [], "localhost", "127.0.0.1", "127.0.0.0/8", "::1"].join(",");
 }
