@@ -1,16 +1,13 @@
 // `raftkv cluster`: runs a cluster on this machine, each node a process of its own.
 
-import type { LeaderAnswer } from "@raftkv/core/api";
-import { KvError } from "@raftkv/client";
+import { FirstLeader } from "./cluster/first_leader.ts";
 import { ClusterPrinter, describeCluster } from "./cluster/printer.ts";
-import { type ClusterPlan, DATA_DEFAULT, planCluster } from "./cluster/plan.ts";
+import { DATA_DEFAULT, planCluster } from "./cluster/plan.ts";
 import { ClusterFailed, Supervisor } from "./cluster/supervisor.ts";
 import { nodePath } from "../builtins.ts";
 import type { Command, Invocation } from "../command.ts";
 import { CommandFailure } from "../failures.ts";
-import { connectFor } from "../connect/connection.ts";
 import { checkNotInProject, nodesBelow } from "./cluster/node_directories.ts";
-import { describeSeconds } from "../parse/units.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 
 /** Starts nodes, waits for a leader, and keeps them running until it is stopped. */
@@ -30,6 +27,7 @@ export const clusterCommand: Command = {
   details: [
     "Each node is a process with its own data directory inside DIR. A node that crashes is " +
     "restarted. Ctrl-C stops all nodes; the same command starts them again with their data.",
+    "All nodes take the variables of raftkv serve, such as RAFTKV_ROOT_TOKEN_FILE.",
   ],
   mistakes: {
     arguments: "cluster starts nodes; raftkv status, health and member work on running ones",
@@ -44,9 +42,6 @@ export const clusterCommand: Command = {
   run: cluster,
 };
 
-/** Enough time for several elections, and for nodes with much data to read. */
-const LEADER_MS_MAX = 60_000;
-
 async function cluster(invocation: Invocation): Promise<ExitCode> {
   const { flags, output, context } = invocation;
   const { readMemoryLimits } = await import("@raftkv/server/memory");
@@ -57,6 +52,7 @@ async function cluster(invocation: Invocation): Promise<ExitCode> {
     ports: flags.get("ports"),
     data: flags.get("data") ?? (project && nodePath().join(project, DATA_DEFAULT)),
     corsOrigins: flags.all("cors-origin"),
+    env: (name) => context.env(name),
   }, readMemoryLimits().memoryBytes);
   checkNotInProject(plan.dataDir, context);
   if (nodesBelow(plan.dataDir).length > 0) {
@@ -66,14 +62,15 @@ async function cluster(invocation: Invocation): Promise<ExitCode> {
   }
   const { nodes } = plan;
   const printer = new ClusterPrinter(output, nodes);
+  await using firstLeader = new FirstLeader(nodes, after);
   const supervisor = new Supervisor({
     nodes,
     spawn: context.spawnNode,
-    after: (delayMs, callback) => {
-      const timer = setTimeout(callback, delayMs);
-      return () => clearTimeout(timer);
+    after,
+    onEvent: (event) => {
+      printer.event(event);
+      firstLeader.onEvent(event);
     },
-    onEvent: (event) => printer.event(event),
   });
   const stop = Promise.withResolvers<"stop">();
   const unlisten = context.onStop(() => stop.resolve("stop"));
@@ -87,8 +84,13 @@ async function cluster(invocation: Invocation): Promise<ExitCode> {
     supervisor.start();
     const ended = Promise.race([stop.promise, supervisor.failed]);
     // If a port is in use, another cluster may respond there: wait until all nodes are our own.
-    if (await Promise.race([ended, supervisor.served]) !== "stop") {
-      await announce(invocation, { plan, printer, ended });
+    const started = await Promise.race([ended, supervisor.served]);
+    const ready = started === "stop" ? started : await Promise.race([ended, firstLeader.wait()]);
+    if (ready !== "stop") {
+      printer.print({
+        json: { event: "ready", leader: ready.leader },
+        text: describeCluster(plan, { ...ready, style: output.style }),
+      });
       await ended;
     }
   } catch (error) {
@@ -104,29 +106,9 @@ async function cluster(invocation: Invocation): Promise<ExitCode> {
   return EXIT.ok;
 }
 
-/** Waits for a leader and prints the addresses; returns early if the cluster ends. */
-async function announce(
-  invocation: Invocation,
-  { plan, printer, ended }: {
-    readonly plan: ClusterPlan;
-    readonly printer: ClusterPrinter;
-    readonly ended: Promise<"stop">;
-  },
-): Promise<void> {
-  await using client = connectFor(invocation, { endpoints: plan.nodes.map((node) => node.url) });
-  const first = await Promise.race([ended, client.leader({ timeoutMs: LEADER_MS_MAX })])
-    .catch(explain);
-  if (first === "stop") return;
-  printer.print({
-    json: { event: "ready", leader: first },
-    text: describeCluster(plan, { leader: first, style: invocation.output.style }),
-  });
-}
-
-function explain(error: unknown): LeaderAnswer {
-  if (!(error instanceof KvError)) throw error;
-  const message = `No leader was elected within ${describeSeconds(LEADER_MS_MAX)}`;
-  throw failure("no_leader", message);
+function after(delayMs: number, callback: () => void): () => void {
+  const timer = setTimeout(callback, delayMs);
+  return () => clearTimeout(timer);
 }
 
 /** Adds to a node's message that the port is in use how to choose another one. */

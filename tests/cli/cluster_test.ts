@@ -2,7 +2,8 @@
 
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { run } from "@raftkv/cli";
-import { PortTakenError } from "@raftkv/server";
+import { NODE_SETTINGS, PortTakenError, variableOf } from "@raftkv/server";
+import { CREDENTIAL_VARIABLES } from "../../cli/commands/cluster/child.ts";
 import {
   describeReport,
   type NodeReport,
@@ -206,4 +207,22 @@ Deno.test("every node gets the origins of --cors-origin", async () => {
   for (const { args } of planCluster({ corsOrigins: ["http://a", "http://b"] }).nodes) {
     assertEquals(args.slice(-2), ["--cors-origin", "http://a,http://b"]);
   }
+});
+
+Deno.test("a node gets permission for the path of every setting", () => {
+  const paths = NODE_SETTINGS.filter(({ expected }) => expected === "a path");
+  assertEquals(
+    new Set(paths.map(({ name }) => variableOf(name))),
+    new Set(["RAFTKV_DATA", "RAFTKV_BACKUP_DIR", ...CREDENTIAL_VARIABLES]),
+  );
+});
+
+Deno.test("the plan fits the variables that the nodes inherit", () => {
+  const nodeWith = (env: Record<string, string>) =>
+    planCluster({ env: (name) => env[name] }).nodes[1]!;
+  const plain = "http://127.0.0.1:8002";
+  assertEquals(nodeWith({ RAFTKV_TLS_CERT: "a" }).url, "https://127.0.0.1:8002");
+  assertEquals(nodeWith({ RAFTKV_TLS_CERT: "a", RAFTKV_TLS_MODE: "optional" }).url, plain);
+  assertEquals(nodeWith({ RAFTKV_ADVERTISE: "http://a" }).args.slice(-2), ["--advertise", plain]);
+  assertThrows(() => nodeWith({ RAFTKV_JOIN: "http://a" }), UsageError, 'RAFTKV_JOIN="http://a"');
 });

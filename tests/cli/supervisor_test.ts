@@ -171,3 +171,31 @@ Deno.test("lines that are no reports are passed on, wherever they were written",
   }]);
   await supervisor.stop();
 });
+
+Deno.test("the cluster fails when its last node has ended for good", async () => {
+  const { supervisor, spawner } = scene();
+  for (const process of spawner.spawned) {
+    process.report(STARTED);
+    process.end({ code: 7, signal: null });
+  }
+  await assertRejects(() => supervisor.failed, ClusterFailed, "No node is left");
+  await supervisor.stop();
+});
+
+Deno.test("the cluster starts if a majority of the nodes that are still members can", async () => {
+  const rows = [[[5], true], [[7], true], [[8, 8], true], [[5, 7], false], [
+    [8, 5],
+    false,
+  ]] as const;
+  for (const [codes, starts] of rows) {
+    const { supervisor, spawner } = scene();
+    for (const [index, process] of spawner.spawned.entries()) {
+      const code = codes[index];
+      if (code === undefined) process.report(STARTED);
+      else process.end({ code, signal: null });
+    }
+    const outcome = Promise.race([supervisor.failed, supervisor.served]);
+    assertEquals(await outcome.then(() => true, () => false), starts, `${codes}`);
+    await supervisor.stop();
+  }
+});

@@ -30,12 +30,23 @@ export type SpawnNode = (node: {
   readonly args: readonly string[];
 }) => NodeProcess;
 
+/** The variables that name files which a node reads. */
+export const CREDENTIAL_VARIABLES: readonly string[] = [
+  "RAFTKV_SECRET_FILE",
+  "RAFTKV_ROOT_TOKEN_FILE",
+  "RAFTKV_TLS_CERT",
+  "RAFTKV_TLS_KEY",
+  "RAFTKV_TLS_CA",
+];
+
 /** Returns a function that starts nodes from a script, or from this binary if it is compiled. */
 export function spawnerOf(script: string): SpawnNode {
   return ({ dataDir, args }) => {
-    // The nodes inherit the variable.
+    // The nodes inherit the variables.
     const backupDir = Deno.env.get("RAFTKV_BACKUP_DIR");
-    const { executable, args: all } = nodeInvocation(script, { dataDir, backupDir, args });
+    const credentialFiles = CREDENTIAL_VARIABLES.flatMap((name) => Deno.env.get(name) || []);
+    const node = { dataDir, backupDir, credentialFiles, args };
+    const { executable, args: all } = nodeInvocation(script, node);
     const child = new Deno.Command(executable, {
       args: [...all],
       // Never written to: when this process ends, even by a crash, the node reads the end and

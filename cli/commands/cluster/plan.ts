@@ -1,5 +1,6 @@
 // Plans the nodes of a local cluster: their ids, ports and directories.
 
+import type { ReadVariable } from "../../connect/proxies.ts";
 import { UsageError } from "../../failures.ts";
 
 /** One node of the cluster. */
@@ -18,12 +19,14 @@ export interface ClusterPlan {
   readonly dataDir: string;
 }
 
-/** The flags of `raftkv cluster`. */
+/** The flags and variables of `raftkv cluster`. */
 export interface ClusterFlags {
   readonly nodes?: string | undefined;
   readonly ports?: string | undefined;
   readonly data?: string | undefined;
   readonly corsOrigins?: readonly string[];
+  /** Reads the environment, which the nodes inherit. */
+  readonly env?: ReadVariable;
 }
 
 /** The directory of a cluster without `--data`. */
@@ -39,15 +42,20 @@ const HOST = "127.0.0.1";
  * Plans the nodes `n1`, `n2`, … on this machine.
  *
  * @param memoryBytes The memory that they share. Without it, each finds its own.
- * @throws {UsageError} if a flag is wrong, or two contradict each other
+ * @throws {UsageError} if a flag or variable is wrong, or two contradict each other
  */
 export function planCluster(flags: ClusterFlags, memoryBytes?: number): ClusterPlan {
+  const { env = () => undefined } = flags;
+  checkNoJoin(env);
   const ports = portsOf(flags);
+  const requiresTls = env("RAFTKV_TLS_CERT") !== undefined && env("RAFTKV_TLS_MODE") !== "optional";
+  // Several nodes cannot share the URL of the variable.
+  const overridesUrl = env("RAFTKV_ADVERTISE") !== undefined && ports.length > 1;
   const dataDir = (flags.data ?? DATA_DEFAULT).replace(/(^\/|[^/])\/+$/, "$1");
   const members = ports.map((port, index) => ({
     id: `n${index + 1}`,
     listen: `${HOST}:${port}`,
-    url: `http://${HOST}:${port}`,
+    url: `${requiresTls ? "https" : "http"}://${HOST}:${port}`,
   }));
   const cluster = members.map(({ id, url }) => `${id}=${url}`).join(",");
   const share = memoryBytes === undefined
@@ -57,6 +65,7 @@ export function planCluster(flags: ClusterFlags, memoryBytes?: number): ClusterP
   const nodes = members.map(({ id, listen, url }) => {
     const data = `${dataDir}/${id}`;
     const own = ["--id", id, "--listen", listen, "--data", data, "--cluster", cluster];
+    if (overridesUrl) own.push("--advertise", url);
     return {
       id,
       url,
@@ -65,6 +74,21 @@ export function planCluster(flags: ClusterFlags, memoryBytes?: number): ClusterP
     };
   });
   return { nodes, dataDir };
+}
+
+/** Whether other commands find exactly these nodes without `RAFTKV_ENDPOINTS`. */
+export function hasDefaultUrls({ nodes }: ClusterPlan): boolean {
+  return nodes.length === NODES_DEFAULT &&
+    nodes.every(({ url }, index) => url === `http://${HOST}:${PORT_FIRST + index}`);
+}
+
+function checkNoJoin(env: ReadVariable): void {
+  const name = ["RAFTKV_JOIN", "RAFTKV_REPLACES"].find((each) => env(each) !== undefined);
+  if (name === undefined) return;
+  throw new UsageError(
+    `Cannot use ${name}="${env(name)}": These nodes form a cluster of their own; ` +
+      "unset it, or use raftkv serve",
+  );
 }
 
 function portsOf({ nodes, ports }: ClusterFlags): readonly number[] {

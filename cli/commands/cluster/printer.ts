@@ -1,11 +1,11 @@
 // Prints the events of a local cluster, each once, after the id of its node.
 
-import type { LeaderAnswer } from "@raftkv/core/api";
 import { describeSeconds } from "../../parse/units.ts";
 import type { Output } from "../../terminal/output.ts";
 import type { Style } from "../../terminal/style.ts";
+import type { Readiness } from "./first_leader.ts";
 import { describeReport, type NodeReport } from "./node_report.ts";
-import type { ClusterPlan, PlannedNode } from "./plan.ts";
+import { type ClusterPlan, hasDefaultUrls, type PlannedNode } from "./plan.ts";
 import type { ClusterEvent } from "./supervisor.ts";
 
 /** Prints events in their order. */
@@ -86,27 +86,50 @@ export class ClusterPrinter {
 
 /** Returns the message that is printed when the cluster is up. */
 export function describeCluster(
-  { nodes, dataDir }: ClusterPlan,
-  { leader, style }: { readonly leader: LeaderAnswer; readonly style: Style },
+  plan: ClusterPlan,
+  { leader, needsToken, style }: Readiness & { readonly style: Style },
 ): string {
-  const ports = nodes.map((node) => new URL(node.url).port);
-  const portAt = (index: number) => ports[index % ports.length];
+  const { nodes, dataDir } = plan;
   return [
     "",
     style.bold(`The cluster is up: ${leader.id} leads in term ${leader.term}`),
     "",
     ...nodes.map(({ id, url }) => `  ${id}  ${url}${id === leader.id ? "  leader" : ""}`),
     "",
-    "Try, against any node:",
-    `  curl -X PUT http://localhost:${portAt(0)}/kv/name -d '{"value": "RaftKV"}'`,
-    `  curl http://localhost:${portAt(1)}/kv/name`,
-    `  curl http://localhost:${portAt(2)}/cluster/status`,
-    `Or open http://localhost:${portAt(0)} in a browser.`,
+    ...describeAccess(nodes, { needsToken }),
     "",
+    ...hasDefaultUrls(plan) ? [] : [
+      "For raftkv in another terminal:",
+      `  export RAFTKV_ENDPOINTS=${nodes.map(({ url }) => url.replace("http://", "")).join(",")}`,
+      "",
+    ],
     `The data is in ${dataDir}.`,
     "Ctrl-C stops the cluster; the same command starts it again.",
     "",
   ].join("\n");
+}
+
+/** Returns requests to try, or the credentials without which they would fail. */
+function describeAccess(
+  nodes: readonly PlannedNode[],
+  { needsToken }: Pick<Readiness, "needsToken">,
+): readonly string[] {
+  if (nodes.some(({ url }) => url.startsWith("https:"))) {
+    return ["Requests need TLS: set RAFTKV_CACERT for raftkv (see docs/security.md)."];
+  }
+  const ports = nodes.map((node) => new URL(node.url).port);
+  const urlAt = (index: number) => `http://localhost:${ports[index % ports.length]}`;
+  const browser = `Or open ${urlAt(0)} in a browser.`;
+  if (needsToken) {
+    return ["Requests need a token: set RAFTKV_TOKEN for raftkv (see docs/security.md).", browser];
+  }
+  return [
+    "Try, against any node:",
+    `  curl -X PUT ${urlAt(0)}/kv/name -d '{"value": "RaftKV"}'`,
+    `  curl ${urlAt(1)}/kv/name`,
+    `  curl ${urlAt(2)}/cluster/status`,
+    browser,
+  ];
 }
 
 function jsonOf(event: ClusterEvent): unknown {

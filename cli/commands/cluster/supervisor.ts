@@ -52,6 +52,8 @@ interface Slot {
   process: NodeProcess | null;
   /** Whether it ever started; a node that ends before that has wrong settings. */
   hasServed: boolean;
+  /** The exit code after which it is not restarted; null until then. */
+  finalCode: number | null;
   /** The number of crashes since it last ran for long. */
   deaths: number;
   /** The reason of its last failure, as the node reported it. */
@@ -64,9 +66,9 @@ interface Slot {
 
 /** Runs the nodes of a plan until it is stopped. */
 export class Supervisor {
-  /** Resolves when every node has started. */
+  /** Resolves when every node has started, or has ended for good. */
   readonly served: Promise<void>;
-  /** Rejects with {@linkcode ClusterFailed} if a node cannot run; never resolves. */
+  /** Rejects with {@linkcode ClusterFailed} if the cluster cannot run; never resolves. */
   readonly failed: Promise<never>;
   readonly #options: SupervisorOptions;
   readonly #slots: readonly Slot[];
@@ -80,6 +82,7 @@ export class Supervisor {
       node,
       process: null,
       hasServed: false,
+      finalCode: null,
       deaths: 0,
       reason: null,
       cancelTimer: () => {},
@@ -160,7 +163,7 @@ export class Supervisor {
   #onReport(slot: Slot, report: NodeReport): void {
     if (report.event === "started") {
       slot.hasServed = true;
-      if (this.#slots.every((each) => each.hasServed)) this.#haveServed();
+      this.#checkServed();
       slot.cancelTimer = this.#options.after(BACKOFF_RESET_MS, () => slot.deaths = 0);
     }
     // Reported when the process has ended, together with the consequence.
@@ -171,12 +174,9 @@ export class Supervisor {
   #onDeath(slot: Slot, end: ExitStatus): void {
     const { id } = slot.node;
     const reason = slot.reason ?? describeEnd(end);
+    if (BEYOND_RESTART.includes(end.code)) return this.#leaveDown(slot, { code: end.code, reason });
     if (!slot.hasServed || end.code === EXIT.usage) {
       this.#fail(new ClusterFailed(`Cannot start ${id}: ${reason}`));
-      return;
-    }
-    if (BEYOND_RESTART.includes(end.code)) {
-      this.#options.onEvent({ kind: "left_down", node: id, reason });
       return;
     }
     const restartMs = Math.min(RESTART_MS_MAX, RESTART_MS_FIRST * 2 ** slot.deaths);
@@ -186,6 +186,28 @@ export class Supervisor {
       this.#options.onEvent({ kind: "restarting", node: id });
       this.#spawn(slot);
     });
+  }
+
+  /** Goes on without a node. A start needs a majority of the members, and a running cluster any node. */
+  #leaveDown(
+    slot: Slot,
+    { code, reason }: { readonly code: number; readonly reason: string },
+  ): void {
+    const { id } = slot.node;
+    slot.finalCode = code;
+    const members = this.#slots.filter(({ finalCode }) => finalCode !== EXIT.notAMember);
+    const left = members.filter(({ finalCode }) => finalCode === null);
+    if (!slot.hasServed && 2 * left.length <= members.length) {
+      this.#fail(new ClusterFailed(`Cannot start ${id}: ${reason}`));
+      return;
+    }
+    this.#options.onEvent({ kind: "left_down", node: id, reason });
+    if (left.length > 0) this.#checkServed();
+    else this.#fail(new ClusterFailed(`No node is left; the last was ${id}: ${reason}`));
+  }
+
+  #checkServed(): void {
+    if (this.#slots.every((each) => each.hasServed || each.finalCode !== null)) this.#haveServed();
   }
 }
 

@@ -1,0 +1,100 @@
+// Waits for the first leader of a local cluster, without a token or a certificate.
+
+import { connect, KvError } from "@raftkv/client";
+import type { LeaderAnswer } from "@raftkv/core/api";
+import { clientTransport } from "../../connect/client_transport.ts";
+import { CommandFailure } from "../../failures.ts";
+import { describeSeconds } from "../../parse/units.ts";
+import type { PlannedNode } from "./plan.ts";
+import type { After, ClusterEvent } from "./supervisor.ts";
+
+/** A cluster that has a leader. */
+export interface Readiness {
+  /** The URL may be missing if the leader has joined from outside the plan. */
+  readonly leader: Omit<LeaderAnswer, "url"> & { readonly url: string | undefined };
+  /** Whether a node has asked for a token. */
+  readonly needsToken: boolean;
+}
+
+/** Enough time for several elections. */
+const LEADER_MS_MAX = 60_000;
+
+/** Asks the nodes for their leader. If that needs credentials, it takes the leader from their logs. */
+export class FirstLeader implements AsyncDisposable {
+  readonly #nodes: readonly PlannedNode[];
+  readonly #after: After;
+  readonly #owned = new AsyncDisposableStack();
+  readonly #logged = Promise.withResolvers<Readiness["leader"]>();
+  /** The nodes that run, by id. Another cluster may respond at the port of any other. */
+  readonly #running = new Set<string>();
+  /** The reasons why nodes have ended or will be refused, by id. */
+  readonly #faults = new Map<string, string>();
+  /** The reasons why members cannot be reached, by id. */
+  readonly #unreached = new Map<string, string>();
+
+  constructor(nodes: readonly PlannedNode[], after: After) {
+    this.#nodes = nodes;
+    this.#after = after;
+  }
+
+  /** Notes an election, or an obstacle to one. */
+  onEvent(event: ClusterEvent): void {
+    if (event.kind === "left_down") {
+      this.#running.delete(event.node);
+      this.#faults.set(event.node, event.reason);
+    }
+    if (event.kind !== "report") return;
+    const { node, report } = event;
+    if (report.event === "started") this.#running.add(node);
+    if (report.event === "faulty_credentials") this.#faults.set(node, report.reason);
+    if (report.event === "peer_down") this.#unreached.set(report.peer, report.reason);
+    if (report.event === "peer_up") this.#unreached.delete(report.peer);
+    if (report.event === "leader_elected") {
+      const url = this.#nodes.find(({ id }) => id === report.leader)?.url;
+      this.#logged.resolve({ id: report.leader, url, term: report.term });
+    }
+  }
+
+  /**
+   * Waits for a leader.
+   *
+   * @throws {CommandFailure} with the known obstacles, if none is elected in time
+   */
+  wait(): Promise<Readiness> {
+    const timeout = Promise.withResolvers<never>();
+    this.#owned.defer(this.#after(LEADER_MS_MAX, () => timeout.reject(this.#failure())));
+    return Promise.race([this.#find(), timeout.promise]);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#owned.disposeAsync();
+  }
+
+  async #find(): Promise<Readiness> {
+    const endpoints = this.#nodes.filter(({ id }) => this.#running.has(id)).map(({ url }) => url);
+    const isPlain = endpoints.some((url) => url.startsWith("http:"));
+    try {
+      const leader = await (isPlain ? this.#ask(endpoints) : this.#logged.promise);
+      return { leader, needsToken: false };
+    } catch (error) {
+      if (!(error instanceof KvError)) throw error;
+      return { leader: await this.#logged.promise, needsToken: error.code === "unauthenticated" };
+    }
+  }
+
+  #ask(endpoints: readonly string[]): Promise<LeaderAnswer> {
+    const silent = { env: () => undefined, onHint() {}, onAllRefused() {} };
+    const transport = clientTransport({ endpoints, ...silent });
+    const client = this.#owned.use(connect({ endpoints, discover: false, ...transport }));
+    return client.leader({ timeoutMs: LEADER_MS_MAX });
+  }
+
+  #failure(): CommandFailure {
+    const obstacles = new Map([...this.#unreached, ...this.#faults]);
+    const message = [
+      `No leader was elected within ${describeSeconds(LEADER_MS_MAX)}`,
+      ...Array.from(obstacles, ([id, reason]) => `${id}: ${reason}`),
+    ].join("; ");
+    return new CommandFailure(message, { code: "no_leader" });
+  }
+}
