@@ -80,6 +80,8 @@ export interface CliContext {
   giveUpPermissions?(needs?: { readonly measuresDisk?: boolean }): void;
   /** Starts this program in a new process, as a node. */
   readonly spawnNode: SpawnNode;
+  /** The release of Deno that runs the program; it is not checked if not given. */
+  readonly denoVersion?: string;
 }
 
 /** The request to stop: Ctrl-C, SIGTERM, or the end of the terminal. */

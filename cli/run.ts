@@ -12,6 +12,7 @@ import {
 import { ignoredAddressWarning } from "./parse/foreign_habits.ts";
 import type { Invocation, LeafCommand } from "./command.ts";
 import { COMMAND_NAMES, loadCommands } from "./commands.ts";
+import { checkDenoVersion } from "./deno_version.ts";
 import { EXIT } from "./exit_code.ts";
 import { UsageError } from "./failures.ts";
 import { withSubject } from "./refusals.ts";
@@ -28,6 +29,7 @@ async function runLine(context: CliContext, args: readonly string[]): Promise<nu
   // Before the line is parsed, because its errors are written as JSON, too.
   const output = new Output(context, { isJson: args.includes("--json") });
   try {
+    if (args === context.args) await checkRuntime(context, output);
     const translated = await translationOf(args);
     return await (translated === null
       ? dispatch(args, { context, output })
@@ -40,6 +42,16 @@ async function runLine(context: CliContext, args: readonly string[]): Promise<nu
       return EXIT.failed;
     }
   }
+}
+
+/** Runs before a command is loaded, which may already fail on an old Deno. */
+async function checkRuntime({ args, denoVersion }: CliContext, output: Output): Promise<void> {
+  if (denoVersion === undefined) return;
+  const name = args.find((arg) => !arg.startsWith("-"));
+  const startsNodes = (name === "serve" || name === "cluster") && !asksForHelp(args);
+  const warning = checkDenoVersion(denoVersion, { startsNodes });
+  // The supervisor has warned already.
+  if (warning !== null && !args.includes("--supervised")) await output.note(warning);
 }
 
 /**

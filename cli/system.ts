@@ -12,6 +12,7 @@ import { type CliContext, OutputClosed, type Sink, type StopReason } from "./con
 export function systemContext(script: string): CliContext {
   return {
     args: Deno.args,
+    denoVersion: Deno.version.deno,
     // The runtime loads its streams at their first use.
     get stdin() {
       return Deno.stdin.readable;

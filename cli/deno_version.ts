@@ -1,0 +1,35 @@
+// Refuses a release of Deno that cannot run a command, and warns of one with known faults.
+
+import { CommandFailure } from "./failures.ts";
+
+/** The first release that can lock a data directory. */
+const OLDEST_FOR_NODES = "2.7.0";
+/** Before this release, a TLS connection may hang at its end, or crash the process in a write. */
+const OLDEST_WITHOUT_FAULTS = "2.9.5";
+
+const REMEDY = `upgrade to Deno ${OLDEST_WITHOUT_FAULTS} or later with deno upgrade`;
+
+/**
+ * Returns a warning about a release of Deno, or null.
+ *
+ * @throws {CommandFailure} if the command starts nodes, and the release cannot run one
+ */
+export function checkDenoVersion(
+  version: string,
+  { startsNodes }: { readonly startsNodes: boolean },
+): string | null {
+  if (isOlder(version, OLDEST_FOR_NODES)) {
+    if (!startsNodes) return `Deno ${version} is too old for some commands; ${REMEDY}`;
+    const message = `Cannot start a node: Deno ${version} is too old; ${REMEDY}`;
+    throw new CommandFailure(message, { code: "node_failed" });
+  }
+  if (!startsNodes || !isOlder(version, OLDEST_WITHOUT_FAULTS)) return null;
+  return `Deno ${version} has faults that can stall or crash a node with TLS; ${REMEDY}`;
+}
+
+function isOlder(version: string, other: string): boolean {
+  const partsOf = (text: string) => text.split(".", 3).map((part) => parseInt(part));
+  const others = partsOf(other);
+  const differences = partsOf(version).map((part, index) => part - others[index]!);
+  return (differences.find((difference) => difference !== 0) ?? 0) < 0;
+}
