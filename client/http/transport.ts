@@ -4,6 +4,7 @@ import type { ConnectOptions, TlsOptions } from "../options.ts";
 import type { OpenSocket } from "../socket/socket.ts";
 import type { Fetch, Fetches } from "./attempt.ts";
 import { nodeTransport } from "./node_transport.ts";
+import { ProxyBypass } from "./proxy_bypass.ts";
 import { sendingOnce } from "./sending_once.ts";
 
 /** The ways of a client to its nodes. */
@@ -63,8 +64,16 @@ const HTTP1_ONLY = { http2: false };
 function defaultTransport(): RuntimeTransport {
   const { Deno: deno } = globalThis as Runtime;
   let client: { close(): void } | undefined;
+  const bypass = new ProxyBypass();
+  const openSocket: OpenSocket = (url, protocol) => {
+    const direct = bypass.clientFor(url);
+    if (direct === null) return new WebSocket(url, protocol);
+    return new WebSocket(url, { protocols: [protocol], client: direct } as never);
+  };
   return {
     fetch: (url, init) => {
+      const direct = bypass.clientFor(url);
+      if (direct !== null) return globalThis.fetch(url, { ...init, client: direct } as RequestInit);
       // Some hosts of Deno lack `createHttpClient`.
       if (!url.startsWith("https:") || deno?.createHttpClient === undefined) {
         return globalThis.fetch(url, init);
@@ -74,9 +83,11 @@ function defaultTransport(): RuntimeTransport {
     },
     // Node 20 has no WebSocket. In workerd, one belongs to the request that has opened it.
     webSocket: typeof WebSocket !== "undefined" &&
-      globalThis.navigator?.userAgent !== "Cloudflare-Workers" &&
-      ((url, protocol) => new WebSocket(url, protocol)),
-    close: () => client?.close(),
+      globalThis.navigator?.userAgent !== "Cloudflare-Workers" && openSocket,
+    close: () => {
+      client?.close();
+      bypass.close();
+    },
   };
 }
 

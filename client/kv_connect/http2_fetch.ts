@@ -2,6 +2,7 @@
 
 import type { Fetch } from "../http/attempt.ts";
 import { bodyOf, type Incoming } from "../http/node_transport.ts";
+import { ProxyBypass } from "../http/proxy_bypass.ts";
 import { denoClientOf, type Runtime } from "../http/transport.ts";
 import type { TlsOptions } from "../options.ts";
 
@@ -37,10 +38,16 @@ export function http2Fetch(tls: TlsOptions = {}): Http2Fetch | null {
     const http2 = node?.getBuiltinModule?.("node:http2") as Http2 | undefined;
     return http2 === undefined ? null : nodeFetch(http2, tls);
   }
-  const client = denoClientOf(deno, { ...tls, http1: false, http2: true });
+  const versions = { http1: false, http2: true };
+  const client = denoClientOf(deno, { ...tls, ...versions });
+  const bypass = new ProxyBypass(versions);
   return {
-    fetch: (url, init) => globalThis.fetch(url, { ...init, client } as RequestInit),
-    close: () => client.close(),
+    fetch: (url, init) =>
+      globalThis.fetch(url, { ...init, client: bypass.clientFor(url) ?? client } as RequestInit),
+    close: () => {
+      client.close();
+      bypass.close();
+    },
   };
 }
 

@@ -6,6 +6,7 @@ import { Ports } from "../../tools/harness/ports.ts";
 import { Program } from "../../tools/harness/program.ts";
 import { task } from "./raftkv.ts";
 import { MAIN } from "../../tools/harness/served_node.ts";
+import { Site } from "../../tools/harness/site.ts";
 import { until } from "../../tools/harness/until.ts";
 
 /** A proxy that refuses every request with a response of its own. */
@@ -71,5 +72,28 @@ Deno.test("what a proxy keeps from other machines is told with its name and the 
     assertEquals((await program.ended).code, 1);
     const hint = `sent through the proxy ${proxy.host} of HTTP_PROXY; NO_PROXY=n1.test bypasses it`;
     assertStringIncludes(program.stdout + program.stderr, hint);
+  }
+});
+
+Deno.test("the clients reach this machine past the proxy, even if they may not read its variable", async () => {
+  await using proxy = new Proxy();
+  await using site = new Site();
+  const { url } = await site.start();
+  const script = `
+    import { connect } from "@raftkv/client";
+    import { openKv } from "@raftkv/denokv";
+    await using client = connect({ endpoints: ["${url}"], timeoutMs: 60_000 });
+    for (const value of [1, 2, 3]) await client.put("a", value);
+    using kv = await openKv("${url}");
+    await kv.set(["b"], "seen");
+    for await (const [{ value }] of kv.watch([["b"]])) {
+      console.log(value);
+      break;
+    }`;
+  for (const permission of ["--allow-env", "--allow-env=RAFTKV_*,DENO_KV_*"]) {
+    const args = ["run", "--quiet", "--allow-net", permission, "-"];
+    await using program = new Program(Deno.execPath(), args, { env: proxy.env });
+    await program.input(script);
+    assertEquals([await done(program), proxy.asked], ["seen\n", []]);
   }
 });

@@ -104,6 +104,7 @@ Deno.test("fetch sends a request for this machine to the proxy of the environmen
   assertEquals(await answer({ NO_PROXY: "127.0.0.1" }), "server");
   assertFault(await answer({ NO_PROXY: "", no_proxy: "" }) === "proxy", {
     "cli/connect/client_transport.ts": "the direct connection to this machine can go",
+    "client/http/proxy_bypass.ts": "the file can go",
     "server/host/system_proxy_bypass.ts": "one reason less for directWay",
   });
 });
