@@ -10,10 +10,11 @@ export type { Introduction, IntroductionExchange, ProvenIntroduction } from "./i
 export { SocketMesh } from "./mesh.ts";
 export { LINK_HEADERS, MovingSocket, type MovingSocketOptions } from "./moving_socket.ts";
 export { type DialExtras, dialWsWith } from "./open_mesh.ts";
-export { type Certificate, decodePem, isSelfIssued, parseCertificate } from "./tls/certificate.ts";
-export { connectTls, type ConnectTlsOptions } from "./tls/connect.ts";
+export { type Certificate, decodePem, parseCertificate } from "./tls/certificate.ts";
+export { connectTls, type ConnectTlsOptions, handshakeAsClient } from "./tls/connect.ts";
 export { hostOf } from "./tls/names.ts";
 export { faultOfDates, IS_AUTHORITY, isCurrent, type Role } from "./tls/path_rules.ts";
+export { PathSearch } from "./tls/path_search.ts";
 export { peerChainOf } from "./tls/peer_chain.ts";
 export { loadSignatures, verifySignature } from "./tls/signature.ts";
 export { type CertificateVerdict, parseAll, type Shown, Trust } from "./tls/trust.ts";

@@ -1,7 +1,6 @@
 // The present certificates, secrets and root token of a node.
 
 import { VOUCHED } from "@raftkv/core/kv";
-import { CertificateChain, type CertificateUse } from "../config/certificate_check.ts";
 import {
   type Certificates,
   readSecrets,
@@ -11,6 +10,7 @@ import {
 import type { SecurityConfig, TlsMode } from "../config/security.ts";
 import type { NodeGauges } from "../monitor/monitor.ts";
 import type { NodeEvent } from "../monitor/node_events.ts";
+import { CertificateTrial, type Handshake, type TrialOptions } from "./certificate_trial.ts";
 import { hashOf, memberTokenOf } from "./tokens.ts";
 import { repeat } from "../host/clock.ts";
 import type { Clock, Timer } from "../host/host.ts";
@@ -22,9 +22,13 @@ interface Content {
   "root token": string | null;
 }
 
+type Secrets = Omit<Content, "certificates">;
+
 /** Dependencies of the credentials. */
 export interface CredentialsOptions {
   readonly clock: Clock;
+  /** Tries the certificates that keep the rules. Without it, the rules alone decide. */
+  readonly handshake?: Handshake;
   /** Receives reloads and faults. */
   readonly onEvent?: (event: NodeEvent) => void;
 }
@@ -34,20 +38,24 @@ export class Credentials implements Disposable {
   /** The connections that the node serves; null without a certificate. */
   readonly tlsMode: TlsMode | null;
   readonly #readers: { readonly [Part in keyof Content]: () => Content[Part] };
-  readonly #content: Content;
+  readonly #content: Secrets;
   readonly #onEvent: (event: NodeEvent) => void;
-  readonly #clock: Clock;
   readonly #timer: Pick<Timer, "cancel"> | undefined;
   /** The last problem of each part, which is reported once. */
   readonly #problems = new Map<keyof Content, string>();
   readonly #watchers: ((certificates: Certificates) => void)[] = [];
-  readonly #use: CertificateUse;
+  readonly #trialOptions: TrialOptions;
+  /** The certificates in use; null without TLS. */
+  #inUse: CertificateTrial | null;
+  /** The last certificates that the node has read and not taken. */
+  #renewal: CertificateTrial | null = null;
   /** The faults of the credentials in use, each of which is reported once. */
   #faults: readonly string[] = [];
   #vouched: ReadonlyMap<string, string> | null = null;
 
   /** @throws {ConfigError} if a file cannot be used */
-  constructor(config: SecurityConfig, { clock, onEvent = () => {} }: CredentialsOptions) {
+  constructor(config: SecurityConfig, options: CredentialsOptions) {
+    const { clock, handshake = null, onEvent = () => {} } = options;
     const { secret, secretFile, rootToken = null, rootTokenFile, tls } = config;
     const read = this.#readers = {
       certificates: () => tls === undefined ? null : readServerCertificates(tls),
@@ -56,14 +64,12 @@ export class Credentials implements Disposable {
       "root token": () => rootTokenFile === undefined ? rootToken : readToken(rootTokenFile),
     };
     this.tlsMode = tls?.mode ?? null;
-    this.#content = {
-      certificates: read.certificates(),
-      secret: read.secret(),
-      "root token": read["root token"](),
-    };
-    this.#clock = clock;
+    const certificates = read.certificates();
+    this.#content = { secret: read.secret(), "root token": read["root token"]() };
     this.#onEvent = onEvent;
-    this.#use = tls?.use ?? { isServer: true, isClient: false, url: null };
+    const use = tls?.use ?? { isServer: true, isClient: false, url: null };
+    this.#trialOptions = { use, clock, handshake, onChange: () => this.reload() };
+    this.#inUse = certificates && new CertificateTrial(certificates, this.#trialOptions);
     this.#reportFaults();
     if (secretFile ?? rootTokenFile ?? tls) {
       this.#timer = repeat(clock, RELOAD_MS, () => this.reload());
@@ -72,13 +78,13 @@ export class Credentials implements Disposable {
 
   /** The certificates; another object after each change, and null without TLS. */
   get certificates(): Certificates | null {
-    return this.#content.certificates;
+    return this.#inUse?.certificates ?? null;
   }
 
   /** The state of the credentials, for status and metrics. */
   get gauges(): Pick<NodeGauges, "certificate" | "unusable" | "faults" | "requiresTls"> {
-    const { certificates, requiresTls } = this;
-    const certificate = certificates === null ? null : chainOf(certificates, this.#clock).expiry;
+    const { requiresTls } = this;
+    const certificate = this.#inUse?.chain.expiry ?? null;
     return { certificate, unusable: [...this.#problems.keys()], faults: this.#faults, requiresTls };
   }
 
@@ -121,7 +127,8 @@ export class Credentials implements Disposable {
   reload(): void {
     for (const what of ["certificates", "secret", "root token"] as const) {
       try {
-        this.#reloadPart(what);
+        if (what === "certificates") this.#reloadCertificates();
+        else this.#reloadSecret(what);
         this.#problems.delete(what);
       } catch (error) {
         const reason = error instanceof Error ? error.message : String(error);
@@ -136,28 +143,47 @@ export class Credentials implements Disposable {
 
   [Symbol.dispose](): void {
     this.#timer?.cancel();
+    this.#inUse?.[Symbol.dispose]();
+    this.#renewal?.[Symbol.dispose]();
   }
 
-  #reloadPart<Part extends keyof Content>(what: Part): void {
+  #reloadSecret<Part extends keyof Secrets>(what: Part): void {
     const content = this.#readers[what]();
-    if (JSON.stringify(content) === JSON.stringify(this.#content[what])) return;
-    const fault = this.#faultOf({ ...this.#content, [what]: content });
-    // If the old certificates are refused, too, there is nothing to keep.
-    if (fault !== null && this.#faultOf(this.#content) === null) throw new Error(fault);
+    if (isSame(content, this.#content[what])) return;
     this.#content[what] = content;
     this.#vouched = null;
-    if (what === "certificates") this.#watchers.forEach((each) => each(this.certificates!));
     this.#onEvent({ kind: "reloaded", what });
   }
 
-  #faultOf({ certificates }: Content): string | null {
-    if (certificates === null) return null;
-    return chainOf(certificates, this.#clock).faultFor(this.#use, this.#clock.dateMs());
+  #reloadCertificates(): void {
+    const certificates = this.#readers.certificates();
+    if (certificates === null || isSame(certificates, this.certificates)) return;
+    if (this.#renewal === null || !isSame(certificates, this.#renewal.certificates)) {
+      this.#renewal?.[Symbol.dispose]();
+      this.#renewal = new CertificateTrial(certificates, this.#trialOptions);
+    }
+    const renewal = this.#renewal;
+    const result = renewal.check();
+    // The end of the handshake causes the next reload.
+    if (result.kind === "pending") return;
+    // If the old certificates are refused, too, there is nothing to keep.
+    if (result.kind === "failed" && this.#fault() === null) throw new Error(result.reason);
+    this.#inUse?.[Symbol.dispose]();
+    this.#inUse = renewal;
+    this.#renewal = null;
+    for (const onChange of this.#watchers) onChange(renewal.certificates);
+    this.#onEvent({ kind: "reloaded", what: "certificates" });
+  }
+
+  /** Returns the reason why the certificates in use do not work, or null. */
+  #fault(): string | null {
+    const result = this.#inUse?.check();
+    return result?.kind === "failed" ? result.reason : null;
   }
 
   /** Warns and goes on: a node that runs takes corrected files, and one that has ended does not. */
   #reportFaults(): void {
-    const fault = this.#faultOf(this.#content);
+    const fault = this.#fault();
     const faults = [
       ...fault === null ? [] : [`Others will refuse the certificate of this node: ${fault}`],
       // Earlier releases use the white space, so a node that trimmed it could not connect to them.
@@ -175,11 +201,6 @@ const RELOAD_MS = 1_000;
 const SPACE_IN_SECRET = "The secret begins or ends with white space, which is part of it: " +
   "Members whose secret lacks that space cannot connect";
 
-/** The checks repeat every second, and the signatures need not. */
-const CHAINS = new WeakMap<Certificates, CertificateChain>();
-
-function chainOf(certificates: Certificates, clock: Clock): CertificateChain {
-  const chain = CHAINS.get(certificates) ?? new CertificateChain(certificates, clock.dateMs());
-  CHAINS.set(certificates, chain);
-  return chain;
+function isSame(a: unknown, b: unknown): boolean {
+  return JSON.stringify(a) === JSON.stringify(b);
 }

@@ -30,9 +30,14 @@ export class TrustedConnections {
     });
   }
 
+  /** Judges the certificates of a peer. */
+  judge(shown: Shown): CertificateVerdict {
+    return this.#trust.judge(shown, this.#host.clock.dateMs());
+  }
+
   /** Judges a connection. One that is accepted is kept until {@linkcode TrustedConnections.forget}. */
   admit(connection: CertifiedConnection): CertificateVerdict {
-    const verdict = this.#trust.judge(connection, this.#host.clock.dateMs());
+    const verdict = this.judge(connection);
     if (verdict.kind === "accepted") this.#open.add(connection);
     return verdict;
   }
@@ -44,11 +49,11 @@ export class TrustedConnections {
 
   /** Works in slices: each of thousands of connections may have a signature of its own. */
   async #endRefused(): Promise<void> {
-    const { clock, scheduler } = this.#host;
+    const { scheduler } = this.#host;
     for (const connection of [...this.#open]) {
       if (scheduler.isSpent) await scheduler.pause();
       if (!this.#open.has(connection)) continue;
-      if (this.#trust.judge(connection, clock.dateMs()).kind === "accepted") continue;
+      if (this.judge(connection).kind === "accepted") continue;
       this.forget(connection);
       connection.end();
     }

@@ -7,9 +7,9 @@ import {
   hostOf,
   IS_AUTHORITY,
   isCurrent,
-  isSelfIssued,
   parseAll,
   parseCertificate,
+  PathSearch,
   type Role,
   Trust,
   verifySignature,
@@ -51,11 +51,9 @@ export class CertificateChain {
     const candidates = parseAll(this.#sent).sort((a, b) =>
       Number(isCurrent(b, nowMs)) - Number(isCurrent(a, nowMs)) || b.expiresMs - a.expiresMs
     );
-    const path: Certificate[] = [];
-    for (let last = parseCertificate(this.#sent[0]!); last !== null;) {
-      path.push(last);
-      last = issuerOf(last, candidates.filter(({ id }) => !path.some((each) => each.id === id)));
-    }
+    const leaf = parseCertificate(this.#sent[0]!);
+    const current = candidates.filter((each) => isCurrent(each, nowMs));
+    const path = leaf === null ? [] : pathToRoot(leaf, current) ?? followIssuers(leaf, candidates);
     this.#path = path;
     this.#ofPeers = new Trust(ca);
     this.#ofClients = new Trust(path.slice(-1));
@@ -65,6 +63,14 @@ export class CertificateChain {
   get expiry(): ChainExpiry | null {
     const [first] = this.#path.toSorted((a, b) => a.expiresMs - b.expiresMs);
     return first === undefined ? null : { subject: first.subject.text, expiresMs: first.expiresMs };
+  }
+
+  /** The highest issuer that the files have, in PEM; null if they have none. */
+  get topIssuer(): string | null {
+    const top = this.#path.slice(1).at(-1);
+    const der = top && this.#sent.find((each) => parseCertificate(each)?.id === top.id);
+    if (der === undefined) return null;
+    return `-----BEGIN CERTIFICATE-----\n${der.toBase64()}\n-----END CERTIFICATE-----\n`;
   }
 
   /** Returns the reason why others would refuse the chain, or null. */
@@ -84,10 +90,29 @@ export class CertificateChain {
   }
 }
 
-/** Returns the first candidate that may have signed a certificate; null for a root. */
-function issuerOf(subject: Certificate, candidates: readonly Certificate[]): Certificate | null {
+/** Returns the path to a root that lasts longest, or null. A cross-signed CA has several. */
+function pathToRoot(
+  leaf: Certificate,
+  candidates: readonly Certificate[],
+): readonly Certificate[] | null {
+  const roots = new Map(candidates.filter(isRoot).map((each) => [each.id, each]));
+  const endOf = (path: readonly Certificate[]) => Math.min(...path.map((each) => each.expiresMs));
+  const paths = [...new PathSearch(roots, candidates).paths([leaf])];
+  return paths.sort((a, b) => endOf(b) - endOf(a))[0] ?? null;
+}
+
+/** Returns a certificate and its issuers as far as they are known, whether they are valid or not. */
+function followIssuers(leaf: Certificate, candidates: readonly Certificate[]): Certificate[] {
+  const others = candidates.filter(({ id }) => id !== leaf.id);
+  const issuer = isRoot(leaf) ? undefined : others.find((each) => mayHaveSigned(each, leaf));
+  return issuer === undefined ? [leaf] : [leaf, ...followIssuers(issuer, others)];
+}
+
+function isRoot(certificate: Certificate): boolean {
+  return mayHaveSigned(certificate, certificate);
+}
+
+function mayHaveSigned(issuer: Certificate, subject: Certificate): boolean {
   // A weak signature stays in the path, so that the check names it.
-  const fits = (issuer: Certificate) => verifySignature(subject, issuer) !== "wrong";
-  if (isSelfIssued(subject) && fits(subject)) return null;
-  return candidates.find((each) => each.subject.id === subject.issuer.id && fits(each)) ?? null;
+  return issuer.subject.id === subject.issuer.id && verifySignature(subject, issuer) !== "wrong";
 }

@@ -18,7 +18,7 @@ const FAILURES: readonly (readonly [RegExp, string])[] = [
     "its certificates exceed 64 KiB; leave only the cluster's own CAs in its --tls-ca",
   ],
   [
-    /UnknownIssuer|BadSignature|is neither in|name of a trusted CA|is self-signed|unable to get local issuer|self.signed certificate/,
+    /UnknownIssuer|BadSignature|is neither in|name of a (?:trusted|known) CA|is self-signed|unable to get local issuer|self.signed certificate/,
     "its certificate is from an unknown CA; specify the CA certificate with FLAG",
   ],
   [

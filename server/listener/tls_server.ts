@@ -1,12 +1,13 @@
 // Accepts TLS on the port of a node, and decides what a connection without it may do.
 
-import { createSecureContext, type TLSSocketOptions } from "node:tls";
+import type { TLSSocket, TLSSocketOptions } from "node:tls";
 import { ApiError } from "@raftkv/core/api";
-import { peerChainOf } from "@raftkv/transport/internal";
+import { peerChainOf, type Shown } from "@raftkv/transport/internal";
 import type { Credentials } from "../auth/credentials.ts";
 import { type CertifiedConnection, TrustedConnections } from "../auth/trusted_connections.ts";
 import type { Certificates } from "../config/credential_files.ts";
-import { TlsStream } from "./tls_stream.ts";
+import { serverOptionsOf } from "./tls_options.ts";
+import { HANDSHAKE_RECORD, TlsStream } from "./tls_stream.ts";
 import type { ByteStream, Host } from "../host/host.ts";
 
 /** A connection after its handshake, if it has one. */
@@ -27,8 +28,6 @@ export interface Accepted {
 export class TlsServer {
   readonly #credentials: Credentials;
   readonly #clients: TrustedConnections;
-  /** To read the private key takes longer than a handshake. */
-  readonly #options = new WeakMap<Certificates, TLSSocketOptions>();
 
   constructor(credentials: Credentials, host: Host) {
     this.#clients = new TrustedConnections(credentials, host);
@@ -52,14 +51,11 @@ export class TlsServer {
     const stream = new TlsStream(raw);
     const certificates = this.#credentials.certificates!;
     const secure = await stream.handshake(
-      this.#options.getOrInsertComputed(certificates, optionsOf),
+      serverOptionsOf(certificates),
       first,
+      (socket) => this.#alternativesTo(socket, certificates),
     );
-    const connection: CertifiedConnection = {
-      chain: () => peerChainOf(secure),
-      role: { kind: "client" },
-      end: () => stream.abort(),
-    };
+    const connection: CertifiedConnection = { ...shownBy(secure), end: () => stream.abort() };
     const verdict = this.#clients.admit(connection);
     secure.once("close", () => this.#clients.forget(connection));
     const client = verdict.kind === "accepted" ? verdict : null;
@@ -77,18 +73,25 @@ export class TlsServer {
         requiresTls && !client?.hasHost ? lacking("the certificate of a node") : null,
     };
   }
+
+  /**
+   * Declines to resume a session whose certificate fails the check, so that a client that has renewed
+   * it shows the new one. The runtime resumes every session, but only in that session's version of TLS.
+   */
+  #alternativesTo(socket: TLSSocket, certificates: Certificates): TLSSocketOptions[] {
+    const shown = shownBy(socket);
+    if (!socket.isSessionReused() || shown.chain().length === 0) return [];
+    if (this.#clients.judge(shown).kind === "accepted") return [];
+    const otherVersion = socket.getProtocol() === "TLSv1.3" ? "TLSv1.2" : "TLSv1.3";
+    const full = serverOptionsOf(certificates, otherVersion);
+    // A client without that version drops its session after a failed handshake (RFC 5246, section
+    // 7.2.2). But where no certificate is required, it may be served with the session that it has.
+    return this.#credentials.tlsMode === "mutual" ? [full] : [full, serverOptionsOf(certificates)];
+  }
 }
 
-function optionsOf(certificates: Certificates): TLSSocketOptions {
-  return {
-    secureContext: createSecureContext({ ...certificates, honorCipherOrder: true }),
-    // A proxy offers both, and can pass gRPC only over h2. The first request tells which one the
-    // client speaks.
-    ALPNProtocols: ["h2", "http/1.1"],
-    requestCert: certificates.ca !== undefined,
-    // A response can say what is missing, and an alert cannot.
-    rejectUnauthorized: false,
-  };
+function shownBy(socket: TLSSocket): Shown {
+  return { chain: () => peerChainOf(socket), role: { kind: "client" } };
 }
 
 /** Returns a stream that begins with a byte that was read from it already. */
@@ -113,6 +116,3 @@ function refusalOf(what: string, fault: string): ApiError {
     `The connection needs ${what} that is valid and signed by the node's --tls-ca. ${fault}.`,
   );
 }
-
-/** The first byte of TLS (RFC 8446, section 5.1). No method of HTTP begins with it. */
-const HANDSHAKE_RECORD = 22;

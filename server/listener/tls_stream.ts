@@ -1,6 +1,7 @@
 // A connection with TLS as a stream of bytes. `node:tls` only encrypts and decrypts: the connection
 // stays one of `Deno.listen`. server/DECISIONS.md says why.
 
+import { nextTick } from "node:process";
 import { Duplex } from "node:stream";
 import { TLSSocket, type TLSSocketOptions } from "node:tls";
 import { ByteSlab } from "@raftkv/core/codec";
@@ -8,14 +9,33 @@ import { end, writeAll } from "./connection.ts";
 import { ReadBuffer } from "./read_buffer.ts";
 import type { ByteStream } from "../host/host.ts";
 
+/**
+ * Looks at a handshake before the server sends anything. Returns the options to try in its place, in
+ * their order; none to go on.
+ */
+export type Review = (socket: TLSSocket) => TLSSocketOptions[];
+
+/** A handshake that can begin again, because the client has seen nothing of it. */
+interface Opening {
+  /** The pieces of the client's hello. */
+  readonly received: Uint8Array[];
+  /** Null once it was called. */
+  review: Review | null;
+  alternatives: TLSSocketOptions[];
+}
+
 /** Reads from the connection only while its own reader waits, so that a client cannot fill the memory. */
 export class TlsStream implements ByteStream {
   readonly #raw: ByteStream;
   /** The encrypted bytes as `node:tls` takes and gives them. */
-  readonly #wire: Duplex;
+  #wire: Duplex | null = null;
   readonly #buffer = new ReadBuffer();
   readonly #decrypted: Uint8Array[] = [];
   #socket: TLSSocket | null = null;
+  /** Null once the server has sent its first bytes. */
+  #opening: Opening | null = null;
+  /** The bytes that wait for the start of the socket; null after that. */
+  #held: Uint8Array[] | null = null;
   #isSecure = false;
   #isReceiving = false;
   #isEnded = false;
@@ -26,13 +46,6 @@ export class TlsStream implements ByteStream {
 
   constructor(raw: ByteStream) {
     this.#raw = raw;
-    this.#wire = new Duplex({
-      allowHalfOpen: true,
-      read: () => {},
-      write: (bytes, _encoding, onDone) => void writeAll(raw, bytes).then(() => onDone(), onDone),
-      final: (onDone) => void raw.closeWrite().then(() => onDone(), onDone),
-    });
-    this.#wire.on("error", this.#onBroken).on("close", this.#onBroken);
   }
 
   /**
@@ -41,23 +54,16 @@ export class TlsStream implements ByteStream {
    * @param first The bytes that were read from the connection already.
    * @throws {Error} if the connection ends or the handshake fails
    */
-  async handshake(options: TLSSocketOptions, first: Uint8Array): Promise<TLSSocket> {
-    const socket = this.#socket = new TLSSocket(this.#wire, { ...options, isServer: true });
-    socket.on("secure", () => {
-      this.#isSecure = true;
-      this.#wakeUp();
-    });
-    socket.on("data", (bytes: Uint8Array) => {
-      this.#decrypted.push(bytes);
-      this.#wakeUp();
-    });
-    socket.on("end", () => this.#onEnd());
-    // A socket without a server reports a damaged record only as `_tlsError`.
-    for (const event of ["error", "_tlsError", "close"]) socket.on(event, this.#onBroken);
-    this.#wire.push(first);
+  async handshake(
+    options: TLSSocketOptions,
+    first: Uint8Array,
+    review: Review | null = null,
+  ): Promise<TLSSocket> {
+    this.#opening = { received: [first], review, alternatives: [options] };
+    this.#maybeTryNext();
     while (!this.#isSecure && !this.#isEnded) await this.#awaitMore();
     if (!this.#isSecure) throw new Error("The handshake has failed");
-    return socket;
+    return this.#socket!;
   }
 
   async read(space: Uint8Array): Promise<number | null> {
@@ -94,8 +100,9 @@ export class TlsStream implements ByteStream {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    this.#opening = null;
     this.#socket?.destroy();
-    this.#wire.destroy();
+    this.#wire?.destroy();
     end(this.#raw);
     this.#failWrite(CLOSED);
     this.#onEnd();
@@ -105,6 +112,67 @@ export class TlsStream implements ByteStream {
   abort(): void {
     this.close();
     this.#decrypted.length = 0;
+  }
+
+  /** Gives the client's hello to a new socket with the next options, if there are any. */
+  #maybeTryNext(): boolean {
+    const opening = this.#opening;
+    const options = opening?.alternatives.shift();
+    if (opening === null || options === undefined) return false;
+    const replaced = [this.#socket, this.#wire];
+    const wire = this.#open(options);
+    for (const stream of replaced) stream?.destroy();
+    // The socket starts in the next tick. A hello that fails during its start would end the process.
+    const held = this.#held = [...opening.received];
+    nextTick(() => {
+      if (wire !== this.#wire) return;
+      this.#held = null;
+      for (const bytes of held) wire.push(bytes);
+    });
+    return true;
+  }
+
+  /** Creates the socket, and returns its wire. A socket that was replaced has no further effect. */
+  #open(options: TLSSocketOptions): Duplex {
+    const isCurrent = () => wire === this.#wire;
+    const wire: Duplex = this.#wire = new Duplex({
+      allowHalfOpen: true,
+      read: () => {},
+      write: (bytes, _encoding, onDone) => {
+        if (!isCurrent() || this.#maybeWithdraw(bytes)) return onDone();
+        writeAll(this.#raw, bytes).then(() => onDone(), onDone);
+      },
+      final: (onDone) => void this.#raw.closeWrite().then(() => onDone(), onDone),
+    });
+    const onBroken = () => {
+      if (isCurrent() && !this.#maybeTryNext()) this.close();
+    };
+    wire.on("error", onBroken).on("close", onBroken);
+    const socket = this.#socket = new TLSSocket(wire, { ...options, isServer: true });
+    socket.on("secure", () => {
+      this.#isSecure = true;
+      this.#wakeUp();
+    });
+    socket.on("data", (bytes: Uint8Array) => {
+      this.#decrypted.push(bytes);
+      this.#wakeUp();
+    });
+    socket.on("end", () => isCurrent() && this.#onEnd());
+    // A socket without a server reports a damaged record only as `_tlsError`.
+    for (const event of ["error", "_tlsError", "close"]) socket.on(event, onBroken);
+    return wire;
+  }
+
+  /** Tries the next options in place of a first response that is an alert, or fails the review. */
+  #maybeWithdraw(response: Uint8Array): boolean {
+    const opening = this.#opening;
+    if (opening === null) return false;
+    const { review } = opening;
+    opening.review = null;
+    if (response[0] === HANDSHAKE_RECORD) opening.alternatives = review?.(this.#socket!) ?? [];
+    if (this.#maybeTryNext()) return true;
+    this.#opening = null;
+    return false;
   }
 
   #awaitMore(): Promise<void> {
@@ -120,10 +188,12 @@ export class TlsStream implements ByteStream {
 
   readonly #onReceived = (sizeBytes: number | null): void => {
     if (sizeBytes === null) {
-      return this.#isSecure ? void this.#wire.push(null) : this.close();
+      return this.#isSecure ? void this.#wire!.push(null) : this.close();
     }
     this.#isReceiving = false;
-    this.#wire.push(records.copy(this.#buffer.take(sizeBytes)));
+    const bytes = records.copy(this.#buffer.take(sizeBytes));
+    if (this.#opening?.received.push(bytes) === HELLO_PIECES_MAX) this.#opening = null;
+    (this.#held ?? this.#wire!).push(bytes);
     // The bytes were no whole record, or one without data.
     if (this.#wake !== null) this.#receive();
   };
@@ -141,6 +211,12 @@ export class TlsStream implements ByteStream {
     wake?.();
   }
 }
+
+/** The first byte of TLS (RFC 8446, section 5.1). No method of HTTP begins with it. */
+export const HANDSHAKE_RECORD = 22;
+
+/** A hello in more pieces gets no review, so that a client cannot fill the memory with them. */
+const HELLO_PIECES_MAX = 16;
 
 const CLOSED = new Error("The connection is closed");
 

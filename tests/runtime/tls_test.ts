@@ -26,7 +26,7 @@ import { peerChainOf } from "../../transport/tls/peer_chain.ts";
 import { type ChainSpec, OpenSsl } from "../server/auth/matrix/openssl.ts";
 import { needs } from "../support/needs.ts";
 import { asVersion1, crossCertificate, withCommonName } from "./certificates.ts";
-import { assertFault, LOOPBACK, notingNames, resultOfScript, throws } from "./fault.ts";
+import { assertFault, LOOPBACK, notingNames, resultOfScript, runScript, throws } from "./fault.ts";
 
 const AUTHORITY = createAuthority();
 const SERVER = issue(AUTHORITY.key, { name: "n1", hosts: ["127.0.0.1"], days: 1 });
@@ -134,6 +134,19 @@ Deno.test("a socket of node:tls without a server reports a damaged record only a
   await setImmediate();
   assertFault(events.every((name) => name === "_tlsError"), {
     "server/listener/tls_stream.ts": "the listener of _tlsError can go",
+  });
+});
+
+Deno.test("a hello that fails during the start of a socket of node:tls ends the process", async () => {
+  const { stderr } = await runScript(`
+    import { Duplex } from "node:stream";
+    import { createSecureContext, TLSSocket } from "node:tls";
+    const wire = new Duplex({ read() {}, write: (_bytes, _encoding, onDone) => onDone() });
+    const secureContext = createSecureContext(${JSON.stringify(SERVER)});
+    new TLSSocket(wire, { secureContext, isServer: true }).on("error", () => {});
+    wire.push(Uint8Array.of(22, 3, 1, 0, 4, 1, 0, 0, 0));`);
+  assertFault(stderr.includes("_flushEncOut"), {
+    "server/listener/tls_stream.ts": "no bytes need to be held until the next tick",
   });
 });
 

@@ -114,8 +114,7 @@ const EXEMPT: Readonly<Record<string, readonly string[] | "all">> = {
   "server/proxy_bypass.ts": "all",
   "server/etcd/protocol/client.ts": "all",
   // The simulator leaves out TLS and the files of credentials.
-  "server/listener/tls_server.ts": ["node:tls"],
-  "server/listener/tls_stream.ts": ["node:tls"],
+  "server/listener/tls_": ["node:events", "node:process", "node:stream", "node:tls"],
   "server/config/credential_files.ts": ["globalThis"],
   // It runs only in a program's own `Deno.serve`.
   "server/http/websocket_routes.ts": ["Deno"],

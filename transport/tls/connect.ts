@@ -4,7 +4,7 @@
 import { once } from "node:events";
 import { isIP } from "node:net";
 import { Duplex } from "node:stream";
-import { connect } from "node:tls";
+import { connect, type ConnectionOptions, type TLSSocket } from "node:tls";
 import { hostOf } from "./names.ts";
 import { peerChainOf } from "./peer_chain.ts";
 import { loadSignatures } from "./signature.ts";
@@ -39,23 +39,15 @@ export async function connectTls(url: string, options: ConnectTlsOptions): Promi
   await loadSignatures();
   signal.throwIfAborted();
   const host = hostOf(url);
-  const socket = connect({
+  const socket = await handshakeAsClient({
     ...address,
     ca,
     cert,
     key,
     ALPNProtocols: [protocol],
     ...isIP(host) === 0 ? { servername: host } : {},
-    // The check below says more than the runtime's alert, and compares the host.
-    rejectUnauthorized: false,
-    checkServerIdentity: () => undefined,
-  });
-  // The runtime calls this for `checkServerIdentity`, where its error would end the process.
-  Object.assign(socket, { getPeerCertificate: () => ({}) });
-  socket.on("error", () => {}).setNoDelay(true);
+  }, signal);
   try {
-    await once(socket, "secureConnect", { signal });
-    Reflect.deleteProperty(socket, "getPeerCertificate");
     const chain = peerChainOf(socket);
     const shown: Shown = { chain: () => chain, role: { kind: "server", host } };
     const verdict = new Trust(ca).judge(shown, Date.now());
@@ -65,6 +57,34 @@ export async function connectTls(url: string, options: ConnectTlsOptions): Promi
     }
     options.onServer?.(shown);
     signal.throwIfAborted();
+    return socket;
+  } catch (error) {
+    socket.destroy();
+    throw error;
+  }
+}
+
+/**
+ * Runs the client's side of a handshake. It accepts any server: the caller must judge it.
+ *
+ * @throws {Error} if the handshake fails
+ */
+export async function handshakeAsClient(
+  options: ConnectionOptions,
+  signal: AbortSignal,
+): Promise<TLSSocket> {
+  const socket = connect({
+    ...options,
+    // Our own check says more than the runtime's alert, and compares the host.
+    rejectUnauthorized: false,
+    checkServerIdentity: () => undefined,
+  });
+  // The runtime calls this for `checkServerIdentity`, where its error would end the process.
+  Object.assign(socket, { getPeerCertificate: () => ({}) });
+  socket.on("error", () => {}).setNoDelay(true);
+  try {
+    await once(socket, "secureConnect", { signal });
+    Reflect.deleteProperty(socket, "getPeerCertificate");
     return socket;
   } catch (error) {
     socket.destroy();

@@ -64,7 +64,12 @@ export class PathSearch {
     if (this.#deadEnd.length === 1 && isSelfIssued(top)) {
       return "It is self-signed, and not in the CA file";
     }
-    return `Its CA "${top.issuer.text}" is neither in the CA file nor, as an intermediate one, after the ` +
+    const { id, text } = top.issuer;
+    if (this.#candidates.some(({ subject }) => subject.text === text && subject.id !== id)) {
+      return `Its CA "${text}" has the name of a known CA, but in another encoding or with other ` +
+        "attributes; issue the certificate again with that CA";
+    }
+    return `Its CA "${text}" is neither in the CA file nor, as an intermediate one, after the ` +
       "certificate";
   }
 

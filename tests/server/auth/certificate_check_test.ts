@@ -167,3 +167,32 @@ basicConstraints=critical,CA:FALSE\\ncrlDistributionPoints=critical,URI:http://l
     assertMatch(stderr, /certificate: CaUsedAsEndEntity; .*CA:FALSE/);
   },
 );
+
+needs("openssl").test(
+  "the check finds the valid path of a CA that was issued several times",
+  async () => {
+    await using site = new Site();
+    await shell(
+      `sign() { openssl x509 -req -extfile <(echo "$1") "\${@:2}"; }
+    for name in former root leaf; do
+      openssl req -new -newkey ed25519 -nodes -subj /CN=$name -keyout $name.key -out $name.csr
+    done
+    openssl req -new -key root.key -subj /CN=root -out printable.csr \
+      -config <(printf '[req]\\ndistinguished_name=req\\nstring_mask=nombstr')
+    ca=basicConstraints=CA:TRUE
+    sign $ca -in former.csr -key former.key -days -1 -out former.crt
+    sign $ca -in root.csr -key root.key -days 5 -out root.crt
+    sign $ca -in printable.csr -key root.key -out printable.crt
+    sign $ca -in root.csr -CA former.crt -CAkey former.key -days 9 -out cross.crt
+    sign subjectAltName=DNS:localhost -in leaf.csr -CA root.crt -CAkey root.key -out leaf.crt`,
+      site.files.path,
+    );
+    const read = (names: string[]) => names.map((name) => site.read(`${name}.crt`)).join("\n");
+    const faultOf = (own: string[], trusted: string[]) =>
+      new CertificateChain({ cert: read(own), ca: read(trusted) }, Date.now())
+        .faultFor(MEMBER, Date.now());
+    assertEquals(faultOf(["leaf", "cross"], ["former", "root"]), null);
+    assertMatch(faultOf(["leaf", "cross"], ["former"])!, /"CN=former" expired/);
+    assertMatch(faultOf(["leaf"], ["printable"])!, /"CN=root" .* in another encoding/);
+  },
+);

@@ -3,6 +3,8 @@
 import { assertEquals } from "@std/assert";
 import { Site } from "../../../tools/harness/site.ts";
 import { until } from "../../../tools/harness/until.ts";
+import { shell } from "../../deploy/namespaces.ts";
+import { needs } from "../../support/needs.ts";
 
 /** A client of Deno, which resumes its session on each further connection. */
 function clientOf(site: Site, { cert, key }: { readonly cert: string; readonly key: string }) {
@@ -45,3 +47,36 @@ Deno.test("a session outlasts a further CA, and ends with the removal of its own
     assertEquals(await statusesOf(url, client), [status, status, status]);
   }
 });
+
+needs("openssl").test(
+  "a client whose session has a refused certificate may show its new one",
+  async () => {
+    await using site = new Site();
+    await using former = new Site();
+    const mutual = await site.start({ ...site.tls, "tls-mode": "mutual" });
+    const lenient = await site.start({ ...site.tls, id: "n2" });
+    const rows = [
+      { node: mutual, owner: site, version: "", expected: "Reused 200" },
+      { node: mutual, owner: former, version: "", expected: "New 200" },
+      { node: mutual, owner: former, version: "-tls1_2", expected: "failed" },
+      { node: mutual, owner: former, version: "-tls1_3", expected: "failed" },
+      { node: lenient, owner: former, version: "", expected: "New 200" },
+      { node: lenient, owner: former, version: "-tls1_2", expected: "Reused 200" },
+      { node: lenient, owner: former, version: "-tls1_3", expected: "Reused 200" },
+    ];
+    for (const { node, owner, version, expected } of rows) {
+      const request = ({ files }: Site, flag: string) =>
+        shell(
+          `printf 'GET /kv HTTP/1.1\\r\\nHost: localhost\\r\\nConnection: close\\r\\n\\r\\n' |
+          openssl s_client -connect ${new URL(node.url).host} ${version} -ign_eof \
+            ${flag} "${site.path("session")}" -cert client.crt -key client.key || true`,
+          files.path,
+        );
+      await request(owner, "-sess_out");
+      const output = await request(site, "-sess_in");
+      const status = /HTTP\/1.1 (\d+)/.exec(output)?.[1];
+      const session = /^(?:New|Reused)/m.exec(output)?.[0];
+      assertEquals(status === undefined ? "failed" : `${session} ${status}`, expected, version);
+    }
+  },
+);

@@ -1,0 +1,32 @@
+// The options with which a node accepts TLS.
+
+import { createSecureContext, type SecureVersion, type TLSSocketOptions } from "node:tls";
+import type { Certificates } from "../config/credential_files.ts";
+
+/** To read the private key takes longer than a handshake. */
+const CACHE = new WeakMap<Certificates, Map<SecureVersion | undefined, TLSSocketOptions>>();
+
+/**
+ * Returns the options of the server's side of a handshake.
+ *
+ * @param version The only version to accept; TLS 1.2 and 1.3 if not given.
+ */
+export function serverOptionsOf(
+  certificates: Certificates,
+  version?: SecureVersion,
+): TLSSocketOptions {
+  const byVersion = CACHE.getOrInsertComputed(certificates, () => new Map());
+  return byVersion.getOrInsertComputed(version, () => ({
+    secureContext: createSecureContext({
+      ...certificates,
+      ...version === undefined ? {} : { minVersion: version, maxVersion: version },
+      honorCipherOrder: true,
+    }),
+    // A proxy offers both, and can pass gRPC only over h2. The first request tells which one the
+    // client speaks.
+    ALPNProtocols: ["h2", "http/1.1"],
+    requestCert: certificates.ca !== undefined,
+    // A response can say what is missing, and an alert cannot.
+    rejectUnauthorized: false,
+  }));
+}

@@ -1,0 +1,35 @@
+// A handshake of a node with itself, in memory. The runtime cannot use every key and signature that
+// the rules for certificates allow.
+
+import { once } from "node:events";
+import { duplexPair } from "node:stream";
+import { TLSSocket } from "node:tls";
+import { handshakeAsClient, peerChainOf } from "@raftkv/transport/internal";
+import type { Handshake } from "../auth/certificate_trial.ts";
+import { serverOptionsOf } from "./tls_options.ts";
+
+/** Runs both sides of a handshake with the options of real connections. */
+export const handshakeWithItself: Handshake = async (certificates, options) => {
+  const { isClient, trusted } = options;
+  const { cert, key } = certificates;
+  const failed = new AbortController();
+  const signal = AbortSignal.any([options.signal, failed.signal]);
+  using opened = new DisposableStack();
+  const [near, far] = duplexPair();
+  for (const end of [near, far]) opened.defer(() => end.on("error", () => {}).destroy());
+  try {
+    const server = new TLSSocket(far, { ...serverOptionsOf(certificates), isServer: true });
+    opened.defer(() => server.destroy());
+    for (const event of ["error", "_tlsError"]) server.on(event, (error) => failed.abort(error));
+    const own = isClient ? { cert, key } : {};
+    const [client] = await Promise.all([
+      handshakeAsClient({ socket: near, ca: trusted ?? cert, ...own }, signal),
+      once(server, "secure", { signal }),
+    ]);
+    opened.defer(() => client.destroy());
+    if (trusted !== null && !client.authorized) throw new Error(`${client.authorizationError}`);
+    if (isClient && peerChainOf(server).length === 0) throw new Error("no client certificate");
+  } catch (error) {
+    throw signal.aborted ? signal.reason : error;
+  }
+};
