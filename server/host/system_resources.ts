@@ -35,7 +35,8 @@ export function readMemoryLimits(): MemoryLimits {
   }
   const memoryBytes = Math.min(
     Deno.systemMemoryInfo().total,
-    process.constrainedMemory() || Infinity,
+    // A Deno that lacks this function is refused by name when the node opens its directory.
+    process.constrainedMemory?.() || Infinity,
     // Without the permission to read, Deno would ask on the terminal.
     isGranted({ name: "read" }) ? cgroupLimitBytes(readKernelFile) : Infinity,
   );

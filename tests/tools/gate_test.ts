@@ -4,6 +4,7 @@ import { HEAVY_FILES } from "../../tools/gate/heavy_files.ts";
 import { checkJobs, testJobs } from "../../tools/gate/jobs.ts";
 import { causeOf, countOf } from "../../tools/gate/report.ts";
 import { Runner } from "../../tools/gate/runner.ts";
+import { DENO_PINNED, whyNoRuntimeTests } from "../../tools/gate/runtime_faults.ts";
 import { CHECKOUT, read } from "../../tools/harness/checkout.ts";
 import { run } from "../../tools/harness/run.ts";
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
@@ -137,4 +138,42 @@ Deno.test("each alias names a subtask", () => {
   const subtasks: Record<string, object> = SUBTASKS;
   const aliases = [...JSON.stringify(project.tasks).matchAll(/task -q (\w+) ([\w-]+)/g)];
   assertEquals(aliases.filter(([, task, name]) => !(name! in subtasks[task!]!)), []);
+});
+
+Deno.test("the tests of Deno's faults run on the pinned release, and on others only in a strict run", () => {
+  const runs = (version: string, isStrict: boolean) =>
+    whyNoRuntimeTests(version, { isStrict }) === null;
+  assertEquals([runs(DENO_PINNED, false), runs("9.0.0", false), runs("9.0.0", true)], [
+    true,
+    false,
+    true,
+  ]);
+});
+
+Deno.test("npx fetches the pinned Deno, in the manual as in CI", () => {
+  for (const path of ["README.md", "CONTRIBUTING.md", "docs/index.md", ".ci/run"]) {
+    const names = read(path).matchAll(/npx (?:--yes )?(deno[@\d.]*)/g).map(([, name]) => name);
+    assertEquals(new Set(names), new Set([`deno@${DENO_PINNED}`]), path);
+  }
+});
+
+Deno.test("a job reaches its own servers although the environment names a proxy", async () => {
+  const options = { hostname: "127.0.0.1", port: 0, onListen() {} };
+  await using proxy = Deno.serve(options, () => new Response(null, { status: 502 }));
+  await using server = Deno.serve(options, () => new Response());
+  const script = `Deno.exit((await fetch("http://127.0.0.1:${server.addr.port}")).ok ? 0 : 1)`;
+  const env = { HTTP_PROXY: `http://127.0.0.1:${proxy.addr.port}` };
+  const runner = new Runner({ requiresInstalled: false, print() {} });
+  await runner.run([{ name: "fetch", args: ["eval", "--no-config", script], env }]);
+  assertEquals(runner.finish(), 0);
+});
+
+needs("git").test("Git checks out LF even with core.autocrlf", async () => {
+  using clone = new TemporaryDirectory();
+  clone.write(".gitattributes", read(".gitattributes"));
+  clone.write("a.ts", "1;\n");
+  for (const line of ["init", "add .", "checkout-index --prefix=copy_ a.ts"]) {
+    await run("git", ["-c", "core.autocrlf=true", ...line.split(" ")], { cwd: clone.path });
+  }
+  assertEquals(Deno.readTextFileSync(`${clone.path}/copy_a.ts`), "1;\n");
 });

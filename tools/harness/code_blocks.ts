@@ -53,7 +53,7 @@ function* blocksIn(document: string, lines: readonly string[]): Generator<Block>
 export function commandsOf(text: string): string[] {
   const commands: string[] = [];
   let open = "";
-  for (const line of text.replaceAll(/^npx (?:--yes )?(?=deno )/gm, "").split("\n")) {
+  for (const line of text.replaceAll(/^npx (?:--yes )?deno(?:@[\d.]+)? /gm, "deno ").split("\n")) {
     open += open === "" ? line : `\n${line}`;
     const isQuoting = open.split("'").length % 2 === 0;
     if (isQuoting || open.endsWith("\\")) continue;

@@ -37,6 +37,28 @@ async function connected(site: Site, pieceBytes: number) {
   return { client, stream, counted };
 }
 
+Deno.test("a malformed hello that is there at once fails only its handshake", async () => {
+  await using site = new Site();
+  const pieces = [Uint8Array.of(3, 1, 0, 4, 1, 0, 0, 0)];
+  const stream = new TlsStream({
+    read: (space) => {
+      const piece = pieces.shift();
+      if (piece === undefined) return new Promise(() => {});
+      space.set(piece);
+      return Promise.resolve(piece.length);
+    },
+    write: (bytes) => Promise.resolve(bytes.length),
+    closeWrite: () => Promise.resolve(),
+    close() {},
+  });
+  const secureContext = createSecureContext(site.certificates("n1"));
+  await assertRejects(
+    () => stream.handshake({ secureContext }, Uint8Array.of(22)),
+    Error,
+    "failed",
+  );
+});
+
 Deno.test("bytes arrive whole and then end, however the connection and the reader cut them", async () => {
   await using site = new Site();
   for (const [pieceBytes, spaceBytes] of [[7, 65_536], [65_536, 100]] as const) {
