@@ -84,7 +84,7 @@ export class TlsServer {
     if (this.#clients.judge(shown).kind === "accepted") return [];
     const otherVersion = socket.getProtocol() === "TLSv1.3" ? "TLSv1.2" : "TLSv1.3";
     const full = serverOptionsOf(certificates, otherVersion);
-    // A client without that version drops its session after a failed handshake (RFC 5246, section
+    // A client without that version drops its session after the fatal alert (RFC 5246, section
     // 7.2.2). But where no certificate is required, it may be served with the session that it has.
     return this.#credentials.tlsMode === "mutual" ? [full] : [full, serverOptionsOf(certificates)];
   }

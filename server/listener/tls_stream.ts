@@ -134,7 +134,8 @@ export class TlsStream implements ByteStream {
 
   /** Creates the socket, and returns its wire. A socket that was replaced has no further effect. */
   #open(options: TLSSocketOptions): Duplex {
-    const isCurrent = () => wire === this.#wire;
+    let isBroken = false;
+    const isCurrent = () => wire === this.#wire && !isBroken;
     const wire: Duplex = this.#wire = new Duplex({
       allowHalfOpen: true,
       read: () => {},
@@ -145,7 +146,11 @@ export class TlsStream implements ByteStream {
       final: (onDone) => void this.#raw.closeWrite().then(() => onDone(), onDone),
     });
     const onBroken = () => {
-      if (isCurrent() && !this.#maybeTryNext()) this.close();
+      if (!isCurrent() || this.#maybeTryNext()) return;
+      isBroken = true;
+      if (this.#opening === null) return this.close();
+      // The runtime drops its own alert, and a client that gets none keeps its session.
+      writeAll(this.#raw, HANDSHAKE_FAILURE).then(this.#onBroken, this.#onBroken);
     };
     wire.on("error", onBroken).on("close", onBroken);
     const socket = this.#socket = new TLSSocket(wire, { ...options, isServer: true });
@@ -214,6 +219,9 @@ export class TlsStream implements ByteStream {
 
 /** The first byte of TLS (RFC 8446, section 5.1). No method of HTTP begins with it. */
 export const HANDSHAKE_RECORD = 22;
+
+/** The record of the fatal alert `handshake_failure` (RFC 8446, section 6). */
+const HANDSHAKE_FAILURE = Uint8Array.of(21, 3, 3, 0, 2, 2, 40);
 
 /** A hello in more pieces gets no review, so that a client cannot fill the memory with them. */
 const HELLO_PIECES_MAX = 16;

@@ -84,7 +84,7 @@ Deno.test("the clients reach this machine past the proxy, even if they may not r
     import { openKv } from "@raftkv/denokv";
     await using client = connect({ endpoints: ["${url}"], timeoutMs: 60_000 });
     for (const value of [1, 2, 3]) await client.put("a", value);
-    using kv = await openKv("${url}");
+    using kv = await openKv({ endpoints: ["${url}"] });
     await kv.set(["b"], "seen");
     for await (const [{ value }] of kv.watch([["b"]])) {
       console.log(value);

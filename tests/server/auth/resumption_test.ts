@@ -58,8 +58,8 @@ needs("openssl").test(
     const rows = [
       { node: mutual, owner: site, version: "", expected: "Reused 200" },
       { node: mutual, owner: former, version: "", expected: "New 200" },
-      { node: mutual, owner: former, version: "-tls1_2", expected: "failed" },
-      { node: mutual, owner: former, version: "-tls1_3", expected: "failed" },
+      { node: mutual, owner: former, version: "-tls1_2", expected: "alert" },
+      { node: mutual, owner: former, version: "-tls1_3", expected: "alert" },
       { node: lenient, owner: former, version: "", expected: "New 200" },
       { node: lenient, owner: former, version: "-tls1_2", expected: "Reused 200" },
       { node: lenient, owner: former, version: "-tls1_3", expected: "Reused 200" },
@@ -69,14 +69,15 @@ needs("openssl").test(
         shell(
           `printf 'GET /kv HTTP/1.1\\r\\nHost: localhost\\r\\nConnection: close\\r\\n\\r\\n' |
           openssl s_client -connect ${new URL(node.url).host} ${version} -ign_eof \
-            ${flag} "${site.path("session")}" -cert client.crt -key client.key || true`,
+            ${flag} "${site.path("session")}" -cert client.crt -key client.key 2>&1 || true`,
           files.path,
         );
       await request(owner, "-sess_out");
       const output = await request(site, "-sess_in");
       const status = /HTTP\/1.1 (\d+)/.exec(output)?.[1];
       const session = /^(?:New|Reused)/m.exec(output)?.[0];
-      assertEquals(status === undefined ? "failed" : `${session} ${status}`, expected, version);
+      const failure = output.includes("alert handshake failure") ? "alert" : output;
+    assertEquals(status === undefined ? failure : `${session} ${status}`, expected, version);
     }
   },
 );
