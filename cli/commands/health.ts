@@ -3,12 +3,12 @@
 import { describeOnset, type Finding } from "@raftkv/core/api/findings";
 import { describeStore } from "@raftkv/core/identity/internal";
 import type { Command, Invocation } from "../command.ts";
-import { endpointsOf, requestEach } from "../connect/connection.ts";
+import { endpointsOf, namedEndpointsOf, requestEach } from "../connect/connection.ts";
 import { CommandFailure, UsageError } from "../failures.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
 import type { Style } from "../terminal/style.ts";
 import { type Split, splitsIn } from "./health/splits.ts";
-import { survey, viewsIn } from "./health/survey.ts";
+import { survey, viewsIn, withoutUnusedEndpoints } from "./health/survey.ts";
 import { judge, type NodeHealth } from "./health/verdict.ts";
 import { storeOf, type WriteRefusal } from "./health/views.ts";
 
@@ -52,7 +52,8 @@ async function health(invocation: Invocation): Promise<ExitCode> {
     endpointsOf(invocation),
     (urls, request) => requestEach(invocation, request, { urls }),
   );
-  const { nodes, findings } = judge(responses);
+  const isDefault = namedEndpointsOf(invocation).length === 0;
+  const { nodes, findings } = judge(isDefault ? withoutUnusedEndpoints(responses) : responses);
   const views = viewsIn(responses.given);
   const reasons = new Set(views.flatMap(({ unchecked }) => unchecked ?? []));
   const lines = [

@@ -23,13 +23,17 @@ const TIMEOUT_MS_BULK = 30_000;
  * `https`.
  */
 export function endpointsOf(invocation: Invocation): readonly string[] {
-  const { flags, context } = invocation;
+  const urls = namedEndpointsOf(invocation);
+  return (urls.length > 0 ? urls : ENDPOINTS_DEFAULT).map((url) => withScheme(invocation, url));
+}
+
+/** Returns the addresses that the user has named; none if the default applies. */
+export function namedEndpointsOf({ flags, context }: Invocation): readonly string[] {
   const given = [...flags.all("endpoints"), ...flags.all("node")];
   const fromEnv = context.env("RAFTKV_ENDPOINTS") ?? "";
   const lists = given.length > 0 ? given : [fromEnv];
-  const urls = lists.flatMap((list) => list.split(",")).map((url) => url.trim())
+  return lists.flatMap((list) => list.split(",")).map((url) => url.trim())
     .filter((url) => url !== "");
-  return (urls.length > 0 ? urls : ENDPOINTS_DEFAULT).map((url) => withScheme(invocation, url));
 }
 
 /** Returns an address as a URL: `http` if it has no scheme, or with certificates `https`. */

@@ -3,6 +3,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { judge, survey, type Verdict } from "@raftkv/cli/internal";
 import { type Client, KvError } from "@raftkv/client";
+import { withoutUnusedEndpoints } from "../../cli/commands/health/survey.ts";
 
 interface Node {
   readonly storeId?: string | null;
@@ -97,4 +98,18 @@ Deno.test("a leader that an election has deposed is no second leader", async () 
 Deno.test("the only endpoint advises no recovery while it is cut off from a serving majority", async () => {
   const nodes = { n1: { leaderId: null, misses: ["n2", "n3"] }, n2: { misses: ["n1"] } };
   assertEquals((await verdictOn(nodes, ["n1"])).findings.map(({ kind }) => kind), ["link", "link"]);
+});
+
+Deno.test("a silent endpoint is unused only if every member has responded", async () => {
+  const silent = { endpoint: urlOf("n2"), error: "Refused" };
+  const viewOf = async (members: readonly string[]) => {
+    const client = clientOf("n1", { members });
+    return { endpoint: urlOf("n1"), health: await client.health(), status: await client.status() };
+  };
+  const single = await viewOf(["n1"]);
+  const { status: _, ...withoutToken } = single;
+  const isKept = [[single], [await viewOf(["n1", "n2"])], [withoutToken], []].map((views) =>
+    withoutUnusedEndpoints({ given: [...views, silent], found: [] }).given.includes(silent)
+  );
+  assertEquals(isKept, [false, true, true, true]);
 });

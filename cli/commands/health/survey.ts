@@ -54,6 +54,15 @@ export function viewsIn(results: Survey["given"]): readonly NodeView[] {
   return results.flatMap((result) => "error" in result ? [] : [result]);
 }
 
+/** Leaves out the silent endpoints if every member has responded at another one. */
+export function withoutUnusedEndpoints(responses: Survey): Survey {
+  const views = viewsIn(responses.given);
+  const responded = new Set(views.map(({ health }) => health.nodeId));
+  const isComplete = views.length > 0 &&
+    views.every(({ status }) => status?.nodes.every(({ id }) => responded.has(id)));
+  return isComplete ? { ...responses, given: views } : responses;
+}
+
 function missedUrlsIn(given: Survey["given"]): readonly string[] {
   const views = viewsIn(given);
   const asked = new Set([...given.map(({ endpoint }) => endpoint), ...views.map(ownUrlOf)]);

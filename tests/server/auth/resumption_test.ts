@@ -77,7 +77,7 @@ needs("openssl").test(
       const status = /HTTP\/1.1 (\d+)/.exec(output)?.[1];
       const session = /^(?:New|Reused)/m.exec(output)?.[0];
       const failure = output.includes("alert handshake failure") ? "alert" : output;
-    assertEquals(status === undefined ? failure : `${session} ${status}`, expected, version);
+      assertEquals(status === undefined ? failure : `${session} ${status}`, expected, version);
     }
   },
 );
