@@ -47,7 +47,7 @@ async function cluster(invocation: Invocation): Promise<ExitCode> {
   const { readMemoryLimits } = await import("@raftkv/server/memory");
   // The task finds the same cluster from every folder.
   const project = context.projectDirectory;
-  const plan = planCluster({
+  let plan = planCluster({
     nodes: flags.get("nodes"),
     ports: flags.get("ports"),
     data: flags.get("data") ?? (project && nodePath().join(project, DATA_DEFAULT)),
@@ -57,8 +57,8 @@ async function cluster(invocation: Invocation): Promise<ExitCode> {
   checkNotInProject(plan.dataDir, context);
   if (nodesBelow(plan.dataDir).length > 0) {
     // Loaded when needed: other commands start faster without the storage.
-    const { checkPlan } = await import("./cluster/existing_members.ts");
-    await checkPlan(plan, output);
+    const { fitToMembers } = await import("./cluster/existing_members.ts");
+    plan = await fitToMembers(plan, invocation);
   }
   const { nodes } = plan;
   const printer = new ClusterPrinter(output, nodes);

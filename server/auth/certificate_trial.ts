@@ -64,7 +64,7 @@ export class CertificateTrial implements Disposable {
     const { use: { isClient }, clock, onChange } = this.#options;
     const trusted = isClient ? this.certificates.ca ?? null : this.chain.topIssuer;
     const running = this.#running = new AbortController();
-    const timer = clock.setTimer(HANDSHAKE_MS_MAX, () => running.abort(new Error("timed out")));
+    const timer = clock.setTimer(HANDSHAKE_MS_MAX, () => running.abort(new Error("Timed out")));
     const result = await handshake(this.certificates, { isClient, trusted, signal: running.signal })
       .then((): TrialResult => ({ kind: "passed" }), failureOf);
     timer.cancel();

@@ -28,7 +28,7 @@ export const handshakeWithItself: Handshake = async (certificates, options) => {
     ]);
     opened.defer(() => client.destroy());
     if (trusted !== null && !client.authorized) throw new Error(`${client.authorizationError}`);
-    if (isClient && peerChainOf(server).length === 0) throw new Error("no client certificate");
+    if (isClient && peerChainOf(server).length === 0) throw new Error("No client certificate");
   } catch (error) {
     throw signal.aborted ? signal.reason : error;
   }

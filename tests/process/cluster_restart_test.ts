@@ -1,5 +1,6 @@
 // `raftkv cluster` starts again after the steps of the manual. Each start combines several of them.
 
+import { rmSync } from "node:fs";
 import { assertEquals, assertMatch } from "@std/assert";
 import { Ports } from "../../tools/harness/ports.ts";
 import { Program } from "../../tools/harness/program.ts";
@@ -46,7 +47,7 @@ class User implements Disposable {
       cluster.signal("SIGTERM");
       await cluster.ended;
     }
-    assertEquals([(await cluster.ended).code, cluster.stderr], [0, ""]);
+    assertEquals((await cluster.ended).code, 0, cluster.stderr);
   }
 
   [Symbol.dispose](): void {
@@ -107,6 +108,15 @@ needs(LINUX).test("the local cluster starts again with its data", async (t) => {
   });
 
   await t.step("after the removal of a member", () => user.withCluster({}, assertData));
+
+  await t.step("after a recovery from one member", async () => {
+    for (const id of ["n1", "n3"]) rmSync(`${home}/data/${id}`, { recursive: true, force: true });
+    await user.run("recover", "--force-new-cluster", "--data", `${home}/data/n2`, "--yes");
+    await user.withCluster({}, async (cluster) => {
+      await assertData();
+      assertMatch(cluster.stderr, /not starting n1, n3/);
+    });
+  });
 
   await t.step("after a restore", async () => {
     Deno.removeSync(`${home}/data`, { recursive: true });

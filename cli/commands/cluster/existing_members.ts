@@ -1,20 +1,24 @@
 // Compares the plan of a local cluster with the data of an earlier start.
 
 import { decodeConfiguration } from "@raftkv/core/codec";
-import type { Configuration } from "@raftkv/core/raft";
+import { type Configuration, nameOf } from "@raftkv/core/raft";
 import { dumpDirectory } from "@raftkv/storage/inspect";
 import { UsageError } from "../../failures.ts";
 import { nodesBelow } from "./node_directories.ts";
-import type { Output } from "../../terminal/output.ts";
+import type { Invocation } from "../../command.ts";
 import type { ClusterPlan } from "./plan.ts";
 
 /**
- * Refuses new nodes that are no members: they would form a second cluster. Notes nodes that the
- * plan leaves out; they may be running by themselves.
+ * Returns the plan without new nodes that are no members, as after a removal or a recovery: they would
+ * form a second cluster. Notes nodes that the plan leaves out; they may be running by themselves.
  *
- * @throws {UsageError} if the plan has such new nodes
+ * @throws {UsageError} if `--nodes` asks for such new nodes
  */
-export async function checkPlan({ nodes, dataDir }: ClusterPlan, output: Output): Promise<void> {
+export async function fitToMembers(
+  plan: ClusterPlan,
+  { flags, output }: Invocation,
+): Promise<ClusterPlan> {
+  const { nodes, dataDir } = plan;
   const existing = nodesBelow(dataDir);
   const planned = nodes.map(({ id }) => id);
   const omitted = existing.filter((id) => !planned.includes(id));
@@ -25,13 +29,20 @@ export async function checkPlan({ nodes, dataDir }: ClusterPlan, output: Output)
   }
   const added = planned.filter((id) => !existing.includes(id));
   const witness = nodes.find(({ id }) => existing.includes(id));
-  if (added.length === 0 || witness === undefined) return;
+  if (added.length === 0 || witness === undefined) return plan;
   const configurations = await Array.fromAsync(configurationsIn(witness.dataDir));
   const known = new Set<string>(
-    configurations.flatMap(({ members }) => members.map(({ id }) => id)),
+    configurations.flatMap(({ members }) => members.map(({ id }) => nameOf(id))),
   );
   const strangers = added.filter((id) => !known.has(id));
-  if (known.size === 0 || strangers.length === 0) return;
+  if (known.size === 0 || strangers.length === 0) return plan;
+  if (flags.get("nodes") === undefined) {
+    await output.note(
+      `not starting ${strangers.join(", ")}: the cluster in ${dataDir} has no such member; ` +
+        "add nodes with raftkv serve --join",
+    );
+    return { ...plan, nodes: nodes.filter(({ id }) => !strangers.includes(id)) };
+  }
   throw new UsageError(
     `Cannot start ${strangers.join(", ")}: ${dataDir} holds a cluster of ${existing.join(", ")}; ` +
       "choose another --data, or start that cluster and add nodes with raftkv serve --join",

@@ -2,6 +2,7 @@
 
 import { connect, KvError } from "@raftkv/client";
 import type { LeaderAnswer } from "@raftkv/core/api";
+import { nameOf } from "@raftkv/core/raft";
 import { clientTransport } from "../../connect/client_transport.ts";
 import { CommandFailure } from "../../failures.ts";
 import { describeSeconds } from "../../parse/units.ts";
@@ -50,7 +51,7 @@ export class FirstLeader implements AsyncDisposable {
     if (report.event === "peer_down") this.#unreached.set(report.peer, report.reason);
     if (report.event === "peer_up") this.#unreached.delete(report.peer);
     if (report.event === "leader_elected") {
-      const url = this.#nodes.find(({ id }) => id === report.leader)?.url;
+      const url = this.#nodes.find(({ id }) => id === nameOf(report.leader))?.url;
       this.#logged.resolve({ id: report.leader, url, term: report.term });
     }
   }

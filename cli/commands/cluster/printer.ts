@@ -1,5 +1,6 @@
 // Prints the events of a local cluster, each once, after the id of its node.
 
+import { nameOf } from "@raftkv/core/raft";
 import { describeSeconds } from "../../parse/units.ts";
 import type { Output } from "../../terminal/output.ts";
 import type { Style } from "../../terminal/style.ts";
@@ -62,7 +63,7 @@ export class ClusterPrinter {
   #isNews(node: string, report: NodeReport): boolean {
     switch (report.event) {
       case "leader_elected":
-        return report.leader === node;
+        return nameOf(report.leader) === node;
       case "leader_lost": {
         const loss = `${report.leader} ${report.term}`;
         const isNews = loss !== this.#lastLoss;
@@ -94,7 +95,7 @@ export function describeCluster(
     "",
     style.bold(`The cluster is up: ${leader.id} leads in term ${leader.term}`),
     "",
-    ...nodes.map(({ id, url }) => `  ${id}  ${url}${id === leader.id ? "  leader" : ""}`),
+    ...nodes.map(({ id, url }) => `  ${id}  ${url}${id === nameOf(leader.id) ? "  leader" : ""}`),
     "",
     ...describeAccess(nodes, { needsToken }),
     "",
