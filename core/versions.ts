@@ -44,7 +44,7 @@ export const VERSIONS: Readonly<Record<VersionName, Version>> = {
   machineVersions: { state: 7, peer: 8 },
   /** The table of compacted deletions, by which etcd's watches resume from before a compaction. */
   resumableWatches: { state: 8, peer: 9 },
-  /** The beginning of the log and of its recent terms, in the headers of snapshots. The store has no change. */
+  /** The beginning of the log and of its recent terms, in the headers of snapshots. A restore skips ids of leases. */
   logHistory: { state: 9, peer: 10 },
 };
 

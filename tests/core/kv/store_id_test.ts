@@ -40,3 +40,19 @@ Deno.test("the first id stays until a restore or a recovery clears it", () => {
   maintain(machine, { log, seed: 2 });
   assertNotEquals(machine.storeId ?? first, first);
 });
+
+Deno.test("from version 9 on, a restored store reuses no id of a lease that was granted after its backup", () => {
+  const { resumableWatches, logHistory } = STATE_VERSIONS;
+  for (const [stateVersion, expected] of [[resumableWatches, 1], [logHistory, 1_001]] as const) {
+    const log = new Log();
+    const machine = new KvStateMachine();
+    maintain(machine, { log, seed: 1, stateVersion });
+    machine.bumpRevision(1_000);
+    const result = log.apply(restored(snapshotBytes(machine)), {
+      kind: "lease_grant",
+      lease: 0,
+      ttlMs: 60_000,
+    });
+    assertEquals(result.kind === "lease_granted" && result.lease, expected);
+  }
+});
