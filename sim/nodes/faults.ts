@@ -35,6 +35,8 @@ export const FAULTS: readonly Fault[] = [
     share: 0.7,
     async cause(site, { machine, durationMs, dice }) {
       if (dice.chance(0.5)) await nextWrite(site, { machine, dice });
+      // Another machine may have the address of one that is gone.
+      if (!site.machines.has(machine)) return;
       if (dice.chance(0.5)) machine.kill();
       else machine.cutPower();
       await site.startAfter(machine, durationMs);

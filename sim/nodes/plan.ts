@@ -8,6 +8,8 @@ import { Dice } from "./world/dice.ts";
 export interface Plan {
   /** The number of members at the first start. */
   readonly founders: number;
+  /** The number of members that join a single founder before the storm. */
+  readonly joiners: number;
   /** Whether the nodes have `--heal on`. */
   readonly heals: boolean;
   /** The value of `--cluster-version-max` until a rolling restart removes it; null for none. */
@@ -55,8 +57,11 @@ export function drawPlan(
   const dice = new Dice(seed, "plan");
   const versions = Object.values(STATE_VERSIONS)
     .filter((version) => version >= STATE_VERSIONS.extended && version < STATE_VERSIONS.latest);
+  const size = dice.pick([1, 3, 3, 3, 3, 3, 3, 4, 5, 5])!;
+  const founders = new Dice(seed, "growth").chance(0.3) ? 1 : size;
   return {
-    founders: dice.pick([1, 3, 3, 3, 3, 3, 3, 4, 5, 5])!,
+    founders,
+    joiners: size - founders,
     heals: dice.chance(0.75),
     versionMax: dice.chance(0.2) ? dice.pick(versions)! : null,
     snapshotLogBytes: Math.round(dice.logUniform(2_000, 60_000)),
@@ -77,7 +82,8 @@ export function drawPlan(
 /** Returns a plan in one line. */
 export function describePlan(plan: Plan): string {
   return [
-    `${plan.founders} nodes`,
+    `${plan.founders + plan.joiners} nodes`,
+    ...plan.joiners > 0 ? ["grown from one"] : [],
     ...plan.heals ? ["healing"] : [],
     ...plan.versionMax === null ? [] : [`version ${plan.versionMax}`],
     ...plan.hasBackups ? ["scheduled backups"] : [],

@@ -1,15 +1,18 @@
 // One run of whole nodes: a store lives through a storm of faults and procedures, calms down and is
-// judged. After a disaster a second store does the same.
+// judged. After a disaster a second store does the same. A breach of Raft's assumptions ends the run.
 
 import type { PlanLimits, SeedReport } from "@raftkv/sim";
 import { checkAgreement, checkRestored, readLedger } from "./checks/agreement.ts";
 import type { LedgerState } from "./clients/ledger.ts";
+import { Residents } from "./clients/residents.ts";
 import { Workload } from "./clients/workload.ts";
 import { FAULTS } from "./faults.ts";
 import { type Disaster, DISASTERS } from "./operator/disasters.ts";
+import { BREACHES } from "./operator/breaches.ts";
 import { BULK_PROCEDURES } from "./operator/bulk_changes.ts";
 import { MAINTENANCE_PROCEDURES } from "./operator/maintenance.ts";
 import { MEMBER_PROCEDURES } from "./operator/members.ts";
+import { MISTAKES } from "./operator/mistakes.ts";
 import { SLOW_READERS } from "./operator/slow_readers.ts";
 import { SMALLER_HOSTS } from "./operator/smaller_hosts.ts";
 import { drawPlan, type Happening, type Plan } from "./plan.ts";
@@ -17,13 +20,19 @@ import { Site } from "./site/site.ts";
 import { reportOf, type RunOptions, Storm } from "./storm.ts";
 import { World } from "./world/world.ts";
 
-const PROCEDURES = [...MEMBER_PROCEDURES, ...MAINTENANCE_PROCEDURES, ...BULK_PROCEDURES];
+const PROCEDURES = [
+  ...MEMBER_PROCEDURES,
+  ...MAINTENANCE_PROCEDURES,
+  ...BULK_PROCEDURES,
+  ...MISTAKES,
+];
 
 /** All that may happen in a run. */
 export const HAPPENINGS: readonly Happening[] = [
   ...FAULTS,
   ...PROCEDURES,
   ...DISASTERS,
+  ...BREACHES,
   SMALLER_HOSTS,
   SLOW_READERS,
 ];
@@ -49,19 +58,29 @@ class Run {
   readonly #site: Site;
   readonly #world: World;
   readonly #storm: Storm;
+  readonly #residents: Residents;
 
   constructor(site: Site) {
     this.#site = site;
     this.#world = site.world;
     this.#storm = new Storm(site, PROCEDURES);
+    this.#residents = new Residents(this.#storm.operator);
   }
 
   async carryOut(): Promise<void> {
     const site = this.#site;
-    for (const machine of site.members) machine.start();
+    await this.#storm.setUp();
+    this.#residents.start();
     const before = await this.#live("first", site.plan.stormMs);
-    const disaster = this.#world.diceFor("disaster").pick(this.#storm.planned(DISASTERS));
+    const dice = this.#world.diceFor("disaster");
+    const disaster = dice.pick(this.#storm.planned(DISASTERS));
+    const breach = dice.pick(this.#storm.planned(BREACHES));
+    if (breach !== undefined && (disaster === undefined || dice.chance(0.5))) {
+      this.#residents.isBusy = true;
+      return await this.#storm.finishUnderFaults(breach.name, breach.run);
+    }
     if (disaster !== undefined) await this.#outlive(disaster, before);
+    this.#residents.end();
     for (const { name, run } of this.#storm.planned([SLOW_READERS, SMALLER_HOSTS])) {
       await this.#storm.finish(name, run);
     }
@@ -69,11 +88,14 @@ class Run {
 
   /** Lets a disaster end the store with this ledger, and the next store live. */
   async #outlive(disaster: Disaster, before: LedgerState): Promise<void> {
-    await this.#storm.finish(disaster.name, async (job) => {
-      const revision = await disaster.run(job);
+    this.#residents.isBusy = true;
+    const revision = await this.#storm.finishUnderFaults(disaster.name, disaster.run);
+    await this.#storm.finish("inspection", async (job) => {
       const after = await readLedger(job, "first/ledger/");
       checkRestored(this.#world, { before, after, revision });
     });
+    await this.#residents.checkFollowing();
+    this.#residents.isBusy = false;
     this.#storm.operator.backups = [];
     await this.#live("second", this.#site.plan.stormMs / 2);
   }

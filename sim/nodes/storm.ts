@@ -4,6 +4,7 @@
 import type { PlanLimits, SeedReport } from "@raftkv/sim";
 import { checkMajority } from "./checks/majority.ts";
 import { causeFault, FAULTS } from "./faults.ts";
+import { grow } from "./operator/members.ts";
 import { type Job, Operator, type Procedure } from "./operator/operator.ts";
 import { describePlan, type Happening, type Plan } from "./plan.ts";
 import type { Site } from "./site/site.ts";
@@ -70,6 +71,12 @@ export class Storm {
     this.#procedures = procedures;
   }
 
+  /** Starts the founders, and lets the planned members join. */
+  async setUp(): Promise<void> {
+    for (const machine of this.#site.members) machine.start();
+    await this.finish("growth", grow);
+  }
+
   /** Runs one storm, and resolves when all its requests and procedures have ended. */
   async run(load: Load, storm: { name: string; stormMs: number }): Promise<void> {
     await this.#rage(load, storm);
@@ -127,10 +134,7 @@ export class Storm {
     load.endWatches();
     const isCalm = () => {
       // A fault that was drawn in the storm may strike a little later.
-      if (!site.isHeld) {
-        site.endFaults();
-        site.startEnabled();
-      }
+      if (!site.isHeld) site.calm();
       return jobs.size === 0 && load.open.size === 0 && site.isSetUp;
     };
     if (await world.until(isCalm, CALM_MS_MAX)) return;
@@ -139,12 +143,35 @@ export class Storm {
     else world.fail("deadline", `Without an end: ${request.what}`);
   }
 
-  /** Carries out steps that must end in time, since no fault is left. */
-  async finish<T>(name: string, steps: (job: Job) => Promise<T>): Promise<T> {
+  /** Carries out steps that must end in time, once no fault is left. That is so after `afterMs`. */
+  async finish<T>(name: string, steps: (job: Job) => Promise<T>, { afterMs = 0 } = {}): Promise<T> {
     let hasEnded = false;
-    this.#world.queue.after(CALM_MS_MAX, () => hasEnded || this.#failForJobs());
+    this.#world.queue.after(afterMs + CALM_MS_MAX, () => hasEnded || this.#failForJobs());
     const result = await this.operator.carryOut(name, steps);
     hasEnded = true;
+    return result;
+  }
+
+  /** Carries out steps whose first seconds have faults. No fault is left afterwards. */
+  async finishUnderFaults<T>(name: string, steps: (job: Job) => Promise<T>): Promise<T> {
+    const site = this.#site;
+    const { world, plan } = site;
+    const dice = world.diceFor(`${name} faults`);
+    const faults = this.planned(FAULTS);
+    const stormMs = plan.stormMs / 3;
+    const endMs = world.nowMs + stormMs;
+    let isOver = false;
+    const rage = async () => {
+      while (!await world.until(() => isOver, Math.min(dice.waitMs(plan.faultMs), stormMs))) {
+        if (site.isHeld) continue;
+        if (world.nowMs < endMs) world.spawn(() => causeFault(site, { faults, dice }));
+        else site.calm();
+      }
+    };
+    world.spawn(rage);
+    const result = await this.finish(name, steps, { afterMs: 2 * stormMs });
+    isOver = true;
+    site.calm();
     return result;
   }
 

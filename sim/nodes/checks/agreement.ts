@@ -10,7 +10,7 @@ import type { Job } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 import type { Site } from "../site/site.ts";
 import type { World } from "../world/world.ts";
-import { SERVING_MS_MAX } from "./majority.ts";
+import { SERVING_MS_MAX } from "./serving.ts";
 
 /** Waits until all members have the same revision and membership, with just these members as voters. */
 export async function checkAgreement(site: Site): Promise<void> {

@@ -7,21 +7,33 @@ import type { World } from "../world/world.ts";
 /** The directory of scheduled backups on every machine. */
 export const BACKUPS = "/var/lib/raftkv-backups";
 
+/** The settings of the schedule. */
+export const BACKUP_FLAGS = {
+  "backup-dir": BACKUPS,
+  "backup-interval-ms": "5000",
+  "backup-keep": "2",
+};
+
+/** The time in which a node writes as many backups as it keeps. */
+export const ROTATION_MS = 11_000;
+
 /** The backups that the nodes of one machine have written. */
 export class BackupShelf {
   readonly #world: World;
   readonly #drive: Drive;
   readonly #name: string;
-  /** The store of each file that got its name. */
-  readonly #stores = new Map<string, string>();
+  /** The store of each file that got its name; null for that of a stray node. */
+  readonly #stores = new Map<string, string | null>();
   /** The stores of which a backup was durable. */
   readonly #saved = new Set<string>();
+  /** The backups with writes that their store has lost. */
+  readonly #lastCopies = new Set<string>();
   readonly #damaged = new Set<string>();
 
-  /** @param machine `store` returns the name of the store that its node belongs to. */
+  /** @param machine `store` returns the name of the store that its node belongs to, or null. */
   constructor(
     world: World,
-    machine: { readonly name: string; readonly drive: Drive; readonly store: () => string },
+    machine: { readonly name: string; readonly drive: Drive; readonly store: () => string | null },
   ) {
     this.#world = world;
     this.#drive = machine.drive;
@@ -44,13 +56,28 @@ export class BackupShelf {
 
   /** Takes a node's report that a backup is durable. */
   onSaved(path: string): void {
-    this.#saved.add(this.#stores.get(basename(path))!);
+    const store = this.#stores.get(basename(path));
+    if (store) this.#saved.add(store);
   }
 
-  /** Cuts the last backup short, unless it is the only good one of its store. Returns whether it did. */
+  /** Returns the names of the good backups of a store above a revision, the latest last. */
+  goodOf(store: string, { above = 0 } = {}): readonly string[] {
+    return this.good.filter((name) => this.#stores.get(name) === store && revisionOf(name) > above);
+  }
+
+  /** Demands that the backups of a store above a revision stay for good, and returns their names. */
+  keepAfter(store: string, revision: number): readonly string[] {
+    const names = this.goodOf(store, { above: revision });
+    for (const name of names) this.#lastCopies.add(name);
+    return names;
+  }
+
+  /** Cuts the last good backup short. Returns whether there was one. */
   maybeDamageLast(): boolean {
-    const [before, name] = this.good.slice(-2);
-    if (name === undefined || this.#stores.get(before!) !== this.#stores.get(name)) return false;
+    const name = this.good.at(-1);
+    if (name === undefined) return false;
+    const store = this.#stores.get(name);
+    if (store && this.goodOf(store).length === 1) this.#saved.delete(store);
     const { files } = this.#drive;
     files.writeFile(BACKUPS, { name, bytes: files.readFile(BACKUPS, name).slice(0, -1) });
     this.#damaged.add(name);
@@ -69,12 +96,22 @@ export class BackupShelf {
     this.#world.fail("lastBackup", `${this.#name} has no good backup of ${lost} left`);
   }
 
-  #onRemoved(name: string, running: string): void {
+  #onRemoved(name: string, running: string | null): void {
     const store = this.#stores.get(name);
     if (store === undefined) return;
+    if (this.#lastCopies.has(name)) {
+      this.#world.fail(
+        "lastCopy",
+        `${this.#name} deletes ${name}, whose writes its store has lost`,
+      );
+    }
     if (store !== running) {
       this.#world.fail("lastBackup", `${this.#name} of ${running} deletes ${name} of ${store}`);
     }
     this.check();
   }
+}
+
+function revisionOf(name: string): number {
+  return Number(name.split("-")[2]);
 }

@@ -1,19 +1,18 @@
 // The check of progress: while a minority stays broken, a connected majority of the current voters serves.
 
-import { DEFAULT_TIMING, isVoter } from "@raftkv/core/raft";
-import { Failure } from "../clients/store_client.ts";
-import { type Operator, orFailure } from "../operator/operator.ts";
+import { type Configuration, isVoter } from "@raftkv/core/raft";
+import type { Operator } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 import type { Site } from "../site/site.ts";
 import type { Dice } from "../world/dice.ts";
 import type { Cut } from "../world/network.ts";
-
-/** The time that a majority has: ten of the shortest election timeouts. */
-export const SERVING_MS_MAX = 10 * DEFAULT_TIMING.electionTimeoutMsMin;
+import { probe, SERVING_MS_MAX } from "./serving.ts";
+import { checkStray } from "./strays.ts";
 
 /**
  * Chooses a bare majority of voters that have their data, wherever faults and procedures stand. It
- * connects and starts them, breaks all other machines, and asks each of them for a write and a read.
+ * connects and starts them, breaks the other members, and asks each of them for a write and a read.
+ * Stray, empty and removed nodes mostly stay up.
  */
 export async function checkMajority(operator: Operator, dice: Dice): Promise<void> {
   const { site } = operator;
@@ -21,8 +20,11 @@ export async function checkMajority(operator: Operator, dice: Dice): Promise<voi
   await site.hold(async () => {
     const majority = drawMajority(site, dice);
     if (majority === null) return;
+    const { committed } = site.store.configurations;
+    const isMember = ({ nodeId, isStray }: Machine) =>
+      !isStray && committed.members.some(({ id }) => id === nodeId);
     const others = [...site.machines].filter((each) =>
-      each.run !== null && !majority.includes(each)
+      each.run !== null && !majority.includes(each) && (isMember(each) || dice.chance(0.2))
     );
     world.note(`check: ${majority.map(({ name }) => name)} must serve`);
     const cutOff = others.filter(() => dice.chance(0.4)).map(({ address }) => address);
@@ -32,7 +34,10 @@ export async function checkMajority(operator: Operator, dice: Dice): Promise<voi
       if (dice.chance(0.5)) machine.kill();
       else machine.cutPower();
     }
-    await demandService(operator, majority);
+    if (await demandService(operator, majority)) {
+      const strays = site.strays.filter((each) => !others.includes(each));
+      for (const stray of strays) await checkStray(operator, { stray, majority });
+    }
     network.cuts.delete(cut);
     for (const machine of others) {
       world.spawn(() => site.startAfter(machine, dice.logUniform(50, 8_000)));
@@ -43,12 +48,16 @@ export async function checkMajority(operator: Operator, dice: Dice): Promise<voi
 /** Returns voters of which none can be left out; null if the operator has stopped too many. */
 function drawMajority({ machines, store }: Site, dice: Dice): Machine[] | null {
   const { committed } = store.configurations;
-  // Nobody can connect to a member whose new address the cluster has not learnt.
-  const isFound = ({ nodeId, url }: Machine) =>
-    committed.members.some((member) => member.id === nodeId && member.url === url);
-  let majority = dice.shuffled(machines).filter((machine) =>
-    machine.isEnabled && !machine.isStray && isFound(machine)
-  );
+  const isListed = ({ nodeId }: Machine) => committed.members.some(({ id }) => id === nodeId);
+  // Two members cannot link if neither has the address of the other.
+  const canLink = (one: Machine, other: Machine) =>
+    (hasUrlOf(committed, one) && hasUrlOf(committed, other)) ||
+    hasUrlOf(one.configuration, other) || hasUrlOf(other.configuration, one);
+  let majority: Machine[] = [];
+  for (const machine of dice.shuffled(machines)) {
+    if (!machine.isEnabled || machine.isStray || !isListed(machine)) continue;
+    if (majority.every((other) => canLink(machine, other))) majority.push(machine);
+  }
   const isQuorum = (some: readonly Machine[]) =>
     store.configurations.isQuorum(some.map(({ nodeId }) => nodeId));
   if (!isQuorum(majority)) return null;
@@ -62,7 +71,12 @@ function drawMajority({ machines, store }: Site, dice: Dice): Machine[] | null {
   return majority;
 }
 
-async function demandService(operator: Operator, majority: readonly Machine[]): Promise<void> {
+function hasUrlOf(configuration: Configuration | null, { nodeId, url }: Machine): boolean {
+  return configuration?.members.some((each) => each.id === nodeId && each.url === url) ?? false;
+}
+
+/** Returns whether the machines serve, and are still a majority. */
+async function demandService(operator: Operator, majority: readonly Machine[]): Promise<boolean> {
   const { site } = operator;
   const { world, store: { configurations } } = site;
   await Promise.all(majority.filter(({ run }) => run?.isStopping).map((machine) => machine.stop()));
@@ -98,14 +112,7 @@ async function demandService(operator: Operator, majority: readonly Machine[]): 
     if (majority.length < site.members.size) world.hit("a bare majority serves");
     if (isBehind) world.hit("a majority serves although a voter's log lacks another");
   }
+  return waiting.size === 0 && isMajority();
 }
 
-/** Writes and reads at one node. */
-async function probe(operator: Operator, machine: Machine): Promise<Failure | null> {
-  const client = operator.curl(machine, PROBE_MS);
-  const result = await orFailure(operator.site.application.probe(client, machine));
-  return result instanceof Failure ? result : null;
-}
-
-const PROBE_MS = 1_000;
 const PROBE_PAUSE_MS = 100;

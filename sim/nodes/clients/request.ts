@@ -57,16 +57,44 @@ export function destinationOf(site: Site, user: User): Destination | null {
 /** Whether a node has been up since a request began, and is a member that nobody stops. */
 export function hasStayedUp({ store }: Site, { machine, run }: Destination): boolean {
   return machine.run === run && !run.isStopping && !store.dismissed.has(machine.nodeId) &&
-    machine.expectedErrors.length === 0;
+    machine.expectedErrors.length === 0 && !machine.isStray;
 }
 
-/** Sends a request, and returns its result or its failure. Other exceptions end the run. */
+/** Whether a node with the state of another store may have answered a user. */
+export function hasMetOtherStore(site: Site, { program }: User): boolean {
+  return site.straysMetBy(program.process).some(({ status }) => status!.lastIndex > 0);
+}
+
+/** The failure in place of an answer that may be that of another store. */
+const OF_OTHER_STORE = new Failure({
+  code: "other_store",
+  outcome: "unknown",
+  message: "The client has met another store",
+});
+
+/** The time for which a client may refuse requests after the end of a stray node that it has met. */
+const STRAY_MEMORY_MS = 5_000;
+
+/**
+ * Sends a request, and returns the present store's result or a failure. Other exceptions end the run.
+ */
 export async function attempt<T>(
   site: Site,
   { user, what }: { readonly user: User; readonly what: string },
   send: () => Promise<T>,
 ): Promise<T | Failure> {
+  const result = await attemptAnywhere(site, { user, what }, send);
+  return result instanceof Failure || !hasMetOtherStore(site, user) ? result : OF_OTHER_STORE;
+}
+
+/** Sends a request, and returns the result of whichever store has answered, or its failure. */
+export async function attemptAnywhere<T>(
+  site: Site,
+  { user, what }: { readonly user: User; readonly what: string },
+  send: () => Promise<T>,
+): Promise<T | Failure> {
   const { world } = site;
+  const startMs = world.nowMs;
   try {
     const result = await send();
     world.note(`${user.name} ${what}: ${JSON.stringify(result)}`);
@@ -75,10 +103,10 @@ export async function attempt<T>(
     if (!(error instanceof Failure || error instanceof KvError)) throw error;
     const { code, outcome, message } = error;
     world.note(`${user.name} ${what}: ${code}, ${outcome}`);
-    // After a restore, an empty node with the same list has another cluster id than the members. A client
-    // that has met it refuses until a node at its address names the right one.
+    const seesStray = site.straysMetBy(user.program.process)
+      .some(({ seenMs }) => seenMs > startMs - STRAY_MEMORY_MS);
     const isExpected = EXPECTED.has(code) ||
-      (code === "different_clusters" && site.hasHadStray) ||
+      (code === "different_clusters" && seesStray) ||
       (code === "quota_exceeded" && site.plan.faults.includes("quota"));
     if (!isExpected) world.fail("exception", `${user.name} ${what}: ${code}: ${message}`);
     return new Failure(error);

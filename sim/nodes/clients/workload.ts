@@ -15,6 +15,7 @@ import {
   attemptWithLeader,
   type Destination,
   destinationOf,
+  hasMetOtherStore,
   hasStayedUp,
   machineOf,
   type User,
@@ -261,6 +262,7 @@ export class Workload {
       let watched: Watched | undefined;
       try {
         for await (const message of client.watch!(this.ledger.prefix, end.signal)) {
+          if (hasMetOtherStore(this.#site, user)) break;
           watch.revision = message.revision;
           if (message.kind === "put") watched!.events.push(message);
           else if (message.kind === "progress") {
@@ -284,7 +286,15 @@ export class Workload {
   #startQuietWatch({ program }: User): void {
     if (this.#site.plan.historyRevisions === null) return;
     const prefix = `${this.#name}/quiet/`;
-    const watch = this.#quietWatch = new QuietWatch(this.#site, { program, prefix });
+    const process = new Process(this.#site.world, program.process.address);
+    this.#processes.push(process);
+    // The clients of etcd cannot tell two stores apart.
+    process.mayDial = (to) =>
+      [...this.#site.machines].some(({ address, nodeId, isStray }) =>
+        address === to && nodeId !== null && !isStray
+      );
+    const watch = new QuietWatch(this.#site, { program: { ...program, process }, prefix });
+    this.#quietWatch = watch;
     this.#site.world.spawn(() => watch.run());
   }
 
@@ -293,6 +303,7 @@ export class Workload {
     const { user: { name, client, program }, destination } = watch;
     const due = this.ledger.lastRevisionIn(client.keyspace);
     const hasNode = () => {
+      if (hasMetOtherStore(site, watch.user)) return false;
       // A plain client may not notice that its node is gone.
       if (client.isPlain) return destination !== null && hasStayedUp(site, destination);
       // The real one finds another, but waits 15 s at each address that is silent.
@@ -315,23 +326,26 @@ export class Workload {
     const lock = client.isPlain ? "etcd" : "the client";
     const writes = this.#fenced.get(lock) ?? [];
     this.#fenced.set(lock, writes);
+    const keep = (write: FencedWrite | null) => {
+      if (write !== null && !hasMetOtherStore(this.#site, user)) writes.push(write);
+    };
     const holdMs = this.#dice.logUniform(10, 2_500);
     await attempt(this.#site, { user, what: "lock" }, () =>
       client.withLock!(async (write) => {
-        const first = await write();
-        if (first !== null) writes.push(first);
+        keep(await write());
         await program.process.wait(holdMs);
-        const second = await write();
-        if (second !== null) writes.push(second);
+        keep(await write());
       }));
   }
 
   /** Returns a check that a revision is not older than what the user's node had before its start. */
   #pastCheckOf(user: User): (revision: number) => void {
     const machine = machineOf(this.#site, user);
-    const least = machine?.past.revision ?? 0;
+    const past = machine?.past;
+    const least = past?.revision ?? 0;
     return (revision) => {
-      if (revision >= least) return;
+      // Another directory may have come to the address meanwhile.
+      if (revision >= least || machineOf(this.#site, user)?.past !== past) return;
       const evidence =
         `${user.name} was shown revision ${revision}, and ${machine?.name} owes ${least}`;
       this.#site.world.fail("time", evidence);

@@ -2,7 +2,7 @@
 
 import { loadBackupFrom } from "@raftkv/cli/internal";
 import { Failure, noResponse } from "../clients/store_client.ts";
-import { shutDown, startEmpty, untilVoter } from "./members.ts";
+import { shutDown, startEmpty, untilVoter } from "./repair.ts";
 import { type Backup, type Job, orFailure, type Procedure } from "./operator.ts";
 
 /** The procedures. */

@@ -1,10 +1,19 @@
 // The procedures that change the members: "Members" and "Lost volumes" in docs/operations.md.
 
-import { isVoter } from "@raftkv/core/raft";
-import { Failure } from "../clients/store_client.ts";
+import { checkMajority } from "../checks/majority.ts";
 import { DATA, type Flags, type Machine } from "../site/machine.ts";
 import type { Cut } from "../world/network.ts";
 import type { Job, Procedure } from "./operator.ts";
+import {
+  giveUp,
+  joinFlags,
+  loseData,
+  maybeCorrectUrls,
+  remove,
+  shutDown,
+  startEmpty,
+  untilVoter,
+} from "./repair.ts";
 
 const MEMBERS_MAX = 5;
 
@@ -29,9 +38,7 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
       job.machines.delete(machine);
       former.isEnabled = true;
       await retireAfterExit(job, former);
-      if (former.hasFailed) {
-        job.site.world.hit("the old directory of a healed member returns in vain");
-      }
+      job.site.world.hit("the old directory of a healed member returns in vain");
     },
   },
   {
@@ -81,21 +88,13 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
     what: "a member is removed",
     share: 0.4,
     async run(job) {
-      const { site, operator } = job;
+      const { site } = job;
       const machine = site.members.size > 3 || job.dice.chance(0.2)
         ? job.take("remove")
         : undefined;
       if (machine === undefined) return;
-      const id = machine.nodeId!;
       dismiss(job, machine);
-      await job.retry(`the removal of ${id}`, async () => {
-        const result = await operator.command(async (kv) =>
-          await kv.changeMembers({ remove: [id], expectedIndex: (await kv.members()).index })
-        );
-        return isVoter(site.store.configurations.committed, id) && result instanceof Failure
-          ? result
-          : null;
-      });
+      await remove(job, machine.nodeId!);
       site.members.delete(machine);
       site.world.hit("a member is removed");
       await retireAfterExit(job, machine);
@@ -106,23 +105,37 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
     what: "a member starts at a new address, with its new --advertise",
     share: 0.3,
     async run(job) {
-      const { site, operator } = job;
-      // Members that move at once need a corrected list.
-      const isAlone = [...operator.jobs].every((other) =>
-        other === job || !other.name.startsWith("move ")
-      );
-      const machine = isAlone ? job.take("restart") : undefined;
+      const { site } = job;
+      const machine = job.take("restart");
       if (machine === undefined) return;
       await shutDown(job, machine);
-      site.network.silent.add(machine.address);
-      machine.address = site.newAddress();
-      machine.flags = { ...machine.flags, advertise: machine.url };
+      const former = machine.address;
+      site.network.silent.add(former);
+      moveTo(machine, site.newAddress());
       machine.start();
-      await job.until(`the new URL of ${machine.name}`, () => {
-        correctUrls(job, machine);
-        return site.store.configurations.committed.members.some(({ url }) => url === machine.url);
-      });
+      await untilVoter(job, machine);
+      site.freeAddresses.push(former);
       site.world.hit("a member moves");
+    },
+  },
+  {
+    name: "swap",
+    what: "two members start at each other's addresses",
+    share: 0.25,
+    async run(job) {
+      const one = job.take("restart");
+      const other = job.take("restart");
+      if (one === undefined || other === undefined) return;
+      await shutDown(job, one);
+      await shutDown(job, other);
+      const { address } = one;
+      moveTo(one, other.address);
+      moveTo(other, address);
+      one.start();
+      await job.pause(1, 3_000);
+      other.start();
+      await Promise.all([untilVoter(job, one), untilVoter(job, other)]);
+      job.site.world.hit("two members swap their addresses");
     },
   },
   {
@@ -132,13 +145,10 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
     async run(job) {
       const original = job.take("restart");
       if (original === undefined) return;
-      // A copy that joins is simply a new member, and one that lists no other member a new cluster.
-      const list = original.flags["cluster"] ?? "";
-      const others = [...job.site.members].filter((each) => each !== original);
-      if (!others.some(({ url }) => list.includes(url))) return;
       const clone = job.site.addMachine();
       clone.flags = original.flags;
-      if (job.site.plan.heals && job.dice.chance(0.7)) {
+      // An empty copy that joins is simply a new member.
+      if (clone.flags["join"] === undefined && job.dice.chance(0.6)) {
         await runEmptyClone(job, clone);
       } else await runCloneWithData(job, { original, clone });
       await job.site.turn();
@@ -147,39 +157,23 @@ export const MEMBER_PROCEDURES: readonly Procedure[] = [
   },
 ];
 
-/** Stops a node and disables its service. */
-export async function shutDown(job: Job, machine: Machine): Promise<void> {
-  machine.isEnabled = false;
-  job.waitsFor = `the stop of ${machine.name}`;
-  await machine.stop();
-  await job.site.turn();
+/** Lets the planned members join the founder, one after the other. */
+export async function grow(job: Job): Promise<void> {
+  const { members, plan } = job.site;
+  for (let count = 0; count < plan.joiners; count++) members.add(await join(job, {}));
 }
 
-/** Lets a member lose its data, and starts it again as the manual says. */
-export async function startEmpty(job: Job, machine: Machine, flags: Flags = {}): Promise<void> {
-  const { site } = job;
-  const { nodeId } = machine;
-  site.store.dismissed.add(nodeId);
-  machine.wipe(site.store.revision);
-  await job.pause(10, 3_000);
-  if (!site.plan.heals) {
-    const isListed = machine.flags["cluster"] !== undefined && knowsMember(job, machine);
-    if (isListed && job.dice.chance(0.4)) {
-      await startByMistake(job, machine);
-    }
-    machine.flags = { ...joinFlags(job, machine), replaces: nodeId! };
-  }
-  machine.flags = { ...machine.flags, ...flags };
-  correctUrls(job, machine);
-  machine.start();
+function moveTo(machine: Machine, address: string): void {
+  machine.address = address;
+  machine.flags = { ...machine.flags, advertise: machine.url };
 }
 
 /** Empties the data directory of a running node, and waits for its end. */
 async function deleteUnderNode(job: Job, machine: Machine): Promise<void> {
-  const { site: { world, store } } = job;
+  const { site: { world } } = job;
   const run = machine.run!;
   const endMs = run.healthyMs + NOTICE_MS_MAX;
-  store.dismissed.add(machine.nodeId);
+  giveUp(job, machine);
   machine.isEnabled = false;
   machine.expectedErrors = ["LostLogError"];
   machine.drive.empty(DATA);
@@ -196,67 +190,10 @@ const NOTICE_MS_MAX = 5_000;
 function keepDisk({ site }: Job, machine: Machine): Machine {
   const former = site.addMachine();
   machine.kill();
-  machine.drive.copyTo(former.drive, DATA);
+  former.mount(machine.copyVolume());
   former.flags = machine.flags;
-  former.nodeId = machine.nodeId;
-  former.configuration = machine.configuration;
   former.expectedErrors = ["NotAMemberError"];
   return former;
-}
-
-/** Without healing, a service manager that starts the empty member must do no harm. */
-async function startByMistake(job: Job, machine: Machine): Promise<void> {
-  machine.expectedErrors = ["NotAMemberError", "ConfigError"];
-  machine.isStray = true;
-  machine.start();
-  await job.pause(100, 4_000);
-  machine.wipe(job.site.store.revision);
-  machine.expectedErrors = [];
-}
-
-/** Waits until a node is a voter, or has a reason to stay a learner. */
-export async function untilVoter(
-  job: Job,
-  machine: Machine,
-  hasReason = () => false,
-): Promise<void> {
-  const { configurations, dismissed } = job.site.store;
-  await job.until(`the vote of ${machine.name}`, () => {
-    correctUrls(job, machine);
-    const { nodeId } = machine;
-    return hasReason() || (!dismissed.has(nodeId) && configurations.isSettledVoter(nodeId));
-  });
-}
-
-/** Returns the settings with which a machine joins through the other members. */
-export function joinFlags({ site, dice }: Job, machine: Machine): Flags {
-  const urls = dice.shuffled(site.members).filter((each) => each !== machine).map(({ url }) => url);
-  return { join: urls.join() };
-}
-
-/** Gives a node `--join` with present URLs once no other member is at any URL that it knows. */
-function correctUrls(job: Job, machine: Machine): void {
-  const { site } = job;
-  if (site.isHeld || knowsMember(job, machine)) return;
-  // The list may stay the same: no other member is left, or only one that is about to be removed.
-  const joined = machine.flags["join"] ?? "";
-  if ([...site.members].every((each) => each === machine || joined.includes(each.url))) return;
-  const { id: _id, cluster: _cluster, ...kept } = machine.flags;
-  machine.flags = { ...kept, ...joinFlags(job, machine) };
-  machine.kill();
-  machine.start();
-}
-
-function knowsMember({ site }: Job, machine: Machine): boolean {
-  const { id: name, cluster = "", join } = machine.flags;
-  // A node does not call the URL that it has for itself, where its successor may be.
-  const listed = cluster.split(",").filter((entry) => !entry.startsWith(`${name}=`));
-  const logged = machine.configuration?.members.filter(({ id }) => id !== machine.nodeId);
-  const known = `${listed},${join},${logged?.map(({ url }) => url)}`;
-  const hasData = ({ nodeId }: Machine) => nodeId !== null && !site.store.dismissed.has(nodeId);
-  return [...site.members].some((member) =>
-    member !== machine && hasData(member) && known.includes(member.url)
-  );
 }
 
 /** Starts a new machine with `--join`, and waits until it votes. */
@@ -264,42 +201,55 @@ async function join(job: Job, flags: Flags): Promise<Machine> {
   const { site } = job;
   const machine = site.addMachine();
   job.machines.set(machine, "restart");
-  machine.wipe(site.store.revision);
+  loseData(job, machine);
   machine.flags = { ...joinFlags(job, machine), ...flags };
   machine.start();
   await untilVoter(job, machine);
   return machine;
 }
 
-function dismiss({ site }: Job, machine: Machine): void {
-  site.store.dismissed.add(machine.nodeId);
+function dismiss(job: Job, machine: Machine): void {
+  giveUp(job, machine);
   machine.expectedErrors = ["NotAMemberError"];
 }
 
 /** Checks that a former member exits, also if it is started again, and takes its machine away. */
 async function retireAfterExit(job: Job, machine: Machine): Promise<void> {
+  const { site } = job;
+  await site.turn();
   if (machine.isEnabled || job.dice.chance(0.5)) {
     machine.start();
-    await job.until(
-      `the exit of ${machine.name}`,
-      () => machine.hasFailed || !knowsMember(job, machine),
-    );
-    if (machine.hasFailed) job.site.world.hit("a removed node exits");
+    while (!await site.world.until(() => machine.hasFailed, EXIT_PATIENCE_MS)) {
+      job.waitsFor = `the exit of ${machine.name}`;
+      await maybeCorrectUrls(job, machine);
+    }
+    site.world.hit("a removed node exits");
+    await site.turn();
   }
-  job.site.retire(machine);
+  site.retire(machine);
 }
+
+const EXIT_PATIENCE_MS = 3_000;
 
 /** The clone stays for a while, in which others may restart the original or faults may hit it. */
 async function runEmptyClone(job: Job, clone: Machine): Promise<void> {
   const { site } = job;
   clone.wipe(site.store.revision);
+  clone.hasOldSettings = true;
   clone.start();
   await job.pause(4_000, 15_000);
-  await job.until(`the reason for which ${clone.name} waits`, () => !!clone.run?.waitsFor);
-  site.world.hit("an empty clone waits");
+  await job.until(
+    `the reason for which ${clone.name} waits`,
+    () => !!clone.run?.waitsFor || !!clone.run?.node || clone.hasFailed,
+  );
+  if (clone.run?.waitsFor) site.world.hit("an empty clone waits");
+  if (clone.isStray) await checkMajority(job.operator, job.dice);
 }
 
-/** Two processes with the same votes are safe only while the others hear the first: no fault overlaps. */
+/**
+ * Checks that a clone does no harm while the others hear its original. Any other clone breaks Raft's
+ * assumptions: see breaches.ts.
+ */
 async function runCloneWithData(
   job: Job,
   { original, clone }: { readonly original: Machine; readonly clone: Machine },
@@ -314,11 +264,11 @@ async function runCloneWithData(
       others.every((other) => hasLink(other, original) && hasLink(original, other));
     await site.world.until(() => !site.network.mayBeStalled);
     if (!await site.world.until(isLinked, CLONE_MS_MAX)) return;
-    original.drive.copyTo(clone.drive, DATA);
+    clone.mount(original.copyVolume());
     clone.expectedErrors = ["RunsTwiceError"];
     // A clone that cannot ask its original exits too, or at least gets no link.
     // A member that is being removed hears neither, and would make a majority with a hidden clone.
-    const isHidden = job.dice.chance(0.6) && !isRemoving(job);
+    const isHidden = job.dice.chance(0.6) && others.length > 0 && !isRemoving(job);
     const firewall: Cut = (from, to) => from === clone.address && to === original.address;
     if (isHidden) site.network.cuts.add(firewall);
     clone.start();

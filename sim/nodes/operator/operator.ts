@@ -1,6 +1,10 @@
 // The person who follows the manual: their shell, their patience, and their care not to lose a majority.
+//
+// The operator decides by the list of hosts, their settings, their logs and the output of commands. Only
+// checks may use what the observer knows.
 
 import { type Client, connect, KvError } from "@raftkv/client";
+import type { MembersAnswer } from "@raftkv/core/api";
 import { connectOptionsOf } from "../clients/native_client.ts";
 import { PlainClient } from "../clients/plain_client.ts";
 import { Failure, type Program } from "../clients/store_client.ts";
@@ -35,14 +39,24 @@ export class Operator {
   hasBallast = false;
   /** The highest revision that a client was told. */
   acknowledgedRevision: () => number = () => 0;
+  /** The hosts that have got another data directory, and are not voters yet. Commands leave them out. */
+  readonly inRepair = new Set<Machine>();
   readonly #process: Process;
+  readonly #commands: Process;
   readonly #dice: Dice;
   #count = 0;
 
   constructor(site: Site) {
     this.site = site;
     this.#process = new Process(site.world, "10.2.0.1");
+    this.#commands = new Process(site.world, this.#process.address);
+    this.#commands.mayDial = (to) => this.trusted.some(({ address }) => address === to);
     this.#dice = site.world.diceFor("operator");
+  }
+
+  /** The members that are not in repair. */
+  get trusted(): readonly Machine[] {
+    return [...this.site.members].filter((member) => !this.inRepair.has(member));
   }
 
   /** Runs steps as one job, which holds its machines until it ends. */
@@ -69,8 +83,9 @@ export class Operator {
 
   /** Runs a command against the members. Returns its failure instead of throwing it. */
   async command<T>(work: (kv: Client) => Promise<T>): Promise<T | Failure> {
-    const endpoints = [...this.site.members].map(({ url }) => url);
-    await using kv = connect({ ...connectOptionsOf(this.programFor(endpoints)), discover: false });
+    const endpoints = this.trusted.map(({ url }) => url);
+    const program = { ...this.programFor(endpoints), process: this.#commands };
+    await using kv = connect({ ...connectOptionsOf(program), discover: false });
     return await orFailure(work(kv));
   }
 }
@@ -149,6 +164,11 @@ export class Job {
       if (result.code === "internal") this.site.world.fail("exception", this.waitsFor);
       await this.site.world.sleep(RETRY_MS);
     }
+  }
+
+  /** Repeats `raftkv member list` until it prints a list. */
+  members(): Promise<MembersAnswer> {
+    return this.retry("the member list", () => this.operator.command((kv) => kv.members()));
   }
 
   /** Waits until a node serves linearizable reads, as `ready` of the manual does. */

@@ -4,7 +4,7 @@
 import { findingsOf } from "@raftkv/core/api/findings";
 import { Failure, noResponse } from "../clients/store_client.ts";
 import type { Machine } from "../site/machine.ts";
-import { shutDown } from "./members.ts";
+import { shutDown } from "./repair.ts";
 import type { Job, Procedure } from "./operator.ts";
 
 /** A node with this memory has the smallest default quota, 8 MiB. */

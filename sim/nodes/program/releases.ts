@@ -1,7 +1,7 @@
 // The procedures that change the release of the program: "Upgrade a state machine" in
 // docs/guides/embedding.md.
 
-import { shutDown } from "../operator/members.ts";
+import { shutDown } from "../operator/repair.ts";
 import type { Job, Procedure } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 import { RELEASE_MAX } from "./bank.ts";

@@ -6,10 +6,11 @@ import { isDeepStrictEqual } from "node:util";
 import type { PlanLimits, SeedReport } from "@raftkv/sim";
 import { checkAgreement } from "../checks/agreement.ts";
 import { FAULTS } from "../faults.ts";
-import { restoreAll } from "../operator/disasters.ts";
 import { MAINTENANCE_PROCEDURES, saveBackup } from "../operator/maintenance.ts";
-import { MEMBER_PROCEDURES, shutDown } from "../operator/members.ts";
+import { MEMBER_PROCEDURES } from "../operator/members.ts";
 import type { Job } from "../operator/operator.ts";
+import { shutDown } from "../operator/repair.ts";
+import { restoreAll } from "../operator/restore.ts";
 import { drawPlan, type Happening, type Plan } from "../plan.ts";
 import { Site } from "../site/site.ts";
 import { reportOf, type RunOptions, Storm } from "../storm.ts";
@@ -83,7 +84,7 @@ class Run {
 
   async carryOut(): Promise<void> {
     const site = this.#site;
-    for (const machine of site.members) machine.start();
+    await this.#storm.setUp();
     const before = await this.#live("first", site.plan.stormMs);
     if (!site.plan.faults.includes(RESTORE.name)) return;
     await this.#storm.finish(RESTORE.name, async (job) => {
@@ -159,6 +160,5 @@ const READ_MS = 3_000;
 async function restore(job: Job): Promise<void> {
   const { site } = job;
   await restoreAll(job, await saveBackup(job));
-  for (const machine of site.members) machine.start();
   site.world.hit("a saved backup is restored");
 }

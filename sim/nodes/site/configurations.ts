@@ -36,6 +36,11 @@ export class Configurations {
     return true;
   }
 
+  /** The committed configuration, and the later ones. */
+  get all(): readonly Configuration[] {
+    return [this.committed, ...this.#uncommitted.keys()];
+  }
+
   /** Whether a member votes, and no change of the voters is half done. */
   isSettledVoter(id: NodeId | null): boolean {
     return id !== null && !isJoint(this.committed) && this.committed.voters.includes(id);
@@ -43,7 +48,7 @@ export class Configurations {
 
   /** Whether these members are a majority of every set of voters that may decide an election. */
   isQuorum(ids: readonly (NodeId | null)[]): boolean {
-    return [this.committed, ...this.#uncommitted.keys()]
+    return this.all
       .flatMap(({ voters, votersOutgoing }) => [voters, votersOutgoing])
       .every((voters) =>
         voters.length === 0 || 2 * voters.filter((id) => ids.includes(id)).length > voters.length

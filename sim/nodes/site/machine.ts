@@ -6,7 +6,7 @@ import type { StoreNode } from "@raftkv/server/internal";
 import { BackupShelf } from "../checks/backup_shelf.ts";
 import type { Plan } from "../plan.ts";
 import type { Dice } from "../world/dice.ts";
-import { Drive } from "../world/drive.ts";
+import { Drive, type FileCopy } from "../world/drive.ts";
 import type { Network } from "../world/network.ts";
 import { Process } from "../world/process.ts";
 import { virtualHost } from "../world/virtual_host.ts";
@@ -33,6 +33,15 @@ export interface Surroundings {
   readonly flags: Flags;
   /** The name of the present store. */
   readonly storeName: string;
+  /** Returns the stray nodes that a process has connected to. */
+  straysMetBy(process: Process): readonly NodeRun[];
+}
+
+/** A data directory outside its machine, and what the observer knew of it. */
+export interface Volume extends Pick<Machine, "nodeId" | "configuration" | "isStray"> {
+  readonly files: readonly FileCopy[];
+  /** The least revision that its node must still know. */
+  readonly revision: number;
 }
 
 /** A machine of the site. */
@@ -61,9 +70,11 @@ export class Machine {
   expectedErrors: readonly string[] = [];
   /** The words of the failure that the operator expects its node to report, if any. */
   expectedReport: string | null = null;
-  /** Whether its node has a member's id without that member's data, so that nothing it holds counts. */
+  /** Whether its data directory is not one of the present store, so that nothing it holds counts. */
   isStray = false;
-  /** Whether its last process has ended with such an error. */
+  /** Whether its settings may not fit an empty directory, so that its node may refuse to start. */
+  hasOldSettings = false;
+  /** Whether its last process has ended with an error. */
   hasFailed = false;
   /** The factor by which its processor is slower than usual. */
   #slowness = 1;
@@ -76,7 +87,7 @@ export class Machine {
     this.address = address;
     this.#dice = site.world.diceFor(name);
     this.drive = new Drive(site.world.diceFor(`disk of ${name}`), site.plan.syncMs);
-    const store = () => this.isStray ? `a second store beside ${site.storeName}` : site.storeName;
+    const store = () => this.isStray ? null : site.storeName;
     this.backups = new BackupShelf(site.world, { name, drive: this.drive, store });
   }
 
@@ -156,9 +167,25 @@ export class Machine {
     this.#note("loses its data");
     this.drive.empty(DATA);
     this.isEnabled = false;
-    this.isStray = false;
+    this.isStray = this.hasOldSettings = false;
     this.nodeId = this.configuration = null;
     this.past = new PastState(revision);
+  }
+
+  /** Copies the data directory, as a snapshot of the machine does. */
+  copyVolume(): Volume {
+    const { nodeId, configuration, isStray, past: { revision } } = this;
+    return { files: this.drive.read(DATA), nodeId, configuration, isStray, revision };
+  }
+
+  /** Kills the node, disables the service, and puts a volume in place of the data directory. */
+  mount(volume: Volume): void {
+    this.wipe(volume.revision);
+    this.#note(`gets a volume of ${volume.nodeId}`);
+    this.drive.write(DATA, volume.files);
+    this.nodeId = volume.nodeId;
+    this.configuration = volume.configuration;
+    this.isStray = volume.isStray;
   }
 
   #onEvent(run: NodeRun, event: NodeEvent): void {
@@ -197,14 +224,23 @@ export class Machine {
     this.isEnabled = false;
     this.hasFailed = true;
     if (this.expectedErrors.includes(name)) return;
+    if (REFUSALS.includes(name) && this.#mayBeRefused(run)) return;
     const rule = name === "NotAMemberError" || name === "RunsTwiceError" ? "place" : "exception";
     this.#site.world.fail(rule, `${this.name} (${this.nodeId}) exits: ${stackOf(exit.error)}`);
+  }
+
+  #mayBeRefused({ process }: NodeRun): boolean {
+    if (this.nodeId !== null) return this.isStray;
+    return this.hasOldSettings || this.#site.straysMetBy(process).length > 0;
   }
 
   #note(what: string): void {
     this.#site.world.note(`${this.name} ${what}`);
   }
 }
+
+/** The errors of a node that finds no place with its settings. */
+const REFUSALS = ["NotAMemberError", "JoinRefusedError", "ConfigError"];
 
 const PORT = 8_001;
 const CLOCK_ERROR_MS_MAX = 200;

@@ -46,6 +46,8 @@ export class NodeRun {
   readonly plainWrites: { readonly startMs: number; readonly endMs: number }[] = [];
   /** Whether it has served a stale read. */
   hasServedState = false;
+  /** The last time at which it was seen running. */
+  seenMs = 0;
   /** Whether it was told to stop. */
   isStopping = false;
   readonly #options: NodeRunOptions;

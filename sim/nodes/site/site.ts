@@ -1,13 +1,16 @@
 // The machines of a run, and the turns of those who act on them.
 
 import { configurationOf, type Member, type NodeId } from "@raftkv/core/raft";
-import { BACKUPS } from "../checks/backup_shelf.ts";
+import { BACKUP_FLAGS } from "../checks/backup_shelf.ts";
 import type { Plan } from "../plan.ts";
+import type { Dice } from "../world/dice.ts";
 import { CAPACITY_BYTES } from "../world/drive.ts";
 import { Network } from "../world/network.ts";
+import type { Process } from "../world/process.ts";
 import type { World } from "../world/world.ts";
 import { type Application, STORE } from "./application.ts";
 import { type Flags, Machine } from "./machine.ts";
+import type { NodeRun } from "./node_run.ts";
 import { Store } from "./store.ts";
 
 /** The quota of every node, unless it has a smaller one. */
@@ -27,8 +30,12 @@ export class Site {
   flags: Flags;
   /** The present store. */
   store: Store;
-  /** Whether a node has run with a member's id and without its data. */
-  hasHadStray = false;
+  /** The addresses that were given back, and that the member list does not name any more. */
+  readonly freeAddresses: string[] = [];
+  /** The processes that have run on a stray directory. */
+  readonly #strays = new Set<NodeRun>();
+  readonly #dice: Dice;
+  #machineCount = 0;
   #addresses = 0;
   #isHeld = false;
   #observedMs = 0;
@@ -38,10 +45,12 @@ export class Site {
     this.application = application;
     this.world = world;
     this.plan = plan;
+    this.#dice = world.diceFor("addresses");
     this.network = new Network(world, plan.latencyMs);
     this.flags = sharedFlags(plan);
     for (let count = 0; count < plan.founders; count++) this.members.add(this.addMachine());
     this.store = this.found();
+    if (plan.founders === 1) this.store.soleFounderUrl = this.list[0]!.url;
     world.onStep = () => this.#observe();
   }
 
@@ -70,29 +79,44 @@ export class Site {
 
   /** The machine whose node leads in the highest term, if it runs. */
   get leader(): Machine | undefined {
-    return [...this.machines].find(({ run }) =>
-      run?.status?.role === "leader" && run.status.term === this.store.term
+    return [...this.machines].find(({ run, isStray }) =>
+      !isStray && run?.status?.role === "leader" && run.status.term === this.store.term
     );
   }
 
-  /** Returns an IP address that was never used. */
+  /** The machines whose node runs on a stray directory. */
+  get strays(): readonly Machine[] {
+    return [...this.machines].filter(({ isStray, run }) => isStray && !!run?.node);
+  }
+
+  /** Returns the stray nodes that a process has connected to. */
+  straysMetBy({ reached }: Process): readonly NodeRun[] {
+    return [...this.#strays].filter(({ process }) => reached.has(process));
+  }
+
+  /** Returns an IP address that no machine has. Often an earlier machine had it. */
   newAddress(): string {
+    if (this.freeAddresses.length > 0 && this.#dice.chance(0.6)) {
+      this.world.hit("an address is used again");
+      return this.freeAddresses.pop()!;
+    }
     return `10.0.0.${++this.#addresses}`;
   }
 
   /** Adds a machine with an empty disk. */
   addMachine(): Machine {
     const address = this.newAddress();
-    const machine = new Machine(this, `m${this.#addresses}`, address);
+    const machine = new Machine(this, `m${++this.#machineCount}`, address);
     this.machines.add(machine);
     return machine;
   }
 
   /** Takes a machine away for good. */
   retire(machine: Machine): void {
+    if (!this.machines.delete(machine)) return;
     machine.isEnabled = false;
     machine.cutPower();
-    this.machines.delete(machine);
+    this.freeAddresses.push(machine.address);
     this.members.delete(machine);
   }
 
@@ -116,6 +140,15 @@ export class Site {
     } finally {
       this.#isHeld = false;
     }
+  }
+
+  /** Holds the site, and first starts the nodes that faults have stopped or are stopping. */
+  holdRunning(work: () => Promise<void>): Promise<void> {
+    return this.hold(async () => {
+      for (const { run } of this.machines) if (run?.isStopping) await run.ended;
+      this.startEnabled();
+      await work();
+    });
   }
 
   /** Ends all faults of network and machines. It starts no node. */
@@ -142,9 +175,15 @@ export class Site {
     for (const machine of this.machines) if (machine.isEnabled) machine.start();
   }
 
+  /** Ends all faults, and starts the nodes that they have stopped. */
+  calm(): void {
+    this.endFaults();
+    this.startEnabled();
+  }
+
   /** Returns the state of all machines, a line each. */
   describe(): string {
-    return [...this.machines].map(({ name, url, nodeId, run, configuration }) => {
+    return [...this.machines].map(({ name, url, nodeId, run, configuration, isStray }) => {
       const { role, term, leaderId, lastIndex, commitIndex, revision } = run?.status ?? {};
       const state = run === null
         ? "down"
@@ -152,7 +191,9 @@ export class Site {
         ? `starting, waits for: ${run.waitsFor}`
         : `${role} of term ${term}, leader ${leaderId}, log ${lastIndex}, committed ${commitIndex}, ` +
           `revision ${revision}`;
-      return `${name} ${url} ${nodeId}: ${state}; voters ${configuration?.voters}`;
+      return `${name} ${url} ${nodeId}${
+        isStray ? " (stray)" : ""
+      }: ${state}; voters ${configuration?.voters}`;
     }).join("\n");
   }
 
@@ -170,11 +211,16 @@ export class Site {
         run.installs++;
         this.world.hit("a node installs a snapshot");
       }
+      if (machine.nodeId === null && !this.store.awaits({ id: status.id, url: machine.url })) {
+        machine.isStray = true;
+        this.world.note(`${machine.name} is a stray`);
+      }
       run.status = status;
+      run.seenMs = this.world.nowMs;
       machine.nodeId = status.id;
       machine.configuration = membership.configuration;
       machine.past.observe(run);
-      if (machine.isStray) this.hasHadStray = true;
+      if (machine.isStray) this.#strays.add(run);
       else this.store.observe(status, membership);
     }
   }
@@ -191,8 +237,6 @@ function sharedFlags(plan: Plan): Flags {
     ...plan.historyRevisions === null
       ? {}
       : { "history-revisions-max": `${plan.historyRevisions}` },
-    ...plan.hasBackups
-      ? { "backup-dir": BACKUPS, "backup-interval-ms": "5000", "backup-keep": "2" }
-      : {},
+    ...plan.hasBackups ? BACKUP_FLAGS : {},
   };
 }

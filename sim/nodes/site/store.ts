@@ -1,7 +1,13 @@
 // One store, from its first start or restore until the next disaster, as an observer of all its nodes
 // knows it.
 
-import { type Configuration, isVoter, type NodeId, type NodeStatus } from "@raftkv/core/raft";
+import {
+  type Configuration,
+  isVoter,
+  type Member,
+  type NodeId,
+  type NodeStatus,
+} from "@raftkv/core/raft";
 import type { World } from "../world/world.ts";
 import { Configurations, type Membership } from "./configurations.ts";
 
@@ -9,6 +15,8 @@ import { Configurations, type Membership } from "./configurations.ts";
 export class Store {
   /** Its name in messages, which no other store has. */
   readonly name: string;
+  /** The URL of its first member, if that began alone and empty. */
+  soleFounderUrl: string | null = null;
   readonly configurations: Configurations;
   /** The members that the operator has given up: removed, replaced, or without their disk. */
   readonly dismissed = new Set<NodeId | null>();
@@ -18,6 +26,10 @@ export class Store {
   term = 0;
   /** Whether all its founders have been seen with a leader. */
   isSetUp = false;
+  /** Whether a mistake has broken Raft's assumptions, so that only the weaker promise holds. */
+  isBreached = false;
+  /** The ids under which a data directory has joined it. */
+  readonly #claimed = new Set<NodeId>();
   readonly #world: World;
   readonly #leaders = new Map<number, NodeId>();
 
@@ -27,8 +39,19 @@ export class Store {
     this.configurations = new Configurations(first);
   }
 
+  /** Whether the store has a place for this node on a new data directory. */
+  awaits({ id, url }: Member): boolean {
+    return this.configurations.all.some(({ members, learners }) => {
+      const member = members.find((each) => each.id === id);
+      if (member === undefined) return false;
+      if (!learners.includes(id)) return !this.#claimed.has(id);
+      return member.url === url && (member.incarnation === undefined || !this.#claimed.has(id));
+    });
+  }
+
   /** Takes the state of a node after an event. */
   observe({ id, role, term, revision }: NodeStatus, membership: Membership): void {
+    this.#claimed.add(id);
     this.revision = Math.max(this.revision, revision);
     if (role === "leader") this.#checkLeader(id, term);
     const before = this.configurations.committed;
@@ -37,7 +60,9 @@ export class Store {
 
   #checkLeader(id: NodeId, term: number): void {
     const other = this.#leaders.get(term) ?? id;
-    if (other !== id) this.#world.fail("oneLeader", `${other} and ${id} lead in term ${term}`);
+    if (other !== id && !this.isBreached) {
+      this.#world.fail("oneLeader", `${other} and ${id} lead in term ${term}`);
+    }
     this.#leaders.set(term, id);
     this.term = Math.max(this.term, term);
   }
@@ -49,7 +74,7 @@ export class Store {
       `committed: voters ${voters}; outgoing ${votersOutgoing}; learners ${learners}`,
     );
     const lost = before.voters.find((id) => !isVoter(committed, id) && !this.dismissed.has(id));
-    if (lost === undefined) return;
+    if (lost === undefined || this.isBreached) return;
     this.#world.fail("place", `${lost} has its data, and the voters are now ${voters.join(", ")}`);
   }
 }

@@ -56,12 +56,28 @@ export class Drive {
     for (const name of this.files.fileNames(directory)) this.files.removeFile(directory, name);
   }
 
+  /** Returns a copy of the files of a directory. */
+  read(directory: string): readonly FileCopy[] {
+    return this.files.fileNames(directory)
+      .map((name) => ({ name, bytes: this.files.readFile(directory, name).slice() }));
+  }
+
+  /** Replaces the files of a directory. */
+  write(directory: string, files: readonly FileCopy[]): void {
+    this.empty(directory);
+    for (const file of files) this.files.writeFile(directory, file);
+  }
+
   /** Copies the files of a directory to another disk. */
   copyTo(other: Drive, directory: string): void {
-    for (const name of this.files.fileNames(directory)) {
-      other.files.writeFile(directory, { name, bytes: this.files.readFile(directory, name) });
-    }
+    other.write(directory, this.read(directory));
   }
+}
+
+/** A file outside any disk. */
+export interface FileCopy {
+  readonly name: string;
+  readonly bytes: Uint8Array;
 }
 
 /** The size of a disk, unless other files take a part of it. */

@@ -114,10 +114,11 @@ export class Network {
       await process.wait(pauseMs);
     }
     const port = this.#ports.get(host);
-    if (port === undefined) {
+    if (port === undefined || !process.mayDial(hostname)) {
       await process.wait(back.latencyMs());
       throw new Error("Connection refused (os error 111)");
     }
+    process.reached.add(port.process);
     const near = new Socket(this.#world, process, there);
     const far = new Socket(this.#world, port.process, back);
     Socket.join(near, far);

@@ -19,6 +19,10 @@ export class Process {
   workMs = 0;
   /** Called before the process sends bytes to an address. If it returns false, they never leave. */
   beforeSend: (to: string) => boolean = () => true;
+  /** Whether the process may connect to an address. If not, the connection is refused. */
+  mayDial: (to: string) => boolean = () => true;
+  /** The processes that it has connected to. */
+  readonly reached = new Set<Process>();
   readonly #world: World;
   /** The events that are due while the process is busy or paused. */
   readonly #backlog: (() => void)[] = [];

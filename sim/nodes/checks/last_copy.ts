@@ -1,0 +1,79 @@
+// The weaker promise after a mistake that breaks Raft's assumptions: once the witnesses are back, a loss
+// is reported, and no directory loses a write that it knew to be committed.
+
+import { keyFromText } from "@raftkv/core/kv";
+import { runHealth } from "../operator/health.ts";
+import type { Job } from "../operator/operator.ts";
+import { recoverOn } from "../operator/recover.ts";
+import { DATA, type Machine } from "../site/machine.ts";
+import { Drive } from "../world/drive.ts";
+import { allServe, SERVING_MS_MAX } from "./serving.ts";
+
+/**
+ * Ends all faults, starts every node that has not exited, and checks the weaker promise.
+ *
+ * @param keys Keys that were written at most once, and never deleted.
+ */
+export async function checkLastCopies(job: Job, keys: readonly string[]): Promise<void> {
+  const { site } = job;
+  const { world } = site;
+  await site.holdRunning(async () => {
+    world.note("check: the witnesses are back");
+    const copies = new Map<Machine, Set<string>>();
+    for (const machine of site.machines) {
+      const revision = machine.run?.status?.revision ?? machine.past.revision;
+      copies.set(machine, await keysOn(job, { machine, keys, revision }));
+    }
+    for (const machine of site.machines) if (!machine.hasFailed) machine.start();
+    await world.until(() => isSettled([...site.machines]), SERVING_MS_MAX);
+    for (const [machine, before] of copies) {
+      const [gone] = before.difference(await keysOn(job, { machine, keys, revision: Infinity }));
+      if (gone === undefined) continue;
+      world.fail("lastCopy", `${machine.name} has lost its copy of ${gone}:\n${site.describe()}`);
+    }
+    await checkReported(job, new Set(copies.values().flatMap((some) => some)));
+  });
+}
+
+/** Checks that a node has exited, or `health` is critical, if a leader serves without these keys. */
+async function checkReported(job: Job, committed: ReadonlySet<string>): Promise<void> {
+  const { site, operator } = job;
+  const machines = [...site.machines];
+  for (const machine of machines) {
+    if (machine.run?.status?.role !== "leader" || !await allServe(operator, [machine])) continue;
+    const present = await keysOn(job, { machine, keys: [...committed], revision: Infinity });
+    const [lost] = committed.difference(present);
+    if (lost === undefined) continue;
+    const isReported = machines.some(({ hasFailed }) => hasFailed) ||
+      (await runHealth(operator, machines)).some(({ level }) => level === "critical");
+    if (isReported) return site.world.hit("a witness keeps the last copy");
+    site.world.fail("lastCopy", `${machine.name} lacks ${lost}, unreported:\n${site.describe()}`);
+  }
+}
+
+/** Whether all nodes that have not exited follow one leader, and have applied its entries. */
+function isSettled(machines: readonly Machine[]): boolean {
+  const statuses = machines.filter(({ hasFailed }) => !hasFailed).map(({ run }) => run?.status);
+  const leader = statuses.find((status) => status?.role === "leader");
+  return statuses.every((status) =>
+    !!leader && status?.leaderId === leader.id && status.appliedIndex === leader.lastIndex
+  );
+}
+
+/** Returns those keys up to a revision that `recover` finds in a copy of a data directory. */
+async function keysOn(
+  job: Job,
+  { machine, keys, revision }: {
+    readonly machine: Machine;
+    readonly keys: readonly string[];
+    readonly revision: number;
+  },
+): Promise<Set<string>> {
+  const drive = new Drive(job.dice, 0);
+  machine.drive.copyTo(drive, DATA);
+  const { state } = await recoverOn(job, { drive, id: machine.nodeId!, url: machine.url });
+  return new Set(keys.filter((key) => {
+    const record = state.get(keyFromText(key)!);
+    return record !== undefined && record.modRevision <= revision;
+  }));
+}

@@ -1,0 +1,27 @@
+// Finds out whether a node serves.
+
+import { DEFAULT_TIMING } from "@raftkv/core/raft";
+import { Failure } from "../clients/store_client.ts";
+import { type Operator, orFailure } from "../operator/operator.ts";
+import type { Machine } from "../site/machine.ts";
+
+/** The time that connected nodes have to serve, or to exit: ten of the shortest election timeouts. */
+export const SERVING_MS_MAX = 10 * DEFAULT_TIMING.electionTimeoutMsMin;
+
+/** Writes and reads at one node. Returns the failure, if there is one. */
+export async function probe(operator: Operator, machine: Machine): Promise<Failure | null> {
+  const client = operator.curl(machine, PROBE_MS);
+  const result = await orFailure(operator.site.application.probe(client, machine));
+  return result instanceof Failure ? result : null;
+}
+
+/** Whether each of these nodes confirms a quorum by a linearizable read. */
+export async function allServe(operator: Operator, machines: readonly Machine[]): Promise<boolean> {
+  const { application } = operator.site;
+  const results = await Promise.all(
+    machines.map((machine) => orFailure(application.read(operator.curl(machine, PROBE_MS)))),
+  );
+  return !results.some((result) => result instanceof Failure);
+}
+
+const PROBE_MS = 1_000;

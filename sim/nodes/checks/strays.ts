@@ -1,0 +1,48 @@
+// The checks of a node that runs beside a serving majority, on a directory of another store.
+
+import { RESTORED_INDEX_MIN } from "@raftkv/core/raft";
+import { isAboutTwoStores, runHealth } from "../operator/health.ts";
+import type { Operator } from "../operator/operator.ts";
+import type { Machine } from "../site/machine.ts";
+import type { Site } from "../site/site.ts";
+import { allServe, SERVING_MS_MAX } from "./serving.ts";
+
+/** Checks that an emptied founder yields, and that `health` names any other stray that serves. */
+export async function checkStray(
+  operator: Operator,
+  { stray, majority }: { readonly stray: Machine; readonly majority: readonly Machine[] },
+): Promise<void> {
+  const { site } = operator;
+  const { world } = site;
+  world.hit("a majority serves beside a stray node");
+  await checkTwoStoresNamed(operator, [...majority, stray]);
+  if (!isEmptiedFounder(site, stray)) return;
+  if (await world.until(() => !isEmptiedFounder(site, stray), SERVING_MS_MAX)) {
+    if (stray.hasFailed) world.hit("an emptied founder yields");
+  } else if (await allServe(operator, majority)) {
+    world.fail("founder", `${stray.name} runs on beside its old peers:\n${site.describe()}`);
+  }
+}
+
+/** Checks that `health` is critical if all of these nodes serve. They must not be of one store. */
+export async function checkTwoStoresNamed(
+  operator: Operator,
+  machines: readonly Machine[],
+): Promise<void> {
+  const { site } = operator;
+  const terms = () => machines.map(({ run }) => run?.status?.term).join();
+  const before = terms();
+  if (!await allServe(operator, machines)) return;
+  const findings = await runHealth(operator, machines);
+  if (!await allServe(operator, machines) || terms() !== before) return;
+  if (findings.some(isAboutTwoStores)) return site.world.hit("health names two stores");
+  const evidence = `Two stores serve, and health finds ${JSON.stringify(findings)}`;
+  site.world.fail("health", `${evidence}\n${site.describe()}`);
+}
+
+/** Whether a node is the sole voter of an empty store, where the members dial their founder. */
+function isEmptiedFounder({ store }: Site, { run, url, configuration }: Machine): boolean {
+  if (!run?.status || run.status.lastIndex >= RESTORED_INDEX_MIN) return false;
+  return configuration!.voters.length === 1 && url === store.soleFounderUrl &&
+    store.configurations.committed.members.some((member) => member.url === url);
+}

@@ -1,0 +1,158 @@
+// Programs that stay through storms and disasters. Each writes one key after the other, and must change
+// its store only when the old one has ended.
+
+import { STATE_VERSIONS } from "@raftkv/core/kv";
+import { type Operator, orFailure } from "../operator/operator.ts";
+import type { Machine } from "../site/machine.ts";
+import type { Site } from "../site/site.ts";
+import { Process } from "../world/process.ts";
+import { nativeClient } from "./native_client.ts";
+import { attemptAnywhere, type User } from "./request.ts";
+import { Failure } from "./store_client.ts";
+
+/** An acknowledged write. */
+interface Write {
+  readonly key: string;
+  readonly startMs: number;
+}
+
+interface Resident extends User {
+  last: Write | null;
+}
+
+/** One real client for each transport. */
+export class Residents {
+  /** Whether a disaster lasts. They then write more often, as they do beside a stray node. */
+  isBusy = false;
+  readonly #operator: Operator;
+  readonly #site: Site;
+  readonly #present = new Map<string, Resident>();
+  /** The time since which each leader has had its quorum, without any fault. */
+  readonly #steadyMs = new Map<Machine, number>();
+  #count = 0;
+  #isOver = false;
+
+  constructor(operator: Operator) {
+    this.#operator = operator;
+    this.#site = operator.site;
+  }
+
+  /** Starts the programs. */
+  start(): void {
+    const { world } = this.#site;
+    world.spawn(() => this.#live("HTTP"));
+    world.spawn(() => this.#live("WebSocket"));
+    this.#observe();
+  }
+
+  /** Ends the programs. */
+  end(): void {
+    this.#isOver = true;
+    for (const { program } of this.#present.values()) program.process.kill({ isPowerCut: false });
+  }
+
+  /** Checks that each program that knows a member gets a write through. Only one store may be left. */
+  async checkFollowing(): Promise<void> {
+    const { world, members } = this.#site;
+    const startMs = world.nowMs;
+    const stuck = () =>
+      this.#present.values().find(({ program, last }) =>
+        (last?.startMs ?? 0) < startMs &&
+        [...members].some(({ url }) => program.endpoints.includes(url))
+      );
+    if (await world.until(() => stuck() === undefined, FOLLOW_MS_MAX)) {
+      world.hit("a client follows a new store");
+    } else world.fail("oneStore", `${stuck()!.name} does not follow the only store that is left`);
+  }
+
+  async #live(transport: "HTTP" | "WebSocket"): Promise<void> {
+    const site = this.#site;
+    const dice = site.world.diceFor(`residents over ${transport}`);
+    let resident = this.#connect(transport);
+    while (!this.#isOver) {
+      const { process, endpoints } = resident.program;
+      const isOutdated = [...site.machines].some(({ url }) => !endpoints.includes(url));
+      if (!this.isBusy && dice.chance(isOutdated ? 0.5 : 0.05)) {
+        process.kill({ isPowerCut: false });
+        resident = this.#connect(transport);
+      }
+      await this.#write(resident);
+      await site.world.sleep(dice.waitMs(this.isBusy || site.strays.length > 0 ? 400 : 2_000));
+    }
+  }
+
+  #connect(transport: "HTTP" | "WebSocket"): Resident {
+    const { world, network, machines } = this.#site;
+    const name = `resident ${++this.#count} (${transport})`;
+    const dice = world.diceFor(name);
+    const endpoints = dice.shuffled(machines).map(({ url }) => url);
+    const process = new Process(world, "10.1.1.1");
+    const program = { network, process, dice, endpoints, timeoutMs: 3_000 };
+    const resident = { name, program, client: nativeClient(program, transport), last: null };
+    this.#present.set(transport, resident);
+    return resident;
+  }
+
+  async #write(user: Resident): Promise<void> {
+    const site = this.#site;
+    const key = `resident/${++this.#count}`;
+    const write = { key, startMs: site.world.nowMs };
+    const request = { user, what: `put ${key}` };
+    if (await attemptAnywhere(site, request, () => user.client.put(key, 1)) instanceof Failure) {
+      return;
+    }
+    if (site.strays.length > 0) await this.#checkSameStore(user, write);
+    user.last = write;
+  }
+
+  /** Checks that a steady leader that has a program's last write has its next one, too. */
+  async #checkSameStore({ name, program, last }: Resident, next: Write): Promise<void> {
+    const { world, machines } = this.#site;
+    if (last === null) return;
+    const isSteady = (leader: Machine) => (this.#steadyMs.get(leader) ?? Infinity) < last.startMs;
+    for (const leader of machines) {
+      if (!isSteady(leader) || !program.endpoints.includes(leader.url)) continue;
+      const curl = this.#operator.curl(leader);
+      const found = await orFailure(Promise.all([curl.get(last.key), curl.get(next.key)]));
+      if (found instanceof Failure || found[0] === null || !isSteady(leader)) continue;
+      if (found[1] !== null) world.hit("a client keeps to its store beside another");
+      else {world.fail(
+          "oneStore",
+          `${name} wrote ${last.key} to ${leader.name}, and ${next.key} elsewhere`,
+        );}
+    }
+  }
+
+  readonly #observe = (): void => {
+    const { world, machines } = this.#site;
+    const isCalm = this.#isCalm();
+    for (const machine of machines) {
+      if (!isCalm || !leadsQuorum(machine)) this.#steadyMs.delete(machine);
+      else if (!this.#steadyMs.has(machine)) this.#steadyMs.set(machine, world.nowMs);
+    }
+    if (!this.#isOver) world.queue.after(OBSERVE_MS, this.#observe);
+  };
+
+  /** Whether nothing delays a response, and each leader has the id that tells its store from others. */
+  #isCalm(): boolean {
+    const { network, machines } = this.#site;
+    const lacksId = ({ run }: Machine) =>
+      run?.status?.role === "leader" && run.node!.service.clusterVersion < STATE_VERSIONS.storeId;
+    return network.cuts.size === 0 && network.extraMsMax === 0 && !network.mayBeStalled &&
+      [...machines].every((machine) =>
+        machine.run === null || (machine.isHealthy && !lacksId(machine))
+      );
+  }
+}
+
+function leadsQuorum({ run, configuration, nodeId }: Machine): boolean {
+  if (run?.status?.role !== "leader" || run.isStopping) return false;
+  const { voters, votersOutgoing } = configuration!;
+  const linked = voters.filter((id) => id === nodeId || run.peers.has(id));
+  return votersOutgoing.length === 0 && 2 * linked.length > voters.length;
+}
+
+const OBSERVE_MS = 20;
+
+/** The time in which a client must reach the only store, although some of its endpoints are silent. */
+const FOLLOW_MS_MAX = 30_000;

@@ -1,0 +1,161 @@
+// The mistakes that break Raft's assumptions: "A deleted, outdated or cloned directory" in
+// docs/operations.md. Acknowledged writes may be lost, so each ends its run.
+
+import { ROTATION_MS } from "../checks/backup_shelf.ts";
+import { checkLastCopies } from "../checks/last_copy.ts";
+import { allServe, SERVING_MS_MAX } from "../checks/serving.ts";
+import { checkTwoStoresNamed } from "../checks/strays.ts";
+import type { Machine } from "../site/machine.ts";
+import type { Cut } from "../world/network.ts";
+import { runHealth } from "./health.ts";
+import { type Job, orFailure, type Procedure } from "./operator.ts";
+import { remove, shutDown } from "./repair.ts";
+
+/** The mistakes. */
+export const BREACHES: readonly Procedure[] = [
+  {
+    name: "old-disk",
+    what: "at the end, a disk is set back, while other members lag or are away",
+    share: 0.2,
+    run: setBackOne,
+  },
+  {
+    name: "old-disks",
+    what: "at the end, all data disks are set back, and newer backups survive",
+    share: 0.15,
+    run: setBackAll,
+  },
+  {
+    name: "hidden-clone",
+    what: "at the end, a clone runs that its original cannot hear, perhaps beside a removed member",
+    share: 0.15,
+    run: hideClone,
+  },
+];
+
+/** The errors with which a node reports a breach. */
+const REPORTS = ["LogSetBackError", "StateDivergedError", "RunsTwiceError"];
+
+function breach({ site }: Job): void {
+  site.store.isBreached = true;
+  for (const machine of site.machines) {
+    machine.expectedErrors = [...machine.expectedErrors, ...REPORTS];
+  }
+}
+
+async function setBackOne(job: Job): Promise<void> {
+  const { site, operator, dice } = job;
+  const [victim, ...others] = dice.shuffled(site.members) as [Machine, ...Machine[]];
+  const lagging = others.splice(0, Math.floor(others.length / 2)).filter(() => dice.chance(0.9));
+  const volume = victim.copyVolume();
+  for (const machine of lagging) await shutDown(job, machine);
+  const keys = await writeAt(job, victim);
+  await shutDown(job, victim);
+  for (const witness of others) if (dice.chance(0.85)) await shutDown(job, witness);
+  breach(job);
+  victim.mount(volume);
+  for (const machine of [victim, ...lagging]) machine.start();
+  await job.pause(1_000, 4_000);
+  // After two snapshots, a leader has no entries left to compare with those of a witness.
+  for (let rounds = dice.pick([0, 1, 3, 3])!; rounds > 0; rounds--) {
+    keys.push(...await writeAt(job, victim));
+    await Promise.all(
+      [victim, ...lagging].map((machine) =>
+        orFailure(operator.curl(machine).request("POST", "/v1/snapshot"))
+      ),
+    );
+  }
+  await checkLastCopies(job, keys);
+}
+
+async function setBackAll(job: Job): Promise<void> {
+  const { site, operator, dice } = job;
+  if (!site.plan.hasBackups) return;
+  const members = [...site.members];
+  const volumes = members.map((machine) => machine.copyVolume());
+  // The logs may hold a few entries that no node has applied yet.
+  const unapplied = members.map(({ run }) => run!.status!.lastIndex - run!.status!.appliedIndex);
+  const revision = site.store.revision + Math.max(...unapplied);
+  await writeAt(job, dice.pick(members)!);
+  await job.pause(3_000, 7_000);
+  for (const machine of members) await shutDown(job, machine);
+  breach(job);
+  const lostRevision = site.store.revision;
+  await site.hold(async () => {
+    const lost = members.flatMap(({ backups }) => backups.keepAfter(site.storeName, revision));
+    if (lost.length === 0) return;
+    members.forEach((machine, at) => machine.mount(volumes[at]!));
+    for (const machine of members) machine.start();
+    for (let last = 0; last <= lostRevision;) {
+      last = (await job.retry("a write", () =>
+        operator.command((kv) => kv.put("again", 1)))).revision;
+    }
+    await site.world.sleep(ROTATION_MS);
+    const findings = await runHealth(operator, members);
+    if (findings.some(({ kind, level }) => kind === "backup" && level === "critical")) {
+      site.world.hit("backups outlive a disk that was set back");
+    } else site.world.fail("lastCopy", `No finding names the lost writes in ${lost}`);
+  });
+}
+
+async function hideClone(job: Job): Promise<void> {
+  const { site, operator, dice } = job;
+  const [original, ...others] = dice.shuffled(site.members) as [Machine, ...Machine[]];
+  const clone = site.addMachine();
+  clone.flags = original.flags;
+  clone.mount(original.copyVolume());
+  const allies = others.splice(0, Math.floor(others.length / 2));
+  const removed = dice.chance(0.6) ? allies[0] : undefined;
+  if (removed !== undefined) {
+    await shutDown(job, removed);
+    await remove(job, removed.nodeId!);
+    removed.expectedErrors = ["NotAMemberError"];
+  }
+  breach(job);
+  const hidden = cutBetween([clone], [original, ...others]);
+  site.network.cuts.add(hidden);
+  const apart = cutBetween(allies.filter(() => dice.chance(0.8)), [original, ...others]);
+  site.network.cuts.add(apart);
+  for (const machine of [clone, ...allies]) machine.start();
+  await job.pause(3_000, 8_000);
+  const keys = await Promise.all([writeAt(job, clone), writeAt(job, original)]);
+  await site.hold(async () => {
+    site.network.cuts.add(hidden).add(apart);
+    site.startEnabled();
+    const leaders = [...site.machines].filter(({ run }) => run?.status?.role === "leader");
+    if (leaders.length > 1) await checkTwoStoresNamed(operator, leaders);
+    site.network.cuts.delete(apart);
+    if (removed !== undefined) await checkExit(job, { removed, member: original });
+  });
+  await checkLastCopies(job, keys.flat());
+}
+
+/** Checks that a removed member exits while a member serves, although it may have a leader. */
+async function checkExit(
+  { site, operator }: Job,
+  { removed, member }: { readonly removed: Machine; readonly member: Machine },
+): Promise<void> {
+  const { world } = site;
+  if (await world.until(() => removed.hasFailed, SERVING_MS_MAX)) {
+    world.hit("a removed member exits beside a clone");
+  } else if (await allServe(operator, [member])) {
+    world.fail("removed", `${removed.name} runs on:\n${site.describe()}`);
+  }
+}
+
+/** Tries to write some new keys through a node, and returns them. */
+async function writeAt({ site, operator }: Job, machine: Machine): Promise<string[]> {
+  const prefix = `breach/${machine.name}/${Math.floor(site.world.nowMs)}/`;
+  const keys = Array.from({ length: 8 }, (_, at) => prefix + at);
+  const curl = operator.curl(machine);
+  await Promise.all(keys.map((key) => orFailure(curl.put(key, VALUE))));
+  return keys;
+}
+
+/** Eight of these fill a segment of the log. */
+const VALUE = "x".repeat(2_500);
+
+function cutBetween(one: readonly Machine[], other: readonly Machine[]): Cut {
+  const has = (side: readonly Machine[], at: string) => side.some(({ address }) => address === at);
+  return (from, to) => (has(one, from) && has(other, to)) || (has(other, from) && has(one, to));
+}

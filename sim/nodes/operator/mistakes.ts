@@ -1,0 +1,148 @@
+// The mistakes that hit one member. A majority keeps its data, so every promise holds.
+
+import { checkMajority } from "../checks/majority.ts";
+import { allServe, SERVING_MS_MAX } from "../checks/serving.ts";
+import type { Machine, Volume } from "../site/machine.ts";
+import type { Cut } from "../world/network.ts";
+import { saveBackup } from "./maintenance.ts";
+import type { Job, Procedure } from "./operator.ts";
+import { isVoterIn, loseData, maybeCorrectUrls, shutDown, untilVoter } from "./repair.ts";
+import { maybeRestore } from "./restore.ts";
+
+/** The mistakes. */
+export const MISTAKES: readonly Procedure[] = [
+  {
+    name: "forgotten-volume",
+    what: "a member starts without its volume, which returns later",
+    share: 0.3,
+    async run(job) {
+      const machine = job.take("lose");
+      if (machine === undefined) return;
+      await shutDown(job, machine);
+      const volume = machine.copyVolume();
+      startWithOldSettings(job, machine);
+      await overlook(job, machine);
+      await bringBack(job, { machine, volume });
+      job.site.world.hit("a forgotten volume returns");
+    },
+  },
+  {
+    name: "lone-restore",
+    what: "one member restores a backup, while the others serve",
+    share: 0.3,
+    async run(job) {
+      const { site, dice } = job;
+      const backup = await saveBackup(job);
+      await site.turn();
+      const machine = job.take("lose");
+      if (machine === undefined) return;
+      await shutDown(job, machine);
+      const id = machine.nodeId!.split(".")[0]!;
+      if (dice.chance(0.6)) machine.flags = { id, cluster: `${id}=${machine.url}` };
+      loseData(job, machine);
+      const isRestored = await maybeRestore(machine, backup);
+      machine.hasOldSettings = !isRestored && !site.plan.heals;
+      machine.start();
+      await overlook(job, machine);
+      // A node that has joined the restored store may have replaced it.
+      const isListed = machine.configuration?.voters.includes(machine.nodeId!) ?? true;
+      if (isRestored && machine.hasFailed && isListed) {
+        site.world.fail("founder", `${machine.name} was restored, and has exited`);
+      }
+      await untilVoter(job, machine);
+      if (isRestored) site.world.hit("a member that was restored alone joins again");
+    },
+  },
+  {
+    name: "lost-founder",
+    what: "the first node of a grown cluster starts empty, with settings that name no other",
+    share: 0.8,
+    async run(job) {
+      const { site, dice } = job;
+      const founders = [...site.members].filter(({ url, flags }) =>
+        url === site.store.soleFounderUrl && flags["cluster"] === `n1=${url}`
+      );
+      const founder = job.take("lose", founders);
+      if (founder === undefined) return;
+      if (site.plan.heals && dice.chance(0.3)) await checkHealing(job, founder);
+      else await startUnheard(job, founder);
+      await untilVoter(job, founder);
+    },
+  },
+];
+
+function startWithOldSettings(job: Job, machine: Machine): void {
+  loseData(job, machine);
+  machine.hasOldSettings = !job.site.plan.heals;
+  machine.start();
+}
+
+/** Leaves a node alone for a while. The others must serve beside it. */
+async function overlook(job: Job, machine: Machine): Promise<void> {
+  await job.pause(300, 8_000);
+  if (machine.isStray && machine.run !== null) await checkMajority(job.operator, job.dice);
+  await job.site.turn();
+}
+
+/** Starts a member on its old volume. It has its place still, unless the empty node has taken that. */
+async function bringBack(
+  job: Job,
+  { machine, volume }: { readonly machine: Machine; readonly volume: Volume },
+): Promise<void> {
+  loseData(job, machine);
+  machine.mount(volume);
+  machine.expectedErrors = ["NotAMemberError"];
+  machine.start();
+  for (;;) {
+    await job.pause(500, 2_000);
+    const { hasFailed } = machine;
+    const list = await job.members();
+    const atUrl = list.members.filter(({ url }) => url === machine.url);
+    const successor = atUrl.find(({ id }) => id !== volume.nodeId);
+    if (!isVoterIn(list, machine)) {
+      if (hasFailed) return await untilVoter(job, machine);
+      await maybeCorrectUrls(job, machine);
+    } else if (hasFailed) {
+      job.site.world.fail("place", `${machine.name} is a voter, and has exited`);
+    } else if (successor === undefined) break;
+    else {
+      // `health` advises to remove a learner that the leader does not reach.
+      const change = { remove: [successor.id], expectedIndex: list.index };
+      await job.operator.command((kv) => kv.changeMembers(change));
+    }
+    job.waitsFor = `the vote or the exit of ${machine.name}`;
+  }
+  machine.expectedErrors = [];
+  job.site.store.dismissed.delete(volume.nodeId);
+  job.operator.inRepair.delete(machine);
+}
+
+/** Empties a founder while no fault lasts. If its peers serve, it must not found a store. */
+async function checkHealing(job: Job, founder: Machine): Promise<void> {
+  const { site, operator } = job;
+  const { world } = site;
+  await site.holdRunning(async () => {
+    await world.until(() => !site.network.mayBeStalled);
+    const havePeersServed = await allServe(operator, operator.trusted);
+    startWithOldSettings(job, founder);
+    await world.until(() => founder.nodeId !== null, SERVING_MS_MAX);
+    if (!havePeersServed || founder.nodeId === null) return;
+    if (!founder.isStray) return world.hit("an emptied founder heals");
+    world.fail("founder", `${founder.name} founds a store beside its peers:\n${site.describe()}`);
+  });
+}
+
+/** Empties a founder whose firewall opens to the other nodes only after it has founded a store. */
+async function startUnheard(job: Job, founder: Machine): Promise<void> {
+  const { site, operator, dice } = job;
+  const others = [...site.machines].filter((each) => each !== founder).map(({ address }) =>
+    address
+  );
+  const firewall: Cut = (from, to) => to === founder.address && others.includes(from);
+  site.network.cuts.add(firewall);
+  startWithOldSettings(job, founder);
+  await site.world.until(() => founder.nodeId !== null, SERVING_MS_MAX);
+  await job.pause(100, 3_000);
+  site.network.cuts.delete(firewall);
+  if (dice.chance(0.5)) await checkMajority(operator, dice);
+}

@@ -1,0 +1,137 @@
+// "A lost majority" in docs/operations.md. The empty nodes start with their old settings.
+
+import { rebuildFrom } from "@raftkv/cli/internal";
+import { KvStateMachine } from "@raftkv/core/kv";
+import { configurationOf, type Member } from "@raftkv/core/raft";
+import { WALL_AT_START_MS } from "@raftkv/sim/internal";
+import { recoverAsNewCluster } from "@raftkv/storage/recover";
+import { SERVING_MS_MAX } from "../checks/serving.ts";
+import { Failure } from "../clients/store_client.ts";
+import { DATA, type Machine } from "../site/machine.ts";
+import { PastState } from "../site/past_state.ts";
+import { Store } from "../site/store.ts";
+import type { Drive } from "../world/drive.ts";
+import { inspectBackup } from "./maintenance.ts";
+import { type Job, orFailure } from "./operator.ts";
+import { loseData, shutDown, untilVoter, urlsInSettingsOf } from "./repair.ts";
+
+/** The only member with data, and the others. */
+interface Remains {
+  readonly survivor: Machine;
+  readonly lost: readonly Machine[];
+}
+
+/** Lets all members but one lose their data, and recovers. Returns the last revision that is kept. */
+export async function recover(job: Job): Promise<number> {
+  const { site, dice } = job;
+  const [survivor, ...lost] = dice.shuffled(site.members) as [Machine, ...Machine[]];
+  for (const machine of lost) {
+    loseData(job, machine);
+    machine.hasOldSettings = true;
+  }
+  if (dice.chance(0.5)) await saveStaleBackup(job, survivor);
+  // Only without healing can a second store arise from a list, and few runs are without.
+  if (dice.chance(site.plan.heals ? 0.5 : 0.9)) await startWhileAway(job, { survivor, lost });
+  await site.holdRunning(() => checkNoSecondStore(job, { survivor, lost }));
+  await shutDown(job, survivor);
+  const member = { id: survivor.nodeId!, url: survivor.url };
+  const { revision } = await recoverOn(job, { ...member, drive: survivor.drive });
+  site.store = new Store(site.world, configurationOf([member]));
+  survivor.past = new PastState(revision);
+  survivor.start();
+  await Promise.all(lost.map((machine) => untilVoter(job, machine)));
+  site.world.hit("a cluster is recovered from one member");
+  return revision;
+}
+
+/** Does what `raftkv recover --force-new-cluster` does. Returns the state, and the last revision kept. */
+export async function recoverOn(
+  { site, dice }: Job,
+  { drive, ...member }: Member & { readonly drive: Drive },
+): Promise<{ readonly state: KvStateMachine; readonly revision: number }> {
+  const nowMs = Math.floor(WALL_AT_START_MS + site.world.nowMs);
+  const clusterId = dice.bytes(16).toHex();
+  let kept;
+  await recoverAsNewCluster(DATA, {
+    nodeId: member.id,
+    vfs: drive.files,
+    verifier: () => new KvStateMachine().verifier(),
+    async rebuild(store) {
+      const rebuilt = await rebuildFrom(store, { clusterId, member, nowMs });
+      kept = { state: rebuilt.machine, revision: rebuilt.lastRevision };
+      return rebuilt.initialData;
+    },
+  });
+  return kept!;
+}
+
+/** Saves a backup of the only member that is left, which had agreed with the others. */
+async function saveStaleBackup(job: Job, survivor: Machine): Promise<void> {
+  const { site: { world, store }, operator } = job;
+  const { run } = survivor;
+  const agreed = run!.status!.revision;
+  await job.pause(10, 3_000);
+  const bytes = await job.retry(
+    "a stale backup",
+    () =>
+      operator.command(async (kv) =>
+        await new Response(await kv.backup({ consistency: "stale" })).bytes()
+      ),
+  );
+  const { revision, isStale } = await inspectBackup(bytes);
+  const least = survivor.run === run ? agreed : survivor.past.revision;
+  if (!isStale || revision < least || revision > store.revision) {
+    world.fail("backup", `A stale backup has revision ${revision} of ${least}; marked: ${isStale}`);
+  }
+  world.hit("a stale backup is saved without a majority");
+}
+
+/** Returns the empty nodes whose `--cluster` names the survivor. The others cannot know of it. */
+function listing({ site }: Job, { survivor, lost }: Remains): readonly Machine[] {
+  const entry = `${site.plan.heals ? "" : survivor.nodeId}=${survivor.url}`;
+  return lost.filter((machine) =>
+    machine.flags["cluster"]?.includes(entry) && urlsInSettingsOf(machine).includes(survivor.url)
+  );
+}
+
+/** Without healing, empty nodes that hear of no data found a second store. It must end on the return. */
+async function startWhileAway(job: Job, remains: Remains): Promise<void> {
+  const { site } = job;
+  const { world, plan } = site;
+  const { survivor, lost } = remains;
+  const empty = listing(job, remains);
+  await shutDown(job, survivor);
+  for (const machine of lost) machine.start();
+  await job.pause(2_000, 6_000);
+  const founder = empty.find(({ run }) => run?.status?.role === "leader");
+  if (founder !== undefined && plan.heals) {
+    world.fail("secondStore", `${founder.name} leads, and the member with the data is silent`);
+  }
+  survivor.start();
+  if (plan.heals) return;
+  await site.holdRunning(async () => {
+    const haveExited = () => empty.every(({ hasFailed }) => hasFailed);
+    if (await world.until(haveExited, SERVING_MS_MAX)) return;
+    world.fail("secondStore", `Empty nodes run on beside ${survivor.name}:\n${site.describe()}`);
+  });
+  if (founder !== undefined) world.hit("a second store serves until a member with data returns");
+}
+
+/** Empty members must serve nothing while one with data responds. They exit, or say what they wait for. */
+async function checkNoSecondStore(job: Job, remains: Remains): Promise<void> {
+  const { site, operator } = job;
+  const { world } = site;
+  const { survivor, lost } = remains;
+  await world.until(() => !!survivor.run?.node);
+  for (const machine of lost) if (!machine.hasFailed) machine.start();
+  job.waitsFor = "the exit of the empty nodes, or their reason to wait";
+  const empty = listing(job, remains);
+  while (empty.some(({ hasFailed, run }) => !hasFailed && !run?.waitsFor)) {
+    await Promise.all(empty.map(async (machine) => {
+      const result = await orFailure(operator.curl(machine).count("", "linearizable"));
+      if (result instanceof Failure) return;
+      world.fail("secondStore", `${machine.name} is empty, and serves ${JSON.stringify(result)}`);
+    }));
+    await world.sleep(job.dice.logUniform(100, 500));
+  }
+}

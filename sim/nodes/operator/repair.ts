@@ -1,0 +1,167 @@
+// Brings a host to its vote: "Lost volumes" and "A node does not start" in docs/operations.md.
+
+import type { MembersAnswer } from "@raftkv/core/api";
+import type { NodeId } from "@raftkv/core/raft";
+import { Failure } from "../clients/store_client.ts";
+import type { Flags, Machine } from "../site/machine.ts";
+import { isAboutTwoStores, runHealth } from "./health.ts";
+import { type Job, orFailure } from "./operator.ts";
+
+/** Stops a node and disables its service. */
+export async function shutDown(job: Job, machine: Machine): Promise<void> {
+  machine.isEnabled = false;
+  job.waitsFor = `the stop of ${machine.name}`;
+  await machine.stop();
+  await job.site.turn();
+}
+
+/** Notes that the member on a machine may lose its place. */
+export function giveUp({ site }: Job, { nodeId, isStray }: Machine): void {
+  if (!isStray) site.store.dismissed.add(nodeId);
+}
+
+/** Kills the node of a machine, and empties its data directory. */
+export function loseData(job: Job, machine: Machine): void {
+  giveUp(job, machine);
+  job.operator.inRepair.add(machine);
+  machine.wipe(job.site.store.revision);
+}
+
+/** Lets a member lose its data, and starts it again. Without healing, its old settings are a mistake. */
+export async function startEmpty(job: Job, machine: Machine, flags: Flags = {}): Promise<void> {
+  const { nodeId } = machine;
+  loseData(job, machine);
+  await job.pause(10, 3_000);
+  if (!job.site.plan.heals) {
+    machine.hasOldSettings = job.dice.chance(0.5);
+    if (!machine.hasOldSettings) machine.flags = { ...joinFlags(job, machine), replaces: nodeId! };
+  }
+  machine.flags = { ...machine.flags, ...flags };
+  machine.start();
+}
+
+/** Returns the settings with which a machine joins through the other members, or through one. */
+export function joinFlags({ site, dice }: Job, machine: Machine): Flags {
+  const urls = otherUrls(dice.shuffled(site.members), machine);
+  return { join: urls.slice(0, dice.chance(0.2) ? 1 : undefined).join() };
+}
+
+/**
+ * Waits until `member list` shows a node as a voter at its URL, or it has a reason to stay a learner.
+ * The operator looks after it whenever their patience ends.
+ */
+export async function untilVoter(
+  job: Job,
+  machine: Machine,
+  hasReason = () => false,
+): Promise<void> {
+  const { site: { world, store }, operator, dice } = job;
+  const patienceMs = dice.logUniform(2_000, 8_000);
+  let dueMs = world.nowMs + patienceMs;
+  while (!hasReason()) {
+    await job.pause(100, 600);
+    if (machine.nodeId !== null && !store.dismissed.has(machine.nodeId)) {
+      const list = await operator.command((kv) => kv.members());
+      if (!(list instanceof Failure) && isVoterIn(list, machine)) {
+        operator.inRepair.delete(machine);
+        break;
+      }
+    }
+    job.waitsFor = `the vote of ${machine.name}`;
+    if (world.nowMs < dueMs) continue;
+    await lookAfter(job, machine);
+    dueMs = world.nowMs + patienceMs;
+  }
+  await job.site.turn();
+}
+
+/** Whether a list that is final has the node of a machine as a voter, at its URL. */
+export function isVoterIn({ members, committed, joint }: MembersAnswer, machine: Machine): boolean {
+  return committed && !joint &&
+    members.some(({ id, url, role }) =>
+      id === machine.nodeId && url === machine.url && role === "voter"
+    );
+}
+
+/** Removes a member, until `member list` does not show it. */
+export async function remove(job: Job, id: string): Promise<void> {
+  job.site.store.dismissed.add(id as NodeId);
+  await job.retry(`the removal of ${id}`, () =>
+    job.operator.command(async (kv) => {
+      const { members, index, committed } = await kv.members();
+      if (committed && members.every((member) => member.id !== id)) return;
+      await kv.changeMembers({ remove: [id], expectedIndex: index });
+    }));
+}
+
+async function lookAfter(job: Job, machine: Machine): Promise<void> {
+  const { operator, site } = job;
+  if (machine.hasFailed) return await joinAnew(job, machine);
+  if (machine.run?.node && operator.inRepair.has(machine)) {
+    const findings = await runHealth(operator, [...operator.trusted, machine]);
+    if (findings.some(isAboutTwoStores)) {
+      site.world.hit("the operator stops a second store on the advice of health");
+      return await joinAnew(job, machine);
+    }
+    const { nodeId } = machine;
+    const { members } = await job.members();
+    const hasPlace = !site.store.dismissed.has(nodeId) &&
+      members.some(({ id, url }) => id === nodeId && url === machine.url);
+    if (!hasPlace) return await joinAnew(job, machine);
+  }
+  await maybeCorrectUrls(job, machine);
+}
+
+/** Starts a node on an empty directory, with `--join` and the member that it replaces. */
+async function joinAnew(job: Job, machine: Machine): Promise<void> {
+  await job.site.turn();
+  loseData(job, machine);
+  const { members } = await job.members();
+  const { id: _id, cluster: _cluster, replaces, ...kept } = machine.flags;
+  const former = members.find(({ id, url }) => url === machine.url || id === replaces);
+  await job.site.turn();
+  machine.flags = { ...kept, ...trustedFlags(job, machine), ...former && { replaces: former.id } };
+  machine.expectedErrors = [];
+  machine.start();
+}
+
+/** Restarts a node with `--join` if no member is at any URL in its settings or its own member list. */
+export async function maybeCorrectUrls(job: Job, machine: Machine): Promise<boolean> {
+  const { operator, site } = job;
+  const { run } = machine;
+  const known = await urlsKnownTo(job, machine);
+  await site.turn();
+  if (known === null || run === null || machine.run !== run) return false;
+  const present = otherUrls(operator.trusted, machine);
+  if (present.length === 0 || present.some((url) => known.includes(url))) return false;
+  const { id: _id, cluster: _cluster, ...kept } = machine.flags;
+  machine.flags = { ...kept, ...trustedFlags(job, machine) };
+  machine.kill();
+  machine.start();
+  return true;
+}
+
+/** Returns the URLs at which a node looks for others; null if it neither responds nor says that it waits. */
+async function urlsKnownTo({ operator }: Job, machine: Machine): Promise<string[] | null> {
+  if (!machine.run?.node) return machine.run?.waitsFor ? urlsInSettingsOf(machine) : null;
+  const list = await orFailure(
+    operator.curl(machine).request<MembersAnswer>("GET", "/cluster/members?consistency=stale"),
+  );
+  if (list instanceof Failure) return null;
+  const peers = list.members.filter(({ id }) => id !== machine.nodeId);
+  return [...urlsInSettingsOf(machine), ...peers.map(({ url }) => url)];
+}
+
+/** Returns the URLs that the settings of a machine have for other members. */
+export function urlsInSettingsOf({ flags: { id, cluster, join } }: Machine): string[] {
+  const listed = cluster?.split(",").map((entry) => entry.split("=")) ?? [];
+  return join?.split(",") ?? listed.filter(([name]) => name !== id).map(([, url]) => url!);
+}
+
+function trustedFlags({ operator, dice }: Job, machine: Machine): Flags {
+  return { join: otherUrls(dice.shuffled(operator.trusted), machine).join() };
+}
+
+function otherUrls(machines: readonly Machine[], own: Machine): string[] {
+  return machines.filter((each) => each !== own).map(({ url }) => url);
+}

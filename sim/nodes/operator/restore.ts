@@ -1,0 +1,92 @@
+// "Restore" in docs/backup.md.
+
+import { loadBackupFrom, restoreBackup } from "@raftkv/cli/internal";
+import { configurationOf, type NodeId } from "@raftkv/core/raft";
+import { parseClusterList } from "@raftkv/server";
+import { scheduledAmong, storesOf } from "@raftkv/server/internal";
+import { basename } from "node:path/posix";
+import { BACKUPS } from "../checks/backup_shelf.ts";
+import { Failure } from "../clients/store_client.ts";
+import { DATA, type Machine } from "../site/machine.ts";
+import { Store } from "../site/store.ts";
+import { inspectBackup } from "./maintenance.ts";
+import type { Backup, Job } from "./operator.ts";
+import { remove, shutDown, untilVoter } from "./repair.ts";
+
+/** Chooses a scheduled backup of the present store on a host, as the manual says; null if it has none. */
+export async function chooseScheduled(job: Job, host: Machine): Promise<Backup | null> {
+  const { site } = job;
+  const { drive: { files }, backups } = host;
+  const stores = storesOf(scheduledAmong(files.fileNames(BACKUPS), BACKUPS));
+  const name = stores.at(-1)?.backups.map(({ path }) => basename(path)).findLast((name) =>
+    backups.good.includes(name)
+  );
+  if (name === undefined || backups.goodOf(site.storeName).at(-1) === undefined) return null;
+  if (name !== backups.goodOf(site.storeName).at(-1)) site.world.fail("choice", name);
+  return await inspectBackup(files.readFile(BACKUPS, name));
+}
+
+/** Restores a backup with the settings of a host. Returns false if they lack `--id` and `--cluster`. */
+export async function maybeRestore({ flags, drive }: Machine, { bytes }: Backup): Promise<boolean> {
+  const { id, cluster } = flags;
+  if (id === undefined || cluster === undefined) return false;
+  await restoreBackup(await loadBackupFrom(ReadableStream.from([bytes]), "backup"), {
+    directory: DATA,
+    id: id as NodeId,
+    members: parseClusterList(cluster)!,
+    vfs: drive.files,
+  });
+  return true;
+}
+
+/** Replaces the store by a backup. The operator may try the old settings before they write new ones. */
+export async function restoreAll(job: Job, backup: Backup): Promise<void> {
+  const { site, dice } = job;
+  if (dice.chance(0.5) && await maybeRestoreWithOldSettings(job, backup)) return;
+  await emptyAll(job, backup);
+  site.store = site.found();
+  await restoreAndStart(job, backup);
+}
+
+/** Returns whether the restored hosts are a majority of their list. The other hosts then join them. */
+async function maybeRestoreWithOldSettings(job: Job, backup: Backup): Promise<boolean> {
+  const { site, operator } = job;
+  const [list, otherList] = new Set(
+    [...site.members].flatMap(({ flags }) => flags["cluster"] ?? []),
+  );
+  if (list === undefined || otherList !== undefined) return false;
+  const listed = parseClusterList(list)!;
+  await emptyAll(job, backup);
+  site.store = new Store(site.world, configurationOf(listed));
+  const absent = listed.filter(({ id }) =>
+    [...site.members].every(({ flags }) => flags["id"] !== id)
+  );
+  for (const { id } of absent) site.store.dismissed.add(id);
+  await restoreAndStart(job, backup);
+  await job.pause(1_000, 3_000);
+  if (await operator.command((kv) => kv.members()) instanceof Failure) return false;
+  // `health` advises to remove a member that does not respond.
+  for (const { id } of absent) await remove(job, id);
+  await Promise.all([...site.members].map((machine) => untilVoter(job, machine)));
+  site.world.hit("a restore with old settings serves");
+  return true;
+}
+
+async function emptyAll(job: Job, { revision }: Backup): Promise<void> {
+  for (const machine of job.site.members) await shutDown(job, machine);
+  for (const machine of job.site.members) machine.wipe(revision);
+  job.operator.inRepair.clear();
+}
+
+async function restoreAndStart(job: Job, backup: Backup): Promise<void> {
+  const { site, operator, dice } = job;
+  for (const machine of site.members) {
+    if (await maybeRestore(machine, backup)) continue;
+    machine.hasOldSettings = true;
+    operator.inRepair.add(machine);
+  }
+  for (const machine of dice.shuffled(site.members)) {
+    machine.start();
+    await job.pause(1, 1_500);
+  }
+}
