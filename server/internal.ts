@@ -7,6 +7,7 @@
 
 import { loadGrpc } from "./etcd/protocol/load_grpc.ts";
 
+export { scheduledAmong } from "./backups/files.ts";
 export { repeat, sleep } from "./host/clock.ts";
 export {
   type ByteStream,

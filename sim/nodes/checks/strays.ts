@@ -1,7 +1,8 @@
 // The checks of a node that runs beside a serving majority, on a directory of another store.
 
+import type { Finding } from "@raftkv/core/api/findings";
 import { RESTORED_INDEX_MIN } from "@raftkv/core/raft";
-import { isAboutTwoStores, runHealth } from "../operator/health.ts";
+import { isAboutTwoStores, runHealth, saysToStop } from "../operator/health.ts";
 import type { Operator } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 import type { Site } from "../site/site.ts";
@@ -24,7 +25,7 @@ export async function checkStray(
   }
 }
 
-/** Checks that `health` is critical if all of these nodes serve. They must not be of one store. */
+/** Checks that `health` is critical, and spares the real store, if these nodes of two stores all serve. */
 export async function checkTwoStoresNamed(
   operator: Operator,
   machines: readonly Machine[],
@@ -35,7 +36,12 @@ export async function checkTwoStoresNamed(
   if (!await allServe(operator, machines)) return;
   const findings = await runHealth(operator, machines);
   if (!await allServe(operator, machines) || terms() !== before) return;
-  if (findings.some(isAboutTwoStores)) return site.world.hit("health names two stores");
+  const isHarmful = (finding: Finding) =>
+    /raftkv recover|snapshot restore|replace it/.test(finding.remedy) ||
+    machines.some((machine) => !machine.isStray && saysToStop(finding, machine));
+  if (findings.some(isAboutTwoStores) && !findings.some(isHarmful)) {
+    return site.world.hit("health names two stores");
+  }
   const evidence = `Two stores serve, and health finds ${JSON.stringify(findings)}`;
   site.world.fail("health", `${evidence}\n${site.describe()}`);
 }

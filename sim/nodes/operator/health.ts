@@ -1,6 +1,6 @@
 // Runs `raftkv health` in the operator's shell.
 
-import { examine, findingsIn, mergeFindings } from "@raftkv/cli/internal";
+import { judge, type RequestEach, survey } from "@raftkv/cli/internal";
 import { connect } from "@raftkv/client";
 import type { Finding } from "@raftkv/core/api/findings";
 import { connectOptionsOf } from "../clients/native_client.ts";
@@ -13,15 +13,13 @@ export async function runHealth(
   operator: Operator,
   machines: Iterable<Machine>,
 ): Promise<readonly Finding[]> {
-  const results = await Promise.all(Array.from(machines, async ({ url }) => {
-    await using kv = connect(connectOptionsOf(operator.programFor([url])));
-    return await orFailure(examine(kv));
-  }));
-  const views = results.flatMap((result) => result instanceof Failure ? [] : [result]);
-  const findings = [...mergeFindings(views.flatMap((view) => findingsIn(view, views)))];
-  if (new Set(views.flatMap((v) => v.health.clusterId ?? [])).size > 1) {
-    findings.push({ kind: "member", level: "critical", problem: "two stores", remedy: "" }); // INTERIM
-  }
+  const requestEach: RequestEach = (endpoints, request) =>
+    Promise.all(endpoints.map(async (endpoint) => {
+      await using kv = connect(connectOptionsOf(operator.programFor([endpoint])));
+      const view = await orFailure(request(kv));
+      return view instanceof Failure ? { endpoint, error: view.message } : { endpoint, ...view };
+    }));
+  const { findings } = judge(await survey(Array.from(machines, ({ url }) => url), requestEach));
   for (const { level, problem, remedy } of findings) {
     if (level === "critical") operator.site.world.note(`health: ${problem} ${remedy}`);
   }
@@ -30,7 +28,12 @@ export async function runHealth(
 
 /** Whether a finding says that the endpoints are not one store. */
 export function isAboutTwoStores({ level, problem }: Finding): boolean {
-  return level === "critical" && /stores|leaders/.test(problem);
+  return level === "critical" && /belong to \d stores|leaders each confirm/.test(problem);
+}
+
+/** Whether a finding says to stop the node of a machine. */
+export function saysToStop({ remedy }: Finding, { url }: Machine): boolean {
+  return remedy.startsWith("Stop the node at") && remedy.includes(url);
 }
 
 /** Returns the path of the backup that a critical finding advises to restore, if one does. */

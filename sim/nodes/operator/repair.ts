@@ -4,7 +4,7 @@ import type { MembersAnswer } from "@raftkv/core/api";
 import type { NodeId } from "@raftkv/core/raft";
 import { Failure } from "../clients/store_client.ts";
 import type { Flags, Machine } from "../site/machine.ts";
-import { isAboutTwoStores, runHealth } from "./health.ts";
+import { runHealth, saysToStop } from "./health.ts";
 import { type Job, orFailure } from "./operator.ts";
 
 /** Stops a node and disables its service. */
@@ -98,12 +98,13 @@ async function lookAfter(job: Job, machine: Machine): Promise<void> {
   const { operator, site } = job;
   if (machine.hasFailed) return await joinAnew(job, machine);
   if (machine.run?.node && operator.inRepair.has(machine)) {
+    const { nodeId } = machine;
     const findings = await runHealth(operator, [...operator.trusted, machine]);
-    if (findings.some(isAboutTwoStores)) {
+    if (findings.some((finding) => saysToStop(finding, machine))) {
       site.world.hit("the operator stops a second store on the advice of health");
       return await joinAnew(job, machine);
     }
-    const { nodeId } = machine;
+    // Where `health` leaves the choice open, the store of the untouched hosts stays.
     const { members } = await job.members();
     const hasPlace = !site.store.dismissed.has(nodeId) &&
       members.some(({ id, url }) => id === nodeId && url === machine.url);
@@ -132,7 +133,8 @@ export async function maybeCorrectUrls(job: Job, machine: Machine): Promise<bool
   const known = await urlsKnownTo(job, machine);
   await site.turn();
   if (known === null || run === null || machine.run !== run) return false;
-  const present = otherUrls(operator.trusted, machine);
+  const staying = operator.trusted.filter(({ nodeId }) => !site.store.dismissed.has(nodeId));
+  const present = otherUrls(staying, machine);
   if (present.length === 0 || present.some((url) => known.includes(url))) return false;
   const { id: _id, cluster: _cluster, ...kept } = machine.flags;
   machine.flags = { ...kept, ...trustedFlags(job, machine) };

@@ -1,9 +1,12 @@
 // "Restore" in docs/backup.md.
 
 import { loadBackupFrom, restoreBackup } from "@raftkv/cli/internal";
+import { storeToRestore } from "@raftkv/core/identity/internal";
 import { configurationOf, type NodeId } from "@raftkv/core/raft";
 import { parseClusterList } from "@raftkv/server";
-import { scheduledAmong, storesOf } from "@raftkv/server/internal";
+import { storesOf } from "@raftkv/server/backup-files";
+import { scheduledAmong } from "@raftkv/server/internal";
+import { BackupDamagedError } from "@raftkv/storage/backup";
 import { basename } from "node:path/posix";
 import { BACKUPS } from "../checks/backup_shelf.ts";
 import { Failure } from "../clients/store_client.ts";
@@ -13,17 +16,35 @@ import { inspectBackup } from "./maintenance.ts";
 import type { Backup, Job } from "./operator.ts";
 import { remove, shutDown, untilVoter } from "./repair.ts";
 
-/** Chooses a scheduled backup of the present store on a host, as the manual says; null if it has none. */
+/**
+ * Fetches the backup that `snapshot list --latest` names on a host; null if it names none. Among several
+ * stores, the operator chooses the id that `member list` has printed.
+ */
 export async function chooseScheduled(job: Job, host: Machine): Promise<Backup | null> {
-  const { site } = job;
+  const { world, storeName } = job.site;
   const { drive: { files }, backups } = host;
+  const { storeId } = await job.members();
   const stores = storesOf(scheduledAmong(files.fileNames(BACKUPS), BACKUPS));
-  const name = stores.at(-1)?.backups.map(({ path }) => basename(path)).findLast((name) =>
-    backups.good.includes(name)
-  );
-  if (name === undefined || backups.goodOf(site.storeName).at(-1) === undefined) return null;
-  if (name !== backups.goodOf(site.storeName).at(-1)) site.world.fail("choice", name);
-  return await inspectBackup(files.readFile(BACKUPS, name));
+  const store = storeToRestore(stores) ?? stores.find(({ name }) => name === storeId);
+  const good = backups.goodOf(storeName);
+  for (const { path } of store?.backups.toReversed() ?? []) {
+    const name = basename(path);
+    const backup = await inspectBackup(files.readFile(BACKUPS, name)).catch(unlessDamaged);
+    if (backup === null) continue;
+    // A host with nothing but the backups of an accidental store offers no choice.
+    if (good.length === 0) return null;
+    if (!good.includes(name) || backups.goodOf(storeName, { above: backup.revision }).length > 0) {
+      world.fail("choice", `${host.name} offers ${name}, and the store's backups are ${good}`);
+    }
+    if (stores.length > 1) world.hit("a backup is chosen among several stores");
+    return backup;
+  }
+  return null;
+}
+
+function unlessDamaged(error: unknown): null {
+  if (error instanceof BackupDamagedError) return null;
+  throw error;
 }
 
 /** Restores a backup with the settings of a host. Returns false if they lack `--id` and `--cluster`. */
