@@ -74,7 +74,7 @@ class Run {
     const before = await this.#live("first", site.plan.stormMs);
     const dice = this.#world.diceFor("disaster");
     const disaster = dice.pick(this.#storm.planned(DISASTERS));
-    const breach = dice.pick(this.#storm.planned(BREACHES));
+    const breach = site.recordsHistory ? dice.pick(this.#storm.planned(BREACHES)) : undefined;
     if (breach !== undefined && (disaster === undefined || dice.chance(0.5))) {
       this.#residents.isBusy = true;
       return await this.#storm.finishUnderFaults(breach.name, breach.run);

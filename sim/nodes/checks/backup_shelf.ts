@@ -28,6 +28,8 @@ export class BackupShelf {
   readonly #saved = new Set<string>();
   /** The backups with writes that their store has lost. */
   readonly #lastCopies = new Set<string>();
+  /** The store whose latest backup was damaged, until a node reports that. */
+  #unreported: string | null = null;
   readonly #damaged = new Set<string>();
 
   /** @param machine `store` returns the name of the store that its node belongs to, or null. */
@@ -57,7 +59,10 @@ export class BackupShelf {
   /** Takes a node's report that a backup is durable. */
   onSaved(path: string): void {
     const store = this.#stores.get(basename(path));
-    if (store) this.#saved.add(store);
+    if (!store) return;
+    this.#saved.add(store);
+    if (store !== this.#unreported) return;
+    this.#world.fail("lastBackup", `${this.#name} does not report its damaged backup`);
   }
 
   /** Returns the names of the good backups of a store above a revision, the latest last. */
@@ -81,12 +86,15 @@ export class BackupShelf {
     const { files } = this.#drive;
     files.writeFile(BACKUPS, { name, bytes: files.readFile(BACKUPS, name).slice(0, -1) });
     this.#damaged.add(name);
+    this.#unreported = store ?? null;
     return true;
   }
 
-  /** Whether a message names a backup that was damaged on purpose. */
-  isDamageIn(message: string): boolean {
-    return this.#damaged.values().some((name) => message.includes(name));
+  /** Takes a node's report of a failure. Returns whether it names a backup that was damaged on purpose. */
+  maybeTakeReport(message: string): boolean {
+    const isOfDamage = this.#damaged.values().some((name) => message.includes(name));
+    if (isOfDamage) this.#unreported = null;
+    return isOfDamage;
   }
 
   /** Checks that each store that had a backup still has a good one. */

@@ -93,6 +93,7 @@ async function restore(job: Job): Promise<number> {
 async function forgetVolumes(job: Job): Promise<number> {
   const { site, operator, dice } = job;
   const members = dice.shuffled(site.members);
+  const { recordsHistory } = site;
   for (const machine of members) await shutDown(job, machine);
   const volumes = new Map(members.map((machine) => [machine, machine.copyVolume()]));
   for (const machine of members) {
@@ -112,7 +113,7 @@ async function forgetVolumes(job: Job): Promise<number> {
   if (!site.plan.hasBackups) return Infinity;
   await job.pause(ROTATION_MS / 2, 1.5 * ROTATION_MS);
   const advised = advisedBackupIn(await runHealth(operator, members));
-  if (advised !== undefined) {
+  if (advised !== undefined && recordsHistory) {
     site.world.fail(
       "health",
       `The store has all its data, and health advises to restore ${advised}`,

@@ -196,7 +196,7 @@ export class Machine {
     if (event.kind === "peer_up") run.peers.add(event.peer);
     if (event.kind === "peer_down") run.peers.delete(event.peer);
     if (event.kind === "backup_saved") this.backups.onSaved(event.file);
-    if (event.kind === "backup_failed" && this.backups.isDamageIn(event.reason)) return;
+    if (event.kind === "backup_failed" && this.backups.maybeTakeReport(event.reason)) return;
     if (event.kind === "backup_failed" && this.#maySkip(event.reason)) {
       return this.#site.world.hit("a backup is skipped for the log");
     }

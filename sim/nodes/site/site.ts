@@ -1,5 +1,6 @@
 // The machines of a run, and the turns of those who act on them.
 
+import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { configurationOf, type Member, type NodeId } from "@raftkv/core/raft";
 import { BACKUP_FLAGS } from "../checks/backup_shelf.ts";
 import type { Plan } from "../plan.ts";
@@ -81,6 +82,13 @@ export class Site {
   get leader(): Machine | undefined {
     return [...this.machines].find(({ run, isStray }) =>
       !isStray && run?.status?.role === "leader" && run.status.term === this.store.term
+    );
+  }
+
+  /** Whether all members run, and record the history by which they compare snapshots and backups. */
+  get recordsHistory(): boolean {
+    return [...this.members].every(({ run }) =>
+      (run?.node?.service.clusterVersion ?? 0) >= STATE_VERSIONS.logHistory
     );
   }
 
