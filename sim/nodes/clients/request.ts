@@ -107,6 +107,7 @@ export async function attemptAnywhere<T>(
       .some(({ seenMs }) => seenMs > startMs - STRAY_MEMORY_MS);
     const isExpected = EXPECTED.has(code) ||
       (code === "different_clusters" && seesStray) ||
+      (code === "idempotency_key_reused" && site.hasLookalikeLogs) ||
       (code === "quota_exceeded" && site.plan.faults.includes("quota"));
     if (!isExpected) world.fail("exception", `${user.name} ${what}: ${code}: ${message}`);
     return new Failure(error);

@@ -6,9 +6,10 @@ import { noResponse } from "../clients/store_client.ts";
 import type { Happening } from "../plan.ts";
 import { advisedBackupIn, runHealth } from "./health.ts";
 import { inspectBackup, saveBackup } from "./maintenance.ts";
+import { bringBack } from "./mistakes.ts";
 import type { Job } from "./operator.ts";
 import { recover } from "./recover.ts";
-import { shutDown } from "./repair.ts";
+import { loseData, shutDown } from "./repair.ts";
 import { chooseScheduled, restoreAll } from "./restore.ts";
 
 /** The loss of a store whose members agree, and the way to the next one. */
@@ -96,6 +97,9 @@ async function forgetVolumes(job: Job): Promise<number> {
   const { recordsHistory } = site;
   for (const machine of members) await shutDown(job, machine);
   const volumes = new Map(members.map((machine) => [machine, machine.copyVolume()]));
+  // Once a majority is back, the other hosts may heal before their volumes return.
+  const late = members.slice(Math.floor(members.length / 2) + 1);
+  for (const machine of late) loseData(job, machine);
   for (const machine of members) {
     machine.wipe(0);
     machine.hasOldSettings = true;
@@ -103,11 +107,15 @@ async function forgetVolumes(job: Job): Promise<number> {
   }
   await job.pause(4_000, 12_000);
   for (const [machine, volume] of volumes) {
+    if (late.includes(machine)) continue;
     await shutDown(job, machine);
     machine.mount(volume);
     machine.start();
     await job.pause(10, 4_000);
   }
+  await Promise.all(
+    late.map((machine) => bringBack(job, { machine, volume: volumes.get(machine)! })),
+  );
   for (const machine of members) await job.ready(machine);
   site.world.hit("all volumes return after an accidental store");
   if (!site.plan.hasBackups) return Infinity;

@@ -85,7 +85,7 @@ async function overlook(job: Job, machine: Machine): Promise<void> {
 }
 
 /** Starts a member on its old volume. It has its place still, unless the empty node has taken that. */
-async function bringBack(
+export async function bringBack(
   job: Job,
   { machine, volume }: { readonly machine: Machine; readonly volume: Volume },
 ): Promise<void> {

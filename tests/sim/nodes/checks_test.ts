@@ -3,11 +3,13 @@
 import { assertEquals } from "@std/assert";
 import { configurationOf, type NodeId, type NodeStatus } from "@raftkv/core/raft";
 import { checkRestored } from "../../../sim/nodes/checks/agreement.ts";
+import { BACKUPS, BackupShelf } from "../../../sim/nodes/checks/backup_shelf.ts";
 import { Ledger } from "../../../sim/nodes/clients/ledger.ts";
 import { Registers } from "../../../sim/nodes/clients/registers.ts";
 import type { Entry } from "../../../sim/nodes/clients/store_client.ts";
 import { type Rule, RULES } from "../../../sim/nodes/rules.ts";
 import { Store } from "../../../sim/nodes/site/store.ts";
+import { Drive } from "../../../sim/nodes/world/drive.ts";
 import { World } from "../../../sim/nodes/world/world.ts";
 
 function assertBreaks(rule: Rule | null, act: (world: World) => void): void {
@@ -127,4 +129,57 @@ Deno.test("a majority must be one in every configuration that a log may still co
   assertEquals([isQuorum("a", "c"), isQuorum("a", "b")], [false, true]);
   store.observe(FOLLOWER, { index: 9, isCommitted: true, configuration: votersOf("a", "b", "c") });
   assertEquals(isQuorum("a", "c"), true);
+});
+
+Deno.test("a store awaits one directory for each voter, and none for a stranger", () => {
+  const configuration = votersOf("a", "b");
+  const store = new Store(new World(1), configuration);
+  store.observe(FOLLOWER, { index: 0, isCommitted: true, configuration });
+  const awaited = ["a", "b", "c"].map((id) => store.awaits({ id: id as NodeId, url: id }));
+  assertEquals(awaited, [false, true, false]);
+});
+
+/** Returns a shelf, and the means to save and delete backups as a node does. */
+function shelfIn(world: World) {
+  const drive = new Drive(world.diceFor("disk"), 0);
+  const shelf = new BackupShelf(world, { name: "m1", drive, store: () => "a store" });
+  const nameOf = (revision: number) => `raftkv-time-${revision}-ids.backup`;
+  return {
+    shelf,
+    nameOf,
+    save(revision: number) {
+      const name = nameOf(revision);
+      drive.files.writeFile(BACKUPS, { name, bytes: new Uint8Array(2) });
+      drive.onNamed(name);
+      shelf.onSaved(name);
+    },
+    remove(revision: number) {
+      drive.files.removeFile(BACKUPS, nameOf(revision));
+      drive.onRemoved(nameOf(revision));
+    },
+  };
+}
+
+Deno.test("a backup with writes that its store has lost may not rotate", () => {
+  const rotate = (setBackTo: number) => (world: World) => {
+    const { shelf, save, remove } = shelfIn(world);
+    save(5);
+    shelf.keepAfter("a store", setBackTo);
+    save(9);
+    remove(5);
+  };
+  assertBreaks(null, rotate(5));
+  assertBreaks("lastCopy", rotate(4));
+});
+
+Deno.test("a node must report its only backup as damaged before it saves the next", () => {
+  const report = (revision: number) => (world: World) => {
+    const { shelf, nameOf, save } = shelfIn(world);
+    save(5);
+    shelf.maybeDamageLast();
+    shelf.maybeTakeReport(nameOf(revision));
+    save(9);
+  };
+  assertBreaks(null, report(5));
+  assertBreaks("lastBackup", report(4));
 });
