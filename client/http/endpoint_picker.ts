@@ -32,7 +32,7 @@ interface Endpoint {
   source: ResponseSource | undefined;
   /** Whether it has ever responded for the store that the client then used. */
   wasMember: boolean;
-  /** Whether its last attempt got a response, of any store. */
+  /** Whether its last attempt got a response that names a store, whichever it is. */
   isUp: boolean;
   /** The number of attempts since the last response of the client's store. */
   failures: number;
@@ -203,8 +203,8 @@ export class EndpointPicker {
     const endpoint = this.#find(url);
     if (endpoint === undefined) return !isOtherStore(this.#store, source);
     const { nodeId, leaderId, clusterId = null, storeId = null } = source;
-    endpoint.isUp = true;
     // A node that is starting names no store.
+    endpoint.isUp = clusterId !== null;
     if (clusterId !== null || !hasResponded(endpoint)) endpoint.source = source;
     if (this.#isForeign(endpoint)) return false;
     if (clusterId !== null) endpoint.wasMember = true;

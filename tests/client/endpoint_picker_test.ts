@@ -117,3 +117,16 @@ Deno.test("a member's new URL replaces its learned one, and stands in for a give
   cache.onNoResponse(A, 0);
   assertEquals(cache.urls, [A, C, "http://d:1"]);
 });
+
+Deno.test("an empty node that waits to join does not count as the store that its URL had", () => {
+  const picker = new EndpointPicker([A, B], 0);
+  const lost = { nodeId: "n2", leaderId: "n2", clusterId: "lost" };
+  const recovered = { nodeId: "n1", leaderId: "n1", clusterId: "recovered" };
+  for (const url of [A, B]) picker.onResponse(url, lost);
+  picker.onResponse(A, recovered);
+  assert(picker.maybeChangeStore([{ url: A, source: recovered, lacksQuorum: false }]));
+  picker.onResponse(B, { nodeId: null, leaderId: null });
+  assertEquals(picker.split, null);
+  picker.onResponse(B, lost);
+  assert(picker.split !== null);
+});
