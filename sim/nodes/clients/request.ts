@@ -13,6 +13,8 @@ export interface User {
   readonly name: string;
   readonly client: StoreClient;
   readonly program: Program;
+  /** Whether it has got an answer before it met any stray node, and so began with the right store. */
+  hasBegunRight?: boolean;
 }
 
 /** The node that a request goes to, as it was when the request began. */
@@ -97,6 +99,7 @@ export async function attemptAnywhere<T>(
   const startMs = world.nowMs;
   try {
     const result = await send();
+    user.hasBegunRight ||= site.straysMetBy(user.program.process).length === 0;
     world.note(`${user.name} ${what}: ${JSON.stringify(result)}`);
     return result;
   } catch (error) {
@@ -104,7 +107,7 @@ export async function attemptAnywhere<T>(
     const { code, outcome, message } = error;
     world.note(`${user.name} ${what}: ${code}, ${outcome}`);
     const seesStray = site.straysMetBy(user.program.process)
-      .some(({ seenMs }) => seenMs > startMs - STRAY_MEMORY_MS);
+      .some(({ seenMs }) => !user.hasBegunRight || seenMs > startMs - STRAY_MEMORY_MS);
     const isExpected = EXPECTED.has(code) ||
       (code === "different_clusters" && seesStray) ||
       (code === "idempotency_key_reused" && site.hasLookalikeLogs) ||

@@ -72,7 +72,10 @@ export class Residents {
     while (!this.#isOver) {
       const { process, endpoints } = resident.program;
       const isOutdated = [...site.machines].some(({ url }) => !endpoints.includes(url));
-      if (!this.isBusy && dice.chance(isOutdated ? 0.5 : 0.05)) {
+      // A program that has begun with the store of a stray needs a restart once that is gone.
+      const isMisled = !resident.hasBegunRight && site.strays.length === 0 &&
+        site.straysMetBy(process).length > 0;
+      if (isMisled || (!this.isBusy && dice.chance(isOutdated ? 0.5 : 0.05))) {
         process.kill({ isPowerCut: false });
         resident = this.#connect(transport);
       }

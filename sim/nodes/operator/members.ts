@@ -264,11 +264,13 @@ async function runCloneWithData(
       others.every((other) => hasLink(other, original) && hasLink(original, other));
     await site.world.until(() => !site.network.mayBeStalled);
     if (!await site.world.until(isLinked, CLONE_MS_MAX)) return;
+    // The copy of a single node has no witness.
+    if (others.length === 0 || original.configuration!.members.length === 1) return;
     clone.mount(original.copyVolume());
     clone.expectedErrors = ["RunsTwiceError"];
     // A clone that cannot ask its original exits too, or at least gets no link.
     // A member that is being removed hears neither, and would make a majority with a hidden clone.
-    const isHidden = job.dice.chance(0.6) && others.length > 0 && !isRemoving(job);
+    const isHidden = job.dice.chance(0.6) && !isRemoving(job);
     const firewall: Cut = (from, to) => from === clone.address && to === original.address;
     if (isHidden) site.network.cuts.add(firewall);
     clone.start();
