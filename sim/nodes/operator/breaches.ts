@@ -34,7 +34,12 @@ export const BREACHES: readonly Procedure[] = [
 ];
 
 /** The errors with which a node reports a breach. */
-const REPORTS = ["LogSetBackError", "StateDivergedError", "RunsTwiceError"];
+const REPORTS = [
+  "LogSetBackError",
+  "StateDivergedError",
+  "RunsTwiceError",
+  "InvariantViolation: one leader per term",
+];
 
 function breach({ site }: Job): void {
   site.store.isBreached = true;

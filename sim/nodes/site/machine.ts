@@ -66,7 +66,7 @@ export class Machine {
   configuration: Configuration | null = null;
   /** The least that its node must still know. */
   past = new PastState(0);
-  /** The names of the errors with which the operator expects its node to exit. */
+  /** The errors with which its node may exit: their names, or a name and the start of a message. */
   expectedErrors: readonly string[] = [];
   /** The words of the failure that the operator expects its node to report, if any. */
   expectedReport: string | null = null;
@@ -223,7 +223,7 @@ export class Machine {
     const { name } = exit.error as Error;
     this.isEnabled = false;
     this.hasFailed = true;
-    if (this.expectedErrors.includes(name)) return;
+    if (this.expectedErrors.some((start) => String(exit.error).startsWith(start))) return;
     if (REFUSALS.includes(name) && this.#mayBeRefused(run)) return;
     const rule = name === "NotAMemberError" || name === "RunsTwiceError" ? "place" : "exception";
     this.#site.world.fail(rule, `${this.name} (${this.nodeId}) exits: ${stackOf(exit.error)}`);
