@@ -1,14 +1,15 @@
 // The procedures that change the members: "Members" and "Lost volumes" in docs/operations.md.
 
+import { STATE_VERSIONS } from "@raftkv/core/kv";
 import { checkMajority } from "../checks/majority.ts";
 import { DATA, type Flags, type Machine } from "../site/machine.ts";
 import type { Cut } from "../world/network.ts";
 import type { Job, Procedure } from "./operator.ts";
 import {
+  correctUrls,
   giveUp,
   joinFlags,
   loseData,
-  maybeCorrectUrls,
   remove,
   shutDown,
   startEmpty,
@@ -221,12 +222,21 @@ async function retireAfterExit(job: Job, machine: Machine): Promise<void> {
     machine.start();
     while (!await site.world.until(() => machine.hasFailed, EXIT_PATIENCE_MS)) {
       job.waitsFor = `the exit of ${machine.name}`;
-      await maybeCorrectUrls(job, machine);
+      await correctUrls(job, machine);
+      if (lacksProof(job, machine)) return site.retire(machine);
     }
     site.world.hit("a removed node exits");
     await site.turn();
   }
   site.retire(machine);
+}
+
+/** Whether a running node has neither a store id nor a directory in common with the present members. */
+function lacksProof({ site }: Job, { run, configuration }: Machine): boolean {
+  if (!run?.node || run.node.service.clusterVersion >= STATE_VERSIONS.storeId) return false;
+  const known = configuration!.members.flatMap(({ incarnation }) => incarnation ?? []);
+  const { members } = site.store.configurations.committed;
+  return !members.some(({ incarnation = "" }) => known.includes(incarnation));
 }
 
 const EXIT_PATIENCE_MS = 3_000;

@@ -6,7 +6,7 @@ import type { Machine, Volume } from "../site/machine.ts";
 import type { Cut } from "../world/network.ts";
 import { saveBackup } from "./maintenance.ts";
 import type { Job, Procedure } from "./operator.ts";
-import { isVoterIn, loseData, maybeCorrectUrls, shutDown, untilVoter } from "./repair.ts";
+import { correctUrls, isVoterIn, loseData, shutDown, untilVoter } from "./repair.ts";
 import { maybeRestore } from "./restore.ts";
 
 /** The mistakes. */
@@ -101,7 +101,7 @@ export async function bringBack(
     const successor = atUrl.find(({ id }) => id !== volume.nodeId);
     if (!isVoterIn(list, machine)) {
       if (hasFailed) return await untilVoter(job, machine);
-      await maybeCorrectUrls(job, machine);
+      await correctUrls(job, machine);
     } else if (hasFailed) {
       job.site.world.fail("place", `${machine.name} is a voter, and has exited`);
     } else if (successor === undefined) break;

@@ -110,7 +110,7 @@ async function lookAfter(job: Job, machine: Machine): Promise<void> {
       members.some(({ id, url }) => id === nodeId && url === machine.url);
     if (!hasPlace) return await joinAnew(job, machine);
   }
-  await maybeCorrectUrls(job, machine);
+  await correctUrls(job, machine);
 }
 
 /** Starts a node on an empty directory, with `--join` and the member that it replaces. */
@@ -127,20 +127,19 @@ async function joinAnew(job: Job, machine: Machine): Promise<void> {
 }
 
 /** Restarts a node with `--join` if no member is at any URL in its settings or its own member list. */
-export async function maybeCorrectUrls(job: Job, machine: Machine): Promise<boolean> {
+export async function correctUrls(job: Job, machine: Machine): Promise<void> {
   const { operator, site } = job;
   const { run } = machine;
   const known = await urlsKnownTo(job, machine);
   await site.turn();
-  if (known === null || run === null || machine.run !== run) return false;
+  if (known === null || run === null || machine.run !== run) return;
   const staying = operator.trusted.filter(({ nodeId }) => !site.store.dismissed.has(nodeId));
   const present = otherUrls(staying, machine);
-  if (present.length === 0 || present.some((url) => known.includes(url))) return false;
+  if (present.length === 0 || present.some((url) => known.includes(url))) return;
   const { id: _id, cluster: _cluster, ...kept } = machine.flags;
   machine.flags = { ...kept, ...trustedFlags(job, machine) };
   machine.kill();
   machine.start();
-  return true;
 }
 
 /** Returns the URLs at which a node looks for others; null if it neither responds nor says that it waits. */

@@ -246,8 +246,8 @@ export const NODES: readonly Mutant[] = [
     row: "own 240",
     bug: "a member believes the member list of any node with its cluster id",
     file: "core/identity/member_list.ts",
-    anchor: 'if (isOfOtherStore(list, own)) return "other_store";',
-    replacement: 'if (areTwoClusters(list, own)) return "other_store";',
+    anchor: "const relation = relationOf(list, own);",
+    replacement: 'const relation = (areTwoClusters(list, own) ? "other" : "same") as Relation;',
     also: [{
       file: "core/identity/member_list.ts",
       anchor: 'isOutdated(list, own) ? "unknown" : "removed"',
