@@ -260,7 +260,7 @@ export const NODES: readonly Mutant[] = [
     bug: "an emptied founder serves on beside its old peers",
     file: "core/identity/member_list.ts",
     anchor: "voters.size === 1 && voters.has(self.id)",
-    replacement: "voters.size === 0",
+    replacement: "voters.size < 0",
     killer: seeds("I68"),
   },
   {
