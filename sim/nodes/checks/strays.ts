@@ -1,9 +1,12 @@
 // The checks of a node that runs beside a serving majority, on a directory of another store.
 
+import { connect } from "@raftkv/client";
 import type { Finding } from "@raftkv/core/api/findings";
 import { RESTORED_INDEX_MIN } from "@raftkv/core/raft";
+import { connectOptionsOf } from "../clients/native_client.ts";
+import { Failure } from "../clients/store_client.ts";
 import { isAboutTwoStores, runHealth, saysToStop } from "../operator/health.ts";
-import type { Operator } from "../operator/operator.ts";
+import { type Operator, orFailure } from "../operator/operator.ts";
 import type { Machine } from "../site/machine.ts";
 import type { Site } from "../site/site.ts";
 import { allServe, SERVING_MS_MAX } from "./serving.ts";
@@ -17,6 +20,7 @@ export async function checkStray(
   const { world } = site;
   world.hit("a majority serves beside a stray node");
   await checkTwoStoresNamed(operator, [...majority, stray]);
+  await checkNewClient(operator, [...majority, stray]);
   if (!isEmptiedFounder(site, stray)) return;
   if (await world.until(() => !isEmptiedFounder(site, stray), SERVING_MS_MAX)) {
     if (stray.hasFailed) world.hit("an emptied founder yields");
@@ -44,6 +48,22 @@ export async function checkTwoStoresNamed(
   }
   const evidence = `Two stores serve, and health finds ${JSON.stringify(findings)}`;
   site.world.fail("health", `${evidence}\n${site.describe()}`);
+}
+
+/** Checks that a new client gets all its answers from one store, if these nodes all serve. */
+export async function checkNewClient(
+  operator: Operator,
+  machines: readonly Machine[],
+): Promise<void> {
+  if (!await allServe(operator, machines)) return;
+  await using kv = connect(connectOptionsOf(operator.programFor(machines.map(({ url }) => url))));
+  const stores = new Set<string>();
+  for (const consistency of ["stale", "linearizable", "stale", "linearizable"] as const) {
+    const list = await orFailure(kv.members({ consistency }));
+    if (!(list instanceof Failure) && list.storeId !== undefined) stores.add(list.storeId);
+  }
+  if (stores.size < 2 || !await allServe(operator, machines)) return;
+  operator.site.world.fail("oneStore", `One client has read from the stores ${[...stores]}`);
 }
 
 /** Whether a node is the sole voter of an empty store, where the members dial their founder. */

@@ -2,6 +2,7 @@
 
 import { checkMajority } from "../checks/majority.ts";
 import { allServe, SERVING_MS_MAX } from "../checks/serving.ts";
+import { checkNewClient, checkTwoStoresNamed } from "../checks/strays.ts";
 import type { Machine, Volume } from "../site/machine.ts";
 import type { Cut } from "../world/network.ts";
 import { saveBackup } from "./maintenance.ts";
@@ -143,6 +144,12 @@ async function startUnheard(job: Job, founder: Machine): Promise<void> {
   startWithOldSettings(job, founder);
   await site.world.until(() => founder.nodeId !== null, SERVING_MS_MAX);
   await job.pause(100, 3_000);
+  await site.holdRunning(async () => {
+    site.network.cuts.add(firewall);
+    if (!founder.isStray) return;
+    await checkTwoStoresNamed(operator, [...operator.trusted, founder]);
+    await checkNewClient(operator, [...operator.trusted, founder]);
+  });
   site.network.cuts.delete(firewall);
   if (dice.chance(0.5)) await checkMajority(operator, dice);
 }
