@@ -265,11 +265,11 @@ export const NODES: readonly Mutant[] = [
   },
   {
     row: "own 242",
-    bug: "clients and health tell stores apart by the cluster id alone",
-    file: "core/identity/endpoints.ts",
-    anchor: 'compareStores(a, b) === "other"',
-    replacement: 'compareStores({ clusterId: a.clusterId }, b) === "other"',
-    killer: seeds("I69", "I70"),
+    bug: "a client tells stores apart by the cluster id alone",
+    file: "client/http/response_source.ts",
+    anchor: 'storeId: headers.get("RaftKV-Store"),',
+    replacement: "storeId: null,",
+    killer: seeds("I61", "I69"),
   },
   {
     row: "own 243",
