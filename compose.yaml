@@ -1,6 +1,6 @@
 # Three nodes for a trial on this machine: docker compose up --build. They have no TLS and no tokens;
 # deploy/compose.yaml has both. docs/containers.md tells more.
-name: raftkv
+# Keep .env beside this file: it names the project, and so the volumes.
 
 x-node: &node
   build: .
@@ -17,6 +17,8 @@ x-environment: &environment
   RAFTKV_CLUSTER: n1=http://n1:8001,n2=http://n2:8002,n3=http://n3:8003
   RAFTKV_BACKUP_DIR: /raftkv/backups
   RAFTKV_HEAL: "on"
+  # The variable of --memory-share. An image of an earlier release ignores it.
+  RAFTKV_MEMORY_SHARE: 1/3
   RAFTKV_SECRET_FILE: /raftkv/secret/cluster
 
 services:
@@ -54,6 +56,10 @@ services:
     entrypoint: [deno, eval]
     command:
       - |
+          if ("${COMPOSE_PROJECT_NAME:-}" === "raftkv-closed") {
+            console.error("Cannot use the volumes of deploy/compose.yaml: Unset COMPOSE_FILE");
+            Deno.exit(2);
+          }
           const options = { read: true, append: true, create: true, mode: 0o600 };
           using file = Deno.openSync("/raftkv/secret/cluster", options);
           if (file.statSync().size === 0) {

@@ -1,5 +1,5 @@
 # Three nodes with TLS and tokens, which other machines may reach. docs/containers.md tells more.
-name: raftkv-closed
+# Keep .env beside this file: it names the project, and so the volumes.
 
 x-node: &node
   build: ..
@@ -14,6 +14,8 @@ x-environment: &environment
   RAFTKV_CLUSTER: n1=https://n1:8001,n2=https://n2:8002,n3=https://n3:8003
   RAFTKV_BACKUP_DIR: /raftkv/backups
   RAFTKV_HEAL: "on"
+  # The variable of --memory-share. An image of an earlier release ignores it.
+  RAFTKV_MEMORY_SHARE: 1/3
   RAFTKV_SECRET_FILE: /raftkv/secret/secret
   RAFTKV_ROOT_TOKEN_FILE: /raftkv/secret/root.token
   RAFTKV_TLS_CA: /raftkv/secret/ca.crt
