@@ -13,6 +13,11 @@ export interface Sink {
    */
   readonly keepsTime?: boolean;
   /**
+   * Whether the receiver reads a prefix such as `<4>` as the priority of a line, as systemd's journal
+   * does; false if not given.
+   */
+  readonly takesPriorities?: boolean;
+  /**
    * Writes all of it.
    *
    * @throws {OutputClosed} if the reader has exited, as after `| head`
@@ -58,8 +63,10 @@ export interface CliContext {
   openFile(path: string): Promise<InputFile>;
   /**
    * Calls `stop` whenever the program is asked to stop; returns a function that ends the listening.
+   *
+   * @param options `isServer`: whether SIGHUP is no request to stop if the program runs as a daemon.
    */
-  onStop(stop: (reason: StopReason) => void): () => void;
+  onStop(stop: (reason: StopReason) => void, options?: { readonly isServer?: boolean }): () => void;
   /**
    * Runs a program with the same standard streams until it ends; asks it to stop when the signal is
    * aborted.

@@ -18,8 +18,8 @@ export function systemContext(script: string): CliContext {
       return Deno.stdin.readable;
     },
     isInteractive: Deno.stdin.isTerminal(),
-    stdout: sinkOf(Deno.stdout, { keepsTime: isJournal() }),
-    stderr: sinkOf(Deno.stderr),
+    stdout: sinkOf(Deno.stdout, { isJournal: isJournal(1) }),
+    stderr: sinkOf(Deno.stderr, { isJournal: isJournal(2) }),
     env: variable,
     openFile: async (path) => {
       const file = await Deno.open(path);
@@ -41,17 +41,21 @@ function variable(name: string): string | undefined {
     : undefined;
 }
 
-/** Whether standard output goes to systemd's journal: it is the socket in `JOURNAL_STREAM`. */
-function isJournal(): boolean {
+/** Whether a stream goes to systemd's journal: it is the socket in `JOURNAL_STREAM`. */
+function isJournal(descriptor: number): boolean {
   const journal = variable("JOURNAL_STREAM");
   if (journal === undefined) return false;
+  const stream = statOf(descriptor);
+  return stream !== null && journal === `${stream.dev}:${stream.ino}`;
+}
+
+/** Returns null if the descriptor is closed. */
+function statOf(descriptor: number) {
   try {
     // An import would slow down the start of every command.
-    const { dev, ino } = globalThis.process.getBuiltinModule("node:fs").fstatSync(1);
-    return journal === `${dev}:${ino}`;
+    return globalThis.process.getBuiltinModule("node:fs").fstatSync(descriptor);
   } catch {
-    // There is no standard output.
-    return false;
+    return null;
   }
 }
 
@@ -96,11 +100,12 @@ async function runProgram(
 
 const COLUMNS_DEFAULT = 80;
 
-function sinkOf(stream: typeof Deno.stdout, { keepsTime = false } = {}): Sink {
+function sinkOf(stream: typeof Deno.stdout, { isJournal }: { readonly isJournal: boolean }): Sink {
   const encoder = new TextEncoder();
   return {
     isTerminal: stream.isTerminal(),
-    keepsTime,
+    keepsTime: isJournal,
+    takesPriorities: isJournal,
     get columns() {
       // Without a terminal the runtime throws, and the stack of that error makes V8 parse the bundle again.
       return stream.isTerminal() ? consoleColumns() : COLUMNS_DEFAULT;
@@ -141,10 +146,11 @@ const STOP_SIGNALS: readonly (readonly [Deno.Signal, StopReason])[] = Deno.build
  * @param options `keepsRunning`: whether the program continues after the end of its terminal.
  */
 function stopperOf({ keepsRunning }: { readonly keepsRunning: boolean }): CliContext["onStop"] {
-  return (stop) => {
+  return (stop, { isServer = false } = {}) => {
+    const ignoresHangup = keepsRunning || isServer && isDaemon();
     const listeners = STOP_SIGNALS.map(([signal, reason]) => {
       // Without a listener, even one that does nothing, the signal would end the process.
-      const listener = () => reason === "hangup" && keepsRunning || stop(reason);
+      const listener = () => reason === "hangup" && ignoresHangup || stop(reason);
       Deno.addSignalListener(signal, listener);
       return () => Deno.removeSignalListener(signal, listener);
     });
@@ -158,19 +164,32 @@ function stopperOf({ keepsRunning }: { readonly keepsRunning: boolean }): CliCon
  * terminal.
  */
 function isHangupIgnored(): boolean {
-  const [, ignored] = /^SigIgn:\s*([\da-f]+)$/m.exec(processStatus()) ?? [];
+  const [, ignored] = /^SigIgn:\s*([\da-f]+)$/m.exec(processFile("status")) ?? [];
   return ignored === undefined
     ? [Deno.stdin, Deno.stdout, Deno.stderr].every((stream) => !stream.isTerminal())
     : (BigInt(`0x${ignored}`) & 1n) === 1n;
 }
 
-/** Returns `/proc/self/status`; empty if it does not exist or may not be read. */
-function processStatus(): string {
+/**
+ * Whether the program has no controlling terminal, and a device such as /dev/null as its input. There is
+ * then nothing to hang up, and SIGHUP means "reload". A node rereads its credentials every second anyway.
+ */
+function isDaemon(): boolean {
+  const stat = processFile("stat");
+  // The name of the program, in parentheses, may contain spaces.
+  const [_state, _parent, _group, _session, terminal] = stat.slice(stat.lastIndexOf(")") + 2).split(
+    " ",
+  );
+  return terminal === "0" && statOf(0)?.isCharacterDevice() === true;
+}
+
+/** Returns a file of `/proc/self`; empty if it does not exist or may not be read. */
+function processFile(name: string): string {
   const hasAll = PERMISSIONS.every((name) =>
     Deno.permissions.querySync({ name }).state === "granted"
   );
   try {
-    return hasAll ? Deno.readTextFileSync("/proc/self/status") : "";
+    return hasAll ? Deno.readTextFileSync(`/proc/self/${name}`) : "";
   } catch {
     return "";
   }

@@ -73,7 +73,7 @@ async function cluster(invocation: Invocation): Promise<ExitCode> {
     },
   });
   const stop = Promise.withResolvers<"stop">();
-  const unlisten = context.onStop(() => stop.resolve("stop"));
+  const unlisten = context.onStop(() => stop.resolve("stop"), { isServer: true });
   try {
     printer.print({
       json: { event: "starting", nodes: nodes.map(({ id, url }) => ({ id, url })) },

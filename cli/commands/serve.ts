@@ -1,6 +1,7 @@
 // `raftkv serve`: runs one node.
 
-import { CommandFailure, reasonOf, UsageError } from "../failures.ts";
+import type { ConfigSources } from "@raftkv/server";
+import { reasonOf, UsageError } from "../failures.ts";
 import { reportOf } from "./cluster/node_report.ts";
 import { checkNotInProject } from "./cluster/node_directories.ts";
 import { NodeLog } from "./cluster/node_log.ts";
@@ -8,7 +9,7 @@ import { readInput } from "../context.ts";
 import type { Command, Flag, Invocation } from "../command.ts";
 import { BEYOND_RESTART, EXIT, type ExitCode } from "../exit_code.ts";
 import { decodeText } from "../parse/text_encoding.ts";
-import { countIn } from "../parse/units.ts";
+import { findMemory, memoryShareOf } from "./serve/memory_share.ts";
 
 /** Runs a node until it is stopped. */
 export const serveCommand: Command = {
@@ -60,7 +61,7 @@ type World = Pick<Invocation, "output" | "context">;
 /** Stays after a wrong command line, which a restart would not repair either. */
 async function stayAfterWrongLine(world: World, failure: unknown): Promise<ExitCode> {
   const { promise: stopped, resolve } = Promise.withResolvers<void>();
-  const unlisten = world.context.onStop(() => resolve());
+  const unlisten = world.context.onStop(() => resolve(), { isServer: true });
   try {
     return await stay(world, { failure, exitCode: EXIT.usage, stopped });
   } finally {
@@ -77,14 +78,25 @@ async function stay(
     readonly stopped: Promise<unknown>;
   },
 ): Promise<ExitCode> {
-  await output.fail(failure);
-  await output.result({
+  await waitForReader(output.fail(failure));
+  await waitForReader(output.result({
     json: { event: "stays", exitCode },
     text:
       `not running; waits to be stopped, because a restart would not help (exit code ${exitCode})`,
-  });
+  }));
   await stopped;
   return exitCode;
+}
+
+const READER_MS_MAX = 2_000;
+
+/** Waits a limited time for a write, so that a reader that hangs cannot keep the process alive. */
+async function waitForReader(write: Promise<unknown>): Promise<void> {
+  const timeout = Promise.withResolvers<void>();
+  const timer = setTimeout(timeout.resolve, READER_MS_MAX);
+  // If the reader has exited, the exit code still tells the outcome.
+  await Promise.race([write.catch(() => {}), timeout.promise]);
+  clearTimeout(timer);
 }
 
 /** Loads the server when needed: `raftkv get` starts faster without it. */
@@ -102,8 +114,8 @@ async function serveFlags(): Promise<readonly Flag[]> {
     },
     {
       name: "memory-share",
-      value: "BYTES",
-      summary: "memory that a supervisor has found for this node; --memory-bytes overrides it",
+      value: "SHARE",
+      summary: "this node's share of the machine, in bytes or as 1/3; --memory-bytes overrides it",
     },
     {
       name: "stay",
@@ -120,41 +132,49 @@ async function serve(invocation: Invocation): Promise<ExitCode> {
   const unlisten = invocation.context.onStop((reason) => {
     // Signals of a terminal reach all its processes: the supervisor decides, and ends the input.
     if (!isSupervised || reason === "terminate") stop.resolve("stop");
-  });
+  }, { isServer: true });
   if (isSupervised) inputEnd(invocation).then(() => stop.resolve("stop"));
+  let sources: ConfigSources | null = null;
   try {
-    await runNode(invocation, { stopped: stop.promise, log });
+    // Only a process with all permissions may read the limits of its cgroup's parents.
+    const memory = await findMemory();
+    invocation.context.giveUpPermissions?.({ measuresDisk: true });
+    const foundMemoryBytes = memoryShareOf(invocation, memory);
+    sources = await sourcesOf(invocation);
+    await runNode(invocation, { sources, foundMemoryBytes, stopped: stop.promise, log });
     return EXIT.ok;
   } catch (error) {
-    const failure = await exitFailureOf(error);
+    const { exitFailureOf } = await import("./serve/exit_failure.ts");
+    // The user of a supervisor has not written the node's flags.
+    const failure = exitFailureOf(error, isSupervised ? null : sources);
     const exitCode = failure instanceof UsageError ? EXIT.usage : failure.exitCode;
     if (isSupervised) {
       log.print({ event: "failed", message: failure.message });
       return exitCode;
     }
     const isFinal = exitCode === EXIT.usage || BEYOND_RESTART.includes(exitCode);
-    if (!isFinal || !invocation.flags.has("stay")) throw failure;
-    return await stay(invocation, { failure, exitCode, stopped: stop.promise });
+    if (isFinal && invocation.flags.has("stay")) {
+      return await stay(invocation, { failure, exitCode, stopped: stop.promise });
+    }
+    await waitForReader(invocation.output.fail(failure));
+    return exitCode;
   } finally {
     unlisten();
-    await log.flush();
+    await waitForReader(log.flush());
   }
 }
 
 async function runNode(
   invocation: Invocation,
-  { stopped, log }: {
+  { sources, foundMemoryBytes, stopped, log }: {
+    readonly sources: ConfigSources;
+    readonly foundMemoryBytes: number;
     readonly stopped: Promise<"stop">;
     readonly log: NodeLog;
   },
 ): Promise<void> {
-  const { readMemoryLimits } = await import("@raftkv/server/memory");
-  // Only a process with all permissions may read the limits of its cgroup's parents.
-  const { memoryBytes } = readMemoryLimits();
-  invocation.context.giveUpPermissions?.({ measuresDisk: true });
   const { loadNodeConfig, startNode } = await loadServer();
-  const foundMemoryBytes = countIn(invocation.flags, "memory-share") ?? memoryBytes;
-  const config = { ...loadNodeConfig(await sourcesOf(invocation)), foundMemoryBytes };
+  const config = { ...loadNodeConfig(sources), foundMemoryBytes };
   if (config.dataDirectory !== null) checkNotInProject(config.dataDirectory, invocation.context);
   log.node = config.id;
   log.level = config.logLevel ?? "info";
@@ -207,50 +227,4 @@ async function inputEnd({ context }: Invocation): Promise<void> {
   } catch {
     // A broken pipe means the same as its end.
   }
-}
-
-/** Returns a wrong configuration as an error of usage, anything else as a failure of the node. */
-async function exitFailureOf(error: unknown): Promise<UsageError | CommandFailure> {
-  const {
-    ConfigError,
-    CorruptLogError,
-    IdentityMismatchError,
-    LogSetBackError,
-    LostLogError,
-    NotAMemberError,
-    RunsTwiceError,
-    StateDivergedError,
-  } = await loadServer();
-  if (error instanceof UsageError) return error;
-  if (error instanceof ConfigError) return new UsageError(explainDevicePath(error.message));
-  if (error instanceof IdentityMismatchError) {
-    const { expected, found } = error;
-    if (expected.nodeId !== found.nodeId) return new UsageError(wrongId(expected, found));
-  }
-  const message = explainDevicePath(reasonOf(error));
-  const kinds = [
-    { types: [LostLogError, LogSetBackError, RunsTwiceError], code: "lost", exitCode: EXIT.lost },
-    { types: [CorruptLogError], code: "damaged", exitCode: EXIT.damaged },
-    { types: [StateDivergedError], code: "diverged", exitCode: EXIT.diverged },
-    { types: [NotAMemberError], code: "not_a_member", exitCode: EXIT.notAMember },
-  ];
-  const kind = kinds.find(({ types }) => types.some((type) => error instanceof type));
-  return new CommandFailure(message, kind ?? { code: "node_failed" });
-}
-
-/** Replaces Deno's advice to allow everything, which cannot help a process that gives it up. */
-function explainDevicePath(message: string): string {
-  return message.replace(
-    /, run again with the --allow-all flag/,
-    ": Deno opens /dev, /proc and /sys only with all permissions, and a node gives some up; " +
-      "for files in memory use another tmpfs, such as /run",
-  );
-}
-
-/**
- * Explains a wrong `--id`: after a member was replaced, its host may still be set to the old id.
- */
-function wrongId(given: { readonly nodeId: string }, found: { readonly nodeId: string }): string {
-  return `Cannot start as ${given.nodeId}: The data directory belongs to ${found.nodeId}; leave out ` +
-    "--id to use the id in the directory";
 }

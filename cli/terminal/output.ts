@@ -5,6 +5,7 @@ import { FAILURES } from "@raftkv/core/api";
 import { printableJsonText } from "@raftkv/core/api/printable";
 import { CommandFailure, isInDoubt, reasonOf, saysRefused, UsageError } from "../failures.ts";
 import { EXIT, type ExitCode } from "../exit_code.ts";
+import { priorityPrefix } from "./priority.ts";
 import { REMEDIES } from "./remedies.ts";
 import { type Style, styleOf } from "./style.ts";
 import type { CliContext } from "../context.ts";
@@ -31,10 +32,13 @@ export class Output {
     this.style = styleOf(context.stdout, context);
   }
 
-  /** Writes a result as JSON or as text. */
-  async result({ json, text }: { readonly json: unknown; readonly text: string }): Promise<void> {
+  /** Writes a result as JSON or as text, after the prefix if there is one. */
+  async result(
+    { json, text }: { readonly json: unknown; readonly text: string },
+    prefix = "",
+  ): Promise<void> {
     try {
-      await this.write(this.isJson ? responseJson(json) : text);
+      await this.write(prefix + (this.isJson ? responseJson(json) : text));
     } catch (error) {
       // It may be the result of a write.
       this.#mayBeApplied = true;
@@ -85,12 +89,15 @@ export class Output {
       : error instanceof KvError && this.#explanation !== ""
       ? this.#explanation
       : usual;
+    const prefix = priorityPrefix(stderr, "error");
     if (this.isJson) {
       const error = this.#explanation === "" ? report : { ...report, hint };
-      await stderr.write(`${JSON.stringify({ error })}\n`);
+      await stderr.write(`${prefix}${JSON.stringify({ error })}\n`);
     } else {
       const { red } = styleOf(stderr, this.#context);
-      await stderr.write(`${red("error")}: ${report.message}${hint === "" ? "" : ` (${hint})`}\n`);
+      await stderr.write(
+        `${prefix}${red("error")}: ${report.message}${hint === "" ? "" : ` (${hint})`}\n`,
+      );
     }
     return exitCode;
   }

@@ -276,7 +276,9 @@ function openPort({ host, nodeId }: Machine): readonly Finding[] {
   return (host?.lacks ?? []).map((lack) => ({
     kind: "open_port",
     level: "warning",
-    problem: `Other machines can reach ${nodeId} without ${lack === "tls" ? "TLS" : "a token"}.`,
+    problem: `Anyone on the network of ${nodeId} can reach it without ${
+      lack === "tls" ? "TLS" : "a token"
+    }.`,
     remedy: lack === "tls"
       ? "Give it a certificate from raftkv certs, with --tls-mode required."
       : "Run raftkv auth enable.",

@@ -158,9 +158,10 @@ export class SettingReader {
   read<T>(setting: Setting<T>): T | null {
     const found = this.#find(setting);
     if (found === null) return null;
-    const value = found.text === null ? null : setting.parse(found.text);
+    const text = textOf(found.given, setting.isList);
+    const value = text === null ? null : setting.parse(text);
     if (value !== null) return value;
-    const shown = setting.isSecret === true ? "" : `: ${JSON.stringify(found.text)}`;
+    const shown = setting.isSecret === true ? "" : `: ${this.quote(setting)}`;
     throw new ConfigError(found.source, `Expected ${setting.expected}${shown}`);
   }
 
@@ -169,17 +170,21 @@ export class SettingReader {
     return this.#find(setting)?.source ?? `default of --${setting.name}`;
   }
 
-  #find(
-    { name, isSecret, isList }: Setting<unknown>,
-  ): { source: string; text: string | null } | null {
+  /** Returns the value of a setting as JSON, for a message; null if no source has it. */
+  quote(setting: Setting<unknown>): string | null {
+    const found = this.#find(setting);
+    return found && JSON.stringify(textOf(found.given, setting.isList) ?? found.given);
+  }
+
+  #find({ name, isSecret }: Setting<unknown>): { source: string; given: unknown } | null {
     const { flags, env, file } = this.#sources;
     const flag = flags[name];
-    if (flag !== undefined && isSecret !== true) return { source: `--${name}`, text: flag };
+    if (flag !== undefined && isSecret !== true) return { source: `--${name}`, given: flag };
     const variable = env[variableOf(name)];
-    if (variable !== undefined) return { source: variableOf(name), text: variable };
+    if (variable !== undefined) return { source: variableOf(name), given: variable };
     const field = this.#fields.get(fieldOf(name));
     if (field === undefined || file === null) return null;
-    return { source: `${file.path}: "${fieldOf(name)}"`, text: textOf(field, isList) };
+    return { source: `${file.path}: "${fieldOf(name)}"`, given: field };
   }
 }
 

@@ -1,9 +1,9 @@
 /**
- * The parts of the configuration that only an embedded node needs. These names may change in any
+ * The parts of the configuration for embedded nodes and `raftkv serve`. These names may change in any
  * release. `../internal.ts` would load gRPC, and so delay the start of every program.
  *
  * @module
  */
 
-export { fieldOf } from "./config_sources.ts";
+export { fieldOf, SettingReader } from "./config_sources.ts";
 export { ROOT_TOKEN } from "./root_token.ts";

@@ -28,7 +28,17 @@ function openPort({ host, port }: PortAddress): Deno.TcpListener {
   try {
     return Deno.listen({ hostname: host, port });
   } catch (error) {
-    throw error instanceof Deno.errors.AddrInUse ? new PortTakenError(host, port) : error;
+    if (error instanceof Deno.errors.AddrInUse) throw new PortTakenError(host, port);
+    // The error keeps its class, by which a program tells the causes apart.
+    if (error instanceof Error) {
+      const reason = error instanceof Deno.errors.AddrNotAvailable
+        ? "This machine has no such address"
+        : error.message;
+      error.message = `Cannot listen on ${
+        host.includes(":") ? `[${host}]` : host
+      }:${port}: ${reason}`;
+    }
+    throw error;
   }
 }
 

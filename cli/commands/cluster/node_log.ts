@@ -2,6 +2,7 @@
 
 import type { LogLevel } from "@raftkv/server";
 import type { Invocation } from "../../command.ts";
+import { priorityPrefix } from "../../terminal/priority.ts";
 import { describeReport, LEVELS, type NodeReport } from "./node_report.ts";
 
 const ORDER: readonly LogLevel[] = ["debug", "info", "warn", "error"];
@@ -34,11 +35,10 @@ export class NodeLog {
     // A reason may quote a file or another node.
     const message = describeReport(report, this.node ?? null).replaceAll(/\p{Cc}+/gu, " ");
     const text = `${level.toUpperCase().padEnd(5)} ${this.node ?? "-"} ${message}`;
+    const line = { json, text: stdout.keepsTime === true ? text : `${time} ${text}` };
     this.#waiting++;
     this.#writing = this.#writing
-      .then(() =>
-        output.result({ json, text: stdout.keepsTime === true ? text : `${time} ${text}` })
-      )
+      .then(() => output.result(line, priorityPrefix(stdout, level)))
       // If the reader of the output has exited, the node continues.
       .catch(() => {})
       .finally(() => this.#waiting--);

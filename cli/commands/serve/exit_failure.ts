@@ -1,0 +1,95 @@
+// The message and exit code of a node that has failed.
+
+import {
+  ConfigError,
+  type ConfigSources,
+  CorruptLogError,
+  DirectoryInUseError,
+  DirectoryUnusableError,
+  IdentityMismatchError,
+  JoinRefusedError,
+  LogSetBackError,
+  LostLogError,
+  NODE_SETTINGS,
+  NotAMemberError,
+  RunsTwiceError,
+  StateDivergedError,
+} from "@raftkv/server";
+import { SettingReader } from "@raftkv/server/config/internal";
+import { EXIT } from "../../exit_code.ts";
+import { CommandFailure, reasonOf, UsageError } from "../../failures.ts";
+
+/**
+ * Returns a wrong configuration as an error of usage, anything else as a failure of the node.
+ *
+ * @param sources The settings, to name the one at fault; null to name none.
+ */
+export function exitFailureOf(
+  error: unknown,
+  sources: ConfigSources | null,
+): UsageError | CommandFailure {
+  if (error instanceof UsageError) return error;
+  const setting = sources === null ? "" : describeSetting(error, sources);
+  const message = explainDevicePath(reasonOf(error)) + setting;
+  if (error instanceof ConfigError) return new UsageError(message);
+  if (error instanceof IdentityMismatchError) {
+    const { expected, found } = error;
+    if (expected.nodeId !== found.nodeId) return new UsageError(wrongId(expected, found) + setting);
+  }
+  const kinds = [
+    { types: [LostLogError, LogSetBackError, RunsTwiceError], code: "lost", exitCode: EXIT.lost },
+    { types: [CorruptLogError], code: "damaged", exitCode: EXIT.damaged },
+    { types: [StateDivergedError], code: "diverged", exitCode: EXIT.diverged },
+    { types: [NotAMemberError], code: "not_a_member", exitCode: EXIT.notAMember },
+  ];
+  const kind = kinds.find(({ types }) => types.some((type) => error instanceof type));
+  return new CommandFailure(message, kind ?? { code: "node_failed" });
+}
+
+/** Returns a clause with the source and value of the setting at fault, unless the error has both. */
+function describeSetting(error: unknown, sources: ConfigSources): string {
+  const blamed = blamedSource(error);
+  // A file that is wrong as a whole has no settings to read.
+  if (blamed === null || blamed === sources.file?.path) return "";
+  const reader = new SettingReader(sources, NODE_SETTINGS);
+  const setting = NODE_SETTINGS.find((each) =>
+    blamed === `--${each.name}` || blamed === reader.sourceOf(each)
+  );
+  if (setting === undefined || setting.isSecret === true) return "";
+  const value = reader.quote(setting);
+  if (value === null) return `; --${setting.name} is not set`;
+  const source = reader.sourceOf(setting);
+  const reason = reasonOf(error);
+  return reason.startsWith(source) && reason.includes(value) ? "" : `; ${source} is ${value}`;
+}
+
+/** Returns the source or the flag of the setting that has caused an error; null if none has. */
+function blamedSource(error: unknown): string | null {
+  if (error instanceof ConfigError) return error.source;
+  if (error instanceof JoinRefusedError) return "--join";
+  if (error instanceof IdentityMismatchError) {
+    return error.expected.nodeId === error.found.nodeId ? "--data" : "--id";
+  }
+  if (error instanceof DirectoryInUseError || error instanceof DirectoryUnusableError) {
+    return "--data";
+  }
+  // These errors have the runtime's classes.
+  return reasonOf(error).startsWith("Cannot listen on ") ? "--listen" : null;
+}
+
+/** Replaces Deno's advice to allow everything, which cannot help a process that gives it up. */
+function explainDevicePath(message: string): string {
+  return message.replace(
+    /, run again with the --allow-all flag/,
+    ": Deno opens /dev, /proc and /sys only with all permissions, and a node gives some up; " +
+      "for files in memory use another tmpfs, such as /run",
+  );
+}
+
+/**
+ * Explains a wrong `--id`: after a member was replaced, its host may still be set to the old id.
+ */
+function wrongId(given: { readonly nodeId: string }, found: { readonly nodeId: string }): string {
+  return `Cannot start as ${given.nodeId}: The data directory belongs to ${found.nodeId}; leave out ` +
+    "--id to use the id in the directory";
+}

@@ -1,0 +1,50 @@
+// The memory of a node that shares its machine with other nodes.
+
+import type { Invocation } from "../../command.ts";
+import { UsageError } from "../../failures.ts";
+import { parseCount } from "../../parse/units.ts";
+
+const VARIABLE = "RAFTKV_MEMORY_SHARE";
+
+/** The memory that a process has found. */
+export interface FoundMemory {
+  /** The limit of the process: that of its cgroup, or all of the machine. */
+  readonly limitBytes: number;
+  readonly machineBytes: number;
+}
+
+/**
+ * Returns the memory of a node by `--memory-share`, which gives bytes or a fraction of the machine. The
+ * limit of a container belongs to one node, so a fraction does not divide it.
+ *
+ * @throws {UsageError} if the value is neither
+ */
+export function memoryShareOf(
+  { flags, context }: Pick<Invocation, "flags" | "context">,
+  { limitBytes, machineBytes }: FoundMemory,
+): number {
+  const flag = flags.get("memory-share");
+  const source = flag === undefined ? VARIABLE : "--memory-share";
+  const text = flag ?? context.env(VARIABLE);
+  if (text === undefined) return limitBytes;
+  if (!text.includes("/")) return parseCount(text, source, { min: 0 });
+  const [, numerator, denominator] = /^(\d+)\/(\d+)$/.exec(text) ?? [];
+  const fraction = Number(numerator) / Number(denominator);
+  if (fraction > 0 && fraction <= 1) {
+    return Math.min(limitBytes, Math.floor(machineBytes * fraction));
+  }
+  throw new UsageError(
+    `${source}: Expected a fraction above 0 and at most 1, as in 1/3: "${text}"`,
+  );
+}
+
+/** Returns the memory of this process and its machine, as far as its permissions show them. */
+export async function findMemory(): Promise<FoundMemory> {
+  const { readMemoryLimits } = await import("@raftkv/server/memory");
+  const limitBytes = readMemoryLimits().memoryBytes;
+  const { state } = Deno.permissions.querySync({ name: "sys", kind: "systemMemoryInfo" });
+  return {
+    limitBytes,
+    machineBytes: state === "granted" ? Deno.systemMemoryInfo().total : limitBytes,
+  };
+}

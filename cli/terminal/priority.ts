@@ -1,0 +1,11 @@
+// The priorities of lines in systemd's journal.
+
+import type { Sink } from "../context.ts";
+
+/** The numbers of syslog. */
+const PRIORITIES = { error: 3, warn: 4, info: 6, debug: 7 } as const;
+
+/** Returns the prefix that gives a line its priority; empty if the receiver would show it as text. */
+export function priorityPrefix(sink: Sink, level: keyof typeof PRIORITIES): string {
+  return sink.takesPriorities === true ? `<${PRIORITIES[level]}>` : "";
+}
