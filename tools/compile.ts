@@ -28,11 +28,14 @@ const HELP = `deno task build binary [flags]
 
 As in deno compile, whose help explains them:
 ${PASSED.string.map((name) => `--${name} VALUE`).join(", ")},
-${PASSED.boolean.map((name) => `--${name}`).join(", ")}`;
+${PASSED.boolean.map((name) => `--${name}`).join(", ")}
+
+--no-code-cache is the default.`;
 
 const flags = parseArgs(Deno.args, {
   string: ["output", "target", ...PASSED.string],
-  default: { "v8-flags": V8_FLAGS },
+  // A binary would load its code cache from the shared temporary folder, whoever has put it there.
+  default: { "v8-flags": V8_FLAGS, "no-code-cache": true },
   boolean: ["help", ...PASSED.boolean],
   alias: { output: "o", help: "h" },
   unknown: (flag) => usageError(TASK, `Cannot take ${flag}`),

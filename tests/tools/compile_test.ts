@@ -61,6 +61,7 @@ needs(LINUX).test(
         binary,
         /"v8_flags":\[[^\]]*"--max-semi-space-size=8","--heap-growing-percent=50"\]/,
       );
+      assert(binary.includes('"code_cache_key":null'), "Other users could plant a code cache");
       for (const name of ["fast-check", "arktype", "valibot", "openapi-schema-validator"]) {
         assertEquals(binary.includes(name), false, name);
       }
