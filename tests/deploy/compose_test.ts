@@ -1,9 +1,11 @@
 // `docker compose up --build`, whose steps are taken from its files and followed without Docker.
 
 import { assert, assertEquals } from "@std/assert";
+import { cpSync } from "node:fs";
 import { validate } from "dockerfile-utils";
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 import { CHECKOUT, read } from "../../tools/harness/checkout.ts";
+import { run } from "../../tools/harness/run.ts";
 import { readServices } from "./compose_file.ts";
 import { buildImage } from "./image.ts";
 import { NETWORK_NAMESPACES, runScenario, shell } from "./namespaces.ts";
@@ -38,8 +40,42 @@ needs("docker-compose").test("Compose accepts both files, and each node heals", 
     for (const name of ["n1", "n2", "n3"]) {
       assertEquals(services[name].environment, readServices(file)[name]!.environment);
       assertEquals(services[name].environment.RAFTKV_HEAL, "on");
+      assertEquals(services[name].environment.RAFTKV_MEMORY_SHARE, "1/3");
     }
   }
+});
+
+needs("docker-compose").test("the volumes keep their names in a folder of any name", async () => {
+  using directory = new TemporaryDirectory();
+  for (const file of [".env", "compose.yaml", "deploy/.env", "deploy/compose.yaml"]) {
+    cpSync(CHECKOUT + file, `${directory.path}/${file}`);
+  }
+  const volumes = {
+    "docker-compose": "raftkv_n1",
+    "docker-compose -f compose.yaml": "raftkv_n1",
+    "docker-compose -p mine": "mine_n1",
+    "cd deploy && docker-compose": "raftkv-closed_n1",
+    "docker-compose -f deploy/compose.yaml": "raftkv-closed_n1",
+    "COMPOSE_FILE=deploy/compose.yaml docker-compose": "raftkv-closed_n1",
+    "COMPOSE_FILE=deploy/compose.yaml docker-compose -p mine": "mine_n1",
+  };
+  for (const [command, name] of Object.entries(volumes)) {
+    const config = JSON.parse(await shell(`${command} config --format json`, directory.path));
+    assertEquals(config.volumes.n1.name, name, command);
+  }
+});
+
+needs("docker-compose").test("the trial refuses to start on the other file's volumes", async () => {
+  const line = "COMPOSE_FILE=compose.yaml docker-compose config --format json";
+  const [script] = JSON.parse(await shell(line, CHECKOUT)).services.secret.command;
+  const { code, stderr } = await run(Deno.execPath(), ["run", "-"], { stdin: script });
+  assertEquals([code, stderr.includes("Unset COMPOSE_FILE")], [2, true]);
+});
+
+needs("docker-compose1.29").test("docker-compose 1.29 accepts both files", async () => {
+  const trial = await shell("docker-compose1.29 config", CHECKOUT);
+  assert(trial.includes("RAFTKV_ID: n1") && !trial.includes("COMPOSE_FILE+"), trial);
+  await shell("docker-compose1.29 -f deploy/compose.yaml config --quiet", CHECKOUT);
 });
 
 needs(NETWORK_NAMESPACES).test("three nodes of the image", async (t) => {
