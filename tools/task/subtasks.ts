@@ -46,6 +46,7 @@ export const SUBTASKS = {
       "run --v8-flags=--max-old-space-size=12000 tools/explore.ts",
     ],
     mutants: ["Insert known bugs, and check that the tests find them", "run -A tools/mutants.ts"],
+    smoke: ["Run the README's lines against a built program: COMMAND", "run -A tools/smoke.ts"],
     long: ["Run tests/long: more kills, seeds and installs", "test -A --unstable-kv tests/long"],
   },
   bench: {

@@ -1,0 +1,65 @@
+# Looks for failures that no change causes: with new seeds, mutants, a newer Deno and the real @std.
+name: Nightly
+
+on:
+  schedule:
+    - cron: "23 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+env:
+  DENO_VERSION: 2.9.6
+
+jobs:
+  seeds:
+    strategy:
+      fail-fast: false
+      matrix:
+        task: [sim, sim --nodes, sim --machine]
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with: { persist-credentials: false }
+      - uses: denoland/setup-deno@v2
+        with: { deno-version: "${{ env.DENO_VERSION }}" }
+      # Each run has a range of its own, which a repeated attempt tries again.
+      - run: deno task ${{ matrix.task }} --quiet --minutes 30 --from "$((GITHUB_RUN_NUMBER * 100000))"
+
+  mutants:
+    runs-on: ubuntu-latest
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v5
+        with: { persist-credentials: false, fetch-depth: 0 }
+      - uses: denoland/setup-deno@v2
+        with: { deno-version: "${{ env.DENO_VERSION }}" }
+      - run: deno task stress mutants --tenth today
+
+  newest-deno:
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    env:
+      DENO_VERSION: vx.x.x
+    steps:
+      - uses: actions/checkout@v5
+        with: { persist-credentials: false }
+      - uses: denoland/setup-deno@v2
+        with: { deno-version: "${{ env.DENO_VERSION }}" }
+      - run: deno task test
+
+  real-std:
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+        with: { persist-credentials: false }
+      - uses: denoland/setup-deno@v2
+        with: { deno-version: "${{ env.DENO_VERSION }}" }
+      - name: Remove the stand-ins
+        run: |
+          git show HEAD:deno.json | jq 'del(.links) | .lock = false' > deno.json
+          deno fmt deno.json
+      - run: deno task ok

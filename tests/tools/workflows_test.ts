@@ -1,0 +1,42 @@
+// The hosted workflows, as far as they can be checked without their host.
+
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import project from "../../deno.json" with { type: "json" };
+import { writeBundle } from "../../tools/bundle.ts";
+import { CHECKOUT, read } from "../../tools/harness/checkout.ts";
+import { run } from "../../tools/harness/run.ts";
+import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
+import { SUBTASKS } from "../../tools/task/subtasks.ts";
+import { needs } from "../support/needs.ts";
+
+const WORKFLOWS = ["change", "nightly", "release"].map((name) => `.github/workflows/${name}.yml`);
+
+needs("actionlint").test("actionlint finds no fault in the workflows", async () => {
+  const { code, stdout, stderr } = await run("actionlint", WORKFLOWS, { cwd: CHECKOUT });
+  assertEquals(code, 0, stdout + stderr);
+});
+
+Deno.test("the workflows call tasks that exist, with the Deno of the image", () => {
+  const [, version] = /distroless-(\S+)/.exec(read("Dockerfile")) ?? [];
+  const subtasks: Record<string, object> = SUBTASKS;
+  for (const text of WORKFLOWS.map(read)) {
+    assertStringIncludes(text, `\n  DENO_VERSION: ${version}\n`);
+    for (const [call, task = "", name = ""] of text.matchAll(/ task:? ([\w:]+) ?([\w-]*)/g)) {
+      assert(task in subtasks ? name in subtasks[task]! : task in project.tasks, call);
+    }
+  }
+});
+
+needs("curl").test(
+  "the smoke test passes with the bundle, and fails with a program that only exits",
+  async () => {
+    using directory = new TemporaryDirectory();
+    const bundle = `${directory.path}/raftkv.js`;
+    await writeBundle(bundle);
+    const smoke = (...command: string[]) =>
+      run(Deno.execPath(), ["task", "stress", "smoke", ...command], { cwd: CHECKOUT });
+    const { code, stderr } = await smoke(Deno.execPath(), "-A", bundle);
+    assertEquals(code, 0, stderr);
+    assertEquals((await smoke("true")).code, 1);
+  },
+);
