@@ -49,6 +49,8 @@ jobs:
       - uses: denoland/setup-deno@v2
         with: { deno-version: "${{ env.DENO_VERSION }}" }
       - run: deno task test
+      - name: Look for workarounds that this Deno does not need
+        run: deno task test:only tests/runtime
 
   real-std:
     runs-on: ubuntu-latest
