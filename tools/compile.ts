@@ -30,7 +30,7 @@ As in deno compile, whose help explains them:
 ${PASSED.string.map((name) => `--${name} VALUE`).join(", ")},
 ${PASSED.boolean.map((name) => `--${name}`).join(", ")}
 
---no-code-cache is the default.`;
+--no-code-cache is always on.`;
 
 const flags = parseArgs(Deno.args, {
   string: ["output", "target", ...PASSED.string],
