@@ -61,10 +61,14 @@ export async function checkNewClient(
   for (const consistency of ["stale", "linearizable", "stale", "linearizable"] as const) {
     const list = await orFailure(kv.members({ consistency }));
     if (!(list instanceof Failure) && list.storeId !== undefined) stores.add(list.storeId);
+    // Meanwhile the client hears the other endpoints name their leaders.
+    await operator.site.world.sleep(READ_PAUSE_MS);
   }
   if (stores.size < 2 || !await allServe(operator, machines)) return;
   operator.site.world.fail("oneStore", `One client has read from the stores ${[...stores]}`);
 }
+
+const READ_PAUSE_MS = 100;
 
 /** Whether a node is the sole voter of an empty store, where the members dial their founder. */
 function isEmptiedFounder({ store }: Site, { run, url, configuration }: Machine): boolean {
