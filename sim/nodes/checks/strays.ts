@@ -11,16 +11,27 @@ import type { Machine } from "../site/machine.ts";
 import type { Site } from "../site/site.ts";
 import { allServe, SERVING_MS_MAX } from "./serving.ts";
 
+/** A stray node, and the members beside it. */
+export interface Sides {
+  readonly stray: Machine;
+  readonly majority: readonly Machine[];
+}
+
 /** Checks that an emptied founder yields, and that `health` names any other stray that serves. */
 export async function checkStray(
   operator: Operator,
-  { stray, majority }: { readonly stray: Machine; readonly majority: readonly Machine[] },
+  { stray, majority }: Sides,
 ): Promise<void> {
-  const { site } = operator;
-  const { world } = site;
-  world.hit("a majority serves beside a stray node");
+  operator.site.world.hit("a majority serves beside a stray node");
   await checkTwoStoresNamed(operator, [...majority, stray]);
   await checkNewClient(operator, [...majority, stray]);
+  await checkYielding(operator, { stray, majority });
+}
+
+/** Checks that a stray exits beside a serving majority, if it is their emptied founder. */
+export async function checkYielding(operator: Operator, { stray, majority }: Sides): Promise<void> {
+  const { site } = operator;
+  const { world } = site;
   if (!isEmptiedFounder(site, stray)) return;
   if (await world.until(() => !isEmptiedFounder(site, stray), SERVING_MS_MAX)) {
     if (stray.hasFailed) world.hit("an emptied founder yields");

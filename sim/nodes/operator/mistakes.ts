@@ -2,7 +2,7 @@
 
 import { checkMajority } from "../checks/majority.ts";
 import { allServe, SERVING_MS_MAX } from "../checks/serving.ts";
-import { checkNewClient, checkTwoStoresNamed } from "../checks/strays.ts";
+import { checkNewClient, checkTwoStoresNamed, checkYielding } from "../checks/strays.ts";
 import type { Machine, Volume } from "../site/machine.ts";
 import type { Cut } from "../world/network.ts";
 import { saveBackup } from "./maintenance.ts";
@@ -149,6 +149,10 @@ async function startUnheard(job: Job, founder: Machine): Promise<void> {
     if (!founder.isStray) return;
     await checkTwoStoresNamed(operator, [...operator.trusted, founder]);
     await checkNewClient(operator, [...operator.trusted, founder]);
+    site.network.cuts.delete(firewall);
+    if (dice.chance(0.5)) {
+      await checkYielding(operator, { stray: founder, majority: operator.trusted });
+    }
   });
   site.network.cuts.delete(firewall);
   if (dice.chance(0.5)) await checkMajority(operator, dice);
