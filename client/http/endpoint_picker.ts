@@ -30,7 +30,7 @@ interface Endpoint {
   nodeId: string | null;
   /** The last response that named its store, or else any; undefined if it has not responded yet. */
   source: ResponseSource | undefined;
-  /** Whether it has ever responded for the store that the client then used. */
+  /** Whether it has ever responded for the client's store, or was given and listed as its member. */
   wasMember: boolean;
   /** Whether its last attempt got a response that names a store, whichever it is. */
   isUp: boolean;
@@ -276,6 +276,11 @@ export class EndpointPicker {
       const url = tryParseEndpoint(text);
       return url === null ? [] : [{ id, url }];
     });
+    for (const { url } of this.#members) {
+      const endpoint = this.#find(url);
+      // It may have been down or starting whenever the client asked it.
+      if (endpoint?.isGiven && !this.#isForeign(endpoint)) endpoint.wasMember = true;
+    }
     if (leaderId !== null) {
       this.#leaderId = leaderId;
       // A node without a leader may have an old list.

@@ -130,3 +130,13 @@ Deno.test("an empty node that waits to join does not count as the store that its
   picker.onResponse(B, lost);
   assert(picker.split !== null);
 });
+
+Deno.test("a client follows a recovery to a given endpoint that only its member list has named", () => {
+  const picker = new EndpointPicker([A, B], 0);
+  const recovered = { nodeId: "n2", leaderId: "n2", clusterId: "recovered" };
+  picker.onResponse(A, { nodeId: "n1", leaderId: "n1", clusterId: "lost" });
+  picker.learnMembers([{ id: "n1", url: A }, { id: "n2", url: B }], "n1");
+  picker.onResponse(B, recovered);
+  assertEquals(picker.split, null);
+  assert(picker.maybeChangeStore([{ url: B, source: recovered, lacksQuorum: false }]));
+});
