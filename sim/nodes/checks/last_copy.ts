@@ -26,12 +26,12 @@ export async function checkLastCopies(job: Job, keys: readonly string[]): Promis
     }
     for (const machine of site.machines) if (!machine.hasFailed) machine.start();
     await world.until(() => isSettled([...site.machines]), SERVING_MS_MAX);
+    await checkReported(job, new Set(copies.values().flatMap((some) => some)));
     for (const [machine, before] of copies) {
       const [gone] = before.difference(await keysOn(job, { machine, keys, revision: Infinity }));
       if (gone === undefined) continue;
       world.fail("lastCopy", `${machine.name} has lost its copy of ${gone}:\n${site.describe()}`);
     }
-    await checkReported(job, new Set(copies.values().flatMap((some) => some)));
   });
 }
 
@@ -44,7 +44,9 @@ async function checkReported(job: Job, committed: ReadonlySet<string>): Promise<
     const present = await keysOn(job, { machine, keys: [...committed], revision: Infinity });
     const [lost] = committed.difference(present);
     if (lost === undefined) continue;
-    const isReported = machines.some(({ hasFailed }) => hasFailed) ||
+    // If a term began twice, the logs seem to match, and only the hashes of the states differ.
+    const hasExited = () => machines.some(({ hasFailed }) => hasFailed);
+    const isReported = await site.world.until(hasExited, SERVING_MS_MAX) ||
       (await runHealth(operator, machines)).some(({ level }) => level === "critical");
     if (isReported) return site.world.hit("a witness keeps the last copy");
     site.world.fail("lastCopy", `${machine.name} lacks ${lost}, unreported:\n${site.describe()}`);
