@@ -56,10 +56,6 @@ services:
     entrypoint: [deno, eval]
     command:
       - |
-          if ("${COMPOSE_PROJECT_NAME:-}" === "raftkv-closed") {
-            console.error("Cannot use the volumes of deploy/compose.yaml: Unset COMPOSE_FILE");
-            Deno.exit(2);
-          }
           const options = { read: true, append: true, create: true, mode: 0o600 };
           using file = Deno.openSync("/raftkv/secret/cluster", options);
           if (file.statSync().size === 0) {

@@ -1,16 +1,27 @@
 // `docker compose up --build`, whose steps are taken from its files and followed without Docker.
 
-import { assert, assertEquals } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertMatch,
+  assertRejects,
+  assertStringIncludes,
+} from "@std/assert";
 import { cpSync } from "node:fs";
 import { validate } from "dockerfile-utils";
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 import { CHECKOUT, read } from "../../tools/harness/checkout.ts";
-import { run } from "../../tools/harness/run.ts";
 import { readServices } from "./compose_file.ts";
 import { buildImage } from "./image.ts";
 import { NETWORK_NAMESPACES, runScenario, shell } from "./namespaces.ts";
 import type { Stage } from "./scenario.ts";
 import { needs } from "../support/needs.ts";
+
+const WITH_COMPOSE_FILE = [
+  "COMPOSE_FILE=compose.yaml",
+  "COMPOSE_FILE=deploy/compose.yaml",
+  "cd deploy && COMPOSE_FILE=../compose.yaml",
+];
 
 Deno.test("Dockerfile is one, without a mistake that a linter knows", () => {
   assertEquals(validate(read("Dockerfile")), []);
@@ -56,7 +67,8 @@ needs("docker-compose").test("the volumes keep their names in a folder of any na
     "docker-compose -p mine": "mine_n1",
     "cd deploy && docker-compose": "raftkv-closed_n1",
     "docker-compose -f deploy/compose.yaml": "raftkv-closed_n1",
-    "COMPOSE_FILE=deploy/compose.yaml docker-compose": "raftkv-closed_n1",
+    "cd deploy && docker-compose -f ../compose.yaml": "raftkv_n1",
+    "COMPOSE_FILE=compose.yaml COMPOSE_PROJECT_NAME=raftkv docker-compose": "raftkv_n1",
     "COMPOSE_FILE=deploy/compose.yaml docker-compose -p mine": "mine_n1",
   };
   for (const [command, name] of Object.entries(volumes)) {
@@ -65,17 +77,42 @@ needs("docker-compose").test("the volumes keep their names in a folder of any na
   }
 });
 
-needs("docker-compose").test("the trial refuses to start on the other file's volumes", async () => {
-  const line = "COMPOSE_FILE=compose.yaml docker-compose config --format json";
-  const [script] = JSON.parse(await shell(line, CHECKOUT)).services.secret.command;
-  const { code, stderr } = await run(Deno.execPath(), ["run", "-"], { stdin: script });
-  assertEquals([code, stderr.includes("Unset COMPOSE_FILE")], [2, true]);
+needs("docker-compose").test("Compose asks for the project if COMPOSE_FILE is set", async () => {
+  for (const prefix of WITH_COMPOSE_FILE) {
+    const config = () => shell(`${prefix} docker-compose config`, CHECKOUT);
+    await assertRejects(config, Error, "give -p raftkv (trial) or -p raftkv-closed");
+  }
+});
+
+needs("docker-compose").test("Compose removes neither cluster by a guess", async () => {
+  assertEquals(await projectsRemovedBy("docker-compose"), ["raftkv"]);
+  for (const prefix of WITH_COMPOSE_FILE) {
+    const projects = await projectsRemovedBy(`${prefix} docker-compose`);
+    assertEquals(projects.filter((name) => /^raftkv(-closed)?$/.test(name)), [], prefix);
+  }
+});
+
+needs("docker-compose1.29").test("1.29 gives a COMPOSE_FILE a separate project", async () => {
+  using directory = new TemporaryDirectory();
+  // Its `config` does not print the project.
+  const probe = 'services: { a: { image: "${COMPOSE_PROJECT_NAME}" } }';
+  Deno.writeTextFileSync(`${directory.path}/compose.yaml`, probe);
+  for (const [file, name] of Object.entries({ ".env": "raftkv", "deploy/.env": "raftkv-closed" })) {
+    cpSync(CHECKOUT + file, `${directory.path}/.env`);
+    const usual = await shell("docker-compose1.29 config", directory.path);
+    assertStringIncludes(usual, `image: ${name}\n`);
+    const chosen = await shell(
+      "COMPOSE_FILE=compose.yaml docker-compose1.29 config",
+      directory.path,
+    );
+    assertStringIncludes(chosen, `image: ${name}compose.yaml\n`);
+  }
 });
 
 needs("docker-compose1.29").test("docker-compose 1.29 accepts both files", async () => {
-  const trial = await shell("docker-compose1.29 config", CHECKOUT);
-  assert(trial.includes("RAFTKV_ID: n1") && !trial.includes("COMPOSE_FILE+"), trial);
-  await shell("docker-compose1.29 -f deploy/compose.yaml config --quiet", CHECKOUT);
+  for (const file of ["compose.yaml", "deploy/compose.yaml"]) {
+    assertMatch(await shell(`docker-compose1.29 -f ${file} config`, CHECKOUT), /RAFTKV_ID: n1/);
+  }
 });
 
 needs(NETWORK_NAMESPACES).test("three nodes of the image", async (t) => {
@@ -95,3 +132,18 @@ needs(NETWORK_NAMESPACES).test("three nodes of the image", async (t) => {
     await runScenario(scenario, stageOf("deploy/compose.yaml"));
   });
 });
+
+/** Runs `down --volumes` against a mock engine, and returns the projects that Compose looks for. */
+async function projectsRemovedBy(compose: string): Promise<string[]> {
+  const projects = new Set<string>();
+  await using engine = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, (request) => {
+    const { pathname, searchParams } = new URL(request.url);
+    const [, project] = /compose\.project=([^"]+)/.exec(searchParams.get("filters") ?? "") ?? [];
+    if (project !== undefined) projects.add(project);
+    return Response.json(/\/(json|networks)$/.test(pathname) ? [] : { ApiVersion: "1.47" });
+  });
+  const host = `tcp://127.0.0.1:${engine.addr.port}`;
+  const mockOnly = `unset DOCKER_CONTEXT; export DOCKER_HOST=${host}`;
+  await shell(`${mockOnly}; ${compose} down --volumes --dry-run`, CHECKOUT);
+  return [...projects];
+}
