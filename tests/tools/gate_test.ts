@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { assertEquals } from "@std/assert";
+import { assertArrayIncludes, assertEquals } from "@std/assert";
 import { HEAVY_FILES } from "../../tools/gate/heavy_files.ts";
 import { checkJobs, testJobs } from "../../tools/gate/jobs.ts";
 import { causeOf, countOf } from "../../tools/gate/report.ts";
@@ -176,4 +176,14 @@ needs("git").test("Git checks out LF even with core.autocrlf", async () => {
     await run("git", ["-c", "core.autocrlf=true", ...line.split(" ")], { cwd: clone.path });
   }
   assertEquals(Deno.readTextFileSync(`${clone.path}/copy_a.ts`), "1;\n");
+});
+
+needs("git").test("Git and Docker ignore the private files that the manual writes", async () => {
+  using clone = new TemporaryDirectory();
+  clone.write(".gitignore", read(".gitignore"));
+  await run("git", ["init"], { cwd: clone.path });
+  const paths = ["pki/ca.key", "next/ca.key", "shop.token", "monday.backup.gz"];
+  const { stdout } = await run("git", ["check-ignore", ...paths], { cwd: clone.path });
+  assertEquals(stdout.trim().split("\n"), paths);
+  assertArrayIncludes(read(".dockerignore").split("\n"), ["pki", "next", "*.token", "*.backup.gz"]);
 });
