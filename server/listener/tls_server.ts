@@ -59,8 +59,9 @@ export class TlsServer {
     const verdict = this.#clients.admit(connection);
     secure.once("close", () => this.#clients.forget(connection));
     const client = verdict.kind === "accepted" ? verdict : null;
-    const lacking = (what: string) =>
-      refusalOf(what, verdict.kind === "refused" ? verdict.reason : "It names no host");
+    const fault = verdict.kind === "refused" ? verdict.reason : "It names no host";
+    const reason = secure.isSessionReused() ? `${fault}. ${RESUMED_ADVICE}` : fault;
+    const lacking = (what: string) => refusalOf(what, reason);
     return {
       stream,
       isSecure: true,
@@ -89,6 +90,10 @@ export class TlsServer {
     return this.#credentials.tlsMode === "mutual" ? [full] : [full, serverOptionsOf(certificates)];
   }
 }
+
+/** A session cannot be declined once the node has asked for another key share. */
+const RESUMED_ADVICE =
+  "The TLS session was resumed: restart the client if it has a new certificate";
 
 function shownBy(socket: TLSSocket): Shown {
   return { chain: () => peerChainOf(socket), role: { kind: "client" } };

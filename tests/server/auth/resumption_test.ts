@@ -1,6 +1,6 @@
 // Clients that resume their TLS sessions, as most do.
 
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { Site } from "../../../tools/harness/site.ts";
 import { until } from "../../../tools/harness/until.ts";
 import { shell } from "../../deploy/namespaces.ts";
@@ -20,6 +20,22 @@ async function statusesOf(url: string, client: Deno.HttpClient): Promise<number[
     statuses.push(response.status);
   }
   return statuses;
+}
+
+/** Begins a session with one site's client certificate, and offers it with that of another. */
+async function resume(
+  url: string,
+  { before, after, flags }: { before: Site; after: Site; flags: string },
+): Promise<string> {
+  const request = ({ files }: Site, flag: string) =>
+    shell(
+      `printf 'GET /kv HTTP/1.1\\r\\nHost: localhost\\r\\nConnection: close\\r\\n\\r\\n' |
+      openssl s_client -connect ${new URL(url).host} ${flags} -ign_eof \
+        ${flag} "${after.path("session")}" -cert client.crt -key client.key 2>&1 || true`,
+      files.path,
+    );
+  await request(before, "-sess_out");
+  return await request(after, "-sess_in");
 }
 
 Deno.test("a certificate that was refused stays refused when its session is resumed", async () => {
@@ -65,15 +81,7 @@ needs("openssl").test(
       { node: lenient, owner: former, version: "-tls1_3", expected: "Reused 200" },
     ];
     for (const { node, owner, version, expected } of rows) {
-      const request = ({ files }: Site, flag: string) =>
-        shell(
-          `printf 'GET /kv HTTP/1.1\\r\\nHost: localhost\\r\\nConnection: close\\r\\n\\r\\n' |
-          openssl s_client -connect ${new URL(node.url).host} ${version} -ign_eof \
-            ${flag} "${site.path("session")}" -cert client.crt -key client.key 2>&1 || true`,
-          files.path,
-        );
-      await request(owner, "-sess_out");
-      const output = await request(site, "-sess_in");
+      const output = await resume(node.url, { before: owner, after: site, flags: version });
       const status = /HTTP\/1.1 (\d+)/.exec(output)?.[1];
       const session = /^(?:New|Reused)/m.exec(output)?.[0];
       const failure = output.includes("alert handshake failure") ? "alert" : output;
@@ -81,3 +89,13 @@ needs("openssl").test(
     }
   },
 );
+
+needs("openssl").test("the refusal of a session that was resumed names the remedy", async () => {
+  await using site = new Site();
+  await using former = new Site();
+  const { url } = await site.start({ ...site.tls, "tls-mode": "mutual" });
+  // The node lacks X448, so it asks for a second hello before it looks at the session.
+  const output = await resume(url, { before: former, after: site, flags: "-groups X448:P-256" });
+  assertMatch(output, /HTTP\/1.1 401/);
+  assertMatch(output, /restart the client/);
+});
