@@ -2,8 +2,10 @@
 
 import { rmSync } from "node:fs";
 import { assertEquals, assertMatch } from "@std/assert";
+import { readBlocks } from "../../tools/harness/checkout.ts";
 import { Ports } from "../../tools/harness/ports.ts";
 import { Program } from "../../tools/harness/program.ts";
+import { runOrThrow } from "../../tools/harness/run.ts";
 import { MAIN } from "../../tools/harness/served_node.ts";
 import { TemporaryDirectory } from "../../tools/harness/temporary_directory.ts";
 import { until } from "../../tools/harness/until.ts";
@@ -79,7 +81,7 @@ needs(LINUX).test("the local cluster starts again with its data", async (t) => {
   using user = new User();
   const { home, env } = user;
   const assertData = async () => assertEquals(await user.run("get", "name", "--raw"), "kept");
-  const backup = `${home}/saved.backup`;
+  const backup = `${home}/monday.backup`;
   await user.run("certs", `${home}/pki`);
   await user.withCluster({}, async () => {
     await user.run("put", "name", "kept");
@@ -119,12 +121,10 @@ needs(LINUX).test("the local cluster starts again with its data", async (t) => {
   });
 
   await t.step("after a restore", async () => {
-    Deno.removeSync(`${home}/data`, { recursive: true });
-    const members = user.ports.map((port, at) => `n${at + 1}=http://127.0.0.1:${port}`).join();
-    for (const id of ["n1", "n2", "n3"]) {
-      const place = ["--id", id, "--data", `${home}/data/${id}`, "--cluster", members];
-      await user.run("snapshot", "restore", backup, ...place);
-    }
+    const [block] = readBlocks("docs/backup.md", "Restore the local cluster");
+    const lines = block!.replace(/800(\d)/g, (_, n) => `${user.ports[n - 1]}`);
+    const command = `raftkv() { "${Deno.execPath()}" run -A "${MAIN}" "$@"; }`;
+    await runOrThrow("sh", ["-ec", `${command}\n${lines}`], { cwd: home });
     await user.withCluster({}, assertData);
   });
 });
