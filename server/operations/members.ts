@@ -282,7 +282,6 @@ function membersResponse(
 ): MembersAnswer {
   return {
     clusterId: service.clusterId,
-    ...service.storeId === null ? {} : { storeId: service.storeId },
     leaderId: service.status().leaderId,
     index,
     joint: isJoint(configuration),
@@ -294,6 +293,7 @@ function membersResponse(
         ...waitsFor === undefined ? {} : { waitsFor },
       };
     }),
+    ...service.storeId === null ? {} : { storeId: service.storeId },
   };
 }
 

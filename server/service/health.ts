@@ -24,9 +24,9 @@ export function healthOf(node: HealthSource, { needsLeader = true } = {}): Healt
   const fields = {
     nodeId,
     clusterId,
-    ...(storeId === null ? {} : { storeId }),
     role,
     leaderId,
+    ...(storeId === null ? {} : { storeId }),
     ...(isShortOfRoom ? { shortOfRoom: true } : {}),
     ...(node.memory?.level === "full" ? { quotaFull: true } : {}),
   };
