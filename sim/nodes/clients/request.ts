@@ -15,6 +15,8 @@ export interface User {
   readonly program: Program;
   /** Whether it has got an answer before it met any stray node, and so began with the right store. */
   hasBegunRight?: boolean;
+  /** Whether a later store runs at an endpoint that was no member when it began. */
+  readonly seesUnknownStore?: () => boolean;
 }
 
 /** The node that a request goes to, as it was when the request began. */
@@ -109,7 +111,7 @@ export async function attemptAnywhere<T>(
     const seesStray = site.straysMetBy(user.program.process)
       .some(({ seenMs }) => !user.hasBegunRight || seenMs > startMs - STRAY_MEMORY_MS);
     const isExpected = EXPECTED.has(code) ||
-      (code === "different_clusters" && seesStray) ||
+      (code === "different_clusters" && (seesStray || user.seesUnknownStore?.() === true)) ||
       (code === "idempotency_key_reused" && site.hasLookalikeLogs) ||
       (code === "quota_exceeded" && site.plan.faults.includes("quota"));
     if (!isExpected) world.fail("exception", `${user.name} ${what}: ${code}: ${message}`);

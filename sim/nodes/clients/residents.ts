@@ -85,13 +85,20 @@ export class Residents {
   }
 
   #connect(transport: "HTTP" | "WebSocket"): Resident {
-    const { world, network, machines } = this.#site;
+    const { world, network, machines, store } = this.#site;
     const name = `resident ${++this.#count} (${transport})`;
     const dice = world.diceFor(name);
     const endpoints = dice.shuffled(machines).map(({ url }) => url);
     const process = new Process(world, "10.1.1.1");
     const program = { network, process, dice, endpoints, timeoutMs: 3_000 };
-    const resident = { name, program, client: nativeClient(program, transport), last: null };
+    const listed = new Set(store.configurations.committed.members.map(({ url }) => url));
+    const seesUnknownStore = () =>
+      this.#site.store !== store &&
+      [...machines].some(({ url, run }) =>
+        run?.node && endpoints.includes(url) && !listed.has(url)
+      );
+    const client = nativeClient(program, transport);
+    const resident = { name, program, client, last: null, seesUnknownStore };
     this.#present.set(transport, resident);
     return resident;
   }
