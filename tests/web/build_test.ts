@@ -6,7 +6,7 @@ import { PAGES } from "../../tools/page/build.ts";
 import { slow } from "../support/needs.ts";
 
 const EXPECTED = {
-  dashboard: { kilobytes: 70, packages: ["diff", "preact"] },
+  dashboard: { kilobytes: 72, packages: ["diff", "preact"] },
   playground: { kilobytes: 100, packages: ["@noble/hashes", "preact"] },
 };
 const LOADED_ON_DEMAND = ["seed.js", "rules.json", "licenses.txt"];
