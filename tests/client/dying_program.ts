@@ -29,8 +29,10 @@ export async function outlive(endpoints: readonly string[]): Promise<void> {
   await Promise.race(underWay.slice(3));
   // Closes the client during its requests, without releasing the lock, the lease and the watch.
   const last = [kv.put("last", 1), kv.lease({ ttl: 3_600, timeoutMs: Infinity })];
+  // They reject at once, while `close` may still try to give up a place in a queue.
+  const settled = Promise.allSettled([...underWay, ...last]);
   await kv.close();
-  await Promise.allSettled([...underWay, ...last]);
+  await settled;
 }
 
 /** Repeats `work` until it fails. */

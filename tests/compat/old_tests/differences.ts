@@ -18,6 +18,22 @@ export interface Difference {
 /** All differences that are allowed. */
 export const DIFFERENCES: readonly Difference[] = [
   {
+    kind: "detail that no program can rely on",
+    reason:
+      "That close() ends within one turn of the event loop. The program handles its rejections " +
+      "only afterwards, and fails at 13c6f511 too if the nodes die after it has joined a lock's queue.",
+    tests: {
+      "12989dbe:tests/client/dying_cluster_test.ts": [
+        "a program in Deno outlives its cluster, and ends when its client is closed",
+        "a program in Node outlives its cluster, and ends when its client is closed",
+      ],
+      "13c6f511:tests/client/dying_cluster_test.ts": [
+        "a program in Deno outlives its cluster, and ends when its client is closed",
+        "a program in Node outlives its cluster, and ends when its client is closed",
+      ],
+    },
+  },
+  {
     kind: "corrected wrong result",
     reason: "A member with data exited because the member list of another store lacked it.",
     tests: {
