@@ -93,8 +93,10 @@ export class QuietWatch {
   }
 
   #onCanceled({ compactRevision }: EtcdResponse): void {
-    const { world } = this.#site;
-    if (this.#isResumable && this.#keys.isQuietBefore(compactRevision)) {
+    const { world, store } = this.#site;
+    // A restore raises the floor above its own revision.
+    const isBelowFloor = this.#keys.next === store.restoredRevision;
+    if (this.#isResumable && !isBelowFloor && this.#keys.isQuietBefore(compactRevision)) {
       world.fail(
         "watch",
         `The quiet watch cannot resume at ${this.#keys.next}, and missed nothing`,

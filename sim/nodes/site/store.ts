@@ -7,6 +7,7 @@ import {
   type Member,
   type NodeId,
   type NodeStatus,
+  RESTORED_INDEX_MIN,
 } from "@raftkv/core/raft";
 import type { World } from "../world/world.ts";
 import { Configurations, type Membership } from "./configurations.ts";
@@ -22,6 +23,8 @@ export class Store {
   readonly dismissed = new Set<NodeId | null>();
   /** The highest revision that any node has applied. */
   revision = 0;
+  /** The revision at which it was restored or recovered; null if it began empty. */
+  restoredRevision: number | null = null;
   /** The highest term that has had a leader. */
   term = 0;
   /** Whether all its founders have been seen with a leader. */
@@ -50,9 +53,10 @@ export class Store {
   }
 
   /** Takes the state of a node after an event. */
-  observe({ id, role, term, revision }: NodeStatus, membership: Membership): void {
+  observe({ id, role, term, revision, appliedIndex }: NodeStatus, membership: Membership): void {
     this.#claimed.add(id);
     this.revision = Math.max(this.revision, revision);
+    if (appliedIndex >= RESTORED_INDEX_MIN) this.restoredRevision ??= revision;
     if (role === "leader") this.#checkLeader(id, term);
     const before = this.configurations.committed;
     if (this.configurations.observe(membership)) this.#checkChange(before);
