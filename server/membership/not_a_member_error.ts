@@ -70,7 +70,7 @@ export function explainSetBack({ id, url }: Member): string {
 }
 
 const REMOVED = "It was removed, or replaced. To add it again, start it with --join and an empty " +
-  "directory; with --cluster and --heal on, an empty directory is enough";
+  "directory; with --heal on, an empty directory is enough if --cluster names a member";
 
 /** The command that continues with a minority. */
 export const RECOVER = "raftkv recover --force-new-cluster";
