@@ -12,7 +12,7 @@ needs("chromium").test(
     await page.loadFromNode();
     // The start of the browser is not the time of the page.
     await page.goto(`${cluster.nodes[0]!.url}/reference`);
-    await page.goto(`${cluster.nodes[0]!.url}/playground`);
+    await page.goto(`${cluster.nodes[0]!.url}/playground#`);
     await page.shows("#headline", /leads/);
     const shownMs = await page.evaluate<number>("performance.now()");
     console.log(`First picture after ${shownMs.toFixed()} ms`);

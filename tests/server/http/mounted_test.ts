@@ -313,7 +313,7 @@ needs("chromium").test("the pages of a mounted app ask for nothing outside of it
   await site.kv.put("greeting", 1);
   await page.shows("#folder", /greeting/);
   await page.click("Playground");
-  await page.shows("#headline", /\w/);
+  await page.shows("nav [aria-current=true]", /Lessons/);
   await page.goto(`${site.url}/`);
   await page.click("API");
   await page.click("OpenAPI document");

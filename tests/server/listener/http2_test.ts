@@ -127,10 +127,15 @@ async function watchedOver(version: string, url: string): Promise<readonly strin
   return messages;
 }
 
-/** Leaves out what belongs to a connection, and the port. */
+/** Leaves out what belongs to a connection, the random id of the store, and the port. */
 function comparable({ status, headers, body }: CurlAnswer, port: string) {
-  const kept = Object.entries(headers).filter(([name]) => !OF_CONNECTIONS.test(name));
-  return { head: [status, Object.fromEntries(kept)], body: body.replaceAll(`:${port}`, "") };
+  const kept = Object.entries(headers).filter(([name]) =>
+    !OF_CONNECTIONS.test(name) && name !== "raftkv-store"
+  );
+  return {
+    head: [status, Object.fromEntries(kept)],
+    body: body.replaceAll(`:${port}`, "").replace(/"storeId":"\w+"/, ""),
+  };
 }
 
 const OF_CONNECTIONS = /^(?:date|connection|transfer-encoding)$/;
