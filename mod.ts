@@ -15,7 +15,7 @@
  * the types of arguments and results, and the classes of errors.
  *
  * @example A store of its own, in memory
- * ```ts no-assert
+ * ```ts
  * import { RaftKV } from "@raftkv/raftkv";
  *
  * await using kv = await RaftKV.open();
@@ -25,7 +25,7 @@
  * ```
  *
  * @example A cluster elsewhere
- * ```ts no-assert
+ * ```ts
  * import { connect } from "@raftkv/raftkv";
  *
  * await using kv = connect({ endpoints: ["http://localhost:8001"] });
@@ -34,7 +34,7 @@
  * ```
  *
  * @example The HTTP API inside your own Hono app
- * ```ts no-assert
+ * ```ts
  * import { Hono } from "hono";
  * import { RaftKV } from "@raftkv/raftkv";
  *

@@ -1,7 +1,7 @@
 /**
  * A RaftKV node: its configuration, its API, and its connection to Raft, storage and peers.
  *
- * ```ts no-assert
+ * ```ts
  * import { loadNodeConfig, startNode } from "@raftkv/server";
  *
  * const flags = { data: ":memory:", listen: "127.0.0.1:0" };

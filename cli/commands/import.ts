@@ -39,7 +39,7 @@ export const importCommand: Command = {
   details: [
     "Reads what raftkv export, etcdctl (JSON) and consul kv export write, CSV, .env and " +
     ".properties files, and a JSON object whose names are the keys. Text must be UTF-8, or UTF-16 with a byte-order " +
-    "mark. docs/guides/moving.md shows how to move from each store.",
+    "mark. docs/guides/import-export.md shows how to move from each store.",
     "It also reads the SQLite file of Deno.openKv, and the URL of a Deno KV server, whose token " +
     "is DENO_KV_ACCESS_TOKEN. Their keys go into the database that --database names.",
     "From the URL of a running etcd it copies all keys of one revision, with their leases. The " +

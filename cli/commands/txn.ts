@@ -25,7 +25,7 @@ export const txnCommand: Command = {
     "operation as a line of JSON.",
     'A comparison has a "key" (or "prefix"), a "target" (value, version, create, mod, lease, ' +
     'count), a "result" (=, !=, <, >) and a "value". An operation is one of {"get": …}, ' +
-    '{"put": …}, {"delete": …}, {"range": …}, {"increment": …} and {"txn": …}. docs/HTTP.md ' +
+    '{"put": …}, {"delete": …}, {"range": …}, {"increment": …} and {"txn": …}. docs/http.md ' +
     "describes their fields.",
   ],
   examples: [

@@ -1,4 +1,4 @@
-// A WebSocket to one node for requests and watches (docs/WEBSOCKET.md).
+// A WebSocket to one node for requests and watches (docs/websocket.md).
 
 import { OPERATIONS } from "@raftkv/core/api";
 import { endOfString } from "@raftkv/core/api/json-scanner";

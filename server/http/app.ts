@@ -1,4 +1,4 @@
-// The HTTP API of a node as a Hono app. docs/HTTP.md describes it.
+// The HTTP API of a node as a Hono app. docs/http.md describes it.
 
 import { type Context, Hono } from "hono";
 import { ApiError, FAILURES, type OperationName } from "@raftkv/core/api";

@@ -1,4 +1,4 @@
-// All WebSocket connections of a node. docs/WEBSOCKET.md describes the protocol.
+// All WebSocket connections of a node. docs/websocket.md describes the protocol.
 
 import type { KvService } from "../service/kv_service.ts";
 import { type ClientSocket, SUBPROTOCOL } from "../listener/client_socket.ts";

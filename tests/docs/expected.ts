@@ -84,13 +84,13 @@ export const PROGRAMS: readonly ExpectedProgram[] = [
     isEndless: true,
   },
   {
-    document: "docs/HTTP.md",
+    document: "docs/http.md",
     has: "import uuid",
     prints: /^postgres\.internal\n\d+\n$/,
     leaves: "db.host",
   },
   {
-    document: "docs/HTTP.md",
+    document: "docs/http.md",
     has: "package main",
     prints: /^postgres\.internal <nil>\n$/,
     leaves: "db.host",

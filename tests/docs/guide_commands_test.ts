@@ -24,17 +24,17 @@ interface Commands {
 }
 
 const ETCD_GUIDE = "docs/guides/etcd.md";
-const MOVING = "docs/guides/moving.md";
+const IMPORT_GUIDE = "docs/guides/import-export.md";
 
 /** The blocks that this file runs. */
 const HERE = {
   etcdctl: { document: ETCD_GUIDE, has: "put db/host pg" },
   etcdUser: { document: ETCD_GUIDE, has: "token create shop-1" },
   kubernetes: { document: ETCD_GUIDE, has: "token bind kubernetes" },
-  runningEtcd: { document: MOVING, has: "--etcd-cacert" },
-  etcdFile: { document: MOVING, has: "jq -c" },
-  redis: { document: MOVING, has: "redis-cli --csv EVAL" },
-  denoKvServer: { document: MOVING, has: "localhost:4512" },
+  runningEtcd: { document: IMPORT_GUIDE, has: "--etcd-cacert" },
+  etcdFile: { document: IMPORT_GUIDE, has: "jq -c" },
+  redis: { document: IMPORT_GUIDE, has: "redis-cli --csv EVAL" },
+  denoKvServer: { document: IMPORT_GUIDE, has: "localhost:4512" },
   machine: { document: "docs/guides/embedding.md", has: "raftkv status" },
 } satisfies Record<string, Commands>;
 
@@ -173,7 +173,7 @@ async function importEtcdFile(stage: DocumentsStage): Promise<void> {
   await run(stage, reader, "etcdctl put from/file yes", textOf(HERE.etcdFile));
   assertEquals((await stage.kv.get("from/file"))?.value, "yes");
 
-  const plainText = inlineOf({ document: MOVING, has: "--prefix\n" });
+  const plainText = inlineOf({ document: IMPORT_GUIDE, has: "--prefix\n" });
   await run(
     stage,
     reader,
@@ -195,7 +195,7 @@ async function importRedis(stage: DocumentsStage): Promise<void> {
     textOf(HERE.redis),
     "mv redis.csv exported.csv",
     "redis-cli hset config from/hash yes",
-    `${inlineOf({ document: MOVING, has: "HGETALL" })} > hash.csv`,
+    `${inlineOf({ document: IMPORT_GUIDE, has: "HGETALL" })} > hash.csv`,
   );
   // The stage would replace a file named redis.csv by its sample.
   await run(stage, "raftkv import exported.csv --format redis");
@@ -229,19 +229,19 @@ async function importConsul(stage: DocumentsStage): Promise<void> {
     stage,
     `export CONSUL_HTTP_ADDR=127.0.0.1:${http}`,
     "consul kv put from/consul yes",
-    `${inlineOf({ document: MOVING, has: "consul kv" })} | raftkv import -`,
+    `${inlineOf({ document: IMPORT_GUIDE, has: "consul kv" })} | raftkv import -`,
   );
   assertEquals((await stage.kv.get("from/consul"))?.value, "yes");
 }
 
 async function importEncoded(stage: DocumentsStage): Promise<void> {
-  const convert = inlineOf({ document: MOVING, has: "iconv " });
+  const convert = inlineOf({ document: IMPORT_GUIDE, has: "iconv " });
   await run(stage, `printf 'key,value\\nfrom/encoded,caf\\351\\n' | ${convert} | raftkv import -`);
   assertEquals((await stage.kv.get("from/encoded"))?.value, "café");
 }
 
 async function importYaml(stage: DocumentsStage): Promise<void> {
-  const convert = inlineOf({ document: MOVING, has: "config.yaml" });
+  const convert = inlineOf({ document: IMPORT_GUIDE, has: "config.yaml" });
   await run(stage, "echo 'from/yaml: found' > config.yaml", `${convert} | raftkv import -`);
   assertEquals((await stage.kv.get("from/yaml"))?.value, "found");
 }
@@ -252,7 +252,7 @@ async function importOriginStorage(stage: DocumentsStage): Promise<void> {
     'using kv = await Deno.openKv(); await kv.set(["local"], "yes");',
   );
   const deno = `DENO_DIR="$PWD/deno_dir" "${Deno.execPath()}"`;
-  const info = inlineOf({ document: MOVING, has: "deno info" }).replace("deno", deno);
+  const info = inlineOf({ document: IMPORT_GUIDE, has: "deno info" }).replace("deno", deno);
   await run(
     stage,
     `${deno} run --unstable-kv local.js`,

@@ -30,7 +30,7 @@ slow.test("every member is replaced by another while clients write, and no write
   }
 });
 
-/** The commands of docs/HTTP.md for three nodes without a change in progress, and their output. */
+/** The commands of docs/http.md for three nodes without a change in progress, and their output. */
 const CURL_LINES: readonly (readonly [line: string, prints: RegExp])[] = [
   [
     `curl http://localhost:8001/cluster/members -d '{"add": [{"url": "http://127.0.0.1:8004"}]}'`,

@@ -36,8 +36,8 @@ Deno.test("the site has the help of every command", async () => {
 Deno.test("links between pages stay, and those to anything else become their text", () => {
   const page = (markdown: string) => pageOf("docs/guides/coordination.md", markdown);
   assertEquals(
-    page("[a](client.md#b) and [c](../HTTP.md)"),
-    "[a](client.md#b) and [c](../HTTP.md)",
+    page("[a](client.md#b) and [c](../http.md)"),
+    "[a](client.md#b) and [c](../http.md)",
   );
   assertEquals(page("[code](../../core/mod.ts)"), "code");
   assertEquals(

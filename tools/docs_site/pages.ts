@@ -28,7 +28,7 @@ export const GROUPS: readonly Group[] = [
       "docs/guides/deno-kv.md",
       "docs/guides/etcd.md",
       "docs/guides/embedding.md",
-      "docs/guides/moving.md",
+      "docs/guides/import-export.md",
       "docs/dashboard.md",
     ],
   },
@@ -46,7 +46,7 @@ export const GROUPS: readonly Group[] = [
   },
   {
     text: "Reference",
-    pages: ["docs/HTTP.md", "docs/WEBSOCKET.md", "docs/command-line.md", "docs/configuration.md"],
+    pages: ["docs/http.md", "docs/websocket.md", "docs/command-line.md", "docs/configuration.md"],
     generated: [
       { text: "All commands", link: "/commands" },
       { text: "All routes and errors", link: "/openapi.html", target: "_self" },

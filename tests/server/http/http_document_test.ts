@@ -1,4 +1,4 @@
-// docs/HTTP.md explains the API, and leaves the lists of routes, parameters and errors to /reference.
+// docs/http.md explains the API, and leaves the lists of routes, parameters and errors to /reference.
 
 import { assert, assertEquals } from "@std/assert";
 import { FAILURES } from "@raftkv/core";
@@ -7,7 +7,7 @@ import { ROUTES } from "../../../server/operations/routes.ts";
 import { read } from "../../../tools/harness/checkout.ts";
 import { appUnderTest } from "../app_under_test.ts";
 
-const DOCUMENT = read("docs/HTTP.md");
+const DOCUMENT = read("docs/http.md");
 
 Deno.test("every route that the document names is served", async () => {
   const { request } = appUnderTest();

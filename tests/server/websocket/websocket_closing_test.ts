@@ -1,4 +1,4 @@
-// How sockets are opened and closed, as docs/WEBSOCKET.md describes it.
+// How sockets are opened and closed, as docs/websocket.md describes it.
 
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { loadNodeConfig, startNode } from "@raftkv/server";
@@ -130,7 +130,7 @@ Deno.test("a node that has not joined its cluster yet closes sockets with 1013",
 });
 
 Deno.test("the document names each code with which a node closes", () => {
-  const text = Deno.readTextFileSync(new URL("../../../docs/WEBSOCKET.md", import.meta.url));
+  const text = Deno.readTextFileSync(new URL("../../../docs/websocket.md", import.meta.url));
   const [, section = ""] = text.split("\n## Closing\n");
   const codes = [...section.matchAll(/^\| `(\d+)`/gm)].map(([, code]) => code);
   assertEquals(codes, [...Object.keys(CAUSES), "1013"]);

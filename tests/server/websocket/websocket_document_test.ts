@@ -4,7 +4,7 @@ import { WEBSOCKET_LIMITS } from "../../../server/websocket/limits.ts";
 import { appUnderTest } from "../app_under_test.ts";
 import { open, withNode } from "../ws_client.ts";
 
-const DOCUMENT = Deno.readTextFileSync(new URL("../../../docs/WEBSOCKET.md", import.meta.url));
+const DOCUMENT = Deno.readTextFileSync(new URL("../../../docs/websocket.md", import.meta.url));
 
 /** The cells of the first table under a heading, without its first two rows. */
 function tableUnder(heading: string): string[][] {
