@@ -1,4 +1,5 @@
 // Every code block of the documents and of the docstrings is run, as a reader would run it.
+// A block marked `sh ignore` is left to guide_commands_test.ts or tests/deploy.
 
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { cliPage } from "../../tools/docs_site/cli_page.ts";
@@ -17,10 +18,11 @@ const TREE = readTree(ROOT);
 const BLOCKS = blocksOf(TREE).filter((each) =>
   !each.document.startsWith("client/") || !isFragment(each)
 );
-const of = (language: string) => BLOCKS.filter((block) => block.language === language);
+const of = (language: string) =>
+  BLOCKS.filter((block) => block.language === language && !block.isIgnored);
 
 Deno.test("every block says what it is: a program, commands, or text that is neither", () => {
-  const known = ["ts", "python", "go", "sh", "text"];
+  const known = ["ts", "python", "go", "sh", "json", "yaml", "ini", "text"];
   const others = BLOCKS.filter(({ language }) => !known.includes(language));
   assertEquals(others.map(({ place, language }) => `${place}: ${language}`), []);
   assert(of("ts").length > 15 && of("sh").length > 10, "they were found");

@@ -1,5 +1,5 @@
 // The commands of the guides that need more than three open nodes: other programs, TLS or tokens.
-// They stand in `text` blocks or in sentences, because documents_test.ts runs every `sh` block.
+// They stand in sentences, or in blocks marked `sh ignore`, which documents_test.ts does not run.
 
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { openKv } from "@raftkv/denokv";
@@ -68,7 +68,9 @@ Deno.test("a test runs each block of commands in the README and the guides", () 
   const known = [...Object.values(HERE), ...ELSEWHERE];
   const neverRun = blocksOf(readTree(new URL("../../", import.meta.url)))
     .filter(({ document }) => /^(?:README|docs\/(?:index|dashboard|guides\/))/.test(document))
-    .filter(({ language, text }) => language === "text" && COMMAND.test(text))
+    .filter(({ isIgnored, language, text }) =>
+      isIgnored || (language === "text" && COMMAND.test(text))
+    )
     .filter(({ document, text }) =>
       !known.some((each) => each.document === document && text.includes(each.has))
     );

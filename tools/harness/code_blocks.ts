@@ -10,6 +10,8 @@ export interface Block {
   readonly document: string;
   /** The language: the first word after the fence. */
   readonly language: string;
+  /** Whether `ignore` follows the language: the block needs more than a local cluster to run. */
+  readonly isIgnored: boolean;
   readonly text: string;
 }
 
@@ -36,12 +38,12 @@ export function isFragment({ text }: Block): boolean {
 
 function* blocksIn(document: string, lines: readonly string[]): Generator<Block> {
   for (let at = 0; at < lines.length; at++) {
-    const [, indent = "", language] = /^( *)```(\w*)/.exec(lines[at] ?? "") ?? [];
+    const [, indent = "", language, tag] = /^( *)```(\w*)( ignore)?/.exec(lines[at] ?? "") ?? [];
     if (language === undefined) continue;
     const first = at + 1;
     while (at + 1 < lines.length && lines[at + 1]?.trim() !== "```") at += 1;
     const text = lines.slice(first, at + 1).map((line) => line.slice(indent.length)).join("\n");
-    yield { place: `${document}:${first}`, document, language, text };
+    yield { place: `${document}:${first}`, document, language, isIgnored: tag !== undefined, text };
     at += 1;
   }
 }
